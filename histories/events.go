@@ -21,6 +21,7 @@ type FaultHead struct {
 
 // Names of the records that the harness writes about a node, for any target.
 const (
+	SeenRoleRecord        = "seen-role"        // a probe found the node in a role, or with "" in none; it may have been so for a while (Op.Value: Role)
 	RoleRecord            = "role"             // the node took a role, such as leader (Op.Value: Role)
 	CrashRecord           = "crash"            // the node's process ended (Op.Value: Crash)
 	RestartRecord         = "restart"          // the node's process started again (Op.Value: Restart)
@@ -136,3 +137,6 @@ func Stalls(h History) (total time.Duration, times int) {
 	}
 	return total, times
 }
+
+// ClientSilent is the error of an operation that a client program did not answer in time.
+const ClientSilent = "no answer from the client program"

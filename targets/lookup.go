@@ -181,10 +181,13 @@ func (t Target) CheckKinds() error {
 	return errors.Join(errs...)
 }
 
-// LogPatterns returns the patterns of log lines that no healthy node writes: those for all targets,
+// LogPatterns returns the patterns of log lines that no healthy node writes: those for torture's nodes,
 // followed by the target's own. The error names each expression in Logs that does not compile.
 func (t Target) LogPatterns() ([]*regexp.Regexp, error) {
 	patterns := slices.Clone(health.LogPatterns)
+	if t.System != nil { // a healthy etcd, for example, logs its settings for "corrupt-check"
+		patterns = nil
+	}
 	var errs []error
 	for _, text := range t.Logs {
 		p, err := regexp.Compile(text)

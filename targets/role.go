@@ -207,7 +207,7 @@ func (t Target) CheckRoles() error {
 				wrong("role %s names %q twice in Plays", r.Name, p)
 			}
 		}
-		if r.New == nil {
+		if r.New == nil && t.System == nil {
 			wrong("role %s has no New. Set New to a function that returns a node", r.Name)
 		}
 		if r.Count < 1 {

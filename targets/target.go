@@ -12,6 +12,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/system"
 )
 
 // Target is a system under test: the implementation of a pattern, such as raft, with what
@@ -24,12 +25,21 @@ type Target struct {
 	// numbered in this order.
 	Nodes []Role
 
+	// System declares the containers of a system that was not written for torture, one for
+	// each node of Params.Cast. Such a target runs only in containers, and its roles have no
+	// New. Its nodes play the role Primary while their probe Leader succeeds.
+	System func(Params) system.System
+	// Connect returns a client of the System. A client program can take its place.
+	Connect system.Connect
+	// Findings are published defects of the System.
+	Findings []Published
+
 	Messages node.Codec // codec of the messages between nodes
 	Traffic  Traffic
 	// Traffics are other limits for clusters whose flags select another algorithm.
 	Traffics []FlaggedTraffic
 	// Logs are regular expressions of log lines that no healthy node writes. They add to
-	// health.LogPatterns, which apply to all targets.
+	// health.LogPatterns, which apply to all targets without a System.
 	Logs  []string
 	Flags []Flag
 
@@ -39,6 +49,7 @@ type Target struct {
 
 	// Timeout returns how long clients wait for an answer, for a target whose operations take
 	// long. It applies if it is longer than the default of the world. nil: the default does.
+	// For a System it always applies.
 	Timeout func(node.Options) time.Duration
 
 	// Apart has other defaults of flags for distant regions, by the value of --latency: a node that
@@ -137,11 +148,16 @@ func (p Params) KeyDist(own gen.KeyDist) gen.KeyDist {
 // Workload is what clients do with a target, and the checker of the result.
 type Workload struct {
 	Name, Doc string
+	// Requests describe the operations. A client program can serve only a workload that has them.
+	Requests []system.Request
 	// Ops returns the operations of the clients until the run ends. It does not limit their rate.
 	Ops func(Params) gen.Generator
 	// Final returns the operations that a node must answer at the end of the run, after
 	// all faults, in this order. A node is excused only if it is down or has left the
 	// cluster. If Final is nil, the recovery of nodes is not checked.
+	//
+	// A System needs Final, and its first operation must change nothing. That operation must
+	// also succeed once before the run begins, which is not recorded.
 	Final func(p Params, node string) []FinalOp
 	// Checker judges the target's guarantees. Each run is also judged by the checkers that apply to
 	// every target, such as panics and stats.

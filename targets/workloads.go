@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
 )
 
 // The workloads of the objects in kit.Objects. Their checkers expect the guarantees of a
@@ -32,17 +33,18 @@ func Registers(perKey int) Workload {
 // CAS returns the workload cas: reads, writes and compare-and-set, with few values that
 // repeat. After perKey operations, a fresh register replaces the old one. 0 means never.
 func CAS(perKey int) Workload {
-	return registers("cas", "reads, writes and compare-and-set of a few registers; values repeat", func(k gen.KeyDist) gen.Generator { return repeating(few, gen.CAS(k, perKey)) })
+	return registers("cas", "reads, writes and compare-and-set of a few registers; values repeat", func(k gen.KeyDist) gen.Generator { return repeating(few, gen.CAS(k, perKey)) }, casRequest)
 }
 
 // registers returns a workload of linearizable registers, with the given name and operations.
-func registers(name, doc string, ops func(gen.KeyDist) gen.Generator) Workload {
+// more are its requests besides read and write.
+func registers(name, doc string, ops func(gen.KeyDist) gen.Generator, more ...system.Request) Workload {
 	var reads []gen.Op
 	for k := range objects {
 		reads = append(reads, gen.Op{F: "read", Key: json.RawMessage(fmt.Sprintf(`"k%d"`, k))})
 	}
 	return Workload{
-		Name: name, Doc: doc,
+		Name: name, Doc: doc, Requests: append([]system.Request{readRequest, writeRequest}, more...),
 		Ops:   func(p Params) gen.Generator { return ops(p.KeyDist(gen.Uniform(objects))) },
 		Final: Asked(reads...),
 	}.judged(func() checker.Checker {
@@ -54,7 +56,7 @@ func registers(name, doc string, ops func(gen.KeyDist) gen.Generator) Workload {
 // to 1.
 func Set(reads float64) Workload {
 	return Workload{
-		Name: "set", Doc: "adds numbers to one set, and sometimes reads all of it",
+		Name: "set", Doc: "adds numbers to one set, and sometimes reads all of it", Requests: setRequests,
 		Ops:   func(Params) gen.Generator { return gen.Sets(reads) },
 		Final: Asked(gen.Op{F: "read"}),
 	}.judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Linearizable: true}) })
@@ -65,7 +67,7 @@ func Set(reads float64) Workload {
 // replaces the old one.
 func Appends(own gen.KeyDist, perKey int) Workload {
 	return Workload{
-		Name: "append", Doc: "transactions that append to lists and read them",
+		Name: "append", Doc: "transactions that append to lists and read them", Requests: []system.Request{txnRequest},
 		Ops:   func(p Params) gen.Generator { return gen.Appends(p.KeyDist(own), perKey) },
 		Final: Asked(gen.Op{F: "txn", Value: json.RawMessage(`[["r",0,null],["r",1,null],["r",2,null],["r",3,null],["r",4,null]]`)}),
 	}.judged(func() checker.Checker { return txn.Appends(txn.AppendsOptions{EachList: true}) })

@@ -1,0 +1,95 @@
+package system
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// Client performs the operations of one process at one node, one at a time. After an
+// operation of unknown outcome it is closed, and the next process gets a new one.
+type Client interface {
+	// Do sends op at most once, and returns when ctx ends at the latest. The result is
+	// encoded as JSON; an operation without a result returns op.Value.
+	//
+	// An error of type NoEffect means that op has not taken effect, and never will. An
+	// error that wraps ErrBroken ends the run. After any other error the outcome is unknown.
+	Do(ctx context.Context, op histories.Op) (result any, err error)
+	Close() error
+}
+
+// Connect returns a new client. It must not need the node, which may be down: Client.Do
+// opens connections. An error ends the run as a failure of the harness. ctx limits only
+// the call.
+type Connect func(ctx context.Context, e Endpoint) (Client, error)
+
+// Endpoint is the node at which a client works.
+type Endpoint struct {
+	Node     string            // such as n2
+	Address  string            // host:port at which torture reaches Node.Port
+	Nodes    map[string]string // addresses of all nodes, by name, host name and alias
+	Workload string
+	Flags    map[string]string // of the target
+}
+
+// NoEffect is the error of an operation that has not taken effect, and never will.
+type NoEffect string
+
+func (e NoEffect) Error() string { return string(e) }
+
+// Errors that checkers understand.
+const (
+	// Mismatch is the answer to a compare-and-set that found another value.
+	Mismatch NoEffect = "mismatch"
+	// NotLeader is the answer of a healthy node that leaves operations to another one.
+	NotLeader NoEffect = "not-leader"
+)
+
+// ErrBroken marks a defect of the client itself. The run then has no verdict.
+var ErrBroken = errors.New("the client is broken")
+
+// ErrSilent is the error of a client program that did not answer in time. The cause may be
+// the node or the program, so no checker holds it against the node.
+var ErrSilent = errors.New(histories.ClientSilent)
+
+// Complete returns the completion of the invocation op, given the results of Client.Do. The
+// error wraps ErrBroken if the client is broken; the outcome is then unknown.
+func Complete(op histories.Op, result any, err error) (histories.Op, error) {
+	op.Lamport = 0
+	if err == nil {
+		var value []byte
+		if value, err = json.Marshal(result); err == nil {
+			op.Type, op.Value = histories.OK, value
+			return op, nil
+		}
+		err = fmt.Errorf("%w: its result of %s is not JSON: %w", ErrBroken, op.F, err)
+	}
+	op.Type, op.Error = histories.Info, err.Error()
+	var none NoEffect
+	switch {
+	case errors.Is(err, ErrBroken):
+		op.Error = ErrBroken.Error()
+		return op, err
+	case errors.As(err, &none):
+		op.Type, op.Error = histories.Fail, string(none)
+	case errors.Is(err, context.DeadlineExceeded):
+		op.Error = "timeout"
+	}
+	return op, nil
+}
+
+// Request describes one kind of operation of a workload, for the authors of clients.
+type Request struct {
+	F     string          `json:"f"`
+	Doc   string          `json:"doc"`
+	Key   json.RawMessage `json:"key,omitempty"`   // an example; nil: the operation has no key
+	Value json.RawMessage `json:"value,omitempty"` // an example; nil: the operation has no argument
+	// Results are examples of the result, at least one of each possible JSON type. If there
+	// are none, the operation has no result.
+	Results []json.RawMessage `json:"results,omitempty"`
+	// Refusals are errors that answer the request, such as Mismatch.
+	Refusals []NoEffect `json:"refusals,omitempty"`
+}

@@ -1,0 +1,24 @@
+package system
+
+// Writeback is a model of a disk: it says which unsynced writes survive a power loss. In all
+// models, files and directories are created, renamed and removed durably at once.
+type Writeback string
+
+// The models of a disk.
+const (
+	WritebackNone    Writeback = "none"    // no unsynced write survives
+	WritebackOrdered Writeback = "ordered" // a random prefix of each file's unsynced writes survives
+	WritebackPages   Writeback = "pages"   // each unsynced page survives at random
+)
+
+// Writebacks lists the models, the default first.
+var Writebacks = []Writeback{WritebackNone, WritebackOrdered, WritebackPages}
+
+// Doc returns the effect of a power loss under w, or "" if w is not a model.
+func (w Writeback) Doc() string {
+	return map[Writeback]string{
+		WritebackNone:    "no unsynced write survives",
+		WritebackOrdered: "a random prefix of each file's unsynced writes survives",
+		WritebackPages:   "each unsynced page survives at random",
+	}[w]
+}

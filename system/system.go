@@ -1,0 +1,150 @@
+// Package system declares a system that was not written for torture: a container for each
+// node, probes in the system's own protocol, and clients. A declaration is plain data. A
+// compose file fills it as well as Go code does, and a run's directory keeps it.
+package system
+
+import (
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// System is one cluster of a system, with all of its settings decided.
+type System struct {
+	Name  string `json:"name"`
+	Nodes []Node `json:"nodes"` // n1, n2, …; nodes of one role are adjacent
+	// Client is the program that performs the operations. If it is nil, the target's own
+	// client does.
+	Client *Program `json:"client,omitempty"`
+}
+
+// Node is the container of one node. Besides Env, its process has the variables TORTURE_NODE,
+// with Name, and TORTURE_NODES, with the names of all nodes between commas.
+type Node struct {
+	Name     string   `json:"name"`               // n1, n2, …; all nodes resolve it
+	Role     string   `json:"role"`               // declared role, such as the service of a compose file
+	Hostname string   `json:"hostname,omitempty"` // "": Name
+	Aliases  []string `json:"aliases,omitempty"`  // further names that all nodes resolve
+
+	Image      Image    `json:"image"`
+	Entrypoint []string `json:"entrypoint,omitzero"` // nil: that of the image; empty: none
+	Command    []string `json:"command,omitempty"`   // nil: that of the image
+	Env        []string `json:"env,omitempty"`       // NAME=value
+	WorkingDir string   `json:"working-dir,omitempty"`
+	User       string   `json:"user,omitempty"` // "": that of the image
+	Init       bool     `json:"init,omitempty"` // the engine's init process forwards signals
+
+	// Files are copied into the container before its first start.
+	Files []File `json:"files,omitempty"`
+	// Data are the directories in which the node keeps its state, besides the volumes of
+	// its image. A power loss discards unsynced writes there, and only there. Every user
+	// may write to one that the image does not have.
+	Data []string `json:"data,omitempty"`
+	// Scratch are directories that are empty at each start.
+	Scratch []string `json:"scratch,omitempty"`
+
+	// Port is the TCP port for clients. 0 stands for the only port that the image exposes.
+	Port uint16 `json:"port,omitempty"`
+	// Internal means that no operation is addressed to the node. Faults still strike it.
+	Internal bool `json:"internal,omitempty"`
+
+	// Alive succeeds whenever the node's process runs, with or without a quorum. It
+	// verifies faults and their cures. It has no Exec.
+	Alive Probe `json:"alive,omitzero"`
+	// Ready succeeds once the node serves. It is awaited only before the run begins.
+	Ready *Probe `json:"ready,omitempty"`
+	// Leader succeeds while the node considers itself the leader. It is polled, for
+	// --aim and for reports; no checker relies on it. It has no Exec.
+	Leader *Probe `json:"leader,omitempty"`
+
+	After []Dependency `json:"after,omitempty"` // conditions for the first start
+	// Restart means that the process may end by itself, and is started again. Otherwise
+	// such an end is an anomaly.
+	Restart    bool               `json:"restart,omitempty"`
+	StopSignal string             `json:"stop-signal,omitempty"` // "": that of the image, else SIGTERM
+	Grace      histories.Duration `json:"grace,omitempty"`       // time to end after StopSignal; 0: DefaultGrace
+	Boot       histories.Duration `json:"boot,omitempty"`        // time from a start until the probes succeed; 0: DefaultBoot
+}
+
+// Defaults of Node.Grace and Node.Boot.
+const (
+	DefaultGrace = 10 * time.Second
+	DefaultBoot  = 30 * time.Second
+)
+
+// Dependency is a node that must have started before another one starts.
+type Dependency struct {
+	Node  string `json:"node"`
+	Ready bool   `json:"ready,omitempty"` // its probes Alive and Ready must have succeeded too
+}
+
+// File is a file or a directory in a container. It belongs to root.
+type File struct {
+	Path    string `json:"path"`           // absolute; that of a directory ends with a slash
+	Mode    uint32 `json:"mode,omitempty"` // permissions; 0: 0644, and 0755 for a directory
+	Content Bytes  `json:"content,omitempty"`
+}
+
+// Probe is a question to a node in the system's own protocol. At most one of Path, Send and
+// Exec is set. Without any, the probe only opens a TCP connection.
+type Probe struct {
+	Port uint16   `json:"port,omitempty"` // 0: Node.Port
+	Path string   `json:"path,omitempty"` // of an HTTP GET, which must have a status 2xx
+	Send Bytes    `json:"send,omitempty"` // sent over a new TCP connection, which must answer
+	Exec []string `json:"exec,omitempty"` // command in the node's container, which must exit with 0
+	Want Bytes    `json:"want,omitempty"` // part of the answer to Path or Send
+}
+
+// Speaks reports whether the node's process must answer p. Otherwise its kernel does, even
+// for a paused process.
+func (p Probe) Speaks() bool { return p.Path != "" || p.Send != "" || p.Want != "" }
+
+// Image is the image of a container. It is the first of these that can be had: the engine's
+// image ID, the engine's image Ref, Ref from a registry, or a build of Recipe.
+type Image struct {
+	Ref    string  `json:"ref,omitempty"`
+	Recipe *Recipe `json:"recipe,omitempty"`
+	ID     string  `json:"id,omitempty"` // of the image that a run has used
+}
+
+// Recipe builds an image without a registry, from a Go module or from Debian packages. The
+// image has no entry point and no command. It has a writable /tmp, and the usual PATH.
+type Recipe struct {
+	// Module and Version name a Go module. Package is the import path of its command, which
+	// becomes the static executable /usr/local/bin/Binary.
+	Module  string `json:"module,omitempty"`
+	Version string `json:"version,omitempty"`
+	Package string `json:"package,omitempty"` // "": Module
+	Binary  string `json:"binary,omitempty"`
+
+	// Suite is a release of Debian, such as bookworm. The image has its Packages with their
+	// dependencies, sh and coreutils. It has the users root and app, whose id is 1000.
+	Suite    string   `json:"suite,omitempty"`
+	Packages []string `json:"packages,omitempty"`
+}
+
+// Program is a client program, which runs on torture's own machine.
+type Program struct {
+	Command string `json:"command"` // for the shell
+	Dir     string `json:"dir"`     // working directory
+}
+
+// Node returns the node with that name, and whether there is one.
+func (s System) Node(name string) (Node, bool) {
+	i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.Name == name })
+	if i < 0 {
+		return Node{}, false
+	}
+	return s.Nodes[i], true
+}
+
+// Serving returns the names of the nodes to which operations are addressed.
+func (s System) Serving() (names []string) {
+	for _, n := range s.Nodes {
+		if !n.Internal {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
