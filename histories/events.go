@@ -79,6 +79,8 @@ const (
 	CrashPanic    = "panic"    // the node's code panicked
 	CrashExternal = "external" // something other than torture ended the process
 	CrashOOM      = "oom"      // the process ran out of memory
+	// CrashSupervised is the end of a process whose declaration allows it to end. It is restarted.
+	CrashSupervised = "supervised"
 )
 
 // Restart says how often a node's process has started since the run began, including this

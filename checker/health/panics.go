@@ -17,6 +17,7 @@ import (
 // crash {"kind"}. The kind of a crash is one of
 //
 //	kill, power, stop  a fault ended the node
+//	supervised         the node may end by itself, and is restarted
 //	panic              the node panicked
 //	external, oom      something outside the run ended the node: the verdict is Unknown
 //	other kinds        the node crashed for an unknown reason
@@ -43,7 +44,7 @@ func Panics() checker.Checker {
 					kind = strings.Trim(string(raw), `"`)
 				}
 				switch kind {
-				case "", "kill", "power", "stop":
+				case "", "kill", "power", "stop", histories.CrashSupervised:
 				case histories.CrashPanic:
 					if !reported[op.Process] {
 						f.Addf("node-panic", []int{i}, "op %d: %s panicked", i, op.Process)
