@@ -1,0 +1,48 @@
+package images
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+
+	"github.com/docker/docker/client"
+)
+
+// withoutTimeout returns a client of the same engine that waits for answers as long as their
+// contexts allow. The engine begins its answer to an import only after unpacking all files.
+func withoutTimeout(cli *client.Client) (*client.Client, error) {
+	dial := cli.Dialer() // includes TLS
+	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }}
+	return client.NewClientWithOpts(
+		client.WithHost(cli.DaemonHost()),
+		client.WithHTTPClient(&http.Client{Transport: transport, CheckRedirect: client.CheckRedirect}),
+		client.WithVersion(cli.ClientVersion()),
+	)
+}
+
+// A message is a line of the engine's answer to a pull or an import.
+type message struct {
+	ID, Status, Error string
+	ProgressDetail    struct{ Current, Total int64 }
+}
+
+// readMessages calls each for the messages of an answer, and closes it. It returns the error
+// that the answer contains, if any.
+func readMessages(answer io.ReadCloser, each func(message)) error {
+	defer answer.Close()
+	for d := json.NewDecoder(answer); ; {
+		var m message
+		switch err := d.Decode(&m); {
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return err
+		case m.Error != "":
+			return errors.New(m.Error)
+		}
+		each(m)
+	}
+}
