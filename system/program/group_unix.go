@@ -1,0 +1,37 @@
+//go:build unix
+
+package program
+
+import (
+	"os/exec"
+	"syscall"
+)
+
+func shell(command string) *exec.Cmd { return exec.Command("/bin/sh", "-c", command) }
+
+// startGroup starts cmd in a new process group, and returns a function that kills the group.
+//
+// The group's leader is a guard, which reads a pipe from torture. If torture dies, the pipe
+// ends, and the guard kills the group. No other group can get its id until the guard is reaped.
+func startGroup(cmd *exec.Cmd) (kill func(), err error) {
+	guard := shell(`trap "" HUP INT TERM; read line; kill -s KILL 0`)
+	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	pipe, err := guard.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := guard.Start(); err != nil {
+		return nil, err
+	}
+	kill = func() {
+		syscall.Kill(-guard.Process.Pid, syscall.SIGKILL)
+		pipe.Close()
+		guard.Wait()
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: guard.Process.Pid}
+	if err := cmd.Start(); err != nil {
+		kill()
+		return nil, err
+	}
+	return kill, nil
+}

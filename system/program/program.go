@@ -1,0 +1,176 @@
+// Package program runs clients that are programs in any language. A program reads one request
+// a line from stdin, and writes one answer a line to stdout. docs/clients.md has the protocol.
+package program
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
+)
+
+// grace is the time after a deadline in which a program can report its own timeout.
+const grace = 500 * time.Millisecond
+
+const (
+	adviceFlush = "Answer each request with one line, and flush stdout after it"
+	adviceLog   = "Print one JSON object for each request, and log to stderr"
+)
+
+// Connect returns a function that starts one process of p for each client. requests are those
+// of the workload. stderr opens the log of a process, which its client closes; nil keeps no log.
+//
+// A client's Close returns an error that wraps system.ErrBroken if a surplus line is left.
+func Connect(p system.Program, requests []system.Request, stderr func(node string) (io.WriteCloser, error)) system.Connect {
+	return func(ctx context.Context, e system.Endpoint) (system.Client, error) {
+		to, err := destinationOf(e)
+		if err != nil {
+			return nil, err
+		}
+		c := &client{command: p.Command, requests: requests, to: to}
+		if stderr != nil {
+			if c.log.file, err = stderr(e.Node); err != nil {
+				return nil, fmt.Errorf("opening the log of the client at %s: %w", e.Node, err)
+			}
+		}
+		if c.process, err = start(p, &c.log); err != nil {
+			c.log.close()
+			return nil, fmt.Errorf("%w: %q cannot start in directory %q: %w", system.ErrBroken, p.Command, p.Dir, err)
+		}
+		if err := c.greet(ctx, e); err != nil {
+			return nil, err
+		}
+		return c, nil
+	}
+}
+
+type client struct {
+	command  string
+	requests []system.Request
+	to       destination
+	process  *process
+	log      log
+	last     []byte // the latest request
+}
+
+// greet waits until the program reads requests. After an error the process has ended.
+func (c *client) greet(ctx context.Context, e system.Endpoint) error {
+	line, err := c.exchange(ctx, hello{"hello", c.to, e.Nodes, e.Workload}, 0)
+	switch {
+	case errors.Is(err, system.ErrSilent) && errors.Is(ctx.Err(), context.Canceled):
+		return fmt.Errorf("starting the client at %s: %w", e.Node, ctx.Err())
+	case errors.Is(err, system.ErrSilent):
+		return c.broken("did not answer hello. "+adviceFlush, line)
+	case err != nil:
+		return err
+	}
+	if _, err := object(line); err != nil {
+		return c.broken(err.Error(), line)
+	}
+	return nil
+}
+
+func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
+	i := slices.IndexFunc(c.requests, func(r system.Request) bool { return r.F == op.F })
+	if i < 0 {
+		return nil, fmt.Errorf("%w: the workload declares no request %q. Add it to the workload's Requests", system.ErrBroken, op.F)
+	}
+	if err := c.surplus(); err != nil {
+		return nil, err
+	}
+	line, err := c.exchange(ctx, request{op.F, op.Key, op.Value, int(op.Process), c.to, secondsLeft(ctx)}, grace)
+	if err != nil {
+		return nil, err
+	}
+	a, err := parse(line, c.requests[i])
+	if err != nil {
+		return nil, c.broken(err.Error(), line)
+	}
+	if err := c.surplus(); err != nil {
+		return nil, err
+	}
+	return a.outcome(op)
+}
+
+func (c *client) Close() error {
+	err := c.surplus()
+	c.process.stop()
+	return errors.Join(err, c.log.close())
+}
+
+// exchange sends a message and returns the next line. It waits until late after the deadline
+// of ctx. After an error the process has ended.
+func (c *client) exchange(ctx context.Context, message any, late time.Duration) ([]byte, error) {
+	text, err := json.Marshal(message)
+	if err != nil {
+		return nil, c.broken("cannot be sent its next request: "+err.Error(), nil)
+	}
+	c.last = text
+	// A program that does not read would block the write. One that has ended shows below.
+	go c.process.stdin.Write(append(slices.Clip(text), '\n'))
+	done := ctx.Done()
+	var expired <-chan time.Time
+	for {
+		select {
+		case line, open := <-c.process.lines:
+			if !open {
+				return nil, c.ended()
+			}
+			return line, nil
+		case <-done:
+			if errors.Is(ctx.Err(), context.Canceled) {
+				late = 0
+			}
+			done, expired = nil, time.After(late)
+		case <-expired:
+			c.process.stop()
+			return nil, system.ErrSilent
+		}
+	}
+}
+
+// surplus returns an error if the program has printed a line that no request awaits.
+func (c *client) surplus() error {
+	select {
+	case line, open := <-c.process.lines:
+		if open {
+			return c.broken("printed a surplus line. "+adviceLog, line)
+		}
+	default:
+	}
+	return nil
+}
+
+// ended returns the error of a program whose output has ended.
+func (c *client) ended() error {
+	c.process.stop()
+	if errors.Is(c.process.readErr, bufio.ErrTooLong) {
+		return c.broken(fmt.Sprintf("printed a line of more than %d MiB. %s", lineMax>>20, adviceLog), nil)
+	}
+	advice := `Read requests until stdin ends, and answer errors with the type "info"`
+	state := c.process.cmd.ProcessState
+	if code := state.ExitCode(); code == 126 || code == 127 {
+		advice = "Check that the command can be run in a shell"
+	}
+	return c.broken(fmt.Sprintf("ended without an answer (%v). %s", state, advice), nil)
+}
+
+// broken ends the process, and returns an error with the request, the line and the end of stderr.
+func (c *client) broken(what string, line []byte) error {
+	c.process.stop()
+	details := "\n  request: " + excerpt(c.last)
+	if line != nil {
+		details += "\n  stdout:  " + excerpt(line)
+	}
+	for _, line := range c.log.lines() {
+		details += "\n  stderr:  " + excerpt(line)
+	}
+	return fmt.Errorf("%w: %q at %s %s%s", system.ErrBroken, c.command, c.to.Node, what, details)
+}
