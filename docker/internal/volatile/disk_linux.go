@@ -1,0 +1,152 @@
+package volatile
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+
+	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
+
+	"github.com/torture-harness/torture/system"
+)
+
+// Disk is a mounted file system. Its methods may be called concurrently.
+type Disk struct {
+	backing, at string
+	model       system.Writeback
+
+	mu     sync.Mutex
+	rand   *rand.Rand
+	fs     *fileSystem  // of the latest mount
+	server *fuse.Server // nil while unmounted
+}
+
+// Loss is the effect of a power loss. Lost and Kept add up to what Unsynced returned before.
+type Loss struct {
+	Files      int   // files that lost bytes
+	Lost, Kept int64 // unsynced bytes
+}
+
+// Mount shows the directory backing at the directory at. The content of backing counts as synced.
+// Until Close, others may read backing but must not change it.
+//
+// The process needs /dev/fuse, /proc, and the capabilities SYS_ADMIN, DAC_OVERRIDE, CHOWN, FOWNER
+// and FSETID. It should not use at itself: killed while it waits for its own answer, it never exits.
+func Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
+	if model.Doc() == "" {
+		return nil, fmt.Errorf("mount %s: writeback is %q, want one of %v", at, model, system.Writebacks)
+	}
+	d := &Disk{backing: backing, at: at, model: model, rand: rand.New(rand.NewPCG(seed, 0))}
+	if err := d.mount(); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// PowerLoss undoes the unsynced changes that the model loses, and mounts the disk anew. Descriptors
+// and bind mounts from before are dead afterwards. After an error the disk is unusable.
+func (d *Disk) PowerLoss() (Loss, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.server == nil {
+		return Loss{}, fmt.Errorf("power loss at %s: the disk is closed", d.at)
+	}
+	if err := d.unmount(); err != nil {
+		return Loss{}, err
+	}
+	inodes := d.fs.stop()
+	defer closeAll(inodes)
+	var loss Loss
+	for _, n := range inodes {
+		if !n.atStake() {
+			continue
+		}
+		lost, err := n.lose(d.rand)
+		if err != nil {
+			return Loss{}, fmt.Errorf("power loss at %s: restore %s: %w", d.at, n.name(), err)
+		}
+		if lost > 0 {
+			loss.Files++
+		}
+		loss.Lost += lost
+		loss.Kept += n.unsynced() - lost
+	}
+	return loss, d.mount()
+}
+
+// Unsynced returns the bytes written to files or cut from them since their last fsync. A byte that
+// was written twice counts twice. Removed files do not count.
+func (d *Disk) Unsynced() (bytes int64) {
+	d.each(func(n *inode) {
+		if n.atStake() {
+			bytes += n.unsynced()
+		}
+	})
+	return bytes
+}
+
+// Sync makes the content of the backing directory durable, as after a long idle time.
+func (d *Disk) Sync() { d.each((*inode).sync) }
+
+// Close unmounts the disk, even if it is in use. The backing directory keeps unsynced data.
+func (d *Disk) Close() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.server == nil {
+		return nil
+	}
+	err := d.unmount()
+	closeAll(d.fs.stop())
+	return err
+}
+
+func (d *Disk) each(visit func(*inode)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.fs.mu.Lock()
+	defer d.fs.mu.Unlock()
+	for _, n := range d.fs.byID {
+		visit(n)
+	}
+}
+
+func (d *Disk) mount() error {
+	fs, err := newFileSystem(d.backing, d.model)
+	if err != nil {
+		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
+	}
+	server, err := fuse.NewServer(fs, d.at, &fuse.MountOptions{
+		Name:                     "volatile",
+		DirectMountStrict:        true,
+		AllowOther:               true,
+		Options:                  []string{"default_permissions"},
+		MaxBackground:            12,
+		ExplicitDataCacheControl: true,
+		DisableXAttrs:            true,
+		DisableReadDirPlus:       true,
+		DisableSplice:            true,
+	})
+	if err != nil {
+		closeAll(fs.stop())
+		return fmt.Errorf("mount %s: %w (needs that directory, /dev/fuse and CAP_SYS_ADMIN)", d.at, err)
+	}
+	go server.Serve()
+	d.fs, d.server = fs, server
+	return nil
+}
+
+// unmount ends the server by MNT_FORCE, even if another namespace still has the mount. A user
+// namespace may forbid that flag; the server then ends with the last user of the mount.
+func (d *Disk) unmount() error {
+	err := unix.Unmount(d.at, unix.MNT_DETACH|unix.MNT_FORCE)
+	if errors.Is(err, unix.EPERM) {
+		err = unix.Unmount(d.at, unix.MNT_DETACH)
+	}
+	if err != nil {
+		return fmt.Errorf("unmount %s: %w", d.at, err)
+	}
+	d.server = nil
+	return nil
+}

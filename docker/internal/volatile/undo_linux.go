@@ -1,0 +1,265 @@
+package volatile
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/torture-harness/torture/system"
+)
+
+const (
+	pageSize  = 4096
+	punchHole = unix.FALLOC_FL_PUNCH_HOLE | unix.FALLOC_FL_KEEP_SIZE
+
+	// recordsMax bounds the log of a file that is never synced. Older changes become durable,
+	// which the ordered model permits.
+	recordsMax = 1 << 14
+)
+
+// file is a backing file with its undo log.
+type file struct {
+	fd    int
+	model system.Writeback
+	log   []*record // oldest first: one a change in the ordered model, else at most one
+}
+
+// record restores an earlier state of a file.
+type record struct {
+	size  int64           // of the file in that state
+	pages map[int64]*page // changed since, by offset
+	bytes int64           // written or cut since
+}
+
+// page is the part of a record for one page.
+type page struct {
+	old   []byte // the earlier content, without trailing zeros
+	bytes int64  // written since
+	end   int64  // the size of the file that these writes need
+}
+
+func (f *file) sync() { f.log = nil }
+
+func (f *file) unsynced() (bytes int64) {
+	for _, r := range f.log {
+		bytes += r.bytes
+	}
+	return bytes
+}
+
+func (f *file) size() (int64, error) { return unix.Seek(f.fd, 0, io.SeekEnd) }
+
+// begin returns the record for the next change, and the current size.
+func (f *file) begin() (*record, int64, error) {
+	size, err := f.size()
+	if err != nil {
+		return nil, 0, err
+	}
+	if len(f.log) == recordsMax {
+		f.log[0], f.log = nil, f.log[1:]
+	}
+	if len(f.log) == 0 || f.model == system.WritebackOrdered {
+		f.log = append(f.log, &record{size: size, pages: map[int64]*page{}})
+	}
+	return f.log[len(f.log)-1], size, nil
+}
+
+// save adds the pages of a range to r, unless r has them.
+func (f *file) save(r *record, from, to int64) error {
+	var buf, zeros [pageSize]byte
+	for at := from - from%pageSize; at < to; at += pageSize {
+		if r.pages[at] != nil {
+			continue
+		}
+		p := &page{}
+		if at < r.size {
+			n, err := unix.Pread(f.fd, buf[:], at)
+			if err != nil {
+				return err
+			}
+			if !bytes.Equal(buf[:n], zeros[:n]) {
+				p.old = bytes.Clone(bytes.TrimRight(buf[:n], "\x00"))
+			}
+		}
+		r.pages[at] = p
+	}
+	return nil
+}
+
+// saveTail saves the pages from an offset on. It skips holes, which may be terabytes long.
+func (f *file) saveTail(r *record, from int64) error {
+	for from < r.size {
+		data, err := unix.Seek(f.fd, from, unix.SEEK_DATA)
+		if errors.Is(err, unix.ENXIO) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		if from, err = unix.Seek(f.fd, data, unix.SEEK_HOLE); err != nil {
+			return err
+		}
+		if err := f.save(r, data, from); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// wrote counts a write to saved pages.
+func (r *record) wrote(from, to int64) {
+	r.bytes += to - from
+	for from < to {
+		at := from - from%pageSize
+		p, end := r.pages[at], min(to, at+pageSize)
+		p.bytes += end - from
+		p.end = max(p.end, end)
+		from = end
+	}
+}
+
+// resize truncates the earlier state too, which makes a truncation durable.
+func (r *record) resize(size int64) {
+	r.size = size
+	for at, p := range r.pages {
+		p.old = p.old[:min(int64(len(p.old)), max(size-at, 0))]
+		p.end = 0
+	}
+}
+
+func (f *file) write(data []byte, at int64) (int64, error) {
+	r, _, err := f.begin()
+	if err != nil {
+		return 0, err
+	}
+	if err := f.save(r, at, at+int64(len(data))); err != nil {
+		return 0, err
+	}
+	n, err := f.pwrite(data, at)
+	r.wrote(at, at+n)
+	return n, err
+}
+
+// punch makes a hole, which the log takes for a write of zeros.
+func (f *file) punch(from, to int64) error {
+	r, size, err := f.begin()
+	if err != nil {
+		return err
+	}
+	end := max(from, min(to, size))
+	if err := f.save(r, from, end); err != nil {
+		return err
+	}
+	if err := f.fallocate(punchHole, from, to); err != nil {
+		return err
+	}
+	r.wrote(from, end)
+	return nil
+}
+
+func (f *file) truncate(to int64) error {
+	r, size, err := f.begin()
+	if err != nil {
+		return err
+	}
+	durable := f.model == system.WritebackPages
+	if !durable {
+		if err := f.saveTail(r, to); err != nil {
+			return err
+		}
+	}
+	if err := unix.Ftruncate(f.fd, to); err != nil {
+		return err
+	}
+	r.bytes += max(size-to, 0)
+	if durable {
+		r.resize(to)
+	}
+	return nil
+}
+
+func (f *file) allocate(from, to int64) error {
+	if err := f.fallocate(unix.FALLOC_FL_KEEP_SIZE, from, to); err != nil {
+		return err
+	}
+	if size, err := f.size(); err != nil || size >= to {
+		return err
+	}
+	return f.truncate(to)
+}
+
+// lose undoes the changes that the model loses, and returns their bytes.
+func (f *file) lose(rand *rand.Rand) (lost int64, err error) {
+	undo := f.log
+	switch f.model {
+	case system.WritebackOrdered:
+		undo = undo[rand.IntN(len(undo)+1):]
+	case system.WritebackPages:
+		undo = []*record{undo[0].half(rand)}
+	}
+	for _, r := range slices.Backward(undo) {
+		if err := f.restore(r); err != nil {
+			return 0, err
+		}
+		lost += r.bytes
+	}
+	return lost, nil
+}
+
+// half returns a record that restores each page of r with probability ½.
+func (r *record) half(rand *rand.Rand) *record {
+	half := &record{size: r.size, pages: map[int64]*page{}}
+	for _, at := range slices.Sorted(maps.Keys(r.pages)) {
+		if p := r.pages[at]; rand.IntN(2) == 0 {
+			half.pages[at] = p
+			half.bytes += p.bytes
+		} else {
+			half.size = max(half.size, p.end)
+		}
+	}
+	return half
+}
+
+func (f *file) restore(r *record) error {
+	if err := unix.Ftruncate(f.fd, r.size); err != nil {
+		return err
+	}
+	for at, p := range r.pages {
+		if at >= r.size {
+			continue
+		}
+		if err := f.fallocate(punchHole, at, at+pageSize); err != nil {
+			return err
+		}
+		if _, err := f.pwrite(p.old, at); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pwrite writes all of data, or returns the reason for a short write.
+func (f *file) pwrite(data []byte, at int64) (done int64, err error) {
+	for done < int64(len(data)) {
+		n, err := unix.Pwrite(f.fd, data[done:], at+done)
+		if err != nil {
+			return done, err
+		}
+		done += int64(n)
+	}
+	return done, nil
+}
+
+// fallocate retries, because tmpfs may give up at any signal, and Go preempts by signals.
+func (f *file) fallocate(mode uint32, from, to int64) error {
+	for {
+		if err := unix.Fallocate(f.fd, mode, from, to-from); !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
+}
