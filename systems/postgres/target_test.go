@@ -1,0 +1,12 @@
+package postgres
+
+import (
+	"testing"
+
+	"github.com/torture-harness/torture/systems/internal/systemtest"
+)
+
+func TestDeclaration(t *testing.T) {
+	systemtest.Declaration(t, Target, "default", nil)
+	systemtest.Declaration(t, Target, "standby", map[string]string{"reads": "standby", "synchronous-commit": "local"})
+}

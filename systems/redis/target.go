@@ -1,0 +1,99 @@
+// Package redis declares Redis as a system under test: a primary with replicas, and optionally
+// a Sentinel beside each of them.
+package redis
+
+import (
+	"slices"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Target declares Redis to the harness: its containers, client, guarantees and findings.
+var Target = targets.Target{
+	Name:   "redis",
+	Doc:    "Redis 7.0: a primary with an append-only file and asynchronous replicas, which Sentinel can promote.",
+	Source: sentinelManual,
+	Nodes: []targets.Role{
+		{Name: "server", Doc: "keeps all data; n1 is the first primary", Count: 3, Grows: true, Min: 1, Plays: []string{primary}},
+	},
+	System:  declare,
+	Connect: connect,
+	Flags: []targets.Flag{
+		targets.Enum("failover", "reaction to a silent primary; Sentinel promotes a replica, otherwise clients wait", "off", "sentinel"),
+		targets.Enum("appendfsync", "when a server syncs its append-only file", "always", "everysec", "no"),
+	},
+	Route:     route,
+	Timeout:   func(node.Options) time.Duration { return 2 * time.Second },
+	Faults:    faultsExcept(),
+	Primary:   primary,
+	Answers:   []string{string(system.Mismatch), string(system.NotLeader)},
+	Workloads: []targets.Workload{atPrimary(targets.Registers(100)), atPrimary(targets.CAS(40)), atPrimary(targets.Set(0.05))},
+	Promises: slices.Concat(
+		promises("register", "linearizable per key"),
+		promises("cas", "linearizable per key"),
+		promises("set", "no acknowledged element is lost, and no read misses one"),
+	),
+	Findings: findings,
+}
+
+const primary = "primary"
+
+// failsOver reports whether Sentinel may replace the primary.
+func failsOver(p targets.Params) bool { return p.Options.Flag("failover") == "sentinel" }
+
+// faultsExcept returns the kinds of faults that the target offers, without some.
+func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
+	return slices.DeleteFunc(slices.Clone(targets.Misfortunes), func(k nemesis.Kind) bool {
+		return k == nemesis.Clock || slices.Contains(some, k)
+	})
+}
+
+// promises returns the conditions under which a guarantee holds. Sentinel has none: any
+// failover can lose writes, and a primary that is merely slow causes one.
+func promises(workload, guarantee string) []targets.Promise {
+	with := func(appendfsync string, under []nemesis.Kind) targets.Promise {
+		when := map[string]string{"failover": "off", "appendfsync": appendfsync}
+		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
+	}
+	return []targets.Promise{
+		with("always", faultsExcept()),
+		// During a slow sync, the server keeps acknowledged writes in its own memory.
+		with("everysec", faultsExcept(nemesis.Power, nemesis.Kill)),
+		with("no", faultsExcept(nemesis.Power)),
+	}
+}
+
+// atPrimary returns w with final reads that a replica may refuse.
+func atPrimary(w targets.Workload) targets.Workload {
+	reads := w.Final
+	w.Final = func(p targets.Params, node string) []targets.FinalOp {
+		all := reads(p, node)
+		if failsOver(p) || node != p.Nodes[0] {
+			for i := range all {
+				all[i].Refusal = string(system.NotLeader)
+			}
+		}
+		return all
+	}
+	return w
+}
+
+// route returns the rule that sends operations to the nodes that consider themselves primary.
+// After a failover there can be two.
+func route(p targets.Params) gen.Route {
+	return func(ctx gen.Context, _ gen.Op) string {
+		if !failsOver(p) {
+			return p.Nodes[0]
+		}
+		nodes := ctx.Playing(primary)
+		if len(nodes) == 0 {
+			nodes = p.Nodes
+		}
+		return nodes[ctx.Rand().IntN(len(nodes))]
+	}
+}

@@ -1,0 +1,12 @@
+package redis
+
+import (
+	"testing"
+
+	"github.com/torture-harness/torture/systems/internal/systemtest"
+)
+
+func TestDeclaration(t *testing.T) {
+	systemtest.Declaration(t, Target, "default", nil)
+	systemtest.Declaration(t, Target, "sentinel", map[string]string{"failover": "sentinel", "appendfsync": "everysec"})
+}
