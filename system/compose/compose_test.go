@@ -1,0 +1,82 @@
+package compose
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// enter makes a new directory "app" the working directory. It has the files of a txtar archive,
+// whose first part is compose.yaml. encode, unless it is nil, changes each file.
+func enter(t *testing.T, archive string, encode func(string) string) {
+	t.Setenv("COMPOSE_PROJECT_NAME", "")
+	t.Setenv("FROM_SHELL", "shell")
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	must(t, err)
+	dir = filepath.Join(dir, "app")
+	a := txtar.Parse([]byte(archive))
+	for _, f := range append(a.Files, txtar.File{Name: "compose.yaml", Data: a.Comment}) {
+		parent, name := filepath.Split(dir + "/" + f.Name)
+		must(t, os.MkdirAll(parent, 0o755))
+		must(t, os.Chmod(parent, 0o755))
+		if encode != nil {
+			f.Data = []byte(encode(string(f.Data)))
+		}
+		if name != "" {
+			must(t, os.WriteFile(parent+name, f.Data, 0o644))
+			must(t, os.Chmod(parent+name, 0o644))
+		}
+	}
+	t.Chdir(dir)
+}
+
+// read returns the nodes and notes of compose.yaml, or its mistakes.
+func read(t *testing.T) string {
+	dir, err := os.Getwd()
+	must(t, err)
+	s, notes, err := Read(t.Context(), "compose.yaml")
+	if err != nil {
+		return strings.ReplaceAll(err.Error(), dir, "DIR")
+	}
+	lines := []string{"system " + s.Name}
+	var target targets.Target
+	for i, n := range s.Nodes {
+		text, err := json.Marshal(n)
+		must(t, err)
+		lines = append(lines, string(text))
+		if i == 0 || n.Role != s.Nodes[i-1].Role {
+			target.Nodes = append(target.Nodes, targets.Role{Name: n.Role, Count: 1, New: func(node.Options) node.Node { return nil }})
+		}
+	}
+	must(t, target.CheckRoles())
+	return strings.ReplaceAll(strings.Join(append(lines, notes...), "\n"), dir, "DIR")
+}
+
+func TestGolden(t *testing.T) {
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) (got string) {
+			t.Run(d.Cmd, func(t *testing.T) {
+				enter(t, d.Input, nil)
+				if got = read(t); strings.HasPrefix(got, "system ") != (filepath.Base(path) == "good") {
+					t.Errorf("%s: the result does not fit the name of the file:\n%s", d.Pos, got)
+				}
+			})
+			return got
+		})
+	})
+}

@@ -1,0 +1,98 @@
+package compose
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/torture-harness/torture/system"
+)
+
+// Limits of the files of one node, which every run's directory keeps.
+const (
+	bytesMax = 32 << 20
+	filesMax = 2000
+)
+
+var errTooMuch = fmt.Errorf("the limit for a service is %d MiB in %d files. Mount only what it needs, or put the files into its image", bytesMax>>20, filesMax)
+
+// copier reads the files of one service from the host.
+type copier struct {
+	mounts map[string]bool // the targets of all mounts, which hide what an outer mount has there
+	files  []system.File
+	bytes  int
+}
+
+func (c *copier) add(f system.File) error {
+	if c.bytes+len(f.Content) > bytesMax || len(c.files) == filesMax {
+		return errTooMuch
+	}
+	c.files, c.bytes = append(c.files, f), c.bytes+len(f.Content)
+	return nil
+}
+
+// copy adds the file or directory source under the path target. After an error it has added nothing.
+func (c *copier) copy(source, target string) error {
+	before := *c
+	root, err := filepath.EvalSymlinks(source)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s does not exist. Check the path, which is relative to the compose file", source)
+	}
+	if err == nil {
+		err = c.walk(root, root, target)
+	}
+	if err != nil {
+		*c = before
+		return fmt.Errorf("%s cannot be copied: %w", source, err)
+	}
+	return nil
+}
+
+func (c *copier) walk(root, source, target string) error {
+	info, err := os.Lstat(source)
+	switch {
+	case err != nil:
+		return err
+	case info.Mode().IsRegular():
+		return c.read(source, target, info.Mode())
+	case info.Mode()&fs.ModeSymlink != 0:
+		// A container could not follow a link out of the mount to the host's file either.
+		to, err := filepath.EvalSymlinks(source)
+		if err != nil || !inside(root, to) || inside(to, source) {
+			return fmt.Errorf("the link %s is broken, is cyclic or leaves the mount. Mount only what the service needs", source)
+		}
+		return c.walk(root, to, target)
+	case !info.IsDir():
+		return fmt.Errorf("%s is neither a file nor a directory. Remove the mount", source)
+	}
+	entries, err := os.ReadDir(source)
+	if err == nil {
+		err = c.add(system.File{Path: target + "/", Mode: uint32(info.Mode().Perm())})
+	}
+	for _, e := range entries {
+		if below := path.Join(target, e.Name()); err == nil && !c.mounts[below] {
+			err = c.walk(root, filepath.Join(source, e.Name()), below)
+		}
+	}
+	return err
+}
+
+func inside(dir, file string) bool { return strings.HasPrefix(file, dir+string(filepath.Separator)) }
+
+func (c *copier) read(source, target string, mode fs.FileMode) error {
+	f, err := os.Open(source)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	content, err := io.ReadAll(io.LimitReader(f, bytesMax+1))
+	if err != nil {
+		return err
+	}
+	return c.add(system.File{Path: target, Mode: uint32(mode.Perm()), Content: system.Bytes(content)})
+}
