@@ -58,22 +58,39 @@ func (d *Disk) PowerLoss() (Loss, error) {
 	}
 	inodes := d.fs.stop()
 	defer closeAll(inodes)
-	var loss Loss
+	loss, err := d.lose(inodes)
+	if err != nil {
+		return Loss{}, fmt.Errorf("power loss at %s: %w", d.at, err)
+	}
+	return loss, d.mount()
+}
+
+// lose applies the logs. A full backing directory may have room for a truncated file only after
+// the other files have shrunk, so a file has two attempts.
+func (d *Disk) lose(inodes []*inode) (loss Loss, err error) {
+	var again []*inode
 	for _, n := range inodes {
 		if !n.atStake() {
 			continue
 		}
-		lost, err := n.lose(d.rand)
-		if err != nil {
-			return Loss{}, fmt.Errorf("power loss at %s: restore %s: %w", d.at, n.name(), err)
-		}
+		before := n.unsynced()
+		n.writeBack(d.rand)
+		lost := n.unsynced()
 		if lost > 0 {
 			loss.Files++
 		}
 		loss.Lost += lost
-		loss.Kept += n.unsynced() - lost
+		loss.Kept += before - lost
+		if n.undo() != nil {
+			again = append(again, n)
+		}
 	}
-	return loss, d.mount()
+	for _, n := range again {
+		if err := n.undo(); err != nil {
+			return Loss{}, fmt.Errorf("restore %s: %w", n.name(), err)
+		}
+	}
+	return loss, nil
 }
 
 // Unsynced returns the bytes written to files or cut from them since their last fsync. A byte that

@@ -193,22 +193,25 @@ func (f *file) allocate(from, to int64) error {
 	return f.truncate(to)
 }
 
-// lose undoes the changes that the model loses, and returns their bytes.
-func (f *file) lose(rand *rand.Rand) (lost int64, err error) {
-	undo := f.log
+// writeBack takes the changes that survive a power loss out of the log.
+func (f *file) writeBack(rand *rand.Rand) {
 	switch f.model {
 	case system.WritebackOrdered:
-		undo = undo[rand.IntN(len(undo)+1):]
+		f.log = f.log[rand.IntN(len(f.log)+1):]
 	case system.WritebackPages:
-		undo = []*record{undo[0].half(rand)}
+		f.log[0] = f.log[0].half(rand)
 	}
-	for _, r := range slices.Backward(undo) {
+}
+
+// undo applies the log. After an error, another call resumes.
+func (f *file) undo() error {
+	for i, r := range slices.Backward(f.log) {
 		if err := f.restore(r); err != nil {
-			return 0, err
+			return err
 		}
-		lost += r.bytes
+		f.log = f.log[:i]
 	}
-	return lost, nil
+	return nil
 }
 
 // half returns a record that restores each page of r with probability ½.
