@@ -1,0 +1,58 @@
+// Package etcd declares etcd as a system under test, with its official Go client.
+package etcd
+
+import (
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets"
+)
+
+var faults = slices.DeleteFunc(slices.Clone(targets.Misfortunes), func(k nemesis.Kind) bool { return k == nemesis.Clock })
+
+// Target is a cluster of etcd. The defaults of its flags are the strongest setting.
+var Target = targets.Target{
+	Name:   "etcd",
+	Doc:    "The key-value store etcd replicates transactions and leases by Raft.",
+	Source: guarantees,
+	Nodes:  []targets.Role{{Name: "member", Doc: "votes and serves clients", Count: 3, Grows: true, Min: 1, Plays: []string{"leader"}}},
+
+	System:   cluster,
+	Connect:  connect,
+	Findings: findings,
+
+	Flags: []targets.Flag{
+		targets.Enum("release", "version of etcd", "3.7.4", "3.5.5", "3.5.0"),
+		targets.Enum("reads", "consistency of reads; a member answers serializable ones without a quorum", "linearizable", "serializable"),
+		targets.Bool("fencing", "workload lock: a write succeeds only while its client owns the lock", true),
+		targets.Bool("delete-first", "workload compact: a write deletes an open range with its key in the same transaction", false),
+		targets.Int("guards", "workload set: number of comparisons of all elements in each add; they always hold, but take time", 0, 0, 128),
+	},
+	Logs:    []string{`^\{"level":"(fatal|panic)"`, `^panic: `, `^fatal error: `},
+	Timeout: func(node.Options) time.Duration { return 2 * time.Second },
+
+	Faults:       faults,
+	BriefRestart: time.Second,
+	Primary:      "leader",
+
+	Workloads: []targets.Workload{targets.Registers(perKey), targets.CAS(perKey), targets.Set(0.05), lockWorkload(), compactWorkload()},
+	Answers:   []string{"mismatch", string(errHeld), string(errNotHolder)},
+	Checkers:  checker.Registry{declareHolders()},
+	Promises: []targets.Promise{
+		{Workload: "register", Guarantee: "linearizable per key", When: linearizable, Under: faults},
+		{Workload: "cas", Guarantee: "linearizable per key", When: linearizable, Under: faults},
+		{Workload: "set", Guarantee: "every read has all acknowledged elements", When: linearizable, Under: faults},
+		{Workload: "lock", Guarantee: "only the latest holder writes", When: map[string]string{"fencing": "true"}, Under: faults},
+		{Workload: "compact", Guarantee: "linearizable", When: linearizable, Under: faults},
+	},
+}
+
+var linearizable = map[string]string{"reads": "linearizable"}
+
+const (
+	guarantees = "https://etcd.io/docs/v3.5/learning/api_guarantees/"
+	perKey     = 100 // operations after which a fresh register replaces the old one
+)

@@ -1,0 +1,9 @@
+package etcd
+
+import (
+	"testing"
+
+	"github.com/torture-harness/torture/systems/internal/systemtest"
+)
+
+func TestDeclaration(t *testing.T) { systemtest.Declaration(t, Target, "default", nil) }
