@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/docker/go-connections/nat"
@@ -17,9 +16,6 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 )
-
-// startTimeout limits the time from a node's start to its first answer.
-const startTimeout = 20 * time.Second
 
 // uncancelled returns a context for a request that creates an object on the Docker
 // engine. Cancelling ctx does not cancel such a request: the engine might still carry it
@@ -57,9 +53,9 @@ func (w *World) createNetwork(ctx context.Context) error {
 // startAgent creates and starts the agent's container. This container brings the volume
 // that node and agent share, and the network namespace that the node will join.
 func (m *member) startAgent(ctx context.Context) error {
-	w := m.w
-	port := nat.Port(fmt.Sprintf("%d/tcp", httpPort))
-	host := m.hostConfig()
+	w, t := m.w, m.guest.traits()
+	port := nat.Port(fmt.Sprintf("%d/tcp", t.port))
+	host := confined()
 	host.NetworkMode = container.NetworkMode(w.name())
 	host.PortBindings = nat.PortMap{port: w.portBindings()}
 	// Only the harness needs the agent's output.
@@ -68,7 +64,9 @@ func (m *member) startAgent(ctx context.Context) error {
 	// SELinux would deny the agent the kernel's packet filter, despite its capability, and
 	// files that the node created. Without SELinux, this option has no effect.
 	host.SecurityOpt = append(host.SecurityOpt, "label=disable")
-	host.GroupAdd = []string{fmt.Sprint(nodeUser)} // so that the agent may write to the volume
+	if err := m.guest.equipAgent(ctx, host); err != nil {
+		return err
+	}
 	if w.cfg.Sabotage == Powerless {
 		host.CapAdd = nil
 	}
@@ -79,12 +77,12 @@ func (m *member) startAgent(ctx context.Context) error {
 	creating, cancel := uncancelled(ctx)
 	defer cancel()
 	created, err := w.cli.ContainerCreate(creating, &container.Config{
-		Image: w.image, Cmd: agentCommand(), Env: env, Hostname: m.name, User: "0:0",
+		Image: w.image, Cmd: agentCommand(), Env: env, Hostname: t.names[0], User: "0:0",
 		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 		ExposedPorts: nat.PortSet{port: {}},
 		Labels:       w.labels(roleAgent),
 	}, host, &network.NetworkingConfig{
-		EndpointsConfig: map[string]*network.EndpointSettings{w.name(): {Aliases: []string{m.name}}},
+		EndpointsConfig: map[string]*network.EndpointSettings{w.name(): {Aliases: t.names}},
 	}, nil, w.name(m.name, roleAgent))
 	if w.noteUnconfirmed(w.name(m.name, roleAgent), err); err != nil {
 		return m.errorf("create the fault agent: %w", err)
@@ -141,20 +139,26 @@ func (m *member) findAddresses(ctx context.Context, port nat.Port) error {
 		return m.errorf("the fault agent has no address or no published port: its container ended with exit code %d", c.State.ExitCode)
 	}
 	m.ip = e.IPAddress
-	m.addresses = m.w.addressesOf(m.ip, published)
+	m.addresses = m.w.addressesOf(m.ip, m.guest.traits().port, published)
 	return nil
 }
 
 // startNode tells the agent the peers' addresses, and starts the node's container. It
 // returns when the node answers.
 func (m *member) startNode(ctx context.Context) error {
-	w := m.w
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	greeting, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
-	if err := m.sendHello(ctx); err != nil {
+	if err := m.sendHello(greeting); err != nil {
 		return m.errorf("connect to the fault agent: %w", err)
 	}
-	host := m.hostConfig()
+	return m.guest.launch(ctx)
+}
+
+// createNode creates the node's container in the agent's network namespace. It adds the settings
+// that all guests have.
+func (m *member) createNode(ctx context.Context, config *container.Config, host *container.HostConfig) error {
+	w := m.w
+	config.AttachStdout, config.AttachStderr, config.Labels = true, true, w.labels(roleNode)
 	host.NetworkMode = container.NetworkMode("container:" + m.agentID)
 	if w.cfg.CPUs > 0 { // in short periods, so that a node never pauses for long
 		const period = 10 * time.Millisecond
@@ -165,37 +169,24 @@ func (m *member) startNode(ctx context.Context) error {
 	host.LogConfig = container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "16m", "max-file": "1"}}
 	creating, done := uncancelled(ctx)
 	defer done()
-	created, err := w.cli.ContainerCreate(creating, &container.Config{
-		Image: w.image, Cmd: w.nodeCommand(m.name), User: fmt.Sprintf("%d:%d", nodeUser, nodeUser),
-		AttachStdout: true, AttachStderr: true,
-		Labels: w.labels(roleNode),
-	}, host, nil, nil, w.name(m.name))
+	created, err := w.cli.ContainerCreate(creating, config, host, nil, nil, w.name(m.name))
 	if w.noteUnconfirmed(w.name(m.name), err); err != nil {
 		return m.errorf("create: %w", err)
 	}
 	m.nodeID = created.ID
-	if err := m.checkWarnings(created.Warnings); err != nil {
-		return err
-	}
-	if err := m.start(ctx); err != nil {
-		return err
-	}
-	return m.healthy(ctx)
+	return m.checkWarnings(created.Warnings)
 }
 
-// sendHello tells the agent its node and the peers' addresses, and requests the node's
-// records. It is called at the start, and whenever a broken connection was restored.
+// sendHello tells the agent its node and the peers' addresses.
+// It is called at the start, and whenever a broken connection was restored.
 func (m *member) sendHello(ctx context.Context) error {
-	h := agent.Hello{Node: m.name, Peers: map[string]string{}, HTTP: httpPort, Peer: peerPort, Data: dataDir}
+	h := agent.Hello{Node: m.name, Peers: map[string]string{}, HTTP: m.guest.traits().port}
 	for _, p := range m.w.members {
 		if p != m {
 			h.Peers[p.name] = p.ip
 		}
 	}
-	if _, err := m.link.ask(ctx, agent.Request{Hello: &h}); err != nil {
-		return err
-	}
-	return m.records.follow(ctx)
+	return m.guest.greet(ctx, h)
 }
 
 // resumeAgent calls sendHello after a broken connection to the agent was restored.
@@ -243,19 +234,10 @@ func (w *World) labels(role string) map[string]string {
 	return l
 }
 
-// hostConfig returns the common settings of the agent's and the node's containers: no
-// capabilities, a read-only file system, and one shared volume for data. The engine
-// creates the volume with the first container that names it.
-func (m *member) hostConfig() *container.HostConfig {
-	return &container.HostConfig{
-		CapDrop:        []string{"ALL"},
-		ReadonlyRootfs: true,
-		SecurityOpt:    []string{"no-new-privileges"},
-		Mounts: []mount.Mount{{
-			Type: mount.TypeVolume, Source: m.w.name(m.name), Target: dataDir,
-			VolumeOptions: &mount.VolumeOptions{Labels: labels(m.w.cfg.RunID)},
-		}},
-	}
+// confined returns the settings of a container without capabilities, and with a read-only file
+// system.
+func confined() *container.HostConfig {
+	return &container.HostConfig{CapDrop: []string{"ALL"}, ReadonlyRootfs: true, SecurityOpt: []string{"no-new-privileges"}}
 }
 
 // adviseDoctor adds to a Docker engine's error the advice to run torture doctor.

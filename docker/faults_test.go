@@ -298,7 +298,7 @@ func TestCluster(t *testing.T) {
 		l.mu.Lock()
 		l.conn.Close()
 		l.mu.Unlock()
-		eventually(t, "the agent is there again", func() bool { return d.w.byName["n1"].checkReady(t.Context(), time.Second) == nil })
+		eventually(t, "the agent is there again", func() bool { return d.w.byName["n1"].guest.alive(t.Context(), time.Second) == nil })
 		d.do("n1", "write", "after the break")
 		eventually(t, "records go on", func() bool { return strings.Contains(read(t, cfg, "n1", "records.jsonl"), "after the break") })
 		if err := d.w.failure(); err != nil {

@@ -9,9 +9,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
 )
 
 // start starts the node's process, and adds a restart record if it is not the first. It
@@ -89,21 +87,23 @@ func (m *member) watchExit(life int, waiting <-chan container.WaitResponse, fail
 func (m *member) recordExit(life, code int) {
 	ctx, cancel := context.WithTimeout(m.w.ctx, engineTimeout)
 	defer cancel()
-	last, err := m.records.drain(ctx)
+	last, err := m.guest.drain(ctx)
 	if err != nil && m.w.ctx.Err() == nil {
 		m.w.log.Warn("the last records of a life may come late", zap.String("node", m.name), zap.Error(err))
 	}
 	m.w.setRole(m.name, histories.Role{})
 	m.mu.Lock()
-	kind := m.exitCause
+	planned, exited := m.exitCause, m.exited
 	m.state = down
-	if kind == "" {
+	if planned == "" {
 		m.state = broken
 	}
-	exited := m.exited
 	m.mu.Unlock()
-	if kind == "" || code == wire.ExitPanic || code == wire.ExitGo { // even if torture was about to end the node: no fault causes a panic
-		kind = m.crashKind(ctx, life, code)
+	kind := m.guest.crashKind(life, code, planned)
+	if kind != planned {
+		if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
+			kind = histories.CrashOOM
+		}
 		m.w.log.Warn("a node ended by itself", zap.String("node", m.name), zap.Int("life", life), zap.Int("code", code), zap.String("kind", kind))
 	}
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)
@@ -114,21 +114,6 @@ func (m *member) recordExit(life, code int) {
 	case histories.CrashOOM:
 		m.w.fail(&Disturbed{fmt.Sprintf("%s was killed because memory ran out", m.name)})
 	}
-}
-
-// crashKind returns the cause of a crash that torture did not cause, for the history.
-// Examples are "panic" and "exit 3".
-func (m *member) crashKind(ctx context.Context, life, code int) string {
-	c, err := inspectContainer(ctx, m.w.cli, m.nodeID)
-	switch {
-	case err == nil && c.State.OOMKilled:
-		return histories.CrashOOM
-	case code == wire.ExitPanic || code == wire.ExitGo || m.records.panicked(life):
-		return histories.CrashPanic
-	case code == 0, code > 128 && code <= 128+64:
-		return histories.CrashExternal // by a signal of somebody else; after SIGTERM, a node exits with 0
-	}
-	return fmt.Sprintf("exit %d", code)
 }
 
 // op returns a record of kind f about the node.
@@ -197,11 +182,11 @@ func (m *member) awaitExit(ctx context.Context, exited <-chan struct{}) error {
 }
 
 // stop asks the node's process to end, and waits for that. It kills the process after
-// stopGrace, or as soon as the active faults no longer ask for a graceful stop. changed
+// its grace period, or as soon as the active faults no longer ask for a graceful stop. changed
 // is closed when the active faults change.
 func (m *member) stop(ctx context.Context, changed <-chan struct{}) error {
 	exited := m.expectExit("stop")
-	if err := m.w.cli.ContainerKill(ctx, m.nodeID, "SIGTERM"); err != nil && !cerrdefs.IsConflict(err) {
+	if err := m.w.cli.ContainerKill(ctx, m.nodeID, m.guest.traits().stopSignal); err != nil && !cerrdefs.IsConflict(err) {
 		return m.errorf("stop: %w", err)
 	}
 	if m.now() == paused {
@@ -210,7 +195,7 @@ func (m *member) stop(ctx context.Context, changed <-chan struct{}) error {
 		_ = m.w.cli.ContainerUnpause(ctx, m.nodeID)
 		m.setState(running)
 	}
-	grace := time.NewTimer(stopGrace)
+	grace := time.NewTimer(m.guest.traits().grace)
 	defer grace.Stop()
 	for {
 		select {
@@ -228,30 +213,6 @@ func (m *member) stop(ctx context.Context, changed <-chan struct{}) error {
 		}
 		return m.kill(ctx, "stop")
 	}
-}
-
-// losePower simulates a power loss: it ends the node's process, if there is one, and
-// discards unsynced writes.
-func (m *member) losePower(ctx context.Context) error {
-	s := m.now()
-	if s == running {
-		exited := m.expectExit("power")
-		if _, err := m.call(ctx, "POST", wire.Power, nil, time.Second); err == nil {
-			wait, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			if m.awaitExit(wait, exited) == nil {
-				return nil
-			}
-		}
-	}
-	// The process cannot do it. This file makes the next one discard the unsynced writes.
-	if _, err := m.link.ask(ctx, agent.Request{Write: &agent.File{Name: wire.PowerFile}}); err != nil {
-		return m.errorf("power: %w", err)
-	}
-	if s == running || s == paused {
-		return m.kill(ctx, "power")
-	}
-	return nil
 }
 
 // pause suspends the node's process, which keeps its memory.

@@ -37,7 +37,7 @@ func (m *member) failIfCut(ctx context.Context, done histories.Op) {
 	var lost error
 	for range cutAttempts {
 		// The timeout is that of chooseAddress, enough for distant nodes and busy machines.
-		if lost = m.getHealth(ctx, m.address, callTimeout); lost == nil || starved(lost) || m.checkReady(ctx, silenceTimeout) != nil || !should() {
+		if lost = m.guest.reach(ctx, callTimeout); lost == nil || starved(lost) || m.guest.alive(ctx, silenceTimeout) != nil || !should() {
 			return
 		}
 		select {

@@ -2,7 +2,6 @@ package docker
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -33,6 +32,7 @@ const (
 type member struct {
 	w         *World
 	name      string
+	guest     guest
 	process   histories.Process
 	agentID   string
 	nodeID    string
@@ -67,6 +67,7 @@ type member struct {
 func newMember(w *World, name string) *member {
 	m := &member{w: w, name: name, process: histories.Named(name), containerLock: make(chan struct{}, 1), ackedClocks: &wire.ClockSetting{}, rulesLock: make(chan struct{}, 1), ackedRules: string(histories.Encode(agent.Rules{}))}
 	m.records = &recordKeeper{member: m}
+	m.guest = native{m}
 	return m
 }
 
@@ -118,7 +119,7 @@ func (m *member) call(ctx context.Context, method, path string, body []byte, tim
 func (m *member) healthy(ctx context.Context) error {
 	idle := 0 // consecutive queries that found no running process
 	for look := time.Now().Add(5 * time.Second); ; {
-		err := m.checkReady(ctx, time.Second)
+		err := m.guest.alive(ctx, time.Second)
 		if err == nil {
 			return nil
 		}
@@ -143,24 +144,6 @@ func (m *member) healthy(ctx context.Context) error {
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-}
-
-// checkReady returns an error unless the node reports within timeout that it is ready.
-func (m *member) checkReady(ctx context.Context, timeout time.Duration) error {
-	var h wire.State
-	body, err := m.call(ctx, "GET", wire.Health, nil, timeout)
-	if err != nil {
-		return err
-	}
-	switch err := json.Unmarshal(body, &h); {
-	case err != nil:
-		return m.errorf("invalid answer about the node's health: %w", err)
-	case h.ID != m.name:
-		return m.errorf("the answer came from another node, %q", h.ID)
-	case !h.Ready:
-		return m.errorf("not ready")
-	}
-	return nil
 }
 
 // followLog writes the output of the node's next process to nodes/NODE/log. If that
@@ -208,11 +191,31 @@ func (m *member) finish(ctx context.Context) error {
 		m.link.close()
 	}
 	if m.nodeID != "" {
-		errs = append(errs, m.saveDisk(ctx))
+		errs = append(errs, m.guest.saveDisk(ctx))
 	}
 	errs = append(errs, m.records.close())
 	if err := errors.Join(errs...); err != nil {
 		return m.errorf("%w", err)
 	}
 	return nil
+}
+
+// Address returns the address, host:port, at which clients reach the node.
+func (w *World) Address(node string) string { return w.byName[node].address }
+
+// invoke performs a client's operation. It returns the completion, and the Lamport time of the
+// node's answer.
+func (m *member) invoke(ctx context.Context, op histories.Op) (done histories.Op, after uint64) {
+	// A published port accepts connections even if the node is down. So check the state
+	// first: an operation that is not sent certainly has no effect.
+	switch m.now() {
+	case down:
+		op.Error = histories.NotReceived
+	case broken:
+		op.Error = histories.NotReceived + ": the node ended by itself"
+	default:
+		return m.guest.invoke(ctx, op)
+	}
+	op.Type, op.Lamport = histories.Fail, 0
+	return op, 0
 }

@@ -2,14 +2,11 @@ package docker
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -25,10 +22,10 @@ const (
 // recovery is how long a node may take to answer again after a cure. Tests change it.
 var recovery = 10 * time.Second
 
-// awaitRecovery waits until the node answers, but no longer than recovery. The evidence
+// awaitRecovery waits until the node answers, but no longer than its guest may take. The evidence
 // shows whether the node answers.
 func (m *member) awaitRecovery(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, recovery)
+	ctx, cancel := context.WithTimeout(ctx, m.guest.traits().recovery)
 	defer cancel()
 	_ = m.healthy(ctx)
 }
@@ -145,7 +142,7 @@ func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
-	answer := m.checkReady(ctx, silenceTimeout)
+	answer := m.guest.alive(ctx, silenceTimeout)
 	got := c.State.Status
 	if !c.State.Running {
 		got += fmt.Sprintf(" with code %d", c.State.ExitCode)
@@ -168,32 +165,9 @@ func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (
 	}
 	checks = append(checks, verdict(m.name, "", "down", got, down, inForce))
 	if f.Kind == nemesis.Power {
-		checks = append(checks, m.checkUnsynced(ctx, inForce))
+		checks = append(checks, m.guest.checkUnsynced(ctx, inForce))
 	}
 	return checks
-}
-
-// checkUnsynced tests whether a power loss has discarded the node's unsynced writes, or
-// will do so at the next start. If inForce is false, no writes may be left to discard.
-func (m *member) checkUnsynced(ctx context.Context, inForce bool) nemesis.Check {
-	c := nemesis.Check{Node: m.name, Want: "what was not synced is lost"}
-	r, err := m.link.ask(ctx, agent.Request{Disk: true})
-	switch {
-	case err != nil:
-		c.Got = err.Error()
-	case r.Disk == nil:
-		c.Got = "its agent does not tell of its disk"
-	case !inForce:
-		c.Got, c.OK = "lost", !r.Disk.Doomed
-		if !c.OK {
-			c.Got = "not yet"
-		}
-	case r.Disk.Doomed:
-		c.Got, c.OK = "lost by the next boot", true
-	default:
-		c.Got, c.OK = fmt.Sprintf("%d writes not synced are left", r.Disk.Unsynced), r.Disk.Unsynced == 0
-	}
-	return c
 }
 
 // checkPaused tests whether the container is paused, and the node does not answer. If
@@ -206,7 +180,7 @@ func (m *member) checkPaused(ctx context.Context, inForce bool) []nemesis.Check 
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
-	answer := m.checkReady(ctx, silenceTimeout)
+	answer := m.guest.alive(ctx, silenceTimeout)
 	got := c.State.Status + ", does not answer"
 	if answer == nil {
 		got = c.State.Status + ", answers"
@@ -225,7 +199,7 @@ func (m *member) checkUnreachable(ctx context.Context, inForce bool) []nemesis.C
 	var got string
 	var seen bool
 	for range attempts {
-		err := m.getHealth(ctx, m.address, silenceTimeout)
+		err := m.guest.reach(ctx, silenceTimeout)
 		switch seen = errors.Is(err, context.DeadlineExceeded); {
 		case err == nil:
 			got = "answers"
@@ -241,34 +215,10 @@ func (m *member) checkUnreachable(ctx context.Context, inForce bool) []nemesis.C
 	checks := []nemesis.Check{verdict(m.name, "client", "unreachable", got, seen, inForce)}
 	if inForce {
 		control := nemesis.Check{Node: m.name, Want: "well", Got: "answers control", OK: true}
-		if err := m.checkReady(ctx, time.Second); err != nil {
+		if err := m.guest.alive(ctx, time.Second); err != nil {
 			control.Got, control.OK = err.Error(), false
 		}
 		checks = append(checks, control)
 	}
 	return checks
-}
-
-// getHealth requests the node's state at address over a new connection, as a client
-// would. It returns an error if another node answers.
-func (m *member) getHealth(ctx context.Context, address string, timeout time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+wire.Health, nil)
-	if err != nil {
-		return err
-	}
-	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	var h wire.State
-	if err := json.NewDecoder(resp.Body).Decode(&h); err != nil {
-		return err
-	}
-	if h.ID != m.name {
-		return m.errorf("another node, %q, answers at this node's address %s", h.ID, address)
-	}
-	return nil
 }

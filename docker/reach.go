@@ -166,8 +166,8 @@ func (w *World) portBindings() (all []nat.PortBinding) {
 // The first is the node's own address, ip. At the others, a proxy of the Docker engine
 // forwards connections to the node's published port. The proxy costs time, and accepts
 // connections even if the node is down.
-func (w *World) addressesOf(ip string, published []nat.PortBinding) []string {
-	all := []string{net.JoinHostPort(ip, fmt.Sprint(httpPort))}
+func (w *World) addressesOf(ip string, port uint16, published []nat.PortBinding) []string {
+	all := []string{net.JoinHostPort(ip, fmt.Sprint(port))}
 	for _, b := range w.bindings {
 		for _, p := range published {
 			if p.HostIP != b.ip && len(w.bindings) > 1 {
@@ -206,13 +206,14 @@ func (w *World) chooseAddresses(ctx context.Context) error {
 // chooseAddress sets m.address to the first of m.addresses at which the node's agent
 // answers. If it answers at none, failure lists them with their errors.
 func (m *member) chooseAddress(ctx context.Context) (failure string, err error) {
+	port := m.guest.traits().port
 	word := rand.Text() // a random one, since another host in torture's network may have the node's address
-	if _, err := m.link.ask(ctx, agent.Request{Listen: &agent.Listen{Port: httpPort, Word: word}}); err != nil {
-		return "", m.errorf("open port %d in the node's container: %w", httpPort, err)
+	if _, err := m.link.ask(ctx, agent.Request{Listen: &agent.Listen{Port: port, Word: word}}); err != nil {
+		return "", m.errorf("open port %d in the node's container: %w", port, err)
 	}
 	defer func() {
 		if _, closed := m.link.ask(ctx, agent.Request{Listen: &agent.Listen{}}); closed != nil && err == nil {
-			err = m.errorf("close port %d in the node's container: %w", httpPort, closed)
+			err = m.errorf("close port %d in the node's container: %w", port, closed)
 		}
 	}()
 	errs := make([]error, len(m.addresses))

@@ -59,12 +59,12 @@ func TestBindings(t *testing.T) {
 func TestAddresses(t *testing.T) {
 	w := &World{bindings: []binding{{"127.0.0.1", []string{"127.0.0.1"}}, {"172.17.0.1", []string{"172.17.0.1"}}}}
 	published := []nat.PortBinding{{HostIP: "172.17.0.1", HostPort: "2"}, {HostIP: "127.0.0.1", HostPort: "1"}}
-	if got, want := w.addressesOf("172.18.0.2", published), []string{"172.18.0.2:8000", "127.0.0.1:1", "172.17.0.1:2"}; !slices.Equal(got, want) {
+	if got, want := w.addressesOf("172.18.0.2", httpPort, published), []string{"172.18.0.2:8000", "127.0.0.1:1", "172.17.0.1:2"}; !slices.Equal(got, want) {
 		t.Errorf("addresses %v, want %v", got, want)
 	}
 	w.bindings = []binding{{"0.0.0.0", []string{"127.0.0.1"}}} // for this address, engines report a second one for IPv6
 	published = []nat.PortBinding{{HostIP: "0.0.0.0", HostPort: "1"}, {HostIP: "::", HostPort: "1"}}
-	if got, want := w.addressesOf("172.18.0.2", published), []string{"172.18.0.2:8000", "127.0.0.1:1"}; !slices.Equal(got, want) {
+	if got, want := w.addressesOf("172.18.0.2", httpPort, published), []string{"172.18.0.2:8000", "127.0.0.1:1"}; !slices.Equal(got, want) {
 		t.Errorf("addresses %v, want %v", got, want)
 	}
 }

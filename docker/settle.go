@@ -34,7 +34,7 @@ func (m *member) settle(ctx context.Context) error {
 		case s == broken:
 			return nil
 		case m.powerDue.CompareAndSwap(true, false):
-			if err = m.losePower(ctx); err != nil {
+			if err = m.guest.losePower(ctx); err != nil {
 				m.powerDue.Store(true)
 			}
 		case want.down && s != down && want.gently:

@@ -36,7 +36,7 @@ func TestSaveDisk(t *testing.T) {
 	}, nil)
 	m := w.byName["n1"]
 	m.records.add(agent.Records{Lines: first})
-	if err := m.saveDisk(t.Context()); err != nil {
+	if err := m.guest.saveDisk(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]int{"clock.json": 2, "disk.log": 998, "records.jsonl": len(first + rest)} {

@@ -24,7 +24,7 @@ var diskMax int64 = 256 << 20
 // saveDisk copies the files in the node's volume to nodes/NODE/ in the run's directory,
 // up to diskMax bytes. First it saves the records that had not arrived yet. It does not
 // need the agent, which may be dead.
-func (m *member) saveDisk(ctx context.Context) error {
+func (m native) saveDisk(ctx context.Context) error {
 	records := m.eachFile(ctx, dataDir+"/"+wire.RecordsFile, m.saveRecords)
 	if cerrdefs.IsNotFound(records) {
 		records = nil // the node never ran
@@ -58,7 +58,7 @@ func (m *member) saveDisk(ctx context.Context) error {
 var errFull = errors.New("diskMax is reached")
 
 // eachFile calls save for each file at or below the path from in the node's volume.
-func (m *member) eachFile(ctx context.Context, from string, save func(name string, r io.Reader) error) error {
+func (m native) eachFile(ctx context.Context, from string, save func(name string, r io.Reader) error) error {
 	var content io.ReadCloser
 	if err := retry(ctx, func() (err error) {
 		content, _, err = m.w.cli.CopyFromContainer(ctx, m.agentID, from)
@@ -84,7 +84,7 @@ func (m *member) eachFile(ctx context.Context, from string, save func(name strin
 
 // saveRecords passes on the complete lines of the node's record file r that had not
 // arrived yet.
-func (m *member) saveRecords(_ string, r io.Reader) error {
+func (m native) saveRecords(_ string, r io.Reader) error {
 	at, err := io.CopyN(io.Discard, r, m.records.received())
 	for lines := bufio.NewReader(r); err == nil; {
 		var line string

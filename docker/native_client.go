@@ -15,25 +15,14 @@ import (
 	"github.com/torture-harness/torture/node"
 )
 
-// Address returns the address, host:port, at which clients reach the node by HTTP.
-func (w *World) Address(node string) string { return w.byName[node].address }
-
 // invoke sends a client's operation to the node. It returns the completion, and the
 // Lamport time of the node's answer. It never sends an operation twice.
-func (m *member) invoke(ctx context.Context, op histories.Op) (done histories.Op, after uint64) {
+func (m native) invoke(ctx context.Context, op histories.Op) (done histories.Op, after uint64) {
 	done = op
 	done.Lamport = 0
 	fail := func(t histories.Type, why string) (histories.Op, uint64) {
 		done.Type, done.Error = t, why
 		return done, after
-	}
-	// A published port accepts connections even if the node is down. So check the state
-	// first: an operation that is not sent certainly has no effect.
-	switch m.now() {
-	case down:
-		return fail(histories.Fail, histories.NotReceived)
-	case broken:
-		return fail(histories.Fail, histories.NotReceived+": the node ended by itself")
 	}
 	body, err := json.Marshal(wire.Operation{F: op.F, Key: op.Key, Value: op.Value, Lamport: op.Lamport})
 	if err != nil {
