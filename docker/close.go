@@ -40,6 +40,7 @@ func (w *World) Close() error {
 		saved := inParallel(w.members, func(m *member) error { return m.finish(ctx) })
 		err := w.removeAll(ctx)
 		w.working.Wait()
+		broken := w.closeClients()
 		if saved != nil || err != nil {
 			cancel()
 		}
@@ -48,7 +49,7 @@ func (w *World) Close() error {
 		if err != nil {
 			err = leftoverError{err}
 		}
-		w.closed = errors.Join(saved, err, w.cli.Close())
+		w.closed = errors.Join(broken, saved, err, w.cli.Close())
 		w.log.Info("cluster is removed", zap.Duration("elapsed", time.Since(begun)))
 	})
 	return w.closed

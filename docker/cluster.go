@@ -100,6 +100,9 @@ func (m *member) startAgent(ctx context.Context) error {
 		return m.errorf("monitor the fault agent: %w", err)
 	}
 	if err := w.cli.ContainerStart(ctx, m.agentID, container.StartOptions{}); err != nil {
+		if len(host.Devices) > 0 {
+			err = fmt.Errorf("%w. %s", err, powerNeeds)
+		}
 		return m.errorf("start the fault agent: %w", advisePublish(err))
 	}
 	go m.watchAgent(waiting, failed)

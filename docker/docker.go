@@ -39,6 +39,8 @@ type Config struct {
 	Roles   []string // declared role of each node, such as voter; nil: none
 	Target  string   // name of the system under test
 	Options node.Options
+	// Foreign is set if the nodes are not torture's own.
+	Foreign *Foreign
 	// Timeout is how long a client waits for an answer. Then its operation completes as
 	// info. 0 means 1 s.
 	Timeout time.Duration
@@ -92,6 +94,7 @@ type World struct {
 	byName   map[string]*member
 
 	upTimeout time.Duration // limits the start of the cluster
+	slack time.Duration // further time for injections and cures, for nodes that are slow to end or start
 
 	waited   bool           // whether Wait was called before; only Wait uses this and lastWait
 	lastWait histories.Time // time of the last call of recordStall
@@ -103,6 +106,8 @@ type World struct {
 	changed     chan struct{}      // closed at the next change of faults
 	players     []histories.Player // roles of the nodes; replaced, never modified
 	unconfirmed []string           // objects that the engine may have created, but did not confirm
+
+	droppedBefore map[string]int64 // dropped packets on the links of each partition at its injection; guarded by mu
 
 	failed    chan struct{} // closed when the run must end with an error
 	failedErr error         // error with which the run must end; set before failed is closed
@@ -138,6 +143,9 @@ func New(ctx context.Context, cfg Config) (*World, error) {
 	if cfg.RunID == "" || cfg.Dir == "" {
 		return nil, errors.New("docker: Config.RunID or Config.Dir is empty")
 	}
+	if f := cfg.Foreign; f != nil && (len(f.System.Nodes) != len(cfg.Nodes) || len(f.System.Serving()) == 0) {
+		return nil, errors.New("docker: Config.Foreign does not declare Config.Nodes, or none that serves clients")
+	}
 	w, err := newWorld(cfg)
 	if err != nil {
 		return nil, err
@@ -163,6 +171,11 @@ func New(ctx context.Context, cfg Config) (*World, error) {
 	w.began.Store(int64(time.Since(w.base)))
 	go w.watch(watchEvery, engineAnswerTimeout)
 	go w.recordLoad(loadEvery)
+	for _, m := range w.foreigners() {
+		if m.node.Leader != nil {
+			w.working.Go(m.watchRole)
+		}
+	}
 	return w, nil
 }
 
@@ -179,7 +192,7 @@ func newWorld(cfg Config) (*World, error) {
 	}
 	cfg.Program = cmp.Or(cfg.Program, "torture")
 	w := &World{
-		cfg: cfg, log: cfg.Log, upTimeout: upTimeout, clock: &wire.Clock{}, base: time.Now(),
+		cfg: cfg, log: cfg.Log, upTimeout: upTimeout, clock: &wire.Clock{}, base: time.Now(), droppedBefore: map[string]int64{},
 		byName: map[string]*member{}, faults: ledger.New(cfg.Nodes, cfg.Members != "", cfg.Sabotage), changed: make(chan struct{}), failed: make(chan struct{}),
 	}
 	var err error
@@ -194,6 +207,12 @@ func newWorld(cfg Config) (*World, error) {
 	w.http = &http.Client{Transport: calls}
 	for i, name := range cfg.Nodes {
 		m := newMember(w, name)
+		if cfg.Foreign != nil {
+			m.guest = newForeign(m, cfg.Foreign.System.Nodes[i])
+			t := m.guest.traits()
+			w.upTimeout += 2 * t.recovery // for both probes, and nodes may start one after the other
+			w.slack = max(w.slack, t.grace, t.recovery)
+		}
 		w.members, w.byName[name] = append(w.members, m), m
 		w.players = append(w.players, histories.Player{Node: name})
 		if cfg.Roles != nil {
@@ -251,6 +270,11 @@ func (w *World) startNodes(ctx context.Context) error {
 	}
 	if len(w.cfg.Far) > 0 {
 		if err := inParallel(w.members, func(m *member) error { return m.obey(ctx) }); err != nil {
+			return err
+		}
+	}
+	if w.cfg.Foreign != nil {
+		if err := w.startClients(ctx); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"errors"
 	"context"
 	"slices"
 	"time"
@@ -43,12 +44,13 @@ func (w *World) nemesis(op histories.Op) {
 		timeout = injectTimeout
 	}
 	w.working.Go(func() {
-		ctx, cancel := context.WithTimeout(w.ctx, timeout)
+		ctx, cancel := context.WithTimeout(w.ctx, timeout+w.slack)
 		defer cancel()
 		begun := time.Now()
 		e, err := w.enact(ctx, f, inject)
 		if err == nil && !f.Kind.Petitions() {
 			w.observe(ctx, f, inject, &e)
+			err = w.countToll(ctx, f, inject, &e)
 		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -125,7 +127,11 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 			return err
 		})
 	}
-	return e, inParallel(w.members, func(m *member) error { return m.obey(ctx) })
+	var uncounted error
+	if inject {
+		uncounted = w.markDropped(ctx, f)
+	}
+	return e, errors.Join(uncounted, inParallel(w.members, func(m *member) error { return m.obey(ctx) }))
 }
 
 // Heal ends all active faults at once. It returns an error if a node does not answer

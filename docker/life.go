@@ -91,15 +91,17 @@ func (m *member) recordExit(life, code int) {
 	if err != nil && m.w.ctx.Err() == nil {
 		m.w.log.Warn("the last records of a life may come late", zap.String("node", m.name), zap.Error(err))
 	}
-	m.w.setRole(m.name, histories.Role{})
 	m.mu.Lock()
 	planned, exited := m.exitCause, m.exited
+	m.mu.Unlock()
+	kind := m.guest.crashKind(life, code, planned)
+	m.mu.Lock()
 	m.state = down
-	if planned == "" {
+	if planned == "" && kind != histories.CrashSupervised {
 		m.state = broken
 	}
 	m.mu.Unlock()
-	kind := m.guest.crashKind(life, code, planned)
+	m.w.setRole(m.name, histories.Role{})
 	if kind != planned {
 		if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
 			kind = histories.CrashOOM
@@ -109,10 +111,25 @@ func (m *member) recordExit(life, code int) {
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)
 	close(exited)
 	switch kind {
+	case histories.CrashSupervised:
+		m.restart()
 	case histories.CrashExternal:
 		m.w.fail(&Disturbed{fmt.Sprintf("%s was ended from outside, with exit code %d", m.name, code)})
 	case histories.CrashOOM:
 		m.w.fail(&Disturbed{fmt.Sprintf("%s was killed because memory ran out", m.name)})
+	}
+}
+
+// restartDelay is the pause before a process that may end by itself is started again.
+const restartDelay = 500 * time.Millisecond
+
+// restart starts the node's process again, unless a fault keeps it down.
+func (m *member) restart() {
+	if m.w.rest(m.w.ctx, restartDelay) != nil {
+		return
+	}
+	if err := m.settle(m.w.ctx); err != nil && m.w.ctx.Err() == nil {
+		m.w.fail(err)
 	}
 }
 

@@ -25,6 +25,9 @@ var cutEvery = 100 * time.Millisecond
 // caller records done afterwards. So the run does not end during the check, and no
 // checker blames m for a broken network of the test machine.
 func (m *member) failIfCut(ctx context.Context, done histories.Op) {
+	if m.guest.traits().apart { // the node may be alive, and not accept clients yet
+		return
+	}
 	if done.Type != histories.Info && done.Error != histories.NotReceived || !m.findingCut.TryLock() {
 		return
 	}

@@ -117,6 +117,7 @@ func (m *member) call(ctx context.Context, method, path string, body []byte, tim
 // ended by itself, or when ctx ends. If the Docker engine has reported a start that did
 // not happen, the run ends with an error.
 func (m *member) healthy(ctx context.Context) error {
+	pause := 5 * time.Millisecond
 	idle := 0 // consecutive queries that found no running process
 	for look := time.Now().Add(5 * time.Second); ; {
 		err := m.guest.alive(ctx, time.Second)
@@ -141,7 +142,8 @@ func (m *member) healthy(ctx context.Context) error {
 			return m.errorf("no answer: %w", err)
 		case <-m.w.failed:
 			return m.w.failedErr
-		case <-time.After(5 * time.Millisecond):
+		case <-time.After(pause):
+			pause = min(pause+pause/4, askEvery)
 		}
 	}
 }

@@ -132,6 +132,15 @@ func verdict(node, peer, want, got string, seen, inForce bool) nemesis.Check {
 	return nemesis.Check{Node: node, Peer: peer, Want: want, Got: got, OK: seen == inForce}
 }
 
+// patience returns how long to wait for a node that should be silent if inForce is true, and
+// else should answer. A node that has just come back may be busy.
+func patience(inForce bool) time.Duration {
+	if inForce {
+		return silenceTimeout
+	}
+	return callTimeout
+}
+
 // checkDown tests whether f has ended the node's process, so that the node does not
 // answer. If inForce is false, the node must run and answer.
 func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (checks []nemesis.Check) {
@@ -142,7 +151,7 @@ func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
-	answer := m.guest.alive(ctx, silenceTimeout)
+	answer := m.guest.alive(ctx, patience(inForce))
 	got := c.State.Status
 	if !c.State.Running {
 		got += fmt.Sprintf(" with code %d", c.State.ExitCode)
@@ -160,8 +169,9 @@ func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (
 		got, down = got+", and ended by itself", false
 	case f.Kind == nemesis.Kill:
 		down = down && c.State.ExitCode == wire.ExitKilled
-	case f.Kind == nemesis.Stop: // after a kill, the node had no time to end by itself
-		down = down && c.State.ExitCode != wire.ExitKilled
+	case f.Kind == nemesis.Stop && c.State.ExitCode == wire.ExitKilled:
+		t := m.guest.traits()
+		got, down = fmt.Sprintf("%s, and did not end by itself within %v after %s", got, t.grace, t.stopSignal), false
 	}
 	checks = append(checks, verdict(m.name, "", "down", got, down, inForce))
 	if f.Kind == nemesis.Power {
@@ -180,12 +190,15 @@ func (m *member) checkPaused(ctx context.Context, inForce bool) []nemesis.Check 
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
-	answer := m.guest.alive(ctx, silenceTimeout)
+	answer := m.guest.alive(ctx, patience(inForce))
 	got := c.State.Status + ", does not answer"
 	if answer == nil {
 		got = c.State.Status + ", answers"
 	}
 	seen := c.State.Paused && answer != nil
+	if m.guest.traits().mute {
+		got, seen = c.State.Status+" according to the engine; the node has no probe that it must answer", c.State.Paused
+	}
 	if !inForce {
 		seen = c.State.Paused || answer != nil
 	}

@@ -154,6 +154,12 @@ type Evidence struct {
 	// prolong that of a cured one. For example, a node continues after the cure of a
 	// pause only if no other fault pauses it.
 	Holders []string `json:"holders,omitempty"`
+	// Dropped is the number of a foreign system's own packets that a partition has dropped. Only
+	// its cure has it.
+	Dropped *int64 `json:"dropped,omitempty"`
+	// Lost is the number of a foreign system's unsynced bytes that a power loss has discarded.
+	// Only its injection has it.
+	Lost *int64 `json:"lost,omitempty"`
 }
 
 // Check is one observation at a victim of a fault. It shows whether the fault is in force

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/system"
 )
 
 // Place is a kind of world, with the defaults of runs in it.
@@ -30,6 +31,9 @@ type Place struct {
 	// Ready describes the environment that runs would use, such as a Docker Engine, or
 	// returns why there is none. If it is nil, the world needs nothing.
 	Ready func(context.Context) (what string, err error)
+	// Resolve gets the images of Trial.System before the run begins, and returns the completed
+	// declaration. It may be nil.
+	Resolve func(ctx context.Context, tr *Trial, say func(string)) (system.System, error)
 	// Launch starts the trial's cluster.
 	Launch func(context.Context, *Trial, Setting) (World, error)
 }

@@ -282,14 +282,14 @@ func reigns(h histories.History, primary string) []store.Reign {
 	var leaders []string
 	for i := range h.Len() {
 		f := h.F(i)
-		if p := h.Process(i); p.Client() || p.Nemesis() || f != histories.RoleRecord && f != histories.CrashRecord {
+		if p := h.Process(i); p.Client() || p.Nemesis() || f != histories.RoleRecord && f != histories.SeenRoleRecord && f != histories.CrashRecord {
 			continue
 		}
 		var value histories.Role
 		_ = json.Unmarshal(h.Value(i), &value) // a record that is none of ours names no leader
 		name := h.Process(i).String()
 		at, led := slices.BinarySearch(leaders, name)
-		switch leads := f == histories.RoleRecord && value.Role == primary; {
+		switch leads := f != histories.CrashRecord && value.Role == primary; {
 		case leads == led:
 			continue
 		case leads:

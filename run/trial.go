@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/system"
 )
 
 // Trial is a run before it takes place: its manifest, and the target, nodes and faults
@@ -29,6 +30,7 @@ type Trial struct {
 	Place    Place
 	Nodes    []string
 	Cast     targets.Cast   // the declared role of each of Nodes
+	System *system.System // the containers of a target that has a System, else nil
 	Script   []histories.Op // invocations to replay; nil: the seed decides
 	Sabotage sim.Sabotage   // makes the simulator misbehave; only for tests
 
@@ -129,13 +131,16 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		Recovery: m.Recovery,
 		Keys:     m.Keys,
 	}
-	return tr, errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil || t.System == nil {
+		return tr, err
+	}
+	return tr, tr.declare()
 }
 
 // complete sets the fields of the manifest that are zero to their defaults.
 func (tr *Trial) complete() store.Manifest {
 	m, t := &tr.Manifest, tr.Target
-	m.Target = t.Name
+	m.Target, m.System = t.Name, t.System != nil
 	if m.Version == 0 {
 		m.Version = store.ManifestVersion
 	}
@@ -163,7 +168,11 @@ func timeout(t targets.Target, m store.Manifest, p Place) time.Duration {
 	if t.Timeout == nil || t.CheckFlags(m.Flags) != nil {
 		return p.Timeout
 	}
-	return max(p.Timeout, t.Timeout(node.Options{Bug: m.Bug, Flags: t.FlagsOf(m.Bug, m.Flags)}))
+	own := t.Timeout(node.Options{Bug: m.Bug, Flags: t.FlagsOf(m.Bug, m.Flags)})
+	if t.System != nil {
+		return own
+	}
+	return max(p.Timeout, own)
 }
 
 // crowdMax is the greatest number of clients that crowd returns instead of a smaller one.
@@ -265,6 +274,10 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 		tr.recovery(),
 		health.Storm(health.StormOptions{Nodes: len(tr.Nodes), Operations: traffic.PerOperation, Seconds: traffic.PerSecond}),
 	}
+	enough := health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: tr.minOps()}
+	if tr.System != nil { // its nodes record neither replies nor messages
+		parts, enough.Serving = []checker.Checker{promises, health.Panics(), tr.recovery()}, tr.serving()
+	}
 	if services := tr.Target.Availability(tr.Cast); len(services.Services) > 0 {
 		services.Lossy = tr.Manifest.Conditions != nil && tr.Manifest.Conditions.Loss > 0
 		parts = append(parts, health.Availability(services))
@@ -273,7 +286,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 		parts = append(parts, health.Stalls())
 	}
 	if !tr.Replays() {
-		parts = append(parts, health.Stats(health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: tr.minOps()}))
+		parts = append(parts, health.Stats(enough))
 	}
 	all := checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...)
 	if tr.Place.Exact {
@@ -284,7 +297,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 
 // recovery returns the checker of whether every node answers after the last fault.
 func (tr *Trial) recovery() checker.Checker {
-	return health.Recovery(health.RecoveryOptions{Nodes: tr.Nodes, Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)})
+	return health.Recovery(health.RecoveryOptions{Nodes: tr.serving(), Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)})
 }
 
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.

@@ -18,6 +18,7 @@ type Client interface {
 	// An error of type NoEffect means that op has not taken effect, and never will. An
 	// error that wraps ErrBroken ends the run. After any other error the outcome is unknown.
 	Do(ctx context.Context, op histories.Op) (result any, err error)
+	// Close may also return an error that wraps ErrBroken.
 	Close() error
 }
 
@@ -61,11 +62,14 @@ func Complete(op histories.Op, result any, err error) (histories.Op, error) {
 	op.Lamport = 0
 	if err == nil {
 		var value []byte
-		if value, err = json.Marshal(result); err == nil {
+		if value, err = json.Marshal(result); err != nil {
+			err = fmt.Errorf("%w: its result of %s is not JSON: %w", ErrBroken, op.F, err)
+		} else if why := histories.AnswersAnother(op, value); why != "" {
+			err = fmt.Errorf("%w: its result %.200s does not answer %s %s: %s", ErrBroken, value, op.F, op.Value, why)
+		} else {
 			op.Type, op.Value = histories.OK, value
 			return op, nil
 		}
-		err = fmt.Errorf("%w: its result of %s is not JSON: %w", ErrBroken, op.F, err)
 	}
 	op.Type, op.Error = histories.Info, err.Error()
 	var none NoEffect

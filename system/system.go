@@ -4,6 +4,9 @@
 package system
 
 import (
+	"strings"
+	"path"
+	"cmp"
 	"slices"
 	"time"
 
@@ -147,4 +150,19 @@ func (s System) Serving() (names []string) {
 		}
 	}
 	return names
+}
+
+// Names returns all names of n without duplicates, its host name first.
+func (n Node) Names() (names []string) {
+	for _, name := range append([]string{cmp.Or(n.Hostname, n.Name), n.Name}, n.Aliases...) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Inside reports whether f lies in one of the directories.
+func (f File) Inside(dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(f.Path, path.Clean(dir)+"/") })
 }

@@ -40,7 +40,7 @@ func (o *RecoveryOptions) UnmarshalJSON(b []byte) error {
 //   - it is up and a member of the group at the end,
 //   - all faults had ended before the final phase,
 //   - clients tried for at least o.Recovery, not counting attempts that began within
-//     o.Recovery after the last fault.
+//     o.Recovery after the last fault, or that a client program left unanswered.
 //
 // Faults of kind membership, which remove nodes from the group, are an exception. They
 // need not have ended, since the other nodes must also answer without the removed ones. A
@@ -183,7 +183,7 @@ func (r *recovery) judge() {
 		}
 		a.answered = a.answered || c.Outcome == histories.OK ||
 			c.Outcome == histories.Fail && slices.Contains(r.o.Refusals[q.node], r.h.Error(done))
-		if r.h.Time(i) < begin {
+		if r.h.Time(i) < begin || done != histories.Never && r.h.Error(done) == histories.ClientSilent {
 			continue
 		}
 		if a.n++; a.first < 0 {

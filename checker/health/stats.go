@@ -22,6 +22,9 @@ type StatsOptions struct {
 	MinOps int `json:"min-ops,omitempty"`
 	// Exempt are the names of operations that need not succeed.
 	Exempt []string `json:"exempt,omitempty"`
+	// Serving are the nodes that serve clients. No operation can succeed during a fault that halts
+	// them all, so the operations after it count.
+	Serving []string `json:"serving,omitempty"`
 }
 
 // Stats returns a checker that counts operations and faults. The verdict is Vacuous if
@@ -32,7 +35,7 @@ type StatsOptions struct {
 //	final-never-ok:F      no operation F succeeded in the final phase, after the faults,
 //	                      though some were tried
 //	fault-not-verified:K  no fault of kind K was observed in force, though K is in o.Faults
-//	                      or was injected
+//	                      or was injected; or partitions dropped no packet of a foreign system
 //	fault-not-cured:K     the harness undid a fault of kind K, but did not observe its end
 //	few-operations:K      fewer than MinOps operations succeeded during faults of kind K
 //	few-operations        fewer than MinOps operations succeeded in the run
@@ -42,6 +45,7 @@ func Stats(o StatsOptions) checker.Checker {
 		s.read(h)
 		s.operations(h)
 		s.faults(h)
+		s.toll(h)
 		s.gaps()
 		return s.Result()
 	})
@@ -63,6 +67,7 @@ func declareStats() checker.Declaration {
 			"faults":  "kinds of fault that must have taken effect",
 			"min-ops": "how many operations must succeed, in all and during each kind of fault",
 			"exempt":  "names of operations that need not succeed",
+			"serving": "nodes that serve clients; for a fault that halts them all, operations after it count",
 		},
 		Example: `--option min-ops=10 --option faults='["kill"]'`,
 	}
@@ -195,7 +200,7 @@ func (s *stats) faults(h histories.History) {
 			}
 			verified++
 			end := v.Cure
-			if end < 0 {
+			if end < 0 || s.blackout(v) {
 				end = h.Len()
 			}
 			during += s.between(max(v.InForce, until), end)

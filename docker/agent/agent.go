@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/torture-harness/torture/docker/internal/probe"
 	"github.com/torture-harness/torture/host"
 )
 
@@ -37,6 +38,7 @@ func Main(ctx context.Context, in io.Reader, out io.Writer) error {
 		}
 		ended <- s.Err()
 	}()
+	defer a.disks.close()
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer a.listener.set(Listen{})
@@ -77,6 +79,7 @@ type agent struct {
 	ruler    kernelRules
 	tail     tail
 	listener listener
+	disks    disks
 }
 
 func (a *agent) respond(r Response) error {
@@ -117,6 +120,22 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Answer, err = call(ctx, hello.HTTP, *r.Call)
 	case r.Write != nil:
 		err = os.WriteFile(filepath.Join(hello.Data, filepath.Base(r.Write.Name)), r.Write.Content, 0o666)
+	case r.Ask != nil:
+		err = probe.Ask(ctx, r.Ask.Address, r.Ask.Probe, r.Ask.Timeout)
+		if errors.As(err, new(probe.Refusal)) {
+			resp.Refusal, err = err.Error(), nil
+		}
+	case r.Dropped:
+		resp.Dropped, err = a.ruler.dropped()
+	case r.Mount != nil:
+		err = a.disks.mount(*r.Mount)
+	case r.Sync:
+		a.disks.sync()
+	case r.Power && !a.sabotaged:
+		resp.Lost, err = a.disks.losePower()
+	case r.Power:
+	case r.Disk && hello.Foreign:
+		resp.Disk = a.disks.state()
 	case r.Disk:
 		resp.Disk = &Disk{}
 		resp.Disk.Unsynced, resp.Disk.Doomed, err = host.Unsynced(hello.Data)

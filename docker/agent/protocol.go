@@ -15,6 +15,8 @@ package agent
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/torture-harness/torture/system"
 )
 
 // A Request asks the agent for one action. Exactly one field besides ID is set.
@@ -29,6 +31,14 @@ type Request struct {
 	Tail   *Tail   `json:"tail,omitempty"`
 	Able   bool    `json:"able,omitempty"`
 	Listen *Listen `json:"listen,omitempty"`
+	Ask    *Ask    `json:"ask,omitempty"`
+	Mount  *Mount  `json:"mount,omitempty"`
+	// Sync makes all writes to the mounted disks durable.
+	Sync bool `json:"sync,omitempty"`
+	// Power discards the unsynced writes of all mounted disks. The node must be down.
+	Power bool `json:"power,omitempty"`
+	// Dropped requests the counters of a foreign system's packets that Rules.Deaf has dropped.
+	Dropped bool `json:"dropped,omitempty"`
 	// Load requests the processor load of the machine, measured for this time in ns.
 	Load time.Duration `json:"load,omitempty"`
 }
@@ -45,6 +55,24 @@ type Response struct {
 	Able    map[string]string `json:"able,omitempty"`    // maps each ability to "", or to the error of trying it
 	Load    *Load             `json:"load,omitempty"`    // result of Request.Load
 	Records *Records          `json:"records,omitempty"` // new records, sent without a request
+	Refusal string            `json:"refusal,omitempty"` // result of an Ask that got a wrong answer
+	Lost    int64             `json:"lost,omitempty"`    // result of Request.Power, in bytes
+	Dropped map[string]int64  `json:"dropped,omitempty"` // result of Request.Dropped, by sender
+}
+
+// Ask is a probe of the agent's own node. No rule disturbs it.
+type Ask struct {
+	Address string        `json:"address"`
+	Probe   system.Probe  `json:"probe"`
+	Timeout time.Duration `json:"timeout"` // in ns
+}
+
+// Mount shows the directory Backing at the directory At, as a disk that can lose unsynced writes.
+type Mount struct {
+	Backing   string           `json:"backing"`
+	At        string           `json:"at"`
+	Writeback system.Writeback `json:"writeback"`
+	Seed      uint64           `json:"seed"`
 }
 
 // Hello tells the agent to which node it belongs. It must come before requests that
@@ -59,6 +87,10 @@ type Hello struct {
 	Peer uint16 `json:"peer"`
 	// Data is the directory that the agent shares with the node.
 	Data string `json:"data"`
+	// Foreign means that the node was not written for torture. All packets from a peer's address
+	// then count as messages, since a peer may speak over a connection that the node has opened.
+	// Only probes use the port Peer.
+	Foreign bool `json:"foreign,omitempty"`
 }
 
 // Listen makes the agent answer TCP connections to the node's port before the node runs.
@@ -75,7 +107,7 @@ type Listen struct {
 // All fields but Client concern messages between nodes, which are packets to a Peer port.
 // Nodes send messages only over connections that they opened themselves. So packets in
 // the other direction are just acknowledgements, which the rules let pass. This allows a
-// network cut in one direction only.
+// network cut in one direction only. For foreign nodes, see Hello.Foreign.
 type Rules struct {
 	// Version orders rules. The agent refuses rules with a lower version than those in
 	// force.
@@ -186,7 +218,7 @@ type File struct {
 
 // Disk describes which writes of the node a power loss would discard.
 type Disk struct {
-	Unsynced int  `json:"unsynced"` // number of writes that are not synced
+	Unsynced int  `json:"unsynced"` // number of writes that are not synced; bytes for a foreign node
 	Doomed   bool `json:"doomed"`   // the node will discard these writes at its next start
 }
 

@@ -17,6 +17,8 @@ import (
 
 const (
 	tableName = "torture"
+	// cutChain has the rules for Rules.Deaf, and no others.
+	cutChain = "cut"
 
 	// queueIn and queueOut are the numbers of the kernel's queues for incoming and for
 	// outgoing packets.
@@ -33,6 +35,9 @@ type kernelRules struct {
 	mu      sync.Mutex
 	version uint64
 	in, out *queue // nil until needed
+
+	counting bool // the rules in force count dropped packets
+	earlier map[string]int64 // packets that earlier rules have dropped, by sender
 }
 
 // apply replaces the rules in force by r. The packet filter changes in one transaction,
@@ -56,9 +61,14 @@ func (u *kernelRules) apply(h Hello, r Rules) error {
 	if err := u.setPacer(&u.out, queueOut, out); err != nil {
 		return err
 	}
+	dropped, err := u.count()
+	if err != nil {
+		return err
+	}
 	if err := install(tableName, h, r, u.queueExpression()); err != nil {
 		return fmt.Errorf("set the kernel's rules: %w", err)
 	}
+	u.earlier, u.counting = dropped, h.Foreign && len(r.Deaf) > 0
 	if u.in != nil && len(r.Hold) == 0 {
 		u.in.releaseAll()
 	}
@@ -184,6 +194,11 @@ func install(name string, h Hello, r Rules, queue func(uint16) expr.Any) error {
 	// Traffic of the node to itself, and of the agent to its node, is not disturbed.
 	s.add(in, loopbackIn(), verdict(expr.VerdictAccept))
 	s.add(out, loopbackOut(), verdict(expr.VerdictAccept))
+	if h.Foreign {
+		if err := s.selectByAddress(h, in, out, heard, said); err != nil {
+			return err
+		}
+	}
 	if r.Client {
 		s.add(in, protocol(unix.IPPROTO_TCP), port(toPort, h.HTTP, h.HTTP), verdict(expr.VerdictDrop))
 		s.add(out, protocol(unix.IPPROTO_TCP), port(fromPort, h.HTTP, h.HTTP), verdict(expr.VerdictDrop))
@@ -192,13 +207,26 @@ func install(name string, h Hello, r Rules, queue func(uint16) expr.Any) error {
 		s.add(in, protocol(p), port(toPort, h.Peer, h.Peer+1), jump(heard))
 		s.add(out, protocol(p), port(toPort, h.Peer, h.Peer+1), jump(said))
 	}
+	if err := s.disturb(h, r, heard, said, queue); err != nil {
+		return err
+	}
+	return s.conn.Flush()
+}
 
+// disturb adds the rules for messages. The chain heard gets those that arrive, and said those
+// that leave.
+func (s ruleset) disturb(h Hello, r Rules, heard, said *nftables.Chain, queue func(uint16) expr.Any) error {
+	cut := s.conn.AddChain(&nftables.Chain{Name: cutChain, Table: s.table})
+	s.add(heard, jump(cut))
 	for _, peer := range r.Deaf {
 		addr, err := address(h, peer)
 		if err != nil {
 			return err
 		}
-		s.add(heard, ip(fromAddr, addr), verdict(expr.VerdictDrop))
+		if h.Foreign {
+			s.dropCounted(h, cut, peer, addr)
+		}
+		s.add(cut, ip(fromAddr, addr), verdict(expr.VerdictDrop))
 	}
 	for _, l := range r.Loss {
 		from, err := peer(h, fromAddr, l.From)
@@ -233,7 +261,7 @@ func install(name string, h Hello, r Rules, queue func(uint16) expr.Any) error {
 		}
 		s.add(said, to, []expr.Any{queue(queueOut)})
 	}
-	return s.conn.Flush()
+	return nil
 }
 
 func address(h Hello, peer string) ([4]byte, error) {

@@ -15,6 +15,9 @@ import (
 //	history.jsonl               the history, one op on each line, written during the run
 //	nodes/<id>/log              output of a node's process
 //	nodes/<id>/records.jsonl    events that the node itself recorded (in containers)
+//	nodes/<id>/client.log       stderr of the client programs at a node of a foreign system
+//	nodes/<id>/disk.tar.zst     data directories of a node of a foreign system
+//	system.json, client/        declaration of a foreign system, and files of its client program
 //	schedule.jsonl              the faults and operations that the run repeated, if it was a replay
 //	torture.log                 torture's own log of the run
 //	result.json, report.html    the verdict and the report, written after each check
@@ -28,6 +31,8 @@ const (
 	ScheduleName = "schedule.jsonl"
 	ReportName   = "report.html"
 	LogName      = "torture.log"
+	SystemName = "system.json"
+	ClientName = "client"
 	nodesName    = "nodes"
 )
 
@@ -35,6 +40,8 @@ const (
 const (
 	RecordsName = "records.jsonl"
 	NodeLogName = "log"
+	ClientLogName = "client.log"
+	DiskName = "disk.tar.zst"
 )
 
 // Path returns the path of the file called name in the run's directory d.
@@ -54,6 +61,18 @@ func (d Dir) Save(name string, v any) error {
 		return fmt.Errorf("save %s: %w", d.Path(name), err)
 	}
 	return d.SaveFile(name, append(b, '\n'))
+}
+
+// Load decodes the JSON in the file called name into v.
+func (d Dir) Load(name string, l Limits, v any) error {
+	b, err := d.readDocument(name, l.record())
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(b, v); err != nil {
+		return fmt.Errorf("%s: %w", d.Path(name), err)
+	}
+	return nil
 }
 
 // SaveFile is like Save, but writes content. If name contains folders, they are created.

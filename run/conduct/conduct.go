@@ -66,6 +66,9 @@ func name(m store.Manifest) string {
 // the world removed in any case. If same is not nil, the run must repeat that history. An
 // error is torture's own failure or ErrNotJudged; there may be an outcome with it.
 func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Outcome, error) {
+	if err := c.prepare(ctx, tr); err != nil {
+		return nil, err
+	}
 	m := &tr.Manifest
 	m.Started = time.Now().UTC().Truncate(time.Microsecond)
 	m.Version = store.ManifestVersion
@@ -77,6 +80,9 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 	r, err := store.Create(dir, *m)
 	if err != nil {
 		return nil, fmt.Errorf("--store %s: %w", c.Store, err)
+	}
+	if err := saveSystem(r.Dir, tr.System); err != nil {
+		return nil, errors.Join(err, r.Close())
 	}
 	if tr.Script != nil {
 		if err := store.WriteSchedule(filepath.Join(dir, store.ScheduleName), store.Schedule{Run: m, Ops: tr.Script}); err != nil {

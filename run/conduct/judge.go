@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
 )
 
 // Outcome is the result of a run, as result.json keeps it and --json prints it.
@@ -63,14 +64,18 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	}
 	h := opened.History
 	o.History, o.Ops = h, h.Len()
-	// An interrupted run was taken down in order: of all nodes, all is there.
-	if (o.State == store.Failed || o.State == store.Killed) && !tr.Place.Exact {
+	// An interrupted run was taken down in order: of all nodes, all is there. The nodes of a
+	// system keep no records, so none can be missing.
+	if (o.State == store.Failed || o.State == store.Killed) && !tr.Place.Exact && tr.System == nil {
 		h = known(h, tr.Nodes)
 		o.Known = h.Len()
 	}
 	o.Result = tr.Checker(nodeLogs(o.Run, tr)).Check(ctx, h)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
+	}
+	if o.State == store.Failed && strings.Contains(o.Error, system.ErrBroken.Error()) {
+		o.Result = checker.Result{Checker: o.Result.Checker, Why: "the answers of a broken client prove nothing about the system"}
 	}
 	// What was not done to the end may have had an anomaly there, and nobody
 	// has looked: it is never valid.

@@ -18,6 +18,9 @@ import (
 // the files itself, since checkers read no files. Simulated nodes have no logs.
 func nodeLogs(dir string, tr *run.Trial) checker.Checker {
 	patterns, err := tr.Target.LogPatterns()
+	if len(patterns) == 0 && err == nil { // a system without patterns
+		return health.Logs(0, 0, nil, 0)
+	}
 	var found []checker.Anomaly
 	read, more := 0, 0
 	for _, n := range tr.Nodes {

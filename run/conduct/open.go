@@ -28,7 +28,7 @@ func (c *Conductor) Open(dir string) (*run.Trial, *store.Opened, error) {
 	if n := opened.Torn; n > 0 {
 		c.say(report.Plain(fmt.Sprintf("%s: the last line of %s is incomplete and was ignored", dir, counted(n, "file")), 4000))
 	}
-	t, err := c.Targets.Named(opened.Manifest.Target)
+	t, err := c.target(dir, opened.Manifest)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s/run.json: %w", dir, err)
 	}

@@ -69,7 +69,11 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 			script = run.WithoutPlaces(script)
 		}
 	}
-	t, err := c.Targets.Named(m.Target)
+	dir := path
+	if !info.IsDir() {
+		dir = filepath.Dir(path)
+	}
+	t, err := c.target(dir, m)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

@@ -1,0 +1,68 @@
+//go:build linux
+
+package agent
+
+import (
+	"errors"
+	"os"
+	"sync"
+
+	"github.com/torture-harness/torture/docker/internal/volatile"
+)
+
+// disks are the file systems of a foreign node that lose unsynced writes.
+type disks struct {
+	mu  sync.Mutex
+	all []*volatile.Disk
+}
+
+func (d *disks) mount(m Mount) error {
+	if err := os.MkdirAll(m.At, 0o755); err != nil {
+		return err
+	}
+	disk, err := volatile.Mount(m.Backing, m.At, m.Writeback, m.Seed)
+	if err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.all = append(d.all, disk)
+	return nil
+}
+
+func (d *disks) sync() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, disk := range d.all {
+		disk.Sync()
+	}
+}
+
+// losePower returns how many unsynced bytes it has discarded.
+func (d *disks) losePower() (lost int64, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, disk := range d.all {
+		loss, failed := disk.PowerLoss()
+		lost, err = lost+loss.Lost, errors.Join(err, failed)
+	}
+	return lost, err
+}
+
+func (d *disks) state() *Disk {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var s Disk
+	for _, disk := range d.all {
+		s.Unsynced += int(disk.Unsynced())
+	}
+	return &s
+}
+
+func (d *disks) close() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, disk := range d.all {
+		_ = disk.Close() // the engine detaches the rest with the volume
+	}
+}

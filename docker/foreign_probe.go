@@ -1,0 +1,105 @@
+package docker
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/docker/docker/api/types/container"
+
+	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/probe"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
+)
+
+// ask performs p by way of the agent, so that no fault of the network affects it. A wrong answer
+// is a probe.Refusal.
+func (m *foreign) ask(ctx context.Context, p system.Probe, timeout time.Duration) error {
+	if p.Exec != nil {
+		return m.exec(ctx, p.Exec)
+	}
+	address := fmt.Sprintf("%s:%d", m.ip, cmp.Or(p.Port, m.node.Port))
+	r, err := m.link.ask(ctx, agent.Request{Ask: &agent.Ask{Address: address, Probe: p, Timeout: timeout}})
+	switch {
+	case r.Refusal != "":
+		return probe.Refusal(r.Refusal)
+	case r.Error != "":
+		return errors.New(r.Error)
+	}
+	return err
+}
+
+// exec runs a command in the node's container, and returns an error unless it exits with 0.
+func (m *foreign) exec(ctx context.Context, command []string) error {
+	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
+	defer cancel()
+	created, err := m.w.cli.ContainerExecCreate(ctx, m.nodeID, container.ExecOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
+	if err != nil {
+		return err
+	}
+	conn, err := m.w.cli.ContainerExecAttach(ctx, created.ID, container.ExecAttachOptions{})
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, conn.Close)()
+	var output bytes.Buffer
+	_ = demultiplex(&output, io.LimitReader(conn.Reader, 1<<20)) // only the exit code counts
+	ended, err := m.w.cli.ContainerExecInspect(ctx, created.ID)
+	switch {
+	case err != nil:
+		return fmt.Errorf("run %q: %w", command, err)
+	case ended.Running:
+		return fmt.Errorf("%q does not end", command)
+	case ended.ExitCode != 0:
+		return fmt.Errorf("%q exits with %d: %.200q", command, ended.ExitCode, bytes.TrimSpace(output.Bytes()))
+	}
+	return nil
+}
+
+func (m *foreign) alive(ctx context.Context, timeout time.Duration) error {
+	return m.ask(ctx, m.node.Alive, timeout)
+}
+
+func (m *foreign) reach(ctx context.Context, timeout time.Duration) error {
+	if m.traits().apart {
+		return probe.Ask(ctx, m.address, system.Probe{}, timeout)
+	}
+	return probe.Ask(ctx, m.address, m.node.Alive, timeout)
+}
+
+// leaderEvery is the pause between two probes for the leader, and the timeout of each.
+const leaderEvery = 250 * time.Millisecond
+
+// watchRole records when the node begins or ceases to consider itself the leader, until the run
+// ends. A node that does not answer keeps its role.
+func (m *foreign) watchRole() {
+	w := m.w
+	var last histories.Role
+	for life := 0; ; {
+		if now := m.currentLife(); now != life {
+			life, last = now, histories.Role{}
+		}
+		seen := last
+		if err := m.ask(w.ctx, *m.node.Leader, leaderEvery); err == nil {
+			seen.Role = w.cfg.Primary
+		} else if errors.As(err, new(probe.Refusal)) {
+			seen.Role = ""
+		}
+		m.mu.Lock() // so that the record cannot follow that of the process's end
+		if seen != last && m.life == life && m.state == running {
+			last = seen
+			w.setRole(m.name, seen)
+			w.out.put(m.op(histories.SeenRoleRecord, seen), 0)
+		}
+		m.mu.Unlock()
+		if w.rest(w.ctx, leaderEvery) != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,188 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/system"
+)
+
+// askEvery is the pause between two questions to a foreign node that does not serve yet.
+const askEvery = 100 * time.Millisecond
+
+// launch ends the run at the first node that does not start, so that no other node waits for it.
+func (m *foreign) launch(ctx context.Context) (err error) {
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			m.w.fail(err)
+		}
+	}()
+	if err := m.create(ctx); err != nil {
+		return err
+	}
+	for _, d := range m.node.After {
+		if err := m.awaitDependency(ctx, d); err != nil {
+			return err
+		}
+	}
+	if err := m.start(ctx); err != nil {
+		return err
+	}
+	close(m.started)
+	if err := m.awaitProbe(ctx, "alive", m.node.Alive); err != nil {
+		return err
+	}
+	if p := m.node.Ready; p != nil {
+		if err := m.awaitProbe(ctx, "ready", *p); err != nil {
+			return err
+		}
+	}
+	close(m.ready)
+	return nil
+}
+
+func (m *foreign) awaitDependency(ctx context.Context, d system.Dependency) error {
+	other := m.w.byName[d.Node].guest.(*foreign)
+	met := other.started
+	if d.Ready {
+		met = other.ready
+	}
+	select {
+	case <-met:
+		return nil
+	case <-m.w.failed:
+		return m.w.failedErr
+	case <-ctx.Done():
+		return m.errorf("wait for %s: %w", d.Node, ctx.Err())
+	}
+}
+
+// awaitProbe waits until p, the probe with that name, succeeds after the node's first start.
+func (m *foreign) awaitProbe(ctx context.Context, name string, p system.Probe) error {
+	boot := m.traits().recovery
+	for giveUp := time.Now().Add(boot); ; {
+		err := m.ask(ctx, p, callTimeout)
+		if err == nil {
+			return nil
+		}
+		if err := m.w.rest(ctx, askEvery); err != nil {
+			return err
+		}
+		switch {
+		case m.now() == broken:
+			return m.startError("the process ended before it was " + name)
+		case time.Now().Before(giveUp):
+		case strings.Contains(err.Error(), "connection refused"):
+			return m.startError(fmt.Sprintf("not %s after %v: %v. Check the port, listen on 0.0.0.0 and not on loopback, or declare a longer boot time", name, boot, err))
+		default:
+			return m.startError(fmt.Sprintf("not %s after %v: %v. Check the probe, or declare a longer boot time", name, boot, err))
+		}
+	}
+}
+
+// rest waits for the time d. It returns an error if the run or ctx ends first.
+func (w *World) rest(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-w.failed:
+		return w.failedErr
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// startError returns an error that names the node and quotes the end of its log.
+func (m *foreign) startError(what string) error {
+	return fmt.Errorf("node %s (%s): %s%s", m.name, m.node.Role, what, m.quote(store.NodeLogName))
+}
+
+// quote returns the path and the last lines of a file of the node, after a line break. It returns
+// "" if the file is empty.
+func (m *member) quote(name string) string {
+	const bytesMax, linesMax = 4000, 10
+	dir := store.Dir(m.w.cfg.Dir)
+	f, err := dir.OpenNode(m.name, name)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	_, _ = f.Seek(-bytesMax, io.SeekEnd) // a shorter file is read from its start
+	text, _ := io.ReadAll(io.LimitReader(f, bytesMax))
+	if len(text) == 0 {
+		return ""
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return fmt.Sprintf("\n%s ends with:\n  %s", dir.NodePath(m.name, name), strings.Join(lines[max(0, len(lines)-linesMax):], "\n  "))
+}
+
+// foreigners returns the foreign guests, which are all guests or none.
+func (w *World) foreigners() (all []*foreign) {
+	for _, m := range w.members {
+		if f, ok := m.guest.(*foreign); ok {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// startClients waits until an operation has succeeded, and connects the clients. So neither a
+// broken client nor a slow start counts against the system.
+func (w *World) startClients(ctx context.Context) error {
+	var serving []*foreign
+	for _, m := range w.foreigners() {
+		if !m.node.Internal {
+			serving = append(serving, m)
+		}
+	}
+	if err := w.awaitFirst(ctx, serving); err != nil {
+		return err
+	}
+	if err := inParallel(w.foreigners(), func(m *foreign) error { return m.syncDisks(ctx) }); err != nil {
+		return err
+	}
+	return inParallelN(len(serving), func(i int) error {
+		for p := i; p < w.cfg.Foreign.Clients; p += len(serving) {
+			c, err := serving[i].connect(ctx)
+			if err != nil {
+				return err
+			}
+			serving[i].pool.addSpare(c)
+		}
+		return nil
+	})
+}
+
+// awaitFirst asks the nodes in turn until Foreign.First succeeds at one of them.
+func (w *World) awaitFirst(ctx context.Context, serving []*foreign) error {
+	boot := serving[0].traits().recovery
+	op := w.cfg.Foreign.First
+	for giveUp := time.Now().Add(boot); ; {
+		var errs []error
+		for _, m := range serving {
+			op.Type, op.Node = histories.Invoke, m.name
+			done, _ := m.invoke(ctx, op)
+			if done.Type == histories.OK {
+				if broken := w.closeClients(); broken != nil {
+					w.fail(broken)
+				}
+				return w.failure()
+			}
+			if err := w.rest(ctx, askEvery); err != nil {
+				return err
+			}
+			errs = append(errs, fmt.Errorf("  %s at %s: %s: %s%s", m.name, m.address, done.Type, done.Error, m.quote(store.ClientLogName)))
+		}
+		if time.Now().After(giveUp) {
+			err := fmt.Errorf("no %s succeeded within %v, although all nodes are up and no fault is in force. Check the client. Its last answers:\n%w", op.F, boot, errors.Join(errs...))
+			w.fail(err)
+			return err
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/docker/docker/api/types/image"
+	"github.com/docker/go-connections/nat"
+
+	"github.com/torture-harness/torture/docker/images"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
+)
+
+// Resolve finds, pulls or builds the images of s. It returns s with their IDs, and with the
+// ports, volumes and stop signals that they declare. Only ctx limits its time; say gets the
+// progress.
+func Resolve(ctx context.Context, s system.System, say func(string)) (system.System, error) {
+	cli, err := connect()
+	if err != nil {
+		return s, err
+	}
+	defer cli.Close()
+	info, err := inspect(ctx, cli)
+	if err != nil {
+		return s, err
+	}
+	s.Nodes = slices.Clone(s.Nodes)
+	found := map[string]image.InspectResponse{}
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		key := string(histories.Encode(n.Image))
+		if _, ok := found[key]; !ok {
+			var id string
+			if id, err = images.Ensure(ctx, cli, info.Arch, n.Image, say); err == nil {
+				found[key], err = cli.ImageInspect(ctx, id)
+			}
+		}
+		if err == nil {
+			err = adopt(n, found[key])
+		}
+		if err != nil {
+			return s, fmt.Errorf("node %s (%s): %w", n.Name, n.Role, err)
+		}
+	}
+	return s, nil
+}
+
+// adopt completes n with the settings of its image.
+func adopt(n *system.Node, i image.InspectResponse) error {
+	n.Image.ID = i.ID
+	var ports []uint16
+	if c := i.Config; c != nil {
+		n.StopSignal = cmp.Or(n.StopSignal, c.StopSignal)
+		for _, dir := range slices.Sorted(maps.Keys(c.Volumes)) {
+			if dir = path.Join("/", dir); !slices.Contains(n.Data, dir) && !slices.Contains(n.Scratch, dir) {
+				n.Data = append(slices.Clip(n.Data), dir)
+			}
+		}
+		for _, exposed := range slices.Sorted(maps.Keys(c.ExposedPorts)) {
+			if p := nat.Port(exposed); p.Proto() == "tcp" {
+				ports = append(ports, uint16(p.Int()))
+			}
+		}
+	}
+	switch {
+	case n.Port != 0:
+	case len(ports) == 1:
+		n.Port = ports[0]
+	default:
+		return fmt.Errorf("the port for clients is unknown, since the image exposes %d TCP ports %v. Name it: x-torture: {port: N} in a compose file, or --port N", len(ports), ports)
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package targets
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/object"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/system"
+)
+
+// SystemFaults are the kinds of faults that any system can be given. Clock faults are not among
+// them, since all containers share the clock of their machine. The slice must not be changed.
+var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), func(k nemesis.Kind) bool { return k == nemesis.Clock })
+
+// OfSystem returns the target for a system of which only the declaration is known, such as that
+// of a compose file. The user states its guarantee by the choice of a workload.
+func OfSystem(s system.System) Target {
+	t := Target{
+		Name: s.Name, Doc: "Any system in containers, with a client program.", Faults: SystemFaults,
+		System:  func(Params) system.System { return s },
+		Timeout: func(node.Options) time.Duration { return 2 * time.Second },
+	}
+	for i, n := range s.Nodes {
+		if i == 0 || s.Nodes[i-1].Role != n.Role {
+			t.Nodes = append(t.Nodes, Role{Name: n.Role})
+		}
+		r := &t.Nodes[len(t.Nodes)-1]
+		if r.Count++; n.Leader != nil {
+			t.Primary, r.Plays = "leader", []string{"leader"}
+		}
+	}
+	offer := func(w Workload, guarantee string) {
+		t.Workloads = append(t.Workloads, w.refusable(system.NotLeader))
+		t.Promises = append(t.Promises, Promise{Workload: w.Name, Guarantee: guarantee, Under: SystemFaults})
+	}
+	const perKey, reads = 100, 0.1
+	eventual := Set(reads).judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Settles: true}) })
+	eventual.Name, eventual.Doc = "eventual-set", "like set, but reads may be stale until the cluster has recovered"
+	offer(Registers(perKey), "linearizable per key")
+	offer(CAS(perKey), "linearizable per key")
+	offer(Set(reads), "every read has all acknowledged elements")
+	offer(eventual, "no acknowledged element is lost")
+	offer(Appends(gen.Uniform(objects), perKey), "linearizable per list")
+	return t
+}
+
+// refusable returns w with an error that counts as an answer in the final phase.
+func (w Workload) refusable(refusal system.NoEffect) Workload {
+	final := w.Final
+	w.Final = func(p Params, node string) []FinalOp {
+		ops := final(p, node)
+		for i := range ops {
+			ops[i].Refusal = string(refusal)
+		}
+		return ops
+	}
+	return w
+}
+
+// Amended returns t with a change to each declaration of its System. change may modify the
+// elements of System.Nodes.
+func (t Target) Amended(change func(*system.System)) Target {
+	declare := t.System
+	t.System = func(p Params) system.System {
+		s := declare(p)
+		s.Nodes = slices.Clone(s.Nodes)
+		change(&s)
+		return s
+	}
+	return t
+}
+
+// Declare returns the declaration of t's System for p, or its mistakes.
+func (t Target) Declare(p Params) (system.System, error) {
+	s := t.System(p)
+	if !slices.EqualFunc(s.Nodes, p.Cast, func(n system.Node, p Part) bool { return n.Role == p.Role }) {
+		return s, fmt.Errorf("target %s declares %d containers: want one for each of the nodes %v, with its role", t.Name, len(s.Nodes), p.Cast)
+	}
+	return s, s.Validate()
+}
