@@ -87,7 +87,7 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 	if err != nil {
 		return err
 	}
-	known := a.targets.Checkers()
+	known := a.catalogue().Checkers()
 	c, err := known.ByName(f.checker, opts)
 	if err != nil {
 		return err
@@ -245,5 +245,5 @@ func isRun(dir string) bool {
 // what describes the file.
 func (a *app) needsChecker(path, what string) error {
 	return fmt.Errorf("%s: pass --checker, for example: %s check %s --checker linearizable. Checkers: %s",
-		what, a.torture(), conduct.Quoted(path), strings.Join(a.targets.Checkers().Names(), ", "))
+		what, a.torture(), conduct.Quoted(path), strings.Join(a.catalogue().Checkers().Names(), ", "))
 }

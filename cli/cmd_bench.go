@@ -44,7 +44,7 @@ torture targets show TARGET lists the measures of a target.` + "\n" + exitStatus
 			if len(args) == 0 {
 				return a.targets.Names(), cobra.ShellCompDirectiveNoFileComp
 			}
-			t, _ := a.targets.Named(args[0])
+			t, _ := a.simulated(args[0])
 			return t.MeasureNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -118,7 +118,7 @@ func (a *app) measures(args []string, all bool) (tasks []hunt.Task, err error) {
 		}
 		return tasks, nil
 	}
-	t, err := a.targets.Named(args[0])
+	t, err := a.simulated(args[0])
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ directory of Jepsen's store, check reads its history.edn.
 If the times in a file contradict the order of its lines, check judges both
 orders. The verdict is the one that both give, else unknown.
 
-` + all.Help(a.targets.Checkers()) + exitStatus,
+` + all.Help(a.catalogue().Checkers()) + exitStatus,
 		Example: `  torture check runs/20261122T120000.000000-raft-sim-7
   torture check history.edn --checker linearizable --option model=cas-register --independent
   torture check store/etcd/latest --checker append --report /tmp/report`,
@@ -81,8 +81,8 @@ orders. The verdict is the one that both give, else unknown.
 			return a.checkFile(ctx, path, nil, f)
 		},
 	}
-	cmd.Flags().StringVar(&f.checker, "checker", "", "checker for a file, one of "+strings.Join(a.targets.Checkers().Names(), ", "))
-	complete(cmd, "checker", a.targets.Checkers().Names()...)
+	cmd.Flags().StringVar(&f.checker, "checker", "", "checker for a file, one of "+strings.Join(a.catalogue().Checkers().Names(), ", "))
+	complete(cmd, "checker", a.catalogue().Checkers().Names()...)
 	cmd.Flags().StringArrayVar(&f.options, "option", nil, "option of the checker, as name=value; can be repeated")
 	cmd.Flags().BoolVar(&f.read.Independent, "independent", false, "values are Jepsen's [key value] tuples; each key is an object of its own")
 	cmd.Flags().BoolVar(&f.read.Compact, "compact", false, "accept completions without an invocation, as operations that took no time")

@@ -20,7 +20,7 @@ import (
 )
 
 func newHuntCommand(a *app) *cobra.Command {
-	return a.perTarget(&cobra.Command{
+	return a.perTarget(a.targets, &cobra.Command{
 		Use:   "hunt TARGET",
 		Short: "Simulate many seeds on all cores until one breaks a guarantee",
 		Long: `Hunt simulates one run for each seed, on all cores. The seed draws every setting

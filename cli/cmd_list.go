@@ -151,7 +151,7 @@ func newListCommand(a *app) *cobra.Command {
 				if cmd.Flags().Changed("store") {
 					there = " --store " + conduct.Quoted(a.store)
 				}
-				fmt.Fprintf(a.stdout, "no runs in %s yet: %s run %s%s makes one\n", a.store, a.torture(), a.targets[0].Name, there)
+				fmt.Fprintf(a.stdout, "no runs in %s yet: %s run %s%s makes one\n", a.store, a.torture(), a.catalogue()[0].Name, there)
 				return nil
 			case len(runs) == 0:
 				fmt.Fprintf(a.stdout, "none of the %s in %s matches these flags\n", count(len(all), "run"), a.store)
@@ -177,7 +177,7 @@ func newListCommand(a *app) *cobra.Command {
 			return nil
 		},
 	}
-	s.add(cmd, a.targets.Names())
+	s.add(cmd, a.catalogue().Names())
 	a.addRecordFlag(cmd)
 	cmd.Flags().StringVar(&s.sort, "sort", "time", "order: "+sortWords)
 	complete(cmd, "sort", strings.Split(sortWords, ", ")...)

@@ -115,7 +115,7 @@ func (a *app) compared(names []string) (targets.Catalogue, error) {
 	}
 	var all targets.Catalogue
 	for _, name := range names {
-		t, err := a.targets.Named(name)
+		t, err := a.simulated(name)
 		if err != nil {
 			return nil, err
 		}

@@ -86,7 +86,7 @@ unreadable ones.`,
 			return nil
 		},
 	}
-	s.add(cmd, a.targets.Names())
+	s.add(cmd, a.catalogue().Names())
 	a.addRecordFlag(cmd)
 	cmd.Flags().IntVar(&keep, "keep", 0, "number of the newest valid and vacuous runs to keep")
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would be removed, and remove nothing")

@@ -29,6 +29,9 @@ until the same faults are in force as in the recorded run. Operations that had a
 leader wait for a leader, up to 5 s in all. Faults that hit the leader hit the
 node that leads now.
 
+The replay of a real system starts the images and executes the client command in
+the run's system.json. Read that file before you replay a run of somebody else.
+
 A schedule is the schedule.jsonl of a run. Its first line names the target and
 its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 		Example: `  torture replay runs/20261122T120000.000000-raft-sim-7
@@ -48,6 +51,9 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 			}
 			if _, _, err := a.choosePlace(cmd.Context(), replay.Trial.Place.Name); err != nil {
 				return err
+			}
+			if s := replay.Trial.System; s != nil && s.Client != nil {
+				a.warn("client program: %s, in %s", s.Client.Command, s.Client.Dir)
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()

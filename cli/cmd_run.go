@@ -16,7 +16,7 @@ import (
 )
 
 func newRunCommand(a *app) *cobra.Command {
-	return a.perTarget(&cobra.Command{
+	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "run TARGET",
 		Short: "Run a target once and judge it",
 		Long: `Run starts a cluster of a target's nodes. It injects faults while clients send
@@ -24,18 +24,24 @@ operations, and verifies every fault at its victims. Then it cures all faults,
 waits until the cluster has recovered, and reads the final state. The target's
 checkers judge the recorded history.
 
-Nodes run in containers if a Docker Engine answers, else in the simulator.` + "\n" + exitStatus,
+Nodes run in containers if a Docker Engine answers, else in the simulator.
+
+To test your own system, pass --compose or --image in place of a target, and
+--client. torture workloads shows the lines that the client reads and writes.
+The flags of every target apply, with the defaults --nemesis ` + ownFaults + `
+and --timeout 2s. A command for --image follows "--".` + "\n" + exitStatus,
 		Example: `  torture run raft
   torture run raft --world sim --seed 7 --bug ack-before-sync
-  torture run primary --reads primary --nemesis partition,kill --time-limit 2m`,
+  torture run primary --reads primary --nemesis partition,kill --time-limit 2m
+  torture run --compose compose.yaml --client "python3 client.py"
+  torture run --image my-store --port 8080 --client ./client --workload set`,
 	}, a.newRunTarget)
+	a.acceptOwnSystem(cmd)
+	return cmd
 }
 
 func (a *app) newRunTarget(t targets.Target) *cobra.Command {
-	var flags *trialFlags
-	var world string
-	var seed uint64
-	var swarm bool
+	var flags *runFlags
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
@@ -43,67 +49,96 @@ func (a *app) newRunTarget(t targets.Target) *cobra.Command {
 		Example: targetExamples("run", t, "--seed 7", "--world sim --bug BUG", "--nemesis FAULTS --time-limit 2m"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			place, why, err := a.choosePlace(cmd.Context(), world)
-			if err != nil {
-				return err
-			}
-			m, err := flags.manifest(cmd, t, place)
-			if err != nil {
-				return err
-			}
-			m.Seed = seed
-			if !cmd.Flags().Changed("seed") {
-				m.Seed = newSeed()
-			}
-			var drawn store.Manifest // the settings before the seed draws the open ones
-			if swarm {
-				if !place.Exact || flags.schedule != "" {
-					return errors.New("--swarm works only in the simulator and without a schedule. Pass --world sim, and no --schedule")
-				}
-				if _, err := a.conductor().Trial(t, m, nil); err != nil {
-					return err
-				}
-				drawn, m = m, run.Draw(t, m)
-			}
-			var script []histories.Op
-			if flags.schedule != "" {
-				if script, err = a.readFaults(cmd, flags.schedule, t.With(t.FlagsOf(m.Bug, m.Flags)).Size(), &m); err != nil {
-					return err
-				}
-			}
-			tr, err := a.conductor().Trial(t, m, script)
-			if err != nil {
-				return err
-			}
-			size := tr.Manifest.Nodes
-			if swarm { // the same note as in a hunt, where other seeds draw more nodes
-				size = run.Largest(t, drawn)
-			}
-			a.noteBudget(tr.Manifest.Budget, size)
-			if flags.note != "" {
-				fmt.Fprintln(a.stderr, flags.note)
-			}
-			if why != "" {
-				fmt.Fprintf(a.stderr, "in %s, since %s\n", place.Title, why)
-			}
-			fmt.Fprintf(a.stderr, "%s in %s, seed %d: %s, %s, faults: %s\n", t.Name, place.Title, m.Seed,
-				count(tr.Manifest.Nodes, "node"), count(tr.Manifest.Clients, "client"), cmp.Or(join(m.Nemesis), "none"))
-			ctx, stop := a.process.NotifyContext(cmd.Context())
-			defer stop()
-			return a.printOutcomeOr(a.job.addRun(a.conduct(ctx, tr, nil)))
+			return a.runTarget(cmd, t, flags)
 		},
 	}
-	flags = addTrialFlags(cmd, t)
+	flags = a.addRunFlags(cmd, t)
+	return cmd
+}
+
+// runFlags holds the flags of the command run.
+type runFlags struct {
+	*trialFlags
+	system systemFlags
+	world  string
+	seed   uint64
+	swarm  bool
+}
+
+// addRunFlags adds the flags for a run of t to cmd, whose RunE must be set.
+func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
+	flags := &runFlags{trialFlags: addTrialFlags(cmd, t)}
 	a.containers.addFlags(cmd)
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, &t)
-	cmd.Flags().StringVar(&world, "world", auto, "where nodes run: sim, docker or auto: docker if an engine answers, else sim")
+	cmd.Flags().StringVar(&flags.world, "world", auto, "where nodes run: sim, docker or auto: docker if an engine answers, else sim")
 	complete(cmd, "world", append(a.worlds(), auto)...)
-	cmd.Flags().Uint64Var(&seed, "seed", 0, "seed of the plan, and in the simulator of the whole run (default: a random number)")
+	cmd.Flags().Uint64Var(&flags.seed, "seed", 0, "seed of the plan, and in the simulator of the whole run (default: a random number)")
 	cmd.Flags().StringVar(&flags.schedule, "schedule", "", "file of faults to inject, instead of drawn ones")
-	cmd.Flags().BoolVar(&swarm, "swarm", false, "draw every setting that is not given from the seed, as hunt does")
+	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw every setting that is not given from the seed, as hunt does")
+	if t.System != nil {
+		flags.addSystemFlags(cmd)
+		flags.world = a.containers.place().Name
+	}
 	flags.addTargetFlags(cmd, t, a.storeFlag)
-	return cmd
+	return flags
+}
+
+// runTarget runs t once, and prints the outcome.
+func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (err error) {
+	if t.System != nil {
+		if t, err = flags.system.amend(t); err != nil {
+			return err
+		}
+	}
+	place, why, err := a.choosePlace(cmd.Context(), flags.world)
+	if err != nil {
+		return err
+	}
+	m, err := flags.manifest(cmd, t, place)
+	if err != nil {
+		return err
+	}
+	m.Seed = flags.seed
+	if !cmd.Flags().Changed("seed") {
+		m.Seed = newSeed()
+	}
+	var drawn store.Manifest // the settings before the seed draws the open ones
+	if flags.swarm {
+		if !place.Exact || flags.schedule != "" {
+			return errors.New("--swarm works only in the simulator and without a schedule. Pass --world sim, and no --schedule")
+		}
+		if _, err := a.conductor().Trial(t, m, nil); err != nil {
+			return err
+		}
+		drawn, m = m, run.Draw(t, m)
+	}
+	var script []histories.Op
+	if flags.schedule != "" {
+		if script, err = a.readFaults(cmd, flags.schedule, t.With(t.FlagsOf(m.Bug, m.Flags)).Size(), &m); err != nil {
+			return err
+		}
+	}
+	tr, err := a.conductor().Trial(t, m, script)
+	if err != nil {
+		return err
+	}
+	size := tr.Manifest.Nodes
+	if flags.swarm { // the same note as in a hunt, where other seeds draw more nodes
+		size = run.Largest(t, drawn)
+	}
+	a.noteBudget(tr.Manifest.Budget, size)
+	if flags.note != "" {
+		fmt.Fprintln(a.stderr, flags.note)
+	}
+	if why != "" {
+		fmt.Fprintf(a.stderr, "in %s, since %s\n", place.Title, why)
+	}
+	fmt.Fprintf(a.stderr, "%s in %s, seed %d: %s, %s, faults: %s\n", t.Name, place.Title, m.Seed,
+		count(tr.Manifest.Nodes, "node"), count(tr.Manifest.Clients, "client"), cmp.Or(join(m.Nemesis), "none"))
+	ctx, stop := a.process.NotifyContext(cmd.Context())
+	defer stop()
+	return a.printOutcomeOr(a.job.addRun(a.conduct(ctx, tr, nil)))
 }
 
 // readFaults reads the schedule at path, and notes its kinds of faults in m. size is the

@@ -52,7 +52,7 @@ and do not count.` + "\n" + exitStatus,
 			if len(args) > 0 {
 				chosen = nil
 				for _, name := range args {
-					t, err := a.targets.Named(name)
+					t, err := a.simulated(name)
 					if err != nil {
 						return err
 					}

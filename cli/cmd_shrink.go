@@ -36,6 +36,9 @@ containers.` + "\n" + exitStatus,
 			if small := filepath.Clean(args[0]) + "-shrunk"; exists(small) {
 				return fmt.Errorf("%[1]s exists already. Remove %[1]s to shrink %[2]s again, or shrink %[1]s further", small, args[0])
 			}
+			if tr.System != nil {
+				return fmt.Errorf("%s is a run of a real system, and only simulated runs can be shrunk. Try fewer kinds of faults and a shorter --time-limit", args[0])
+			}
 			if !tr.Place.Exact {
 				return fmt.Errorf("%s is a run in %s, and only simulated runs can be shrunk. To find one: %s hunt %s", args[0], tr.Place.Title, a.torture(), tr.Target.Name)
 			}

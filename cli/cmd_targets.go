@@ -35,6 +35,12 @@ func newTargetsCommand(a *app) *cobra.Command {
 			for _, t := range a.targets {
 				fmt.Fprintf(w, "%s\t%s\n", t.Name, t.Doc)
 			}
+			if len(a.systems) > 0 {
+				fmt.Fprintln(w, "\nreal systems, in containers only:")
+			}
+			for _, t := range a.systems {
+				fmt.Fprintf(w, "%s\t%s\n", t.Name, t.Doc)
+			}
 			return w.Flush()
 		},
 	}
@@ -43,7 +49,7 @@ func newTargetsCommand(a *app) *cobra.Command {
 		Short: "Show a target's roles, workloads, guarantees, flags and planted bugs",
 		Args:  oneArgument("NAME"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			t, err := a.targets.Named(args[0])
+			t, err := a.catalogue().Named(args[0])
 			if err != nil {
 				return err
 			}
@@ -54,7 +60,7 @@ func newTargetsCommand(a *app) *cobra.Command {
 			a.showTarget(a.stdout, t)
 			return nil
 		},
-		ValidArgsFunction: cobra.FixedCompletions(a.targets.Names(), cobra.ShellCompDirectiveNoFileComp),
+		ValidArgsFunction: cobra.FixedCompletions(a.catalogue().Names(), cobra.ShellCompDirectiveNoFileComp),
 	}
 	cmd.AddCommand(show)
 	return cmd
@@ -199,6 +205,10 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		rows = append(rows, [2]string{b.Name, fmt.Sprintf("%s Found by %s.", b.Doc, strings.Join(b.Anomalies, ", "))})
 	}
 	section("BUGS (--bug)")
+	for _, f := range t.Findings {
+		rows = append(rows, [2]string{t.Name + "/" + f.Name, f.Doc})
+	}
+	section("FINDINGS (" + a.torture() + " reproduce)")
 	for _, f := range t.Flags {
 		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s)", f.Doc, f.Takes(), f.Default)})
 	}
@@ -276,9 +286,9 @@ func join[S ~string](list []S) string { return strings.Join(texts(list), ", ") }
 // uncoveredFaults returns the kinds of faults in a run under which its target guarantees
 // nothing.
 func (a *app) uncoveredFaults(m store.Manifest) (kinds []string) {
-	t, err := a.targets.Named(m.Target)
+	t, err := a.catalogue().Named(m.Target)
 	for _, k := range m.Nemesis {
-		if err == nil && len(t.Promised(m.Workload, m.Flags, []nemesis.Kind{nemesis.Kind(k)})) == 0 {
+		if err == nil && m.Services == nil && len(t.Promised(m.Workload, m.Flags, []nemesis.Kind{nemesis.Kind(k)})) == 0 {
 			kinds = append(kinds, k)
 		}
 	}

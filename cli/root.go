@@ -46,7 +46,8 @@ type app struct {
 	containers     containerFlags
 	job            jobFiles          // files for CI systems
 	sabotage       sim.Sabotage      // makes simulated faults fail silently, to test that torture notices; "" outside of tests
-	targets        targets.Catalogue // all targets of this program
+	targets        targets.Catalogue // targets of this program that the simulator can run
+	systems        targets.Catalogue // its real systems
 }
 
 // Main runs the command torture for these targets, with the arguments of the process. It
@@ -91,8 +92,9 @@ func (a *app) execute() (code int) {
 			code = exitFailed
 		}
 	}()
+	a.separateSystems()
 	root := newRootCommand(a)
-	root.SetArgs(joinSwitches(a.args, a.targets))
+	root.SetArgs(joinSwitches(a.args, a.catalogue()))
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	return exitCode(a.explainUnknownCommand(root, root.ExecuteContext(context.Background())), a.stderr)
@@ -108,6 +110,8 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 
   torture run raft                   one run, in containers if an engine answers
   torture run raft --world sim       one simulated run, repeatable by its seed
+  torture run --compose FILE --client PROGRAM
+                                     your own system, in any language
   torture hunt raft --seeds 1000     many simulated runs on all cores
   torture check runs/…               judge a recorded run again
   torture replay runs/…              repeat a recorded run
@@ -128,6 +132,7 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 	root.AddCommand(
 		newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newConvertCommand(a), newReplayCommand(a), newShrinkCommand(a),
 		newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a), newTargetsCommand(a), newListCommand(a), newPruneCommand(a), newDoctorCommand(a), newCleanCommand(a),
+		newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a),
 		newNodeCommand(a), newAgentCommand(a), newHuntWorkerCommand(a),
 	)
 	root.SuggestionsMinimumDistance = 2

@@ -17,8 +17,8 @@ import (
 // flagError explains err, an error of pflag about a flag of cmd, and suggests the flag or
 // value that the user may have meant.
 func (a *app) flagError(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); len(words) > 0 && slices.ContainsFunc(cmd.Commands(), func(c *cobra.Command) bool { return slices.Contains(a.targets.Names(), c.Name()) }) {
-		if _, unknown := a.targets.Named(words[0]); unknown != nil { // so that cmd does not know the target's flags
+	if words := cmd.Flags().Args(); len(words) > 0 && slices.ContainsFunc(cmd.Commands(), func(c *cobra.Command) bool { return slices.Contains(a.catalogue().Names(), c.Name()) }) {
+		if _, unknown := a.simulated(words[0]); unknown != nil { // so that cmd does not know the target's flags
 			return unknown
 		}
 	}
@@ -142,7 +142,7 @@ func (a *app) explainUnknownCommand(root *cobra.Command, err error) error {
 // suggestCommand returns a suggestion for word, which is no command. It begins with ": ",
 // or is "" without a suggestion.
 func (a *app) suggestCommand(root *cobra.Command, word string) string {
-	if slices.Contains(a.targets.Names(), word) {
+	if slices.Contains(a.catalogue().Names(), word) {
 		command := "run"
 		for _, arg := range a.args {
 			if c, _, err := root.Find([]string{arg}); err == nil && c.HasParent() && c.HasSubCommands() && c.Name() != "targets" {
@@ -174,13 +174,13 @@ func (a *app) suggestArgument(cmd *cobra.Command, word string) string {
 	if flagOf(cmd, name) != nil {
 		return ": did you mean --" + word + "?"
 	}
-	if slices.Contains(a.targets.Names(), word) {
+	if slices.Contains(a.catalogue().Names(), word) {
 		switch show, _, _ := cmd.Find([]string{"show"}); {
 		case show != cmd:
 			return fmt.Sprintf(": did you mean %s %s?", show.CommandPath(), word)
 		case flagOf(cmd, "target") != nil:
 			return ": did you mean --target " + word + "?"
-		case slices.Contains(a.targets.Names(), cmd.Name()):
+		case slices.Contains(a.catalogue().Names(), cmd.Name()):
 			return ": it works on one target"
 		}
 	}

@@ -170,7 +170,9 @@ func (f *trialFlags) manifest(cmd *cobra.Command, t targets.Target, place run.Pl
 	m.Target, m.World = t.Name, place.Name
 	m.Flags = map[string]string{}
 	open := func(name string) bool { return !cmd.Flags().Changed(name) }
-	if open("nodes") {
+	if m.Services != nil {
+		m.Nodes = len(m.Services)
+	} else if open("nodes") {
 		m.Nodes = 0
 	}
 	if open("rate") {
@@ -243,20 +245,23 @@ func checkBounds(m store.Manifest) error {
 	return err
 }
 
-// perTarget adds a subcommand to cmd for each target, since each target has its own
+// perTarget adds a subcommand to cmd for each target in all, since each target has its own
 // flags and help. make returns the subcommand.
-func (a *app) perTarget(cmd *cobra.Command, make func(targets.Target) *cobra.Command) *cobra.Command {
+func (a *app) perTarget(all targets.Catalogue, cmd *cobra.Command, make func(targets.Target) *cobra.Command) *cobra.Command {
 	cmd.AddGroup(&cobra.Group{ID: "targets", Title: "Targets:"})
-	for _, t := range a.targets {
+	for _, t := range all {
 		sub := make(t)
 		sub.GroupID = "targets"
 		cmd.AddCommand(sub)
 	}
 	cmd.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return fmt.Errorf("%s needs a target: %s", cmd.Name(), strings.Join(a.targets.Names(), ", "))
+			return fmt.Errorf("%s needs a target: %s", cmd.Name(), strings.Join(all.Names(), ", "))
 		}
-		_, err := a.targets.Named(args[0])
+		_, err := all.Named(args[0])
+		if slices.Contains(a.systems.Names(), args[0]) {
+			_, err = a.simulated(args[0])
+		}
 		return err
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }

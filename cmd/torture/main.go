@@ -1,10 +1,11 @@
-// Command torture tests distributed algorithms by fault injection. It has all targets of
-// this module.
+// Command torture tests distributed algorithms by fault injection. It has all targets and
+// real systems of this module.
 package main
 
 import (
 	"github.com/torture-harness/torture/cli"
+	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets/all"
 )
 
-func main() { cli.Main(all.Targets()...) }
+func main() { cli.Main(append(all.Targets(), systems.Systems()...)...) }

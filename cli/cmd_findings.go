@@ -1,0 +1,67 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/torture-harness/torture/targets"
+)
+
+// finding is a published finding with its system.
+type finding struct {
+	ID     string `json:"id"` // such as etcd/stale-reads
+	System string `json:"system"`
+	targets.Published
+
+	target targets.Target
+}
+
+// findings returns those of all systems, and their IDs.
+func (a *app) findings() (all []finding, ids []string) {
+	all = []finding{}
+	for _, t := range a.systems {
+		for _, p := range t.Findings {
+			id := t.Name + "/" + p.Name
+			all, ids = append(all, finding{id, t.Name, p, t}), append(ids, id)
+		}
+	}
+	return all, ids
+}
+
+func newFindingsCommand(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:   "findings",
+		Short: "List the published defects of real systems that torture reproduces",
+		Args:  cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			all, _ := a.findings()
+			switch {
+			case a.json:
+				printJSON(a.stdout, all)
+				return nil
+			case len(all) == 0:
+				fmt.Fprintln(a.stdout, "no target of this program has findings")
+				return nil
+			}
+			for _, f := range all {
+				fmt.Fprintf(a.stdout, "%s: %s\n", f.ID, f.Doc)
+				for _, row := range [][2]string{
+					{"system", f.System + " " + f.Version + when(f.Flags)},
+					{"source", f.Source},
+					{"workload", f.Workload},
+					{"faults", cmp.Or(join(f.Under), "none")},
+					{"anomaly", join(f.Anomalies)},
+					{"frequency", fmt.Sprintf("%d of %s", f.Seen, count(f.Runs, "run"))},
+					{"control", "valid" + when(f.Control)},
+				} {
+					fmt.Fprintf(a.stdout, "  %-10s %s\n", row[0], row[1])
+				}
+				fmt.Fprintln(a.stdout)
+			}
+			fmt.Fprintf(a.stdout, "%s reproduce NAME runs a finding and its control.\n", a.torture())
+			return nil
+		},
+	}
+}

@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/system/compose"
+	"github.com/torture-harness/torture/targets"
+)
+
+// systemFlags holds the flags of run for systems that were not written for torture.
+type systemFlags struct {
+	client, image string
+
+	compose   string
+	port      uint16
+	alive     string
+	data, env []string
+}
+
+// ownSystem returns the target that stands for a user's system before its declaration is read.
+func ownSystem() targets.Target {
+	return targets.OfSystem(system.System{Nodes: slices.Repeat([]system.Node{{Role: "SERVICE"}}, 3)})
+}
+
+// ownFaults is the default of --nemesis for a user's system. These faults need nothing declared.
+const ownFaults = "kill,partition,pause"
+
+// addSystemFlags adds the flags that all systems have, and hides those of the simulator.
+func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringVar(&f.system.client, "client", "", "shell command of a client program, which reads requests and writes answers as JSON lines")
+	fs.StringVar(&f.system.image, "image", "", "image of all nodes")
+	fs.StringVar(&f.m.Writeback, "writeback", "", "unsynced writes that survive a power loss: "+join(system.Writebacks)+" (default none)")
+	complete(cmd, "writeback", texts(system.Writebacks)...)
+	for _, name := range []string{"bug", "swarm", "service-time", "sync-time", "world"} {
+		fs.Lookup(name).Hidden = true
+	}
+}
+
+// amend returns t with the client program and the image that the user has named.
+func (f systemFlags) amend(t targets.Target) (targets.Target, error) {
+	dir, err := os.Getwd()
+	return t.Amended(func(s *system.System) {
+		if f.client != "" {
+			s.Client = &system.Program{Command: f.client, Dir: dir}
+		}
+		if f.image != "" {
+			for i := range s.Nodes {
+				s.Nodes[i].Image = system.Image{Ref: f.image}
+			}
+		}
+	}), err
+}
+
+// acceptOwnSystem lets cmd, the command run, take a compose file or an image in place of a target.
+func (a *app) acceptOwnSystem(cmd *cobra.Command) {
+	var f *runFlags
+	needsTarget := cmd.Args
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if f.system.compose == "" && f.system.image == "" && (f.system.client == "" || len(args) > 0) {
+			return needsTarget(cmd, args)
+		}
+		return f.system.check(cmd, args)
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		s, err := a.declareOwn(cmd.Context(), f, args)
+		if err != nil {
+			return err
+		}
+		for _, n := range s.Nodes {
+			f.m.Services = append(f.m.Services, n.Role)
+		}
+		a.job.job.Class = s.Name
+		return a.runTarget(cmd, targets.OfSystem(s), f)
+	}
+	f = a.addRunFlags(cmd, ownSystem())
+	f.nemesis = ownFaults
+	fs := cmd.Flags()
+	fs.StringVar(&f.system.compose, "compose", "", "compose file of your own system")
+	fs.Uint16Var(&f.system.port, "port", 0, "with --image: port for clients (default: the one that the image exposes)")
+	fs.StringVar(&f.system.alive, "alive", "", "with --image: HTTP path that a running node answers, even without a quorum")
+	fs.StringArrayVar(&f.system.data, "data", nil, "with --image: directory of a node's state, besides the image's volumes; can be repeated")
+	fs.StringArrayVar(&f.system.env, "env", nil, "with --image: environment variable as NAME=value; can be repeated")
+	help := cmd.HelpFunc()
+	cmd.SetHelpFunc(func(asked *cobra.Command, args []string) {
+		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) { // the long help lists the others already
+			flag.Hidden = !slices.Contains(append([]string{"compose", "client", "image", "writeback", "help"}, imageFlags...), flag.Name)
+		})
+		help(asked, args)
+	})
+}
+
+// imageFlags describe the nodes of --image. A compose file has its own means for that.
+var imageFlags = []string{"port", "alive", "data", "env"}
+
+// check returns an error unless the flags and args describe one system of the user.
+func (f systemFlags) check(cmd *cobra.Command, args []string) error {
+	switch {
+	case (f.compose == "") == (f.image == ""):
+		return errors.New("name the system with either --compose FILE or --image REF")
+	case strings.TrimSpace(f.client) == "":
+		return fmt.Errorf(`the system needs a client program: pass --client "COMMAND". %s workloads shows its requests and answers`, cmd.Root().DisplayName())
+	case len(args) > 0 && (f.compose != "" || cmd.ArgsLenAtDash() != 0):
+		return fmt.Errorf(`unexpected argument %q. Put the client's command in quotes, and a command for --image after "--"`, args[0])
+	}
+	for _, name := range append([]string{"nodes"}, imageFlags...) {
+		if f.compose != "" && cmd.Flags().Changed(name) {
+			return fmt.Errorf("--%s does not apply to a compose file: declare it in %s", name, f.compose)
+		}
+	}
+	for _, v := range f.env {
+		if !strings.Contains(v, "=") {
+			return fmt.Errorf("--env %s: want NAME=value", v)
+		}
+	}
+	return requirePositive(cmd, "nodes")
+}
+
+// declareOwn returns the user's system. command replaces that of the image of --image.
+func (a *app) declareOwn(ctx context.Context, flags *runFlags, command []string) (s system.System, err error) {
+	f := flags.system
+	if f.compose != "" {
+		s, notes, err := compose.Read(ctx, f.compose)
+		for _, note := range notes {
+			a.warn("%s", note)
+		}
+		return s, err
+	}
+	s.Name = path.Base(f.image)
+	if i := strings.IndexAny(s.Name, ":@"); i >= 0 {
+		s.Name = s.Name[:i]
+	}
+	for i := range min(flags.m.Nodes, store.NodesMax) {
+		s.Nodes = append(s.Nodes, system.Node{
+			Name: fmt.Sprintf("n%d", i+1), Role: "node", Command: command, Env: f.env, Data: f.data, Port: f.port, Alive: system.Probe{Path: f.alive},
+		})
+	}
+	return s, nil
+}

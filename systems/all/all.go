@@ -1,0 +1,14 @@
+// Package all lists the real systems that come with torture.
+package all
+
+import (
+	"github.com/torture-harness/torture/systems/etcd"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Systems returns the target of each system.
+func Systems() targets.Catalogue {
+	return targets.Catalogue{
+		etcd.Target,
+	}
+}
