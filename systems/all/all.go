@@ -3,6 +3,8 @@ package all
 
 import (
 	"github.com/torture-harness/torture/systems/etcd"
+	"github.com/torture-harness/torture/systems/postgres"
+	"github.com/torture-harness/torture/systems/redis"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -10,5 +12,7 @@ import (
 func Systems() targets.Catalogue {
 	return targets.Catalogue{
 		etcd.Target,
+		postgres.Target,
+		redis.Target,
 	}
 }
