@@ -11,62 +11,96 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/docker"
+	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/histories/store"
 )
 
 func newCleanCommand(a *app) *cobra.Command {
-	var everything bool
+	var everything, built bool
 	cmd := &cobra.Command{
 		Use:   "clean [RUN…]",
-		Short: "Remove the containers that interrupted runs left",
+		Short: "Remove the containers that interrupted runs left, or built images",
 		Long: `Without arguments, clean removes nothing. It lists the runs under way on the
-engine, and the leftovers of earlier runs.
+engine, the leftovers of earlier runs, and the images built from recipes.
 
 torture clean RUN removes the containers, networks and volumes of a run. RUN is
 the run's directory or its name. torture clean --all removes those of all runs,
 and torture's images. Runs under way lose their nodes then, also those of other
 users.
 
+torture clean --images removes only the images built from recipes. The next run
+that needs one builds it again. Pulled images stay.
+
 Clean removes only what has torture's label.`,
 		Example: `  torture clean
   torture clean runs/20261122T120000.000000-raft-docker-7
+  torture clean --images
   torture clean --all`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if everything && len(args) > 0 {
-				return errors.New("--all cannot be combined with a run. Pass only one of them")
-			}
-			var runs []string
-			for _, arg := range args {
-				run := filepath.Base(arg)
-				if run == "." || run == ".." || run == string(filepath.Separator) {
-					return fmt.Errorf("%q is not a run: want a run's directory, or the name of that directory", arg)
-				}
-				runs = append(runs, run)
-			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Minute)
 			defer cancel()
-			if len(runs) == 0 && !everything {
-				return a.printLeftovers(ctx)
+			switch {
+			case everything && len(args) > 0:
+				return errors.New("--all cannot be combined with a run. Pass only one of them")
+			case built && len(args) > 0:
+				return errors.New("--images cannot be combined with a run. Pass only one of them")
+			case built && everything:
+				return errors.New("--images cannot be combined with --all, which also ends runs under way. Pass only one of them")
+			case built:
+				return a.cleanImages(ctx)
+			case everything || len(args) > 0:
+				return a.cleanRuns(ctx, args)
 			}
-			r, err := docker.Clean(ctx, runs...)
-			if a.json {
-				printJSON(a.stdout, r)
-			} else if err == nil {
-				fmt.Fprintln(a.stdout, "removed", r)
-			}
-			if err != nil {
-				return failed(err)
-			}
-			for i, arg := range args {
-				if r.Empty() && !exists(store.Dir(arg).Path(store.ManifestName)) && !exists(filepath.Join(a.store, runs[i])) {
-					return fmt.Errorf("there is no run %s, neither on this disk nor on the docker engine", arg)
-				}
-			}
-			return nil
+			return a.printLeftovers(ctx)
 		},
 	}
 	cmd.Flags().BoolVar(&everything, "all", false, "remove everything of torture, also the nodes of runs under way")
+	cmd.Flags().BoolVar(&built, "images", false, "remove the images built from recipes")
 	return cmd
+}
+
+// cleanRuns removes the leftovers of the runs in args, or everything if there are none.
+func (a *app) cleanRuns(ctx context.Context, args []string) error {
+	var runs []string
+	for _, arg := range args {
+		run := filepath.Base(arg)
+		if run == "." || run == ".." || run == string(filepath.Separator) {
+			return fmt.Errorf("%q is not a run: want a run's directory, or the name of that directory", arg)
+		}
+		runs = append(runs, run)
+	}
+	r, err := docker.Clean(ctx, runs...)
+	if a.json {
+		printJSON(a.stdout, r)
+	} else if err == nil {
+		fmt.Fprintln(a.stdout, "removed", r)
+	}
+	if err != nil {
+		return failed(err)
+	}
+	for i, arg := range args {
+		if r.Empty() && !exists(store.Dir(arg).Path(store.ManifestName)) && !exists(filepath.Join(a.store, runs[i])) {
+			return fmt.Errorf("there is no run %s, neither on this disk nor on the docker engine", arg)
+		}
+	}
+	return nil
+}
+
+// cleanImages removes the images built from recipes, and lists the removed ones.
+func (a *app) cleanImages(ctx context.Context) error {
+	r, err := docker.CleanImages(ctx)
+	if a.json {
+		printJSON(a.stdout, r)
+	} else {
+		printNames(a.stdout, "removed", namesWithSizes(r.Built))
+	}
+	if err != nil {
+		return failed(err)
+	}
+	if len(r.Built) == 0 {
+		fmt.Fprintln(a.stderr, "no built images")
+	}
+	return nil
 }
 
 // printLeftovers lists the runs under way, and what earlier runs left on the engine.
@@ -83,6 +117,7 @@ func (a *app) printLeftovers(ctx context.Context) error {
 		printNames(a.stdout, "network", r.Networks)
 		printNames(a.stdout, "volume", r.Volumes)
 		printNames(a.stdout, "image", r.Images)
+		printNames(a.stdout, "built", namesWithSizes(r.Built))
 	}
 	if len(r.Unclear) > 0 {
 		a.warn("%s: started by another version of torture, so it may be under way or not", join(r.Unclear))
@@ -95,7 +130,17 @@ func (a *app) printLeftovers(ctx context.Context) error {
 	default:
 		fmt.Fprintln(a.stderr, "no runs under way, and no leftovers")
 	}
+	if len(r.Built) > 0 {
+		fmt.Fprintf(a.stderr, "built images are kept for later runs: %s clean --images removes them\n", a.torture())
+	}
 	return nil
+}
+
+func namesWithSizes(built []images.Built) (lines []string) {
+	for _, b := range built {
+		lines = append(lines, fmt.Sprintf("%s (%s)", b.Name, bytesText(b.Bytes)))
+	}
+	return lines
 }
 
 func printNames(w io.Writer, what string, names []string) {

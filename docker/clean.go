@@ -15,6 +15,8 @@ import (
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/docker/client"
+
+	"github.com/torture-harness/torture/docker/images"
 )
 
 // A Report lists objects that torture created on a Docker engine, by name and sorted.
@@ -24,6 +26,9 @@ type Report struct {
 	Networks   []string `json:"networks"`
 	Volumes    []string `json:"volumes"`
 	Images     []string `json:"images,omitempty"`
+	// Built are the images that were built from recipes. They are kept for later runs, so
+	// they are no leftovers, and Empty ignores them.
+	Built []images.Built `json:"built,omitempty"`
 	// UnderWay are the ids of runs in progress. Their containers, networks, volumes and
 	// images are not in the other fields. Clean leaves it empty.
 	UnderWay []string `json:"under-way,omitempty"`
@@ -36,13 +41,13 @@ type Report struct {
 
 // String returns the numbers of containers, networks, volumes and images.
 func (r Report) String() string {
-	return fmt.Sprintf("%d containers, %d networks, %d volumes, %d images", len(r.Containers), len(r.Networks), len(r.Volumes), len(r.Images))
+	return fmt.Sprintf("%d containers, %d networks, %d volumes, %d images", len(r.Containers), len(r.Networks), len(r.Volumes), len(r.Images)+len(r.Built))
 }
 
 // Clean removes the containers, networks and volumes of the runs with the given ids.
 // Without ids, it removes those of all runs, even of runs in progress, and torture's
-// images too. Only objects with torture's label are removed. If an object cannot be
-// removed, Clean still removes the others, and then returns an error.
+// images too, the built ones included. Only objects with torture's label are removed. If
+// an object cannot be removed, Clean still removes the others, and then returns an error.
 func Clean(ctx context.Context, runs ...string) (Report, error) {
 	cli, err := connect()
 	if err != nil {
@@ -53,7 +58,12 @@ func Clean(ctx context.Context, runs ...string) (Report, error) {
 		return Report{}, err
 	}
 	if len(runs) == 0 {
-		return sweep(ctx, cli, "")
+		r, sweepErr := sweep(ctx, cli, "")
+		if sweepErr != nil && checkEngine(ctx, cli) != nil {
+			return r, sweepErr
+		}
+		r.Built, err = removeBuilt(ctx, cli)
+		return r, errors.Join(sweepErr, err)
 	}
 	var all Report
 	var errs []error
@@ -63,6 +73,33 @@ func Clean(ctx context.Context, runs ...string) (Report, error) {
 		all.add(r)
 	}
 	return all, errors.Join(errs...)
+}
+
+// CleanImages removes the images that were built from recipes. If a container uses one,
+// CleanImages still removes the others, and then returns an error.
+func CleanImages(ctx context.Context) (Report, error) {
+	cli, err := connect()
+	if err != nil {
+		return Report{}, err
+	}
+	defer cli.Close()
+	if _, err := inspect(ctx, cli); err != nil {
+		return Report{}, err
+	}
+	gone, err := removeBuilt(ctx, cli)
+	return Report{Built: gone}, err
+}
+
+func removeBuilt(ctx context.Context, cli *client.Client) (gone []images.Built, err error) {
+	built, err := images.List(ctx, cli)
+	errs := []error{err}
+	for _, b := range built {
+		err := images.Remove(ctx, cli, b)
+		if errs = append(errs, err); err == nil {
+			gone = append(gone, b)
+		}
+	}
+	return gone, errors.Join(errs...)
 }
 
 // Left lists the leftovers of earlier runs, torture's images, and the runs in progress.
@@ -76,7 +113,11 @@ func Left(ctx context.Context) (Report, error) {
 	if _, err := inspect(ctx, cli); err != nil {
 		return Report{}, err
 	}
-	return remove(ctx, cli, "", false)
+	r, err := remove(ctx, cli, "", false)
+	if err == nil {
+		r.Built, err = images.List(ctx, cli)
+	}
+	return r, err
 }
 
 // quiet is how long no new object must appear on the Docker engine before a removal is
@@ -185,10 +226,10 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 	}))
 
 	if run == "" {
-		images, err := madeImages(ctx, cli)
+		made, err := madeImages(ctx, cli)
 		note(err)
-		images = slices.DeleteFunc(images, func(i madeImage) bool { return imagesInUse[i.id] })
-		note(removeEach(images, &r.Images, func(i madeImage) (string, error) {
+		made = slices.DeleteFunc(made, func(i madeImage) bool { return imagesInUse[i.id] })
+		note(removeEach(made, &r.Images, func(i madeImage) (string, error) {
 			return i.name, do(func() error {
 				_, err := cli.ImageRemove(ctx, i.id, image.RemoveOptions{Force: true, PruneChildren: true})
 				return ignoreNotFound(err)

@@ -26,7 +26,7 @@ func withoutTimeout(cli *client.Client) (*client.Client, error) {
 // A message is a line of the engine's answer to a pull or an import.
 type message struct {
 	ID, Status, Error string
-	ProgressDetail    struct{ Current, Total int64 }
+	ProgressDetail    struct{ Current int64 }
 }
 
 // readMessages calls each for the messages of an answer, and closes it. It returns the error

@@ -11,11 +11,13 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
+var cacheDir = os.UserCacheDir // tests replace it
+
 // lockWorkDir returns an empty directory for the build of an image; release removes it. One
 // process of a user has the directory at a time. If that process is killed, the next build of
 // the image removes its files.
 func lockWorkDir(ctx context.Context, name string, say func(string)) (dir string, release func(), err error) {
-	cache, err := os.UserCacheDir()
+	cache, err := cacheDir()
 	dir = filepath.Join(cache, "torture", "images", strings.ReplaceAll(name, ":", "-"))
 	if err != nil || os.MkdirAll(filepath.Dir(dir), 0o700) != nil {
 		// Without a lock, two processes may both build. Each gets a complete image.
