@@ -38,7 +38,9 @@ func (r *reader) extend(s *service, n *system.Node) {
 		case "ready":
 			n.Ready = v.probe()
 		case "leader":
+			before := len(r.mistakes)
 			n.Leader = v.probe()
+			v.want(n.Leader.Speaks() || n.Leader.Port != 0 || len(r.mistakes) > before, "a probe that succeeds only at the leader")
 		case "data":
 			n.Data = v.directories()
 		case "clients":

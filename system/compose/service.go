@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/mattn/go-shellwords"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
@@ -73,6 +74,8 @@ func (r *reader) container(s *service) system.Node {
 	default:
 		r.wrong(s.at("restart"), "restart is %q: want no, always, unless-stopped or on-failure", s.Restart)
 	}
+	r.checkCommand(s.get("entrypoint"))
+	r.checkCommand(s.get("command"))
 	r.healthcheck(s, &n)
 	r.extend(s, &n)
 	r.image(s, &n)
@@ -141,4 +144,15 @@ func (r *reader) port(s *service) uint16 {
 		r.wrong(s.at(key), "%s has the port %q: want a number from 1 to 65535", key, all[0])
 	}
 	return uint16(port)
+}
+
+// checkCommand reports an operator of the shell in e, at which compose-go would cut the command off.
+func (r *reader) checkCommand(e *entry) {
+	if e == nil {
+		return
+	}
+	p := shellwords.NewParser()
+	if _, err := p.Parse(r.text(e)); err == nil && p.Position >= 0 {
+		r.wrong(e, `%s has an operator such as && or >, but no shell runs it. Write sh -c "…"`, e.key)
+	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	lineMax = 64 << 20
+	lineMax = 16 << 20
 	// linger is the time for which the children of an ended program may hold its pipes.
 	linger = 250 * time.Millisecond
 )
@@ -22,8 +22,9 @@ type process struct {
 	stdin   io.Writer
 	lines   chan []byte // of stdout; closed at its end
 	readErr error       // why lines was closed
-	// stop kills the program with its children, discards its lines, and closes its log.
-	stop func()
+	// stop kills the program with its children, and closes its log. It returns the first
+	// line that nobody has received, or nil.
+	stop func() []byte
 }
 
 func start(program system.Program, stderr *log) (*process, error) {
@@ -46,14 +47,16 @@ func start(program system.Program, stderr *log) (*process, error) {
 		cmd.Wait() // cmd.ProcessState has the result
 		w.Close()
 	})
-	p.stop = sync.OnceFunc(func() {
+	p.stop = sync.OnceValue(func() []byte {
 		kill()
 		cmd.Process.Kill() // it may have left its group
+		left := <-p.lines
 		stdout.Close()
 		for range p.lines {
 		}
 		running.Wait()
 		stderr.close()
+		return left
 	})
 	return p, nil
 }

@@ -22,6 +22,7 @@ const grace = 500 * time.Millisecond
 const (
 	adviceFlush = "Answer each request with one line, and flush stdout after it"
 	adviceLog   = "Print one JSON object for each request, and log to stderr"
+	surplusLine = "printed a surplus line. " + adviceLog
 )
 
 // Connect returns a function that starts one process of p for each client. requests are those
@@ -58,6 +59,7 @@ type client struct {
 	process  *process
 	log      log
 	last     []byte // the latest request
+	failed   bool   // the program was found silent or broken, so its further output means nothing
 }
 
 // greet waits until the program reads requests. After an error the process has ended.
@@ -100,9 +102,10 @@ func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 }
 
 func (c *client) Close() error {
-	err := c.surplus()
-	c.process.stop()
-	return errors.Join(err, c.log.close())
+	if line := c.process.stop(); line != nil && !c.failed {
+		return c.broken(surplusLine, line)
+	}
+	return c.log.close()
 }
 
 // exchange sends a message and returns the next line. It waits until late after the deadline
@@ -131,6 +134,7 @@ func (c *client) exchange(ctx context.Context, message any, late time.Duration) 
 			done, expired = nil, time.After(late)
 		case <-expired:
 			c.process.stop()
+			c.failed = true
 			return nil, system.ErrSilent
 		}
 	}
@@ -141,7 +145,7 @@ func (c *client) surplus() error {
 	select {
 	case line, open := <-c.process.lines:
 		if open {
-			return c.broken("printed a surplus line. "+adviceLog, line)
+			return c.broken(surplusLine, line)
 		}
 	default:
 	}
@@ -165,6 +169,7 @@ func (c *client) ended() error {
 // broken ends the process, and returns an error with the request, the line and the end of stderr.
 func (c *client) broken(what string, line []byte) error {
 	c.process.stop()
+	c.failed = true
 	details := "\n  request: " + excerpt(c.last)
 	if line != nil {
 		details += "\n  stdout:  " + excerpt(line)
