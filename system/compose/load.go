@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -67,84 +66,6 @@ func (r *reader) parse(ctx context.Context, root *entry, whole bool) (p *types.P
 	})
 }
 
-// sift reports the invalid parts of the last entry of a path from the root. compose-go stops at
-// the first mistake and knows no lines, so it is shown ever smaller parts of the file.
-func (r *reader) sift(ctx context.Context, path ...*entry) {
-	e := path[len(path)-1]
-	try := func() error {
-		part := e
-		for _, parent := range slices.Backward(path[:len(path)-1]) {
-			part = parent.with(part)
-		}
-		_, err := r.parse(ctx, part, false)
-		return err
-	}
-	if try() == nil {
-		return
-	}
-	if r.divisible(ctx, path) {
-		for _, c := range e.children {
-			r.sift(ctx, append(slices.Clip(path), c)...)
-		}
-	}
-	err := try()
-	if err == nil || len(path) == 1 {
-		return
-	}
-	e.invalid = true
-	r.wrong(explain(path, err))
-}
-
-// divisible reports whether the children of the last entry of path can be judged one by one.
-func (r *reader) divisible(ctx context.Context, path []*entry) bool {
-	e := path[len(path)-1]
-	if len(path) == 1 {
-		return true
-	}
-	if len(path) > 4 || len(path) > 2 && path[1].key != "services" || e.key == "extends" {
-		return false
-	}
-	empty := &entry{key: e.key, node: e.node}
-	for _, parent := range slices.Backward(path[:len(path)-1]) {
-		empty = parent.with(empty)
-	}
-	_, err := r.parse(ctx, empty, false)
-	return err == nil
-}
-
-var (
-	preamble   = regexp.MustCompile(`^validating .*?: |decoding failed due to the following error\(s\):|error while interpolating `)
-	subject    = regexp.MustCompile(`^'?(services|volumes|networks|configs|secrets|name)\S* `)
-	unknownKey = regexp.MustCompile(`additional properties '(.*?)'`)
-)
-
-// plain returns an error of compose-go as one line.
-func plain(err error) string {
-	return strings.Join(strings.Fields(preamble.ReplaceAllString(err.Error(), "")), " ")
-}
-
-// explain returns the arguments of reader.wrong for an error about the last entry of path.
-func explain(path []*entry, err error) (at *entry, format, name, text string) {
-	at, text = path[len(path)-1], plain(err)
-	if m := unknownKey.FindStringSubmatch(text); m != nil {
-		return at.near(m[1]), "%q %s", m[1], "is not a valid key here. Check its spelling and its indentation"
-	}
-	about := subject.FindString(text)
-	if inner := at.get(strings.Trim(about[strings.LastIndex(about, ".")+1:], "': ")); inner != nil && inner.key != "" {
-		at, path = inner, append(slices.Clip(path), inner)
-	}
-	if len(path) > 3 && path[1].key == "services" {
-		path = path[3:] // a line of an anchor belongs to several services
-	}
-	var keys []string
-	for _, e := range path {
-		if e.key != "" {
-			keys = append(keys, e.key)
-		}
-	}
-	return at, "%s is invalid: %s", strings.Join(keys, "."), text[len(about):]
-}
-
 // layers returns the entry of a service, followed by those that it extends.
 func (r *reader) layers(ctx context.Context, e *entry) (all []*entry) {
 	for {
@@ -183,7 +104,7 @@ func (r *reader) base(ctx context.Context, extends *entry) (*entry, error) {
 		return nil, fmt.Errorf("%s has no service %q. Check the name", file, name)
 	}
 	if root != r.root {
-		r.sift(ctx, root, root.get("services"), base)
+		r.sift(ctx, base, root, root.get("services"))
 	}
 	return base, nil
 }

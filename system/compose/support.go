@@ -72,6 +72,9 @@ func (r *reader) supported(e *entry, path string, table keys) bool {
 		return true
 	case e.key == extension && e.node.Anchor != "": // for the services to refer to
 		return true
+	case path == "" && e.get("image") != nil:
+		r.wrong(e, "%s looks like a service. Move it directly below services", e.key)
+		return false
 	default:
 		r.wrong(e, "%s is not supported. %s", join(e.key), cmp.Or(remedies[e.key], "Remove it; docs/compose.md lists the supported keys"))
 		return false
