@@ -60,6 +60,7 @@ type view struct {
 	Input          Input
 	Facts          [][2]string
 	Why            []string
+	Explanation    []string
 	Kinds          []string
 	Looked, Not    []string // subjects that the checkers examined, and those that they could not
 	Anomalies      []anomalyView
@@ -129,8 +130,8 @@ func newView(in Input) view {
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: in.Result.Checked, Not: in.Result.Unchecked, Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		Latency: latencies(h, cs, fs), Rate: rates(h, cs, fs),
-		FaultKinds: faultCounts(every),
-		Ops:        h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result),
+		FaultKinds: faultCounts(every), Explanation: Explanation(in),
+		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result),
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(asset("page.js")),
 	}
 	v.Facts = append(v.Facts, troubles(h)...)

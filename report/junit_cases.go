@@ -41,7 +41,7 @@ func Cases(class string, in Input, incomplete string) []Case {
 		switch {
 		case l.Verdict == checker.Invalid && found >= 0:
 			a := in.Result.Anomalies[found]
-			c.Status, c.Type, c.Why, c.Text = Broken, a.Kind, a.Kind+": "+a.Why, story(in, l.path)
+			c.Status, c.Type, c.Why, c.Text = Broken, a.Kind, a.Kind+": "+a.Why, storyOf(in, l.path)
 		case l.Verdict != checker.Valid:
 			c.Status, c.Why = Skipped, cmp.Or(l.Why, incomplete, "no verdict")
 		case unproven != "":
@@ -84,18 +84,18 @@ func (l leaf) name(all []leaf) string {
 	return l.Checker
 }
 
-// Story returns the first anomalies of a run that broke a guarantee, with their operations
-// and the last faults before them. It has about 40 lines at most. For any other run, it
+// Story returns the first anomalies of a run that broke a guarantee, with an explanation, their
+// operations and the last faults before them. It has about 50 lines at most. For any other run, it
 // returns "".
 func Story(in Input) string {
 	if shown := withoutStats(in.Result).Anomalies; in.Result.Verdict == checker.Invalid && len(shown) > 0 {
-		return story(in, shown[0].Part)
+		return storyOf(in, shown[0].Part)
 	}
 	return ""
 }
 
-// story is like Story, for the anomalies that the checker at path found.
-func story(in Input, path string) string {
+// storyOf is like Story, for the anomalies that the checker at path found.
+func storyOf(in Input, path string) string {
 	var b strings.Builder
 	in.Colour = false
 	t := text{Writer: &b, in: in}
@@ -105,6 +105,8 @@ func story(in Input, path string) string {
 			mine = append(mine, a)
 		}
 	}
+	t.explanation(explain(in, mine))
+	fmt.Fprintln(t)
 	last := histories.Time(-1)
 	for i, a := range oneOfEachKindFirst(mine) {
 		if i == storyAnomalies {

@@ -90,6 +90,7 @@ func (in Input) facts() [][2]string {
 	add("processors", m.CPUs)
 	add("latency", m.Latency)
 	add("nemesis", strings.Join(m.Nemesis, ", "))
+	add("writeback", m.Writeback)
 	add("aim", m.Aim)
 	add("interval", m.Interval)
 	add("budget", m.Budget)

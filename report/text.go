@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	textLines  = 30  // approximate number of lines of Text
+	textLines  = 30  // approximate number of lines of Text, without the explanation
 	opsShown   = 8   // maximum number of ops for each anomaly
 	whyLines   = 6   // maximum number of lines for the reason of an anomaly
 	textValue  = 160 // maximum size of a value, in bytes
@@ -27,8 +27,8 @@ const (
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
 )
 
-// Text writes the result of a run for a terminal, in about 30 lines at most. It shows the
-// verdict, the anomalies with the most important ops, the run's directory, and how to
+// Text writes the result of a run for a terminal, in about 30 lines and the Explanation. It shows
+// the verdict, the anomalies with the most important ops, the run's directory, and how to
 // repeat the run. If torture failed before a client began an operation, it writes only the
 // reason.
 func Text(w io.Writer, in Input) error {
@@ -104,7 +104,7 @@ func (t text) title() {
 			case n > 0:
 				facts = append(facts, strings.Join(kinds, ", "))
 			}
-		case "seed", "bug":
+		case "seed", "bug", "writeback":
 			facts = append(facts, f[0]+" "+f[1])
 		}
 	}
@@ -174,6 +174,10 @@ func (t text) anomalies(lines int) {
 	}
 	if n := total(r); n > 1 {
 		fmt.Fprintf(t, "%s anomalies: %s\n", number(n), plain(strings.Join(kindCounts(r, r.Anomalies), ", ")))
+	}
+	if sentences := Explanation(t.in); sentences != nil {
+		fmt.Fprintln(t)
+		t.explanation(sentences)
 	}
 	apart := true // an empty line separates anomalies, except similar ones that have no ops
 	for i, a := range oneOfEachKindFirst(r.Anomalies) {

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,8 +47,9 @@ func TestText(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := b.String()
-		if n := strings.Count(got, "\n"); n > textLines {
-			t.Errorf("%s: %d lines", c.name, n)
+		explanation := regexp.MustCompile(`\n.*what happened.*\n(  .*\n){2,12}`)
+		if n := strings.Count(explanation.ReplaceAllString(got, ""), "\n"); n > textLines {
+			t.Errorf("%s: %d lines beside the explanation", c.name, n)
 		}
 		path := filepath.Join("testdata", c.name+".txt")
 		if *rewrite {
@@ -171,5 +173,17 @@ func TestTextOfStalls(t *testing.T) {
 	}
 	if err := HTML(&page, Input{History: h}); err != nil || !strings.Contains(page.String(), want) {
 		t.Errorf("the page says nothing of it: %v", err)
+	}
+}
+
+func TestVerdictNamesTheWriteback(t *testing.T) {
+	in := synthetic(t, 10)
+	in.Manifest.Writeback = "none"
+	var b strings.Builder
+	if err := Text(&b, in); err != nil {
+		t.Fatal(err)
+	}
+	if line, _, _ := strings.Cut(b.String(), "\n"); !strings.Contains(line, "writeback none") {
+		t.Errorf("the first line is %q", line)
 	}
 }

@@ -253,7 +253,7 @@ func (t *timeline) addRecords(h histories.History, c rowMap) {
 			continue
 		}
 		switch f {
-		case histories.CrashRecord, histories.RestartRecord, histories.PanicRecord, histories.RoleRecord:
+		case histories.CrashRecord, histories.RestartRecord, histories.PanicRecord, histories.RoleRecord, histories.SeenRoleRecord:
 		default:
 			continue
 		}
@@ -277,26 +277,37 @@ func (t *timeline) addRecords(h histories.History, c rowMap) {
 			t.Spans = append(t.Spans, stateSpan{row, at, t.End, "down", text, 0})
 		case histories.RestartRecord:
 			end(down, row, at)
-		case histories.RoleRecord:
-			var v struct {
-				histories.Role
-				Term json.RawMessage `json:"term"`
-			}
-			_ = json.Unmarshal(h.Value(i), &v) // a malformed role is shown as JSON
-			if v.Role.Role != "" {
-				text = plain(clip(v.Role.Role, 40)) + " " + value(v.Term, 40)
-			}
-			if _, ok := roles[v.Role.Role]; !ok {
-				roles[v.Role.Role] = len(roles)
-			}
+		case histories.RoleRecord, histories.SeenRoleRecord:
 			end(role, row, at)
-			role[row] = len(t.Spans)
-			t.Spans = append(t.Spans, stateSpan{row, at, t.End, "role", text, roles[v.Role.Role]})
+			if name, label := roleLabel(f, h.Value(i)); label != "" {
+				if _, ok := roles[name]; !ok {
+					roles[name] = len(roles)
+				}
+				role[row] = len(t.Spans)
+				t.Spans = append(t.Spans, stateSpan{row, at, t.End, "role", label, roles[name]})
+			}
+			continue
 		}
-		if f != histories.RoleRecord {
-			t.Marks = append(t.Marks, mark{row, at, f, text})
-		}
+		t.Marks = append(t.Marks, mark{row, at, f, text})
 	}
+}
+
+// roleLabel returns the role in a record, and its label. The label is "" if a probe found no role.
+func roleLabel(record string, raw json.RawMessage) (name, label string) {
+	var v struct {
+		Role string          `json:"role"`
+		Term json.RawMessage `json:"term"`
+	}
+	_ = json.Unmarshal(raw, &v) // a malformed role is shown as JSON
+	switch seen := record == histories.SeenRoleRecord; {
+	case seen && v.Role == "":
+		return "", ""
+	case seen:
+		return v.Role, "seen as " + plain(clip(v.Role, 40))
+	case v.Role == "":
+		return "", value(raw, 200)
+	}
+	return v.Role, plain(clip(v.Role, 40)) + " " + value(v.Term, 40)
 }
 
 // sample selects at most drawnMax calls for the timeline: those of anomalies, those near

@@ -31,6 +31,8 @@ type Outcome struct {
 	Repeat  string      `json:"repeat"`
 	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
+	// for an invalid run: sentences about one of its anomalies
+	Explanation []string `json:"explanation,omitempty"`
 
 	History histories.History `json:"-"` // the recorded history
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
@@ -85,6 +87,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	}
 	_, slow := report.Slow(o.Manifest, h)
 	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, health.Late(h), !slow)
+	o.Explanation = report.Explanation(o.Input())
 	var b bytes.Buffer
 	err = report.HTML(&b, o.Input())
 	return b.Bytes(), err

@@ -1,0 +1,234 @@
+package story
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+const callsMax = 4 // calls in one sentence
+
+// reads reports whether op i is a client's successful read.
+func (c *cluster) reads(i int) bool {
+	return c.h.Process(i).Client() && c.h.Type(i) == histories.OK && c.h.F(i) == "read"
+}
+
+// acknowledges reports whether op i tells a client that an update took effect.
+func (c *cluster) acknowledges(i int) bool {
+	updates := []string{"write", "cas", "add", "append", "remove", "delete", "insert"}
+	return c.h.Process(i).Client() && c.h.Type(i) == histories.OK && slices.Contains(updates, c.h.F(i))
+}
+
+// request returns what the client of op i asked for, such as “write k2 197”.
+func (c *cluster) request(i int) string {
+	i = c.begin(i)
+	words := []string{clip(c.h.F(i), 30)}
+	if key := c.h.Key(i); !null(key) {
+		words = append(words, strings.Trim(value(key), `"`))
+	}
+	switch v := c.h.Value(i); {
+	case c.h.F(i) == "cas" && len(parts(v)) == 2:
+		words = append(words, "from", value(parts(v)[0]), "to", value(parts(v)[1]))
+	case c.h.F(i) == "write" && len(words) == 2 && c.h.Key(i)[0] != '"': // two numbers in a row would confuse
+		words = []string{"write", value(v), "to key", words[1]}
+	case c.h.F(i) == "txn" && steps(v) != "":
+		words = []string{steps(v)}
+	case !null(v) && c.h.F(i) != "read":
+		words = append(words, value(v))
+	}
+	return "“" + strings.Join(words, " ") + "”"
+}
+
+func parts(raw json.RawMessage) []json.RawMessage { return decode[[]json.RawMessage](raw) }
+
+// steps returns a transaction on lists in words, or "" if txn is something else.
+func steps(txn json.RawMessage) string {
+	var all []string
+	for _, step := range decode[[][3]json.RawMessage](txn) {
+		switch key := strings.Trim(value(step[1]), `"`); string(step[0]) {
+		case `"append"`:
+			all = append(all, "append "+value(step[2])+" to key "+key)
+		case `"r"`:
+			all = append(all, "read key "+key)
+		default:
+			return ""
+		}
+	}
+	return clip(strings.Join(all, ", "), 120)
+}
+
+// call returns a clause about the client's op i: its node, request, outcome and time.
+func (s *scene) call(i int) string {
+	told := i
+	if s.h.Type(i) == histories.Info {
+		told = s.begin(i)
+	}
+	who, request, result := s.actor(told), s.request(i), s.h.Value(i)
+	if s.node(i) == "" || null(s.h.Value(s.begin(i))) && s.h.F(i) != "read" && !s.acknowledges(i) { // such as the requests for a lock
+		request += " of client " + clip(s.h.Process(i).String(), 30)
+	}
+	switch t := s.h.Type(i); {
+	case t == histories.Invoke:
+		return fmt.Sprintf("%s was sent %s %s", who, request, s.at(i))
+	case t == histories.Fail:
+		return fmt.Sprintf("the request %s to %s was reported as failed%s %s", request, who, s.quotedError(i), s.at(i))
+	case t == histories.Info:
+		return fmt.Sprintf("%s was sent %s %s, with unknown outcome%s", who, request, s.at(s.begin(i)), s.quotedError(i))
+	case s.reads(i) || !s.acknowledges(i) && !null(result) && !bytes.Equal(result, s.h.Value(s.begin(i))):
+		return fmt.Sprintf("%s answered %s with %s %s", who, request, value(result), s.at(i))
+	}
+	return fmt.Sprintf("%s acknowledged %s %s", who, request, s.at(i))
+}
+
+func (c *cluster) quotedError(i int) string {
+	if c.h.Error(i) == "" {
+		return ""
+	}
+	return " (" + clip(c.h.Error(i), 100) + ")"
+}
+
+func (s *scene) calls(ops []int) string {
+	var clauses []string
+	for _, i := range ops {
+		clauses = append(clauses, s.call(i))
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// lastWrites returns the last updates of a key that were acknowledged before a read of it began.
+func (s *scene) lastWrites(read int) (writes []int) {
+	for i := s.begin(read) - 1; i >= 0 && len(writes) < 3; i-- {
+		if s.h.KeyID(i) == s.h.KeyID(read) && s.acknowledges(i) {
+			writes = append(writes, i)
+		}
+	}
+	slices.Reverse(writes)
+	return writes
+}
+
+// after returns a clause about how long after op i the call of op j began, or "" if it did not.
+func (s *scene) after(i, j int) string {
+	gap := s.between(i, s.begin(j))
+	switch {
+	case s.begin(j) <= i || s.h.Type(i) != histories.OK:
+		return ""
+	case !s.timed() || gap <= 0:
+		return ", although it was asked only afterwards"
+	}
+	return ", although it was asked " + brief(gap) + " after that earlier answer"
+}
+
+// sequence tells the calls on one object that fit no order. Only the checker linearizable names
+// processes; the reasons of the others say more than their calls do.
+func sequence(s *scene) []string {
+	if !s.onlyClients() || len(s.ops) < 2 || len(s.ops) > callsMax || !process.MatchString(s.Why) {
+		return nil
+	}
+	earlier := s.ops[:len(s.ops)-1]
+	previous := earlier[len(earlier)-1]
+	first, second := capital(s.calls(earlier)), "Then "+s.call(s.last)
+	if _, conflict, ok := strings.Cut(s.Why, ", but only one of them"); ok {
+		second += ", but only one of the two cas" + conflict
+	} else if v := s.found(s.last); (s.reads(s.last) || v != nil) && value(v) != value(s.left(previous)) {
+		second += s.after(previous, s.last)
+	}
+	return []string{first, second}
+}
+
+// element finds the element that a reason of the checkers for sets and lists misses.
+var element = regexp.MustCompile(`op \d+ (?:added|appended|lacks|and all later reads lack|did not read) (.+?), (?:but|known|although) `)
+
+// missing tells which node acknowledged or showed an element, and which answered a read without it.
+func missing(s *scene) []string {
+	m := element.FindStringSubmatch(s.Why)
+	if m == nil || !s.onlyClients() || len(s.ops) != 2 || s.h.Type(s.ops[0]) != histories.OK {
+		return nil
+	}
+	known, e, final := s.ops[0], clip(m[1], 70), ""
+	if key := nameFirst.FindStringSubmatch(s.Why); key != nil && s.h.F(s.last) == "txn" {
+		e += " in key " + key[1]
+	}
+	first := fmt.Sprintf("%s acknowledged %s %s", s.actor(known), s.request(known), s.at(known))
+	if s.reads(known) || strings.Contains(s.Why, "had read it") {
+		first = strings.Replace(first, " acknowledged ", " returned "+e+" to ", 1)
+	}
+	if s.h.Final(s.last) {
+		final = "the final "
+	}
+	return []string{capital(first), fmt.Sprintf("Then %s answered %s%s without %s %s%s",
+		s.actor(s.last), final, s.request(s.last), e, s.at(s.last), s.after(known, s.last)) + s.keepers(m[1])}
+}
+
+// keepers returns a clause about the other nodes whose last final read of the set has the
+// element e, or "".
+func (s *scene) keepers(e string) string {
+	var nodes []string
+	asked := map[string]bool{"": true, s.node(s.last): true}
+	for i := s.h.Len() - 1; i >= 0; i-- {
+		if !s.h.Final(i) || !s.reads(i) || s.h.KeyID(i) != s.h.KeyID(s.last) || asked[s.node(i)] {
+			continue
+		}
+		asked[s.node(i)] = true
+		if slices.ContainsFunc(parts(s.h.Value(i)), func(v json.RawMessage) bool { return string(v) == e }) {
+			nodes = append(nodes, s.node(i))
+		}
+	}
+	if len(nodes) == 0 {
+		return ""
+	}
+	return "; " + s.names(nodes, s.h.Len()) + " returned it in the end"
+}
+
+// twoHolders tells which client got a lock, and which wrote under an older grant of it.
+func twoHolders(s *scene) []string {
+	if !s.onlyClients() || len(s.ops) != 2 {
+		return nil
+	}
+	grant, write := s.ops[0], s.last
+	granted := func(i int) string {
+		return fmt.Sprintf("%s granted the lock to client %s with token %s %s", s.actor(i), s.h.Process(i), value(s.h.Value(i)), s.at(i))
+	}
+	first := ""
+	for i := grant - 1; i >= 0 && first == ""; i-- {
+		if s.h.Type(i) == histories.OK && s.h.F(i) == s.h.F(grant) && s.h.KeyID(i) == s.h.KeyID(grant) && bytes.Equal(s.h.Value(i), s.h.Value(write)) {
+			first, s.first = granted(i)+"; ", min(s.first, i)
+		}
+	}
+	return []string{capital(first + granted(grant)), fmt.Sprintf("Then %s acknowledged a write of client %s under the older token %s %s%s",
+		s.actor(write), s.h.Process(write), value(s.h.Value(write)), s.at(write), s.after(grant, write))}
+}
+
+// repeated retells an anomaly about an idempotency key, and adds the clients' requests with it.
+func repeated(s *scene) []string {
+	told := []string{capital(s.reason())}
+	key := idempotencyKey.FindString(s.Why)
+	var ops []int
+	for c := range s.h.Spans() {
+		if key == "" || c.Begin > s.last || len(ops) == callsMax {
+			break
+		}
+		if quoted := []byte(`"` + key + `"`); bytes.Contains(s.h.Value(c.Begin), quoted) || bytes.Equal(s.h.Key(c.Begin), quoted) {
+			ops = append(ops, c.Begin)
+		}
+	}
+	var sent []string
+	for _, i := range ops {
+		outcome := "outcome unknown"
+		if end := s.h.Pair(i); end >= 0 && s.h.Type(end) != histories.Info {
+			outcome = s.h.Type(end).String() + " " + s.at(end)
+		}
+		s.nodes = appendSome(s.nodes, s.node(i))
+		sent = append(sent, fmt.Sprintf("to %s %s (%s)", s.actor(i), s.at(i), outcome))
+	}
+	if len(sent) == 0 {
+		return told
+	}
+	return append(told, fmt.Sprintf("Clients sent a %s with the idempotency key %s %s", clip(s.h.F(ops[0]), 30), key, list(sent)))
+}
+
+var idempotencyKey = regexp.MustCompile(`\bk\d+\b`)

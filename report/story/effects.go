@@ -1,0 +1,161 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// victims returns the nodes that f names, sorted.
+func victims(f nemesis.Fault) []string {
+	all := appendSome(appendSome(slices.Clone(f.Targets), f.Params.From), f.Params.To)
+	for n, peers := range f.Params.Drop {
+		all = append(append(all, n), peers...)
+	}
+	return sorted(all)
+}
+
+// sorted returns the nodes without repetitions, n2 before n10.
+func sorted(nodes []string) []string {
+	return slices.Compact(slices.SortedFunc(slices.Values(nodes), func(a, b string) int {
+		return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
+	}))
+}
+
+// names returns a list of nodes. Those that stand out have their role at op i.
+func (s *scene) names(nodes []string, i int) string {
+	var all []string
+	for _, n := range sorted(nodes) {
+		r := s.roleAt(n, i)
+		if !s.special(r) && len(nodes) > 1 {
+			r = role{}
+		}
+		all = append(all, s.mention(n, r))
+	}
+	return cmp.Or(list(all), "a node")
+}
+
+// subject returns the nodes, followed by verb in their number.
+func (s *scene) subject(nodes []string, i int, verb string) string {
+	if len(nodes) > 1 {
+		verb = strings.Replace(verb, "was ", "were ", 1)
+	}
+	return s.names(nodes, i) + " " + verb
+}
+
+// effect returns a clause about what f does, which op i injected.
+func (s *scene) effect(f nemesis.Fault, i int) string {
+	p := f.Params
+	messages := func(direction string) string {
+		if p.From != "" {
+			return "messages from " + s.names([]string{p.From}, i) + " to " + s.names([]string{p.To}, i)
+		}
+		return "messages " + direction + " " + s.names(f.Targets, i)
+	}
+	switch f.Kind {
+	case nemesis.Partition:
+		return s.partition(f, i)
+	case nemesis.Pause:
+		return s.subject(f.Targets, i, "was paused")
+	case nemesis.Kill, nemesis.Stop, nemesis.Power:
+		return s.subject(f.Targets, i, "was down ("+string(f.Kind)+")")
+	case nemesis.Client:
+		return s.subject(f.Targets, i, "was cut off from clients")
+	case nemesis.Membership:
+		return s.subject(f.Targets, i, "was removed from the cluster")
+	case nemesis.Clock:
+		return "the clock of " + s.names(f.Targets, i) + " " + skew(p)
+	case nemesis.Loss:
+		return fmt.Sprintf("%s were dropped with a chance of %.3g %%", messages("to"), 100*p.Probability)
+	case nemesis.Duplicate:
+		return fmt.Sprintf("%s were duplicated with a chance of %.3g %%", messages("to"), 100*p.Probability)
+	case nemesis.Reorder:
+		return messages("to") + " could overtake each other"
+	case nemesis.Delay:
+		return messages("to") + " were delayed by about " + brief(time.Duration(p.Delay))
+	case nemesis.Bandwidth:
+		return fmt.Sprintf("%s were limited to %d bytes/s", messages("from"), p.Rate)
+	case nemesis.Maintenance:
+		return "an administrator requested the operation “" + strings.TrimSuffix(clip(p.F, 30)+" "+strings.Trim(value(p.Value), `"`), " null") + "”"
+	}
+	return s.subject(f.Targets, i, "was under a "+clip(string(f.Kind), 30)+" fault")
+}
+
+func skew(p nemesis.Params) string {
+	offset := brief(time.Duration(p.Offset).Abs())
+	switch {
+	case p.Drift > 0:
+		return fmt.Sprintf("ran %.3g %% fast", 100*p.Drift)
+	case p.Drift < 0:
+		return fmt.Sprintf("ran %.3g %% slow", -100*p.Drift)
+	case p.Period != 0:
+		return "jumped back and forth by " + offset
+	case p.Offset < 0:
+		return "was set back by " + offset
+	}
+	return "was set ahead by " + offset
+}
+
+// side is a group of nodes that do not hear the same peers.
+type side struct{ nodes, peers []string }
+
+// partition returns a clause about the links that f cuts. "Cut off" means both directions. Of an
+// intricate partition it tells two sides, those with nodes of the anomaly first.
+func (s *scene) partition(f nemesis.Fault, i int) string {
+	var sides []side
+	for _, n := range sorted(slices.Collect(maps.Keys(f.Params.Drop))) {
+		peers := sorted(f.Params.Drop[n])
+		if j := slices.IndexFunc(sides, func(o side) bool { return slices.Equal(o.peers, peers) }); j >= 0 {
+			sides[j].nodes = append(sides[j].nodes, n)
+		} else if len(peers) > 0 {
+			sides = append(sides, side{[]string{n}, peers})
+		}
+	}
+	rank := func(o side) int {
+		if len(sides) > 2 && slices.ContainsFunc(o.nodes, func(n string) bool { return slices.Contains(s.nodes, n) }) {
+			return 0
+		}
+		return len(o.nodes)
+	}
+	slices.SortStableFunc(sides, func(a, b side) int { return cmp.Compare(rank(a), rank(b)) })
+	var clauses []string
+	told, note := map[[2]string]bool{}, ""
+	for _, o := range sides {
+		o.peers = slices.DeleteFunc(o.peers, func(peer string) bool {
+			return !slices.ContainsFunc(o.nodes, func(n string) bool { return !told[[2]string{n, peer}] })
+		})
+		switch {
+		case len(o.peers) == 0:
+		case len(clauses) == 2:
+			note = " (among other cuts)"
+		case o.mutual(f):
+			clauses = append(clauses, s.subject(o.nodes, i, "was cut off from ")+s.names(o.peers, i))
+			for _, n := range o.nodes {
+				for _, peer := range o.peers {
+					told[[2]string{peer, n}] = true
+				}
+			}
+		default:
+			clauses = append(clauses, s.subject(o.nodes, i, "could not hear ")+s.names(o.peers, i))
+			if len(sides) == 1 {
+				note = " (a one-way cut)"
+			}
+		}
+	}
+	return cmp.Or(strings.Join(clauses, ", and "), "the network was partitioned") + note
+}
+
+// mutual reports whether the peers do not hear the side's nodes either.
+func (o side) mutual(f nemesis.Fault) bool {
+	for _, n := range o.nodes {
+		if slices.ContainsFunc(o.peers, func(peer string) bool { return !f.ActsOn(n, peer) }) {
+			return false
+		}
+	}
+	return true
+}

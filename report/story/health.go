@@ -1,0 +1,62 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// unrecovered tells which final requests a node did not serve, and when it last served one.
+func unrecovered(s *scene) []string {
+	asked := slices.DeleteFunc(slices.Clone(s.ops), func(i int) bool { return !s.h.Process(i).Client() })
+	if len(asked) == 0 {
+		return nil
+	}
+	first, last := s.begin(asked[0]), asked[len(asked)-1]
+	last = max(last, s.h.Pair(last))
+	told := fmt.Sprintf("%s served no final %s between %s and %s%s", s.actor(last), s.request(last), s.time(first), s.time(last), s.quotedError(last))
+	if healed := s.ops[0]; healed < first && strings.Contains(s.Why, "all faults had ended") {
+		told += ", although all faults had ended " + s.at(healed)
+	}
+	for i := first - 1; i >= 0; i-- {
+		if s.h.Type(i) == histories.OK && s.h.Process(i).Client() && s.h.KeyID(i) == s.h.KeyID(last) && s.node(i) == s.node(last) {
+			s.first, s.ops = min(s.first, i), []int{i, s.last} // the faults around its last success matter
+			return []string{capital(told), fmt.Sprintf("Its last success on that object was %s %s", s.request(i), s.at(i))}
+		}
+	}
+	return []string{capital(told), "It had served no request on that object before"}
+}
+
+// ended tells how the process of a node ended by itself, and what it was last asked.
+func ended(s *scene) []string {
+	if len(s.ops) != 1 || s.onlyClients() {
+		return nil
+	}
+	n, how := s.node(s.last), "ended by itself ("+clip(decode[histories.Crash](s.h.Value(s.last)).Kind, 40)+")"
+	if _, text, ok := strings.Cut(s.Why, " panicked: "); ok {
+		how = "panicked with “" + clip(text, 200) + "”"
+	}
+	told := []string{fmt.Sprintf("The process of %s %s %s", s.mention(n, s.roleAt(n, s.last-1)), how, s.at(s.last))}
+	for i := s.last - 1; i >= 0; i-- {
+		switch {
+		case s.node(i) != n:
+		case s.h.F(i) == histories.RestartRecord:
+			return append(told, "It had restarted "+s.at(i))
+		case s.h.Process(i).Client() && s.h.Type(i) == histories.Invoke:
+			return append(told, fmt.Sprintf("The last request sent to it was %s %s", s.request(i), s.at(i)))
+		}
+	}
+	return told
+}
+
+// logged quotes a line of a node's log. The line has no time in the history, so it has no role either.
+func logged(s *scene) []string {
+	where, line, ok := strings.Cut(strings.TrimPrefix(s.Why, s.Key+", "), " of its log: ")
+	if !ok || s.Key == "" {
+		return nil
+	}
+	s.nodes = []string{s.Key}
+	return []string{fmt.Sprintf("%s wrote “%s” in %s of its log", s.mention(s.Key, role{}), clip(line, 200), where)}
+}

@@ -1,0 +1,207 @@
+package story
+
+import (
+	"encoding/json"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+var (
+	aboutTheEnd = regexp.MustCompile(`at the end|\bnever\b|final log|ended with different`)
+	process     = regexp.MustCompile(` \(process [^)]*\)`)
+	twoOps      = regexp.MustCompile(`\(ops (\d+) and (\d+)\)`)
+	andOp       = regexp.MustCompile(`\b(in op \d+ and) (op \d+)`)
+	epochOp     = regexp.MustCompile(`(epoch \d+|the tail is \w+) \(op \d+\)`)
+	position    = regexp.MustCompile(` at (\d+)\b`)
+	versionOp   = regexp.MustCompile(`(\bn\d+\.\d+) \((op \d+)\)`)
+	opRange     = regexp.MustCompile(`^op (\d+) to op (\d+): `)
+	opFirst     = regexp.MustCompile(`^op (\d+): `)
+	nameFirst   = regexp.MustCompile(`^(\S+)( of \S+)?: `)
+	nodeID      = regexp.MustCompile(`^n\d+(\.\d+)+$`)
+	longTime    = regexp.MustCompile(`^\d+\.\d{4,}m?s$`)
+	// token matches a quotation, a reference to an op with the words around it, or a word.
+	token = regexp.MustCompile(`"[^"]*"|(\b(?:[Ii]n|since|until|from|written by|by) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b|\))?|` + word.String())
+)
+
+// idNouns says what the ids are that nodes make up, such as n1.2.7, for each checker.
+var idNouns = map[string]string{
+	"atomic-commit": "transaction", "broadcast": "message", "chain": "update", "gossip": "version",
+	"primary-replica": "write", "raft": "request", "retry": "call",
+}
+
+// jargon spells out the checkers' abbreviations.
+var jargon = strings.NewReplacer(
+	"the updates in its vv", "the updates that it had received", "its vv has", "it had received", "its vv", "the updates that it had received",
+	", want ", ", where the rule requires ", ": want ", ", where the rule requires ",
+	"a lock on ", "a lock on key ", "but not that of ", "but not its change of key ", "; seen in op", "; that showed in op",
+	" has skipped at ", " has a skipped entry at ",
+)
+
+// retell returns the checker's reason with times, nodes and roles in place of op numbers, and
+// what clients saw of it.
+func retell(s *scene) []string {
+	told := []string{capital(s.reason())}
+	if len(s.ops) > 0 && s.reads(s.last) && !slices.ContainsFunc(s.ops, s.acknowledges) {
+		if writes := s.lastWrites(s.last); len(writes) > 0 {
+			return append(told, "The last acknowledged updates, and the read: "+s.calls(append(writes, s.last)))
+		}
+	}
+	if strings.Contains(told[0], "“") || len(s.ops) == 0 {
+		return told
+	}
+	if calls := s.witnesses(); len(calls) > 0 {
+		return append(told, "As clients saw it: "+s.calls(calls))
+	}
+	return told
+}
+
+// witnesses returns all calls until the anomaly if they are few, as in a shrunk run. Otherwise it
+// returns the anomaly's own.
+func (s *scene) witnesses() (ops []int) {
+	for c := range s.h.Spans() {
+		if c.Begin > s.last || len(ops) == callsMax {
+			break
+		}
+		if c.End == histories.Never {
+			c.End = c.Begin
+		}
+		ops = append(ops, c.End)
+	}
+	if len(ops) == callsMax {
+		ops = slices.DeleteFunc(slices.Clone(s.ops), func(i int) bool { return !s.h.Process(i).Client() })
+	}
+	return ops[:min(len(ops), callsMax)]
+}
+
+// reason returns Why as one clause that can be read without the history.
+func (s *scene) reason() string {
+	why, _, _ := strings.Cut(strings.TrimSpace(s.Why), "\n")
+	if why == "" {
+		return "the checker gave no reason"
+	}
+	why = jargon.Replace(process.ReplaceAllString(strings.TrimRight(why, ".:"), ""))
+	why = twoOps.ReplaceAllString(why, "(in op $1 and in op $2)")
+	why = versionOp.ReplaceAllString(why, "$1 (written in $2)")
+	why = andOp.ReplaceAllString(why, "$1 in $2")
+	if path.Base(s.Part) == "chain" {
+		why = position.ReplaceAllString(epochOp.ReplaceAllString(why, "$1"), " at log position $1")
+	}
+	why = opRange.ReplaceAllString(why, "from op $1 until op $2, ")
+	why = opFirst.ReplaceAllString(why, "in op $1, ")
+	if m := nameFirst.FindStringSubmatch(why); m != nil {
+		lead := "for key "
+		if s.known[m[1]] {
+			lead = "on "
+		} else if m[2] != "" || nodeID.MatchString(m[1]) {
+			lead = "for "
+		}
+		why = lead + m[1] + m[2] + ", " + why[len(m[0]):]
+	}
+	why = sentenceEnd.ReplaceAllStringFunc(why, func(end string) string { return ";" + strings.ToLower(end[1:]) })
+	before := ""
+	return token.ReplaceAllStringFunc(why, func(t string) string {
+		defer func() { before = t }()
+		if m := token.FindStringSubmatch(t); m != nil && m[2] != "" {
+			return s.reference(m)
+		}
+		return s.gloss(t, before)
+	})
+}
+
+var sentenceEnd = regexp.MustCompile(`\. \w`)
+
+// gloss returns the word w, with what a reader needs to know about it.
+func (s *scene) gloss(w, before string) string {
+	switch noun := idNouns[path.Base(s.Part)]; {
+	case s.known[w] && (strings.Contains(s.Why, "("+w) || strings.Contains(s.Why, "the tail is "+w)):
+		return s.mention(w, role{})
+	case s.known[w]:
+		return s.mention(w, s.steadyRole(w))
+	case nodeID.MatchString(w) && noun == "version" && !strings.Contains(s.Why, "["):
+		author, number, _ := strings.Cut(w, ".")
+		return author + "'s update #" + number
+	case nodeID.MatchString(w) && noun != "" && before != noun && !strings.Contains(s.Why, "["):
+		return noun + " " + w + s.payload(w)
+	case longTime.MatchString(w):
+		if d, err := time.ParseDuration(w); err == nil && d > time.Millisecond {
+			return d.Round(10 * time.Microsecond).String()
+		}
+	}
+	return w
+}
+
+// payload returns the value that a record of the anomaly gives for an id, in parentheses, or "".
+func (s *scene) payload(id string) string {
+	for _, i := range s.ops {
+		if v := decode[map[string]json.RawMessage](s.h.Value(i)); string(v["id"]) == strconv.Quote(id) && !null(v["value"]) {
+			return " (value " + value(v["value"]) + ")"
+		}
+	}
+	return ""
+}
+
+// steadyRole returns the role that node had in all of its ops of the anomaly, or at the last op
+// if it has none.
+func (s *scene) steadyRole(node string) role {
+	var roles []role
+	for _, i := range s.ops {
+		if s.node(i) == node {
+			roles = append(roles, s.roleAt(node, i))
+		}
+	}
+	switch {
+	case len(s.ops) == 0 || slices.ContainsFunc(roles, func(r role) bool { return r.String() != roles[0].String() }):
+		return role{}
+	case len(roles) == 0:
+		return s.roleAt(node, s.last)
+	}
+	return roles[0]
+}
+
+// reference returns the words for a reference to an op: m holds the groups of token.
+func (s *scene) reference(m []string) string {
+	lead, tail := strings.ToLower(m[1]), m[3]
+	i, err := strconv.Atoi(m[2])
+	if err != nil || !slices.Contains(s.ops, i) {
+		return m[0]
+	}
+	switch {
+	case lead == "in ":
+		return s.at(i) + s.where(i) + tail
+	case lead == "(" && tail == ")":
+		return "(" + s.at(i) + s.where(i) + ")"
+	case lead == "since " && !s.h.Process(i).Client():
+		return lead + s.time(i) + s.where(i) + tail
+	case lead == "since " || lead == "until " || lead == "from " || lead == "by " && !s.h.Process(i).Client():
+		return lead + s.time(i) + tail
+	case tail == " told" || strings.HasSuffix(tail, " delivered"):
+		return lead + s.actor(i) + " " + s.at(i) + tail
+	case !s.h.Process(i).Client():
+		return lead + "the " + clip(s.h.F(i), 30) + " recorded by " + s.actor(i) + " " + s.at(i) + tail
+	case tail == " acknowledged it":
+		return lead + s.actor(i) + " acknowledged it (" + s.request(i) + ") " + s.at(i)
+	case tail == " read":
+		return lead + "a client of " + s.actor(i) + " " + s.at(i) + tail
+	case s.h.Type(i) == histories.Invoke:
+		return lead + "the " + s.request(i) + " sent to " + s.actor(i) + " " + s.at(i) + tail
+	}
+	return lead + "the " + s.request(i) + " on " + s.actor(i) + " " + s.at(i) + tail
+}
+
+// where returns the node of op i, if Why does not name it.
+func (s *scene) where(i int) string {
+	n := s.node(i)
+	switch {
+	case n == "" || slices.Contains(word.FindAllString(s.Why, -1), n):
+		return ""
+	case s.h.Process(i).Client():
+		return " via " + s.actor(i)
+	}
+	return " on " + s.actor(i)
+}

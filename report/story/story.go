@@ -1,0 +1,121 @@
+// Package story explains a broken guarantee in two to five sentences: which node did what, in
+// which role, under which faults, and which rule that breaks.
+//
+// An explanation states only what the history shows. It puts faults next to an anomaly in time,
+// and never calls one its cause. It quotes the system under test, so callers must escape it.
+package story
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+const (
+	sentencesMax = 5
+	opsMax       = 64 // ops of an anomaly that are looked at
+)
+
+// Run is the record from which an explanation is built.
+type Run struct {
+	History  histories.History
+	Services []string // compose services of n1, n2, …, if any
+	Foreign  bool     // the clients are not those of torture's own nodes, and may report outcomes wrongly
+}
+
+// Explain returns the sentences that explain one of the anomalies, or nil if there is none. It
+// takes the first whose kind has a template, or else the first. The others may add a sentence.
+func Explain(r Run, anomalies []checker.Anomaly) []string {
+	if len(anomalies) == 0 {
+		return nil
+	}
+	i := max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return templates[a.Kind].rule != "" }))
+	anomalies = slices.Concat(anomalies[i:i+1], anomalies[:i], anomalies[i+1:])
+	s := newScene(newCluster(r), anomalies[0])
+	t := templateOf(s.Kind)
+	if _, sole := s.failedWrite(); sole {
+		t = templates["revived"]
+	}
+	var told []string
+	if t.tell != nil {
+		told = t.tell(s)
+	}
+	if told == nil {
+		told = retell(s)
+	}
+	told = appendSome(told, s.faults())
+	closing := appendSome([]string{"The broken rule (" + clip(s.Kind, 60) + "): " + t.rule}, s.doubt(anomalies))
+	for _, more := range []func() string{func() string { return s.precursor(anomalies[1:]) }, s.leader} {
+		if len(told)+len(closing) < sentencesMax {
+			told = appendSome(told, more())
+		}
+	}
+	told = append(told, closing...)
+	for i := range told {
+		told[i] += "."
+	}
+	return told
+}
+
+func appendSome(sentences []string, s string) []string {
+	if s == "" {
+		return sentences
+	}
+	return append(sentences, s)
+}
+
+// scene is an anomaly in its run.
+type scene struct {
+	*cluster
+	checker.Anomaly
+	ops         []int    // those of Ops that are in the history, in its order
+	first, last int      // the part of the history that matters; all of it if there are no ops
+	nodes       []string // nodes that take part
+	unending    bool     // the anomaly is about the rest of the run, so later faults matter too
+}
+
+func newScene(c *cluster, a checker.Anomaly) *scene {
+	s := &scene{cluster: c, Anomaly: a, last: c.h.Len() - 1}
+	s.Why = clip(s.Why, 600)
+	for _, i := range a.Ops[:min(len(a.Ops), opsMax)] {
+		if i >= 0 && i < c.h.Len() {
+			s.ops = append(s.ops, i)
+			s.nodes = appendSome(s.nodes, c.node(i))
+		}
+	}
+	slices.Sort(s.ops)
+	if s.ops = slices.Compact(s.ops); len(s.ops) > 0 {
+		s.first, s.last = s.begin(s.ops[0]), s.ops[len(s.ops)-1]
+	}
+	for _, w := range word.FindAllString(s.Why, -1) {
+		if c.known[w] {
+			s.nodes = append(s.nodes, w)
+		}
+	}
+	s.unending = aboutTheEnd.MatchString(s.Why) && len(s.ops) > 0 && !c.h.Final(s.last)
+	return s
+}
+
+// precursor returns a sentence about the latest anomaly of another kind that the nodes' own
+// records show before this one, or "".
+func (s *scene) precursor(others []checker.Anomaly) string {
+	var latest *scene
+	for _, a := range others {
+		o := newScene(s.cluster, a)
+		shared := slices.ContainsFunc(o.nodes, func(n string) bool { return slices.Contains(s.nodes, n) })
+		if o.Kind != s.Kind && shared && len(s.ops) > 0 && len(o.ops) > 0 && !o.onlyClients() && o.last < s.last &&
+			(latest == nil || o.last > latest.last) {
+			latest = o
+		}
+	}
+	if latest == nil {
+		return ""
+	}
+	return "An earlier anomaly is " + latest.Kind + ": " + latest.reason()
+}
+
+// onlyClients reports whether the anomaly has ops, and all belong to clients.
+func (s *scene) onlyClients() bool {
+	return len(s.ops) > 0 && !slices.ContainsFunc(s.ops, func(i int) bool { return !s.h.Process(i).Client() })
+}

@@ -1,0 +1,202 @@
+package story
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/torture-harness/torture/checker"
+	checkers "github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+	systems "github.com/torture-harness/torture/systems/all"
+	"github.com/torture-harness/torture/targets/all"
+)
+
+func TestEveryDeclaredKindHasATemplate(t *testing.T) {
+	for _, target := range slices.Concat(all.Targets(), systems.Systems()) {
+		var kinds []string
+		for _, b := range target.Bugs {
+			kinds = append(kinds, b.Anomalies...)
+		}
+		for _, f := range target.Findings {
+			kinds = append(kinds, f.Anomalies...)
+		}
+		for _, kind := range kinds {
+			if templates[kind].rule == "" {
+				t.Errorf("%s provokes %s: add its rule to templates.go", target.Name, kind)
+			}
+		}
+	}
+}
+
+// parse returns the history of lines "TIME PROCESS[@NODE] TYPE F [VALUE [final|ERROR]]".
+func parse(t testing.TB, text string) histories.History {
+	t.Helper()
+	var b bytes.Buffer
+	for line := range strings.Lines(text) {
+		w := strings.Fields(line)
+		at, err := time.ParseDuration(w[0] + "s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		process, node, client := strings.Cut(w[1], "@")
+		op := map[string]any{"time": at, "process": process, "type": w[2], "f": w[3]}
+		if client {
+			op["process"], op["node"] = json.RawMessage(process), node
+		}
+		if len(w) > 4 {
+			op["value"] = json.RawMessage(w[4])
+		}
+		if len(w) > 5 && w[5] == "final" {
+			op["final"], w = true, slices.Delete(w, 5, 6)
+		}
+		if len(w) > 5 {
+			op["error"] = w[5]
+		}
+		fmt.Fprintf(&b, "%s\n", histories.Encode(op))
+	}
+	h, _, err := store.Read(&b, "history.jsonl", histories.ReadOptions{Compact: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func check(t testing.TB, name string, options map[string]json.RawMessage, h histories.History) checker.Result {
+	t.Helper()
+	c, err := checkers.Checkers().ByName(name, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c.Check(t.Context(), h)
+}
+
+// TestTranscripts explains what the checker that a command names finds in a history.
+func TestTranscripts(t *testing.T) {
+	datadriven.RunTest(t, "testdata/stories.txt", func(t *testing.T, d *datadriven.TestData) string {
+		r := Run{History: parse(t, d.Input), Foreign: d.HasArg("foreign")}
+		d.MaybeScanArgs(t, "services", &r.Services)
+		if d.Cmd == "anomaly" { // of a checker that the list does not have
+			a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0"}
+			d.ScanArgs(t, "kind", &a.Kind)
+			d.MaybeScanArgs(t, "ops", &a.Ops)
+			return strings.Join(Explain(r, []checker.Anomaly{a}), "\n")
+		}
+		return strings.Join(Explain(r, check(t, d.Cmd, nil, r.History).Anomalies), "\n")
+	})
+}
+
+// TestGoldenHistories explains every anomaly of the checkers' examples. It then gives each another
+// kind and random ops, as a foreign checker might.
+func TestGoldenHistories(t *testing.T) {
+	files, _ := filepath.Glob("../../histories/golden/*.jsonl")
+	kinds, random, explained := slices.Sorted(maps.Keys(templates)), rand.New(rand.NewPCG(1, 1)), 0
+	kinds = slices.DeleteFunc(kinds, func(k string) bool { return templates[k].tell == nil })
+	for _, file := range files {
+		b, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		head, body, _ := bytes.Cut(b, []byte("\n"))
+		g := decode[struct {
+			Checker string
+			Opts    map[string]json.RawMessage
+		}](head)
+		if !slices.Contains(checkers.Checkers().Names(), g.Checker) {
+			continue
+		}
+		h, _, err := store.Read(bytes.NewReader(body), file, histories.ReadOptions{Compact: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := check(t, g.Checker, g.Opts, h).Anomalies
+		for _, a := range found {
+			explained++
+			told := wellFormed(t, file, h, append([]checker.Anomaly{a}, found...))
+			if (a.Kind == "revived" || a.Kind == "G1a") && !strings.Contains(told, "or the client reports outcomes wrongly") {
+				t.Errorf("%s: no doubt about the client: %s", file, told)
+			}
+			if (a.Kind == "lost" || a.Kind == "lost-append") && g.Checker != "broadcast" && !strings.Contains(told, " without ") {
+				t.Errorf("%s: nobody reads without the element: %s", file, told)
+			}
+			for _, a.Kind = range kinds {
+				a.Ops = nil
+				for range random.IntN(4) {
+					a.Ops = append(a.Ops, random.IntN(h.Len()+2)-1)
+				}
+				wellFormed(t, file, h, []checker.Anomaly{a})
+			}
+			wellFormed(t, file, histories.History{}, found)
+		}
+	}
+	if explained < 500 {
+		t.Errorf("only %d anomalies were explained", explained)
+	}
+}
+
+func wellFormed(t *testing.T, file string, h histories.History, anomalies []checker.Anomaly) string {
+	t.Helper()
+	sentences := Explain(Run{History: h, Foreign: true}, anomalies)
+	told := strings.Join(sentences, "\n")
+	if len(sentences) < 2 || len(sentences) > 5 || strings.Contains(told, "%!") || len(told) > 3000 {
+		t.Errorf("%s: %+v: want two to five short sentences, got\n%s", file, anomalies[0], told)
+	}
+	return told
+}
+
+// TestPartitionsAreToldTruly reads the links back from the words, for every partition of four nodes.
+func TestPartitionsAreToldTruly(t *testing.T) {
+	var links [][2]string
+	for i := range 16 {
+		if i/4 != i%4 {
+			links = append(links, [2]string{fmt.Sprint("n", i/4+1), fmt.Sprint("n", i%4+1)})
+		}
+	}
+	verb, name := regexp.MustCompile(`cut off from|could not hear`), regexp.MustCompile(`n\d`)
+	for cuts := 1; cuts < 1<<len(links); cuts++ {
+		f := nemesis.Fault{Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{}}}
+		for i, l := range links {
+			if cuts>>i&1 == 1 {
+				f.Params.Drop[l[1]] = append(f.Params.Drop[l[1]], l[0])
+			}
+		}
+		told, said := newScene(newCluster(Run{}), checker.Anomaly{}).partition(f, 0), map[[2]string]bool{}
+		for clause := range strings.SplitSeq(told, ", and ") {
+			sides := verb.Split(clause, 2)
+			for _, to := range name.FindAllString(sides[0], -1) {
+				for _, from := range name.FindAllString(sides[1], -1) {
+					said[[2]string{from, to}] = true
+					if strings.Contains(clause, "cut off") {
+						said[[2]string{to, from}] = true
+					}
+				}
+			}
+		}
+		for _, l := range links {
+			if cut := f.ActsOn(l[0], l[1]); said[l] && !cut || cut && !said[l] && !strings.Contains(told, "other cuts") {
+				t.Fatalf("%v is told as %q, which is wrong about the link %v", f.Params.Drop, told, l)
+			}
+		}
+	}
+}
+
+func BenchmarkExplain(b *testing.B) {
+	h := parse(b, strings.Repeat("1 0@n1 invoke write 1\n1 0@n1 fail write 1\n", 500_000)+"2 0@n2 ok read 2\n")
+	found := slices.Repeat(check(b, "linearizable", nil, h).Anomalies, checker.CasesMax)
+	for b.Loop() {
+		Explain(Run{History: h, Foreign: true}, found)
+	}
+}
