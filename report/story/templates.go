@@ -21,7 +21,7 @@ var templates = map[string]template{
 	"stale-read":             {sequence, "a read must reflect every write that was acknowledged, or read by anyone, before the read began"},
 	"nonlinearizable":        {sequence, "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers"},
 	"lost":                   {missing, "an element that was acknowledged or read must be in every later read"},
-	"stale":                  {missing, "a read must return every element that was acknowledged or read before it began, not only later reads"},
+	"stale":                  {missing, "a read must return every element that was acknowledged or read before it began"},
 	"revived":                {revived, "a write that is reported as failed must not take effect"},
 	"unexpected":             {nil, "a set may only hold elements that a client added"},
 	"duplicated":             {nil, "a set holds each element once"},
