@@ -45,6 +45,8 @@ services:
 			expect(t, "compose.yaml:4: pid is not supported")
 		})
 	}
+	enter(t, "services:\n\ta: {image: i}\n", nil)
+	expect(t, "compose.yaml:2: YAML takes no tab")
 	enter(t, archive, strings.NewReplacer("ü", "\xfc").Replace)
 	expect(t, "compose.yaml:7: the encoding is unknown")
 }

@@ -141,6 +141,7 @@ func (r *reader) open(path string) (*entry, error) {
 
 var (
 	lineInError   = regexp.MustCompile(`line (\d+): (.*)`)
+	falseSpace    = regexp.MustCompile(`(?m)^ *[\t\x{a0}]|:\x{a0}`)
 	anchorInError = regexp.MustCompile(`anchor '(.*)'`)
 )
 
@@ -150,7 +151,11 @@ func syntaxError(path, text string, err error) error {
 	for _, m := range lineInError.FindAllStringSubmatch(err.Error(), -1) {
 		errs = append(errs, fmt.Errorf("%s:%s: invalid YAML at or below this line: %s", path, m[1], m[2]))
 	}
-	if errs != nil {
+	if at := falseSpace.FindStringIndex(text); at != nil {
+		line := 1 + strings.Count(text[:at[0]], "\n")
+		errs = append(errs, fmt.Errorf("%s:%d: YAML takes no tab or no-break space for a space. Replace it", path, line))
+	}
+	if lineInError.MatchString(err.Error()) {
 		return errors.Join(errs...)
 	}
 	before := ""
