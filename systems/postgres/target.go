@@ -30,7 +30,7 @@ var Target = targets.Target{
 	},
 	Route:     route,
 	Timeout:   func(node.Options) time.Duration { return 2 * time.Second },
-	Faults:    faultsExcept(),
+	Faults:    targets.SystemFaults,
 	Primary:   "primary",
 	Answers:   []string{string(system.Mismatch), string(system.NotLeader)},
 	Workloads: []targets.Workload{atReader(targets.Registers(100)), atReader(targets.CAS(40)), atReader(targets.Set(0.05))},
@@ -55,9 +55,7 @@ func reader(flags map[string]string) string {
 
 // faultsExcept returns the kinds of faults that the target offers, without some.
 func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
-	return slices.DeleteFunc(slices.Clone(targets.Misfortunes), func(k nemesis.Kind) bool {
-		return k == nemesis.Clock || slices.Contains(some, k)
-	})
+	return slices.DeleteFunc(slices.Clone(targets.SystemFaults), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
 }
 
 // promises returns the conditions under which a guarantee holds.
@@ -67,9 +65,9 @@ func promises(workload, guarantee string) []targets.Promise {
 		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
 	}
 	all := []targets.Promise{
-		with("primary", "remote_apply", faultsExcept()),
-		with("primary", "on", faultsExcept()),
-		with("primary", "local", faultsExcept()),
+		with("primary", "remote_apply", targets.SystemFaults),
+		with("primary", "on", targets.SystemFaults),
+		with("primary", "local", targets.SystemFaults),
 		with("primary", "off", faultsExcept(nemesis.Kill, nemesis.Power)),
 	}
 	if workload == "cas" { // a mismatch is a read at the primary, so two nodes would serve reads

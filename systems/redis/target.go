@@ -29,7 +29,7 @@ var Target = targets.Target{
 	},
 	Route:     route,
 	Timeout:   func(node.Options) time.Duration { return 2 * time.Second },
-	Faults:    faultsExcept(),
+	Faults:    targets.SystemFaults,
 	Primary:   primary,
 	Answers:   []string{string(system.Mismatch), string(system.NotLeader)},
 	Workloads: []targets.Workload{atPrimary(targets.Registers(100)), atPrimary(targets.CAS(40)), atPrimary(targets.Set(0.05))},
@@ -48,9 +48,7 @@ func failsOver(p targets.Params) bool { return p.Options.Flag("failover") == "se
 
 // faultsExcept returns the kinds of faults that the target offers, without some.
 func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
-	return slices.DeleteFunc(slices.Clone(targets.Misfortunes), func(k nemesis.Kind) bool {
-		return k == nemesis.Clock || slices.Contains(some, k)
-	})
+	return slices.DeleteFunc(slices.Clone(targets.SystemFaults), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
 }
 
 // promises returns the conditions under which a guarantee holds. Sentinel has none: any
@@ -61,7 +59,7 @@ func promises(workload, guarantee string) []targets.Promise {
 		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
 	}
 	return []targets.Promise{
-		with("always", faultsExcept()),
+		with("always", targets.SystemFaults),
 		// During a slow sync, the server keeps acknowledged writes in its own memory.
 		with("everysec", faultsExcept(nemesis.Power, nemesis.Kill)),
 		with("no", faultsExcept(nemesis.Power)),
