@@ -38,6 +38,7 @@ func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 	}
 	if c.conn == nil || c.conn.IsClosed() {
 		if c.conn, err = pgconn.ConnectConfig(ctx, c.config); err != nil {
+			rest(ctx)
 			return nil, system.NoEffect(err.Error())
 		}
 	}
@@ -55,6 +56,15 @@ func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 		return nil, nil
 	}
 	return json.RawMessage(r.Rows[0][0]), nil
+}
+
+// rest waits briefly after a failed connection. The server forks a process even to refuse one,
+// so eager clients would delay its recovery.
+func rest(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(250 * time.Millisecond):
+	}
 }
 
 // Close closes the connection.

@@ -28,7 +28,12 @@ rm -f $PGDATA/postmaster.pid
 exec postgres -c config_file=/etc/torture/postgresql.conf
 `
 
-const schema = `CREATE TABLE registers (key text PRIMARY KEY, value bigint NOT NULL)
+// schema drops the templates, which have two thirds of all files. Each recovery syncs every file.
+const schema = `ALTER DATABASE template0 IS_TEMPLATE false
+ALTER DATABASE template1 IS_TEMPLATE false
+DROP DATABASE template0
+DROP DATABASE template1
+CREATE TABLE registers (key text PRIMARY KEY, value bigint NOT NULL)
 CREATE TABLE elements (value bigint NOT NULL)
 `
 
