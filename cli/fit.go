@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // fitToCluster adapts the faults of m to a cluster of one or two nodes. By default only a
@@ -15,9 +16,14 @@ import (
 //
 // With two nodes, the budget becomes 1. With one node, only faults of its clock remain,
 // since other faults need links or leave no node to answer. If the user named the faults,
-// fitToCluster fails instead of removing one.
+// fitToCluster fails instead of removing one. A single node of a user's system keeps the
+// faults that halt it, since its operations after them count.
 func fitToCluster(m store.Manifest, named bool) (_ store.Manifest, note string, err error) {
 	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" {
+		return m, "", nil
+	}
+	if m.Nodes == 1 && m.Services != nil {
+		m.Budget, m.Nemesis = "all", slices.DeleteFunc(m.Nemesis, func(k string) bool { return !named && !halts(nemesis.Kind(k)) })
 		return m, "", nil
 	}
 	harmful := func(kind string) bool {
@@ -40,3 +46,6 @@ func fitToCluster(m store.Manifest, named bool) (_ store.Manifest, note string, 
 	m.Nemesis = slices.DeleteFunc(m.Nemesis, harmful)
 	return m, "1 node has no links, and no replica is left to answer: the run goes without " + strings.Join(left, ", "), nil
 }
+
+// halts reports whether faults of kind k end or suspend a process.
+func halts(k nemesis.Kind) bool { return ledger.TakesDown(k) || k == nemesis.Pause }

@@ -199,7 +199,7 @@ func (f *trialFlags) manifest(cmd *cobra.Command, t targets.Target, place run.Pl
 	}
 	m.Nemesis = texts(kinds)
 	if !cmd.Flags().Changed("budget") && f.schedule == "" {
-		m, f.note, err = fitToCluster(m, f.nemesis != "all")
+		m, f.note, err = fitToCluster(m, f.nemesis != "all" && !open("nemesis"))
 	}
 	if len(able) == 0 && len(place.Faults(t)) > 0 {
 		f.note = fmt.Sprintf("no faults are injected: with these flags, %s promises nothing under faults. Pass --nemesis to inject some", t.Name)

@@ -356,7 +356,7 @@ func (t text) footer() {
 	for _, l := range []struct {
 		name string
 		list []string
-	}{{"checked", r.Checked}, {"skipped", r.Unchecked}, {"try", t.in.Advice}} {
+	}{{"checked", r.Checked}, {"skipped", r.Unchecked}, {"exposes", t.in.Finds}, {"untried", t.in.Misses}, {"try", t.in.Advice}} {
 		for i, line := range wrap(l.list, textWidth) {
 			if i > 0 {
 				l.name = ""

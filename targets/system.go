@@ -17,6 +17,9 @@ import (
 // them, since all containers share the clock of their machine. The slice must not be changed.
 var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), func(k nemesis.Kind) bool { return k == nemesis.Clock })
 
+// EventualSet names the only workload of OfSystem that allows stale reads.
+const EventualSet = "eventual-set"
+
 // OfSystem returns the target for a system of which only the declaration is known, such as that
 // of a compose file. The user states its guarantee by the choice of a workload.
 func OfSystem(s system.System) Target {
@@ -40,7 +43,7 @@ func OfSystem(s system.System) Target {
 	}
 	const perKey, reads = 100, 0.1
 	eventual := Set(reads).judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Settles: true}) })
-	eventual.Name, eventual.Doc = "eventual-set", "like set, but reads may be stale until the cluster has recovered"
+	eventual.Name, eventual.Doc = EventualSet, "like set, but reads may be stale until the cluster has recovered"
 	offer(Registers(perKey), "linearizable per key")
 	offer(CAS(perKey), "linearizable per key")
 	offer(Set(reads), "every read has all acknowledged elements")

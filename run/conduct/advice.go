@@ -33,7 +33,9 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp bool) []string
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
 			return strings.HasPrefix(a.Kind, "few-operations:") && strings.HasPrefix(a.Why, "0 operations")
 		})
-		if none {
+		if none && m.Services != nil {
+			more = append(more, "--aim at nodes that the system can do without, or --aim all --budget all: then operations after a restart count")
+		} else if none {
 			// More of the same would not help: nobody was able to answer.
 			more = append(more, fmt.Sprintf("more --nodes (now %d), so that enough are left to answer", m.Nodes))
 		}
@@ -56,6 +58,10 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp bool) []string
 			if len(m.Nemesis) > 1 {
 				more = append(more, fmt.Sprintf("fewer kinds of faults in --nemesis (now %d): they take turns", len(m.Nemesis)))
 			}
+		case family == "fault-not-verified" && strings.Contains(a.Why, "packet of the system"):
+			more = append(more, "the nodes' logs, which may show why they do not talk to each other")
+		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
+			more = append(more, "init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
 		case family == "fault-not-verified" && !tr.Place.Exact:
 			unseen = append(unseen, kind)
 			doctor = "torture doctor, which tells what can be done here, and "

@@ -33,6 +33,9 @@ type Outcome struct {
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
 	// for an invalid run: sentences about one of its anomalies
 	Explanation []string `json:"explanation,omitempty"`
+	// For a user's system: common defects that the run's faults expose, and those that need other flags.
+	Finds  []string `json:"finds,omitempty"`
+	Misses []string `json:"misses,omitempty"`
 
 	History histories.History `json:"-"` // the recorded history
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
@@ -88,6 +91,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	_, slow := report.Slow(o.Manifest, h)
 	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, health.Late(h), !slow)
 	o.Explanation = report.Explanation(o.Input())
+	o.Finds, o.Misses = sensitivity(tr, h)
 	var b bytes.Buffer
 	err = report.HTML(&b, o.Input())
 	return b.Bytes(), err
@@ -112,6 +116,9 @@ func (o *Outcome) Input() report.Input {
 	in := report.Input{Manifest: o.Manifest, History: o.History, Result: o.Result, Dir: o.Run, Command: o.Repeat, Advice: o.Advice, Unsaved: o.Unsaved}
 	if o.State == store.Failed {
 		in.Error = o.Error
+	}
+	if o.Verdict == checker.Valid {
+		in.Finds, in.Misses = o.Finds, o.Misses
 	}
 	return in
 }

@@ -1,0 +1,167 @@
+//go:build unix
+
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// Faults for the schedules of strangers, without their ids.
+const (
+	isolate  = `"partition","params":{"drop":{"n1":["n2","n3"],"n2":["n1"],"n3":["n1"]}}`
+	killOne  = `"kill","targets":["n1"]`
+	stopOne  = `"stop","targets":["n1"]`
+	pauseOne = `"pause","targets":["n2"]`
+	killAll  = `"kill","targets":["n1","n2","n3"]`
+	powerAll = `"power","targets":["n1","n2","n3"]`
+)
+
+// strangers runs clusters of internal/stranger with the command line.
+type strangers struct {
+	torture, client, image string
+	turns                  chan struct{} // limits the clusters that run at once
+}
+
+// part runs a parallel subtest.
+func (s strangers) part(t *testing.T, name string, f func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		s.turns <- struct{}{}
+		defer func() { <-s.turns }()
+		f(t)
+	})
+}
+
+// run runs torture with flags for a short run, and returns the run's directory too.
+func (s strangers) run(t *testing.T, args ...string) (done, string) {
+	runs := t.TempDir()
+	common := []string{"run", "--client", s.client, "--store", runs, "--workload", "set", "--read-share", "0.5", "--rate", "50", "--timeout", "600ms", "--recovery", "500ms"}
+	d := start(t, s.torture, nil, append(common, args...)...).wait(t)
+	if d.code == exitUsage {
+		t.Fatal(d)
+	}
+	dir := onlyRun(t, runs)
+	nothingLeft(t, engine(t), dir)
+	return d, dir
+}
+
+// compose returns the flags for three nodes with a defect, under one fault after the other.
+func (s strangers) compose(t *testing.T, defect string, faults ...string) []string {
+	var schedule strings.Builder
+	for i, f := range faults {
+		kind := strings.Split(f, `"`)[1]
+		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"inject","value":{"id":"f%d","kind":%s}}`+"\n", 4*i+1, kind, i, f)
+		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"cure","value":{"id":"f%d","kind":%[2]q}}`+"\n", 4*i+4, kind, i)
+	}
+	file := write(t, "compose.yaml", fmt.Sprintf(`name: raft # like a target, which must not matter
+services:
+  store:
+    image: %s
+    command: [-defect=%s]
+    deploy: {replicas: 3}
+    stop_grace_period: 1s
+    x-torture: {alive: {send: '{"do":"ping"}', want: pong}}
+`, s.image, defect))
+	return []string{"--compose", file, "--schedule", write(t, "faults.jsonl", schedule.String()), "--time-limit", fmt.Sprintf("%ds", 4*len(faults)+1), "--json"}
+}
+
+// skipIfLate skips a test whose run has no verdict because the machine was overloaded.
+func skipIfLate(t *testing.T, o conduct.Outcome) {
+	opened, err := store.Open(o.Run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if late := health.Late(opened.History); late != "" && strings.Contains(o.Result.Why, late) {
+		t.Skip(late)
+	}
+}
+
+func TestContainerStranger(t *testing.T) {
+	engine(t)
+	program, err := static()
+	if err != nil {
+		t.Fatal(err)
+	}
+	executable, image := strangertest.Build(t)
+	s := strangers{program, executable + " client", image, make(chan struct{}, 3)}
+
+	s.part(t, "correct", func(t *testing.T) {
+		d, dir := s.run(t, append(s.compose(t, "", powerAll, isolate, killOne, pauseOne, stopOne), "--workload", "register", "--writeback", "pages")...)
+		o := decode[conduct.Outcome](t, d)
+		skipIfLate(t, o)
+		if d.want(t, exitValid); len(o.Misses) > 0 {
+			t.Errorf("misses %q", o.Misses)
+		}
+		do(t, "check", dir).want(t, exitValid, "writeback pages", "packets of the system", "writes acknowledged before fsync")
+	})
+	for _, c := range []struct{ defect, fault, anomaly, class string }{
+		{"local-reads", isolate, "stale", "stale reads at a cut-off node"},
+		{"early-ack", isolate, "stale", "writes acknowledged without a quorum"},
+		{"no-reconnect", isolate, "no-recovery", "nodes that never reconnect"},
+		{"stale-lock", killOne, "unplanned-crash", "nodes that cannot restart after a crash"},
+		{"no-disk", killAll, "lost", "state kept only in memory"},
+		{"no-sync", powerAll, "lost", "writes acknowledged before fsync"},
+		{"no-stop", stopOne, "fault-not-verified:stop", ""},
+	} {
+		s.part(t, c.defect, func(t *testing.T) {
+			d, dir := s.run(t, s.compose(t, c.defect, c.fault)...)
+			o := decode[conduct.Outcome](t, d)
+			skipIfLate(t, o)
+			if !slices.ContainsFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == c.anomaly }) || d.code == exitValid {
+				t.Errorf("no anomaly %s: %s", c.anomaly, d)
+			}
+			if c.class != "" && !slices.Contains(o.Finds, c.class) {
+				t.Errorf("the run claims to find only %q", o.Finds)
+			}
+			if c.defect == "local-reads" {
+				s.stored(t, dir)
+			}
+		})
+	}
+	s.failures(t)
+}
+
+// stored tries the commands that read the invalid run in dir.
+func (s strangers) stored(t *testing.T, dir string) {
+	if declared := read(t, dir, store.SystemName); !strings.Contains(declared, `"id": "sha256:`) || !strings.Contains(declared, s.client) {
+		t.Errorf("the declaration lacks image or client: %s", declared)
+	}
+	do(t, "list", "--store", filepath.Dir(dir)).want(t, exitValid, "invalid")
+	do(t, "convert", dir, filepath.Join(t.TempDir(), "history.edn")).want(t, exitValid)
+	start(t, s.torture, nil, "replay", dir, "--store", t.TempDir()).wait(t).want(t, exitInvalid, "stale", s.client)
+	// Without a result the run counts as killed. Its whole history is judged all the same.
+	if err := os.Remove(filepath.Join(dir, store.ResultName)); err != nil {
+		t.Fatal(err)
+	}
+	do(t, "check", dir).want(t, exitInvalid, "stale", "the run was killed")
+}
+
+// failures tests that mistakes of the user are failures of the harness, and never anomalies.
+func (s strangers) failures(t *testing.T) {
+	for name, c := range map[string]struct {
+		args []string
+		want string
+	}{
+		"node ends": {[]string{"--", "-defect", "typo"}, `unknown defect "typo"`},
+		"no hello":  {[]string{"--client", "echo no $((6*7)) >&2"}, "no 42"},
+		// This client loses every add before it crashes.
+		"client crashes": {[]string{"--client", `for i in $(seq 30); do read r || exit; echo '{"type":"ok","value":[]}'; done; echo oops $i >&2`, "--time-limit", "20s"}, "oops 30"},
+	} {
+		s.part(t, name, func(t *testing.T) {
+			d, dir := s.run(t, append([]string{"--image", s.image, "--nodes", "1", "--nemesis", "none"}, c.args...)...)
+			d.want(t, exitFailed, c.want)
+			do(t, "check", dir).want(t, exitUnknown)
+		})
+	}
+}

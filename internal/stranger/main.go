@@ -1,0 +1,82 @@
+// Command stranger is a replicated store that knows nothing of torture. Tests run it in place
+// of a user's system: it has its own protocol, log and client program, and imports only the
+// standard library.
+//
+//	stranger [-defect NAME]    a node
+//	stranger client            the client program
+//	stranger ready             exits with 0 if the local node has a quorum
+//
+// The store has grow-only sets of numbers, by key. An add is synced at a majority. A read
+// collects the sets of a majority, and writes them back (Attiya, Bar-Noy and Dolev).
+package main
+
+import (
+	"flag"
+	"log"
+	"net"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// port is for clients and for peers.
+const port = "4000"
+
+// The defects.
+const (
+	localReads  = "local-reads"  // a node without a quorum reads its own copy
+	earlyAck    = "early-ack"    // a node without a quorum acknowledges an add
+	noReconnect = "no-reconnect" // a node gives a peer up after one timeout
+	staleLock   = "stale-lock"   // the lock file of a crashed node prevents its start
+	noDisk      = "no-disk"      // a node does not read its log at the start
+	noSync      = "no-sync"      // a node does not sync its log
+	noStop      = "no-stop"      // a node ignores SIGTERM
+)
+
+var defect = flag.String("defect", "", "the defect to introduce")
+
+func main() {
+	flag.Parse()
+	if !slices.Contains([]string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, noStop}, *defect) {
+		log.Fatalf("unknown defect %q", *defect)
+	}
+	switch flag.Arg(0) {
+	case "client":
+		runClient()
+	case "ready":
+		_, err := call("127.0.0.1:"+port, message{Do: "read"}, time.Second)
+		check(err)
+	default:
+		runNode()
+	}
+}
+
+func runNode() {
+	const lock = "/data/lock"
+	if _, err := os.Stat(lock); err == nil && *defect == staleLock {
+		log.Fatal(lock, " exists")
+	}
+	check(os.WriteFile(lock, nil, 0o644))
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	s := &server{replica: openReplica("/data/log"), nodes: strings.Split(os.Getenv("TORTURE_NODES"), ",")}
+	l, err := net.Listen("tcp", ":"+port)
+	check(err)
+	log.Print("listening; corruption checks are off") // a word that must alarm no checker
+	go s.serve(l)
+	for range stop {
+		if *defect != noStop {
+			check(os.Remove(lock))
+			return
+		}
+	}
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+)
+
+// replica is one node's copy of the sets.
+type replica struct {
+	mu   sync.Mutex
+	log  *os.File
+	sets map[string]map[int64]bool
+}
+
+// openReplica reads the log at path, and cuts off an incomplete last entry.
+func openReplica(path string) *replica {
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
+	check(err)
+	r := &replica{log: f, sets: map[string]map[int64]bool{}}
+	var end int64
+	for d := json.NewDecoder(f); *defect != noDisk; end = d.InputOffset() {
+		var m message
+		if d.Decode(&m) != nil {
+			break
+		}
+		r.insert(m)
+	}
+	check(f.Truncate(end))
+	check(f.Sync()) // a killed process may have written an entry without syncing it
+	return r
+}
+
+// insert returns the elements of m that are new.
+func (r *replica) insert(m message) (fresh []int64) {
+	if r.sets[m.Key] == nil {
+		r.sets[m.Key] = map[int64]bool{}
+	}
+	for _, e := range m.Elements {
+		if !r.sets[m.Key][e] {
+			r.sets[m.Key][e], fresh = true, append(fresh, e)
+		}
+	}
+	return fresh
+}
+
+// merge adds the elements of m durably, and returns the whole set.
+func (r *replica) merge(m message) []int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if m.Elements = r.insert(m); len(m.Elements) > 0 {
+		check(json.NewEncoder(r.log).Encode(m))
+		if *defect != noSync {
+			check(r.log.Sync())
+		}
+	}
+	return slices.Collect(maps.Keys(r.sets[m.Key]))
+}

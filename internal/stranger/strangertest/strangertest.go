@@ -1,0 +1,41 @@
+// Package strangertest builds the command stranger and its image, for tests.
+package strangertest
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// Build returns the path of the executable and the name of its image, which are removed at the
+// end of the test. Like images of registries, it has a user, a port and a volume that only this
+// user may write.
+func Build(t *testing.T) (executable, image string) {
+	t.Helper()
+	run := func(cmd *exec.Cmd) {
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %v: %s", cmd, err, out)
+		}
+	}
+	executable, image = filepath.Join(t.TempDir(), "stranger"), fmt.Sprintf("stranger:%s-%d", t.Name(), os.Getpid())
+	build := exec.Command("go", "build", "-o", executable, "github.com/torture-harness/torture/internal/stranger")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	run(build)
+
+	var layer bytes.Buffer
+	w := tar.NewWriter(&layer)
+	data := &tar.Header{Typeflag: tar.TypeDir, Name: "data/", Mode: 0o700, Uid: 999}
+	if err := errors.Join(w.WriteHeader(data), w.AddFS(os.DirFS(filepath.Dir(executable))), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	load := exec.Command("docker", "import", "-c", `ENTRYPOINT ["/stranger"]`, "-c", "USER 999", "-c", "EXPOSE 4000", "-c", "VOLUME /data", "-", image)
+	load.Stdin = &layer
+	run(load)
+	t.Cleanup(func() { run(exec.Command("docker", "rmi", image)) })
+	return executable, image
+}
