@@ -144,7 +144,9 @@ func (m *foreign) invoke(ctx context.Context, op histories.Op) (done histories.O
 		m.w.fail(fmt.Errorf("the client program answered none of %d final operations at %s within %v. Either it or the node hangs. "+
 			`Make it give up after the request's "timeout" and answer info, or raise --timeout%s`, silencesMax, m.name, m.w.cfg.Timeout, m.quote(store.ClientLogName)))
 	}
-	if done.Type == histories.Info { // the process has no further operations, at any node
+	// After an unknown outcome, the process has no further operations at any node. After a failed
+	// final operation, a client that never reconnects must not make the node look unrecovered.
+	if done.Type == histories.Info || done.Type == histories.Fail && op.Final {
 		for _, other := range m.w.foreigners() {
 			if c := other.pool.retire(op.Process); c != nil {
 				if err := closeClient(c); err != nil {

@@ -90,7 +90,11 @@ func (m *foreign) prepareDisks(ctx context.Context) ([]mount.Mount, error) {
 // copyFiles copies the node's files into a container: those inside its data directories if data
 // is true, else the others.
 func (m *foreign) copyFiles(ctx context.Context, id string, data bool) error {
-	files := slices.DeleteFunc(slices.Clone(m.node.Files), func(f system.File) bool { return f.Inside(m.node.Data) != data })
+	files := slices.Clone(m.node.Files)
+	for _, dir := range m.node.Scratch { // at a restart, a tmpfs takes the mode of the directory below it
+		files = append(files, system.File{Path: path.Clean(dir) + "/", Mode: 0o1777})
+	}
+	files = slices.DeleteFunc(files, func(f system.File) bool { return f.Inside(m.node.Data) != data })
 	if len(files) == 0 {
 		return nil
 	}

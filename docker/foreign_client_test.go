@@ -1,0 +1,55 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
+)
+
+// answering is a client that answers with err, and counts how often it is opened and closed.
+type answering struct {
+	err            error
+	opened, closed int
+}
+
+func (c *answering) Do(context.Context, histories.Op) (any, error) { return nil, c.err }
+func (c *answering) Close() error                                  { c.closed++; return nil }
+
+func TestClientLifetime(t *testing.T) {
+	for name, c := range map[string]struct {
+		err     error
+		final   bool
+		opened  int
+		failure string
+	}{
+		"ok":           {opened: 1},
+		"fail":         {err: system.Mismatch, opened: 1},
+		"info":         {err: errors.New("reset"), opened: silencesMax},
+		"final fail":   {err: system.NoEffect("broken pipe"), final: true, opened: silencesMax},
+		"silent":       {err: system.ErrSilent, opened: silencesMax},
+		"final silent": {err: system.ErrSilent, final: true, opened: silencesMax, failure: "answered none of"},
+		"broken":       {err: system.ErrBroken, opened: silencesMax, failure: "broken"},
+	} {
+		client := &answering{err: c.err}
+		w, err := newWorld(Config{Dir: t.TempDir(), Nodes: []string{"n1"}, Foreign: &Foreign{
+			System:  system.System{Nodes: []system.Node{{Name: "n1"}}},
+			Connect: func(context.Context, system.Endpoint) (system.Client, error) { client.opened++; return client, nil },
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range silencesMax {
+			w.members[0].guest.invoke(t.Context(), histories.Op{F: "read", Final: c.final})
+		}
+		if err := w.closeClients(); err != nil || client.opened != c.opened || client.closed != c.opened {
+			t.Errorf("%s: %+v, %v: want %d clients", name, client, err, c.opened)
+		}
+		if err := w.failure(); (err != nil) != (c.failure != "") || err != nil && !strings.Contains(err.Error(), c.failure) {
+			t.Errorf("%s: failure %v, want %q", name, err, c.failure)
+		}
+	}
+}
