@@ -71,6 +71,9 @@ func TestDoctor(t *testing.T) {
 		var kinds []nemesis.Kind
 		for _, c := range found {
 			kinds = append(kinds, c.Kind)
+			if c.Kind == nemesis.Power && strings.Contains(c.Reason, "/dev/fuse") != (cfg.Sabotage == Powerless) {
+				t.Errorf("sabotage %q: %+v", cfg.Sabotage, c)
+			}
 			_, needy := needs[c.Kind]
 			if want := cfg.Sabotage == "" || !needy; c.OK != want || !c.OK && c.Reason == "" {
 				t.Errorf("sabotage %q: %+v, want %v", cfg.Sabotage, c, want)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
 )
 
 // A Capability reports whether faults of a kind can be injected. Reason says why not, or
@@ -43,42 +44,65 @@ func Doctor(ctx context.Context, say func(string)) ([]Capability, error) {
 }
 
 func doctor(ctx context.Context, cfg Config) (found []Capability, err error) {
-	cfg.RunID, cfg.Nodes = fmt.Sprintf("doctor-%d", os.Getpid()), []string{"n1"}
-	w, err := newWorld(cfg)
-	if err != nil {
-		return nil, err
-	}
-	if w.info, err = inspect(ctx, w.cli); err != nil {
-		return nil, errors.Join(err, w.cli.Close())
-	}
-	if err := w.chooseBindings(ctx); err != nil {
-		return nil, errors.Join(err, w.cli.Close())
-	}
-	defer func() { err = errors.Join(err, w.Close()) }()
-	m := w.members[0]
-	var able agent.Response
-	var pause error
-	var selinux bool
-	err = w.prepareAndStart(ctx, func(ctx context.Context) (err error) {
-		if err := m.startAgent(ctx); err != nil {
-			return err
-		}
+	err = withAgent(ctx, cfg, func(ctx context.Context, m *member) error {
+		w := m.w
 		if err := w.chooseAddresses(ctx); err != nil {
 			return err
 		}
-		if able, err = m.link.ask(ctx, agent.Request{Able: true}); err != nil {
+		able, err := m.link.ask(ctx, agent.Request{Able: true})
+		if err != nil {
 			return err
 		}
-		if selinux, err = enforcesSELinux(ctx, w.cli); err != nil {
+		selinux, err := enforcesSELinux(ctx, w.cli)
+		if err != nil {
 			return err
 		}
-		pause = errors.Join(w.cli.ContainerPause(ctx, m.agentID), w.cli.ContainerUnpause(ctx, m.agentID))
+		pause := errors.Join(w.cli.ContainerPause(ctx, m.agentID), w.cli.ContainerUnpause(ctx, m.agentID))
+		found = capabilities(able.Able, pause, selinux)
 		return ctx.Err()
 	})
 	if err != nil {
 		return nil, err
 	}
-	return capabilities(able.Able, pause, selinux), nil
+	if err := tryVolatile(ctx, cfg); err != nil {
+		found[slices.Index(nemesis.Kinds, nemesis.Power)].Reason = "but not for real systems: " + err.Error()
+	}
+	return found, ctx.Err()
+}
+
+// tryVolatile returns an error unless an agent can mount a disk that loses unsynced writes.
+func tryVolatile(ctx context.Context, cfg Config) error {
+	n := system.Node{Name: "n1", Port: httpPort, Data: []string{dataDir}}
+	cfg.Say, cfg.Foreign = nil, &Foreign{System: system.System{Nodes: []system.Node{n}}, Writeback: system.WritebackNone}
+	return withAgent(ctx, cfg, func(ctx context.Context, m *member) error {
+		if err := m.sendHello(ctx); err != nil {
+			return err
+		}
+		_, err := m.guest.(*foreign).mountVolatile(ctx)
+		return err
+	})
+}
+
+// withAgent calls try with the running agent of a node that is never started.
+func withAgent(ctx context.Context, cfg Config, try func(context.Context, *member) error) (err error) {
+	cfg.RunID, cfg.Nodes = fmt.Sprintf("doctor-%d", os.Getpid()), []string{"n1"}
+	w, err := newWorld(cfg)
+	if err != nil {
+		return err
+	}
+	if w.info, err = inspect(ctx, w.cli); err != nil {
+		return errors.Join(err, w.cli.Close())
+	}
+	if err := w.chooseBindings(ctx); err != nil {
+		return errors.Join(err, w.cli.Close())
+	}
+	defer func() { err = errors.Join(err, w.Close()) }()
+	return w.prepareAndStart(ctx, func(ctx context.Context) error {
+		if err := w.members[0].startAgent(ctx); err != nil {
+			return err
+		}
+		return try(ctx, w.members[0])
+	})
 }
 
 // enforcesSELinux reports whether the Docker engine confines its containers with SELinux.
@@ -105,6 +129,8 @@ func capabilities(able map[string]string, pause error, selinux bool) (found []Ca
 		switch {
 		case k == nemesis.Pause && pause != nil:
 			c.OK, c.Reason = false, pause.Error()
+		case k == nemesis.Clock:
+			c.Reason = "but not for real systems"
 		case k == nemesis.Membership:
 			c.Reason = "if the target has operations to join and leave"
 		case k == nemesis.Maintenance:
