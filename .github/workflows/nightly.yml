@@ -81,6 +81,34 @@ jobs:
         with:
           name: failing-containers-${{ matrix.target }}
           path: runs/
+  systems:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    env:
+      TORTURE_DEBIAN_MIRROR: http://deb.debian.org/debian
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26.x"
+      - run: sudo apt-get install -y debian-archive-keyring
+      - run: CGO_ENABLED=0 go build ./cmd/torture
+      - run: TORTURE_DOCKER=1 TORTURE_DEBIAN=1 go test ./docker/images
+      # Each system at its strongest setting, and each finding with its control.
+      - run: |
+          failed=0
+          for name in $(./torture findings --json | jq -r 'map(.system) | unique[]'); do
+            ./torture run "$name" --time-limit 5m || failed=1
+          done
+          for id in $(./torture findings --json | jq -r '.[].id'); do
+            ./torture reproduce "$id" || failed=1
+          done
+          exit $failed
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: failing-systems
+          path: runs/
   race:
     runs-on: ubuntu-latest
     timeout-minutes: 60
