@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/internal/short"
+	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 	"github.com/torture-harness/torture/targets/unruly"
@@ -85,7 +86,7 @@ func TestTargetWithoutFaults(t *testing.T) {
 // testApp returns the app for a command line, as environment variables of the tests
 // demand.
 func testApp(args []string) *app {
-	a := &app{args: args, targets: all.Targets()}
+	a := &app{args: args, targets: all.Targets(), systems: systems.Systems()}
 	if os.Getenv(envStarted) != "" {
 		a.program = startedBy(os.Args[0], "")
 	}

@@ -4,10 +4,10 @@
 package system
 
 import (
-	"strings"
-	"path"
 	"cmp"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -104,7 +104,8 @@ type Probe struct {
 func (p Probe) Speaks() bool { return p.Path != "" || p.Send != "" || p.Want != "" }
 
 // Image is the image of a container. It is the first of these that can be had: the engine's
-// image ID, the engine's image Ref, Ref from a registry, or a build of Recipe.
+// image ID, the engine's image Ref, an earlier build of Recipe, Ref from a registry, or a
+// new build of Recipe.
 type Image struct {
 	Ref    string  `json:"ref,omitempty"`
 	Recipe *Recipe `json:"recipe,omitempty"`

@@ -1,0 +1,68 @@
+package health
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+// inTurn returns a history with the given ops, one a second.
+func inTurn(t *testing.T, ops ...histories.Op) histories.History {
+	var b histories.Builder
+	for i, op := range ops {
+		op.Index, op.Time = i, histories.Time(time.Duration(i)*time.Second)
+		if err := b.Add(op); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return b.History()
+}
+
+// afterFault returns a history with a verified fault of n1 and n2, and then one read.
+func afterFault(t *testing.T, kind, toll string) histories.History {
+	p, value := histories.Named("nemesis/"+kind), json.RawMessage(`{"id":"f","kind":"`+kind+`","targets":["n1","n2"],"verified":true`+toll+`}`)
+	var ops []histories.Op
+	for _, op := range []histories.Op{{Process: p, F: histories.Inject, Value: value}, {Process: p, F: histories.Cure, Value: value}, {F: "read"}} {
+		for _, op.Type = range []histories.Type{histories.Invoke, histories.OK} {
+			ops = append(ops, op)
+		}
+	}
+	return inTurn(t, ops...)
+}
+
+func TestToll(t *testing.T) {
+	for _, c := range []struct {
+		kind, toll string
+		o          StatsOptions
+		want       checker.Verdict
+		looked     string
+	}{
+		{"partition", ``, StatsOptions{}, checker.Valid, ""},
+		{"partition", `,"dropped":0`, StatsOptions{}, checker.Vacuous, ""},
+		{"partition", `,"dropped":7`, StatsOptions{}, checker.Valid, "partitions dropped 7 packets of the system"},
+		{"power", `,"lost":0`, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Valid, "power losses discarded 0 unsynced bytes"},
+		{"power", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2", "n3"}}, checker.Vacuous, ""},
+		{"power", ``, StatsOptions{MinOps: 1}, checker.Vacuous, ""},
+		{"loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Vacuous, ""},
+	} {
+		r := Stats(c.o).Check(t.Context(), afterFault(t, c.kind, c.toll))
+		if r.Verdict != c.want || c.looked != "" && !slices.Contains(r.Checked, c.looked) {
+			t.Errorf("%+v: %s %s %q", c, r.Verdict, r.Why, r.Checked)
+		}
+	}
+}
+
+func TestSilentClientBlamesNoNode(t *testing.T) {
+	for why, blamed := range map[string]bool{"timeout": true, histories.ClientSilent: false} {
+		h := inTurn(t,
+			histories.Op{Type: histories.Invoke, F: "read", Node: "n1", Final: true},
+			histories.Op{Type: histories.Info, F: "read", Node: "n1", Final: true, Error: why})
+		if r := Recovery(RecoveryOptions{Nodes: []string{"n1"}}).Check(t.Context(), h); (r.Verdict == checker.Invalid) != blamed {
+			t.Errorf("%s: %s", why, r.Verdict)
+		}
+	}
+}
