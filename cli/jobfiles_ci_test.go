@@ -88,7 +88,7 @@ func TestWorkflowsAreCurrent(t *testing.T) {
 }
 
 // expressions replaces GitHub's expressions in torture commands by possible values.
-var expressions = strings.NewReplacer("${{ github.run_number }}", "17", "${{ matrix.target }}", "raft", "${{ matrix.flags }}", "--reads index", `"`, "")
+var expressions = strings.NewReplacer("${{ github.run_number }}", "17", "${{ matrix.target }}", "raft", "${{ matrix.flags }}", "--reads index", "$name", "raft", `"`, "")
 
 // The torture commands in workflows exist, with their flags. Workflows upload the
 // files that a hunt writes.
