@@ -1,8 +1,8 @@
 package docker
 
 import (
-	"errors"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -123,6 +123,7 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 			err := m.settle(ctx)
 			if err == nil && !inject && m.now() == running {
 				m.awaitRecovery(ctx)
+				m.guest.refreshRole(ctx) // the next fault may be drawn at once
 			}
 			return err
 		})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -42,6 +43,7 @@ type foreign struct {
 	ready   chan struct{} // closed when the probes Alive and Ready have succeeded
 	mounts  string        // directory of the engine's machine in which the agent mounts volatile disks; "": none
 	lost    atomic.Int64  // unsynced bytes that the last power loss discarded
+	probing sync.Mutex    // held during a probe for the leader, so that no older answer replaces a newer one
 	pool    clientPool
 }
 

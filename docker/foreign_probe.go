@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -76,30 +77,33 @@ func (m *foreign) reach(ctx context.Context, timeout time.Duration) error {
 // leaderEvery is the pause between two probes for the leader, and the timeout of each.
 const leaderEvery = 250 * time.Millisecond
 
-// watchRole records when the node begins or ceases to consider itself the leader, until the run
-// ends. A node that does not answer keeps its role.
+// watchRole calls refreshRole until the run ends.
 func (m *foreign) watchRole() {
-	w := m.w
-	var last histories.Role
-	for life := 0; ; {
-		if now := m.currentLife(); now != life {
-			life, last = now, histories.Role{}
-		}
-		seen := last
-		if err := m.ask(w.ctx, *m.node.Leader, leaderEvery); err == nil {
-			seen.Role = w.cfg.Primary
-		} else if errors.As(err, new(probe.Refusal)) {
-			seen.Role = ""
-		}
-		m.mu.Lock() // so that the record cannot follow that of the process's end
-		if seen != last && m.life == life && m.state == running {
-			last = seen
-			w.setRole(m.name, seen)
-			w.out.put(m.op(histories.SeenRoleRecord, seen), 0)
-		}
-		m.mu.Unlock()
-		if w.rest(w.ctx, leaderEvery) != nil {
-			return
-		}
+	for m.refreshRole(m.w.ctx); m.w.rest(m.w.ctx, leaderEvery) == nil; {
+		m.refreshRole(m.w.ctx)
 	}
+}
+
+// refreshRole adds a record if the node has begun or ceased to consider itself the leader. A node
+// that does not answer keeps its role.
+func (m *foreign) refreshRole(ctx context.Context) {
+	if m.node.Leader == nil {
+		return
+	}
+	m.probing.Lock()
+	defer m.probing.Unlock()
+	w, life := m.w, m.currentLife()
+	var seen histories.Role
+	if err := m.ask(ctx, *m.node.Leader, leaderEvery); err == nil {
+		seen.Role = w.cfg.Primary
+	} else if !errors.As(err, new(probe.Refusal)) {
+		return
+	}
+	m.mu.Lock() // so that the record cannot follow that of the process's end
+	known := w.Roles()[slices.Index(w.cfg.Nodes, m.name)].Plays
+	if seen.Role != known && m.life == life && m.state == running {
+		w.setRole(m.name, seen)
+		w.out.put(m.op(histories.SeenRoleRecord, seen), 0)
+	}
+	m.mu.Unlock()
 }

@@ -31,6 +31,8 @@ type guest interface {
 	// and the Lamport time of the node's answer.
 	invoke(context.Context, histories.Op) (done histories.Op, after uint64)
 
+	// refreshRole brings the node's entry in World.Roles up to date.
+	refreshRole(context.Context)
 	// drain saves the records that are still missing, and returns their highest Lamport time.
 	drain(context.Context) (uint64, error)
 	// crashKind returns the kind of the crash of a process that ended with code. planned is

@@ -107,6 +107,9 @@ func (m native) reach(ctx context.Context, timeout time.Duration) error {
 	return nil
 }
 
+// refreshRole has nothing to do, since the node records its roles itself.
+func (native) refreshRole(context.Context) {}
+
 func (m native) drain(ctx context.Context) (uint64, error) { return m.records.drain(ctx) }
 
 func (m native) crashKind(life, code int, planned string) string {

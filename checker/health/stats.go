@@ -23,7 +23,7 @@ type StatsOptions struct {
 	// Exempt are the names of operations that need not succeed.
 	Exempt []string `json:"exempt,omitempty"`
 	// Serving are the nodes that serve clients. No operation can succeed during a fault that halts
-	// them all, so the operations after it count.
+	// them all, so the operations after it count. Nodes that refused all operations do not matter.
 	Serving []string `json:"serving,omitempty"`
 }
 
@@ -41,7 +41,7 @@ type StatsOptions struct {
 //	few-operations        fewer than MinOps operations succeeded in the run
 func Stats(o StatsOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		s := stats{Findings: checker.Find(declareStats()), o: o, byF: tally.By{}, final: tally.By{}}
+		s := stats{Findings: checker.Find(declareStats()), o: o, byF: tally.By{}, final: tally.By{}, served: map[string]bool{}}
 		s.read(h)
 		s.operations(h)
 		s.faults(h)
@@ -78,6 +78,7 @@ type stats struct {
 	o          StatsOptions
 	byF, final tally.By         // counts of operations by name: of the whole run, and of the final phase
 	total      tally.Sum        // operations of all names, without their latencies
+	served     map[string]bool  // nodes at which an operation succeeded before the final phase; only with o.Serving
 	oks        []int            // indices of the successful completions, ascending
 	times      []histories.Time // times of the successful completions
 	first      histories.Time   // time of the first invocation
@@ -103,6 +104,9 @@ func (s *stats) read(h histories.History) {
 		took := time.Duration(0)
 		if c.Outcome == histories.OK {
 			s.oks = append(s.oks, c.End)
+			if len(s.o.Serving) > 0 && !h.Final(c.Begin) {
+				s.served[h.Node(c.Begin)] = true
+			}
 			took = time.Duration(h.Time(c.End) - h.Time(c.Begin))
 		}
 		s.byF.Of(h.F(c.Begin)).Add(c.Outcome, took)

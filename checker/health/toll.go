@@ -41,11 +41,12 @@ func (s *stats) toll(h histories.History) {
 	s.Looked(fmt.Sprintf("partitions dropped %d packets of the system", dropped))
 }
 
-// blackout reports whether the fault v halts all nodes in s.o.Serving.
+// blackout reports whether the fault v halts all nodes in s.o.Serving that have served an
+// operation before the final phase. In a system without failover, that is the primary.
 func (s *stats) blackout(v histories.Interval) bool {
 	var f struct{ Targets []string }
-	if len(s.o.Serving) == 0 || !slices.Contains([]string{"kill", "stop", "power", "pause"}, v.Kind) || json.Unmarshal(v.Value, &f) != nil {
+	if len(s.o.Serving) == 0 || len(s.served) == 0 || !slices.Contains([]string{"kill", "stop", "power", "pause"}, v.Kind) || json.Unmarshal(v.Value, &f) != nil {
 		return false
 	}
-	return !slices.ContainsFunc(s.o.Serving, func(node string) bool { return !slices.Contains(f.Targets, node) })
+	return !slices.ContainsFunc(s.o.Serving, func(node string) bool { return s.served[node] && !slices.Contains(f.Targets, node) })
 }

@@ -22,11 +22,11 @@ func inTurn(t *testing.T, ops ...histories.Op) histories.History {
 	return b.History()
 }
 
-// afterFault returns a history with a verified fault of n1 and n2, and then one read.
+// afterFault returns a history with a verified fault of n1 and n2, and then reads at n1 and n3.
 func afterFault(t *testing.T, kind, toll string) histories.History {
 	p, value := histories.Named("nemesis/"+kind), json.RawMessage(`{"id":"f","kind":"`+kind+`","targets":["n1","n2"],"verified":true`+toll+`}`)
 	var ops []histories.Op
-	for _, op := range []histories.Op{{Process: p, F: histories.Inject, Value: value}, {Process: p, F: histories.Cure, Value: value}, {F: "read"}} {
+	for _, op := range []histories.Op{{Process: p, F: histories.Inject, Value: value}, {Process: p, F: histories.Cure, Value: value}, {F: "read", Node: "n1"}, {F: "read", Node: "n3"}} {
 		for _, op.Type = range []histories.Type{histories.Invoke, histories.OK} {
 			ops = append(ops, op)
 		}
@@ -47,6 +47,7 @@ func TestToll(t *testing.T) {
 		{"power", `,"lost":0`, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Valid, "power losses discarded 0 unsynced bytes"},
 		{"power", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2", "n3"}}, checker.Vacuous, ""},
 		{"power", ``, StatsOptions{MinOps: 1}, checker.Vacuous, ""},
+		{"kill", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n4"}}, checker.Valid, ""},
 		{"loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Vacuous, ""},
 	} {
 		r := Stats(c.o).Check(t.Context(), afterFault(t, c.kind, c.toll))
