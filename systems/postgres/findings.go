@@ -18,7 +18,7 @@ var findings = []targets.Published{
 		Flags: map[string]string{"synchronous-commit": "off"}, Control: map[string]string{"synchronous-commit": "on"},
 		Under: []nemesis.Kind{nemesis.Kill}, Aim: "all", Budget: "all", Nodes: 2,
 		Interval: 2 * time.Second, TimeLimit: 20 * time.Second, Recovery: 5 * time.Second,
-		Tries: 3,
+		Tries: 3, Seen: 3, Runs: 3,
 	},
 	{
 		Name:    "stale-standby",
@@ -28,6 +28,6 @@ var findings = []targets.Published{
 		Flags:   map[string]string{"reads": "standby", "synchronous-commit": "local"},
 		Control: map[string]string{"synchronous-commit": "remote_apply"},
 		Nodes:   2, Rate: 2000, TimeLimit: 3 * time.Second, Recovery: 2 * time.Second,
-		Tries: 3,
+		Tries: 3, Seen: 3, Runs: 3,
 	},
 }

@@ -90,8 +90,8 @@ func server(p targets.Params, part targets.Part) system.Node {
 		Boot:       histories.Duration(2 * time.Minute),
 	}
 	if n.Name == primary {
-		n.Leader = oneRow("SELECT WHERE NOT pg_is_in_recovery()")
-		n.Ready = n.Leader
+		n.Ready = oneRow("SELECT WHERE NOT pg_is_in_recovery()")
+		n.Leader = &n.Alive // without failover it leads whenever it runs, and a session for each poll is costly
 	} else {
 		n.Ready = oneRow("SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'")
 		n.After = []system.Dependency{{Node: primary, Ready: true}}

@@ -10,3 +10,5 @@ func TestDeclaration(t *testing.T) {
 	systemtest.Declaration(t, Target, "default", nil)
 	systemtest.Declaration(t, Target, "standby", map[string]string{"reads": "standby", "synchronous-commit": "local"})
 }
+
+func TestFindings(t *testing.T) { systemtest.Findings(t, Target) }

@@ -21,7 +21,7 @@ var findings = []targets.Published{
 		Flags: map[string]string{"failover": "sentinel"}, Control: map[string]string{"failover": "off"},
 		Under: []nemesis.Kind{nemesis.Partition}, Aim: "primaries", TimeLimit: 20 * time.Second,
 		Recovery: 15 * time.Second, // Sentinel watches a returning primary for 8 s before it demotes it
-		Tries:    4,
+		Tries:    4, Seen: 3, Runs: 3,
 	},
 	{
 		Name:    "everysec-loses-writes",
@@ -31,6 +31,6 @@ var findings = []targets.Published{
 		Flags: map[string]string{"appendfsync": "everysec"}, Control: map[string]string{"appendfsync": "always"},
 		Under: []nemesis.Kind{nemesis.Power}, Aim: "all", Budget: "all",
 		Interval: time.Second, TimeLimit: 15 * time.Second, Recovery: 3 * time.Second,
-		Tries: 3,
+		Tries: 3, Seen: 3, Runs: 3,
 	},
 }

@@ -10,3 +10,5 @@ func TestDeclaration(t *testing.T) {
 	systemtest.Declaration(t, Target, "default", nil)
 	systemtest.Declaration(t, Target, "sentinel", map[string]string{"failover": "sentinel", "appendfsync": "everysec"})
 }
+
+func TestFindings(t *testing.T) { systemtest.Findings(t, Target) }
