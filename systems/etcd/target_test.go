@@ -7,3 +7,5 @@ import (
 )
 
 func TestDeclaration(t *testing.T) { systemtest.Declaration(t, Target, "default", nil) }
+
+func TestFindings(t *testing.T) { systemtest.Findings(t, Target) }

@@ -21,11 +21,11 @@ const (
 func keyName(i int) json.RawMessage { return histories.Encode(fmt.Sprint("k", i)) }
 
 // compactWorkload returns the workload compact. It has one register, since --delete-first
-// would delete the others.
+// would delete the others. Writes are rare, since each one hides the loss of the one before.
 func compactWorkload() targets.Workload {
 	w := targets.Registers(0)
 	w.Name, w.Doc = "compact", "reads and writes one register, and compacts the store at the revision of each write"
-	w.Ops = func(targets.Params) gen.Generator { return gen.Register(gen.Uniform(1), 0) }
+	w.Ops = func(targets.Params) gen.Generator { return gen.Reads(0.9, gen.Register(gen.Uniform(1), 0)) }
 	w.Final = targets.Asked(gen.Op{F: "read", Key: keyName(0)})
 	return w
 }
