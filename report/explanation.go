@@ -21,7 +21,11 @@ func Explanation(in Input) []string {
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []string {
 	m := in.Manifest
-	sentences := story.Explain(story.Run{History: in.History, Services: m.Services, Foreign: m.System || m.Target == ""}, anomalies)
+	r := story.Run{History: in.History, Services: m.Services, Foreign: m.System || m.Target == "", Simulated: m.World == "sim"}
+	if m.Conditions != nil {
+		r.Conditions = *m.Conditions
+	}
+	sentences := story.Explain(r, anomalies)
 	for i, s := range sentences {
 		sentences[i] = plain(s)
 	}

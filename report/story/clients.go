@@ -38,6 +38,9 @@ func (c *cluster) request(i int) string {
 		words = []string{"write", value(v), "to key", words[1]}
 	case c.h.F(i) == "txn" && steps(v) != "":
 		words = []string{steps(v)}
+	case c.h.F(i) == "transfer" && decode[transfer](v).From != "":
+		t := decode[transfer](v)
+		words = append(words, fmt.Sprint(t.Amount), "from", clip(t.From, 30), "to", clip(t.To, 30))
 	case !null(v) && c.h.F(i) != "read":
 		words = append(words, value(v))
 	}
@@ -89,7 +92,7 @@ func (c *cluster) quotedError(i int) string {
 	if c.h.Error(i) == "" {
 		return ""
 	}
-	return " (" + clip(c.h.Error(i), 100) + ")"
+	return " (“" + clip(c.h.Error(i), 100) + "”)"
 }
 
 func (s *scene) calls(ops []int) string {
@@ -202,33 +205,3 @@ func twoHolders(s *scene) []string {
 	return []string{capital(first + granted(grant)), fmt.Sprintf("Then %s acknowledged a write of client %s under the older token %s %s%s",
 		s.actor(write), s.h.Process(write), value(s.h.Value(write)), s.at(write), s.after(grant, write))}
 }
-
-// repeated retells an anomaly about an idempotency key, and adds the clients' requests with it.
-func repeated(s *scene) []string {
-	told := []string{capital(s.reason())}
-	key := idempotencyKey.FindString(s.Why)
-	var ops []int
-	for c := range s.h.Spans() {
-		if key == "" || c.Begin > s.last || len(ops) == callsMax {
-			break
-		}
-		if quoted := []byte(`"` + key + `"`); bytes.Contains(s.h.Value(c.Begin), quoted) || bytes.Equal(s.h.Key(c.Begin), quoted) {
-			ops = append(ops, c.Begin)
-		}
-	}
-	var sent []string
-	for _, i := range ops {
-		outcome := "outcome unknown"
-		if end := s.h.Pair(i); end >= 0 && s.h.Type(end) != histories.Info {
-			outcome = s.h.Type(end).String() + " " + s.at(end)
-		}
-		s.nodes = appendSome(s.nodes, s.node(i))
-		sent = append(sent, fmt.Sprintf("to %s %s (%s)", s.actor(i), s.at(i), outcome))
-	}
-	if len(sent) == 0 {
-		return told
-	}
-	return append(told, fmt.Sprintf("Clients sent a %s with the idempotency key %s %s", clip(s.h.F(ops[0]), 30), key, list(sent)))
-}
-
-var idempotencyKey = regexp.MustCompile(`\bk\d+\b`)

@@ -13,13 +13,15 @@ import (
 // cluster is what one pass over a history tells about its nodes.
 type cluster struct {
 	Run
-	h       histories.History
-	known   map[string]bool   // names of the nodes
-	roles   []role            // in the order of the history
-	outages []outage          // in the order of the history
-	nemesis []int             // ops of the nemesis
-	failed  []int             // clients' completions of the type fail
-	named   map[string]string // nodes that the explanation has mentioned, with the role that it gave them
+	h        histories.History
+	known    map[string]bool   // names of the nodes
+	roles    []role            // in the order of the history
+	outages  []outage          // in the order of the history
+	nemesis  []int             // ops of the nemesis
+	failed   []int             // clients' completions of the type fail
+	named    map[string]string // nodes that the explanation has mentioned, with the role that it gave them
+	recorded map[string]bool   // names of the nodes' records
+	aliases  []string          // ids that have a short name, in its order
 }
 
 // role is a change of a node's role. A crash changes it to none.
@@ -40,7 +42,7 @@ type outage struct {
 
 func newCluster(r Run) *cluster {
 	h := r.History
-	c := &cluster{Run: r, h: h, known: map[string]bool{}, named: map[string]string{}}
+	c := &cluster{Run: r, h: h, known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]string{}}
 	down := map[string]int{}
 	for i := range h.Len() {
 		if h.Process(i).Nemesis() {
@@ -68,6 +70,8 @@ func newCluster(r Run) *cluster {
 				c.outages[o].restart = i
 				delete(down, n)
 			}
+		default:
+			c.recorded[f] = true
 		}
 	}
 	return c
@@ -117,6 +121,10 @@ func (r role) String() string {
 	switch {
 	case name != "" && r.seen:
 		return "last seen as " + name
+	case name == "owner": // of some shards, perhaps not of the one in question
+		return "shard server"
+	case name == "configuration":
+		return "configuration node"
 	case r.Term > 0 && r.leads():
 		return fmt.Sprintf("%s of term %d", name, r.Term)
 	}
@@ -177,7 +185,7 @@ func (s *scene) leader() string {
 		current[r.node] = r.Role
 	}
 	told := s.named[l.node] == l.String() && (!changed || l.op < s.first)
-	if l.node == "" || len(s.ops) == 0 || told || slices.ContainsFunc(s.ops, func(i int) bool { return s.timed() && s.node(i) == l.node && s.between(i, l.op) == 0 }) {
+	if l.node == "" || s.traced || len(s.ops) == 0 || told || slices.ContainsFunc(s.ops, func(i int) bool { return s.timed() && s.node(i) == l.node && s.between(i, l.op) == 0 }) {
 		return ""
 	}
 	if l.seen {

@@ -32,7 +32,7 @@ func (s *scene) faults() string {
 	}
 	all := slices.Concat(s.injected(), s.crashes())
 	if len(all) == 0 {
-		return s.calm()
+		return s.calm() + s.links()
 	}
 	more := ""
 	if len(all) > faultsMax+1 {
@@ -45,9 +45,27 @@ func (s *scene) faults() string {
 		clauses = append(clauses, d.text())
 	}
 	if len(s.ops) == 0 || s.unending {
-		return "Faults in the run" + more + ": " + strings.Join(clauses, "; ")
+		return "Faults in the run" + more + ": " + strings.Join(clauses, "; ") + s.links()
 	}
-	return "Faults until then" + more + ": " + strings.Join(clauses, "; ")
+	return "Faults until then" + more + ": " + strings.Join(clauses, "; ") + s.links()
+}
+
+// links returns a clause about what the simulated network does to messages without a fault, or "".
+func (c *cluster) links() string {
+	var verbs []string
+	if c.Conditions.Loss > 0 {
+		verbs = append(verbs, "lose")
+	}
+	if c.Conditions.Twice > 0 {
+		verbs = append(verbs, "duplicate")
+	}
+	if c.Conditions.Mean > 0 && !c.Conditions.FIFO {
+		verbs = append(verbs, "reorder")
+	}
+	if len(verbs) == 0 {
+		return ""
+	}
+	return "; the simulated network could " + list(verbs) + " messages at any time"
 }
 
 // matters reports whether op i is early enough to bear on the anomaly.

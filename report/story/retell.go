@@ -1,7 +1,7 @@
 package story
 
 import (
-	"encoding/json"
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -23,17 +23,12 @@ var (
 	opRange     = regexp.MustCompile(`^op (\d+) to op (\d+): `)
 	opFirst     = regexp.MustCompile(`^op (\d+): `)
 	nameFirst   = regexp.MustCompile(`^(\S+)( of \S+)?: `)
-	nodeID      = regexp.MustCompile(`^n\d+(\.\d+)+$`)
+	nodeID      = regexp.MustCompile(`^n\d+(\.(term)?\d+)+$`)
 	longTime    = regexp.MustCompile(`^\d+\.\d{4,}m?s$`)
-	// token matches a quotation, a reference to an op with the words around it, or a word.
-	token = regexp.MustCompile(`"[^"]*"|(\b(?:[Ii]n|since|until|from|written by|by) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b|\))?|` + word.String())
+	quotation   = regexp.MustCompile(`"[^"]*"`)
+	// token matches a reference to an op with the words around it, or a word.
+	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b|\))?|` + word.String())
 )
-
-// idNouns says what the ids are that nodes make up, such as n1.2.7, for each checker.
-var idNouns = map[string]string{
-	"atomic-commit": "transaction", "broadcast": "message", "chain": "update", "gossip": "version",
-	"primary-replica": "write", "raft": "request", "retry": "call",
-}
 
 // jargon spells out the checkers' abbreviations.
 var jargon = strings.NewReplacer(
@@ -43,40 +38,35 @@ var jargon = strings.NewReplacer(
 	" has skipped at ", " has a skipped entry at ",
 )
 
-// retell returns the checker's reason with times, nodes and roles in place of op numbers, and
-// what clients saw of it.
-func retell(s *scene) []string {
-	told := []string{capital(s.reason())}
+// witnesses returns a sentence about the clients' ops of the anomaly, or "" if told has them.
+func (s *scene) witnesses(told string) string {
 	if len(s.ops) > 0 && s.reads(s.last) && !slices.ContainsFunc(s.ops, s.acknowledges) {
 		if writes := s.lastWrites(s.last); len(writes) > 0 {
-			return append(told, "The last acknowledged updates, and the read: "+s.calls(append(writes, s.last)))
+			return "The last acknowledged updates, and the read: " + s.calls(append(writes, s.last))
 		}
 	}
-	if strings.Contains(told[0], "“") || len(s.ops) == 0 {
-		return told
+	ops := slices.DeleteFunc(slices.Clone(s.ops), func(i int) bool { return !s.h.Process(i).Client() })
+	if strings.Contains(told, "“") || len(ops) == 0 {
+		return ""
 	}
-	if calls := s.witnesses(); len(calls) > 0 {
-		return append(told, "As clients saw it: "+s.calls(calls))
-	}
-	return told
+	return "As clients saw it: " + s.calls(ops[:min(len(ops), callsMax)])
 }
 
-// witnesses returns all calls until the anomaly if they are few, as in a shrunk run. Otherwise it
-// returns the anomaly's own.
-func (s *scene) witnesses() (ops []int) {
-	for c := range s.h.Spans() {
-		if c.Begin > s.last || len(ops) == callsMax {
-			break
-		}
-		if c.End == histories.Never {
-			c.End = c.Begin
-		}
-		ops = append(ops, c.End)
+// shield replaces the quotations and errors in why by marks that no rewording touches. The
+// replacer puts them back.
+func (s *scene) shield(why string) (string, *strings.Replacer) {
+	var pairs []string
+	mark := func(text string) string {
+		pairs = append(pairs, string(rune(0xE000+len(pairs))), text) // Unicode's private use area
+		return pairs[len(pairs)-2]
 	}
-	if len(ops) == callsMax {
-		ops = slices.DeleteFunc(slices.Clone(s.ops), func(i int) bool { return !s.h.Process(i).Client() })
+	why = quotation.ReplaceAllStringFunc(why, mark)
+	for _, i := range s.ops {
+		if e := cmp.Or(s.h.Error(i), s.field(i, "result"), s.field(i, "error")); strings.Contains(e, " ") {
+			why = strings.ReplaceAll(why, e, mark("“"+e+"”"))
+		}
 	}
-	return ops[:min(len(ops), callsMax)]
+	return why, strings.NewReplacer(pairs...)
 }
 
 // reason returns Why as one clause that can be read without the history.
@@ -85,6 +75,7 @@ func (s *scene) reason() string {
 	if why == "" {
 		return "the checker gave no reason"
 	}
+	why, verbatim := s.shield(why)
 	why = jargon.Replace(process.ReplaceAllString(strings.TrimRight(why, ".:"), ""))
 	why = twoOps.ReplaceAllString(why, "(in op $1 and in op $2)")
 	why = versionOp.ReplaceAllString(why, "$1 (written in $2)")
@@ -105,45 +96,32 @@ func (s *scene) reason() string {
 	}
 	why = sentenceEnd.ReplaceAllStringFunc(why, func(end string) string { return ";" + strings.ToLower(end[1:]) })
 	before := ""
-	return token.ReplaceAllStringFunc(why, func(t string) string {
+	return verbatim.Replace(token.ReplaceAllStringFunc(why, func(t string) string {
 		defer func() { before = t }()
 		if m := token.FindStringSubmatch(t); m != nil && m[2] != "" {
 			return s.reference(m)
 		}
 		return s.gloss(t, before)
-	})
+	}))
 }
 
 var sentenceEnd = regexp.MustCompile(`\. \w`)
 
 // gloss returns the word w, with what a reader needs to know about it.
 func (s *scene) gloss(w, before string) string {
-	switch noun := idNouns[path.Base(s.Part)]; {
+	switch {
 	case s.known[w] && (strings.Contains(s.Why, "("+w) || strings.Contains(s.Why, "the tail is "+w)):
 		return s.mention(w, role{})
 	case s.known[w]:
 		return s.mention(w, s.steadyRole(w))
-	case nodeID.MatchString(w) && noun == "version" && !strings.Contains(s.Why, "["):
-		author, number, _ := strings.Cut(w, ".")
-		return author + "'s update #" + number
-	case nodeID.MatchString(w) && noun != "" && before != noun && !strings.Contains(s.Why, "["):
-		return noun + " " + w + s.payload(w)
+	case nodeID.MatchString(w):
+		return strings.TrimPrefix(s.name(w), before+" ")
 	case longTime.MatchString(w):
 		if d, err := time.ParseDuration(w); err == nil && d > time.Millisecond {
-			return d.Round(10 * time.Microsecond).String()
+			return d.Round(100 * time.Microsecond).String()
 		}
 	}
 	return w
-}
-
-// payload returns the value that a record of the anomaly gives for an id, in parentheses, or "".
-func (s *scene) payload(id string) string {
-	for _, i := range s.ops {
-		if v := decode[map[string]json.RawMessage](s.h.Value(i)); string(v["id"]) == strconv.Quote(id) && !null(v["value"]) {
-			return " (value " + value(v["value"]) + ")"
-		}
-	}
-	return ""
 }
 
 // steadyRole returns the role that node had in all of its ops of the anomaly, or at the last op

@@ -7,9 +7,11 @@ package story
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 )
 
 const (
@@ -22,29 +24,25 @@ type Run struct {
 	History  histories.History
 	Services []string // compose services of n1, n2, …, if any
 	Foreign  bool     // the clients are not those of torture's own nodes, and may report outcomes wrongly
+
+	Simulated  bool             // the run took place in the simulator
+	Conditions store.Conditions // its links and clocks without faults
 }
 
-// Explain returns the sentences that explain one of the anomalies, or nil if there is none. It
-// takes the first whose kind has a template, or else the first. The others may add a sentence.
+// Explain returns the sentences that explain one of the anomalies, or nil if there is none. The
+// others may add a sentence.
 func Explain(r Run, anomalies []checker.Anomaly) []string {
 	if len(anomalies) == 0 {
 		return nil
 	}
-	i := max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return templates[a.Kind].rule != "" }))
+	i := principal(r, anomalies)
 	anomalies = slices.Concat(anomalies[i:i+1], anomalies[:i], anomalies[i+1:])
 	s := newScene(newCluster(r), anomalies[0])
 	t := templateOf(s.Kind)
 	if _, sole := s.failedWrite(); sole {
 		t = templates["revived"]
 	}
-	var told []string
-	if t.tell != nil {
-		told = t.tell(s)
-	}
-	if told == nil {
-		told = retell(s)
-	}
-	told = appendSome(told, s.faults())
+	told := appendSome(s.events(t), s.faults())
 	closing := appendSome([]string{"The broken rule (" + clip(s.Kind, 60) + "): " + t.rule}, s.doubt(anomalies))
 	for _, more := range []func() string{func() string { return s.precursor(anomalies[1:]) }, s.leader} {
 		if len(told)+len(closing) < sentencesMax {
@@ -54,6 +52,54 @@ func Explain(r Run, anomalies []checker.Anomaly) []string {
 	told = append(told, closing...)
 	for i := range told {
 		told[i] += "."
+	}
+	return told
+}
+
+// principal returns the index of the anomaly to explain, if possible one with a template. Of
+// torture's own nodes it takes the earliest, because later ones tend to be its symptoms.
+func principal(r Run, anomalies []checker.Anomaly) int {
+	best := max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return templates[a.Kind].rule != "" }))
+	for i, a := range anomalies {
+		if !r.Foreign && templates[a.Kind].rule != "" && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
+			best = i
+		}
+	}
+	return best
+}
+
+// evident returns the op at which an anomaly shows, or histories.Never if that takes the whole run.
+func evident(a checker.Anomaly) int {
+	if len(a.Ops) == 0 || aboutTheEnd.MatchString(a.Why) {
+		return histories.Never
+	}
+	return slices.Max(a.Ops)
+}
+
+// events returns one or two sentences about the anomaly and what led to it.
+func (s *scene) events(t template) (told []string) {
+	traced := s.family.leadUp != nil && len(s.ops) > 0
+	if traced {
+		told = appendSome(nil, s.family.violation(s))
+	}
+	if told == nil && t.tell != nil {
+		told = t.tell(s)
+	}
+	retold := told == nil
+	if retold {
+		told = []string{capital(s.reason())}
+	}
+	if traced && s.Kind != "no-recovery" && s.Kind != "node-panic" {
+		if leadUp := s.family.leadUp(s); leadUp != "" {
+			s.traced = true
+			if len(told) == 2 {
+				told[0] += "; " + strings.ToLower(told[1][:1]) + told[1][1:]
+			}
+			return []string{told[0], leadUp}
+		}
+	}
+	if retold {
+		told = appendSome(told, s.witnesses(told[0]))
 	}
 	return told
 }
@@ -73,10 +119,13 @@ type scene struct {
 	first, last int      // the part of the history that matters; all of it if there are no ops
 	nodes       []string // nodes that take part
 	unending    bool     // the anomaly is about the rest of the run, so later faults matter too
+	family      family
+	traced      bool              // the lead-up has been told
+	labels      map[string]string // results of name
 }
 
 func newScene(c *cluster, a checker.Anomaly) *scene {
-	s := &scene{cluster: c, Anomaly: a, last: c.h.Len() - 1}
+	s := &scene{cluster: c, Anomaly: a, last: c.h.Len() - 1, family: c.familyOf(a.Part), labels: map[string]string{}}
 	s.Why = clip(s.Why, 600)
 	for _, i := range a.Ops[:min(len(a.Ops), opsMax)] {
 		if i >= 0 && i < c.h.Len() {

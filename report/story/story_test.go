@@ -42,11 +42,13 @@ func TestEveryDeclaredKindHasATemplate(t *testing.T) {
 	}
 }
 
-// parse returns the history of lines "TIME PROCESS[@NODE] TYPE F [VALUE [final|ERROR]]".
+// parse returns the history of lines "TIME PROCESS[@NODE] TYPE F [VALUE [final|ERROR]] [| FIELDS]".
+// FIELDS is a JSON object with further fields of the op.
 func parse(t testing.TB, text string) histories.History {
 	t.Helper()
 	var b bytes.Buffer
 	for line := range strings.Lines(text) {
+		line, fields, _ := strings.Cut(line, " | ")
 		w := strings.Fields(line)
 		at, err := time.ParseDuration(w[0] + "s")
 		if err != nil {
@@ -65,6 +67,9 @@ func parse(t testing.TB, text string) histories.History {
 		}
 		if len(w) > 5 {
 			op["error"] = w[5]
+		}
+		for name, v := range decode[map[string]json.RawMessage]([]byte(fields)) {
+			op[name] = v
 		}
 		fmt.Fprintf(&b, "%s\n", histories.Encode(op))
 	}
@@ -86,17 +91,32 @@ func check(t testing.TB, name string, options map[string]json.RawMessage, h hist
 
 // TestTranscripts explains what the checker that a command names finds in a history.
 func TestTranscripts(t *testing.T) {
-	datadriven.RunTest(t, "testdata/stories.txt", func(t *testing.T, d *datadriven.TestData) string {
-		r := Run{History: parse(t, d.Input), Foreign: d.HasArg("foreign")}
-		d.MaybeScanArgs(t, "services", &r.Services)
-		if d.Cmd == "anomaly" { // of a checker that the list does not have
-			a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0"}
-			d.ScanArgs(t, "kind", &a.Kind)
-			d.MaybeScanArgs(t, "ops", &a.Ops)
-			return strings.Join(Explain(r, []checker.Anomaly{a}), "\n")
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) { datadriven.RunTest(t, path, transcribe) })
+}
+
+func transcribe(t *testing.T, d *datadriven.TestData) string {
+	r := Run{History: parse(t, d.Input), Foreign: d.HasArg("foreign")}
+	d.MaybeScanArgs(t, "services", &r.Services)
+	if d.Cmd == "anomaly" { // of a checker that the list does not have
+		a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0"}
+		d.ScanArgs(t, "kind", &a.Kind)
+		d.MaybeScanArgs(t, "ops", &a.Ops)
+		return strings.Join(Explain(r, []checker.Anomaly{a}), "\n")
+	}
+	if d.HasArg("rough") {
+		r.Simulated, r.Conditions = true, store.Conditions{Mean: time.Millisecond, Loss: 0.01, Skew: time.Second}
+	}
+	options := map[string]json.RawMessage{}
+	for _, arg := range d.CmdArgs {
+		if name, ok := strings.CutPrefix(arg.Key, "opt-"); ok {
+			options[name] = json.RawMessage(arg.Vals[0])
 		}
-		return strings.Join(Explain(r, check(t, d.Cmd, nil, r.History).Anomalies), "\n")
-	})
+	}
+	result := check(t, d.Cmd, options, r.History)
+	if len(result.Anomalies) == 0 {
+		t.Errorf("%s: no anomaly to explain: %s", d.Pos, result.Verdict)
+	}
+	return strings.Join(Explain(r, result.Anomalies), "\n")
 }
 
 // TestGoldenHistories explains every anomaly of the checkers' examples. It then gives each another
@@ -132,7 +152,7 @@ func TestGoldenHistories(t *testing.T) {
 			if (a.Kind == "lost" || a.Kind == "lost-append") && g.Checker != "broadcast" && !strings.Contains(told, " without ") {
 				t.Errorf("%s: nobody reads without the element: %s", file, told)
 			}
-			for _, a.Kind = range kinds {
+			for _, a.Kind = range append([]string{a.Kind, a.Kind, a.Kind}, kinds...) {
 				a.Ops = nil
 				for range random.IntN(4) {
 					a.Ops = append(a.Ops, random.IntN(h.Len()+2)-1)

@@ -2,8 +2,8 @@ package story
 
 // template explains one kind of anomaly.
 type template struct {
-	// tell returns one or two sentences about what happened. If it is nil or returns nil, retell
-	// does that: checkers share kinds, and prove them by different ops.
+	// tell returns one or two sentences about what happened. If it is nil or returns nil, the
+	// checker's reason is retold: checkers share kinds, and prove them by different ops.
 	tell func(*scene) []string
 	rule string // the guarantee in plain words
 }
@@ -131,6 +131,7 @@ var templates = map[string]template{
 	"lost-at-handover":        {nil, "a shard must reach its new owner with every acknowledged write"},
 	"scan-missing":            {nil, "a scan must return every key that existed throughout it, even while shards move"},
 	"map-overlap":             {nil, "the shard map must assign each key to one shard"},
+	"lost-key":                {nil, "a key that was written and not deleted must be in some shard at the end"},
 	"duplicated-key":          {nil, "a key must be in one shard only"},
 	"handover-stuck":          {nil, "once the faults are over, every shard must reach its new owner"},
 
@@ -145,17 +146,17 @@ var templates = map[string]template{
 	"deadlock":                     {nil, "transactions must not wait for each other's locks in a circle"},
 
 	// Idempotency.
-	"duplicate-effect":          {repeated, "a request that is sent again must take effect only once"},
-	"wrong-effect":              {repeated, "the effect of a request must be the one that its client asked for"},
-	"lost-acknowledged-effect":  {repeated, "a request that is reported as successful must have taken effect"},
-	"failed-effect":             {repeated, "a request that is reported as failed must not take effect"},
-	"cached-error":              {repeated, "a repeated request must be tried anew if the earlier one failed without an effect"},
-	"payload-mismatch-accepted": {repeated, "a request that reuses the idempotency key of a different request must be refused"},
-	"unrelated-error":           {repeated, "a duplicate of a request in progress must get its result, or be told that it is in progress"},
-	"different-reply":           {repeated, "a repeated request must get the reply of the first one"},
-	"false-conflict":            {repeated, "a request may be refused as a conflict only if a different request has used its idempotency key"},
-	"false-progress":            {repeated, "a request may be refused as in progress only while another with its idempotency key is"},
-	"not-expired":               {repeated, "an idempotency key must be forgotten when its time is over"},
+	"duplicate-effect":          {nil, "a request that is sent again must take effect only once"},
+	"wrong-effect":              {nil, "the effect of a request must be the one that its client asked for"},
+	"lost-acknowledged-effect":  {nil, "a request that is reported as successful must have taken effect"},
+	"failed-effect":             {nil, "a request that is reported as failed must not take effect"},
+	"cached-error":              {nil, "a repeated request must be tried anew if the earlier one failed without an effect"},
+	"payload-mismatch-accepted": {nil, "a request that reuses the idempotency key of a different request must be refused"},
+	"unrelated-error":           {nil, "a duplicate of a request in progress must get its result, or be told that it is in progress"},
+	"different-reply":           {nil, "a repeated request must get the reply of the first one"},
+	"false-conflict":            {nil, "a request may be refused as a conflict only if a different request has used its idempotency key"},
+	"false-progress":            {nil, "a request may be refused as in progress only while another with its idempotency key is"},
+	"not-expired":               {nil, "an idempotency key must be forgotten when its time is over"},
 
 	// Retries.
 	"delay-too-long":        {nil, "the wait before a retry must not exceed the configured backoff and its cap"},

@@ -18,7 +18,7 @@ func (c *cluster) timed() bool {
 }
 
 // time returns the time of op i, or its index in a history without times. It has more digits if
-// two ops of the anomaly would look simultaneous.
+// that tells two ops of the anomaly apart, and no lead-up gives their order.
 func (s *scene) time(i int) string {
 	if !s.timed() {
 		return fmt.Sprintf("op %d", i)
@@ -28,7 +28,7 @@ func (s *scene) time(i int) string {
 		return slices.ContainsFunc(s.ops, func(j int) bool { return j != i && format(j, digits) == format(i, digits) })
 	}
 	switch {
-	case !slices.Contains(s.ops, i) || !alike(3):
+	case s.family.leadUp != nil || !s.proves(i) || !alike(3):
 		return format(i, 3)
 	case !alike(6):
 		return format(i, 6)

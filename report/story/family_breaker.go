@@ -1,0 +1,134 @@
+package story
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// breakerRecord is a change of a circuit breaker's state, its decision on a call, or a result.
+type breakerRecord struct {
+	To, ID, Decision string
+	OK, Ignored      bool
+}
+
+var openedEarly = regexp.MustCompile(`but (\d+) of (\d+) results in its window are failures: want (\d+) results, and a share above (\S+) for (\S+)`)
+
+var windowSize = regexp.MustCompile(`of (\d+) results in \w+ window`)
+
+func breakerViolation(s *scene) string {
+	m := openedEarly.FindStringSubmatch(s.Why)
+	if m == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s opened its circuit breaker %s, when its window of recent calls had %s results, %s of them failures; "+
+		"opening needs at least %s results there, with a share of failures above %s for %s", s.actor(s.last), s.at(s.last), m[2], m[1], m[3], m[4], m[5])
+}
+
+// breakerTrace follows the breaker of one node.
+type breakerTrace struct {
+	timeline
+	state   string
+	probes  map[string]int  // the number of each trial call since the last change of state
+	ended   map[string]bool // for each call, whether a result of it would be late
+	results []int           // ops of results since the breaker closed
+	counted int             // successes and failures while it was last closed
+}
+
+func breakerLeadUp(s *scene) string {
+	var b breakerTrace
+	start := func() { b = breakerTrace{timeline: timeline{scene: s}, state: "CLOSED", ended: map[string]bool{}} }
+	start()
+	for i, r := range records[breakerRecord](s, s.last, "state", "call", "result", "restart") {
+		if s.node(i) != s.node(s.last) {
+			continue
+		}
+		switch s.record(i) {
+		case "restart":
+			start()
+		case "state":
+			b.countResults()
+			for id := range b.ended {
+				b.ended[id] = true
+			}
+			b.state, b.probes = r.To, map[string]int{}
+			b.add(i, "switched to %s", strings.ReplaceAll(strings.ToLower(r.To), "_", "-"))
+		case "call":
+			b.decision(i, r)
+		case "result":
+			b.result(i, r)
+		}
+	}
+	b.countResults()
+	var remarks []string
+	if m := windowSize.FindStringSubmatch(s.Why); m != nil && decode[int]([]byte(m[1])) < b.counted {
+		remarks = append(remarks, fmt.Sprintf("by then only the last %s of the %d results were recent enough to count", m[1], b.counted))
+	}
+	return b.sentence("for the breaker", remarks...)
+}
+
+func (b *breakerTrace) decision(i int, r breakerRecord) {
+	b.ended[r.ID] = false
+	call := "a call"
+	if b.proves(i) {
+		call = "call " + r.ID
+	}
+	switch {
+	case r.Decision != "admit":
+		b.add(i, "rejected %s", call)
+	case b.state == "HALF_OPEN":
+		b.probes[r.ID] = len(b.probes) + 1
+		b.add(i, "let probe %d pass", b.probes[r.ID])
+	case b.state == "OPEN" || b.proves(i):
+		b.add(i, "let %s pass", call)
+	}
+}
+
+func (b *breakerTrace) result(i int, r breakerRecord) {
+	outcome := "fail"
+	if r.Ignored {
+		outcome = "end with an ignored error (neither success nor failure, so its slot should be free again)"
+	} else if r.OK {
+		outcome = "succeed"
+	}
+	switch {
+	case b.state == "CLOSED":
+		b.results = append(b.results, i)
+		return
+	case b.state == "OPEN":
+	case b.probes[r.ID] == 0:
+		b.add(i, "got a late result of an earlier call (no probe)")
+	case b.ended[r.ID]:
+		b.add(i, "got a second result of probe %d", b.probes[r.ID])
+	default:
+		b.add(i, "saw probe %d %s", b.probes[r.ID], outcome)
+	}
+	b.ended[r.ID] = true
+}
+
+// countResults notes the results of a closed breaker as one event.
+func (b *breakerTrace) countResults() {
+	if len(b.results) == 0 {
+		return
+	}
+	var failed, succeeded, late int
+	for _, i := range b.results {
+		r := decode[breakerRecord](b.h.Value(i))
+		switch {
+		case b.ended[r.ID]:
+			late++
+		case r.OK:
+			succeeded++
+		case !r.Ignored:
+			failed++
+		}
+		b.ended[r.ID] = true
+	}
+	b.counted = failed + succeeded
+	told := fmt.Sprintf("was closed and saw %d of %d calls fail", failed, b.counted)
+	if late > 0 {
+		told += fmt.Sprintf(" (late replies, which must not count: %d)", late)
+	}
+	b.add(b.results[0], "%s", told)
+	b.events[len(b.events)-1].until, b.results = b.results[len(b.results)-1], nil
+}

@@ -1,0 +1,66 @@
+package story
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var lackingNode = regexp.MustCompile(`^(\S+) did not have \S+ yet`)
+
+func chainViolation(s *scene) string {
+	first, by := s.ops[0], s.field(s.last, "by")
+	read := func() string {
+		return fmt.Sprintf("%s served %s %s", s.names([]string{by}, s.last), s.request(s.last), s.at(s.last))
+	}
+	_, left, leased := strings.Cut(s.Why, "was valid for another ")
+	switch lacking := lackingNode.FindStringSubmatch(s.Why); {
+	case lacking != nil && s.h.Process(s.last).Client():
+		return fmt.Sprintf("%s, although %s had not stored it yet", s.call(s.last), s.names(lacking[1:], s.last))
+	case leased && s.record(first) == "lease" && s.record(s.last) == "chain":
+		return fmt.Sprintf("%s removed %s from the chain %s without waiting for its lease, which was valid for another %s",
+			s.actor(s.last), s.actor(first), s.at(s.last), s.gloss(left, ""))
+	case s.Kind == "update-propagation" && s.field(s.last, "op") == "skipped":
+		return fmt.Sprintf("%s skipped log entry %s %s, which its predecessor in the chain did not have yet", s.actor(s.last), s.field(s.last, "seq"), s.at(s.last))
+	case by == "" || !s.reads(s.last):
+	case s.Kind == "answer-not-at-tail":
+		return read() + ", although it was not the tail"
+	case s.Kind == "dirty-answer" && strings.Contains(s.Why, "no tail had yet"):
+		return read() + " from a log that included entry " + s.field(s.last, "seq") + ", which had not reached the tail yet"
+	case s.Kind == "stale-epoch-answer" && strings.Contains(s.Why, "a later epoch had begun before"):
+		return read() + " by the chain of epoch " + s.field(s.last, "epoch") + ", although that chain had been replaced before the request"
+	case s.Kind == "stale-read" && strings.Contains(s.Why, "acknowledged a later update"):
+		return fmt.Sprintf("%s from a log that ended at entry %s and lacked %s, which had been acknowledged before the request", read(), s.field(s.last, "seq"), s.request(first))
+	}
+	return ""
+}
+
+func chainLeadUp(s *scene) string {
+	t, positions := timeline{scene: s}, s.positions()
+	for i, e := range records[entry](s, s.last, "append") {
+		switch {
+		case !slices.Contains(positions, e.Seq):
+		case e.Op == "skipped":
+			t.add(i, "skipped entry %d", e.Seq)
+		default:
+			t.add(i, "stored %s as entry %d", s.name(e.Op), e.Seq)
+		}
+	}
+	t.addAnswers()
+	t.addLeases(s.ops)
+	start, current := t.start(), 0
+	for i := range records[struct{}](s, start, "chain") {
+		current = i
+	}
+	for i, e := range records[entry](s, s.last, "chain", "snapshot") {
+		switch {
+		case i < current:
+		case s.record(i) == "chain":
+			t.add(i, "set the chain to %s (epoch %d)", strings.Join(e.Chain, " → "), e.Epoch)
+		case s.involves(i):
+			t.add(i, "joined with a copied log of length %d", e.Seqs)
+		}
+	}
+	return t.sentence("")
+}

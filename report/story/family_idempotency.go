@@ -1,0 +1,136 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// transfer is a request with an idempotency key, or a record about one.
+type transfer struct {
+	Key, From, To string
+	Amount        int
+}
+
+var keyInReason = regexp.MustCompile(`\bk\d+\b`)
+
+var sufficientFunds = regexp.MustCompile(`although (\S+) had (\d+) or more all the time`)
+
+// refusals says what is wrong with a refusal, for each kind of anomaly.
+var refusals = map[string]string{
+	"cached-error":    "repeating the error of an earlier request with that key",
+	"false-conflict":  "although no different request had used that key",
+	"unrelated-error": "instead of giving the result of its concurrent duplicate or calling that in progress",
+}
+
+func (s *scene) idempotencyKey() string {
+	return cmp.Or(decode[transfer](s.h.Value(s.begin(s.last))).Key, keyInReason.FindString(s.Why))
+}
+
+func idempotencyViolation(s *scene) string {
+	key := clip(s.idempotencyKey(), 40)
+	switch {
+	case s.Kind == "duplicate-effect" && len(s.ops) == 2:
+		return s.twoEffects(key)
+	case !s.onlyClients():
+	case s.Kind == "lost-acknowledged-effect":
+		return fmt.Sprintf("%s told the client %s that the request with the idempotency key %s had succeeded, but the store had not applied it",
+			s.actor(s.last), s.at(s.last), key)
+	case s.h.Type(s.last) == histories.Fail && refusals[s.Kind] != "":
+		told := fmt.Sprintf("%s refused the request with the idempotency key %s %s%s, %s", s.actor(s.last), key, s.at(s.last), s.quotedError(s.last), refusals[s.Kind])
+		if m := sufficientFunds.FindStringSubmatch(s.Why); m != nil {
+			told += fmt.Sprintf(", although account %s had %s or more throughout the new request", m[1], m[2])
+		}
+		return told
+	case s.Kind == "payload-mismatch-accepted":
+		return fmt.Sprintf("%s reported success for %s %s, although its idempotency key %s had been used for %s",
+			s.actor(s.last), s.request(s.last), s.at(s.last), key, s.request(s.ops[0]))
+	}
+	return ""
+}
+
+// twoEffects tells which servers executed a request that took effect twice.
+func (s *scene) twoEffects(key string) string {
+	var runs []int
+	for i, r := range records[transfer](s, s.last, "execute") {
+		if r.Key == key {
+			runs = append(runs, i)
+		}
+	}
+	if len(runs) < 2 {
+		return ""
+	}
+	first, again := s.ops[0], runs[len(runs)-1]
+	twice := func() string {
+		return fmt.Sprintf("%s applied it twice, %s and %s", s.actor(s.last), s.at(first), s.at(s.last))
+	}
+	if again > first {
+		return fmt.Sprintf("%s executed the request with the idempotency key %s %s although that had already taken effect, instead of repeating the first result; %s",
+			s.actor(again), key, s.at(again), twice())
+	}
+	return fmt.Sprintf("%s began to execute the request with the idempotency key %s %s, before the execution by %s had taken effect, and neither gave way; %s",
+		s.actor(again), key, s.at(again), s.actor(runs[len(runs)-2]), twice())
+}
+
+func idempotencyLeadUp(s *scene) string {
+	t, key := timeline{scene: s}, s.idempotencyKey()
+	if key == "" {
+		return ""
+	}
+	if t.addRequests(key) == 1 && (s.Kind == "false-conflict" || s.Kind == "wrong-effect" || s.Kind == "lost-acknowledged-effect") { // it may have been confused with another
+		for i := t.start(); i < s.last; i++ {
+			if s.h.Type(i) == histories.Invoke && s.h.Process(i).Client() && s.involves(i) {
+				if other := decode[transfer](s.h.Value(i)).Key; other != "" && other != key {
+					t.add(i, "was sent %s with another key, %s,", s.request(i), other)
+				}
+			}
+		}
+	}
+	verbs := map[string]string{"execute": "began to execute %s", "effect": "applied %s", "expire": "let %s expire"}
+	for i, r := range records[transfer](s, s.last, "execute", "effect", "expire") {
+		if r.Key == key {
+			t.add(i, verbs[s.record(i)], key)
+		}
+	}
+	return t.sentence("for the idempotency key " + clip(key, 40))
+}
+
+// addRequests notes the requests with a key, their retries and their outcomes. It returns their number.
+func (t *timeline) addRequests(key string) (n int) {
+	var calls []string
+	previous := ""
+	for c := range t.h.Spans() {
+		if c.Begin > t.last || decode[transfer](t.h.Value(c.Begin)).Key != key {
+			continue
+		}
+		n++
+		t.nodes = appendSome(t.nodes, t.node(c.Begin))
+		if t.request(c.Begin) == previous {
+			t.add(c.Begin, "was sent the same request")
+		} else {
+			t.add(c.Begin, "was sent %s", t.request(c.Begin))
+		}
+		previous = t.request(c.Begin)
+		if next := c.Begin + 1; next < t.last && t.record(next) == "attempt" && t.node(next) == t.node(c.Begin) && t.field(next, "n") == "0" {
+			calls = append(calls, t.field(next, "call"))
+		}
+		switch {
+		case c.End > t.last:
+		case t.h.Type(c.End) == histories.OK:
+			t.add(c.End, "reported success")
+		case t.h.Type(c.End) == histories.Fail:
+			t.add(c.End, "reported failure%s", t.quotedError(c.End))
+		default:
+			t.add(c.End, "left its client without a result%s", t.quotedError(c.End))
+		}
+	}
+	for i, a := range records[attempt](t.scene, t.last, "attempt", "attempt-end") {
+		if slices.Contains(calls, a.Call) && (a.N > 0 || a.Result != "") {
+			t.add(i, "%s", a.words(t.record(i)))
+		}
+	}
+	return n
+}
