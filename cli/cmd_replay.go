@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/system"
 )
 
 func newReplayCommand(a *app) *cobra.Command {
@@ -29,8 +30,9 @@ until the same faults are in force as in the recorded run. Operations that had a
 leader wait for a leader, up to 5 s in all. Faults that hit the leader hit the
 node that leads now.
 
-The replay of a real system starts the images and executes the client command in
-the run's system.json. Read that file before you replay a run of somebody else.
+For a real system, replay repeats the faults while clients run the workload anew.
+It starts the images and executes the client command in the run's system.json.
+Read that file before you replay a run of somebody else.
 
 A schedule is the schedule.jsonl of a run. Its first line names the target and
 its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
@@ -52,9 +54,7 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 			if _, _, err := a.choosePlace(cmd.Context(), replay.Trial.Place.Name); err != nil {
 				return err
 			}
-			if s := replay.Trial.System; s != nil && s.Client != nil {
-				a.warn("client program: %s, in %s", s.Client.Command, s.Client.Dir)
-			}
+			a.announceSystem(replay.Trial.System)
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
 			verdict, hits, done := checker.Valid, 0, 0
@@ -78,6 +78,8 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 			}
 			if times > 1 {
 				fmt.Fprintf(a.stderr, "%d of %d replays were invalid\n", hits, done)
+			} else if replay.Trial.System != nil && verdict == checker.Valid {
+				a.warn("timing varies in containers, so one valid replay refutes no failure: pass --times 10")
 			}
 			if done < times && c.Stuck {
 				fmt.Fprintf(a.stderr, "%d of %d replays were not started: a node's handler is still running in this process\n", times-done, times)
@@ -94,4 +96,15 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 	complete(cmd, "world", a.worlds()...)
 	cmd.Flags().IntVar(&times, "times", 1, "number of replays")
 	return cmd
+}
+
+// announceSystem tells the user what the replay of the system s executes. s may be nil.
+func (a *app) announceSystem(s *system.System) {
+	if s == nil {
+		return
+	}
+	a.warn("the nodes have the recorded images and files: test a repair with %s run", a.torture())
+	if s.Client != nil {
+		a.warn("client program: %s, in %s", s.Client.Command, s.Client.Dir)
+	}
 }

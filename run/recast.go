@@ -173,7 +173,13 @@ var traces = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.C
 // alike reports whether the schedule has treated a and b alike: no client used either,
 // and past faults would be the same with their names exchanged.
 func (r *recast) alike(a, b string) bool {
-	exchanged := func(name string) string {
+	return !slices.Contains(r.known, a) && !slices.Contains(r.known, b) &&
+		!slices.ContainsFunc(r.past, func(f nemesis.Fault) bool { return !f.Same(f.Renamed(exchanging(a, b))) })
+}
+
+// exchanging returns a function that exchanges the names a and b.
+func exchanging(a, b string) func(string) string {
+	return func(name string) string {
 		switch name {
 		case a:
 			return b
@@ -182,8 +188,6 @@ func (r *recast) alike(a, b string) bool {
 		}
 		return name
 	}
-	return !slices.Contains(r.known, a) && !slices.Contains(r.known, b) &&
-		!slices.ContainsFunc(r.past, func(f nemesis.Fault) bool { return !f.Same(f.Renamed(exchanged)) })
 }
 
 // translate returns op with the names of the nodes that play it, and updates r.known and

@@ -17,8 +17,8 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/sim"
-	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 // Trial is a run before it takes place: its manifest, and the target, nodes and faults
@@ -30,7 +30,7 @@ type Trial struct {
 	Place    Place
 	Nodes    []string
 	Cast     targets.Cast   // the declared role of each of Nodes
-	System *system.System // the containers of a target that has a System, else nil
+	System   *system.System // the containers of a target that has a System, else nil
 	Script   []histories.Op // invocations to replay; nil: the seed decides
 	Sabotage sim.Sabotage   // makes the simulator misbehave; only for tests
 
@@ -220,6 +220,9 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		switch {
 		case tr.Script != nil:
 			faults = gen.Nemesis(nemesis.Script(tr.Script, start.Add(m.TimeLimit)))
+			if tr.System != nil {
+				faults = followLeaders(faults, tr.Script, m.Reigns, tr.Target.Primary)
+			}
 		case len(tr.kinds) > 0:
 			drawn := tr.faults
 			drawn.Start = start

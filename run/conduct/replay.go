@@ -40,7 +40,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 			r.recorded = &Identity{Of: path, Build: m.Build, Want: opened.History, Whole: c.CutShort(path, opened.History.Len()) == nil}
 		}
 		// Where the seed does not decide everything, what happened is played.
-		if script == nil && !exact {
+		if script == nil && m.System {
+			m, script = run.RecordedFaults(m, opened.History, tr.Target.Primary)
+		} else if script == nil && !exact {
 			script = run.Schedule(opened.History)
 			m = run.Recorded(m, opened.History, tr.Target.Primary)
 			m.Schedule = true

@@ -1,0 +1,37 @@
+package run
+
+import (
+	"slices"
+	"testing"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+func TestFaultsFollowTheLeader(t *testing.T) {
+	kill := nemesis.Fault{ID: "a", Kind: nemesis.Kill, Targets: []string{"n1"}}
+	pause := nemesis.Fault{ID: "b", Kind: nemesis.Pause, Targets: []string{"n3"}}
+	again := nemesis.Fault{ID: "c", Kind: nemesis.Kill, Targets: []string{"n2"}}
+	script := []histories.Op{nemesis.InjectOp(kill), nemesis.InjectOp(pause), nemesis.CureOp(kill), nemesis.CureOp(pause), nemesis.InjectOp(again)}
+	for i := range script {
+		script[i].Time = histories.Time(10 * (i + 1))
+	}
+	reigns := []store.Reign{{From: 1, Leaders: []string{"n1"}}, {From: 15, Leaders: []string{"n1", "n2"}}}
+	g := followLeaders(nemesis.Script(script, 100), script, reigns, "leader")
+	ctx := gen.NewContext(1, []string{"n1", "n2", "n3"}, 1, nemesis.ScriptProcesses(script), nil).
+		WithRoles([]histories.Player{{Node: "n1"}, {Node: "n2"}, {Node: "n3", Plays: "leader"}})
+	var victims []string
+	for _, due := range script {
+		ctx.Time = due.Time
+		op, rest, _ := gen.Ask(g, ctx)
+		f, _ := nemesis.Decode(*op)
+		victims, g = append(victims, f.Targets...), gen.Tell(rest, ctx, *op)
+		op.Type = histories.OK
+		g = gen.Tell(g, ctx, *op)
+	}
+	if want := []string{"n3", "n1", "n3"}; !slices.Equal(victims, want) {
+		t.Errorf("victims %v, want %v", victims, want)
+	}
+}
