@@ -100,14 +100,14 @@ func TestContainerStranger(t *testing.T) {
 		d, dir := s.run(t, append(s.compose(t, "", powerAll, isolate, killOne, pauseOne, stopOne), "--workload", "register", "--writeback", "pages")...)
 		o := decode[conduct.Outcome](t, d)
 		skipIfLate(t, o)
-		if d.want(t, exitValid); len(o.Misses) > 0 {
+		if d.want(t, exitValid); !slices.Contains(o.Finds, "stale reads at a cut-off node") {
 			t.Errorf("misses %q", o.Misses)
 		}
 		do(t, "check", dir).want(t, exitValid, "writeback pages", "packets of the system", "writes acknowledged before fsync")
 	})
 	for _, c := range []struct{ defect, fault, anomaly, class string }{
 		{"local-reads", isolate, "stale", "stale reads at a cut-off node"},
-		{"early-ack", isolate, "stale", "writes acknowledged without a quorum"},
+		{"early-ack", isolate, "stale", "writes acknowledged by a cut-off node"},
 		{"no-reconnect", isolate, "no-recovery", "nodes that never reconnect"},
 		{"stale-lock", killOne, "unplanned-crash", "nodes that cannot restart after a crash"},
 		{"no-disk", killAll, "lost", "state kept only in memory"},

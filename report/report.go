@@ -29,8 +29,8 @@ type Input struct {
 	Result   checker.Result
 	Dir      string   // directory of the run, which holds the logs of the nodes
 	Unsaved  bool     // report.html could not be written to Dir
-	Finds    []string // common defects that a run like this valid one exposes
-	Misses   []string // common defects that it does not expose, each with the flags that would
+	Finds    []string // common defects that had a chance to show in a valid run
+	Misses   []string // common defects that had none, each with the flags that give it one
 	Error    string   // why torture itself failed, or ""
 	Command  string   // command that repeats the run
 	Advice   []string // how to get a verdict after a vacuous run

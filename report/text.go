@@ -356,7 +356,7 @@ func (t text) footer() {
 	for _, l := range []struct {
 		name string
 		list []string
-	}{{"checked", r.Checked}, {"skipped", r.Unchecked}, {"exposes", t.in.Finds}, {"untried", t.in.Misses}, {"try", t.in.Advice}} {
+	}{{"checked", r.Checked}, {"skipped", r.Unchecked}, {"no sign", prefixed("of ", t.in.Finds)}, {"untried", t.in.Misses}, {"try", t.in.Advice}} {
 		for i, line := range wrap(l.list, textWidth) {
 			if i > 0 {
 				l.name = ""
@@ -375,6 +375,13 @@ func (t text) footer() {
 	if t.in.Command != "" {
 		row("repeat", t.paint(bold, plain(t.in.Command)))
 	}
+}
+
+func prefixed(prefix string, phrases []string) (all []string) {
+	for _, p := range phrases {
+		all = append(all, prefix+p)
+	}
+	return all
 }
 
 // wrap joins phrases by semicolons, and breaks them into lines of about width bytes.

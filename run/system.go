@@ -40,8 +40,8 @@ func (tr *Trial) declare() error {
 		return w.Final(p, node)
 	}
 	if t.Route == nil {
-		tr.Target.Route = func(targets.Params) gen.Route {
-			return func(_ gen.Context, op gen.Op) string { return serving[int(op.Process)%len(serving)] }
+		tr.Target.Route = func(p targets.Params) gen.Route { // a client keeps its node when it becomes a new process
+			return func(_ gen.Context, op gen.Op) string { return serving[int(op.Process)%p.Clients%len(serving)] }
 		}
 	}
 	return tr.chooseDisks()

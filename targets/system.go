@@ -44,12 +44,28 @@ func OfSystem(s system.System) Target {
 	const perKey, reads = 100, 0.1
 	eventual := Set(reads).judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Settles: true}) })
 	eventual.Name, eventual.Doc = EventualSet, "like set, but reads may be stale until the cluster has recovered"
-	offer(Registers(perKey), "linearizable per key")
-	offer(CAS(perKey), "linearizable per key")
+	offer(Registers(perKey).withReaders(len(s.Serving())), "linearizable per key")
+	offer(CAS(perKey).withReaders(len(s.Serving())), "linearizable per key")
 	offer(Set(reads), "every read has all acknowledged elements")
 	offer(eventual, "no acknowledged element is lost")
 	offer(Appends(gen.Uniform(objects), perKey), "linearizable per list")
 	return t
+}
+
+// withReaders returns the workload of registers w, in which the first n clients only read, if as
+// many others remain. Otherwise all clients of a cut-off node would soon wait for writes, and none
+// would see its stale reads.
+func (w Workload) withReaders(n int) Workload {
+	ops := w.Ops
+	w.Ops = func(p Params) gen.Generator {
+		return gen.Map(func(op gen.Op) gen.Op {
+			if p.Clients >= 2*n && int(op.Process)%p.Clients < n {
+				op.F, op.Value = "read", nil
+			}
+			return op
+		}, ops(p))
+	}
+	return w
 }
 
 // refusable returns w with an error that counts as an answer in the final phase.

@@ -33,7 +33,7 @@ type Outcome struct {
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
 	// for an invalid run: sentences about one of its anomalies
 	Explanation []string `json:"explanation,omitempty"`
-	// For a user's system: common defects that the run's faults expose, and those that need other flags.
+	// For a user's system: common defects that had a chance to show, and those that need other flags.
 	Finds  []string `json:"finds,omitempty"`
 	Misses []string `json:"misses,omitempty"`
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
@@ -11,66 +12,132 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// A commonDefect is a frequent defect of replicated systems, with the faults that expose it. The
-// program internal/stranger can have each of them, and a test verifies that these faults find it.
-type commonDefect struct {
-	name   string
-	under  []nemesis.Kind // one of them suffices
-	all    bool           // the fault must strike all nodes at once
-	strict bool           // the workload must forbid stale reads
-}
-
-var commonDefects = []commonDefect{
-	{name: "stale reads at a cut-off node", under: []nemesis.Kind{nemesis.Partition}, strict: true},
-	{name: "writes acknowledged without a quorum", under: []nemesis.Kind{nemesis.Partition}, strict: true},
-	{name: "nodes that never reconnect", under: []nemesis.Kind{nemesis.Partition}},
-	{name: "nodes that cannot restart after a crash", under: []nemesis.Kind{nemesis.Kill, nemesis.Power}},
-	{name: "state kept only in memory", under: ledger.Ending, all: true},
-	{name: "writes acknowledged before fsync", under: []nemesis.Kind{nemesis.Power}, all: true},
-}
-
-// sensitivity returns the common defects that the verified faults of h expose in a user's system.
-// misses has the others, each with the flags that would expose it.
+// sensitivity returns the common defects of a user's system that had a chance to show in h.
+// misses has the others, each with the flags that give it one. The program internal/stranger can
+// have each defect, and a test verifies that such a chance finds it.
 func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 	if tr.Manifest.Services == nil {
 		return nil, nil
 	}
-	var faults []nemesis.Fault
-	for _, v := range h.Intervals() {
-		var f nemesis.Fault
-		if v.Verified && json.Unmarshal(v.Value, &f) == nil {
-			faults = append(faults, f)
+	note := func(chance bool, defect, flags string) {
+		if chance {
+			finds = append(finds, defect)
+		} else {
+			misses = append(misses, defect+" ("+flags+")")
 		}
 	}
-	for _, d := range commonDefects {
-		flags := "--nemesis " + string(d.under[0])
-		switch {
-		case len(tr.Nodes) == 1 && d.under[0] == nemesis.Partition:
-			continue
-		case d.strict && tr.Workload.Name == targets.EventualSet:
-			flags += " --workload set"
-		case slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return d.exposedBy(f, tr.Nodes) }):
-			finds = append(finds, d.name)
-			continue
-		case d.all:
-			flags += " --aim all --budget all"
-		case d.under[0] == nemesis.Partition:
-			flags += " --aim one"
+	led := tr.Target.Primary != ""
+	c := chancesIn(h, tr.Nodes, led)
+	if len(tr.Nodes) > 1 {
+		victim, cut := "node", "--nemesis partition --aim one"
+		if led {
+			victim, cut = "leader", "--nemesis partition --aim leader"
 		}
-		misses = append(misses, d.name+" ("+flags+")")
+		strict, stricter := tr.Workload.Name != targets.EventualSet, cut
+		if !strict {
+			stricter += " --workload set"
+		}
+		note(strict && c.staleRead, "stale reads at a cut-off "+victim, stricter)
+		note(strict && c.loneWrite, "writes acknowledged by a cut-off "+victim, stricter)
+		note(c.cutOff, "nodes that never reconnect", cut)
+		if !led {
+			note(false, "defects of a cut-off leader", "if there is one: declare the probe leader, and pass --aim leader")
+		}
 	}
+	note(c.crash, "nodes that cannot restart after a crash", "--nemesis kill")
+	note(c.allDown, "state kept only in memory", "--nemesis kill --aim all --budget all")
+	note(c.allPowerless, "writes acknowledged before fsync", "--nemesis power --aim all --budget all")
 	return finds, misses
 }
 
-func (d commonDefect) exposedBy(f nemesis.Fault, nodes []string) bool {
-	if !slices.Contains(d.under, f.Kind) {
-		return false
+// chances are situations of a history in which a common defect shows.
+type chances struct {
+	cutOff       bool // a node had no majority
+	staleRead    bool // it was asked to read an object that another node had written meanwhile
+	loneWrite    bool // it was asked to write an object that another node then read
+	crash        bool
+	allDown      bool
+	allPowerless bool
+}
+
+// span is a fault with its place in the history.
+type span struct {
+	histories.Interval
+	fault nemesis.Fault
+}
+
+// chancesIn returns the chances that the verified faults of h gave. If led is true, reads and
+// writes count only at a node that led when it was cut off: followers may just forward them.
+func chancesIn(h histories.History, nodes []string, led bool) (c chances) {
+	var spans []span
+	for _, v := range h.Intervals() {
+		if s := (span{Interval: v}); json.Unmarshal(v.Value, &s.fault) == nil {
+			spans = append(spans, s)
+		}
 	}
-	if f.Kind != nemesis.Partition {
-		return !d.all || len(f.Targets) == len(nodes)
+	for _, s := range spans {
+		if !s.Verified {
+			continue
+		}
+		f := s.fault
+		all := len(f.Targets) == len(nodes)
+		c.crash = c.crash || f.Kind == nemesis.Kill || f.Kind == nemesis.Power
+		c.allDown = c.allDown || all && ledger.TakesDown(f.Kind)
+		c.allPowerless = c.allPowerless || all && f.Kind == nemesis.Power
+		for _, n := range nodes {
+			reached := slices.DeleteFunc(slices.Clone(nodes), func(peer string) bool { return f.ActsOn(n, peer) || f.ActsOn(peer, n) })
+			if f.Kind != nemesis.Partition || len(reached) > len(nodes)/2 {
+				continue
+			}
+			end := unhaltedUntil(spans, s, n)
+			if c.cutOff = c.cutOff || end > s.InForce; !led || leads(h, n, s.Inject) {
+				c.readCut(h, s, end, n)
+			}
+		}
 	}
-	return slices.ContainsFunc(nodes, func(n string) bool { // n has no majority
-		reached := slices.DeleteFunc(slices.Clone(nodes), func(peer string) bool { return f.ActsOn(n, peer) || f.ActsOn(peer, n) })
-		return len(reached) <= len(nodes)/2
-	})
+	return c
+}
+
+// unhaltedUntil returns the index at which the partition s ends, or at which another fault
+// keeps node from answering during s.
+func unhaltedUntil(spans []span, s span, node string) int {
+	end := s.Cure
+	for _, o := range spans {
+		k := o.fault.Kind
+		if (ledger.TakesDown(k) || k == nemesis.Pause || k == nemesis.Client) && slices.Contains(o.fault.Targets, node) && (o.Over < 0 || o.Over > s.Inject) {
+			end = min(end, o.Inject)
+		}
+	}
+	return end
+}
+
+// leads reports whether node was last seen as a leader before the op with index i.
+func leads(h histories.History, node string, i int) bool {
+	for p := histories.Named(node); i >= 0; i-- {
+		if h.Process(i) == p {
+			role, _ := histories.Decode[histories.Role](h.At(i)) // crashes and restarts have no role
+			return role.Role != ""
+		}
+	}
+	return false
+}
+
+// readCut notes the chances that clients gave node while the partition s cut it off, up to the
+// op with index end.
+func (c *chances) readCut(h histories.History, s span, end int, node string) {
+	writtenThere, askedHere := map[int]bool{}, map[int]bool{} // by key
+	for i := s.InForce; i < end; i++ {
+		if !h.Process(i).Client() {
+			continue
+		}
+		at, key, read := h.Node(i), h.KeyID(i), gen.ReadOnly(h.At(i))
+		switch {
+		case at == node && h.Type(i) == histories.Invoke:
+			c.staleRead = c.staleRead || read && writtenThere[key]
+			askedHere[key] = askedHere[key] || !read
+		case h.Type(i) == histories.OK && h.Pair(i) > s.InForce:
+			writtenThere[key] = writtenThere[key] || !read && s.fault.ActsOn(at, node)
+			c.loneWrite = c.loneWrite || read && askedHere[key] && s.fault.ActsOn(node, at)
+		}
+	}
 }

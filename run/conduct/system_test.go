@@ -3,11 +3,9 @@ package conduct
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -30,28 +28,5 @@ func TestClientOutlivesItsDirectory(t *testing.T) {
 			t.Errorf("the client is %q in %s, want it in %s", content, got, want)
 		}
 		os.RemoveAll(source)
-	}
-}
-
-func TestMildFaultsExposeLess(t *testing.T) {
-	nodes := []string{"n1", "n2", "n3"}
-	for _, c := range []struct {
-		fault nemesis.Fault
-		want  []string
-	}{
-		{nemesis.Fault{Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}, "n3": {"n1"}}}}, nil},
-		{nemesis.Fault{Kind: nemesis.Pause, Targets: nodes}, nil},
-		{nemesis.Fault{Kind: nemesis.Power, Targets: nodes[:2]}, []string{"nodes that cannot restart after a crash"}},
-		{nemesis.Fault{Kind: nemesis.Stop, Targets: nodes}, []string{"state kept only in memory"}},
-	} {
-		var got []string
-		for _, d := range commonDefects {
-			if d.exposedBy(c.fault, nodes) {
-				got = append(got, d.name)
-			}
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%+v exposes %q, want %q", c.fault, got, c.want)
-		}
 	}
 }

@@ -59,6 +59,7 @@ type client struct {
 	process  *process
 	log      log
 	last     []byte // the latest request
+	greeted  bool   // the program has answered hello
 	failed   bool   // the program was found silent or broken, so its further output means nothing
 }
 
@@ -76,6 +77,7 @@ func (c *client) greet(ctx context.Context, e system.Endpoint) error {
 	if _, err := object(line); err != nil {
 		return c.broken(err.Error(), line)
 	}
+	c.greeted = true
 	return nil
 }
 
@@ -160,8 +162,8 @@ func (c *client) ended() error {
 	}
 	advice := `Read requests until stdin ends, and answer errors with the type "info"`
 	state := c.process.cmd.ProcessState
-	if code := state.ExitCode(); code == 126 || code == 127 {
-		advice = "Check that the command can be run in a shell"
+	if code := state.ExitCode(); code == 126 || code == 127 || !c.greeted {
+		advice = "Check that the command can be run in a shell, and answers hello"
 	}
 	return c.broken(fmt.Sprintf("ended without an answer (%v). %s", state, advice), nil)
 }
