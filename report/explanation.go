@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -11,39 +12,79 @@ import (
 
 // Explanation returns two to five sentences about an anomaly of a run that broke a
 // guarantee. For any other run, it returns nil.
-func Explanation(in Input) []string {
+func Explanation(in Input) (sentences []string) {
+	for _, s := range explainRun(in) {
+		sentences = append(sentences, s.String())
+	}
+	return sentences
+}
+
+// explainRun is like Explanation, but keeps the steps of a sentence apart.
+func explainRun(in Input) []story.Sentence {
 	if in.Result.Verdict != checker.Invalid {
 		return nil
 	}
 	return explain(in, withoutStats(in.Result).Anomalies)
 }
 
-// explain returns the escaped sentences about one of the anomalies.
-func explain(in Input, anomalies []checker.Anomaly) []string {
+func storyRun(in Input) story.Run {
 	m := in.Manifest
 	r := story.Run{History: in.History, Services: m.Services, Foreign: m.System || m.Target == "", Simulated: m.World == "sim"}
 	if m.Conditions != nil {
 		r.Conditions = *m.Conditions
 	}
-	sentences := story.Explain(r, anomalies)
+	return r
+}
+
+// explain returns the escaped sentences about one of the anomalies.
+func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
+	sentences := story.Explain(storyRun(in), anomalies)
 	for i, s := range sentences {
-		sentences[i] = plain(s)
+		sentences[i].Text = plain(s.Text)
+		for j, step := range s.Steps {
+			s.Steps[j].Text = plain(step.Text)
+		}
 	}
 	return sentences
 }
 
-// explanation writes each sentence on a line of its own, and indents what does not fit there.
-func (t text) explanation(sentences []string) {
-	lines := []string{t.paint(bold, "what happened")}
-	for _, s := range sentences {
-		line := " "
-		for i, word := range strings.Fields(s) {
-			if i > 0 && utf8.RuneCountInString(line+word) >= textWidth {
-				lines, line = append(lines, line), "   "
-			}
-			line += " " + word
-		}
-		lines = append(lines, line)
+// asEvidence returns the anomalies with the explained one first, and without repetitions of an op.
+func asEvidence(in Input, anomalies []checker.Anomaly) []checker.Anomaly {
+	all := story.ExplainedFirst(storyRun(in), anomalies)
+	for i, a := range all {
+		all[i].Ops = slices.Compact(slices.Clone(a.Ops))
 	}
-	fmt.Fprintln(t, strings.Join(lines, "\n"))
+	return all
+}
+
+// explanation writes each sentence and each step on a line of its own.
+func (t text) explanation(sentences []story.Sentence) {
+	fmt.Fprintln(t, t.paint(bold, "what happened"))
+	for _, s := range sentences {
+		t.hanging("  ", s.Text)
+		width := 0
+		for _, step := range s.Steps {
+			width = max(width, len(step.Time))
+		}
+		for _, step := range s.Steps {
+			t.hanging(fmt.Sprintf("    %*s  ", width, step.Time), step.Text)
+		}
+	}
+}
+
+// hanging writes s after lead, and indents what does not fit on that line.
+func (t text) hanging(lead, s string) {
+	line := lead
+	for i, word := range strings.Fields(s) {
+		switch {
+		case i == 0:
+		case utf8.RuneCountInString(line+word) >= textWidth:
+			fmt.Fprintln(t, line)
+			line = strings.Repeat(" ", len(lead)+2)
+		default:
+			line += " "
+		}
+		line += word
+	}
+	fmt.Fprintln(t, line)
 }

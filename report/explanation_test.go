@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -18,6 +19,38 @@ func TestPageBeginsWithTheExplanation(t *testing.T) {
 	}
 	if got := Explanation(synthetic(t, 300)); got != nil {
 		t.Errorf("a valid run is explained: %q", got)
+	}
+}
+
+func TestStepsAndEvidenceFollowTheExplainedAnomaly(t *testing.T) {
+	h, err := histories.Of(
+		record("n1", "bcast", `{"id":"b","value":1}`),
+		record("n2", "deliver", `{"id":"b"}`),
+		record("n3", "deliver", `{"id":"b"}`),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := Input{History: h, Result: checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
+		{Kind: "agreement", Why: "the symptom", Ops: []int{2}},
+		{Kind: "agreement", Why: "the origin", Ops: []int{1, 1}},
+	}}}
+	in.Manifest.Target = "fifo"
+	var b strings.Builder
+	if err := Text(&b, in); err != nil {
+		t.Fatal(err)
+	}
+	text, page := b.String(), render(t, "steps", in)
+	if !strings.Contains(text, "\n    op 1  n2 delivered “broadcast 1”\n") || strings.Count(text, "info  deliver") != 2 {
+		t.Errorf("want a line for each step, and each op once:\n%s", text)
+	}
+	if !strings.Contains(page, "<li><span>op 1</span> n2 delivered “broadcast 1”</li>") {
+		t.Error("the page has no item for the step")
+	}
+	for _, s := range []string{text, page} {
+		if before, _, _ := strings.Cut(s, "the symptom"); !strings.Contains(before, "the origin") {
+			t.Errorf("the explained anomaly is not the first:\n%.2000s", s)
+		}
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/report/story"
 )
 
 //go:embed page.html page.css page.js measured.html matrix.html matrix.css
@@ -60,7 +61,7 @@ type view struct {
 	Input          Input
 	Facts          [][2]string
 	Why            []string
-	Explanation    []string
+	Explanation    []story.Sentence
 	Kinds          []string
 	Looked, Not    []string // subjects that the checkers examined, and those that they could not
 	Anomalies      []anomalyView
@@ -130,12 +131,12 @@ func newView(in Input) view {
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: in.Result.Checked, Not: in.Result.Unchecked, Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		Latency: latencies(h, cs, fs), Rate: rates(h, cs, fs),
-		FaultKinds: faultCounts(every), Explanation: Explanation(in),
+		FaultKinds: faultCounts(every), Explanation: explainRun(in),
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result),
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(asset("page.js")),
 	}
 	v.Facts = append(v.Facts, troubles(h)...)
-	shown := in.Result.Anomalies[:min(len(in.Result.Anomalies), anomaliesMax)]
+	shown := asEvidence(in, in.Result.Anomalies)[:min(len(in.Result.Anomalies), anomaliesMax)]
 	v.More = total(in.Result) - len(shown)
 	for _, a := range shown {
 		v.Anomalies = append(v.Anomalies, newAnomaly(h, a))

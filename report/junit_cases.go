@@ -85,7 +85,7 @@ func (l leaf) name(all []leaf) string {
 }
 
 // Story returns the first anomalies of a run that broke a guarantee, with an explanation, their
-// operations and the last faults before them. It has about 50 lines at most. For any other run, it
+// operations and the last faults before them. It has about 70 lines at most. For any other run, it
 // returns "".
 func Story(in Input) string {
 	if shown := withoutStats(in.Result).Anomalies; in.Result.Verdict == checker.Invalid && len(shown) > 0 {
@@ -108,7 +108,7 @@ func storyOf(in Input, path string) string {
 	t.explanation(explain(in, mine))
 	fmt.Fprintln(t)
 	last := histories.Time(-1)
-	for i, a := range oneOfEachKindFirst(mine) {
+	for i, a := range oneOfEachKindFirst(asEvidence(in, mine)) {
 		if i == storyAnomalies {
 			fmt.Fprintf(&b, "… and %s\n", number(len(mine)-i)+" more")
 			break

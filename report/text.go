@@ -175,12 +175,12 @@ func (t text) anomalies(lines int) {
 	if n := total(r); n > 1 {
 		fmt.Fprintf(t, "%s anomalies: %s\n", number(n), plain(strings.Join(kindCounts(r, r.Anomalies), ", ")))
 	}
-	if sentences := Explanation(t.in); sentences != nil {
+	if sentences := explainRun(t.in); sentences != nil {
 		fmt.Fprintln(t)
 		t.explanation(sentences)
 	}
 	apart := true // an empty line separates anomalies, except similar ones that have no ops
-	for i, a := range oneOfEachKindFirst(r.Anomalies) {
+	for i, a := range oneOfEachKindFirst(asEvidence(t.in, r.Anomalies)) {
 		shown := min(len(a.Ops), opsShown)
 		need := 3 + shown + min(strings.Count(a.Why, "\n"), whyLines)
 		if apart = apart || shown > 0; !apart {

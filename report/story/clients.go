@@ -2,6 +2,7 @@ package story
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -36,6 +37,9 @@ func (c *cluster) request(i int) string {
 		words = append(words, "from", value(parts(v)[0]), "to", value(parts(v)[1]))
 	case c.h.F(i) == "write" && len(words) == 2 && c.h.Key(i)[0] != '"': // two numbers in a row would confuse
 		words = []string{"write", value(v), "to key", words[1]}
+	case c.h.F(i) == "scan" && !null(decode[scan](v).Range[0]):
+		r := decode[scan](v).Range
+		words = append(words, "from", bare(r[0]), "to", cmp.Or(bare(r[1]), "the end"))
 	case c.h.F(i) == "txn" && steps(v) != "":
 		words = []string{steps(v)}
 	case c.h.F(i) == "transfer" && decode[transfer](v).From != "":
@@ -46,6 +50,9 @@ func (c *cluster) request(i int) string {
 	}
 	return "“" + strings.Join(words, " ") + "”"
 }
+
+// scan is the argument of a scan.
+type scan struct{ Range [2]json.RawMessage }
 
 func parts(raw json.RawMessage) []json.RawMessage { return decode[[]json.RawMessage](raw) }
 

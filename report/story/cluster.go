@@ -162,6 +162,9 @@ func (c *cluster) actor(i int) string {
 	if asked := c.roleAt(n, c.begin(i)); asked.leads() && !r.leads() {
 		r = role{Role: histories.Role{Role: asked.String() + " when asked"}}
 	}
+	if was, ok := strings.CutPrefix(c.named[n], "last seen as "); ok && r.seen && r.Role.Role == "" {
+		r = role{Role: histories.Role{Role: "no longer seen as " + was}}
+	}
 	return c.mention(n, r)
 }
 
@@ -184,12 +187,23 @@ func (s *scene) leader() string {
 		}
 		current[r.node] = r.Role
 	}
-	told := s.named[l.node] == l.String() && (!changed || l.op < s.first)
+	told := s.named[l.node] == l.String() && slices.Contains(s.nodes, l.node) && s.rival(l) == "" && (!changed || l.op < s.first)
 	if l.node == "" || s.traced || len(s.ops) == 0 || told || slices.ContainsFunc(s.ops, func(i int) bool { return s.timed() && s.node(i) == l.node && s.between(i, l.op) == 0 }) {
 		return ""
 	}
 	if l.seen {
-		return fmt.Sprintf("A probe found %s as %s %s", s.mention(l.node, role{}), l.Role.Role, s.at(l.op))
+		return fmt.Sprintf("A probe found %s as %s %s", s.mention(l.node, role{}), l.Role.Role, s.at(l.op)) + s.rival(l)
 	}
 	return fmt.Sprintf("%s became %s %s", s.mention(l.node, role{}), l, s.at(l.op))
+}
+
+// rival returns a clause about a node of the anomaly that probes still saw as leading when they
+// found the leader l, or "".
+func (s *scene) rival(l role) string {
+	for _, i := range s.ops {
+		if r := s.roleAt(s.node(i), i); r.seen && r.leads() && r.node != l.node && r.op < l.op && l.op < i {
+			return fmt.Sprintf(", while %s, found as %s %s, had not been seen to step down by %s", r.node, r.Role.Role, s.at(r.op), s.time(i))
+		}
+	}
+	return ""
 }

@@ -48,7 +48,7 @@ func (s *scene) subject(nodes []string, i int, verb string) string {
 	return s.names(nodes, i) + " " + verb
 }
 
-// effect returns a clause about what f does, which op i injected.
+// effect returns a clause about what f does, with the roles at op i.
 func (s *scene) effect(f nemesis.Fault, i int) string {
 	p := f.Params
 	messages := func(direction string) string {

@@ -12,12 +12,12 @@ import (
 // tracedMax is the length of the longest history in which the nodes' records are followed.
 const tracedMax = 500_000
 
-// family reads the records of one kind of protocol. Its functions return "" if they have nothing to say.
+// family reads the records of one kind of protocol. Its functions return "" or nil if they have nothing to say.
 type family struct {
 	checkers  []string
 	marks     []string                         // records by which the protocol is recognised
 	violation func(*scene) string              // the anomaly, in place of the checker's reason
-	leadUp    func(*scene) string              // the events on the same key, shard, transaction or call
+	leadUp    func(*scene) []Sentence          // the events on the same key, shard, transaction or call
 	name      func(s *scene, id string) string // the reader's name for an id such as n1.2.7
 }
 

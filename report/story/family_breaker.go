@@ -35,7 +35,7 @@ type breakerTrace struct {
 	counted int             // successes and failures while it was last closed
 }
 
-func breakerLeadUp(s *scene) string {
+func breakerLeadUp(s *scene) []Sentence {
 	var b breakerTrace
 	start := func() { b = breakerTrace{timeline: timeline{scene: s}, state: "CLOSED", ended: map[string]bool{}} }
 	start()

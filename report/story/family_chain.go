@@ -16,6 +16,10 @@ func chainViolation(s *scene) string {
 	}
 	_, left, leased := strings.Cut(s.Why, "was valid for another ")
 	switch lacking := lackingNode.FindStringSubmatch(s.Why); {
+	case s.Kind == "applied-twice":
+		return s.storedTwice()
+	case lacking != nil && s.h.Process(s.last).Client() && len(s.positions()) == 0:
+		return fmt.Sprintf("%s, although no node of the chain had stored it on disk yet, not even %s", s.call(s.last), s.names(lacking[1:], s.last))
 	case lacking != nil && s.h.Process(s.last).Client():
 		return fmt.Sprintf("%s, although %s had not stored it yet", s.call(s.last), s.names(lacking[1:], s.last))
 	case leased && s.record(first) == "lease" && s.record(s.last) == "chain":
@@ -36,10 +40,32 @@ func chainViolation(s *scene) string {
 	return ""
 }
 
-func chainLeadUp(s *scene) string {
-	t, positions := timeline{scene: s}, s.positions()
+// storedTwice tells the first node that had the anomaly's request at two places in its log.
+func (s *scene) storedTwice() string {
+	ids, positions, earlier := s.ids("op"), s.fields("seq"), map[string]int{}
 	for i, e := range records[entry](s, s.last, "append") {
+		if !slices.Contains(ids, e.Op) || !slices.Contains(positions, fmt.Sprint(e.Seq)) {
+			continue
+		}
+		if at := earlier[s.node(i)]; at > 0 && at < e.Seq {
+			return fmt.Sprintf("%s stored %s as log entry %d %s, although it had stored the same request as entry %d; %s committed both",
+				s.actor(i), s.name(e.Op), e.Seq, s.at(i), at, s.actor(s.last))
+		}
+		earlier[s.node(i)] = e.Seq
+	}
+	return ""
+}
+
+func chainLeadUp(s *scene) []Sentence {
+	t, positions := timeline{scene: s}, s.positions()
+	early, stored := s.field(s.last, "op"), map[string]bool{}
+	for i, e := range records[entry](s, s.h.Len()-1, "append") {
 		switch {
+		case i > s.last:
+			if s.Kind == "ack-before-tail" && e.Op == early && !stored[s.node(i)] {
+				stored[s.node(i)] = true
+				t.add(i, "stored %s, after the acknowledgement", s.name(e.Op))
+			}
 		case !slices.Contains(positions, e.Seq):
 		case e.Op == "skipped":
 			t.add(i, "skipped entry %d", e.Seq)

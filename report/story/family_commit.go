@@ -22,6 +22,9 @@ func transactionName(s *scene, id string) string { return s.alias("transaction",
 // commitViolation tells two decisions that differ, and whether the first was a participant's own.
 func commitViolation(s *scene) string {
 	first := s.ops[0]
+	if s.Kind == "AC2-reversed" && s.record(first) == "decide" && s.record(s.last) == "decide" {
+		return s.reversal(first, s.last)
+	}
 	if s.Kind != "AC1-disagreement" || s.record(first) != "decide" || s.record(s.last) != "decide" {
 		return ""
 	}
@@ -41,7 +44,58 @@ func commitViolation(s *scene) string {
 	return told
 }
 
-func commitLeadUp(s *scene) string {
+// reversal tells a node's two decisions, and whether another node had recorded the second before.
+func (s *scene) reversal(i, j int) string {
+	tx, second := s.field(i, "tx"), s.field(j, "decision")
+	told := fmt.Sprintf("%s decided to %s %s %s, but ", s.actor(i), s.field(i, "decision"), transactionName(s, tx), s.at(i))
+	if s.crashed(s.node(i), i, j) {
+		told += "after its crash "
+	}
+	told += fmt.Sprintf("decided again, to %s it %s", second, s.at(j))
+	for k, r := range records[txRecord](s, j-1, "decide") {
+		if r.Tx == tx && r.Decision == second {
+			return fmt.Sprintf("%s, as %s had %s", told, s.actor(k), s.at(k))
+		}
+	}
+	return fmt.Sprintf("%s; no other node had recorded such a decision, so the %s appears first on %s", told, second, s.node(j))
+}
+
+// movedLock returns a remark if the events have a node that released a shard between its lock on
+// the anomaly's key and its change of that key.
+func (t *timeline) movedLock() string {
+	for _, e := range t.events {
+		if t.record(e.op) != "release" {
+			continue
+		}
+		locked := map[string]bool{}
+		for i, r := range records[txRecord](t.scene, t.end(), "locked", "apply") {
+			switch {
+			case t.node(i) != t.node(e.op) || !slices.ContainsFunc(r.Keys, func(k json.RawMessage) bool { return bare(k) == t.Key }):
+			case i < e.op:
+				locked[r.Tx] = t.record(i) == "locked"
+			case locked[r.Tx] && t.record(i) == "apply":
+				return fmt.Sprintf("so %s handed over key %s while %s had it locked, and applied the change only afterwards", t.node(i), t.Key, t.name(r.Tx))
+			}
+		}
+	}
+	return ""
+}
+
+// olderWaits returns a remark about the node at which a deadlocked transaction waits for a later one.
+func (s *scene) olderWaits(txs []string) string {
+	began := map[string]int{}
+	for i, r := range records[txRecord](s, s.last, "begin", "wait") {
+		switch {
+		case s.record(i) == "begin":
+			began[r.Tx] = i
+		case slices.Contains(txs, r.Tx) && slices.Contains(txs, r.For) && began[r.Tx] < began[r.For]:
+			return fmt.Sprintf("so %s let %s wait for %s, which began later", s.node(i), s.name(r.Tx), s.name(r.For))
+		}
+	}
+	return ""
+}
+
+func commitLeadUp(s *scene) []Sentence {
 	t, txs := timeline{scene: s}, s.ids("tx")
 	for _, i := range s.ops { // a refusal does not name its transaction
 		if next := s.begin(i) + 1; len(txs) == 0 && next < i && s.record(next) == "begin" && s.node(next) == s.node(i) {
@@ -73,7 +127,10 @@ func commitLeadUp(s *scene) string {
 	if s.Kind == "answer-before-decision" {
 		return t.sentence("", s.node(s.ops[0])+" had stored no such decision when it answered")
 	}
-	return t.sentence("")
+	if s.Kind == "deadlock" {
+		return t.sentence("", s.olderWaits(txs))
+	}
+	return t.sentence("", t.movedLock())
 }
 
 func (r txRecord) words(s *scene, record string) string {

@@ -17,6 +17,8 @@ type transfer struct {
 
 var keyInReason = regexp.MustCompile(`\bk\d+\b`)
 
+var overdueKey = regexp.MustCompile(`it had run for (\S+) since .* the key for (\S+) only`)
+
 var sufficientFunds = regexp.MustCompile(`although (\S+) had (\d+) or more all the time`)
 
 // refusals says what is wrong with a refusal, for each kind of anomaly.
@@ -27,12 +29,15 @@ var refusals = map[string]string{
 }
 
 func (s *scene) idempotencyKey() string {
-	return cmp.Or(decode[transfer](s.h.Value(s.begin(s.last))).Key, keyInReason.FindString(s.Why))
+	return cmp.Or(keyInReason.FindString(s.Why), decode[transfer](s.h.Value(s.begin(s.last))).Key)
 }
 
 func idempotencyViolation(s *scene) string {
 	key := clip(s.idempotencyKey(), 40)
-	switch {
+	switch overdue := overdueKey.FindStringSubmatch(s.Why); {
+	case overdue != nil:
+		return fmt.Sprintf("%s applied the request with the idempotency key %s %s, and had recorded no expiry of that key after running for another %s, although keys must expire after %s",
+			s.actor(s.ops[0]), key, s.at(s.ops[0]), s.gloss(overdue[1], ""), overdue[2])
 	case s.Kind == "duplicate-effect" && len(s.ops) == 2:
 		return s.twoEffects(key)
 	case !s.onlyClients():
@@ -75,16 +80,16 @@ func (s *scene) twoEffects(key string) string {
 		s.actor(again), key, s.at(again), s.actor(runs[len(runs)-2]), twice())
 }
 
-func idempotencyLeadUp(s *scene) string {
+func idempotencyLeadUp(s *scene) []Sentence {
 	t, key := timeline{scene: s}, s.idempotencyKey()
 	if key == "" {
-		return ""
+		return nil
 	}
 	if t.addRequests(key) == 1 && (s.Kind == "false-conflict" || s.Kind == "wrong-effect" || s.Kind == "lost-acknowledged-effect") { // it may have been confused with another
 		for i := t.start(); i < s.last; i++ {
 			if s.h.Type(i) == histories.Invoke && s.h.Process(i).Client() && s.involves(i) {
 				if other := decode[transfer](s.h.Value(i)).Key; other != "" && other != key {
-					t.add(i, "was sent %s with another key, %s,", s.request(i), other)
+					t.add(i, "was sent %s with another key, %s", s.request(i), other)
 				}
 			}
 		}
@@ -93,9 +98,46 @@ func idempotencyLeadUp(s *scene) string {
 	for i, r := range records[transfer](s, s.last, "execute", "effect", "expire") {
 		if r.Key == key {
 			t.add(i, verbs[s.record(i)], key)
+		} else if s.Kind == "not-expired" && i == s.last && s.record(i) == "expire" {
+			t.add(i, "let another key, %s, expire, but not %s", r.Key, key)
 		}
 	}
-	return t.sentence("for the idempotency key " + clip(key, 40))
+	return t.sentence("for the idempotency key "+clip(key, 40), t.betweenEffects())
+}
+
+// betweenEffects returns a remark about what separates the two effects of one request.
+func (t *timeline) betweenEffects() string {
+	first := t.ops[0]
+	find := func(f string, kind histories.Type, from, to int) (ops []int) {
+		for _, e := range t.events {
+			if from < e.op && e.op < to && t.h.F(e.op) == f && t.h.Type(e.op) == kind {
+				ops = append(ops, e.op)
+			}
+		}
+		return ops
+	}
+	runs, later := find("execute", histories.Info, -1, first), find("transfer", histories.Invoke, first, t.last)
+	if t.Kind != "duplicate-effect" || len(runs) == 0 {
+		return ""
+	}
+	server, retries := t.node(runs[len(runs)-1]), find("attempt", histories.Info, -1, t.last)
+	on := func(i int) bool { return t.node(i) == server }
+	answered := slices.ContainsFunc(find("transfer", histories.OK, first, t.last), on)
+	switch again := find("execute", histories.Info, first, t.last); {
+	case t.crashed(t.node(first), first, t.last):
+		return "so " + t.node(first) + ", which keeps the used keys, crashed between the two effects, and the key then passed as new"
+	case !answered && t.crashed(server, runs[len(runs)-1], t.last):
+		return "so " + server + " crashed in the middle of the request, and the key then passed as new although the transfer had been applied"
+	case len(retries) > 0 && len(later) == 0:
+		return "so the retry that " + t.node(retries[0]) + " sent was not recognized as the same request"
+	case len(later) == 0 && len(find("transfer", histories.Invoke, -1, first)) > 1:
+		return "so the requests were in progress at the same time, and the claim of one on the key did not stop the other"
+	case slices.ContainsFunc(find("transfer", histories.Info, -1, t.last), on):
+		return "so " + server + " left the request unanswered, and the key then passed as new although the transfer had been applied"
+	case answered && len(again) > 0 && !on(again[0]):
+		return "so " + t.node(again[0]) + " did not recognize a key that another server, " + server + ", had completed"
+	}
+	return ""
 }
 
 // addRequests notes the requests with a key, their retries and their outcomes. It returns their number.

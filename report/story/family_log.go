@@ -61,7 +61,10 @@ func logViolation(s *scene) string {
 	case s.Kind == "under-replicated" && s.h.Process(s.last).Client() && copies != nil:
 		return fmt.Sprintf("%s, when %s besides the primary had it on disk; the required number of such replicas is %s", s.call(s.last), copies[1], copies[2])
 	case s.Kind == "applied-unknown" && strings.Contains(s.Why, "No primary had appended an entry there"):
-		return fmt.Sprintf("%s applied %s as log entry %d %s, although no primary had stored such an entry in its own log yet", s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last))
+		return fmt.Sprintf("%s had not yet stored %s in its own log when %s, which gets its entries from the primary, already applied it as entry %d %s",
+			cmp.Or(s.leaderAt(s.last), "The primary"), s.name(e.Op), s.actor(s.last), e.Idx, s.at(s.last))
+	case s.Kind == "state-machine-safety" && s.record(first) == "snapshot" && s.record(s.last) == "snapshot" && before.Hash != e.Hash:
+		return s.oddSnapshot(first, s.last)
 	case s.Kind == "divergence" && s.record(s.last) == "apply" && fork != nil:
 		return fmt.Sprintf("%s applied %s as log entry %d %s, but had kept %s as the entry before it, where the primary has %s",
 			s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last), s.name(fork[1]), s.name(fork[2]))
@@ -74,6 +77,56 @@ func logViolation(s *scene) string {
 			s.node(s.last), e.Term, s.at(s.last), s.node(first), before.Term, s.at(first))
 	}
 	return ""
+}
+
+// leaderAt returns the node that had announced the lead in the highest term by op i, or "".
+func (s *scene) leaderAt(i int) string {
+	var l role
+	for _, r := range s.roles {
+		if r.op <= i && r.leads() && r.Term >= l.Term {
+			l = r
+		}
+	}
+	if l.node == "" {
+		return ""
+	}
+	return s.mention(l.node, l)
+}
+
+// snapshotOrigin returns how the node of the snapshot in op i came by that state: "applied",
+// "loaded" or "received".
+func (s *scene) snapshotOrigin(i int) string {
+	origin, idx := "received", decode[entry](s.h.Value(i)).Idx
+	for j, e := range records[entry](s, i-1, "apply", "snapshot") {
+		switch {
+		case s.node(j) != s.node(i) || e.Idx != idx:
+		case s.crashed(s.node(i), j, i):
+			origin = "loaded"
+		case s.record(j) == "apply":
+			origin = "applied"
+		}
+	}
+	return origin
+}
+
+var snapshotVerbs = map[string]string{
+	"applied":  "took a snapshot",
+	"loaded":   "started again from a snapshot",
+	"received": "installed a snapshot from another node",
+}
+
+// oddSnapshot tells a state in op j that was restored from a snapshot, and differs from that in op i.
+func (s *scene) oddSnapshot(i, j int) string {
+	origin := s.snapshotOrigin(j)
+	if origin == "applied" {
+		return ""
+	}
+	told := fmt.Sprintf("%s %s %s, and got another state than %s had after the same %s log entries",
+		s.actor(j), snapshotVerbs[origin], s.at(j), s.actor(i), s.field(j, "idx"))
+	if origin == "received" {
+		told += "; snapshots are sent by the leader, which was " + cmp.Or(s.leaderAt(j), "not recorded")
+	}
+	return told
 }
 
 // promotedWithout returns a clause about the first node that took the lead without the write that
@@ -90,7 +143,7 @@ func (s *scene) promotedWithout(ack int) string {
 	return ""
 }
 
-func logLeadUp(s *scene) string {
+func logLeadUp(s *scene) []Sentence {
 	t := timeline{scene: s}
 	if slices.Contains([]string{"leader", "lease", "vote", "voted"}, s.record(s.last)) {
 		t.addElection()
@@ -191,7 +244,7 @@ func (t *timeline) addEntries() {
 			}
 		case record == "snapshot":
 			if t.record(t.last) == "snapshot" {
-				t.add(i, "%s", e.snapshot(has[n] >= e.Idx))
+				t.add(i, "%s (up to entry %d, state hash %s)", snapshotVerbs[t.snapshotOrigin(i)], e.Idx, clip(e.Hash, 6))
 			}
 		default:
 			has[n] = max(has[n], e.Idx)
@@ -202,11 +255,4 @@ func (t *timeline) addEntries() {
 			}
 		}
 	}
-}
-
-func (e entry) snapshot(own bool) string {
-	if own {
-		return fmt.Sprintf("had a snapshot of that state with the hash %s", clip(e.Hash, 6))
-	}
-	return fmt.Sprintf("installed a snapshot up to entry %d, which it had not logged itself, and got the hash %s", e.Idx, clip(e.Hash, 6))
 }

@@ -124,7 +124,7 @@ type mergeTrace struct {
 
 var twoElements = regexp.MustCompile(`read (\d+) before (\d+)`)
 
-func mergeLeadUp(s *scene) string {
+func mergeLeadUp(s *scene) []Sentence {
 	t := mergeTrace{timeline: timeline{scene: s}, updates: s.versionNames(), stamps: map[string]string{}}
 	if s.Kind == "dot-reused" {
 		for _, i := range s.ops {
@@ -154,8 +154,8 @@ func mergeLeadUp(s *scene) string {
 			t.add(i, "%s", s.answer(i))
 		}
 	}
-	if key == "" && len(t.events) > 3*eventsMax && !slices.ContainsFunc(s.ops, s.acknowledges) {
-		return "" // a few of so many updates explain nothing
+	if key == "" && len(t.events) > 2*eventsMax && !slices.ContainsFunc(s.ops, s.acknowledges) {
+		return nil // a few of so many updates explain nothing
 	}
 	var remarks []string
 	if received != nil && s.Kind == "wrong-value" {
@@ -164,7 +164,23 @@ func mergeLeadUp(s *scene) string {
 	if t.backward {
 		remarks = appendSome(remarks, s.clocks())
 	}
-	return t.sentence("", remarks...)
+	return t.sentence("", append(remarks, s.neverHeld())...)
+}
+
+// neverHeld returns a remark if a replica counts another's update as seen without ever having held it.
+func (s *scene) neverHeld() string {
+	dot, n := s.update(s.ops[0]).Dot, cmp.Or(s.field(s.last, "by"), s.node(s.last))
+	var holders []string
+	for i, v := range records[version](s, s.last, "state") {
+		if slices.ContainsFunc(v.Live, func(p pair) bool { return p.id() == dot.id() }) {
+			holders = append(holders, s.node(i))
+		}
+	}
+	if s.Kind != "dropped-sibling" || len(holders) == 0 || slices.Contains(holders, n) || bare(dot[0]) == n {
+		return ""
+	}
+	return fmt.Sprintf("only %s had ever held %s: %s had heard of it from its peers, but the update itself never entered its state",
+		list(sorted(holders)), s.name(dot.id()), n)
 }
 
 // accepted notes an update, with its coordinator, its timestamp, and what its writer had seen.

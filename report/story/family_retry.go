@@ -57,15 +57,21 @@ func retryViolation(s *scene) string {
 	case spent:
 		return fmt.Sprintf("%s scheduled a retry of call %s %s, which takes a token, %s", s.actor(s.last), clip(a.Call, 40), s.at(s.last), budget)
 	case s.Kind == "duplicate-effect" && s.record(first) == "effect" && s.node(first) == s.node(s.last):
-		return fmt.Sprintf("%s carried out call %s twice, %s and %s", s.actor(s.last), clip(a.Call, 40), s.at(first), s.at(s.last))
+		twice := fmt.Sprintf("call %s twice, %s and %s", clip(a.Call, 40), s.at(first), s.at(s.last))
+		for i, r := range records[attempt](s, s.last, "attempt") {
+			if r.Call == a.Call && r.N > 0 {
+				return fmt.Sprintf("%s sent a retry that %s did not recognize as the same request, and so it carried out %s", s.actor(i), s.actor(s.last), twice)
+			}
+		}
+		return s.actor(s.last) + " carried out " + twice
 	}
 	return ""
 }
 
-func retryLeadUp(s *scene) string {
+func retryLeadUp(s *scene) []Sentence {
 	t, calls := timeline{scene: s}, s.ids("call")
 	if s.Kind == "over-budget" {
-		return budgetLeadUp(s)
+		return sentences(budgetLeadUp(s))
 	}
 	for i, a := range records[attempt](s, s.last, "attempt", "attempt-end", "give-up", "effect") {
 		switch record := s.record(i); {

@@ -2,6 +2,7 @@ package story
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,7 +14,13 @@ import (
 type shardMap struct {
 	Epoch  int
 	Assign map[string]string
-	Ranges map[string][2]*uint64
+	Ranges map[string][2]json.RawMessage
+}
+
+// bound returns the start (0) or the end (1) of a shard. Large positions are recorded as strings.
+func (m shardMap) bound(shard string, side int) (at uint64, ok bool) {
+	at, err := strconv.ParseUint(bare(m.Ranges[shard][side]), 10, 64)
+	return at, err == nil
 }
 
 // has reports whether the shard includes a position, which is a key or its hash.
@@ -21,8 +28,9 @@ func (m shardMap) has(shard string, at uint64) bool {
 	if m.Ranges == nil {
 		return len(m.Assign) > 0 && shard == fmt.Sprint(at%uint64(len(m.Assign)))
 	}
-	r := m.Ranges[shard]
-	return r[0] != nil && *r[0] <= at && (r[1] == nil || at < *r[1])
+	from, ok := m.bound(shard, 0)
+	to, ends := m.bound(shard, 1)
+	return ok && from <= at && (!ends || at < to)
 }
 
 // mapOf returns the map of the epoch that op i names.
@@ -59,8 +67,7 @@ func shardViolation(s *scene) string {
 			return fmt.Sprintf("%s published a shard map %s that assigns %s", s.actor(s.last), s.at(s.last), flaw)
 		}
 	case s.Kind == "scan-missing" && s.onlyClients() && s.acknowledges(first) && first < s.begin(s.last):
-		return fmt.Sprintf("%s answered a scan that began %s and ended %s without the key of %s, which lies in its range and was acknowledged %s",
-			s.actor(s.last), s.at(s.begin(s.last)), s.at(s.last), s.request(first), s.at(first))
+		return s.missedByScan(first)
 	case by == "":
 	case s.Kind == "stale-map-accepted" && s.record(first) == "map":
 		return server(s.last) + ", although it knew the map of epoch " + s.field(first, "epoch") + ", which gives the key to another node"
@@ -72,6 +79,51 @@ func shardViolation(s *scene) string {
 		return server(s.last) + ", although " + server(first) + ", before that read began"
 	}
 	return ""
+}
+
+// holders returns the nodes that had taken the shard of a position by op until, and not released it.
+func (s *scene) holders(at uint64, until int) map[string]bool {
+	epochs, held := map[int]shardMap{}, map[string]bool{}
+	for _, m := range records[shardMap](s, s.h.Len()-1, "map") {
+		epochs[m.Epoch] = m
+	}
+	for i, r := range records[struct{ Epoch int }](s, until, "own", "release") {
+		if epochs[r.Epoch].has(s.field(i, "shard"), at) {
+			held[s.node(i)] = s.record(i) == "own"
+		}
+	}
+	maps.DeleteFunc(held, func(_ string, holds bool) bool { return !holds })
+	return held
+}
+
+// missedByScan tells which node had to answer for the key that op write stored, and which held it.
+// The history does not record the servers' answers to the router.
+func (s *scene) missedByScan(write int) string {
+	began := s.begin(s.last)
+	told := fmt.Sprintf("A scan %s lacked the key of %s, which lies in its range and was acknowledged %s", s.at(s.last), s.request(write), s.at(write))
+	at, err := strconv.ParseUint(s.field(write, "at"), 10, 64)
+	owner, epoch, held := "", 0, s.holders(at, began)
+	for i, m := range records[shardMap](s, s.last, "map") {
+		for _, shard := range slices.Sorted(maps.Keys(m.Assign)) {
+			if err == nil && m.has(shard, at) && (i < began || held[owner]) { // the shard may begin to move during the scan
+				owner, epoch = m.Assign[shard], m.Epoch
+			}
+		}
+	}
+	if owner == "" {
+		return told + "; the client had asked " + s.actor(s.last)
+	}
+	s.nodes = append(s.nodes, owner)
+	told += fmt.Sprintf("; by the map of epoch %d, %s had to answer for that key", epoch, s.names([]string{owner}, began))
+	switch {
+	case held[owner]:
+		told += ", and held its shard when the scan began"
+	case len(held) > 0:
+		told += ", but when the scan began it had not yet taken over the shard, whose data " + list(sorted(slices.Collect(maps.Keys(held)))) + " still held"
+	default:
+		told += ", but when the scan began it had not yet taken over the shard, which its former holder had released"
+	}
+	return told + "; " + s.actor(s.last) + " put the scan together from the servers' answers"
 }
 
 func (s *scene) twoOwners(i, j int) string {
@@ -88,7 +140,7 @@ func (s *scene) twoOwners(i, j int) string {
 	return told
 }
 
-func shardLeadUp(s *scene) string {
+func shardLeadUp(s *scene) []Sentence {
 	t := timeline{scene: s}
 	keyed := s.last
 	if s.field(keyed, "at") == "" { // such as a scan, which misses the key of an earlier op
@@ -104,26 +156,31 @@ func shardLeadUp(s *scene) string {
 		t.addAnswers()
 		return t.sentence("")
 	}
-	held := t.addOwners(func(m shardMap, shard string) bool { return m.has(shard, at) })
+	held := s.holders(at, s.end())
+	t.addOwners(func(m shardMap, shard string) bool { return m.has(shard, at) })
 	t.addAnswers()
+	if s.h.F(s.last) == "scan" {
+		t.add(s.begin(s.last), "began the scan")
+	}
 	var remarks []string
 	by := s.field(s.last, "by")
 	for _, n := range sorted(slices.Collect(maps.Keys(held))) {
 		switch {
-		case n == by || len(held) > 1 && !held[by]:
+		case by == "" || n == by || len(held) > 1 && !held[by]:
+		case held[by] && s.field(s.ops[0], "by") == n && s.acknowledges(s.ops[0]) && s.holders(at, s.ops[0])[by]:
+			remarks = append(remarks, "so "+n+" kept serving the shard during its handover, and the write was acknowledged when "+by+" had already taken over")
 		case held[by]:
 			remarks = append(remarks, "so "+by+" served the key although "+n+" had not released it")
 		default:
-			remarks = append(remarks, "the owner then was "+n)
+			remarks = append(remarks, "the shard was then held by "+n)
 		}
 	}
 	return t.sentence("for the shard of key "+cmp.Or(bare(s.h.Key(keyed)), bare(s.h.Value(s.begin(keyed)))), remarks...)
 }
 
-// addOwners notes what the maps say about some shards, and each change of their owners. It returns
-// the nodes that hold one in the end.
-func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) (held map[string]bool) {
-	epochs, held := map[int]shardMap{}, map[string]bool{}
+// addOwners notes what the maps say about some shards, and each change of their owners.
+func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) {
+	epochs := map[int]shardMap{}
 	for i, m := range records[shardMap](t.scene, t.h.Len()-1, "map") {
 		if _, again := epochs[m.Epoch]; again {
 			continue
@@ -143,24 +200,21 @@ func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) (held m
 		switch shard := t.field(i, "shard"); {
 		case !wanted(epochs[r.Epoch], shard):
 		case t.record(i) == "own":
-			held[t.node(i)] = true
 			t.add(i, "took %s for epoch %d", t.shard(shard), r.Epoch)
 		default:
-			delete(held, t.node(i))
 			t.add(i, "released %s", t.shard(shard))
 		}
 	}
-	return held
 }
 
 // extent returns the positions of a shard in parentheses if the anomaly is a map, or else "".
 func (s *scene) extent(m shardMap, shard string) string {
-	r, last := m.Ranges[shard], ""
-	if s.record(s.last) != "map" || r[0] == nil {
+	from, ok := m.bound(shard, 0)
+	if s.record(s.last) != "map" || !ok {
 		return ""
 	}
-	if r[1] != nil {
-		last = fmt.Sprint(*r[1] - 1)
+	if to, ends := m.bound(shard, 1); ends {
+		return fmt.Sprintf(" (%d to %d)", from, to-1)
 	}
-	return fmt.Sprintf(" (%d to %s)", *r[0], cmp.Or(last, "the end"))
+	return fmt.Sprintf(" (%d to the end)", from)
 }

@@ -34,10 +34,9 @@ func (s *scene) faults() string {
 	if len(all) == 0 {
 		return s.calm() + s.links()
 	}
-	more := ""
-	if len(all) > faultsMax+1 {
-		slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(s.distance(a), s.distance(b)) })
-		all, more = all[:faultsMax], fmt.Sprintf(" (the nearest %d of %d)", faultsMax, len(all))
+	total, more := len(all), ""
+	if all = s.nearest(all); len(all) < total {
+		more = fmt.Sprintf(" (the nearest %d of %d)", len(all), total)
 	}
 	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(a.from, b.from) })
 	var clauses []string
@@ -48,6 +47,24 @@ func (s *scene) faults() string {
 		return "Faults in the run" + more + ": " + strings.Join(clauses, "; ") + s.links()
 	}
 	return "Faults until then" + more + ": " + strings.Join(clauses, "; ") + s.links()
+}
+
+// nearest returns the disturbances to tell. Runs of real systems are seldom shrunk, so a severe fault
+// during the anomaly displaces those that were over before it.
+func (s *scene) nearest(all []disturbance) []disturbance {
+	over := func(d disturbance) bool { return d.to < s.first }
+	if s.Foreign && slices.ContainsFunc(all, func(d disturbance) bool { return !over(d) && !d.mild }) {
+		all = slices.DeleteFunc(all, func(d disturbance) bool { return over(d) && !d.lasting })
+	}
+	most := faultsMax
+	if s.Foreign && len(s.ops) > 1 && s.h.Final(s.last) { // the whole run precedes a final read
+		most--
+	}
+	if len(all) <= most+1 {
+		return all
+	}
+	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(s.distance(a), s.distance(b)) })
+	return all[:most]
 }
 
 // links returns a clause about what the simulated network does to messages without a fault, or "".
@@ -150,19 +167,28 @@ func (s *scene) fault(f nemesis.Fault, iv histories.Interval) string {
 		}
 		return fmt.Sprintf("a %s fault was requested%s %s, but not verified", clip(iv.Kind, 30), on, s.at(iv.Inject))
 	}
-	what := s.effect(f, iv.Inject)
+	// Roles are those at the first time that is told. A fault may end a role before it is verified.
+	ended := f.Kind == nemesis.Membership || slices.ContainsFunc(victims(f), func(n string) bool {
+		return s.roleAt(n, iv.Inject).leads() && !s.roleAt(n, iv.InForce).leads()
+	})
+	late := !s.matters(iv.InForce) || iv.Cure >= 0 && iv.Cure < iv.InForce
+	from := iv.InForce
+	if ended || late {
+		from = iv.Inject
+	}
+	what := s.effect(f, from)
 	early := slices.ContainsFunc(s.ops, func(i int) bool { return iv.Inject < i && i < iv.InForce })
 	switch {
 	case f.Kind == nemesis.Maintenance:
 		return what + " " + s.at(iv.Inject)
-	case !s.matters(iv.InForce) || iv.Cure >= 0 && iv.Cure < iv.InForce:
+	case late:
 		return fmt.Sprintf("%s (injected %s, verified %s)", what, s.at(iv.Inject), s.at(iv.InForce))
 	case iv.Cure < 0 || !s.matters(iv.Cure):
 		what += " since " + s.time(iv.InForce)
 	default:
 		what += " between " + s.time(iv.InForce) + " and " + s.time(iv.Cure)
 	}
-	if early {
+	if early || ended {
 		what += " (injected " + s.at(iv.Inject) + ")"
 	}
 	if iv.Cure >= 0 && s.matters(iv.Cure) && !iv.CuredWell {

@@ -29,43 +29,67 @@ type Run struct {
 	Conditions store.Conditions // its links and clocks without faults
 }
 
+// Sentence is a sentence of an explanation. If it has steps, Text is their heading.
+type Sentence struct {
+	Text  string
+	Steps []Step
+}
+
+// Step is an event that led to an anomaly. Without a time, it is a remark about the events.
+type Step struct{ Time, Text string }
+
+// String returns the sentence with its steps on one line.
+func (s Sentence) String() string {
+	if len(s.Steps) == 0 {
+		return s.Text
+	}
+	var clauses []string
+	for _, step := range s.Steps {
+		if step.Time != "" {
+			step.Text = "at " + step.Time + " " + step.Text
+		}
+		clauses = append(clauses, step.Text)
+	}
+	return s.Text + " " + strings.Join(clauses, "; ") + "."
+}
+
 // Explain returns the sentences that explain one of the anomalies, or nil if there is none. The
 // others may add a sentence.
-func Explain(r Run, anomalies []checker.Anomaly) []string {
+func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	if len(anomalies) == 0 {
 		return nil
 	}
-	i := principal(r, anomalies)
-	anomalies = slices.Concat(anomalies[i:i+1], anomalies[:i], anomalies[i+1:])
+	anomalies = ExplainedFirst(r, anomalies)
 	s := newScene(newCluster(r), anomalies[0])
 	t := templateOf(s.Kind)
 	if _, sole := s.failedWrite(); sole {
 		t = templates["revived"]
 	}
-	told := appendSome(s.events(t), s.faults())
-	closing := appendSome([]string{"The broken rule (" + clip(s.Kind, 60) + "): " + t.rule}, s.doubt(anomalies))
+	told := s.events(t)
+	told = append(told, sentences(s.faults())...)
+	closing := sentences("The broken rule ("+clip(s.Kind, 60)+"): "+t.rule, s.doubt(anomalies))
 	for _, more := range []func() string{func() string { return s.precursor(anomalies[1:]) }, s.leader} {
 		if len(told)+len(closing) < sentencesMax {
-			told = appendSome(told, more())
+			told = append(told, sentences(more())...)
 		}
 	}
-	told = append(told, closing...)
-	for i := range told {
-		told[i] += "."
-	}
-	return told
+	return append(told, closing...)
 }
 
-// principal returns the index of the anomaly to explain, if possible one with a template. Of
-// torture's own nodes it takes the earliest, because later ones tend to be its symptoms.
-func principal(r Run, anomalies []checker.Anomaly) int {
+// ExplainedFirst returns a copy of the anomalies that begins with the one that Explain tells, if
+// possible one with a template. Of torture's own nodes it takes the earliest, because later ones
+// tend to be its symptoms.
+func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
+	if len(anomalies) == 0 {
+		return nil
+	}
 	best := max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return templates[a.Kind].rule != "" }))
 	for i, a := range anomalies {
 		if !r.Foreign && templates[a.Kind].rule != "" && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
 			best = i
 		}
 	}
-	return best
+	return slices.Concat(anomalies[best:best+1], anomalies[:best], anomalies[best+1:])
 }
 
 // evident returns the op at which an anomaly shows, or histories.Never if that takes the whole run.
@@ -77,7 +101,8 @@ func evident(a checker.Anomaly) int {
 }
 
 // events returns one or two sentences about the anomaly and what led to it.
-func (s *scene) events(t template) (told []string) {
+func (s *scene) events(t template) []Sentence {
+	var told []string
 	traced := s.family.leadUp != nil && len(s.ops) > 0
 	if traced {
 		told = appendSome(nil, s.family.violation(s))
@@ -90,18 +115,28 @@ func (s *scene) events(t template) (told []string) {
 		told = []string{capital(s.reason())}
 	}
 	if traced && s.Kind != "no-recovery" && s.Kind != "node-panic" {
-		if leadUp := s.family.leadUp(s); leadUp != "" {
+		if leadUp := s.family.leadUp(s); leadUp != nil {
 			s.traced = true
 			if len(told) == 2 {
 				told[0] += "; " + strings.ToLower(told[1][:1]) + told[1][1:]
 			}
-			return []string{told[0], leadUp}
+			return append(sentences(told[0]), leadUp...)
 		}
 	}
 	if retold {
 		told = appendSome(told, s.witnesses(told[0]))
 	}
-	return told
+	return sentences(told...)
+}
+
+// sentences returns a sentence for each text that is not empty.
+func sentences(texts ...string) (all []Sentence) {
+	for _, text := range texts {
+		if text != "" {
+			all = append(all, Sentence{Text: text + "."})
+		}
+	}
+	return all
 }
 
 func appendSome(sentences []string, s string) []string {

@@ -101,7 +101,7 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 		a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0"}
 		d.ScanArgs(t, "kind", &a.Kind)
 		d.MaybeScanArgs(t, "ops", &a.Ops)
-		return strings.Join(Explain(r, []checker.Anomaly{a}), "\n")
+		return lines(Explain(r, []checker.Anomaly{a}))
 	}
 	if d.HasArg("rough") {
 		r.Simulated, r.Conditions = true, store.Conditions{Mean: time.Millisecond, Loss: 0.01, Skew: time.Second}
@@ -116,7 +116,18 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 	if len(result.Anomalies) == 0 {
 		t.Errorf("%s: no anomaly to explain: %s", d.Pos, result.Verdict)
 	}
-	return strings.Join(Explain(r, result.Anomalies), "\n")
+	return lines(Explain(r, result.Anomalies))
+}
+
+func lines(sentences []Sentence) string {
+	var b strings.Builder
+	for _, s := range sentences {
+		fmt.Fprintln(&b, s.Text)
+		for _, step := range s.Steps {
+			fmt.Fprintf(&b, "%8s  %s\n", step.Time, step.Text)
+		}
+	}
+	return b.String()
 }
 
 // TestGoldenHistories explains every anomaly of the checkers' examples. It then gives each another
@@ -170,7 +181,7 @@ func TestGoldenHistories(t *testing.T) {
 func wellFormed(t *testing.T, file string, h histories.History, anomalies []checker.Anomaly) string {
 	t.Helper()
 	sentences := Explain(Run{History: h, Foreign: true}, anomalies)
-	told := strings.Join(sentences, "\n")
+	told := lines(sentences)
 	if len(sentences) < 2 || len(sentences) > 5 || strings.Contains(told, "%!") || len(told) > 3000 {
 		t.Errorf("%s: %+v: want two to five short sentences, got\n%s", file, anomalies[0], told)
 	}

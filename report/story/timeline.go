@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
 )
 
-const eventsMax = 12 // events in a lead-up
+const eventsMax = 24 // events in a lead-up
 
 // timeline collects the events that led to an anomaly.
 type timeline struct {
@@ -91,30 +90,41 @@ func (t *timeline) addLeaders() {
 	}
 }
 
-// addRestarts notes the restarts of nodes that had acted before, or take part in the anomaly.
-func (t *timeline) addRestarts() {
-	acted := map[string]int{}
-	for _, e := range slices.Backward(t.events) {
-		acted[e.who[0]] = e.op
+// addOutages notes the crashes and restarts since the first event, of the nodes that act or take
+// part in the anomaly. Of a node's outages before the anomaly's first op, it notes the last.
+func (t *timeline) addOutages() {
+	start, nodes := t.start(), slices.Clone(t.nodes)
+	for _, e := range t.events {
+		nodes = append(nodes, e.who...)
 	}
 	for _, o := range t.downtimes() {
-		if slices.ContainsFunc(t.events, func(e event) bool { return e.op == o.restart }) {
+		if o.restart < start || t.crashed(o.node, o.restart, t.first) || !slices.Contains(nodes, o.node) {
 			continue
 		}
-		if first, ok := acted[o.node]; t.back(o.restart) && (ok && first < o.crash || t.involves(o.crash) && t.events[0].op < o.crash) {
+		t.add(o.crash, "%s", t.crash(o))
+		if t.back(o.restart) {
 			t.add(o.restart, "restarted")
 		}
 	}
 }
 
-func (t *timeline) sort() {
-	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Compare(a.op, b.op) })
+// crash returns what happened to a node in a crash, and to its disk if that is recorded.
+func (c *cluster) crash(o outage) string {
+	if next := o.crash + 1; next < c.h.Len() && c.record(next) == "lost-writes" {
+		return fmt.Sprintf("lost power, and with it %s of %s unsynced disk writes", c.field(next, "lost"), c.field(next, "unsynced"))
+	}
+	return cmp.Or(crashVerbs[o.Kind], "crashed")
+}
+
+// crashed reports whether a node crashed between the ops i and j.
+func (c *cluster) crashed(node string, i, j int) bool {
+	return slices.ContainsFunc(c.outages, func(o outage) bool { return o.node == node && i < o.crash && o.crash < j })
 }
 
 // merged returns the events, with one for each series of equal ones.
 func (t *timeline) merged() (all []event) {
 	for _, e := range t.events {
-		if n := len(all) - 1; n >= 0 && all[n].what == e.what && !e.vital && !all[n].vital {
+		if n := len(all) - 1; n >= 0 && all[n].what == e.what && !e.vital && !all[n].vital && t.roleAt(e.who[0], e.op) == t.roleAt(e.who[0], all[n].op) {
 			all[n].who, all[n].until = append(all[n].who, e.who...), e.until
 		} else {
 			all = append(all, e)
@@ -146,48 +156,31 @@ func excerpt(all []event) []event {
 	return kept
 }
 
-// sentence returns the events in the order of time, followed by the remarks. It returns "" for
-// fewer than two events.
-func (t *timeline) sentence(about string, remarks ...string) string {
+// sentence returns one sentence with the events in the order of time, followed by the remarks that
+// are not empty. It returns nil for fewer than two events.
+func (t *timeline) sentence(about string, remarks ...string) []Sentence {
 	if len(t.events) == 0 {
-		return ""
+		return nil
 	}
-	t.sort()
-	t.addRestarts()
-	t.sort()
+	t.addOutages()
+	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Compare(a.op, b.op) })
 	all := t.merged()
 	if len(all) < 2 {
-		return ""
+		return nil
 	}
 	if len(all) > eventsMax {
 		about, all = fmt.Sprintf("%s (%d of %d events)", about, eventsMax, len(all)), excerpt(all)
 	}
-	return strings.TrimSpace("Step by step "+strings.TrimSpace(about)) + ": " + strings.Join(append(t.clauses(all), remarks...), "; ")
-}
-
-// object matches a verb and the request that it is about.
-var object = regexp.MustCompile(`^(?:sent|delivered|stored|logged|applied|acknowledged) (“[^”]*”)`)
-
-// clauses returns a clause for each series of events of the same nodes in the same role.
-func (t *timeline) clauses(events []event) (all []string) {
-	var last event
-	for _, e := range events {
-		what := e.what
-		if m, before := object.FindStringSubmatch(what), object.FindStringSubmatch(last.what); m != nil && before != nil && m[1] == before[1] {
-			what = strings.Replace(what, m[1], "it", 1)
-		}
-		same := slices.Equal(sorted(e.who), sorted(last.who))
-		if same && e.what == last.what {
-			what += " again"
-		}
-		if who := t.who(e); same && !strings.Contains(who, "(") {
-			all[len(all)-1] += ", then " + what + " " + t.when(e)
-		} else {
-			all = append(all, who+" "+what+" "+t.when(e))
-		}
-		last = e
+	var steps []Step
+	for _, e := range all {
+		steps = append(steps, Step{t.time(e.op), t.who(e) + " " + t.what(e)})
 	}
-	return all
+	for _, r := range remarks {
+		if r != "" {
+			steps = append(steps, Step{Text: r})
+		}
+	}
+	return []Sentence{{strings.TrimSpace("Step by step "+strings.TrimSpace(about)) + ":", steps}}
 }
 
 func (t *timeline) who(e event) string {
@@ -201,13 +194,16 @@ func (t *timeline) who(e event) string {
 	return t.names(sorted(e.who), e.op)
 }
 
-func (t *timeline) when(e event) string {
-	when := t.at(e.op)
+func (t *timeline) what(e event) string {
+	what, nodes := e.what, len(sorted(e.who))
+	if rest, ok := strings.CutPrefix(what, "was "); ok && nodes > 1 {
+		what = "were " + rest
+	}
+	if len(e.who) > nodes {
+		what += fmt.Sprintf(" %d times", len(e.who))
+	}
 	if t.time(e.op) != t.time(e.until) {
-		when = "between " + t.time(e.op) + " and " + t.time(e.until)
+		what += ", the last " + t.at(e.until)
 	}
-	if len(e.who) > len(sorted(e.who)) {
-		return fmt.Sprintf("%d times %s", len(e.who), when)
-	}
-	return when
+	return what
 }
