@@ -43,6 +43,8 @@ func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
 	fs.StringVar(&f.system.image, "image", "", "image of all nodes")
 	fs.StringVar(&f.m.Writeback, "writeback", "", "unsynced writes that survive a power loss: "+join(system.Writebacks)+" (default none)")
 	complete(cmd, "writeback", texts(system.Writebacks)...)
+	fs.Lookup("nemesis").DefValue = "those of kill,partition,pause,power,stop that the guarantees cover"
+	fs.Lookup("timeout").Usage = "time after which a client gives up an operation (default: the system's own)"
 	for _, name := range []string{"bug", "swarm", "service-time", "sync-time", "world"} {
 		fs.Lookup(name).Hidden = true
 	}

@@ -197,6 +197,9 @@ func (f *trialFlags) manifest(cmd *cobra.Command, t targets.Target, place run.Pl
 	if err != nil {
 		return m, fmt.Errorf("--nemesis: %w", err)
 	}
+	if t.System != nil && open("nemesis") { // with all kinds at once, three nodes rarely have a quorum
+		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return k != nemesis.Partition && !halts(k) })
+	}
 	m.Nemesis = texts(kinds)
 	if !cmd.Flags().Changed("budget") && f.schedule == "" {
 		m, f.note, err = fitToCluster(m, f.nemesis != "all" && !open("nemesis"))

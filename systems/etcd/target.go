@@ -2,16 +2,14 @@
 package etcd
 
 import (
-	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
 )
 
-var faults = slices.DeleteFunc(slices.Clone(targets.Misfortunes), func(k nemesis.Kind) bool { return k == nemesis.Clock })
+var faults = targets.SystemFaults
 
 // Target is a cluster of etcd. The defaults of its flags are the strongest setting.
 var Target = targets.Target{
