@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/docker/docker/api/types/container"
 
@@ -55,9 +54,8 @@ func (m *foreign) traits() traits {
 	n := m.node
 	return traits{
 		port: n.Port, names: n.Names(), stopSignal: cmp.Or(n.StopSignal, "SIGTERM"),
-		grace:    cmp.Or(time.Duration(n.Grace), system.DefaultGrace),
-		recovery: cmp.Or(time.Duration(n.Boot), system.DefaultBoot),
-		mute:     !n.Alive.Speaks(), apart: cmp.Or(n.Alive.Port, n.Port) != n.Port,
+		grace: n.GraceTime(), recovery: n.BootTime(),
+		mute: !n.Alive.Speaks(), apart: cmp.Or(n.Alive.Port, n.Port) != n.Port,
 	}
 }
 
@@ -101,10 +99,10 @@ func (m *foreign) crashKind(_, code int, planned string) string {
 	switch {
 	case planned != "":
 		return planned
-	case code == killed || code == terminated:
-		return histories.CrashExternal
 	case m.node.Restart:
 		return histories.CrashSupervised
+	case code == killed || code == terminated:
+		return histories.CrashExternal
 	}
 	return fmt.Sprintf("exit %d", code)
 }

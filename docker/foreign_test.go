@@ -48,7 +48,7 @@ func TestForeign(t *testing.T) {
 	}
 
 	t.Run("faults", func(t *testing.T) {
-		d := start(t, cluster(t, func(n *system.Node) { n.Boot = 4000 * ms }))
+		d := start(t, cluster(t, func(n *system.Node) { n.Boot, n.Data = 4000*ms, []string{"/data/"} }))
 		for _, k := range targets.SystemFaults {
 			if !slices.ContainsFunc(oneOfEach, func(f nemesis.Fault) bool { return f.Kind == k }) {
 				t.Errorf("no fault of kind %s is tried", k)

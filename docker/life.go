@@ -95,20 +95,20 @@ func (m *member) recordExit(life, code int) {
 	planned, exited := m.exitCause, m.exited
 	m.mu.Unlock()
 	kind := m.guest.crashKind(life, code, planned)
-	m.mu.Lock()
-	m.state = down
-	if planned == "" && kind != histories.CrashSupervised {
-		m.state = broken
-	}
-	m.mu.Unlock()
-	m.w.setRole(m.name, histories.Role{})
 	if kind != planned {
 		if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
 			kind = histories.CrashOOM
 		}
 		m.w.log.Warn("a node ended by itself", zap.String("node", m.name), zap.Int("life", life), zap.Int("code", code), zap.String("kind", kind))
 	}
+	m.mu.Lock() // so that no restart is recorded before the crash
+	m.state = down
+	if planned == "" && kind != histories.CrashSupervised {
+		m.state = broken
+	}
+	m.w.setRole(m.name, histories.Role{})
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)
+	m.mu.Unlock()
 	close(exited)
 	switch kind {
 	case histories.CrashSupervised:

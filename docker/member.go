@@ -118,7 +118,7 @@ func (m *member) call(ctx context.Context, method, path string, body []byte, tim
 // not happen, the run ends with an error.
 func (m *member) healthy(ctx context.Context) error {
 	pause := 5 * time.Millisecond
-	idle := 0 // consecutive queries that found no running process
+	idle, life := 0, m.currentLife() // consecutive queries that found this process not running
 	for look := time.Now().Add(5 * time.Second); ; {
 		err := m.guest.alive(ctx, time.Second)
 		if err == nil {
@@ -126,8 +126,8 @@ func (m *member) healthy(ctx context.Context) error {
 		}
 		if m.now() == running && time.Now().After(look) {
 			look = time.Now().Add(watchEvery)
-			if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err != nil || c.State.Running {
-				idle = 0
+			if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err != nil || c.State.Running || life != m.currentLife() {
+				idle, life = 0, m.currentLife()
 			} else if idle++; idle == 2 {
 				err := m.w.adviseDoctor(m.errorf("the docker engine at %s confirmed the start of the node's container, but the container is %s", m.w.info.Host, c.State.Status))
 				m.w.fail(err)

@@ -53,18 +53,21 @@ func Resolve(ctx context.Context, s system.System, say func(string)) (system.Sys
 // adopt completes n with the settings of its image.
 func adopt(n *system.Node, i image.InspectResponse) error {
 	n.Image.ID = i.ID
+	dirs := n.Data
 	var ports []uint16
 	if c := i.Config; c != nil {
 		n.StopSignal = cmp.Or(n.StopSignal, c.StopSignal)
-		for _, dir := range slices.Sorted(maps.Keys(c.Volumes)) {
-			if dir = path.Join("/", dir); !slices.Contains(n.Data, dir) && !slices.Contains(n.Scratch, dir) {
-				n.Data = append(slices.Clip(n.Data), dir)
-			}
-		}
+		dirs = slices.Concat(dirs, slices.Sorted(maps.Keys(c.Volumes)))
 		for _, exposed := range slices.Sorted(maps.Keys(c.ExposedPorts)) {
 			if p := nat.Port(exposed); p.Proto() == "tcp" {
 				ports = append(ports, uint16(p.Int()))
 			}
+		}
+	}
+	n.Data = nil
+	for _, dir := range dirs {
+		if dir = path.Join("/", dir); !slices.Contains(n.Data, dir) && !slices.Contains(n.Scratch, dir) {
+			n.Data = append(n.Data, dir)
 		}
 	}
 	switch {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -29,6 +30,8 @@ func (tr *Trial) declare() error {
 		return fmt.Errorf("%s has no client: name a program with --client", t.Name)
 	case s.Client != nil && w.Requests == nil:
 		return fmt.Errorf("the workload %s of %s does not describe its requests, so no client program can serve it", w.Name, t.Name)
+	case tr.Manifest.Clients < len(serving) && t.Route == nil:
+		return fmt.Errorf("--clients %d leaves nodes of %s untested: want %d or more, one for each node", tr.Manifest.Clients, t.Name, len(serving))
 	case w.Final == nil || len(w.Final(tr.params, serving[0])) == 0:
 		return fmt.Errorf("the workload %s of %s has no final operation for %s: set Final", w.Name, t.Name, serving[0])
 	}
@@ -72,3 +75,14 @@ func (tr *Trial) serving() []string {
 
 // First returns the operation that must succeed before the run of a system begins.
 func (tr *Trial) First() histories.Op { return tr.Workload.Final(tr.params, tr.serving()[0])[0].Op }
+
+// SlowestRestart returns the longest time that a node of the trial's system may take to end and to
+// start again. It is 0 for torture's own nodes.
+func (tr *Trial) SlowestRestart() (d time.Duration) {
+	if tr.System != nil {
+		for _, n := range tr.System.Nodes {
+			d = max(d, n.GraceTime()+n.BootTime())
+		}
+	}
+	return d
+}

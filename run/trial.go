@@ -250,7 +250,7 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start
 	// Twice the limits of the phases, and time for slow cures.
-	p.Deadline = 2*limit.Add(2*m.Recovery+40*m.Timeout) + histories.Time(2*time.Minute)
+	p.Deadline = 2*limit.Add(2*m.Recovery+40*m.Timeout) + histories.Time(2*time.Minute+6*tr.SlowestRestart())
 	return p
 }
 

@@ -76,6 +76,12 @@ const (
 	DefaultBoot  = 30 * time.Second
 )
 
+// GraceTime returns Grace or its default.
+func (n Node) GraceTime() time.Duration { return cmp.Or(time.Duration(n.Grace), DefaultGrace) }
+
+// BootTime returns Boot or its default.
+func (n Node) BootTime() time.Duration { return cmp.Or(time.Duration(n.Boot), DefaultBoot) }
+
 // Dependency is a node that must have started before another one starts.
 type Dependency struct {
 	Node  string `json:"node"`

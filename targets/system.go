@@ -44,7 +44,8 @@ func OfSystem(s system.System) Target {
 	const perKey, reads = 100, 0.1
 	eventual := Set(reads).judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Settles: true}) })
 	eventual.Name, eventual.Doc = EventualSet, "like set, but reads may be stale until the cluster has recovered"
-	offer(Registers(perKey).withReaders(len(s.Serving())), "linearizable per key")
+	// Registers stay: failed operations would retire them during an outage, with its lost writes.
+	offer(Registers(0).withReaders(len(s.Serving())), "linearizable per key")
 	offer(CAS(perKey).withReaders(len(s.Serving())), "linearizable per key")
 	offer(Set(reads), "every read has all acknowledged elements")
 	offer(eventual, "no acknowledged element is lost")

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
@@ -17,7 +19,8 @@ import (
 // crash {"kind"}. The kind of a crash is one of
 //
 //	kill, power, stop  a fault ended the node
-//	supervised         the node may end by itself, and is restarted
+//	supervised         the node may end by itself, and is restarted; it must not
+//	                   keep ending in the final phase
 //	panic              the node panicked
 //	external, oom      something outside the run ended the node: the verdict is Unknown
 //	other kinds        the node crashed for an unknown reason
@@ -58,10 +61,40 @@ func Panics() checker.Checker {
 				}
 			}
 		}
+		if crashes > 0 {
+			crashLoops(f, h)
+		}
 		f.Stats["crashes"] = crashes
 		f.Undecided(foreign)
 		return f.Result()
 	})
+}
+
+// loopMin is the number of ends in a row that make a crash loop.
+const loopMin = 3
+
+// crashLoops reports the supervised nodes that keep ending in the final phase, and serve no
+// operation afterwards.
+func crashLoops(f *checker.Findings, h histories.History) {
+	ends := map[string][]int{}
+	for i := checker.EndingOf(h).From; i < h.Len(); i++ {
+		switch p := h.Process(i); {
+		case p.Client() && h.Type(i) == histories.OK:
+			delete(ends, h.Node(i))
+		case !p.Client() && supervised(h, i):
+			ends[p.String()] = append(ends[p.String()], i)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(ends)) {
+		if ops := ends[node]; len(ops) >= loopMin {
+			f.Addf("unplanned-crash", ops[:loopMin], "op %d: %s crashed without a fault: %d times in a row in the final phase", ops[0], node, len(ops))
+		}
+	}
+}
+
+// supervised reports whether op i is a crash after which the node is restarted by its own policy.
+func supervised(h histories.History, i int) bool {
+	return h.F(i) == histories.CrashRecord && string(scan.Field(h.Value(i), "kind")) == `"`+histories.CrashSupervised+`"`
 }
 
 func declarePanics() checker.Declaration {

@@ -33,3 +33,24 @@ func TestPanics(t *testing.T) {
 		t.Errorf("%q and %v crashes, want %q", got, r.Stats["crashes"], want)
 	}
 }
+
+func TestCrashLoop(t *testing.T) {
+	crash := histories.Op{Process: histories.Named("n1"), Type: histories.Info, F: histories.CrashRecord, Value: []byte(`{"kind":"supervised"}`)}
+	ask := histories.Op{Type: histories.Invoke, F: "read", Node: "n1", Final: true}
+	ok, fail := ask, ask
+	ok.Type, fail.Type = histories.OK, histories.Fail
+	for i, c := range []struct {
+		ops               []histories.Op
+		loop, unrecovered bool
+	}{
+		{[]histories.Op{crash, crash, crash, ask, fail}, false, true},
+		{[]histories.Op{ask, fail, crash, crash, crash}, true, true},
+		{[]histories.Op{ask, fail, crash, crash, crash, ask, ok}, false, false},
+	} {
+		h := inTurn(t, c.ops...)
+		loop, unrecovered := Panics().Check(t.Context(), h).Anomalies, Recovery(RecoveryOptions{}).Check(t.Context(), h).Anomalies
+		if (len(loop) > 0) != c.loop || (len(unrecovered) > 0) != c.unrecovered {
+			t.Errorf("case %d: %v, %v", i, loop, unrecovered)
+		}
+	}
+}

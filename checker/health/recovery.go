@@ -132,7 +132,7 @@ func (r *recovery) read() {
 				}
 			}
 		case f == histories.CrashRecord:
-			r.down[p.String()] = true
+			r.down[p.String()] = !supervised(r.h, i)
 		case f == histories.RestartRecord:
 			delete(r.down, p.String())
 		}

@@ -31,17 +31,17 @@ const (
 	ScheduleName = "schedule.jsonl"
 	ReportName   = "report.html"
 	LogName      = "torture.log"
-	SystemName = "system.json"
-	ClientName = "client"
+	SystemName   = "system.json"
+	ClientName   = "client"
 	nodesName    = "nodes"
 )
 
 // Names of files in the folder of a node, within a run's directory.
 const (
-	RecordsName = "records.jsonl"
-	NodeLogName = "log"
+	RecordsName   = "records.jsonl"
+	NodeLogName   = "log"
 	ClientLogName = "client.log"
-	DiskName = "disk.tar.zst"
+	DiskName      = "disk.tar.zst"
 )
 
 // Path returns the path of the file called name in the run's directory d.
@@ -63,9 +63,10 @@ func (d Dir) Save(name string, v any) error {
 	return d.SaveFile(name, append(b, '\n'))
 }
 
-// Load decodes the JSON in the file called name into v.
-func (d Dir) Load(name string, l Limits, v any) error {
-	b, err := d.readDocument(name, l.record())
+// Load decodes the JSON in the file called name into v. The file may have RecordMax bytes,
+// since a declaration contains the files of all nodes.
+func (d Dir) Load(name string, v any) error {
+	b, err := d.readDocument(name, RecordMax)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package conduct
 import (
 	"encoding/json"
 	"slices"
+	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -80,9 +81,9 @@ func chancesIn(h histories.History, nodes []string, led bool) (c chances) {
 			continue
 		}
 		f := s.fault
-		all := len(f.Targets) == len(nodes)
+		all := len(f.Targets) == len(nodes) && ledger.TakesDown(f.Kind) && readBack(h, s)
 		c.crash = c.crash || f.Kind == nemesis.Kill || f.Kind == nemesis.Power
-		c.allDown = c.allDown || all && ledger.TakesDown(f.Kind)
+		c.allDown = c.allDown || all
 		c.allPowerless = c.allPowerless || all && f.Kind == nemesis.Power
 		for _, n := range nodes {
 			reached := slices.DeleteFunc(slices.Clone(nodes), func(peer string) bool { return f.ActsOn(n, peer) || f.ActsOn(peer, n) })
@@ -96,6 +97,26 @@ func chancesIn(h histories.History, nodes []string, led bool) (c chances) {
 		}
 	}
 	return c
+}
+
+// readBack reports whether a write of the last second before the outage s was read after it,
+// before another write replaced it.
+func readBack(h histories.History, s span) bool {
+	recent := map[int]bool{} // by key
+	for i := range h.Len() {
+		if !h.Process(i).Client() || h.Type(i) != histories.OK || h.Time(i) < h.Time(s.Inject).Add(-time.Second) {
+			continue
+		}
+		switch key, read := h.KeyID(i), gen.ReadOnly(h.At(i)); {
+		case i < s.InForce:
+			recent[key] = recent[key] || !read
+		case read && recent[key]:
+			return true
+		case h.F(i) == "write":
+			delete(recent, key)
+		}
+	}
+	return false
 }
 
 // unhaltedUntil returns the index at which the partition s ends, or at which another fault

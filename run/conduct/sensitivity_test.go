@@ -59,7 +59,9 @@ func TestChances(t *testing.T) {
 		"+pause -pause +cut write:n2:x read:n1:x -cut": {cutOff: true, staleRead: true},
 		"+bridge write:n2:x read:n1:x -bridge":         {},
 		"+power -power":                                {crash: true},
-		"+stop -stop":                                  {allDown: true},
+		"write:n1:x +stop -stop read:n1:y":             {},
+		"write:n1:x +stop -stop write:n1:x read:n1:x":  {},
+		"write:n1:x +stop -stop read:n1:x":             {allDown: true},
 	} {
 		if got := chancesIn(told(t, words), []string{"n1", "n2", "n3"}, strings.HasPrefix(words, "leads")); got != want {
 			t.Errorf("%s: %+v, want %+v", words, got, want)

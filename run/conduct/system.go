@@ -66,7 +66,7 @@ func (c *Conductor) target(dir string, m store.Manifest) (targets.Target, error)
 		return c.Targets.Named(m.Target)
 	}
 	var s system.System
-	if err := store.Dir(dir).Load(store.SystemName, c.Limits, &s); err != nil {
+	if err := store.Dir(dir).Load(store.SystemName, &s); err != nil {
 		return targets.Target{}, fmt.Errorf("read the declaration of the system: %w", err)
 	}
 	if p := s.Client; p != nil && !isDir(p.Dir) {
