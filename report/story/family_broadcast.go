@@ -101,7 +101,7 @@ func (s *scene) outOfTurn(odd, other int) string {
 		return "; " + n + " had taken over after that delivery, and gave the place away again"
 	case !r.leads() && own && !elsewhere:
 		return "; it was " + n + "'s own message, which no sequencer had delivered yet"
-	case !r.leads() && elsewhere && !had:
+	case !r.leads() && elsewhere && !had && other < odd:
 		return "; " + n + " had skipped that message"
 	}
 	return ""

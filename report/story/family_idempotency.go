@@ -131,7 +131,7 @@ func (t *timeline) betweenEffects() string {
 	case len(retries) > 0 && len(later) == 0:
 		return "so the retry that " + t.node(retries[0]) + " sent was not recognized as the same request"
 	case len(later) == 0 && len(find("transfer", histories.Invoke, -1, first)) > 1:
-		return "so the requests were in progress at the same time, and the claim of one on the key did not stop the other"
+		return "both requests were in progress at the same time"
 	case slices.ContainsFunc(find("transfer", histories.Info, -1, t.last), on):
 		return "so " + server + " left the request unanswered, and the key then passed as new although the transfer had been applied"
 	case answered && len(again) > 0 && !on(again[0]):

@@ -191,7 +191,7 @@ func (t *mergeTrace) accepted(i int, v version) {
 	}
 	switch p := t.previous; {
 	case v.stamped() && t.stamps[bare(v.TS[0])] != "":
-		notes = append(notes, fmt.Sprintf("timestamp from %s equal to that of %s, a tie that the greater node name should win", bare(v.TS[1]), t.stamps[bare(v.TS[0])]))
+		notes = append(notes, fmt.Sprintf("timestamp from %s equal to that of %s, so the greater node name decides", bare(v.TS[1]), t.stamps[bare(v.TS[0])]))
 	case v.stamped():
 		t.backward = t.backward || decode[int64](v.TS[0]) < decode[int64](p.TS[0])
 		notes = append(notes, fmt.Sprintf("timestamp %s from %s", bare(v.TS[0]), bare(v.TS[1])))

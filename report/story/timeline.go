@@ -200,7 +200,7 @@ func (t *timeline) what(e event) string {
 		what = "were " + rest
 	}
 	if len(e.who) > nodes {
-		what += fmt.Sprintf(" %d times", len(e.who))
+		what += fmt.Sprintf(" (%d times)", len(e.who))
 	}
 	if t.time(e.op) != t.time(e.until) {
 		what += ", the last " + t.at(e.until)
