@@ -46,6 +46,10 @@ type Plan struct {
 	// Swarm means that a seed has drawn Kinds from more kinds. Parts of Aim may then apply
 	// to none of them.
 	Swarm bool
+	// Separate keeps partitions apart from faults that halt nodes, in the first two thirds of
+	// TimeLimit. The budget of a small cluster otherwise has them strike the same node, which
+	// then cannot misbehave while it is cut off. It suits runs that are too costly to repeat often.
+	Separate bool
 }
 
 // Processes returns the processes that inject and cure the plan's faults, one for each
@@ -146,7 +150,7 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
-	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps}
+	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate}
 	s := &schedule{rules: rules}
 	for _, k := range p.sorted() {
 		rules.terms = append(rules.terms, p.terms(k, rules.budget))

@@ -51,6 +51,7 @@ type rules struct {
 	budget     Budget
 	containers bool
 	minOps     int
+	separate   bool
 	terms      [][]term // for each kind: the aims from which it draws its victims
 	brief      [][]term // the same for its brief restarts
 }
@@ -269,6 +270,10 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 	queue := false
 	for _, i := range due {
 		l := s.states[i]
+		if s.separated(ctx, l.kind, sc) {
+			queue = true
+			continue
+		}
 		if l.victim != "" {
 			if f, ok := s.dueFollowUp(l, sc); ok {
 				return inject(i, f, false)
@@ -291,6 +296,13 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		}
 	}
 	return nil, nil, noVictims
+}
+
+// separated reports whether a fault of kind k must wait because of Plan.Separate.
+func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
+	return s.rules.separate && ctx.Time < s.rules.start.Add(s.rules.limit/3*2) && slices.ContainsFunc(sc.inForce, func(f Fault) bool {
+		return k == Partition && f.Kind.halting() || k.halting() && f.Kind == Partition
+	})
 }
 
 // terms returns the aims of the kind of fault with index i, in the order in which its

@@ -105,7 +105,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	errs = append(errs, err)
 	aim, err := nemesis.ParseAim(m.Aim, cluster)
 	errs = append(errs, err)
-	tr.faults = nemesis.Plan{Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit, Containers: !place.Exact, MinOps: tr.minOps(), Swarm: m.Swarm}
+	tr.faults = nemesis.Plan{Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit, Containers: !place.Exact, MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil}
 	if script == nil && errors.Join(errs...) == nil {
 		errs = append(errs, tr.faults.Validate())
 	}
