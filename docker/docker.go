@@ -94,7 +94,7 @@ type World struct {
 	byName   map[string]*member
 
 	upTimeout time.Duration // limits the start of the cluster
-	slack time.Duration // further time for injections and cures, for nodes that are slow to end or start
+	slack     time.Duration // further time for injections and cures, for nodes that are slow to end or start
 
 	waited   bool           // whether Wait was called before; only Wait uses this and lastWait
 	lastWait histories.Time // time of the last call of recordStall

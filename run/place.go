@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/sim"
-	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 // Place is a kind of world, with the defaults of runs in it.

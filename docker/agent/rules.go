@@ -36,8 +36,8 @@ type kernelRules struct {
 	version uint64
 	in, out *queue // nil until needed
 
-	counting bool // the rules in force count dropped packets
-	earlier map[string]int64 // packets that earlier rules have dropped, by sender
+	counting bool             // the rules in force count dropped packets
+	earlier  map[string]int64 // packets that earlier rules have dropped, by sender
 }
 
 // apply replaces the rules in force by r. The packet filter changes in one transaction,
