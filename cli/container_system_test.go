@@ -61,8 +61,8 @@ func (s strangers) compose(t *testing.T, defect string, faults ...string) []stri
 	var schedule strings.Builder
 	for i, f := range faults {
 		kind := strings.Split(f, `"`)[1]
-		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"inject","value":{"id":"f%d","kind":%s}}`+"\n", 4*i+1, kind, i, f)
-		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"cure","value":{"id":"f%d","kind":%[2]q}}`+"\n", 4*i+4, kind, i)
+		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"inject","value":{"id":"f%d","kind":%s}}`+"\n", 6*i+1, kind, i, f)
+		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"cure","value":{"id":"f%d","kind":%[2]q}}`+"\n", 6*i+5, kind, i)
 	}
 	file := write(t, "compose.yaml", fmt.Sprintf(`name: raft # like a target, which must not matter
 services:
@@ -73,7 +73,7 @@ services:
     stop_grace_period: 1s
     x-torture: {alive: {send: '{"do":"ping"}', want: pong}}
 `, s.image, defect))
-	return []string{"--compose", file, "--schedule", write(t, "faults.jsonl", schedule.String()), "--time-limit", fmt.Sprintf("%ds", 4*len(faults)+1), "--json"}
+	return []string{"--compose", file, "--schedule", write(t, "faults.jsonl", schedule.String()), "--time-limit", fmt.Sprintf("%ds", 6*len(faults)), "--json"}
 }
 
 // skipIfLate skips a test whose run has no verdict because the machine was overloaded.

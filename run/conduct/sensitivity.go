@@ -90,9 +90,9 @@ func chancesIn(h histories.History, nodes []string, led bool) (c chances) {
 			if f.Kind != nemesis.Partition || len(reached) > len(nodes)/2 {
 				continue
 			}
-			end := unhaltedUntil(spans, s, n)
-			if c.cutOff = c.cutOff || end > s.InForce; !led || leads(h, n, s.Inject) {
-				c.readCut(h, s, end, n)
+			from, to := unhalted(spans, s, n)
+			if c.cutOff = c.cutOff || from < to; !led || leads(h, n, s.Inject) && (from == s.InForce || leads(h, n, from)) {
+				c.readCut(h, s, from, to, n)
 			}
 		}
 	}
@@ -119,17 +119,21 @@ func readBack(h histories.History, s span) bool {
 	return false
 }
 
-// unhaltedUntil returns the index at which the partition s ends, or at which another fault
-// keeps node from answering during s.
-func unhaltedUntil(spans []span, s span, node string) int {
-	end := s.Cure
+// unhalted returns the first range of indices during the partition s in which no other fault
+// keeps node from answering. spans are in the order of injection.
+func unhalted(spans []span, s span, node string) (from, to int) {
+	from, to = s.InForce, s.Cure
 	for _, o := range spans {
 		k := o.fault.Kind
-		if (ledger.TakesDown(k) || k == nemesis.Pause || k == nemesis.Client) && slices.Contains(o.fault.Targets, node) && (o.Over < 0 || o.Over > s.Inject) {
-			end = min(end, o.Inject)
+		switch {
+		case !ledger.TakesDown(k) && k != nemesis.Pause && k != nemesis.Client, !slices.Contains(o.fault.Targets, node):
+		case o.Inject > from || o.Over < 0:
+			to = min(to, o.Inject)
+		default:
+			from = max(from, o.Over)
 		}
 	}
-	return end
+	return from, to
 }
 
 // leads reports whether node was last seen as a leader before the op with index i.
@@ -143,11 +147,11 @@ func leads(h histories.History, node string, i int) bool {
 	return false
 }
 
-// readCut notes the chances that clients gave node while the partition s cut it off, up to the
-// op with index end.
-func (c *chances) readCut(h histories.History, s span, end int, node string) {
+// readCut notes the chances that clients gave node while the partition s cut it off, in a range
+// of indices.
+func (c *chances) readCut(h histories.History, s span, from, to int, node string) {
 	writtenThere, askedHere := map[int]bool{}, map[int]bool{} // by key
-	for i := s.InForce; i < end; i++ {
+	for i := from; i < to; i++ {
 		if !h.Process(i).Client() {
 			continue
 		}

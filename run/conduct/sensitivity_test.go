@@ -56,7 +56,7 @@ func TestChances(t *testing.T) {
 		"leads:n1 +cut write:n2:x read:n1:x -cut":      {cutOff: true, staleRead: true},
 		"leads:n2 +cut write:n2:x read:n1:x -cut":      {cutOff: true},
 		"+pause +cut write:n2:x read:n1:x -cut -pause": {},
-		"+pause -pause +cut write:n2:x read:n1:x -cut": {cutOff: true, staleRead: true},
+		"+pause +cut -pause write:n2:x read:n1:x -cut": {cutOff: true, staleRead: true},
 		"+bridge write:n2:x read:n1:x -bridge":         {},
 		"+power -power":                                {crash: true},
 		"write:n1:x +stop -stop read:n1:y":             {},
