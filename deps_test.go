@@ -50,6 +50,7 @@ var rules = []rule{
 	{dir: "histories/edn", may: []string{"histories", "node"}, not: []string{"histories/store"}, why: "a codec makes ops of a text, wherever that lies; it takes from node when values are equal"},
 	{dir: "histories/jsonl", may: []string{"histories"}, not: []string{"histories/store"}, why: "a codec makes ops of a text, wherever that lies"},
 	{dir: "histories", may: []string{"node", "histories/internal", "histories"}, not: []string{"histories/store", "histories/edn", "histories/jsonl"}, why: "every part of torture, and every tool beside it, reads histories; it takes from node when values are equal"},
+	{dir: "generators/synth", may: []string{"histories", "generators/synth"}, not: []string{"histories/store"}, why: "its histories test the checkers, so it shares no code with them"},
 	{dir: "generators", may: []string{"histories"}, why: "a generator plans operations, and knows neither worlds nor checkers"},
 	{dir: "checker/all", may: []string{"checker"}, why: "it is a list"},
 	{dir: "checker/pattern", alone: true, may: []string{"checker"}, why: "it is a list"},
@@ -75,7 +76,7 @@ var rules = []rule{
 }
 
 // subjects are the packages of checkers.
-var subjects = []string{"checker/all", "checker/linear", "checker/txn", "checker/object", "checker/pattern", "checker/health"}
+var subjects = []string{"checker/all", "checker/linear", "checker/txn", "checker/object", "checker/classic", "checker/kafka", "checker/pattern", "checker/health"}
 
 // A loan is a module of others that only the packages under a directory may import,
 // and of it only some packages; tests are free.

@@ -68,6 +68,12 @@ type Anomaly struct {
 	// linearizable, a part of the combined checker register. Part is empty if the
 	// Result's own checker found the anomaly.
 	Part string `json:"part,omitempty"`
+	// Steps explain a cycle or another chain of reasoning, one sentence for each dependency.
+	// They name operations as Why does.
+	Steps []string `json:"steps,omitempty"`
+	// Excerpt is a short history that has this anomaly by itself. A checker sets it if the
+	// calls of Ops, cut out unchanged, would not show the anomaly, or would show others too.
+	Excerpt []histories.Op `json:"-"`
 }
 
 // Result is a verdict with its reasons. The same history always has the same Result.
@@ -86,6 +92,10 @@ type Result struct {
 	// properties that the checker judged, such as "message storms"
 	Checked   []string `json:"checked,omitempty"`
 	Unchecked []string `json:"unchecked,omitempty"` // related properties that the checker did not judge
+	// Not are the weakest consistency models that the anomalies rule out, permitted ones
+	// included. AlsoNot are the stronger models. Only checkers of transactions set them.
+	Not     []string `json:"not,omitempty"`
+	AlsoNot []string `json:"also-not,omitempty"`
 	// Parts are the results of the single checkers, if the function All combined several
 	// into one. Their anomalies, files and lists of properties are only in the combined
 	// Result.

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/classic"
 	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/checker/kafka"
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/checker/pattern"
@@ -16,7 +18,8 @@ import (
 
 // Checkers returns the declarations of all checkers.
 func Checkers() checker.Registry {
-	return slices.Concat(linear.Declarations(), txn.Declarations(), object.Declarations(), pattern.Declarations(), health.Declarations())
+	return slices.Concat(linear.Declarations(), txn.Declarations(), object.Declarations(), classic.Declarations(), kafka.Declarations(),
+		pattern.Declarations(), health.Declarations())
 }
 
 // Help returns the help text of the command torture check: the checkers in known with

@@ -124,14 +124,15 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// testdata/golden.txt is what is told of each golden history: the verdict, what
-// was counted, and the anomalies with the ops that show them.
+// The files in testdata/golden have the result of each golden history: the verdict, the
+// counts, and the anomalies with their ops. A file has the histories whose names begin
+// with its name.
 func TestGoldenTranscripts(t *testing.T) {
 	untold := map[string]golden{}
 	for _, g := range goldens(t) {
 		untold[g.Example] = g
 	}
-	datadriven.RunTest(t, "testdata/golden.txt", func(t *testing.T, d *datadriven.TestData) string {
+	tell := func(t *testing.T, d *datadriven.TestData) string {
 		g, ok := untold[d.Cmd]
 		if !ok {
 			t.Fatalf("%s: no golden history %s, or it was told before", d.Pos, d.Cmd)
@@ -152,11 +153,16 @@ func TestGoldenTranscripts(t *testing.T) {
 		}
 		for _, a := range r.Anomalies {
 			out += fmt.Sprintf("\n%s %v %s", a.Kind, a.Ops, a.Why)
+			for _, step := range a.Steps {
+				out += "\n  " + step
+			}
 		}
 		return out + "\n"
-	})
+	}
+	datadriven.Walk(t, "testdata/golden", func(t *testing.T, path string) { datadriven.RunTest(t, path, tell) })
 	for _, name := range slices.Sorted(maps.Keys(untold)) {
-		t.Errorf("testdata/golden.txt does not tell of %s: add the lines %s and ----, and run the test with -rewrite", name, name)
+		prefix, _, _ := strings.Cut(name, "-")
+		t.Errorf("testdata/golden/%s.txt lacks %s: add the lines %s and ----, and run the test with -rewrite", prefix, name, name)
 	}
 }
 
