@@ -28,7 +28,7 @@ func BenchmarkRegisterEngines(b *testing.B) {
 			b.Fatal(err)
 		}
 		engines := map[string]func() bool{
-			"chains":    func() bool { w, fits := m.fast(parts[0]); return fits && w == nil },
+			"chains":    func() bool { d, fits := m.fast(parts[0]); return fits && d.found == nil },
 			"search":    func() bool { return newSearch(m, parts[0], 1<<30).run(b.Context()).stuck < 0 },
 			"porcupine": func() bool { ok, decided := depthFirst(b.Context(), m, parts[0], 1<<30); return ok && decided },
 		}

@@ -121,7 +121,8 @@ func TestChainsAgreeWithSearchOnLongHistories(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, part := range parts {
-			w, fits := m.fast(part)
+			d, fits := m.fast(part)
+			w := d.found
 			if !fits {
 				t.Fatalf("values are not unique%s", checkertest.Show(h))
 			}

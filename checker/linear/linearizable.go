@@ -88,7 +88,7 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 				if o.noInit {
 					j.found.why += suggestInit(ctx, m, parts[i], o.Budget)
 				}
-				a := checker.Anomaly{Kind: j.found.kind(), Key: scan.Name(keys[i]), Why: scan.Object(keys[i]) + j.found.why, File: "linearizability.html"}
+				a := checker.Anomaly{Kind: j.found.kind(), Key: scan.Name(keys[i]), Why: scan.Object(keys[i]) + j.found.why, Steps: j.found.steps, File: "linearizability.html"}
 				if a.Key != "" {
 					a.File = "linearizability-" + fileName(a.Key) + ".html"
 				}
@@ -284,8 +284,8 @@ func withStaleReads[C any](part []span[C]) []span[C] {
 // respects real time.
 func order[S comparable, C any](ctx context.Context, m Model[S, C], part []span[C], budget int) judgement[C] {
 	if m.fast != nil {
-		if w, fits := m.fast(part); fits {
-			return judgement[C]{part: part, found: w, decided: true, fast: true}
+		if d, fits := m.fast(part); fits {
+			return judgement[C]{part: part, found: d.found, decided: true, fast: true}
 		}
 	}
 	part = m.useful(part)

@@ -102,7 +102,8 @@ func TestLinearizableAgreesWithDefinition(t *testing.T) {
 			if !want {
 				invalid++
 			}
-			if w, fits := m.fast(part); fits {
+			if d, fits := m.fast(part); fits {
+				w := d.found
 				shaped++
 				if (w == nil) != want {
 					t.Errorf("chains: %+v, by definition %v%s", w, want, checkertest.Show(h))
@@ -593,7 +594,7 @@ func parseRegister(t testing.TB, text string) (ops []histories.Op) {
 // A model that panics does so in another goroutine.
 func TestPanickingModelIsUnknown(t *testing.T) {
 	m := Register(RegisterOptions{})
-	m.fast = func([]span[RegisterCall]) (*witness, bool) { panic("boom") }
+	m.fast = func([]span[RegisterCall]) (decision, bool) { panic("boom") }
 	h := checkertest.History(t, parseRegister(t, "0w1 0!"))
 	r := checker.Safe("s", Linearizable(m, Options{})).Check(t.Context(), h)
 	if r.Verdict != checker.Unknown || !strings.Contains(r.Why, "boom") {

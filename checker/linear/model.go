@@ -44,6 +44,18 @@ type Model[S comparable, C any] struct {
 	// DescribeState returns a text for a state.
 	DescribeState func(s S) string
 
+	// Size returns the number of bytes that a state occupies. The search charges them to its
+	// budget. If Size is nil, a state that is a string has its length, and any other is small.
+	Size func(s S) int
+
+	// Equal reports whether two states are the same. If it is nil, the search compares and
+	// hashes states as a map does with its keys. A model whose states are pointers needs it.
+	Equal func(a, b S) bool
+
+	// Hash returns a number that is the same for states that are Equal. If it is nil, the
+	// search compares a state with all others that the same calls lead to.
+	Hash func(s S) uint64
+
 	// withInit returns the model with another initial state, given as JSON.
 	withInit func(init json.RawMessage) (Model[S, C], error)
 
@@ -59,9 +71,42 @@ type Model[S comparable, C any] struct {
 	// update is looked for.
 	repeats func(part []span[C]) []repeat
 
+	// values says which values calls write and find. If it is nil, the checker does not look
+	// for values that nobody wrote.
+	values *values[C]
+
 	// fast decides with a polynomial algorithm whether the given calls are linearizable.
-	// It returns nil if they are. fits is false if the algorithm does not apply to them.
-	fast func(part []span[C]) (w *witness, fits bool)
+	// fits is false if the algorithm does not apply to them; then the search decides. Every
+	// value that a call of known outcome finds has a writer, if the model has values.
+	//
+	// The calls are in the order of their invocations, with one exception. To tell a stale
+	// read from other violations, fast is asked again with the begin of reads moved to -1.
+	fast func(part []span[C]) (d decision, fits bool)
+}
+
+// values describes a model in which a call can only find a value that the object initially
+// held, or that some call wrote. Values are JSON text.
+//
+// The checker uses it in two ways. Before any algorithm runs, it reports a value that nobody
+// wrote, or only a failed call. And it adds the writers of values to the witness of a search.
+type values[C any] struct {
+	// initial are the values that need no writer, including the answer for "empty".
+	initial []string
+	// finds appends the values that c returned or required. It is asked about calls of known
+	// outcome only.
+	finds func(to []string, c C) []string
+	// writes appends the values that c writes if it takes effect. It is also asked about
+	// failed calls, if Decode accepts them.
+	writes func(to []string, c C) []string
+}
+
+// decision is the answer of an algorithm for the calls on one object: a linearization, or
+// the proof that there is none.
+type decision struct {
+	// order has indices of calls, in the order in which they took effect. It has every call of
+	// known outcome, and any of the others. It is ignored if found is not nil.
+	order []int32
+	found *witness
 }
 
 // never is the end of a call of unknown outcome.
@@ -99,11 +144,13 @@ func (s span[C]) op() int {
 	return s.end
 }
 
-// witness proves that the calls on an object are not linearizable.
+// witness proves that the calls on an object are not linearizable. Its calls alone are not
+// linearizable either, for the same reason: it has the writers of the values that they found.
 type witness struct {
-	spans []int  // calls that prove it, as indices of all calls on the object
-	why   string // one sentence about these calls
-	stale bool   // the calls are linearizable if reads may return older values
+	spans []int    // calls that prove it, as indices of all calls on the object
+	why   string   // one sentence about these calls
+	steps []string // one sentence for each step of the proof; optional
+	stale bool     // the calls are linearizable if reads may return older values; set by judge
 }
 
 // kind returns the kind of anomaly: stale-read or nonlinearizable.

@@ -81,7 +81,10 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 		DescribeState: func(s string) string { return s },
 		unobserved:    unobservedUpdates,
 		repeats:       func(part []span[RegisterCall]) []repeat { return repeatedWrites(part, initial) },
-		fast:          func(part []span[RegisterCall]) (*witness, bool) { return decideByChains(part, initial) },
+		fast: func(part []span[RegisterCall]) (decision, bool) {
+			w, fits := decideByChains(part, initial)
+			return decision{found: w}, fits
+		},
 	}
 	if o.Mismatch != "" {
 		m.Observes = func(c histories.Call) bool {
