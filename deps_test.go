@@ -43,13 +43,17 @@ type rule struct {
 	world bool // it may use the network, files and the time of day
 }
 
+// leaf is the package that reads and writes JSON text. Every package may import it.
+const leaf = "internal/jsontext"
+
 var rules = []rule{
+	{dir: leaf, why: "it is the one package of ours that node imports"},
 	{dir: "node/nodetest", may: []string{"node"}, why: "tests of any node use it, a stranger's too"},
 	{dir: "node", why: "worlds, hosts and targets all import it: it is the contract between them"},
 	{dir: "histories/store", may: []string{"histories"}, why: "a run on disk is what it is whatever made it", world: true},
-	{dir: "histories/edn", may: []string{"histories", "node"}, not: []string{"histories/store"}, why: "a codec makes ops of a text, wherever that lies; it takes from node when values are equal"},
+	{dir: "histories/edn", may: []string{"histories"}, not: []string{"histories/store"}, why: "a codec makes ops of a text, wherever that lies"},
 	{dir: "histories/jsonl", may: []string{"histories"}, not: []string{"histories/store"}, why: "a codec makes ops of a text, wherever that lies"},
-	{dir: "histories", may: []string{"node", "histories/internal", "histories"}, not: []string{"histories/store", "histories/edn", "histories/jsonl"}, why: "every part of torture, and every tool beside it, reads histories; it takes from node when values are equal"},
+	{dir: "histories", may: []string{"histories"}, not: []string{"histories/store", "histories/edn", "histories/jsonl"}, why: "every part of torture, and every tool beside it, reads histories"},
 	{dir: "generators/synth", may: []string{"histories", "generators/synth"}, not: []string{"histories/store"}, why: "its histories test the checkers, so it shares no code with them"},
 	{dir: "generators", may: []string{"histories"}, why: "a generator plans operations, and knows neither worlds nor checkers"},
 	{dir: "checker/all", may: []string{"checker"}, why: "it is a list"},
@@ -129,6 +133,7 @@ func wrongImports(path string, imports []string) (wrong []string) {
 			if first, _, _ := strings.Cut(imp, "/"); !r.world && (first == "net" || first == "os" || first == "syscall") {
 				wrong = append(wrong, fmt.Sprintf("%s imports %s: what it does must follow from its arguments alone, or a run cannot be repeated", path, imp))
 			}
+		case of == leaf:
 		case of == root:
 			wrong = append(wrong, fmt.Sprintf("%s imports the module's root, and may not: that is for others", path))
 		case slices.ContainsFunc(r.not, fits), !slices.Contains(r.may, "…") && !slices.ContainsFunc(r.may, fits):
@@ -243,10 +248,14 @@ func TestRules(t *testing.T) {
 		{"node", "encoding/json", false},
 		{"node", module + "histories", true},
 		{"node", "os", true},
+		{"node", module + leaf, false},
+		{"node", module + "internal/short", true},
+		{leaf, module + "node", true},
+		{leaf, "os", true},
 		{"node/nodetest", module + "node", false},
 		{"node/nodetest", module + "targets", true},
 		{"histories", "os", true},
-		{"histories", module + "node", false},
+		{"histories", module + "node", true},
 		{"histories", module + "histories/store", true},
 		{"histories/edn", module + "histories", false},
 		{"histories/edn", module + "histories/store", true},

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Builder collects ops into a History. The zero Builder is ready to use. It is not safe for
@@ -61,7 +60,7 @@ func (m *Malformed) Error() string {
 func (b *Builder) Add(op Op) error {
 	r := row{
 		time: op.Time, process: op.Process, typ: op.Type, final: op.Final, lamport: op.Lamport,
-		value: scan.NotNull(op.Value), key: scan.NotNull(op.Key),
+		value: jsontext.NotNull(op.Value), key: jsontext.NotNull(op.Key),
 		f: b.intern(op.F), node: b.intern(op.Node), err: b.intern(op.Error),
 	}
 	if len(op.Ext) > 0 {
@@ -69,7 +68,7 @@ func (b *Builder) Add(op Op) error {
 			op.Index = b.c.len()
 			return &Malformed{Op: op, Why: fmt.Sprintf("additional field %q: this name is reserved", name)}
 		}
-		b.scratch = scan.AppendMembers(b.scratch[:0], op.Ext)
+		b.scratch = jsontext.AppendMembers(b.scratch[:0], op.Ext)
 		r.ext = b.scratch
 	}
 	return b.push(&r)
@@ -162,15 +161,15 @@ func (b *Builder) push(r *row) error {
 // text. It is not used for records, the events that nodes report. These are never
 // compared as a whole.
 func (r *row) canon() error {
-	value, err := node.Canon(r.value)
+	value, err := jsontext.Canon(r.value)
 	if err != nil {
 		return fmt.Errorf("value %.80s: %w", r.value, err)
 	}
-	key, err := node.Canon(r.key)
+	key, err := jsontext.Canon(r.key)
 	if err != nil {
 		return fmt.Errorf("key %.80s: %w", r.key, err)
 	}
-	r.value, r.key = scan.NotNull(value), scan.NotNull(key)
+	r.value, r.key = jsontext.NotNull(value), jsontext.NotNull(key)
 	return nil
 }
 
@@ -214,7 +213,7 @@ func (b *Builder) op(r *row) Op {
 	return Op{
 		Index: b.c.len(), Time: r.time, Process: r.process, Type: r.typ, F: b.string(r.f),
 		Value: bytes.Clone(r.value), Key: bytes.Clone(r.key), Node: b.string(r.node), Final: r.final,
-		Error: b.string(r.err), Lamport: r.lamport, Ext: scan.Members(bytes.Clone(r.ext)),
+		Error: b.string(r.err), Lamport: r.lamport, Ext: jsontext.MemberMap(bytes.Clone(r.ext)),
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"sync/atomic"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // History is the list of a run's ops, in the order of their indices. It is immutable and
@@ -29,7 +29,7 @@ func (h History) At(i int) Op {
 	return Op{
 		Index: i, Time: h.Time(i), Process: h.Process(i), Type: h.Type(i), F: h.F(i), Value: h.Value(i),
 		Key: h.Key(i), Node: h.Node(i), Final: h.Final(i), Error: h.Error(i), Lamport: h.Lamport(i),
-		Ext: scan.Members(h.c.bytes(h.c.ext.at(h.c.row(i)))),
+		Ext: jsontext.MemberMap(h.c.bytes(h.c.ext.at(h.c.row(i)))),
 	}
 }
 
@@ -98,7 +98,7 @@ func (h History) Clock(i int) Time {
 // Ext returns the additional field called name of op i as JSON, or nil. Additional fields
 // are those without a field in Op.
 func (h History) Ext(i int, name string) json.RawMessage {
-	return scan.Member(h.c.bytes(h.c.ext.at(h.c.row(i))), name)
+	return jsontext.Member(h.c.bytes(h.c.ext.at(h.c.row(i))), name)
 }
 
 // Pair returns the index of the other op of a call: of the completion if op i is an

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Interval is a fault in a history, from its injection to its cure. Inject, InForce, Cure
@@ -26,11 +26,11 @@ type Interval struct {
 // Verified reports whether evidence, the value of a completed injection or cure, has the
 // member "verified": true.
 func Verified(evidence json.RawMessage) bool {
-	if evidence = bytes.TrimSpace(evidence); !scan.Valid(evidence) || evidence[0] != '{' {
+	if evidence = bytes.TrimSpace(evidence); !jsontext.Valid(evidence) || evidence[0] != '{' {
 		return false
 	}
-	members := evidence[scan.SkipSpace(evidence, 1) : len(evidence)-1]
-	return string(scan.Member(members, "verified")) == "true"
+	members := evidence[jsontext.SkipSpace(evidence, 1) : len(evidence)-1]
+	return string(jsontext.Member(members, "verified")) == "true"
 }
 
 // Intervals returns the faults of h in the order of their injection.

@@ -1,6 +1,9 @@
 package histories
 
-import "github.com/torture-harness/torture/histories/internal/scan"
+import (
+	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
 
 // The files of Jepsen's tools differ from an Op in two ways:
 //
@@ -25,7 +28,7 @@ func (op Op) ForJepsen() (t Type, keyed bool) {
 	if !op.Process.Client() {
 		return Info, false
 	}
-	return op.Type, scan.NotNull(op.Key) != nil
+	return op.Type, jsontext.NotNull(op.Key) != nil
 }
 
 // AppendForJepsen appends op as JSON for Jepsen's tools, with the changes that ForJepsen

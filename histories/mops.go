@@ -1,6 +1,6 @@
 package histories
 
-import "github.com/torture-harness/torture/histories/internal/scan"
+import "github.com/torture-harness/torture/internal/jsontext"
 
 // MopKind is the kind of a micro-operation.
 type MopKind uint8
@@ -32,9 +32,9 @@ func (h History) AppendMops(mops []Mop, i int) (_ []Mop, ok bool) {
 		return mops, false
 	}
 	ok = true
-	scan.EachElement(value, func(text []byte) {
+	jsontext.Elements(value, func(text []byte) {
 		name, key, value, n := microOp(text)
-		m := Mop{Key: key, Value: scan.NotNull(value)}
+		m := Mop{Key: key, Value: jsontext.NotNull(value)}
 		switch {
 		case string(name) == `"r"` && (n == 2 || n == 3):
 			if m.List = len(value) > 0 && value[0] == '['; m.List {

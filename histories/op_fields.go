@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // field stores one field of an op in the record. id identifies the field, and raw is its
@@ -97,7 +98,7 @@ func (p *parser) parseTime(raw []byte) error {
 
 func (p *parser) readTime(raw []byte) error {
 	if p.durations && raw[0] == '"' {
-		d, err := time.ParseDuration(string(scan.Unquote(raw)))
+		d, err := time.ParseDuration(string(jsontext.Unquote(raw)))
 		if err != nil {
 			return scan.BadField("time", `got %.40s, want a duration such as "1.5s", or a number of nanoseconds`, raw)
 		}
@@ -130,7 +131,7 @@ func (p *parser) readTime(raw []byte) error {
 
 func (p *parser) parseProcess(raw []byte) error {
 	if raw[0] == '"' {
-		q, err := parseProcess(scan.Unquote(raw))
+		q, err := parseProcess(jsontext.Unquote(raw))
 		if err != nil {
 			return &scan.FieldError{Field: "process", Err: err}
 		}
@@ -169,7 +170,7 @@ func parseType(to *Type, name string, raw []byte) error {
 // JSON text.
 func (p *parser) parseError(raw []byte) {
 	if p.err = raw; raw[0] == '"' {
-		p.err = scan.Unquote(raw)
+		p.err = jsontext.Unquote(raw)
 	}
 }
 
@@ -191,7 +192,7 @@ func parseString(to *[]byte, name string, raw []byte) error {
 	if raw[0] != '"' {
 		return scan.BadField(name, "got %.40s, want a string", raw)
 	}
-	*to = scan.Unquote(raw)
+	*to = jsontext.Unquote(raw)
 	return nil
 }
 
@@ -208,22 +209,9 @@ var errNotInt = errors.New("want a whole number")
 
 // parseInt parses a JSON number without fraction and exponent.
 func parseInt(raw []byte) (int64, error) {
-	if len(raw) > 18 {
-		return strconv.ParseInt(string(raw), 10, 64)
-	}
-	digits, minus := raw, raw[0] == '-'
-	if minus {
-		digits = raw[1:]
-	}
-	var n int64
-	for _, c := range digits {
-		if c < '0' || c > '9' {
-			return 0, errNotInt
-		}
-		n = n*10 + int64(c-'0')
-	}
-	if minus {
-		n = -n
+	n, ok := jsontext.PlainInteger(raw)
+	if !ok {
+		return 0, errNotInt
 	}
 	return n, nil
 }

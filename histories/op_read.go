@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // record is a parsed op of a file. Its slices share memory with the line and the parser:
@@ -65,42 +66,42 @@ type parser struct {
 type extMember struct{ name, value []byte }
 
 // parse parses the JSON object in line into p.record. If line ends within the object, the
-// error is scan.ErrCut.
+// error is jsontext.ErrCut.
 func (p *parser) parse(line []byte) error {
 	p.record, p.seen, p.more = record{}, 0, p.more[:0]
-	i := scan.SkipSpace(line, 0)
+	i := jsontext.SkipSpace(line, 0)
 	if i >= len(line) || line[i] != '{' {
-		return scan.Wrong(line, i, "an op: { … }")
+		return jsontext.Wrong(line, i, "an op: { … }")
 	}
 	more := true
-	for i, more = scan.SkipBrace(line, i); more; {
+	for i, more = jsontext.SkipBrace(line, i); more; {
 		which, from := usualField(line[i:])
 		var name []byte // set only if usualField does not recognise the field
 		if which != 0 {
-			from = scan.SkipSpace(line, i+from)
+			from = jsontext.SkipSpace(line, i+from)
 		} else {
-			nameEnd, at, err := scan.SkipName(line, i)
+			nameEnd, at, err := jsontext.SkipName(line, i)
 			if err != nil {
 				return err
 			}
-			name, from = scan.Unquote(line[i:nameEnd]), at
+			name, from = jsontext.Unquote(line[i:nameEnd]), at
 			which = fieldNamed(name)
 		}
-		end, err := scan.SkipValue(line, from, 0)
+		end, err := jsontext.SkipValue(line, from, 0)
 		if err == nil {
 			err = p.field(which, name, line[from:end])
-		} else if err != scan.ErrCut {
+		} else if err != jsontext.ErrCut {
 			err = &scan.FieldError{Field: which.name(name), Err: err}
 		}
 		if err != nil {
 			return err
 		}
-		if i, more, err = scan.SkipComma(line, end); err != nil {
+		if i, more, err = jsontext.SkipComma(line, end); err != nil {
 			return err
 		}
 	}
-	if i = scan.SkipSpace(line, i); i < len(line) {
-		return scan.Wrong(line, i, "the end of the line")
+	if i = jsontext.SkipSpace(line, i); i < len(line) {
+		return jsontext.Wrong(line, i, "the end of the line")
 	}
 	if p.has&(hasTypeMark|hasKeyMark) != 0 {
 		if err := p.unmark(); err != nil {
@@ -200,7 +201,7 @@ func (p *parser) sortExt() error {
 		if len(p.buf) > 0 {
 			p.buf = append(p.buf, ',')
 		}
-		p.buf = append(scan.AppendString(p.buf, string(m.name)), ':')
+		p.buf = append(jsontext.AppendString(p.buf, string(m.name)), ':')
 		p.buf = append(p.buf, m.value...)
 	}
 	if len(p.buf) > 0 {
@@ -230,11 +231,11 @@ func (r *record) require() error {
 // It returns advice for the user, or "" if the record is of no known kind.
 func notOp(ext []byte) string {
 	switch {
-	case scan.Member(ext, "history") != nil:
+	case jsontext.Member(ext, "history") != nil:
 		return "it is a test map of Jepsen, not an op. Pass Jepsen's history.edn, or save the value of :history as a file"
-	case scan.Member(ext, "nodes") != nil && scan.Member(ext, "name") != nil:
+	case jsontext.Member(ext, "nodes") != nil && jsontext.Member(ext, "name") != nil:
 		return "it is a test map of Jepsen, not an op. Pass the history.edn in the same folder"
-	case scan.Member(ext, "valid?") != nil:
+	case jsontext.Member(ext, "valid?") != nil:
 		return "it is a result of Jepsen's checkers, not an op. Pass the history.edn in the same folder"
 	}
 	return ""
@@ -245,7 +246,7 @@ func (r *record) op() Op {
 	return Op{
 		Index: int(r.index), Time: r.time, Process: r.process, Type: r.typ, F: string(r.f),
 		Value: bytes.Clone(r.value), Key: bytes.Clone(r.key), Node: string(r.node), Final: r.final,
-		Error: string(r.err), Lamport: r.lamport, Ext: scan.Members(bytes.Clone(r.ext)),
+		Error: string(r.err), Lamport: r.lamport, Ext: jsontext.MemberMap(bytes.Clone(r.ext)),
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // ownFields are the names that additional fields of an op (Op.Ext) cannot have. They are
@@ -46,28 +46,28 @@ func AppendJSON(dst []byte, op Op) []byte {
 // with a comma before it.
 func appendRest(dst []byte, op Op) []byte {
 	if op.F != "" {
-		dst = scan.AppendString(append(dst, `,"f":`...), op.F)
+		dst = jsontext.AppendString(append(dst, `,"f":`...), op.F)
 	}
-	if v := scan.NotNull(op.Value); v != nil {
-		dst = scan.AppendRaw(append(dst, `,"value":`...), v)
+	if v := jsontext.NotNull(op.Value); v != nil {
+		dst = jsontext.AppendRaw(append(dst, `,"value":`...), v)
 	}
-	if k := scan.NotNull(op.Key); k != nil {
-		dst = scan.AppendRaw(append(dst, `,"key":`...), k)
+	if k := jsontext.NotNull(op.Key); k != nil {
+		dst = jsontext.AppendRaw(append(dst, `,"key":`...), k)
 	}
 	if op.Node != "" {
-		dst = scan.AppendString(append(dst, `,"node":`...), op.Node)
+		dst = jsontext.AppendString(append(dst, `,"node":`...), op.Node)
 	}
 	if op.Final {
 		dst = append(dst, `,"final":true`...)
 	}
 	if op.Error != "" {
-		dst = scan.AppendString(append(dst, `,"error":`...), op.Error)
+		dst = jsontext.AppendString(append(dst, `,"error":`...), op.Error)
 	}
 	if op.Lamport != 0 {
 		dst = strconv.AppendUint(append(dst, `,"lamport":`...), op.Lamport, 10)
 	}
 	if len(op.Ext) > 0 {
-		dst = scan.AppendMembers(append(dst, ','), op.Ext)
+		dst = jsontext.AppendMembers(append(dst, ','), op.Ext)
 	}
 	return dst
 }
@@ -83,7 +83,7 @@ func appendProcess(dst []byte, p Process) []byte {
 	if !p.HasName() {
 		return strconv.AppendInt(dst, int64(p), 10)
 	}
-	return scan.AppendString(dst, p.String())
+	return jsontext.AppendString(dst, p.String())
 }
 
 // Validate returns an error if no file can hold op: its type is invalid, a value is not
@@ -92,10 +92,10 @@ func (op Op) Validate() error {
 	if op.Type < Invoke || op.Type > Info {
 		return fmt.Errorf("type %s: want invoke, ok, fail or info", op.Type)
 	}
-	if op.Value != nil && !scan.Valid(op.Value) {
+	if op.Value != nil && !jsontext.Valid(op.Value) {
 		return fmt.Errorf("value %.80q is not JSON", op.Value)
 	}
-	if op.Key != nil && !scan.Valid(op.Key) {
+	if op.Key != nil && !jsontext.Valid(op.Key) {
 		return fmt.Errorf("key %.80q is not JSON", op.Key)
 	}
 	if len(op.Ext) == 0 {
@@ -105,7 +105,7 @@ func (op Op) Validate() error {
 		return fmt.Errorf("additional field %q: this name is reserved", name)
 	}
 	for name, v := range op.Ext {
-		if v != nil && !scan.Valid(v) {
+		if v != nil && !jsontext.Valid(v) {
 			return fmt.Errorf("field %s: %.80q is not JSON", name, v)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // ReadOptions control how the ops of a file are interpreted.
@@ -95,13 +96,13 @@ const sampleRows = 1000
 
 // Op adds the op that begins in line n of the file. line holds the op as JSON on a single
 // line. If the op contradicts earlier ones, the error is a *Malformed. If line ends
-// within the op, the error is scan.ErrCut.
+// within the op, the error is jsontext.ErrCut.
 func (r *Reader) Op(n int, line []byte) error {
 	p := &r.p
 	if err := p.parse(line); err != nil {
 		return err
 	}
-	if !r.begun && p.has&(hasProcess|hasType) == 0 && scan.Member(p.ext, "example") != nil {
+	if !r.begun && p.has&(hasProcess|hasType) == 0 && jsontext.Member(p.ext, "example") != nil {
 		r.begun, r.info.Head = true, bytes.Clone(line)
 		return nil
 	}
@@ -210,7 +211,7 @@ func (r *record) splitTuple() error {
 	if !ok {
 		return scan.BadField("value", "got %.80s, want [key, value] for an independent object", r.value)
 	}
-	r.key, r.value = scan.NotNull(key), scan.NotNull(value)
+	r.key, r.value = jsontext.NotNull(key), jsontext.NotNull(value)
 	return nil
 }
 
@@ -220,16 +221,16 @@ func tuple(v []byte) (first, second []byte, ok bool) {
 	if v[0] != '[' {
 		return nil, nil, false
 	}
-	from := scan.SkipSpace(v, 1)
+	from := jsontext.SkipSpace(v, 1)
 	if v[from] == ']' {
 		return nil, nil, false
 	}
-	end, _ := scan.SkipValue(v, from, 0)
+	end, _ := jsontext.SkipValue(v, from, 0)
 	first = v[from:end]
-	if end = scan.SkipSpace(v, end); v[end] != ',' {
+	if end = jsontext.SkipSpace(v, end); v[end] != ',' {
 		return nil, nil, false
 	}
-	from = scan.SkipSpace(v, end+1)
-	end, _ = scan.SkipValue(v, from, 0)
-	return first, v[from:end], v[scan.SkipSpace(v, end)] == ']'
+	from = jsontext.SkipSpace(v, end+1)
+	end, _ = jsontext.SkipValue(v, from, 0)
+	return first, v[from:end], v[jsontext.SkipSpace(v, end)] == ']'
 }

@@ -5,8 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A transaction is an operation with f txn, whose value is a list of micro-operations:
@@ -46,11 +45,11 @@ func (r *Reader) transaction() {
 
 // isTransaction reports whether value is a list of at least one micro-operation.
 func isTransaction(value []byte) bool {
-	if len(value) < len(`[["r",0]]`) || value[0] != '[' || value[scan.SkipSpace(value, 1)] != '[' {
+	if len(value) < len(`[["r",0]]`) || value[0] != '[' || value[jsontext.SkipSpace(value, 1)] != '[' {
 		return false
 	}
 	all := true
-	scan.EachElement(value, func(mop []byte) {
+	jsontext.Elements(value, func(mop []byte) {
 		name, _, _, n := microOp(mop)
 		all = all && (n == 2 || n == 3) && (string(name) == `"r"` || string(name) == `"w"` || string(name) == `"append"`)
 	})
@@ -60,7 +59,7 @@ func isTransaction(value []byte) bool {
 // completeReads replaces each ["r", k] in the value by ["r", k, null].
 func (r *record) completeReads() {
 	short := false
-	scan.EachElement(r.value, func(mop []byte) {
+	jsontext.Elements(r.value, func(mop []byte) {
 		name, _, _, n := microOp(mop)
 		short = short || n == 2 && string(name) == `"r"`
 	})
@@ -68,7 +67,7 @@ func (r *record) completeReads() {
 		return
 	}
 	out := []byte{'['}
-	scan.EachElement(r.value, func(mop []byte) {
+	jsontext.Elements(r.value, func(mop []byte) {
 		if len(out) > 1 {
 			out = append(out, ',')
 		}
@@ -87,11 +86,11 @@ func AnswersAnother(invoked Op, value json.RawMessage) string {
 	if invoked.F != "txn" {
 		return ""
 	}
-	asked, err := node.Canon(invoked.Value) // in the form in which the node received it
+	asked, err := jsontext.Canon(invoked.Value) // in the form in which the node received it
 	if err != nil || !isTransaction(asked) {
 		return ""
 	}
-	answer, err := node.Canon(value)
+	answer, err := jsontext.Canon(value)
 	if err != nil || !isTransaction(answer) {
 		return fmt.Sprintf("%.200s, which is no transaction", value)
 	}
@@ -106,9 +105,9 @@ func contradicts(invoked, completed []byte) string {
 		return ""
 	}
 	var asked [][]byte
-	scan.EachElement(invoked, func(mop []byte) { asked = append(asked, mop) })
+	jsontext.Elements(invoked, func(mop []byte) { asked = append(asked, mop) })
 	why, i := "", 0
-	scan.EachElement(completed, func(mop []byte) {
+	jsontext.Elements(completed, func(mop []byte) {
 		if i < len(asked) && why == "" {
 			name, key, value, n := microOp(mop)
 			wantName, wantKey, wantValue, wantN := microOp(asked[i])
@@ -128,19 +127,6 @@ func contradicts(invoked, completed []byte) string {
 // microOp returns the first three elements of the micro-operation mop, and the number n
 // of all its elements.
 func microOp(mop []byte) (name, key, value []byte, n int) {
-	if mop[0] != '[' {
-		return nil, nil, nil, 0
-	}
-	scan.EachElement(mop, func(e []byte) {
-		switch n {
-		case 0:
-			name = e
-		case 1:
-			key = e
-		case 2:
-			value = e
-		}
-		n++
-	})
-	return name, key, value, n
+	part, n := jsontext.Parts(mop)
+	return part[0], part[1], part[2], n
 }

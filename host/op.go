@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -85,12 +86,12 @@ func reply(w http.ResponseWriter, a answer) {
 		b = append(b, `{"type":"ok","value":`...)
 		b = appendValue(b, a.value)
 		for _, name := range slices.Sorted(maps.Keys(a.ext)) {
-			b = appendString(append(b, ','), name)
+			b = jsontext.AppendString(append(b, ','), name)
 			b = appendValue(append(b, ':'), a.ext[name])
 		}
 	} else {
 		b = append(b, `{"type":"fail","error":`...)
-		b = appendString(b, a.err)
+		b = jsontext.AppendString(b, a.err)
 	}
 	b = append(b, `,"lamport":`...)
 	b = strconv.AppendUint(b, a.lamport, 10)

@@ -9,6 +9,8 @@ import (
 	"os"
 	"strconv"
 	"sync/atomic"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // records is the file of the node's records, one JSON object a line. It is never synced:
@@ -106,7 +108,7 @@ func (r *records) add(lamport uint64, f string, value json.RawMessage) {
 	b := append(r.buf, `{"lamport":`...)
 	b = strconv.AppendUint(b, lamport, 10)
 	b = append(b, `,"f":`...)
-	b = appendString(b, f)
+	b = jsontext.AppendString(b, f)
 	b = append(b, `,"value":`...)
 	b = appendValue(b, value)
 	r.buf = append(b, '}', '\n')
@@ -127,19 +129,6 @@ func (r *records) flush() error {
 }
 
 func (r *records) close(err error) error { return errors.Join(err, r.file.Close()) }
-
-// appendString appends s as JSON.
-func appendString(b []byte, s string) []byte {
-	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			quoted, _ := json.Marshal(s) // of a string: no error
-			return append(b, quoted...)
-		}
-	}
-	b = append(b, '"')
-	b = append(b, s...)
-	return append(b, '"')
-}
 
 // appendValue appends v as one line, without the line breaks that a client may have sent.
 func appendValue(b []byte, v json.RawMessage) []byte {

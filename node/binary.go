@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"unsafe"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Values without an AppendBinary are encoded field by field: integers as varints, strings
@@ -56,7 +58,7 @@ func formOf(t reflect.Type, within ...reflect.Type) form {
 	if t == reflect.TypeFor[json.RawMessage]() {
 		return bytesForm
 	}
-	if marshals(t) || slices.Contains(within, t) {
+	if jsontext.Marshals(t) || slices.Contains(within, t) {
 		return jsonForm(t)
 	}
 	within = append(slices.Clip(within), t)

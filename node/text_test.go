@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"testing"
 	"time"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A textWriter writes the same as encoding/json, or reports that it cannot.
@@ -53,7 +55,7 @@ func TestTextsAreJSON(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, ok := appendText(nil, c.v)
+		got, ok := jsontext.AppendValue(nil, c.v)
 		if ok != c.text || ok && string(got) != string(want) {
 			t.Errorf("%+v: %s, %t, want %s, %t", c.v, got, ok, want, c.text)
 		}

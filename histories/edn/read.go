@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Read reads ops in EDN. They are maps, with or without a tag, that follow one another or
@@ -29,7 +30,7 @@ func Read(in io.Reader, file string, max int, each func(line int, op []byte) err
 func ReadWhole(in io.Reader, file string, max int, each func(line int, op []byte) error) error {
 	cut, err := read(in, file, max, each)
 	if err == nil && cut > 0 {
-		err = scan.AtLine(file, cut, scan.ErrCut)
+		err = scan.AtLine(file, cut, jsontext.ErrCut)
 	}
 	return err
 }
@@ -65,9 +66,9 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 			continue
 		}
 		switch {
-		case err == scan.ErrCut && e.opFollows(at):
-			return 0, w.AtLine(file, at, fmt.Errorf("%w, although more records follow", scan.ErrCut))
-		case err == scan.ErrCut:
+		case err == jsontext.ErrCut && e.opFollows(at):
+			return 0, w.AtLine(file, at, fmt.Errorf("%w, although more records follow", jsontext.ErrCut))
+		case err == jsontext.ErrCut:
 			return w.LineOf(at), nil
 		case err != nil:
 			return 0, w.AtLine(file, e.i, w.InLine(err))
@@ -97,7 +98,7 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 // needsMore reports whether err may only mean that the rest of an op has not been read
 // yet. err must be an error at the current position in the text.
 func (e *text) needsMore(err error) bool {
-	return err == scan.ErrCut || e.atEnd || len(bytes.Trim(e.b[min(e.i, len(e.b)):], "\x00")) == 0
+	return err == jsontext.ErrCut || e.atEnd || len(bytes.Trim(e.b[min(e.i, len(e.b)):], "\x00")) == 0
 }
 
 // op appends the op at the current position, which begins with c, as a JSON object. It

@@ -11,8 +11,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // This file converts EDN (github.com/edn-format/edn) to JSON, one form at a time. It builds
@@ -49,7 +48,7 @@ type text struct {
 	nested   int  // number of sets and map keys around b[i] that count towards nestMax
 }
 
-func (e *text) wrong(want string) error { return scan.Wrong(e.b, e.i, want) }
+func (e *text) wrong(want string) error { return jsontext.Wrong(e.b, e.i, want) }
 
 // next skips white space, comments and discarded forms. It returns the first byte of the
 // next form (an EDN value), or 0 at the end of the text. depth is the level of nesting at
@@ -76,7 +75,7 @@ func (e *text) next(depth int) (byte, error) {
 			at := e.i
 			e.i += 2
 			if _, err := e.form(nil, depth+1); err != nil {
-				if err == scan.ErrCut {
+				if err == jsontext.ErrCut {
 					e.i = at // the incomplete form begins here
 				}
 				return 0, err
@@ -92,8 +91,8 @@ func (e *text) next(depth int) (byte, error) {
 // form appends the next form (an EDN value) to dst, as JSON. depth is the nesting depth
 // of the form: 1 for the value of an op's field.
 func (e *text) form(dst []byte, depth int) ([]byte, error) {
-	if depth > scan.DepthMax {
-		return dst, e.wrong(fmt.Sprintf("at most %d levels of nesting", scan.DepthMax))
+	if depth > jsontext.DepthMax {
+		return dst, e.wrong(fmt.Sprintf("at most %d levels of nesting", jsontext.DepthMax))
 	}
 	c, err := e.next(depth)
 	if err != nil {
@@ -101,16 +100,16 @@ func (e *text) form(dst []byte, depth int) ([]byte, error) {
 	}
 	switch c {
 	case 0:
-		return dst, scan.ErrCut
+		return dst, jsontext.ErrCut
 	case '"':
 		s, err := e.str()
 		if e.values && likeKeyword(s) {
 			s = ":" + s
 		}
-		return scan.AppendString(dst, s), err
+		return jsontext.AppendString(dst, s), err
 	case '\\':
 		s, err := e.char()
-		return scan.AppendString(dst, s), err
+		return jsontext.AppendString(dst, s), err
 	case ':':
 		k, err := e.keyword()
 		return e.appendKeyword(dst, k), err
@@ -149,7 +148,7 @@ func (e *text) seq(dst []byte, closing byte, depth int) ([]byte, error) {
 				return dst, err
 			}
 			if microOps[k] {
-				dst = scan.AppendString(dst, k)
+				dst = jsontext.AppendString(dst, k)
 			} else {
 				dst = e.appendKeyword(dst, k)
 			}
@@ -190,7 +189,7 @@ func (e *text) set(dst []byte, depth int) ([]byte, error) {
 		if err != nil {
 			return dst, err
 		}
-		if raw, err = node.Canon(raw); err != nil {
+		if raw, err = jsontext.Canon(raw); err != nil {
 			return dst, err
 		}
 		elements = append(elements, raw)
@@ -270,7 +269,7 @@ func (e *text) key(dst []byte, c byte, ns string, depth int) ([]byte, error) {
 	}
 	// The key becomes its EDN text. As JSON text, it would be quoted again for each map
 	// around it, and double in size each time.
-	return scan.AppendString(dst[:from], string(e.b[at:e.i])), nil
+	return jsontext.AppendString(dst[:from], string(e.b[at:e.i])), nil
 }
 
 // nestMax is the maximum nesting of sets, and of map keys that are not keywords, such as
@@ -292,14 +291,14 @@ func (e *text) unnest() { e.nested-- }
 func (e *text) dispatch(dst []byte, depth int) ([]byte, error) {
 	e.i++
 	if e.i >= len(e.b) {
-		return dst, scan.ErrCut
+		return dst, jsontext.ErrCut
 	}
 	switch e.b[e.i] {
 	case '{':
 		return e.set(dst, depth)
 	case '#':
 		e.i++
-		return scan.AppendString(dst, "##"+e.token()), nil
+		return jsontext.AppendString(dst, "##"+e.token()), nil
 	case ':':
 		ns, err := e.keyword()
 		if err != nil {
@@ -321,7 +320,7 @@ func (e *text) dispatch(dst []byte, depth int) ([]byte, error) {
 	if droppedTags[tag] {
 		return e.form(dst, depth+1)
 	}
-	dst = append(scan.AppendString(append(dst, '{'), "#"+tag), ':')
+	dst = append(jsontext.AppendString(append(dst, '{'), "#"+tag), ':')
 	dst, err := e.form(dst, depth+1)
 	return append(dst, '}'), err
 }
@@ -351,7 +350,7 @@ func (e *text) appendKeyword(dst []byte, k string) []byte {
 	if e.values {
 		k = ":" + k
 	}
-	return scan.AppendString(dst, k)
+	return jsontext.AppendString(dst, k)
 }
 
 // Words returns value, which was read from EDN, with keywords as plain words: ":kill"
@@ -364,15 +363,15 @@ func Words(value json.RawMessage) json.RawMessage {
 			i++
 			continue
 		}
-		end, err := scan.SkipValue(value, i, 0)
+		end, err := jsontext.SkipValue(value, i, 0)
 		if err != nil {
 			return value
 		}
-		s := string(scan.Unquote(value[i:end]))
+		s := string(jsontext.Unquote(value[i:end]))
 		if likeKeyword(s) {
 			s = s[1:]
 		}
-		out, i = scan.AppendString(out, s), end
+		out, i = jsontext.AppendString(out, s), end
 	}
 	return out
 }
@@ -428,7 +427,7 @@ func (e *text) atom(dst []byte) ([]byte, error) {
 		digits = t[1:]
 	}
 	if digits == "" || digits[0] < '0' || digits[0] > '9' {
-		return scan.AppendString(dst, t), nil
+		return jsontext.AppendString(dst, t), nil
 	}
 	n, ok := appendJSONNumber(dst, t)
 	if !ok {
@@ -463,14 +462,14 @@ func appendJSONNumber(dst []byte, t string) ([]byte, bool) {
 	case !ok:
 		return dst, false
 	case end < len(body) && body[end] == '/' && body == t:
-		if end+1 < len(body) && scan.SkipDigits([]byte(body), end+1) == len(body) {
-			return scan.AppendString(dst, body), true
+		if end+1 < len(body) && jsontext.SkipDigits([]byte(body), end+1) == len(body) {
+			return jsontext.AppendString(dst, body), true
 		}
 		return dst, false
 	case end == len(body)-1 && body[end] == '.':
 		return append(append(dst, body...), '0'), true
 	}
-	if end, err := scan.SkipNumber([]byte(body), 0); err != nil || end != len(body) {
+	if end, err := jsontext.SkipNumber([]byte(body), 0); err != nil || end != len(body) {
 		return dst, false
 	}
 	return append(dst, body...), true
@@ -487,7 +486,7 @@ func skipInt(s string) (end int, ok bool) {
 	if i < len(s) && s[i] == '-' {
 		i++
 	}
-	end = scan.SkipDigits([]byte(s), i)
+	end = jsontext.SkipDigits([]byte(s), i)
 	if end == i || s[i] == '0' && end > i+1 {
 		return end, false
 	}
@@ -513,14 +512,14 @@ func (e *text) str() (string, error) {
 			s = append(s, c)
 		}
 	}
-	return "", scan.ErrCut
+	return "", jsontext.ErrCut
 }
 
 // escape decodes the escape sequence whose backslash is before the current position, and
 // appends the character to s. It moves the position to the last byte of the sequence.
 func (e *text) escape(s []byte) ([]byte, error) {
 	if e.i >= len(e.b) {
-		return s, scan.ErrCut
+		return s, jsontext.ErrCut
 	}
 	switch c := e.b[e.i]; c {
 	case '"', '\\':
@@ -563,7 +562,7 @@ func (e *text) hex4() (r rune, err error) {
 	for range 4 {
 		e.i++
 		if e.i >= len(e.b) {
-			return 0, scan.ErrCut
+			return 0, jsontext.ErrCut
 		}
 		d := bytes.IndexByte([]byte("0123456789abcdef"), e.b[e.i]|0x20)
 		if d < 0 || d < 10 && (e.b[e.i] < '0' || e.b[e.i] > '9') {
@@ -586,7 +585,7 @@ func (e *text) char() (string, error) {
 	e.i++
 	_, size := utf8.DecodeRune(e.b[e.i:])
 	if size == 0 {
-		return "", scan.ErrCut
+		return "", jsontext.ErrCut
 	}
 	first := e.i
 	e.i += size

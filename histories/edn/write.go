@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Write writes h in EDN for Jepsen's tools, one op on each line. histories.Op.ForJepsen
@@ -26,7 +27,7 @@ func Write(w io.Writer, h histories.History) error {
 	return scan.WriteLines(w, h.Len(), func(dst []byte, i int) []byte { return appendOp(dst, h.At(i)) })
 }
 
-// appendOp appends op as an EDN map. Strings are written by scan.AppendString, since EDN
+// appendOp appends op as an EDN map. Strings are written by jsontext.AppendString, since EDN
 // has the same escapes as JSON.
 func appendOp(dst []byte, op histories.Op) []byte {
 	dst = fmt.Appendf(dst, "{:index %d, :time %d, :process ", op.Index, op.Time)
@@ -45,36 +46,36 @@ func appendOp(dst []byte, op histories.Op) []byte {
 	}
 	dst = append(dst, ", :value "...)
 	if keyed {
-		dst, _ = appendValue(append(dst, '['), op.Key, scan.SkipSpace(op.Key, 0), 0)
+		dst, _ = appendValue(append(dst, '['), op.Key, jsontext.SkipSpace(op.Key, 0), 0)
 		dst = append(dst, ' ')
 	}
-	switch v := scan.NotNull(op.Value); {
+	switch v := jsontext.NotNull(op.Value); {
 	case v == nil:
 		dst = append(dst, "nil"...)
 	case op.F == "txn" || op.F == "":
-		dst, _ = appendValue(dst, v, scan.SkipSpace(v, 0), txnLevel)
+		dst, _ = appendValue(dst, v, jsontext.SkipSpace(v, 0), txnLevel)
 	default:
-		dst, _ = appendValue(dst, v, scan.SkipSpace(v, 0), 0)
+		dst, _ = appendValue(dst, v, jsontext.SkipSpace(v, 0), 0)
 	}
 	if keyed {
 		dst = append(dst, "], :"+histories.KeyMark+" true"...)
-	} else if k := scan.NotNull(op.Key); k != nil {
-		dst, _ = appendValue(append(dst, ", :key "...), k, scan.SkipSpace(k, 0), 0)
+	} else if k := jsontext.NotNull(op.Key); k != nil {
+		dst, _ = appendValue(append(dst, ", :key "...), k, jsontext.SkipSpace(k, 0), 0)
 	}
 	if op.Node != "" {
-		dst = scan.AppendString(append(dst, ", :node "...), op.Node)
+		dst = jsontext.AppendString(append(dst, ", :node "...), op.Node)
 	}
 	if op.Final {
 		dst = append(dst, ", :final true"...)
 	}
 	if op.Error != "" {
-		dst = scan.AppendString(append(dst, ", :error "...), op.Error)
+		dst = jsontext.AppendString(append(dst, ", :error "...), op.Error)
 	}
 	if op.Lamport != 0 {
 		dst = appendNumber(append(dst, ", :lamport "...), strconv.AppendUint(nil, op.Lamport, 10))
 	}
 	if len(op.Ext) > 0 {
-		scan.EachMember(scan.AppendMembers(nil, op.Ext), func(name, value []byte) bool {
+		jsontext.EachMember(jsontext.AppendMembers(nil, op.Ext), func(name, value []byte) bool {
 			dst = append(appendName(append(dst, ", "...), string(name)), ' ')
 			dst, _ = appendValue(dst, value, 0, fieldLevel)
 			return true
@@ -91,15 +92,15 @@ func readsAsMicroOp(value []byte) bool {
 	if len(value) < 2 || value[0] != '[' {
 		return false
 	}
-	i := scan.SkipSpace(value, 1)
+	i := jsontext.SkipSpace(value, 1)
 	if value[i] != '"' {
 		return false
 	}
-	end, err := scan.SkipValue(value, i, 0)
+	end, err := jsontext.SkipValue(value, i, 0)
 	if err != nil {
 		return false
 	}
-	name, keyword := strings.CutPrefix(string(scan.Unquote(value[i:end])), ":")
+	name, keyword := strings.CutPrefix(string(jsontext.Unquote(value[i:end])), ":")
 	return keyword && microOps[name]
 }
 
@@ -125,7 +126,7 @@ func appendValue(dst, b []byte, i, level int) (_ []byte, after int) {
 	case '{':
 		return appendObject(dst, b, i, min(level, 0))
 	}
-	after, err := scan.SkipValue(b, i, 0)
+	after, err := jsontext.SkipValue(b, i, 0)
 	if err != nil {
 		panic(fmt.Sprintf("write %s as EDN: %v", b, err))
 	}
@@ -136,12 +137,12 @@ func appendValue(dst, b []byte, i, level int) (_ []byte, after int) {
 		dst = append(dst, v...)
 	case v[0] != '"':
 		dst = appendNumber(dst, v)
-	case level == nameLevel && microOps[string(scan.Unquote(v))]:
-		dst = appendName(dst, string(scan.Unquote(v)))
+	case level == nameLevel && microOps[string(jsontext.Unquote(v))]:
+		dst = appendName(dst, string(jsontext.Unquote(v)))
 	case level == fieldLevel:
-		dst = scan.AppendString(dst, string(scan.Unquote(v)))
+		dst = jsontext.AppendString(dst, string(jsontext.Unquote(v)))
 	default:
-		dst = appendWord(dst, string(scan.Unquote(v)))
+		dst = appendWord(dst, string(jsontext.Unquote(v)))
 	}
 	return dst, after
 }
@@ -150,10 +151,10 @@ func appendValue(dst, b []byte, i, level int) (_ []byte, after int) {
 // such as ":x", becomes the keyword again.
 func appendWord(dst []byte, s string) []byte {
 	if !likeKeyword(s) {
-		return scan.AppendString(dst, s)
+		return jsontext.AppendString(dst, s)
 	}
 	if s[1] == ':' {
-		return scan.AppendString(dst, s[1:])
+		return jsontext.AppendString(dst, s[1:])
 	}
 	return append(dst, s...)
 }
@@ -165,14 +166,14 @@ func appendArray(dst, b []byte, i, level int) (_ []byte, after int) {
 		level = min(level, 0)
 	}
 	dst = append(dst, '[')
-	for i = scan.SkipSpace(b, i+1); b[i] != ']'; {
+	for i = jsontext.SkipSpace(b, i+1); b[i] != ']'; {
 		dst, i = appendValue(dst, b, i, level)
 		if level == nameLevel {
 			level = 0 // only the first element is a name
 		}
-		if i = scan.SkipSpace(b, i); b[i] == ',' {
+		if i = jsontext.SkipSpace(b, i); b[i] == ',' {
 			dst = append(dst, ' ')
-			i = scan.SkipSpace(b, i+1)
+			i = jsontext.SkipSpace(b, i+1)
 		}
 	}
 	return append(dst, ']'), i + 1
@@ -181,22 +182,22 @@ func appendArray(dst, b []byte, i, level int) (_ []byte, after int) {
 func appendObject(dst, b []byte, i, level int) (_ []byte, after int) {
 	if tag, value, ok := taggedObject(b, i); ok {
 		dst, i = appendValue(append(append(dst, tag...), ' '), b, value, level)
-		return dst, scan.SkipSpace(b, i) + 1
+		return dst, jsontext.SkipSpace(b, i) + 1
 	}
 	dst = append(dst, '{')
-	i, more := scan.SkipBrace(b, i)
+	i, more := jsontext.SkipBrace(b, i)
 	for first := true; more; first = false {
 		if !first {
 			dst = append(dst, ", "...)
 		}
-		nameEnd, value, _ := scan.SkipName(b, i)
-		if name := string(scan.Unquote(b[i:nameEnd])); level == fieldLevel {
+		nameEnd, value, _ := jsontext.SkipName(b, i)
+		if name := string(jsontext.Unquote(b[i:nameEnd])); level == fieldLevel {
 			dst = appendName(dst, name)
 		} else {
 			dst = appendWord(dst, name)
 		}
 		dst, i = appendValue(append(dst, ' '), b, value, level)
-		i, more, _ = scan.SkipComma(b, i)
+		i, more, _ = jsontext.SkipComma(b, i)
 	}
 	return append(dst, '}'), i
 }
@@ -205,17 +206,17 @@ func appendObject(dst, b []byte, i, level int) (_ []byte, after int) {
 // {"#tag": v}. value is the index of v. The tag must begin with a letter, because #_ would
 // discard the value.
 func taggedObject(b []byte, i int) (tag []byte, value int, ok bool) {
-	i, more := scan.SkipBrace(b, i)
+	i, more := jsontext.SkipBrace(b, i)
 	if !more || b[i+1] != '#' {
 		return nil, 0, false
 	}
-	nameEnd, value, _ := scan.SkipName(b, i)
-	tag = scan.Unquote(b[i:nameEnd])
+	nameEnd, value, _ := jsontext.SkipName(b, i)
+	tag = jsontext.Unquote(b[i:nameEnd])
 	if name := string(tag[1:]); !isKeyword(name) || !letter(name[0]) || droppedTags[name] {
 		return nil, 0, false
 	}
-	end, err := scan.SkipValue(b, value, 0)
-	return tag, value, err == nil && b[scan.SkipSpace(b, end)] == '}'
+	end, err := jsontext.SkipValue(b, value, 0)
+	return tag, value, err == nil && b[jsontext.SkipSpace(b, end)] == '}'
 }
 
 // appendNumber appends the JSON number v to dst without loss of digits, with the suffix N
@@ -251,7 +252,7 @@ func appendName(dst []byte, s string) []byte {
 	if isKeyword(s) {
 		return append(append(dst, ':'), s...)
 	}
-	return scan.AppendString(dst, s)
+	return jsontext.AppendString(dst, s)
 }
 
 // isKeyword reports whether every reader of EDN accepts :s as a keyword.

@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Read reads ops in JSON: one on each line, over several lines, or all in one array. It
@@ -28,7 +29,7 @@ func Read(in *bufio.Reader, file string, max int, each func(line int, op []byte)
 func ReadWhole(in *bufio.Reader, file string, max int, each func(line int, op []byte) error) error {
 	cut, err := read(in, file, max, each)
 	if err == nil && cut > 0 {
-		err = scan.AtLine(file, cut, scan.ErrCut)
+		err = scan.AtLine(file, cut, jsontext.ErrCut)
 	}
 	return err
 }
@@ -48,7 +49,7 @@ func read(in *bufio.Reader, file string, max int, each func(line int, op []byte)
 // firstByte returns the first byte that is not white space, or 0.
 func firstByte(in *bufio.Reader) byte {
 	head, _ := in.Peek(4 << 10)
-	if i := scan.SkipSpace(head, 0); i < len(head) {
+	if i := jsontext.SkipSpace(head, 0); i < len(head) {
 		return head[i]
 	}
 	return 0
@@ -59,15 +60,15 @@ func firstByte(in *bufio.Reader) byte {
 // incomplete.
 func indented(in *bufio.Reader) bool {
 	head, _ := in.Peek(in.Size())
-	from := scan.SkipSpace(head, 0)
+	from := jsontext.SkipSpace(head, 0)
 	k := bytes.IndexByte(head[from:], '\n')
 	if k < 0 {
 		return false
 	}
-	if _, err := scan.SkipValue(head[from:from+k], 0, 0); err != scan.ErrCut {
+	if _, err := jsontext.SkipValue(head[from:from+k], 0, 0); err != jsontext.ErrCut {
 		return false
 	}
-	next := scan.SkipSpace(head, from+k)
+	next := jsontext.SkipSpace(head, from+k)
 	return next < len(head) && head[next] != '{'
 }
 
@@ -92,13 +93,13 @@ func readValues(in io.Reader, file string, max int, array bool, each func(line i
 			return 0, v.expectEnd(file)
 		}
 		end, err := v.value()
-		if err == scan.ErrCut {
+		if err == jsontext.ErrCut {
 			return v.LineOf(v.i), nil
 		}
 		if err != nil {
 			return 0, at(end, err)
 		}
-		one = scan.AppendRaw(one[:0], v.B[v.i:end])
+		one = jsontext.AppendRaw(one[:0], v.B[v.i:end])
 		if err := each(v.LineOf(v.i), one); err != nil {
 			return 0, v.AtLine(file, v.i, err)
 		}
@@ -115,7 +116,7 @@ func readValues(in io.Reader, file string, max int, array bool, each func(line i
 		case ']':
 			return 0, v.expectEnd(file)
 		default:
-			return 0, at(v.i, scan.Wrong(v.B, v.i, "a comma or ]"))
+			return 0, at(v.i, jsontext.Wrong(v.B, v.i, "a comma or ]"))
 		}
 		if more, err = v.next(); err != nil {
 			return 0, at(v.i, err)
@@ -133,7 +134,7 @@ type values struct {
 // next skips white space. It reports whether any text follows the white space.
 func (v *values) next() (bool, error) {
 	for {
-		if v.i = scan.SkipSpace(v.B, v.i); v.i < len(v.B) {
+		if v.i = jsontext.SkipSpace(v.B, v.i); v.i < len(v.B) {
 			return true, nil
 		}
 		if v.End {
@@ -148,11 +149,11 @@ func (v *values) next() (bool, error) {
 
 // value returns the index after the JSON value at the current position. If the value is
 // invalid, end is the position of the error. If the text ends within the value, the error
-// is scan.ErrCut.
+// is jsontext.ErrCut.
 func (v *values) value() (end int, err error) {
 	for {
-		end, err = scan.SkipValue(v.B, v.i, 0)
-		if v.End || err != scan.ErrCut && end < len(v.B) {
+		end, err = jsontext.SkipValue(v.B, v.i, 0)
+		if v.End || err != jsontext.ErrCut && end < len(v.B) {
 			return end, cmp.Or(err, v.Fits(end-v.i))
 		}
 		if err := v.More(v.i); err != nil {
@@ -168,7 +169,7 @@ func (v *values) expectEnd(file string) error {
 	v.i++
 	more, err := v.next()
 	if err == nil && more {
-		err = scan.Wrong(v.B, v.i, "the end of the file")
+		err = jsontext.Wrong(v.B, v.i, "the end of the file")
 	}
 	if err != nil {
 		return v.AtLine(file, v.i, v.InLine(err))

@@ -1,23 +1,10 @@
+// Package scan reads the options of checkers, and names keys in their messages.
 package scan
 
 import (
 	"fmt"
 	"strings"
-
-	"github.com/torture-harness/torture/node"
 )
-
-// Text returns raw in canonical form, so that equal values have equal texts. Empty text
-// becomes null. Text that is not valid JSON is returned unchanged.
-func Text(raw []byte) string {
-	if len(raw) == 0 {
-		return "null"
-	}
-	if canonical, err := node.Canon(raw); err == nil {
-		raw = canonical
-	}
-	return string(raw)
-}
 
 // Name returns a key without its quotes, for messages.
 func Name(key string) string { return strings.Trim(key, `"`) }

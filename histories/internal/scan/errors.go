@@ -1,3 +1,5 @@
+// Package scan finds the records in the text of a file, and reports errors with their lines.
+// The codecs for histories share it.
 package scan
 
 import (
@@ -6,30 +8,6 @@ import (
 	"io/fs"
 	"strings"
 )
-
-// ErrCut is the error for a text that ends in the middle of a value. A file may end so
-// because its writer was killed.
-var ErrCut = errors.New("the record is cut off")
-
-// syntaxError reports an unexpected byte, and the text that would be valid there.
-type syntaxError struct {
-	at   int
-	got  byte
-	want string
-}
-
-func (e *syntaxError) Error() string {
-	return fmt.Sprintf("column %d: got %q, want %s", e.at+1, e.got, e.want)
-}
-
-// Wrong returns a syntax error for the byte b[i]. want says what would be valid there. If b
-// ends before i, it returns ErrCut.
-func Wrong(b []byte, i int, want string) error {
-	if i >= len(b) {
-		return ErrCut
-	}
-	return &syntaxError{i, b[i], want}
-}
 
 // FieldError is an error in one field of a record.
 type FieldError struct {

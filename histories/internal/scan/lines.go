@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // EachLine calls the function each for every line of r that is not blank, with the number
@@ -12,7 +14,7 @@ import (
 // r for error messages.
 //
 // The last line may be incomplete, because its writer was killed or a machine lost power.
-// For such a line, the function must return ErrCut. Then cut is the number of the line,
+// For such a line, the function must return jsontext.ErrCut. Then cut is the number of the line,
 // otherwise 0.
 //
 // EachLine fails if the function returns another error, if an incomplete line is not the
@@ -32,17 +34,17 @@ func EachLine(r io.Reader, file string, max int, each func(n int, line []byte) e
 		}
 		// After a power failure, a file system may leave NULs in place of lost data.
 		damaged := len(line) > 0 && line[len(line)-1] == 0
-		if !damaged && SkipSpace(line, 0) == len(line) {
+		if !damaged && jsontext.SkipSpace(line, 0) == len(line) {
 			continue
 		}
 		if cut != 0 {
-			return 0, AtLine(file, cut, fmt.Errorf("%w, although more records follow", ErrCut))
+			return 0, AtLine(file, cut, fmt.Errorf("%w, although more records follow", jsontext.ErrCut))
 		}
 		if !damaged {
 			err = each(n, line)
 		}
 		switch {
-		case damaged || err == ErrCut:
+		case damaged || err == jsontext.ErrCut:
 			cut = n
 		case err != nil:
 			return 0, AtLine(file, n, err)

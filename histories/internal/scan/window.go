@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A Window is the part of a text that is in memory. It begins at the current record, and
@@ -80,11 +82,11 @@ func (w *Window) LineOf(at int) int {
 // InLine changes the position in a syntax error from an index in B to the column of its
 // line. It returns other errors unchanged.
 func (w *Window) InLine(err error) error {
-	if s, ok := err.(*syntaxError); ok {
-		if k := bytes.LastIndexByte(w.B[:s.at], '\n'); k >= 0 {
-			s.at -= k + 1
+	if s, ok := err.(*jsontext.SyntaxError); ok {
+		if k := bytes.LastIndexByte(w.B[:s.At], '\n'); k >= 0 {
+			s.At -= k + 1
 		} else {
-			s.at += w.column
+			s.At += w.column
 		}
 	}
 	return err

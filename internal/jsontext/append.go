@@ -1,4 +1,4 @@
-package scan
+package jsontext
 
 import (
 	"bytes"
@@ -44,7 +44,7 @@ func AppendRaw(dst, raw []byte) []byte {
 }
 
 // AppendString appends s as a JSON string. Bytes that are not UTF-8 become U+FFFD.
-func AppendString(dst []byte, s string) []byte {
+func AppendString[S string | []byte](dst []byte, s S) []byte {
 	dst = append(dst, '"')
 	from := 0
 	for i := 0; i < len(s); {
@@ -54,7 +54,7 @@ func AppendString(dst []byte, s string) []byte {
 			continue
 		}
 		if c >= utf8.RuneSelf {
-			r, size := utf8.DecodeRuneInString(s[i:])
+			r, size := utf8.DecodeRuneInString(string(s[i:min(i+utf8.UTFMax, len(s))]))
 			if r == utf8.RuneError && size == 1 {
 				dst = append(append(dst, s[from:i]...), "\ufffd"...)
 				from = i + 1
@@ -62,21 +62,24 @@ func AppendString(dst []byte, s string) []byte {
 			i += size
 			continue
 		}
-		dst = append(dst, s[from:i]...)
-		switch c {
-		case '"', '\\':
-			dst = append(dst, '\\', c)
-		case '\n':
-			dst = append(dst, '\\', 'n')
-		case '\r':
-			dst = append(dst, '\\', 'r')
-		case '\t':
-			dst = append(dst, '\\', 't')
-		default:
-			dst = fmt.Appendf(dst, `\u%04x`, c)
-		}
+		dst = appendEscape(append(dst, s[from:i]...), rune(c))
 		i++
 		from = i
 	}
 	return append(append(dst, s[from:]...), '"')
+}
+
+// appendEscape appends the escape sequence for r, which must be less than 0x10000.
+func appendEscape(dst []byte, r rune) []byte {
+	switch r {
+	case '"', '\\':
+		return append(dst, '\\', byte(r))
+	case '\n':
+		return append(dst, `\n`...)
+	case '\r':
+		return append(dst, `\r`...)
+	case '\t':
+		return append(dst, `\t`...)
+	}
+	return fmt.Appendf(dst, `\u%04x`, r)
 }

@@ -1,4 +1,4 @@
-package node
+package jsontext
 
 import (
 	"bytes"
@@ -52,29 +52,29 @@ func TestCanon(t *testing.T) {
 
 func TestCanonMalformed(t *testing.T) {
 	for _, c := range []struct{ in, want string }{
-		{` `, `it ends where a JSON value should be`},
+		{` `, `it ends before the value is complete`},
 		{`{"a":1,"b":2,"a":3}`, `member "a" appears twice`},
 		{`[{"\u0061":1, "a":1}]`, `member "a" appears twice`},
 		{`[1,]`, `byte 4: got ']', want a JSON value`},
 		{`[1 2]`, `byte 4: got '2', want a comma or ]`},
 		{`[,1]`, `byte 2: got ',', want a JSON value`},
 		{`{"a" 1}`, `byte 6: got '1', want a colon`},
-		{`{"a":1,}`, `byte 8: got '}', want a member's name in quotes`},
-		{`{a:1}`, `byte 2: got 'a', want a member's name in quotes`},
+		{`{"a":1,}`, `byte 8: got '}', want a field's name in quotes`},
+		{`{a:1}`, `byte 2: got 'a', want a field's name in quotes`},
 		{`{"a":1]`, `byte 7: got ']', want a comma or }`},
-		{`01`, `byte 1: got '0', want a number without zeros before it`},
-		{`-`, `it ends where a number without zeros before it should be`},
-		{`1.`, `it ends where a digit should be`},
-		{`1e+`, `it ends where a digit should be`},
+		{`01`, `byte 2: got '1', want the end of the value`},
+		{`-`, `it ends before the value is complete`},
+		{`1.`, `it ends before the value is complete`},
+		{`1e+`, `it ends before the value is complete`},
 		{`1 2`, `byte 3: got '2', want the end of the value`},
 		{"1\x00", `byte 2: got '\x00', want the end of the value`},
-		{`nul`, `byte 1: got 'n', want a JSON value`},
-		{`"a`, `it ends where the end of the string should be`},
+		{`nulL`, `byte 4: got 'L', want null`},
+		{`"a`, `it ends before the value is complete`},
 		{"\"a\n\"", `byte 3: got '\n', want control characters to be escaped`},
 		{`"\x"`, `byte 3: got 'x', want one of "\/bfnrtu`},
-		{`"\`, `it ends where one of "\/bfnrtu should be`},
-		{`"\u12g4"`, `byte 3: got 'u', want four hexadecimal digits behind it`},
-		{strings.Repeat("[", 10002), `byte 10002: got '[', want at most 10000 levels of nesting`},
+		{`"\`, `it ends before the value is complete`},
+		{`"\u12g4"`, `byte 6: got 'g', want a hexadecimal digit`},
+		{strings.Repeat("[", 10002), `byte 10001: got '[', want at most 10000 levels of nesting`},
 	} {
 		if got, err := Canon(json.RawMessage(c.in)); err == nil || err.Error() != c.want {
 			t.Errorf("%.60s: got %s, %v, want %s", c.in, got, err, c.want)
@@ -173,7 +173,7 @@ func checkCanon(t *testing.T, a, b []byte) {
 		if again, err := Canon(ca); err != nil || !bytes.Equal(again, ca) {
 			t.Errorf("%q becomes %q and that %q, %v", a, ca, again, err)
 		}
-		if end := plainValue(ca, 0, 0); !bytes.ContainsAny(ca, `.e\`) && end != len(ca) {
+		if end := SkipCanonical(ca, 0, 0); !bytes.ContainsAny(ca, `.e\`) && end != len(ca) {
 			t.Errorf("%q is not seen to be canonical", ca)
 		}
 	}

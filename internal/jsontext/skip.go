@@ -1,11 +1,10 @@
-// Package scan finds records in the text of a file, and values in a record, without
-// decoding them. The codecs for histories share it.
-package scan
+// Package jsontext reads and writes JSON text without decoding it. Histories have millions
+// of values, so most functions allocate nothing. It imports no other package of torture.
+package jsontext
 
 import (
-	"encoding/json"
+	"errors"
 	"fmt"
-	"unicode/utf8"
 )
 
 // This file finds the ends of JSON values (RFC 8259) without decoding them. The functions
@@ -15,9 +14,33 @@ import (
 // DepthMax is the maximum nesting of arrays and objects, the same as in encoding/json.
 const DepthMax = 10000
 
+// ErrCut is the error for a text that ends in the middle of a value. A file may end so
+// because its writer was killed.
+var ErrCut = errors.New("the record is cut off")
+
+// SyntaxError reports an unexpected byte, and the text that would be valid there.
+type SyntaxError struct {
+	At   int // index of the byte
+	Got  byte
+	Want string
+}
+
+func (e *SyntaxError) Error() string {
+	return fmt.Sprintf("column %d: got %q, want %s", e.At+1, e.Got, e.Want)
+}
+
+// Wrong returns a *SyntaxError for the byte b[i]. want says what would be valid there. If b
+// ends before i, it returns ErrCut.
+func Wrong(b []byte, i int, want string) error {
+	if i >= len(b) {
+		return ErrCut
+	}
+	return &SyntaxError{i, b[i], want}
+}
+
 // SkipSpace returns the index of the first byte from b[i] on that is not white space.
 func SkipSpace(b []byte, i int) int {
-	for i < len(b) && (b[i] == ' ' || b[i] == '\t' || b[i] == '\r' || b[i] == '\n') {
+	for i < len(b) && b[i] <= ' ' && (b[i] == ' ' || b[i] == '\t' || b[i] == '\r' || b[i] == '\n') {
 		i++
 	}
 	return i
@@ -93,7 +116,7 @@ func SkipNumber(b []byte, i int) (int, error) {
 
 // SkipDigits returns the index after the digits at b[i], or i if there are none.
 func SkipDigits(b []byte, i int) int {
-	for i < len(b) && '0' <= b[i] && b[i] <= '9' {
+	for i < len(b) && b[i]-'0' <= 9 {
 		i++
 	}
 	return i
@@ -160,6 +183,10 @@ func skipArray(b []byte, i, depth int) (int, error) {
 		return i + 1, nil
 	}
 	for {
+		if end := SkipDigits(b, i); end > i && end < len(b) && b[end] == ',' && b[i] != '0' {
+			i = SkipSpace(b, end+1) // long arrays mostly hold natural numbers
+			continue
+		}
 		var err error
 		if i, err = SkipValue(b, i, depth+1); err != nil {
 			return i, err
@@ -242,25 +269,12 @@ func SkipComma(b []byte, i int) (after int, more bool, err error) {
 }
 
 // Valid reports whether raw is exactly one JSON value.
-func Valid(raw []byte) bool {
-	i, err := SkipValue(raw, SkipSpace(raw, 0), 0)
-	return err == nil && SkipSpace(raw, i) == len(raw)
-}
+func Valid(raw []byte) bool { return validate(raw) == nil }
 
-// Unquote decodes the JSON string quoted, which must be valid. The result may share memory
-// with quoted. As in encoding/json, bytes that are not UTF-8 become U+FFFD.
-func Unquote(quoted []byte) []byte {
-	inner := quoted[1 : len(quoted)-1]
-	plain := true
-	for _, c := range inner {
-		plain = plain && c != '\\' && c < utf8.RuneSelf
+func validate(raw []byte) error {
+	i, err := SkipValue(raw, SkipSpace(raw, 0), 0)
+	if i = SkipSpace(raw, i); err == nil && i < len(raw) {
+		return Wrong(raw, i, "the end of the value")
 	}
-	if plain {
-		return inner
-	}
-	var s string
-	if err := json.Unmarshal(quoted, &s); err != nil {
-		panic(fmt.Sprintf("decode the string %s: %v", quoted, err))
-	}
-	return []byte(s)
+	return err
 }

@@ -1,4 +1,4 @@
-package node
+package jsontext
 
 import (
 	"encoding"
@@ -19,9 +19,9 @@ type textWriter func(dst []byte, v reflect.Value) ([]byte, bool)
 // encoding/json can encode it.
 var textWriters sync.Map
 
-// appendText appends v to dst as JSON. It returns false if only encoding/json can encode
-// v.
-func appendText(dst []byte, v any) ([]byte, bool) {
+// AppendValue appends v to dst as encoding/json does without escapes for HTML. It returns
+// false if only encoding/json can encode v. v must not be nil.
+func AppendValue(dst []byte, v any) ([]byte, bool) {
 	t := reflect.TypeOf(v)
 	known, ok := textWriters.Load(t)
 	if !ok {
@@ -40,7 +40,7 @@ func textWriterOf(t reflect.Type, within ...reflect.Type) textWriter {
 	if t == reflect.TypeFor[json.RawMessage]() {
 		return rawText
 	}
-	if marshals(t) || slices.Contains(within, t) {
+	if Marshals(t) || slices.Contains(within, t) {
 		return nil
 	}
 	within = append(slices.Clip(within), t)
@@ -69,8 +69,8 @@ func textWriterOf(t reflect.Type, within ...reflect.Type) textWriter {
 	return nil
 }
 
-// marshals reports whether t or a pointer to it has a method MarshalJSON or MarshalText.
-func marshals(t reflect.Type) bool {
+// Marshals reports whether t or a pointer to it has a method MarshalJSON or MarshalText.
+func Marshals(t reflect.Type) bool {
 	for _, own := range []reflect.Type{reflect.TypeFor[json.Marshaler](), reflect.TypeFor[encoding.TextMarshaler]()} {
 		if t.Implements(own) || reflect.PointerTo(t).Implements(own) {
 			return true
@@ -84,28 +84,26 @@ func rawText(dst []byte, v reflect.Value) ([]byte, bool) {
 		return append(dst, "null"...), true
 	}
 	b := v.Bytes()
-	return append(dst, b...), len(b) > 0 && plainValue(b, 0, 0) == len(b)
+	return append(dst, b...), len(b) > 0 && SkipCanonical(b, 0, 0) == len(b)
 }
 
+// stringText supports printable ASCII only: encoding/json escapes some other characters in
+// its own way.
 func stringText(dst []byte, v reflect.Value) ([]byte, bool) {
-	dst = append(dst, '"')
-	s, from := v.String(), 0
+	s := v.String()
 	for i := range len(s) {
-		switch c := s[i]; {
-		case c == '"' || c == '\\': // as in the text of a key
-			dst, from = append(append(dst, s[from:i]...), '\\'), i
-		case c < ' ' || c > '~':
+		if s[i] < ' ' || s[i] > '~' {
 			return dst, false
 		}
 	}
-	return append(append(dst, s[from:]...), '"'), true
+	return AppendString(dst, s), true
 }
 
 func anyText(dst []byte, v reflect.Value) ([]byte, bool) {
 	if v.IsNil() {
 		return append(dst, "null"...), true
 	}
-	return appendText(dst, v.Interface())
+	return AppendValue(dst, v.Interface())
 }
 
 func listText(elem textWriter) textWriter {
