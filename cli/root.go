@@ -130,7 +130,7 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")
 	root.AddCommand(
-		newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newConvertCommand(a), newReplayCommand(a), newShrinkCommand(a),
+		newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newConvertCommand(a), newGenCommand(a), newReplayCommand(a), newShrinkCommand(a),
 		newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a), newTargetsCommand(a), newListCommand(a), newPruneCommand(a), newDoctorCommand(a), newCleanCommand(a),
 		newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a),
 		newNodeCommand(a), newAgentCommand(a), newHuntWorkerCommand(a),

@@ -1,0 +1,229 @@
+package cli
+
+import (
+	"cmp"
+	"compress/gzip"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/generators/synth"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+func newGenCommand(a *app) *cobra.Command {
+	var out, format string
+	o, _ := synth.Defaults("register")
+	cmd := &cobra.Command{
+		Use:   "gen KIND",
+		Short: "Generate a history from a simulated database or object",
+		Long:  genHelp(),
+		Example: `  torture gen list-append --txns 1000000 --seed 1 --out history.jsonl
+  torture gen rw-register --model snapshot-isolation --format edn
+  torture gen register --ops 100000 --info 0.05 --anomaly stale-read --out history.edn.zst`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return fmt.Errorf("gen needs one kind of history, such as list-append, and got %s (see %s --help)", count(len(args), "argument"), cmd.CommandPath())
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o, err := genOptions(args[0], cmd.Flags())
+			if err != nil {
+				return err
+			}
+			f, err := genFormat(out, format)
+			if err != nil {
+				return err
+			}
+			if out == "-" && a.json {
+				return errors.New("--json needs --out FILE, since the history goes to standard output")
+			}
+			return a.generate(cmd.Context(), o, f, out)
+		},
+	}
+	cmd.Flags().SortFlags = false
+	addGenFlags(cmd.Flags(), &o)
+	for _, name := range []string{"keys", "ops"} {
+		cmd.Flags().Lookup(name).DefValue = "0" // the usage has the default
+	}
+	cmd.Flags().StringVarP(&out, "out", "o", "-", "file to write: .jsonl, .edn or .json, optionally followed by .gz or .zst; - is standard output")
+	cmd.Flags().StringVar(&format, "format", "", "format of standard output: jsonl (default), edn, or json: one array")
+	return cmd
+}
+
+func addGenFlags(f *pflag.FlagSet, o *synth.Options) {
+	f.IntVar(&o.Calls, "txns", o.Calls, "number of transactions")
+	f.IntVar(&o.Calls, "ops", o.Calls, "number of calls; the same as --txns")
+	f.Uint64Var(&o.Seed, "seed", o.Seed, "seed; the same flags give the same history")
+	f.IntVar(&o.Clients, "clients", o.Clients, "number of concurrent clients")
+	f.Float64Var(&o.Info, "info", o.Info, "share of calls with an unknown outcome (default 0.05 for transactions, else 0)")
+	f.StringVar(&o.InfoOnly, "info-only", o.InfoOnly, "the only operation with unknown outcomes, such as enqueue (default release for mutexes, else all)")
+	f.Float64Var(&o.Fail, "fail", o.Fail, "share of calls that fail, besides those that the system refuses (default 0.05 for transactions, else 0)")
+	f.IntVar(&o.Delay, "delay", o.Delay, "calls after its completion within which a call of unknown outcome may take effect")
+	f.IntVar(&o.Keys, "keys", o.Keys, "keys that transactions use at a time (default 10); or objects, used one after the other (default 1)")
+	f.IntVar(&o.Values, "values", o.Values, "different values of a register (default: each write has a new one), or elements of a set (default 20)")
+	f.StringVar(&o.Model, "model", o.Model, "isolation level of the database (default strict-serializable)")
+	f.IntVar(&o.Mops, "mops", o.Mops, "greatest number of micro-operations of a transaction (default 4)")
+	f.IntVar(&o.WritesPerKey, "writes-per-key", o.WritesPerKey, "writes after which transactions retire a key; 0: never (default 256)")
+	f.StringVar(&o.Anomaly, "anomaly", o.Anomaly, "anomaly to plant")
+	f.Float64Var(&o.At, "at", o.At, "share of the calls that precede the anomaly")
+}
+
+// genOptions returns the defaults of a kind, changed by the flags that the user gave.
+func genOptions(kind string, given *pflag.FlagSet) (synth.Options, error) {
+	o, err := synth.Defaults(kind)
+	if err != nil {
+		return o, err
+	}
+	switch {
+	case given.Changed("txns") && given.Changed("ops"):
+		return o, errors.New("--txns and --ops both set the number of calls: give one of them")
+	case given.Changed("at") && !given.Changed("anomaly"):
+		return o, errors.New("--at places an anomaly: add --anomaly NAME")
+	}
+	own := pflag.NewFlagSet(kind, pflag.ContinueOnError)
+	addGenFlags(own, &o)
+	given.Visit(func(f *pflag.Flag) {
+		if own.Lookup(f.Name) != nil {
+			err = errors.Join(err, own.Set(f.Name, f.Value.String()))
+		}
+	})
+	return o, cmp.Or(err, o.Validate())
+}
+
+// genFormat returns the format that the flags --out and --format ask for.
+func genFormat(out, format string) (synth.Format, error) {
+	if out == "-" {
+		f := cmp.Or(synth.Format(format), synth.JSONLines)
+		return f, f.Validate()
+	}
+	if err := store.Writable(out); err != nil {
+		return "", err
+	}
+	suffix := filepath.Ext(strings.TrimSuffix(strings.TrimSuffix(out, ".gz"), ".zst"))
+	if format != "" && "."+format != suffix {
+		return "", fmt.Errorf("--format %s contradicts the name %s, which decides the format: leave out --format", format, out)
+	}
+	f := synth.Format(strings.TrimPrefix(suffix, "."))
+	return f, f.Validate()
+}
+
+// generate writes the history to out, and prints the command that judges it.
+func (a *app) generate(ctx context.Context, o synth.Options, f synth.Format, out string) error {
+	var ops int
+	write := func(w io.Writer) (err error) {
+		ops, err = synth.Write(w, o, f)
+		return err
+	}
+	var err error
+	if out == "-" {
+		err = write(a.stdout)
+	} else {
+		if folder := filepath.Dir(out); !exists(folder) {
+			a.warn("note: creating the folder %s", folder)
+		}
+		ctx, stop := a.process.NotifyContext(ctx) // an interrupt must not leave half a file
+		defer stop()
+		if err = writeWhole(ctx, out, write); err != nil && ctx.Err() != nil {
+			return verdictError(checker.Unknown)
+		}
+	}
+	if err != nil {
+		return failed(fmt.Errorf("write %s: %w", out, err))
+	}
+	name, options := o.Checker()
+	check := a.torture() + " check " + conduct.Quoted(out) + " --checker " + name
+	for _, option := range options {
+		check += " --option " + option
+	}
+	if a.json {
+		printJSON(a.stdout, map[string]any{"file": out, "ops": ops, "check": check})
+	} else {
+		a.warn("%s; to judge them: %s", count(ops/2, "call"), check)
+	}
+	return nil
+}
+
+// writeWhole fills the file path by write, compressed if its name ends in .gz or .zst. If
+// write fails or ctx ends, the file is unchanged.
+func writeWhole(ctx context.Context, path string, write func(io.Writer) error) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	temporary := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+rand.Text())
+	file, err := os.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(temporary) // no effect after a successful rename
+	defer file.Close()
+	var w io.WriteCloser = file
+	switch filepath.Ext(path) {
+	case ".gz":
+		w = gzip.NewWriter(file)
+	case ".zst":
+		if w, err = zstd.NewWriter(file); err != nil {
+			return err
+		}
+	}
+	err = cmp.Or(write(writerUntil{ctx, w}), w.Close())
+	if w != file {
+		err = cmp.Or(err, file.Close())
+	}
+	if err != nil {
+		return err
+	}
+	return os.Rename(temporary, path)
+}
+
+// writerUntil is a writer that fails after its context has ended.
+type writerUntil struct {
+	ctx context.Context
+	w   io.Writer
+}
+
+func (u writerUntil) Write(b []byte) (int, error) {
+	if err := u.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return u.w.Write(b)
+}
+
+func genHelp() string {
+	var b strings.Builder
+	b.WriteString(`Gen writes the history of concurrent clients of a simulated database or object.
+The history is valid, unless --anomaly plants an anomaly. On stderr, gen prints
+the command that judges it.
+
+Kinds, with their operations and anomalies:
+`)
+	for _, k := range synth.Kinds() {
+		fmt.Fprintf(&b, "  %s: %s\n%s", k.Name, k.Doc, filled("      ", k.Anomalies))
+	}
+	return b.String() + "\nIsolation levels of list-append and rw-register:\n" + strings.TrimSuffix(filled("  ", synth.Models()), "\n")
+}
+
+// filled returns the words with commas, in indented lines of at most 80 columns.
+func filled(indent string, words []string) string {
+	text, line := "", indent+words[0]
+	for _, word := range words[1:] {
+		if len(line)+len(word)+len(", ,") > 80 {
+			text, line = text+line+",\n", indent+word
+		} else {
+			line += ", " + word
+		}
+	}
+	return text + line + "\n"
+}
