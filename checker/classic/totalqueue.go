@@ -1,0 +1,222 @@
+package classic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/histories"
+)
+
+// TotalQueueOptions says how often a queue may deliver an element.
+type TotalQueueOptions struct {
+	// ExactlyOnce, if true, forbids all duplicates. If false, it permits them all: delivery
+	// is at least once. If it is nil, a client may get an element again, because it can
+	// recognise it. A second client may not, because neither knows of the other.
+	ExactlyOnce *bool `json:"exactly-once,omitempty"`
+}
+
+// TotalQueue returns a checker of queues that are emptied in the end, with the operations
+// enqueue(v), dequeue() → v and drain() → [v, …]. It counts each element, and reports
+//
+//	revived        an element came out, although all its enqueues failed
+//	unexpected     an element came out that no client enqueued
+//	lost           an element came out less often than its enqueues succeeded
+//	two-consumers  more clients got an element than there were enqueues of it; only if
+//	               ExactlyOnce is nil
+//	duplicated     an element came out more often than it was enqueued; permitted unless
+//	               ExactlyOnce is true
+//
+// The verdict is Unknown if elements are missing that need not be lost. A dequeue of
+// unknown outcome may have removed one, and such a drain all. An element may still be in
+// the queue if its enqueue had not ended when the last drain began. If the history has no
+// drain, its dequeues must have emptied the queue.
+func TotalQueue(o TotalQueueOptions) checker.Checker {
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		t := totalQueue{check: begin(ctx, declareTotalQueue(), h), TotalQueueOptions: o}
+		if o.ExactlyOnce == nil || !*o.ExactlyOnce {
+			t.Permit("duplicated")
+		}
+		if err := t.objects(t.judge, queueOperations...); err != nil {
+			return t.Unknown(err)
+		}
+		s := t.Stats
+		s["attempts"], s["acknowledged"], s["dequeued"], s["recovered"] = t.attempts, t.acknowledged, t.dequeued, t.recovered
+		s["missing"], s["duplicated"], s["unexpected"] = t.missing, t.duplicated, t.unexpected
+		t.Skipped("when and in which order elements came out")
+		t.Undecided(t.doubt)
+		if t.acknowledged+t.dequeued == 0 {
+			t.Vacuous("no enqueue succeeded, and no element was dequeued")
+		}
+		return t.Result()
+	})
+}
+
+func declareTotalQueue() checker.Declaration {
+	return checker.Declaration{
+		Name:  "total-queue",
+		Doc:   "every element enqueued comes out, and no other: enqueue v, dequeue → v, drain → [v, …]",
+		Kinds: []string{"revived", "unexpected", "lost", "two-consumers", "duplicated"},
+		Looks: "how often each element was enqueued and dequeued",
+		New:   checker.Bind(TotalQueue),
+		Options: map[string]string{
+			"exactly-once": "true forbids duplicates, false permits them; without it, only the same client may get an element again",
+		},
+		Example: "--option exactly-once=false",
+	}
+}
+
+type totalQueue struct {
+	*check
+	TotalQueueOptions
+	attempts, acknowledged, dequeued, recovered, missing, duplicated, unexpected int
+
+	doubt string // why the first queue with missing elements has no verdict
+}
+
+// shortfall is an element that came out less often than it had to.
+type shortfall struct {
+	name string
+	due  []int // completions of the enqueues that the last drain had to reflect
+	out  []int
+}
+
+func (t *totalQueue) judge(calls []histories.Span) error {
+	q, err := t.readQueue(calls)
+	if err != nil {
+		return err
+	}
+	emptied := never // elements enqueued before this op had to come out
+	switch {
+	case q.drain.Outcome == histories.OK:
+		emptied = q.drain.Begin
+	case q.drains > 0:
+		emptied = none
+	}
+	var short []shortfall
+	var missing []string
+	var due []int
+	for id, e := range q.elements {
+		acknowledged := 0
+		due = due[:0]
+		for _, s := range e.in {
+			if s.Outcome == histories.OK {
+				if acknowledged++; s.End < emptied {
+					due = append(due, s.End)
+				}
+			}
+		}
+		t.attempts, t.acknowledged, t.dequeued = t.attempts+e.attempts, t.acknowledged+acknowledged, t.dequeued+len(e.out)
+		t.recovered += max(0, min(len(e.out), len(e.in))-acknowledged)
+		if len(e.out) > len(e.in) {
+			t.surplus(q.Texts[id], e)
+		}
+		if len(e.out) < acknowledged {
+			t.missing += acknowledged - len(e.out)
+			missing = append(missing, q.Texts[id])
+		}
+		if len(e.out) < len(due) {
+			short = append(short, shortfall{q.Texts[id], sorted(due), e.out})
+		}
+	}
+	if len(missing) > 0 && !t.lost(q, short) {
+		t.doubt = cmp.Or(t.doubt, scan.Object(t.Key)+"possibly lost: "+some(missing)+"; "+q.excuse(len(short) > 0))
+	}
+	return nil
+}
+
+// surplus reports an element that came out more often than it was enqueued.
+func (t *totalQueue) surplus(name string, e element) {
+	n := len(e.in)
+	if n == 0 {
+		if t.unexpected += len(e.out); e.failed != none {
+			t.Reportf("revived", []int{e.failed, e.out[0]}, t.Only(name), "op %d dequeued %s, but its enqueue failed (op %d)", e.out[0], name, e.failed)
+		} else {
+			t.Reportf("unexpected", []int{e.out[0]}, t.Only(name), "op %d dequeued %s, which nobody enqueued", e.out[0], name)
+		}
+		return
+	}
+	t.duplicated += len(e.out) - n
+	t.Reportf("duplicated", sorted(opsOf(e.in), e.out[:n+1]), t.Only(name), "%s was enqueued %s, but had come out %s with op %d", name, times(n), times(n+1), e.out[n])
+	if t.ExactlyOnce != nil {
+		return
+	}
+	var firsts []int // of each client
+	seen := map[histories.Process]bool{}
+	for _, out := range e.out {
+		if p := t.h.Process(out); !seen[p] {
+			seen[p], firsts = true, append(firsts, out)
+		}
+	}
+	if len(firsts) > n {
+		t.Reportf("two-consumers", sorted(opsOf(e.in), firsts[:n+1]), t.Only(name),
+			"%s was enqueued %s, but op %d gave it to another client than op %d did (--option exactly-once=false permits that)", name, times(n), firsts[n], firsts[n-1])
+	}
+}
+
+// lost reports the elements that are certainly lost. The result is false if there are none.
+func (t *totalQueue) lost(q *queue, short []shortfall) bool {
+	if q.unknownDrain != none {
+		return false
+	}
+	var drain []int
+	end := "and the history has no drain"
+	if q.drain.Outcome == histories.OK {
+		drain, end = []int{q.drain.End}, fmt.Sprintf("although op %d drained the queue", q.drain.End)
+	}
+	if len(q.unknown) == 0 {
+		for _, s := range short {
+			if n := len(s.out); n == 0 {
+				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name), "op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
+			} else {
+				t.Reportf("lost", sorted(s.due[:n+1], s.out, drain), t.Only(s.name), "op %d enqueued %s again, but it came out only %s, %s", s.due[n], s.name, times(n), end)
+			}
+		}
+		return len(short) > 0
+	}
+	// Nobody can tell which elements are lost. One more than the unknown dequeues proves that some are.
+	var ops []int
+	var names []string
+	isShort := map[string]bool{}
+	count := 0
+	for _, s := range short {
+		ops, names, isShort[s.name] = append(append(ops, s.due...), s.out...), append(names, s.name), true
+		if count += len(s.due) - len(s.out); count > len(q.unknown) {
+			t.Reportf("lost", sorted(ops, q.unknown, drain), t.Keep(func(_ int, e []byte) bool { return isShort[string(e)] }),
+				"%d enqueued elements (%s) never came out, %s; dequeues of unknown outcome, such as op %d, explain at most %d", count, some(names), end, q.unknown[0], len(q.unknown))
+			return true
+		}
+	}
+	return false
+}
+
+// excuse returns why missing elements need not be lost. due reports whether some of them
+// were enqueued before the last drain.
+func (q *queue) excuse(due bool) string {
+	switch {
+	case q.unknownDrain != none:
+		return fmt.Sprintf("op %d, a drain of unknown outcome, may have removed them", q.unknownDrain)
+	case due:
+		return fmt.Sprintf("dequeues of unknown outcome, such as op %d, may have removed them", q.unknown[0])
+	}
+	return "no successful drain began after their enqueues, so they may still be in the queue"
+}
+
+// some returns the first few of a list of values, for a sentence.
+func some(values []string) string {
+	const most = 8
+	if len(values) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(values[:most], ", "), len(values)-most)
+	}
+	return strings.Join(values, ", ")
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
