@@ -69,7 +69,7 @@ func addGenFlags(f *pflag.FlagSet, o *synth.Options) {
 	f.Uint64Var(&o.Seed, "seed", o.Seed, "seed; the same flags give the same history")
 	f.IntVar(&o.Clients, "clients", o.Clients, "number of concurrent clients")
 	f.Float64Var(&o.Info, "info", o.Info, "share of calls with an unknown outcome (default 0.05 for transactions, else 0)")
-	f.StringVar(&o.InfoOnly, "info-only", o.InfoOnly, "the only operation with unknown outcomes, such as enqueue (default release for mutexes, else all)")
+	f.StringVar(&o.InfoOnly, "info-only", o.InfoOnly, "the only operation with unknown outcomes, such as enqueue (default release for mutexes, enqueue for total-queue)")
 	f.Float64Var(&o.Fail, "fail", o.Fail, "share of calls that fail, besides those that the system refuses (default 0.05 for transactions, else 0)")
 	f.IntVar(&o.Delay, "delay", o.Delay, "calls after its completion within which a call of unknown outcome may take effect")
 	f.IntVar(&o.Keys, "keys", o.Keys, "keys that transactions use at a time (default 10); or objects, used one after the other (default 1)")

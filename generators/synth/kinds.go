@@ -96,5 +96,21 @@ var kinds = []Kind{
 		Name: "grow-set", Doc: "add v, rare reads and a final read → [v, …]", Operations: []string{"add", "read"}, Anomalies: []string{"stale-read", "lost-write", "garbage"},
 		checker: "set-full", options: []string{"linearizable=true"},
 		start: func(d *driver) system { return &growSet{driver: d} },
+	}, {
+		Name: "total-queue", Doc: "enqueue v, dequeue → v, a final drain → [v, …]", Operations: []string{"enqueue", "dequeue"}, Anomalies: []string{"lost-write", "garbage", "duplicate"},
+		checker: "total-queue", options: []string{"exactly-once=true"}, infoOnly: "enqueue",
+		start: func(d *driver) system { return &drainedQueue{collection{driver: d, put: "enqueue", take: "dequeue"}} },
+	}, {
+		Name: "unique-ids", Doc: "generate → id", Operations: []string{"generate"}, Anomalies: []string{"duplicate"},
+		checker: "unique-ids",
+		start:   func(d *driver) system { return &idSource{driver: d} },
+	}, {
+		Name: "bank", Doc: "transfer {from, to, amount}, read → {account: balance}", Operations: []string{"transfer", "read"}, Anomalies: []string{"wrong-total", "negative-value"},
+		checker: "bank", options: []string{"total=100"},
+		start: func(d *driver) system { return newBank(d) },
+	}, {
+		Name: "long-fork", Doc: `write [["w", k, 1]], read [["r", k, v], ["r", k+1, v]]`, Operations: []string{"write", "read"}, Anomalies: []string{"long-fork"},
+		checker: "long-fork",
+		start:   func(d *driver) system { return &pairStore{driver: d} },
 	},
 }
