@@ -90,36 +90,40 @@ func newMachine(members []node.ID) *machine {
 // apply executes the command of a committed entry and stores its result. It does nothing
 // in two cases:
 //
-//   - The command was executed before. With again set, a planted bug executes it once
-//     more.
+//   - The command was executed before. The planted bug retry-applies-twice executes it
+//     once more.
 //   - No client waits for the command any more. Its result may then be deleted already,
 //     so that a repetition could not be recognized.
 //
 // Reads are executed by the node that answers them. apply returns the changes that the
 // command has made.
-func (m *machine) apply(c command, again bool) (does []kit.Change) {
+func (m *machine) apply(c command, bug string) (does []kit.Change) {
 	m.History = kit.Hash(strconv.FormatUint(m.History, 16) + c.String())
 	s := m.Sessions[c.Origin]
 	if s == nil {
 		return nil // the entry has no command
 	}
+	again := bug == "retry-applies-twice"
 	if _, done := s.Replies[c.Number]; c.ReadOnly() || !again && (done || c.Number < s.Low) {
 		return nil
 	}
 	s.Low = max(s.Low, c.Low)
-	s.Replies[c.Number], does = m.do(c)
+	s.Replies[c.Number], does = m.do(c, bug)
 	return does
 }
 
 // do executes a command and returns its result and the changes that it has made. Commands
 // that only read need no log entry.
-func (m *machine) do(c command) (r reply, does []kit.Change) {
+func (m *machine) do(c command, bug string) (r reply, does []kit.Change) {
 	if c.Node != "" {
 		return m.changeMembership(c), nil
 	}
 	does, result, err := m.Do(c.Op)
 	if err != nil {
 		return reply{Error: err.Error()}, nil
+	}
+	if bug == "misses-own-append" && c.F == "txn" {
+		result = withoutOwnAppends(m.Objects, c.Op)
 	}
 	m.Apply(does...)
 	return reply{Value: result}, does

@@ -18,7 +18,7 @@ func TestSnapshotKeepsValues(t *testing.T) {
 		{Op: kit.Op{F: "add", Key: "null", Value: `{"a":"&"}`}},
 	} {
 		c.Origin, c.Number = "n1", 1<<32+uint64(number)
-		m.apply(c, false)
+		m.apply(c, "")
 	}
 	b := m.encode()
 	again := restore(b)
@@ -36,27 +36,27 @@ func TestSessions(t *testing.T) {
 	m := newMachine([]node.ID{"n1", "n2"})
 	const life = 1 << 32
 	c := command{Origin: "n1", Number: 2*life + 5, Low: 2*life + 5, Op: kit.Op{F: "add", Key: "null", Value: "1"}}
-	m.apply(c, false)
+	m.apply(c, "")
 	m = restore(m.encode())
-	m.apply(commandOf(&pb.Entry{Data: node.Marshal(c)}), false)
+	m.apply(commandOf(&pb.Entry{Data: node.Marshal(c)}), "")
 	if r := m.Sessions["n1"].Replies[c.Number]; string(r.Value) != "1" {
 		t.Errorf("after the second copy the reply is %+v", r)
 	}
 	later := command{Origin: "n1", Number: 2*life + 7, Low: 2*life + 6, Op: kit.Op{F: "add", Key: "null", Value: "2"}}
-	m.apply(later, false)
-	m.apply(c, false) // its client no longer waits, as Low shows
+	m.apply(later, "")
+	m.apply(c, "") // its client no longer waits, as Low shows
 	newLife := command{Origin: "n1", Number: 3 * life, Low: 3 * life, Op: kit.Op{F: "add", Key: "null", Value: "3"}}
-	m.apply(newLife, false)
-	m.apply(later, false) // from before a restart
+	m.apply(newLife, "")
+	m.apply(later, "") // from before a restart
 	other := command{Origin: "n2", Number: life, Op: kit.Op{F: "add", Key: "null", Value: "4"}}
-	m.apply(other, false)
+	m.apply(other, "")
 	if got := string(m.Read("null")); got != "[1,2,3,4]" {
 		t.Errorf("the set is %s", got)
 	}
 	if n := len(restore(m.encode()).Sessions["n1"].Replies); n != 1 {
 		t.Errorf("%d replies are kept, want 1", n)
 	}
-	m.apply(other, true)
+	m.apply(other, "retry-applies-twice")
 	if got := string(m.Read("null")); got != "[1,2,3,4,4]" {
 		t.Errorf("with the bug the set is %s", got)
 	}
@@ -66,7 +66,7 @@ func TestSessions(t *testing.T) {
 func TestSnapshotHasNoReplyToARead(t *testing.T) {
 	m := newMachine([]node.ID{"n1"})
 	for number, op := range []kit.Op{{F: "add", Key: "null", Value: "1"}, {F: "read", Key: "null"}, {F: "txn", Value: `[["r",1,null]]`}} {
-		m.apply(command{Origin: "n1", Number: 1<<32 + uint64(number), Op: op}, false)
+		m.apply(command{Origin: "n1", Number: 1<<32 + uint64(number), Op: op}, "")
 	}
 	if n := len(restore(m.encode()).Sessions["n1"].Replies); n != 1 {
 		t.Errorf("after a write and two reads a snapshot has %d replies, want 1", n)

@@ -217,7 +217,7 @@ func (n *replica) apply(env *node.Env, e *pb.Entry) {
 	c, known := commandOf(e), n.machine.Membership
 	var does []kit.Change
 	if n.plays == nil {
-		does = n.machine.apply(c, n.bug == "retry-applies-twice")
+		does = n.machine.apply(c, n.bug)
 	} else if c.Origin != "" { // otherwise the entry has no command
 		n.committed = append(n.committed, []byte(c.Value))
 	}

@@ -28,7 +28,8 @@ type waiter struct {
 	request node.Request
 	index   uint64 // for a read: entry that must be applied before the answer; 0: not known yet
 	since   time.Duration
-	retry   kit.Retry // time of the next repetition
+	retry   kit.Retry   // time of the next repetition
+	copied  kit.Objects // with the planted bug fractured-read: the lists read so far
 }
 
 // Request handles a client's operation. An operation that may change something passes
@@ -155,8 +156,10 @@ func (n *replica) outcome(w *waiter) (r reply, known bool) {
 	switch {
 	case w.ReadOnly() && (w.index == 0 || w.index > n.applied):
 		return r, false
+	case w.ReadOnly() && w.F == "txn" && n.bug == "fractured-read":
+		return n.machine.readNextList(w)
 	case w.ReadOnly():
-		r, _ = n.machine.do(w.command)
+		r, _ = n.machine.do(w.command, n.bug)
 		return r, true
 	case w.F == Transfer && n.leader == n.number(w.Node), n.bug == "ack-before-commit" && n.leader == n.self && w.F == "write":
 		return reply{Value: json.RawMessage(w.Value)}, true
