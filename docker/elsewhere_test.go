@@ -23,7 +23,7 @@ import (
 func harness(t *testing.T, cfg Config) (path string) {
 	t.Helper()
 	path = filepath.Join(cfg.Dir, "harness")
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, "./internal/harness")
+	cmd := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "./internal/harness")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/short"
 	"github.com/torture-harness/torture/run"
@@ -34,11 +35,14 @@ func TestClientsAcceptCorrectNodes(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				h, _, err := tr.Simulate(t.Context())
+				var b histories.Builder
+				w := tr.Simulated()
+				err = run.Loop(t.Context(), tr.Plan(w.Now()), w, b.Add)
+				w.Close()
 				if err != nil {
 					t.Fatal(err)
 				}
-				if r := tr.ClientsChecker().Check(t.Context(), h); r.Verdict == checker.Invalid {
+				if r := tr.ClientsChecker().Check(t.Context(), b.History()); r.Verdict == checker.Invalid {
 					t.Errorf("%s, seed %d: %v", setting, m.Seed, r.Anomalies[0])
 				}
 			}
