@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/checker/kafka"
 	"github.com/torture-harness/torture/checker/linear"
+	"github.com/torture-harness/torture/checker/lock"
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/checker/txn"
@@ -19,7 +20,7 @@ import (
 // Checkers returns the declarations of all checkers.
 func Checkers() checker.Registry {
 	return slices.Concat(linear.Declarations(), txn.Declarations(), object.Declarations(), classic.Declarations(), kafka.Declarations(),
-		pattern.Declarations(), health.Declarations())
+		lock.Declarations(), pattern.Declarations(), health.Declarations())
 }
 
 // Help returns the help text of the command torture check: the checkers in known with

@@ -1,0 +1,250 @@
+package kafka
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// oracle applies the definitions of the anomalies and the measures, by brute force.
+type oracle struct {
+	Options
+	requests []*request
+	uses     []use
+	log      []use          // the uses that show an offset
+	counts   map[string]int // anomalies by kind
+	harmless bool           // no unseen message is an error
+}
+
+// use is a record that a call sent or polled.
+type use struct {
+	record
+	by   *request
+	send bool
+}
+
+func (r record) same(other record) bool { return r.key == other.key && r.value == other.value }
+
+func (q *request) ok() bool { return q.outcome == histories.OK }
+
+func filter[T any](all []T, keep func(T) bool) (kept []T) {
+	for _, x := range all {
+		if keep(x) {
+			kept = append(kept, x)
+		}
+	}
+	return kept
+}
+
+func newOracle(requests []*request, opts Options) *oracle {
+	o := &oracle{Options: opts, requests: requests, counts: map[string]int{}}
+	for _, q := range requests {
+		if q.end == none {
+			q.forget()
+		}
+		for _, m := range q.mops {
+			for _, r := range m.records {
+				o.uses = append(o.uses, use{r, q, m.send})
+			}
+		}
+	}
+	o.log = filter(o.uses, func(u use) bool { return u.offset != none && (!u.send || o.committed(u.by)) })
+	o.judgeMessages()
+	o.judgeUnseen()
+	for _, q := range requests {
+		for key := range 3 {
+			o.judgeOrder(q, key, false, "poll")
+			o.judgeOrder(q, key, true, "send")
+		}
+	}
+	return o
+}
+
+func (o *oracle) polled(r record) bool {
+	return slices.ContainsFunc(o.uses, func(u use) bool { return !u.send && u.by.ok() && u.same(r) })
+}
+
+func (o *oracle) sender(r record) *request {
+	if i := slices.IndexFunc(o.uses, func(u use) bool { return u.send && u.same(r) }); i >= 0 {
+		return o.uses[i].by
+	}
+	return nil
+}
+
+func (o *oracle) committed(q *request) bool {
+	return q.ok() || q.outcome == histories.Info && slices.ContainsFunc(o.uses, func(u use) bool { return u.by == q && u.send && o.polled(u.record) })
+}
+
+// offsets returns the sorted offsets of a message.
+func (o *oracle) offsets(r record) (offsets []int) {
+	for _, u := range o.log {
+		if u.same(r) {
+			offsets = append(offsets, u.offset)
+		}
+	}
+	slices.Sort(offsets)
+	return slices.Compact(offsets)
+}
+
+func (o *oracle) offset(u use) int {
+	if slices.Contains(o.log, u) {
+		return u.offset
+	}
+	return append(o.offsets(u.record), none)[0]
+}
+
+func (o *oracle) count(kind string, found bool) {
+	if found {
+		o.counts[kind]++
+	}
+}
+
+func (o *oracle) lost(r record) bool {
+	own := o.offsets(r)
+	return len(own) > 0 && !o.polled(r) && slices.ContainsFunc(o.log, func(u use) bool {
+		return u.key == r.key && o.polled(u.record) && o.offsets(u.record)[0] >= own[len(own)-1]
+	})
+}
+
+func (o *oracle) judgeMessages() {
+	for i, u := range o.log {
+		before := filter(o.log[:i], func(v use) bool { return v.key == u.key && v.offset == u.offset })
+		o.count("inconsistent-offsets", len(before) > 0 && !slices.ContainsFunc(before, func(v use) bool { return v.same(u.record) }))
+	}
+	for i, u := range o.uses {
+		sender := o.sender(u.record)
+		o.count("precommitted-read", !u.send && sender == u.by)
+		if !slices.ContainsFunc(o.uses[:i], func(v use) bool { return v.same(u.record) }) {
+			o.count("duplicate", len(o.offsets(u.record)) > 1)
+			o.count("garbage-read", sender == nil)
+			o.count("G1a", sender != nil && sender.outcome == histories.Fail && o.polled(u.record))
+			o.count("lost-write", sender != nil && o.committed(sender) && o.lost(u.record))
+		}
+	}
+}
+
+// unseen returns the acknowledged messages that no successful call had polled up to an op.
+func (o *oracle) unseen(op int) []use {
+	return filter(o.uses, func(u use) bool {
+		return u.send && u.by.ok() && u.by.end <= op && !slices.ContainsFunc(o.uses, func(v use) bool {
+			return !v.send && v.by.ok() && v.by.end <= op && v.same(u.record)
+		})
+	})
+}
+
+// earlier returns the calls of q's process before q, the latest first.
+func (o *oracle) earlier(q *request) []*request {
+	earlier := filter(o.requests, func(p *request) bool { return p.process == q.process && p.begin < q.begin })
+	slices.Reverse(earlier)
+	return earlier
+}
+
+func (q *request) polls() bool {
+	return q.ok() && slices.ContainsFunc(q.mops, func(m micro) bool { return !m.send })
+}
+
+// reassigns reports whether q may have replaced the consumer's keys.
+func (q *request) reassigns() bool { return q.mops == nil && q.outcome != histories.Fail }
+
+func (o *oracle) judgeUnseen() {
+	late := func(q *request) bool {
+		return !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && u.by.ok() && u.by.end > q.begin })
+	}
+	unseen := o.unseen(2 * len(o.requests))
+	errors := filter(unseen, func(u use) bool {
+		return o.Drained || o.lost(u.record) || slices.ContainsFunc(o.requests, func(q *request) bool {
+			assigns := filter(o.earlier(q), (*request).reassigns)
+			return q.polls() && late(q) && (q.final ||
+				len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && late(assigns[0]) && slices.Contains(assigns[0].keys, u.key))
+		})
+	})
+	if o.harmless = len(errors) == 0; !o.harmless {
+		unseen = errors
+	}
+	for range unseen {
+		o.count("unseen", true)
+	}
+}
+
+func (o *oracle) of(q *request, key int, send bool) []use {
+	return filter(o.uses, func(u use) bool { return u.by == q && u.key == key && u.send == send })
+}
+
+func (o *oracle) judgeOrder(q *request, key int, send bool, verb string) {
+	step := func(u, v use, prefix string) {
+		from, to := o.offset(u), o.offset(v)
+		if from != none && to != none {
+			o.count(prefix+"nonmonotonic-"+verb, to <= from)
+			o.count(prefix+verb+"-skip", (!send || prefix != "") &&
+				slices.ContainsFunc(o.log, func(w use) bool { return w.key == key && from < w.offset && w.offset < to }))
+		}
+	}
+	own := o.of(q, key, send)
+	for i := 1; i < len(own) && (send || q.end == none || !slices.Contains(q.keys, key)); i++ {
+		step(own[i-1], own[i], "int-")
+	}
+	if len(own) == 0 || send && q.outcome == histories.Fail {
+		return
+	}
+	for _, p := range o.earlier(q) {
+		if p.reassigns() && (p.seeks || !slices.Contains(p.keys, key)) {
+			return
+		}
+		if before := o.of(p, key, send); p.ok() && len(before) > 0 {
+			step(before[len(before)-1], own[0], "")
+			return
+		}
+	}
+}
+
+// permits reports whether a kind of anomaly leaves the history valid.
+func (o *oracle) permits(kind string) bool {
+	subscribes := slices.ContainsFunc(o.requests, func(q *request) bool { return q.f == "subscribe" && q.reassigns() })
+	switch kind {
+	case "poll-skip", "nonmonotonic-poll":
+		return o.SubVia == "subscribe" || o.SubVia == "" && subscribes
+	case "unseen":
+		return o.harmless
+	}
+	return kind == "int-send-skip"
+}
+
+// lag returns the worst lag of a key, in ops.
+func (o *oracle) lag(key int) (worst int) {
+	for _, q := range filter(o.requests, (*request).polls) {
+		position, has := none, false
+		for _, p := range append([]*request{q}, o.earlier(q)...) {
+			if p.reassigns() {
+				listed := slices.Contains(p.keys, key)
+				if has = has || listed && p.f == "assign"; p.seeks || !listed {
+					break
+				}
+			}
+			for _, u := range o.of(p, key, false) {
+				if p.ok() && o.offset(u) != none {
+					position, has = max(position, o.offset(u)), true
+				}
+			}
+		}
+		for _, u := range o.log {
+			if has && u.key == key && u.offset > position {
+				worst = max(worst, q.begin-u.by.end)
+			}
+		}
+	}
+	return worst
+}
+
+// repeats returns how often a subscriber polled a message again.
+func (o *oracle) repeats() (n int) {
+	consumed := filter(o.uses, func(u use) bool {
+		assigns := filter(o.earlier(u.by), func(p *request) bool { return p.mops == nil && p.ok() })
+		return !u.send && u.by.ok() && len(assigns) > 0 && assigns[0].f == "subscribe"
+	})
+	for i, u := range consumed {
+		if slices.ContainsFunc(consumed[:i], func(v use) bool { return v.by.process == u.by.process && v.same(u.record) }) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,97 @@
+package kafka
+
+import (
+	"fmt"
+	"maps"
+
+	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/histories"
+)
+
+// stream holds the state of the rules for the order of either sends or polls.
+type stream struct {
+	// Kinds of anomalies: a step back and a step over a message, within a call and between
+	// two calls of a client. An empty kind is no anomaly.
+	backWithin, skipWithin, backBetween, skipBetween string
+
+	latest   []int32           // by key: the latest item of any call so far
+	position []map[int32]int32 // by client and key: the last item of a successful call
+}
+
+func (a *analysis) newStream(s stream) *stream {
+	s.latest, s.position = make([]int32, len(a.keys)), make([]map[int32]int32, a.clients)
+	for k := range s.latest {
+		s.latest[k] = none
+	}
+	return &s
+}
+
+// judgeOrder compares each send and poll with the client's previous one of the same key.
+func (a *analysis) judgeOrder() {
+	polls := a.newStream(stream{backWithin: "int-nonmonotonic-poll", skipWithin: "int-poll-skip", backBetween: "nonmonotonic-poll", skipBetween: "poll-skip"})
+	sends := a.newStream(stream{backWithin: "int-nonmonotonic-send", skipWithin: "int-send-skip", backBetween: "nonmonotonic-send"})
+	var listed number.Marks
+	for n := range a.calls {
+		c := &a.calls[n]
+		listed.Empty(len(a.keys))
+		for _, k := range a.keysOf(c) {
+			listed.Set(k)
+		}
+		if c.verb != transact && c.outcome != histories.Fail {
+			for _, s := range []*stream{polls, sends} {
+				maps.DeleteFunc(s.position[c.client], func(k, _ int32) bool { return c.seeks || !listed.Has(k) })
+			}
+		}
+		for i := c.items.from; i < c.items.to; i++ {
+			it, s := a.items[i], polls
+			if it.send {
+				s = sends
+			}
+			if before := s.latest[it.key]; before >= c.items.from {
+				if it.send || !listed.Has(it.key) {
+					a.judgeStep(before, i, s.backWithin, s.skipWithin)
+				}
+			} else if before, ok := s.position[c.client][it.key]; ok && (!it.send || c.outcome != histories.Fail) {
+				a.judgeStep(before, i, s.backBetween, s.skipBetween)
+			}
+			s.latest[it.key] = i
+			// An abort moves the consumer back, and a send of unknown outcome may arrive late.
+			if c.outcome == histories.OK {
+				if s.position[c.client] == nil {
+					s.position[c.client] = map[int32]int32{}
+				}
+				s.position[c.client][it.key] = i
+			}
+		}
+	}
+}
+
+// judgeStep reports an anomaly of the kind back if item j is not after item i in the log,
+// and one of the kind skip if the log has a message between them.
+func (a *analysis) judgeStep(i, j int32, back, skip string) {
+	from, to := a.slotOf(i), a.slotOf(j)
+	switch {
+	case from == none || to == none:
+	case to <= from:
+		a.report(back, a.items[i].key, a.witness(i, j, a.placed(i), a.placed(j)), func() string {
+			return fmt.Sprintf("%s, and then %s", a.tell(i), a.tell(j))
+		})
+	case to > from+1 && skip != "":
+		between := a.slots[from+1].item
+		w := a.witness(i, j, a.placed(i), a.placed(j), between)
+		if poll := a.messages[a.items[between].message].poll; poll != none {
+			a.add(&w, poll) // without it, the skipped message would look lost
+		}
+		a.report(skip, a.items[i].key, w, func() string {
+			return fmt.Sprintf("%s, and next %s, which skips %s: %s", a.tell(i), a.tell(j), count(int(to-from-1), "message"), a.tell(between))
+		})
+	}
+}
+
+// count returns a number with its noun: 1 message, 2 messages.
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -1,0 +1,139 @@
+package kafka
+
+import (
+	"fmt"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// judgeUnpolled reports committed messages that no successful call polled.
+//
+// Such a message is lost if consumers read past it. If it was acknowledged, it is also
+// unseen. A correct log has unseen messages whenever the history ends before the consumers
+// catch up. So they are errors only if they are lost, or if final polls missed them.
+func (a *analysis) judgeUnpolled() {
+	furthest := a.furthest()
+	finals, attempted := a.finalPolls()
+	var pending []int32 // unseen messages that a later poll might have returned
+	proven := false
+	for n, m := range a.messages {
+		sender := a.sender(int32(n))
+		if m.poll != none || sender == nil || !sender.committed() {
+			continue
+		}
+		acknowledged := sender.outcome == histories.OK
+		far, final := furthest[m.key], finals[m.key]
+		switch {
+		case m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset:
+			w := a.witness(m.send, m.last, far.poll, far.first)
+			why := func() string {
+				return fmt.Sprintf("%s, and no successful poll returned it, although %s", a.tell(m.send), a.tell(far.poll))
+			}
+			a.report("lost-write", m.key, w, why)
+			if acknowledged {
+				proven = true
+				a.report("unseen", m.key, w, why)
+			}
+		case !acknowledged:
+		case final.poll != none:
+			proven = true
+			w := a.witness(m.send)
+			w.calls = append(w.calls, final.assign, final.poll)
+			a.report("unseen", m.key, w, func() string {
+				return fmt.Sprintf("%s, and no successful poll returned it, up to the final poll op %d", a.tell(m.send), a.calls[final.poll].op)
+			})
+		case a.Drained:
+			proven = true
+			a.reportUnseen(m.send)
+		default:
+			pending = append(pending, m.send)
+		}
+	}
+	if len(pending) == 0 {
+		return
+	}
+	a.Skipped("whether the last messages can be polled: their keys have no final polls")
+	if attempted {
+		a.Vacuous("acknowledged messages were never polled, and no final poll of their keys succeeded")
+	}
+	if !proven {
+		a.Permit("unseen")
+		for _, send := range pending {
+			a.reportUnseen(send)
+		}
+	}
+}
+
+func (a *analysis) reportUnseen(send int32) {
+	a.report("unseen", a.items[send].key, a.witness(send), func() string { return a.tell(send) + ", and no successful poll returned it" })
+}
+
+// furthest returns for each key the last message in its log that a successful call polled,
+// or nil. A duplicated message counts at its lowest offset.
+func (a *analysis) furthest() []*message {
+	furthest := make([]*message, len(a.keys))
+	for n := range a.messages {
+		m := &a.messages[n]
+		if far := furthest[m.key]; m.poll != none && m.slot != none && (far == nil || m.slot > far.slot) {
+			furthest[m.key] = m
+		}
+	}
+	return furthest
+}
+
+// finalPoll is a successful poll that was meant to read a key to its end, with the call that
+// gave the key to the consumer. Both are the poll if it is marked as final.
+type finalPoll struct{ assign, poll int32 }
+
+// finalPolls returns a final poll for each key; its poll is none if there is none. attempted
+// reports whether the history has a final phase at all.
+//
+// The final phase begins after the last acknowledged send. Its polls are marked as final, or
+// follow an assign that seeks to the beginning, as in Jepsen and Maelstrom.
+func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
+	quiet := int32(none)
+	for _, it := range a.items {
+		if c := &a.calls[it.call]; it.send && c.outcome == histories.OK {
+			quiet = max(quiet, c.op)
+		}
+	}
+	marked := finalPoll{none, none}
+	var rewinds []finalPoll
+	current := map[int32]int{} // index in rewinds, by client
+	for n, c := range a.calls {
+		if c.begin <= quiet {
+			continue
+		}
+		final := c.polls && a.h.Final(int(c.op))
+		attempted = attempted || final || c.seeks
+		switch {
+		case c.seeks && c.outcome == histories.OK:
+			current[c.client] = len(rewinds)
+			rewinds = append(rewinds, finalPoll{int32(n), none})
+		case c.verb != transact && c.outcome != histories.Fail:
+			delete(current, c.client)
+		case c.polls && c.outcome == histories.OK:
+			if final {
+				marked = finalPoll{int32(n), int32(n)}
+			}
+			if r, ok := current[c.client]; ok {
+				rewinds[r].poll = int32(n)
+			}
+		}
+	}
+	finals = make([]finalPoll, len(a.keys))
+	for k := range finals {
+		finals[k] = marked
+	}
+	for _, r := range rewinds {
+		if r.poll != none {
+			for _, k := range a.keysOf(&a.calls[r.assign]) {
+				finals[k] = r
+			}
+		}
+	}
+	return finals, attempted
+}
+
+// keysOf returns the keys that a call lists.
+func (a *analysis) keysOf(c *call) []int32 { return a.listed[c.listed.from:c.listed.to] }

@@ -1,0 +1,187 @@
+// Package lock has the checkers of locks, semaphores, fencing tokens and leader elections.
+package lock
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/histories"
+)
+
+// Declarations returns the declarations of this package's checkers.
+func Declarations() []checker.Declaration {
+	return []checker.Declaration{declareLock(), declareElection()}
+}
+
+func declareLock() checker.Declaration {
+	return checker.Declaration{
+		Name:  "lock",
+		Doc:   "a lock that its holder releases: acquire, release; one lock for each key",
+		Kinds: []string{"mutual-exclusion", "stale-token-accepted", "token-reused", "token-not-monotonic", "double-acquire", "release-not-held"},
+		Looks: "releases, against the acquires of their process",
+		New: checker.BindChecked(func(o Options) (checker.Checker, error) {
+			return New(o), o.validate()
+		}),
+		Options: map[string]string{
+			"permits":          "number of holds that may overlap (default 1)",
+			"reentrant":        "a holder may acquire the lock again, and then releases it as often",
+			"fenced":           `acquire returns a fencing token, and write carries it: 7 or {"token":7}`,
+			"lease":            "a hold may expire at any time, so overlaps are only measured",
+			"release-on-crash": "an operation of unknown outcome ends all holds of its process",
+		},
+		Example: "--option fenced=true --option lease=true",
+	}
+}
+
+// Options are the options of the checker lock.
+type Options struct {
+	// Permits is the number of holds that may overlap; 0 means 1. If it is greater than 1, the
+	// lock is a semaphore: each acquire takes a permit, unless Reentrant is set.
+	Permits int `json:"permits"`
+	// Reentrant lets a holder acquire again. Its hold ends with the last release.
+	Reentrant bool `json:"reentrant"`
+	// Fenced demands a token of each successful acquire and write.
+	Fenced bool `json:"fenced"`
+	// Lease lets a hold expire at any time. Overlapping holds are then only measured.
+	Lease bool `json:"lease"`
+	// ReleaseOnCrash ends all holds of a process at the invocation of an operation of unknown
+	// outcome. Otherwise a process that crashed holds its locks forever.
+	ReleaseOnCrash bool `json:"release-on-crash"`
+}
+
+func (o Options) validate() error {
+	if o.Permits < 0 {
+		return fmt.Errorf("permits is %d: want at least 1", o.Permits)
+	}
+	return nil
+}
+
+// New returns a checker of locks, one for each key.
+//
+// A process certainly holds a lock from the completion of a successful acquire to the
+// invocation of its next release that does not fail. At no time may there be more certain holds
+// than permits. docs/locks.md describes the other rules.
+func New(o Options) checker.Checker {
+	o.Permits = cmp.Or(o.Permits, 1)
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		s := &sweep{Findings: checker.Find(declareLock()), Options: o, h: h, locks: make([]lock, len(h.Keys())+1),
+			owners: map[ownerID]*owner{}, holding: map[histories.Process]map[*owner]bool{}, released: map[int]int{},
+			granted: map[grantID]int{}, floors: map[histories.Process]tokens{}}
+		if err := o.validate(); err != nil {
+			return s.Unknown(err)
+		}
+		for i := range h.Len() {
+			if i%4096 == 0 && ctx.Err() != nil {
+				return s.Unknown(ctx.Err())
+			}
+			if !h.Process(i).Client() {
+				continue
+			}
+			if err := s.step(i); err != nil {
+				return s.Unknown(err)
+			}
+		}
+		s.conclude()
+		return s.Result()
+	})
+}
+
+// sweep is the state of one check, which visits the ops in their order.
+type sweep struct {
+	*checker.Findings
+	Options
+	h histories.History
+
+	locks    []lock // by KeyID + 1
+	owners   map[ownerID]*owner
+	holding  map[histories.Process]map[*owner]bool // the owners with certain holds, if ReleaseOnCrash is set
+	released map[int]int                           // the release that ended each acquire, if Fenced is set
+	granted  map[grantID]int                       // the latest acquire that returned each token
+	floors   map[histories.Process]tokens          // the greatest tokens when the open call began
+
+	acquires, releases, accepted, overlaps int
+	overlap, worstOverlap                  histories.Time
+}
+
+// step judges op i of a client. An op without an invocation both begins and ends a call.
+func (s *sweep) step(i int) error {
+	h := s.h
+	l, typ, pair := &s.locks[h.KeyID(i)+1], h.Type(i), h.Pair(i)
+	if typ == histories.Invoke || pair < 0 {
+		end, outcome := max(i, pair), histories.Info
+		if h.Type(end) != histories.Invoke {
+			outcome = h.Type(end)
+		}
+		s.begin(l, i, end, outcome)
+	}
+	if typ != histories.OK {
+		return nil
+	}
+	if h.F(i) == "acquire" {
+		return s.acquire(l, i)
+	}
+	if s.Fenced && h.F(i) != "release" {
+		return s.access(l, i)
+	}
+	return nil
+}
+
+// begin handles the beginning of a call at op i. Its last op is end.
+func (s *sweep) begin(l *lock, i, end int, outcome histories.Type) {
+	switch f := s.h.F(i); {
+	case outcome == histories.Fail:
+		return
+	case f == "release":
+		s.release(l, i, end, outcome)
+	case f == "acquire" && outcome == histories.Info:
+		s.owner(l, i).possible++
+	}
+	if s.Fenced {
+		s.floors[s.h.Process(i)] = l.greatest
+	}
+	if s.ReleaseOnCrash && outcome == histories.Info {
+		s.crash(i)
+	}
+}
+
+// reportf adds an anomaly of the lock of op i.
+func (s *sweep) reportf(kind string, i int, ops []int, format string, args ...any) {
+	s.Key = scan.Name(string(s.h.Key(i)))
+	s.Addf(kind, ops, format, args...)
+}
+
+// conclude sets the Stats, and says what the verdict covers.
+func (s *sweep) conclude() {
+	contended := false
+	for k := range s.locks {
+		l := &s.locks[k]
+		contended = contended || l.acquires > s.Permits
+		if len(l.holds) > s.Permits {
+			s.endOverlap(l, s.h.Len()-1)
+		}
+	}
+	s.Stats["acquires"], s.Stats["releases"] = s.acquires, s.releases
+	if s.Lease {
+		s.Stats["overlaps"], s.Stats["overlap-time"], s.Stats["worst-overlap"] = s.overlaps, duration(s.overlap), duration(s.worstOverlap)
+		s.Skipped("mutual exclusion, since a lease may expire")
+	} else {
+		s.Looked("mutual exclusion")
+	}
+	if s.Fenced {
+		s.Stats["accepted"] = s.accepted
+		s.Looked("the order of fencing tokens")
+		if s.accepted > 0 {
+			s.Looked("the tokens that the resource accepted")
+		} else {
+			s.Skipped("the tokens that the resource accepted: no write succeeded")
+		}
+	}
+	if !contended {
+		s.Vacuous("no lock has more successful acquires than permits, so no holds could conflict")
+	}
+}
+
+func duration(t histories.Time) string { return histories.Duration(t).String() }

@@ -1,0 +1,104 @@
+package lock
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/torture-harness/torture/checker/internal/scan"
+)
+
+// grant is a token or a term, with the completion that carried it. The zero grant is none.
+type grant struct {
+	token int64
+	op    int
+	ok    bool
+}
+
+// raise replaces g unless its token is greater.
+func (g *grant) raise(token int64, op int) {
+	if !g.ok || token >= g.token {
+		*g = grant{token, op, true}
+	}
+}
+
+// tokens are the greatest tokens that a lock has granted, and that its resource has accepted.
+type tokens struct{ granted, accepted grant }
+
+type grantID struct {
+	key   int
+	token int64
+}
+
+// token reads 7 or {"token":7}.
+func token(value []byte) (int64, bool) {
+	if field := scan.Field(value, "token"); field != nil {
+		value = field
+	}
+	return scan.Integer(value)
+}
+
+// grant judges the token of the successful acquire that op i completes.
+func (s *sweep) grant(l *lock, o *owner, i int) error {
+	t, ok := token(s.h.Value(i))
+	if !ok {
+		return s.noToken(i)
+	}
+	id, floor := grantID{s.h.KeyID(i), t}, s.floors[s.h.Process(i)].granted
+	// A holder that enters again may keep its token. In a semaphore, others may have got
+	// greater ones since.
+	again := s.Reentrant && o.possible > 0 && o.last.ok && o.last.token == t
+	if other, used := s.granted[id]; used && !again {
+		s.reportf("token-reused", i, s.grants(o, other, i), "op %d acquired the lock with token %d, which op %d had got too", i, t, other)
+	}
+	if floor.ok && (!again && t <= floor.token || s.Permits == 1 && t < floor.token) {
+		s.reportf("token-not-monotonic", i, s.grants(o, floor.op, i), "op %d acquired the lock with token %d, after op %d had got token %d", i, t, floor.op, floor.token)
+	}
+	s.granted[id], o.last = i, grant{t, i, true}
+	l.greatest.granted.raise(t, i)
+	return nil
+}
+
+// grants returns two acquires, with the ops that show how the first hold ended. o is the owner
+// of the second.
+func (s *sweep) grants(o *owner, first, second int) []int {
+	ops := []int{first, second}
+	if release, ok := s.released[first]; ok {
+		ops = append(ops, release)
+	}
+	if s.Reentrant && s.h.Process(first) == s.h.Process(second) { // the second must not look like a reentry
+		ops = append(ops, o.last.op)
+		if o.freed > first {
+			ops = append(ops, o.freed)
+		}
+	}
+	slices.Sort(ops)
+	return slices.Compact(ops)
+}
+
+// access judges a successful operation on the protected resource: a write, or any other
+// operation with {"token":…}. The token is in op i or in its invocation.
+func (s *sweep) access(l *lock, i int) error {
+	for _, op := range []int{i, s.h.Pair(i)} {
+		if op < 0 || s.h.F(i) != "write" && scan.Field(s.h.Value(op), "token") == nil {
+			continue
+		}
+		t, ok := token(s.h.Value(op))
+		if !ok {
+			continue
+		}
+		if floor := s.floors[s.h.Process(i)].accepted; floor.ok && t < floor.token {
+			s.reportf("stale-token-accepted", i, []int{floor.op, i}, "the resource accepted op %d with token %d, after it had accepted op %d with token %d", i, t, floor.op, floor.token)
+		}
+		s.accepted++
+		l.greatest.accepted.raise(t, i)
+		return nil
+	}
+	if s.h.F(i) == "write" {
+		return s.noToken(i)
+	}
+	return nil
+}
+
+func (s *sweep) noToken(i int) error {
+	return fmt.Errorf(`op %d (%s): the value is %.80s: want a whole number as the fencing token, such as 7 or {"token":7}`, i, s.h.F(i), scan.Text(s.h.Value(i)))
+}
