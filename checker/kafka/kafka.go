@@ -29,7 +29,7 @@ func declareKafka() checker.Declaration {
 		Doc:  `logs with offsets: send [["send",k,v]] → [["send",k,[offset,v]]], poll [["poll"]] → [["poll",{k:[[offset,v],…]}]], txn, assign, subscribe`,
 		Kinds: []string{"inconsistent-offsets", "duplicate", "garbage-read", "G1a", "lost-write", "precommitted-read",
 			"int-nonmonotonic-poll", "int-poll-skip", "nonmonotonic-poll", "poll-skip", "int-nonmonotonic-send", "nonmonotonic-send",
-			"unseen", "int-send-skip"},
+			"G1c", "G1c-process", "G1c-realtime", "unseen", "G0", "G0-process", "G0-realtime", "int-send-skip"},
 		Looks:  "offsets, lost and aborted messages, and the order of each client's sends and polls",
 		Fields: []string{rebalanceField, seekField, plainSeekField},
 		New: checker.BindChecked(func(o Options) (checker.Checker, error) {
@@ -77,11 +77,11 @@ func New(o Options) checker.Checker {
 			return a.Unknown(err)
 		}
 		a.permit()
-		for _, step := range []func(){a.commit, a.buildLogs, a.judgePolled, a.judgeUnpolled, a.judgeOrder, a.measure} {
+		for _, step := range []func(){a.commit, a.buildLogs, a.judgePolled, a.judgeUnpolled, a.judgeOrder, a.measure, func() { a.judgeCycles(ctx) }} {
+			step()
 			if err := ctx.Err(); err != nil {
 				return a.Unknown(err)
 			}
-			step()
 		}
 		return a.result()
 	})
@@ -133,6 +133,9 @@ type call struct {
 	seeks     bool // it moves the consumer to the beginning of its keys
 }
 
+func (a *analysis) itemsOf(c *call) []item { return a.items[c.items.from:c.items.to] }
+func (a *analysis) keysOf(c *call) []int32 { return a.listed[c.listed.from:c.listed.to] }
+
 // item is a message that a call sent or polled.
 type item struct {
 	offset        int64
@@ -162,13 +165,20 @@ type key struct {
 // slot is an offset at which a log is known to have a message. The slots of a key are
 // sorted and dense: gaps between offsets have none.
 type slot struct {
-	offset int64
-	item   int32
+	offset    int64
+	item      int32
+	contested bool // it has several messages
 }
 
 // permit declares the anomalies that Kafka's design allows.
 func (a *analysis) permit() {
-	a.Permit("int-send-skip")
+	a.Permit("int-send-skip", "G0", "G0-process", "G0-realtime")
+	if a.WWDeps {
+		a.Permit("G1c", "G1c-process", "G1c-realtime")
+		a.Skipped("cycles of dependencies, which ww-deps permits")
+	} else {
+		a.Looked("cycles of sends and polls")
+	}
 	subscribes := slices.ContainsFunc(a.calls, func(c call) bool { return c.verb == subscribe && c.outcome != histories.Fail })
 	if a.SubVia == "subscribe" || a.SubVia == "" && subscribes {
 		a.Permit("poll-skip", "nonmonotonic-poll")

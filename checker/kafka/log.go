@@ -77,8 +77,9 @@ func (a *analysis) buildLogs() {
 			log.from = int32(len(a.slots))
 		}
 		if i == 0 || entries[i-1].key != e.key || entries[i-1].offset != e.offset {
-			a.slots = append(a.slots, slot{e.offset, e.item})
+			a.slots = append(a.slots, slot{offset: e.offset, item: e.item})
 		} else if other := entries[i-1]; other.message != e.message {
+			a.slots[len(a.slots)-1].contested = true
 			a.report("inconsistent-offsets", e.key, a.witness(other.item, e.item), func() string {
 				return fmt.Sprintf("%s, but %s", a.tell(other.item), a.tell(e.item))
 			})

@@ -183,7 +183,7 @@ func (a *analysis) measureRepeats() {
 		case c.verb != transact:
 			subscribed[c.client] = c.verb == subscribe
 		case subscribed[c.client]:
-			for _, it := range a.items[c.items.from:c.items.to] {
+			for _, it := range a.itemsOf(&c) {
 				if !it.send {
 					consumed = append(consumed, uint64(c.client)<<32|uint64(it.message))
 				}

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/histories"
 )
@@ -155,7 +156,10 @@ func (o *oracle) judgeUnseen() {
 		return o.Drained || o.lost(u.record) || slices.ContainsFunc(o.requests, func(q *request) bool {
 			assigns := filter(o.earlier(q), (*request).reassigns)
 			return q.polls() && late(q) && (q.final ||
-				len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && late(assigns[0]) && slices.Contains(assigns[0].keys, u.key))
+				len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && late(assigns[0]) && slices.Contains(assigns[0].keys, u.key) &&
+					len(o.of(q, u.key, false))+len(o.of(q, u.key, true)) == 0 && !slices.ContainsFunc(o.requests, func(p *request) bool {
+					return p.polls() && p.begin > q.begin && p.process == q.process && filter(o.earlier(p), (*request).reassigns)[0] == assigns[0]
+				}))
 		})
 	})
 	if o.harmless = len(errors) == 0; !o.harmless {
@@ -206,7 +210,74 @@ func (o *oracle) permits(kind string) bool {
 	case "unseen":
 		return o.harmless
 	}
-	return kind == "int-send-skip"
+	return kind == "int-send-skip" || strings.HasPrefix(kind, "G0") || strings.HasPrefix(kind, "G1c") && o.WWDeps
+}
+
+// Dependencies between two calls, as bits.
+const (
+	ww = 1 << iota
+	wr
+	process
+	realtime
+)
+
+// dependencies returns the dependencies from each call to each other.
+func (o *oracle) dependencies() [][]int {
+	calls := filter(o.requests, func(q *request) bool { return q.mops != nil && o.committed(q) })
+	place := map[use]int{} // the offsets of sends, unless another message has them too
+	for _, u := range o.uses {
+		if own := o.offsets(u.record); u.send && len(own) > 0 &&
+			!slices.ContainsFunc(o.log, func(v use) bool { return v.key == u.key && v.offset == own[0] && v.value != u.value }) {
+			place[u] = own[0]
+		}
+	}
+	edges := make([][]int, len(calls))
+	for i, p := range calls {
+		edges[i] = make([]int, len(calls))
+		for j, q := range calls {
+			if p.ok() && p.end < q.begin {
+				edges[i][j] |= realtime
+				if p.process == q.process {
+					edges[i][j] |= process
+				}
+			}
+		}
+	}
+	for _, u := range o.uses {
+		for _, v := range o.uses {
+			i, j := slices.Index(calls, u.by), slices.Index(calls, v.by)
+			if !u.send || i < 0 || j < 0 || i == j {
+				continue
+			}
+			if !v.send && v.same(u.record) {
+				edges[i][j] |= wr
+			}
+			if from, ok := place[u]; o.WWDeps && ok && u.key == v.key && from < place[v] {
+				edges[i][j] |= ww
+			}
+		}
+	}
+	return edges
+}
+
+// cyclic reports whether the edges with these dependencies have a cycle.
+func cyclic(edges [][]int, dependencies int) bool {
+	reach := make([]uint64, len(edges))
+	for range edges {
+		for i := range edges {
+			for j, e := range edges[i] {
+				if e&dependencies != 0 {
+					reach[i] |= 1<<j | reach[j]
+				}
+			}
+		}
+	}
+	for i := range reach {
+		if reach[i]>>i&1 != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // lag returns the worst lag of a key, in ops.

@@ -78,11 +78,7 @@ func (a *analysis) judgeStep(i, j int32, back, skip string) {
 		})
 	case to > from+1 && skip != "":
 		between := a.slots[from+1].item
-		w := a.witness(i, j, a.placed(i), a.placed(j), between)
-		if poll := a.messages[a.items[between].message].poll; poll != none {
-			a.add(&w, poll) // without it, the skipped message would look lost
-		}
-		a.report(skip, a.items[i].key, w, func() string {
+		a.report(skip, a.items[i].key, a.witness(i, j, a.placed(i), a.placed(j), between), func() string {
 			return fmt.Sprintf("%s, and next %s, which skips %s: %s", a.tell(i), a.tell(j), count(int(to-from-1), "message"), a.tell(between))
 		})
 	}

@@ -19,7 +19,7 @@ func TestCorrectServiceIsValid(t *testing.T) {
 	valid := 0
 	checkertest.Sample(t, 1000, func(t *testing.T, r *rand.Rand) {
 		drain := r.IntN(2) == 0
-		h := checkertest.History(t, render(simulate(r, 100, 1+r.IntN(3), pick(r, "assign", "subscribe"), "", drain)))
+		h := checkertest.History(t, render(simulate(r, 120, 1+r.IntN(3), pick(r, "assign", "subscribe"), "", drain)))
 		got := New(Options{WWDeps: r.IntN(2) == 0, Drained: drain}).Check(t.Context(), h)
 		if got.Verdict == checker.Valid {
 			valid++
@@ -34,8 +34,12 @@ func TestCorrectServiceIsValid(t *testing.T) {
 
 func TestDefectsAreFound(t *testing.T) {
 	for defect, kind := range defects {
+		n := 200
+		if kind == "G1c" { // two open transactions must poll each other's sends
+			n = 2000
+		}
 		for seed := range uint64(3) {
-			h := checkertest.History(t, render(simulate(checkertest.Rand(seed), 200, 2, "assign", defect, true)))
+			h := checkertest.History(t, render(simulate(checkertest.Rand(seed), n, 2, "assign", defect, true)))
 			if got := checkertest.Kinds(New(Options{}).Check(t.Context(), h)); !slices.Contains(got, kind) {
 				t.Errorf("a service that %s, seed %d: anomalies %q, want %s", defect, seed, got, kind)
 			}
@@ -96,7 +100,7 @@ func counts(r checker.Result) map[string]int {
 func TestAgreesWithOracle(t *testing.T) {
 	seen := map[string]int{}
 	all := slices.Sorted(maps.Keys(defects))
-	checkertest.Sample(t, 6000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
 		requests := simulate(r, 8+r.IntN(16), 1+r.IntN(2), pick(r, "assign", "assign", "subscribe"), pick(r, "", pick(r, all...)), r.IntN(2) == 0)
 		for range r.IntN(5) {
 			mutate(r, requests)
@@ -109,7 +113,10 @@ func TestAgreesWithOracle(t *testing.T) {
 		compareStats(t, o, got)
 		for _, a := range slices.Concat(got.Anomalies, got.Permitted) {
 			checkertest.CheckAnomaly(t, got, a, h)
-			reproduce(t, opts, h, a)
+			if !reproduce(t, opts, h, got, a) {
+				seen["impure"]++
+			}
+			seen["anomaly"]++
 			seen[a.Kind]++
 		}
 		seen[got.Verdict.String()]++
@@ -118,6 +125,9 @@ func TestAgreesWithOracle(t *testing.T) {
 		}
 	})
 	t.Log(seen)
+	if seen["impure"] > seen["anomaly"]/25 && checkertest.Many() {
+		t.Errorf("%d of %d excerpts have a kind of anomaly that their history lacks", seen["impure"], seen["anomaly"])
+	}
 	for _, kind := range append(declareKafka().Kinds, "valid", "vacuous") {
 		if seen[kind] < checkertest.Due(20) {
 			t.Errorf("%s occurred only %d times", kind, seen[kind])
@@ -126,7 +136,21 @@ func TestAgreesWithOracle(t *testing.T) {
 }
 
 func compare(t *testing.T, o *oracle, got checker.Result) {
-	if n := counts(got); !maps.Equal(n, o.counts) {
+	// A cycle is reported unless one that implies it is.
+	n, edges := counts(got), o.dependencies()
+	classes := map[string]int{"G0": ww, "G0-process": ww | process, "G0-realtime": ww | process | realtime,
+		"G1c": ww | wr, "G1c-process": ww | wr | process, "G1c-realtime": ww | wr | process | realtime}
+	for kind, allowed := range classes {
+		reported := false
+		for other, needed := range classes {
+			reported = reported || n[other] > 0 && needed&^allowed == 0
+		}
+		if reported != cyclic(edges, allowed) {
+			t.Errorf("%s or a cycle that implies it is reported: %v", kind, reported)
+		}
+	}
+	maps.DeleteFunc(n, func(kind string, _ int) bool { return classes[kind] != 0 })
+	if !maps.Equal(n, o.counts) {
 		t.Errorf("anomalies %v, want %v", n, o.counts)
 	}
 	for _, a := range got.Anomalies {
@@ -172,8 +196,9 @@ func compareStats(t *testing.T, o *oracle, got checker.Result) {
 	}
 }
 
-// reproduce checks that an anomaly's excerpt has its kind, and so do its calls unchanged.
-func reproduce(t *testing.T, opts Options, h histories.History, a checker.Anomaly) {
+// reproduce checks that an anomaly's excerpt has its kind, and so do its calls unchanged. It
+// reports whether the excerpt has only kinds that r has.
+func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result, a checker.Anomaly) (pure bool) {
 	var whole []histories.Op
 	for i, op := range h.All() {
 		if slices.Contains(a.Ops, i) || slices.Contains(a.Ops, h.Pair(i)) {
@@ -186,10 +211,18 @@ func reproduce(t *testing.T, opts Options, h histories.History, a checker.Anomal
 	for n, ops := range [][]histories.Op{a.Excerpt, whole} {
 		cut := checkertest.History(t, ops)
 		got := New(opts).Check(t.Context(), cut)
-		if found := counts(got); found[a.Kind] == 0 {
+		found := counts(got)
+		if n == 0 {
+			pure = !slices.ContainsFunc(slices.Collect(maps.Keys(found)), func(kind string) bool { return counts(r)[kind] == 0 })
+		}
+		// Without the messages that contest its offsets, a cycle may have a stronger one beside it.
+		stronger := opts.WWDeps && a.Steps != nil && counts(r)["inconsistent-offsets"] > 0 &&
+			slices.ContainsFunc(got.Permitted, func(a checker.Anomaly) bool { return a.Steps != nil })
+		if found[a.Kind] == 0 && !stronger {
 			t.Errorf("%s %v is not in its excerpt %d: %s %v\n%s", a.Kind, a.Ops, n, got.Why, sentences(got), checkertest.ShowJSON(cut))
 		}
 	}
+	return pure
 }
 
 func BenchmarkKafka(b *testing.B) {

@@ -71,7 +71,7 @@ var defects = map[string]string{
 	"drops": "lost-write", "retries": "duplicate", "reuses-offsets": "inconsistent-offsets", "shows-aborted": "G1a",
 	"shows-own": "precommitted-read", "corrupts": "garbage-read", "omits": "int-poll-skip", "jumps": "poll-skip",
 	"rewinds": "nonmonotonic-poll", "shuffles": "int-nonmonotonic-poll", "overtakes-own": "int-nonmonotonic-send",
-	"overtakes": "nonmonotonic-send", "hangs": "unseen",
+	"overtakes": "nonmonotonic-send", "hangs": "unseen", "shows-open": "G1c",
 }
 
 // simulate returns n calls and a few more. If drain is set, final polls read all logs.
@@ -124,7 +124,7 @@ func (s *service) invoke(c *consumer) {
 	r, q := s.r, &request{f: "txn"}
 	switch {
 	case len(c.position) == 0 || r.IntN(16) == 0:
-		q.f, q.keys, q.seeks = s.via, r.Perm(len(s.logs))[:1+r.IntN(len(s.logs))], s.ops < 1000 && r.IntN(4) == 0
+		q.f, q.keys, q.seeks = s.via, r.Perm(len(s.logs))[:1+r.IntN(len(s.logs))], s.ops < 100 && r.IntN(4) == 0
 	case r.IntN(40) == 0:
 		q.f = "crash"
 	default:
@@ -254,7 +254,7 @@ func (s *service) poll(c *consumer) (polled []record) {
 			at = max(at-1, 0)
 		}
 		first := len(polled)
-		for limit := s.r.IntN(5); at < len(log) && len(polled)-first < limit; at++ {
+		for limit := s.r.IntN(5); at < len(log) && (len(polled)-first < limit || s.defect == "shows-open"); at++ {
 			m := log[at]
 			visible := m.by.done || s.defect == "shows-open" && m.by != c.txn || s.defect == "shows-own" && m.by == c.txn
 			if !visible || s.defect == "hangs" && at > 3 {

@@ -3,6 +3,7 @@ package kafka
 import (
 	"fmt"
 
+	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -52,9 +53,9 @@ func (a *analysis) judgeUnpolled() {
 	if len(pending) == 0 {
 		return
 	}
-	a.Skipped("whether the last messages can be polled: their keys have no final polls")
+	a.Skipped("whether the last messages can be polled: no final poll reached the end of their keys")
 	if attempted {
-		a.Vacuous("acknowledged messages were never polled, and no final poll of their keys succeeded")
+		a.Vacuous("acknowledged messages were never polled, and the final polls failed or were still catching up")
 	}
 	if !proven {
 		a.Permit("unseen")
@@ -89,7 +90,9 @@ type finalPoll struct{ assign, poll int32 }
 // reports whether the history has a final phase at all.
 //
 // The final phase begins after the last acknowledged send. Its polls are marked as final, or
-// follow an assign that seeks to the beginning, as in Jepsen and Maelstrom.
+// follow an assign that seeks to the beginning, as in Jepsen and Maelstrom. Of these, only
+// the consumer's last one counts, and only for the keys of which it returned nothing: in the
+// others, the consumer was still catching up.
 func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 	quiet := int32(none)
 	for _, it := range a.items {
@@ -125,15 +128,20 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 	for k := range finals {
 		finals[k] = marked
 	}
+	var advanced number.Marks
 	for _, r := range rewinds {
-		if r.poll != none {
-			for _, k := range a.keysOf(&a.calls[r.assign]) {
+		if r.poll == none {
+			continue
+		}
+		advanced.Empty(len(a.keys))
+		for _, it := range a.itemsOf(&a.calls[r.poll]) {
+			advanced.Set(it.key)
+		}
+		for _, k := range a.keysOf(&a.calls[r.assign]) {
+			if !advanced.Has(k) {
 				finals[k] = r
 			}
 		}
 	}
 	return finals, attempted
 }
-
-// keysOf returns the keys that a call lists.
-func (a *analysis) keysOf(c *call) []int32 { return a.listed[c.listed.from:c.listed.to] }

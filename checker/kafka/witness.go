@@ -62,16 +62,23 @@ type cases struct {
 // found is an anomaly without its sentence.
 type found struct {
 	witness
-	key, end int32
-	why      func() string
+	end      int32
+	describe func() checker.Anomaly
 }
 
 // report notes an anomaly of the key k. why returns its sentence.
 func (a *analysis) report(kind string, k int32, w witness, why func() string) {
+	a.note(kind, w, func() checker.Anomaly {
+		return checker.Anomaly{Key: a.keys[k].name, Why: scan.Object(a.keys[k].name) + why()}
+	})
+}
+
+// note notes an anomaly. describe returns its key and its sentences.
+func (a *analysis) note(kind string, w witness, describe func() checker.Anomaly) {
 	if a.cases[kind] == nil {
 		a.cases[kind] = &cases{}
 	}
-	c, f := a.cases[kind], found{witness: w, key: k, why: why}
+	c, f := a.cases[kind], found{witness: w, describe: describe}
 	for _, n := range w.calls {
 		f.end = max(f.end, a.calls[n].op)
 	}
@@ -88,8 +95,9 @@ func (a *analysis) result() checker.Result {
 	for _, kind := range slices.Sorted(maps.Keys(a.cases)) {
 		c := a.cases[kind]
 		for _, f := range c.kept {
-			name := a.keys[f.key].name
-			a.Add(a.proven(checker.Anomaly{Kind: kind, Key: name, Why: scan.Object(name) + f.why()}, f.witness))
+			anomaly := f.describe()
+			anomaly.Kind = kind
+			a.Add(a.proven(anomaly, a.withPolls(f.witness)))
 		}
 		if c.count > len(c.kept) {
 			truncated[kind] = c.count - len(c.kept)
@@ -97,10 +105,29 @@ func (a *analysis) result() checker.Result {
 	}
 	r := a.Result()
 	if len(truncated) > 0 {
-		maps.Copy(truncated, r.Truncated)
 		r.Truncated = truncated
 	}
 	return r
+}
+
+// withPolls returns the witness with a successful poll of each of its messages that has one.
+// Otherwise these messages would look unseen or lost.
+func (a *analysis) withPolls(w witness) witness {
+	polled := map[int32]bool{}
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(w.calls))) {
+		c := &a.calls[n]
+		for _, it := range a.itemsOf(c) {
+			if !it.send && c.outcome == histories.OK {
+				polled[it.message] = true
+			}
+		}
+	}
+	for _, m := range w.messages {
+		if poll := a.messages[m].poll; poll != none && !polled[m] {
+			a.add(&w, poll)
+		}
+	}
+	return w
 }
 
 // proven returns the anomaly with the ops and the excerpt of its witness. The excerpt has only
@@ -129,7 +156,7 @@ func (a *analysis) proven(anomaly checker.Anomaly, w witness) checker.Anomaly {
 // trimmed returns the value of a call's invocation or completion with only the messages in keep.
 func (a *analysis) trimmed(c *call, keep map[int32]bool, invocation bool) []byte {
 	var kept []item
-	for _, it := range a.items[c.items.from:c.items.to] {
+	for _, it := range a.itemsOf(c) {
 		if keep[it.message] {
 			kept = append(kept, it)
 		}

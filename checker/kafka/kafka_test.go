@@ -1,0 +1,194 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+)
+
+// parse reads ops that are separated by semicolons: process, type, f, value and other fields.
+func parse(t *testing.T, text string) histories.History {
+	t.Helper()
+	var lines strings.Builder
+	for op := range strings.SplitSeq(text, ";") {
+		w := strings.Fields(op)
+		fmt.Fprintf(&lines, `{"process":%s,"type":%q,"f":%q,"value":%s}`+"\n", w[0], w[1], w[2], strings.Join(w[3:], ","))
+	}
+	return checkertest.ReadJSON(t, lines.String())
+}
+
+func summary(r checker.Result) string {
+	words := append([]string{r.Verdict.String()}, checkertest.Kinds(r)...)
+	for _, kind := range checkertest.KindsOf(r.Permitted) {
+		words = append(words, "("+kind+")")
+	}
+	return strings.Join(words, " ")
+}
+
+func TestRules(t *testing.T) {
+	const (
+		two  = `0 ok send [["send","t",[0,1]],["send","t",[1,2]]];`
+		one  = `1 ok poll [["poll",{"t":[[0,1]]}]];`
+		seek = `2 ok assign ["t"] "seek-to-beginning":true;`
+	)
+	for _, test := range []struct{ name, ops, want string }{
+		{"a consumer that lags", two + one + `1 ok poll [["poll",{}]]`, "valid (unseen)"},
+		{"a poll marked as final", two + one + `1 ok poll [["poll",null]] "final":true`, "invalid unseen"},
+		{"a final poll that fails", two + one + `1 fail poll [["poll"]] "final":true`, "vacuous (unseen)"},
+		{"a final poll without a value", two + one + `1 invoke poll [["poll"]] "final":true; 1 info poll null`, "vacuous (unseen)"},
+		{"a rewind that stalls", two + one + seek + `2 ok poll [["poll",{"t":[]}]]`, "invalid unseen"},
+		{"a rewind that catches up", two + seek + `2 ok poll [["poll",{}]]; 2 ok poll [["poll",{"t":[[0,1]]}]]`, "vacuous (unseen)"},
+		{"a rewind of another key", two + one + `2 ok assign ["u"] "seek-to-beginning?":true; 2 ok poll [["poll",{}]]`, "vacuous (unseen)"},
+		{"a rewind before the last send", seek + two + one + `2 ok poll [["poll",{}]]`, "valid (unseen)"},
+		{"no seek", two + one + `1 ok assign ["t"] "seek-to-beginning?":false; 1 ok poll [["poll",{"t":[[1,2]]}]]`, "valid"},
+		{"a seek in the invocation", two + one + `1 invoke assign ["t"] "seek-to-beginning?":true; 1 ok assign ["t"]; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "valid"},
+		{"keys in the completion", two + one + `1 invoke assign null; 1 ok assign ["t"]; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "invalid nonmonotonic-poll"},
+		{"keys in the invocation", two + one + `1 invoke assign ["t"]; 1 ok assign null; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "invalid nonmonotonic-poll"},
+		{"a new client after a crash", two + one + `1 ok crash null; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "valid"},
+		{"only sends", `0 ok send [["send","t",[0,1]]]`, "vacuous (unseen)"},
+		{"only empty polls", `0 ok poll [["poll",{"t":null}]]`, "vacuous"},
+		{"a timeout without a value", `0 invoke send [["send","t",1]]; 0 info send "timeout";` + one + `2 invoke send [["send","t",2]]`, "valid"},
+		{"a failure without a value", one + `0 invoke send [["send","t",1]]; 0 fail send null`, "invalid G1a"},
+		{"a failure with some results", `0 invoke txn [["send","t",2],["send","t",1]]; 0 fail txn [["send","t",[5,2]]];` + one + `3 fail send null`, "invalid G1a"},
+		{"a send only in its completion", `0 invoke send null; 0 ok send [["send","t",[0,1]]];` + one + `"nemesis" info kill 7`, "valid"},
+		{"unknown offsets", `0 ok send [["send","t",[null,1]],["send","t",[-1,2]],["send","t",[-2,3]]]; 1 ok poll [["poll",{"t":[[0,1],[null,2],[7,3]]}]]`, "valid"},
+		{"values that are lists", `0 info send [["send","t",["a",1]],["send","t",[1,2,3]]]; 1 ok poll [["poll",{"t":[[0,["a",1]],[1,[1,2,3]]]}]]`, "valid"},
+		{"one value in two keys", `0 ok send [["send","t",[0,1]],["send","u",[4,1]]];` + one + `1 ok debug-topic-partitions {}`, "valid (unseen)"},
+		{"independent keys", `0 ok send [["send","t",[5,1]]] "key":"a"; 0 ok send [["send","t",[0,1]]] "key":"b"; 1 ok poll [["poll",{"t":[[0,1]]}]] "key":"b"`, "valid (unseen)"},
+		{"a consumer for each independent key", `0 ok send [["send","t",[0,1]]] "key":"a"; 1 ok poll [["poll",{"t":[[0,1]]}]] "key":"a"; 1 ok assign [] "key":"b"; 1 ok poll [["poll",{"t":[[0,1]]}]] "key":"a"`, "invalid nonmonotonic-poll"},
+		{"calls without invocations have no real time", one + `0 ok send [["send","t",[0,1]]]`, "valid"},
+		{"an open send from the future", `1 invoke poll [["poll"]];` + one + `0 invoke send [["send","t",1]]`, "invalid G1c-realtime"},
+	} {
+		if r := New(Options{}).Check(t.Context(), parse(t, test.ops)); summary(r) != test.want {
+			t.Errorf("%s: %s, want %s: %s %v", test.name, summary(r), test.want, r.Why, sentences(r))
+		}
+	}
+}
+
+const jepsen = `{:type :invoke, :process 0, :f :txn, :value [[:send 7 1] [:send :x :a] [:send "y" 1] [:poll]]}
+{:type :ok, :process 0, :f :txn, :value [[:send 7 [3 1]] [:send :x [0 :a]] [:send "y" [nil 1]] [:poll {}]]}
+{:type :invoke, :process 1, :f :subscribe, :value (7 :x "y")}
+{:type :ok, :process 1, :f :subscribe, :value (7 :x "y")}
+{:type :info, :process :nemesis, :f :kill, :value :all}
+{:type :invoke, :process 1, :f :poll, :value [[:poll] [:poll]], :poll-ms 1000}
+{:type :ok, :process 1, :f :poll, :value [[:poll {7 [[3 1]], :x [[0 :a]]}] [:poll {7 [[3 1]], "y" [[9 1]]}]], :rebalance-log [{:type :revoked, :keys #{7}}]}
+{:type :invoke, :process 1, :f :crash}
+{:type :info, :process 1, :f :crash}
+`
+
+func TestJepsenForms(t *testing.T) {
+	h, _, err := store.Read(strings.NewReader(jepsen), "history.edn", histories.ReadOptions{Fields: declareKafka().Fields})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := New(Options{}).Check(t.Context(), h); summary(r) != "valid" || r.Stats["keys"] != 3 || r.Stats["consumed-again"] != 1 {
+		t.Errorf("%s: %s %v %v", summary(r), r.Why, r.Stats, sentences(r))
+	}
+}
+
+func TestMalformed(t *testing.T) {
+	for ops, want := range map[string]string{
+		`0 ok write 1`:                                              `op 0: f is "write"`,
+		`0 ok send 1`:                                               `op 0 (send): 1: want a list of`,
+		`0 ok send null`:                                            `op 0 (send): null: want a list of`,
+		`0 ok txn [["append",1,1]]`:                                 `op 0 (txn): ["append",1,1]: want`,
+		`0 ok send [["send",1]]`:                                    `op 0 (send): ["send",1]: want`,
+		`0 ok poll [["poll",{},1]]`:                                 `op 0 (poll): ["poll",{},1]: want`,
+		`0 ok send [["send",["t",0],1]]`:                            `op 0 (send): the key ["t",0]`,
+		`0 ok assign [{}]`:                                          `op 0 (assign): the key {}`,
+		`0 ok assign "t"`:                                           `op 0 (assign): "t" is no list of keys`,
+		`0 ok poll [["poll",[]]]`:                                   `op 0 (poll): the poll returned []`,
+		`0 ok poll [["poll",{"t":1}]]`:                              `op 0 (poll): the poll returned {"t":1}`,
+		`0 ok poll [["poll",{"t":[["a",1]]}]]`:                      `op 0 (poll): the poll of key t returned ["a",1]`,
+		`0 ok poll [["poll",{}]] "rebalance-log":7`:                 `op 0 (poll): rebalance-log is 7`,
+		`0 invoke send 1; 0 ok send [["send",1,1]]`:                 `op 0 (send): 1`,
+		`0 ok send [["send",1,5],["send",1,5]]`:                     `op 0 (send): it sends 5 to key 1, as op 0 did`,
+		`0 fail send [["send",1,5]]; 1 ok send [["send",1,5]]`:      `op 1 (send): it sends 5 to key 1, as op 0 did`,
+		`0 invoke send [["send",1,5]]; 0 ok send [["send",1,6]]`:    `op 1 (send): it sends 6, which op 0 did not invoke`,
+		`0 invoke txn [["poll"]]; 0 ok txn [["send",1,6]]`:          `op 1 (txn): it sends 6, which op 0 did not invoke`,
+		`0 invoke txn [["send",1,5],["poll"]]; 0 ok txn [["poll"]]`: `op 1 (txn): it lacks the send of 5`,
+	} {
+		if r := New(Options{}).Check(t.Context(), parse(t, ops)); r.Verdict != checker.Unknown || !strings.HasPrefix(r.Why, want) {
+			t.Errorf("%s: %v %q, want %q", ops, r.Verdict, r.Why, want)
+		}
+	}
+	if _, err := declareKafka().Make(map[string]json.RawMessage{"sub-via": checkertest.Raw(`"group"`)}); err == nil || !strings.Contains(err.Error(), "subscribe") {
+		t.Errorf("an unknown sub-via: %v", err)
+	}
+	if r := New(Options{SubVia: "group"}).Check(t.Context(), histories.History{}); r.Verdict != checker.Unknown {
+		t.Errorf("an unknown sub-via: %v", r.Verdict)
+	}
+}
+
+func TestInterrupted(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, h := range []histories.History{{}, parse(t, `0 ok poll [["poll",{"t":[[0,1]]}]]`)} {
+		if r := New(Options{}).Check(ctx, h); r.Verdict != checker.Unknown {
+			t.Errorf("%d ops: %v", h.Len(), r.Verdict)
+		}
+	}
+}
+
+// Of many anomalies the Result has those that end first, and counts the others.
+func TestTruncation(t *testing.T) {
+	var invocations, completions []string
+	for p := range 40 {
+		invocations = append(invocations, fmt.Sprintf(`%d invoke poll [["poll"]]`, 7*p%40))
+		completions = append(completions, fmt.Sprintf(`%d ok poll [["poll",{"%d":[[0,1]]}]]`, p, p))
+	}
+	r := New(Options{}).Check(t.Context(), parse(t, strings.Join(append(invocations, completions...), ";")))
+	if len(r.Anomalies) != checker.CasesMax || r.Truncated["garbage-read"] != 40-checker.CasesMax {
+		t.Fatalf("%d anomalies, and %v left out", len(r.Anomalies), r.Truncated)
+	}
+	for n, a := range r.Anomalies {
+		if !slices.Equal(a.Ops, []int{40 + n}) || a.Key != fmt.Sprint(n) {
+			t.Errorf("anomaly %d has key %s and ops %v", n, a.Key, a.Ops)
+		}
+	}
+}
+
+// An excerpt has only the messages that matter, each with its send and a poll.
+func TestExcerpt(t *testing.T) {
+	r := New(Options{}).Check(t.Context(), parse(t, `0 invoke send [["send",1,"a"],["send",1,"b"],["send",1,"c"],["send",1,"d"]];
+		0 ok send [["send",1,[0,"a"]],["send",1,[1,"b"]],["send",1,[2,"c"]],["send",1,[3,"d"]]];
+		1 invoke poll [["poll"]]; 2 ok poll [["poll",{"1":[[2,"c"],[3,"d"]]}]]; 1 ok poll [["poll",{"1":[[0,"a"],[1,"b"],[3,"d"]]}]]`))
+	var values []string
+	for _, op := range r.Anomalies[0].Excerpt {
+		values = append(values, string(op.Value))
+	}
+	want := []string{`[["send",1,"b"],["send",1,"c"],["send",1,"d"]]`, `[["send",1,[1,"b"]],["send",1,[2,"c"]],["send",1,[3,"d"]]]`,
+		`[["poll"]]`, `[["poll",{"1":[[2,"c"],[3,"d"]]}]]`, `[["poll",{"1":[[1,"b"],[3,"d"]]}]]`}
+	if summary(r) != "invalid int-poll-skip" || !slices.Equal(values, want) {
+		t.Errorf("%s, with the excerpt %s", summary(r), values)
+	}
+}
+
+func FuzzKafka(f *testing.F) {
+	for seed := range uint64(4) {
+		var text []byte
+		for i, op := range render(simulate(checkertest.Rand(seed), 12, 2, "subscribe", "retries", true)) {
+			op.Index = i
+			text = append(histories.AppendJSON(text, op), '\n')
+		}
+		f.Add(text, seed%2 == 0)
+	}
+	f.Fuzz(func(t *testing.T, text []byte, ww bool) {
+		h, _, err := store.Read(bytes.NewReader(text), "history.jsonl", histories.ReadOptions{Compact: true})
+		if err != nil {
+			return
+		}
+		for _, a := range New(Options{WWDeps: ww}).Check(t.Context(), h).Anomalies {
+			checkertest.History(t, a.Excerpt)
+		}
+	})
+}
