@@ -79,13 +79,19 @@ type monotonic struct {
 // adds has the adds of one object.
 type adds struct {
 	acked    []row          // by value, then by completion
-	failed   map[int64]row  // by value
+	failed   map[rowID]int  // completions of the adds that failed
 	possible map[int64]bool // values of the adds of unknown outcome
 	unnamed  bool           // an add of unknown outcome does not say its row
 }
 
+// rowID stands for the rows with a value and a timestamp, or with any if time is empty.
+type rowID struct {
+	value int64
+	time  string
+}
+
 func (m *monotonic) judge(calls []histories.Span) error {
-	a := adds{failed: map[int64]row{}, possible: map[int64]bool{}}
+	a := adds{failed: map[rowID]int{}, possible: map[int64]bool{}}
 	var reads []histories.Span
 	last := none
 	for _, s := range calls {
@@ -113,7 +119,7 @@ func (m *monotonic) judge(calls []histories.Span) error {
 		case s.Outcome == histories.Info:
 			a.unnamed = true
 		case named:
-			a.failed[r.value] = r
+			a.failed[rowID{r.value, ""}], a.failed[rowID{r.value, string(r.time)}] = op, op
 		}
 	}
 	m.acknowledged += len(a.acked)
@@ -154,7 +160,13 @@ func (m *monotonic) read(s histories.Span, a adds) error {
 
 // only returns the Detail that keeps the given rows of a read.
 func (m *monotonic) only(rows ...row) witness.Detail {
-	return m.Keep(func(at int, _ []byte) bool { return slices.ContainsFunc(rows, func(r row) bool { return r.at == at }) })
+	return func(a *checker.Anomaly) {
+		kept := map[int]bool{}
+		for _, r := range rows {
+			kept[r.at] = true
+		}
+		m.Keep(func(at int, _ []byte) bool { return kept[at] })(a)
+	}
 }
 
 // order judges the order of the rows that op returned. It reorders them.
@@ -198,7 +210,7 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 		}
 		there, added := take(&rows, value), take(&acked, value)
 		if len(there) > 1 {
-			m.Reportf("duplicate", []int{op}, m.only(there[:2]...), "op %d read %d rows with the value %d", op, len(there), value)
+			m.Reportf("duplicate", []int{op}, m.only(there[:2]...), "op %d read two rows with the value %d", op, value)
 		}
 		if n := len(there); n < len(added) && added[n].at < s.Begin {
 			ops := []int{op}
@@ -207,10 +219,20 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 			}
 			m.Reportf("lost", sorted(ops), m.only(there...), "op %d added a row with the value %d, but op %d did not return it", added[n].at, value, op)
 		}
-		// The add after one that failed chooses the same value. If it may be an add that does not
-		// say its row, only the timestamp tells them apart.
-		if f, failed := a.failed[value]; failed && len(there) > 0 && len(added) == 0 && !a.possible[value] && (!a.unnamed || compareNumbers(f.time, there[0].time) == 0) {
-			m.Reportf("revived", []int{f.at, op}, m.only(there[0]), "op %d read the value %d, but its add failed (op %d)", op, value, f.at)
+		if len(added) > 0 || a.possible[value] {
+			continue
+		}
+		for _, r := range there {
+			// The add after one that failed chooses the same value. If it may be an add that does
+			// not say its row, only the timestamp tells them apart.
+			id := rowID{value: value}
+			if a.unnamed {
+				id.time = string(r.time)
+			}
+			if failed, revived := a.failed[id]; revived {
+				m.Reportf("revived", []int{failed, op}, m.only(r), "op %d read the value %d, but its add failed (op %d)", op, value, failed)
+				break
+			}
 		}
 	}
 }

@@ -1,0 +1,122 @@
+package classic
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/histories"
+)
+
+// simulateTable runs a table into which clients insert values, now and then the same again.
+// A wrong read lacks a value, or has another. reads are the operations that read it.
+func simulateTable(reads ...string) func(*rand.Rand, func() bool) []histories.Op {
+	return func(r *rand.Rand, wrong func() bool) []histories.Op {
+		var held []string
+		n := 0
+		effect := func(f string, v json.RawMessage) (json.RawMessage, bool) {
+			if f == "write" {
+				succeeds := r.IntN(5) > 0
+				if succeeds != wrong() {
+					held = append(held, string(v))
+				}
+				return v, succeeds
+			}
+			seen := slices.Clone(held)
+			if len(seen) > 0 && wrong() {
+				i := r.IntN(len(seen))
+				seen = slices.Delete(seen, i, i+1)
+			}
+			if r.IntN(2) == 0 && wrong() {
+				seen = append(seen, values[r.IntN(n+1)])
+			}
+			r.Shuffle(len(seen), func(i, j int) { seen[i], seen[j] = seen[j], seen[i] })
+			if len(reads) > 1 && f == "read" && len(seen) > 0 && r.IntN(2) == 0 {
+				return raw("%s", seen[0]), true
+			}
+			return list(seen), r.IntN(10) > 0
+		}
+		ops := checkertest.Clients(r, r.IntN(12), func() (string, json.RawMessage) {
+			switch k := r.IntN(10); {
+			case k == 0 && n > 0:
+				return "write", raw("%s", values[r.IntN(n)])
+			case k < 5:
+				n++
+				return "write", raw("%s", values[n-1])
+			}
+			return reads[r.IntN(len(reads))], nil
+		}, effect)
+		return then(ops, checkertest.Clients(r, r.IntN(3), func() (string, json.RawMessage) { return reads[len(reads)-1], nil }, effect))
+	}
+}
+
+func has(read histories.Call, v string) bool { return slices.Contains(texts(read.Complete.Value), v) }
+
+func TestCausalReverseAgreesWithDefinition(t *testing.T) {
+	define := func(calls []histories.Call, o *outcome) {
+		reads, acked := where(calls, "read", ok), where(calls, "write", ok)
+		o.vacuous = true
+		for _, read := range reads {
+			reversed := false
+			for _, v := range texts(read.Complete.Value) {
+				o.vacuous = false
+				writes := where(with(calls, v), "write", ok, info)
+				if begunBy(writes, read.Complete.Index) == 0 {
+					failed := len(where(with(calls, v), "write", fail)) > 0
+					o.count("aborted-read", failed)
+					o.count("unexpected", !failed)
+					continue
+				}
+				for _, w := range acked {
+					reversed = reversed || w.Complete.Index < writes[0].Invoke.Index && !has(read, string(w.Invoke.Value))
+				}
+			}
+			o.count("missing-predecessor", reversed)
+		}
+		o.stats["reads"] = len(reads)
+		for _, v := range values {
+			o.stats["acknowledged"] += min(1, len(with(acked, v)))
+		}
+	}
+	agree(t, declareCausalReverse().Kinds, func(*rand.Rand) subject {
+		return subject{Checker: CausalReverse(), simulate: simulateTable("read"), define: define}
+	})
+}
+
+func TestDirtyReadsAgreesWithDefinition(t *testing.T) {
+	define := func(calls []histories.Call, o *outcome) {
+		reads, strong := where(calls, "read", ok), where(calls, "strong-read", ok)
+		o.vacuous = true
+		for _, v := range values {
+			lacks := func(c histories.Call) bool { return !has(c, v) }
+			of := with(calls, v)
+			acked, possible := where(of, "write", ok), where(of, "write", ok, info)
+			saw, kept := slices.DeleteFunc(slices.Clone(reads), lacks), slices.DeleteFunc(slices.Clone(strong), lacks)
+			missedAfter := func(earlier []histories.Call) bool {
+				return slices.ContainsFunc(strong, func(s histories.Call) bool { return lacks(s) && endedBy(earlier, s.Invoke.Index) > 0 })
+			}
+			o.count("aborted-read", len(where(of, "write", fail)) > 0 && slices.ContainsFunc(slices.Concat(saw, kept), func(c histories.Call) bool {
+				return begunBy(possible, c.Complete.Index) == 0
+			}))
+			o.count("dirty", len(kept) == 0 && missedAfter(saw))
+			o.count("lost", len(kept) == 0 && missedAfter(acked))
+			o.count("some-lost", len(kept) > 0 && missedAfter(acked))
+			differ := 0 < len(kept) && len(kept) < len(strong)
+			o.count("nodes-disagree", differ && (len(possible) == 0 || missedAfter(slices.Concat(acked, saw, kept))))
+			o.unknown = o.unknown || differ && len(acked) == 0
+			o.vacuous = o.vacuous && len(saw)+len(kept) == 0
+			o.stats["values"] += min(1, len(where(of, "write")))
+			if len(strong) > 0 {
+				o.stats["on-some"] += min(1, len(kept))
+				o.stats["on-all"] += len(kept) / len(strong)
+			}
+		}
+		o.vacuous = o.vacuous || o.stats["values"] == 0
+		o.stats["reads"], o.stats["strong-reads"] = len(reads), len(strong)
+	}
+	agree(t, append(declareDirtyReads().Kinds, "unknown"), func(*rand.Rand) subject {
+		return subject{Checker: DirtyReads(), simulate: simulateTable("read", "read", "strong-read"), define: define}
+	})
+}
