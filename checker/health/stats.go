@@ -22,13 +22,15 @@ type StatsOptions struct {
 	MinOps int `json:"min-ops,omitempty"`
 	// Exempt are the names of operations that need not succeed.
 	Exempt []string `json:"exempt,omitempty"`
+	// RequireOK makes the verdict Invalid if an operation never succeeded, as in Jepsen.
+	RequireOK bool `json:"require-ok,omitempty"`
 	// Serving are the nodes that serve clients. No operation can succeed during a fault that halts
 	// them all, so the operations after it count. Nodes that refused all operations do not matter.
 	Serving []string `json:"serving,omitempty"`
 }
 
 // Stats returns a checker that counts operations and faults. The verdict is Vacuous if
-// there were too few, and never Invalid. It reports
+// there were too few. Only never-ok with RequireOK makes it Invalid. It reports
 //
 //	no-operations         clients invoked no operation
 //	never-ok:F            no operation F succeeded
@@ -39,6 +41,8 @@ type StatsOptions struct {
 //	fault-not-cured:K     the harness undid a fault of kind K, but did not observe its end
 //	few-operations:K      fewer than MinOps operations succeeded during faults of kind K
 //	few-operations        fewer than MinOps operations succeeded in the run
+//
+// The operations crash and debug-topic-partitions of Jepsen's Kafka workload are always exempt.
 func Stats(o StatsOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		s := stats{Findings: checker.Find(declareStats()), o: o, byF: tally.By{}, final: tally.By{}, served: map[string]bool{}}
@@ -64,10 +68,11 @@ func declareStats() checker.Declaration {
 		Records: true,
 		New:     checker.Bind(Stats),
 		Options: map[string]string{
-			"faults":  "kinds of fault that must have taken effect",
-			"min-ops": "how many operations must succeed, in all and during each kind of fault",
-			"exempt":  "names of operations that need not succeed",
-			"serving": "nodes that serve clients; for a fault that halts them all, operations after it count",
+			"faults":     "kinds of fault that must have taken effect",
+			"min-ops":    "how many operations must succeed, in all and during each kind of fault",
+			"exempt":     "names of operations that need not succeed",
+			"require-ok": "true if an operation that never succeeded makes the history invalid, not vacuous",
+			"serving":    "nodes that serve clients; for a fault that halts them all, operations after it count",
 		},
 		Example: `--option min-ops=10 --option faults='["kill"]'`,
 	}
@@ -131,12 +136,12 @@ func (s *stats) operations(h histories.History) {
 		return
 	}
 	for _, f := range slices.Sorted(maps.Keys(s.byF)) {
-		if c := s.byF[f]; c.OK == 0 && !slices.Contains(s.o.Exempt, f) {
-			s.Emptyf("never-ok:"+f, "none of %d %s operations succeeded", c.All(), f)
+		if c := s.byF[f]; c.OK == 0 && !s.exempt(f) {
+			s.neverOK(h, f, c.All())
 		}
 	}
 	for _, f := range slices.Sorted(maps.Keys(s.final)) {
-		if c := s.final[f]; c.OK == 0 && s.byF[f].OK > 0 && !slices.Contains(s.o.Exempt, f) {
+		if c := s.final[f]; c.OK == 0 && s.byF[f].OK > 0 && !s.exempt(f) {
 			s.Emptyf("final-never-ok:"+f, "none of %d final %s operations succeeded", c.All(), f)
 		}
 	}
@@ -170,6 +175,25 @@ func (s *stats) operations(h histories.History) {
 	}
 	s.Stats["ok"], s.Stats["fail"], s.Stats["info"] = s.total.OK, s.total.Fail, s.total.Info
 	s.Stats["answered"] = float64(s.total.OK+s.total.Fail) / float64(s.total.All())
+}
+
+// exempt reports whether the operation f need not succeed.
+func (s *stats) exempt(f string) bool {
+	return f == "crash" || f == "debug-topic-partitions" || slices.Contains(s.o.Exempt, f)
+}
+
+// neverOK reports that none of the n calls of the operation f succeeded.
+func (s *stats) neverOK(h histories.History, f string, n int) {
+	if !s.o.RequireOK {
+		s.Emptyf("never-ok:"+f, "none of %d %s operations succeeded", n, f)
+		return
+	}
+	for c := range h.Spans() {
+		if h.F(c.Begin) == f {
+			s.Addf("never-ok:"+f, []int{c.Begin}, "none of %d %s operations succeeded, the first of which is op %d", n, f, c.Begin)
+			return
+		}
+	}
 }
 
 // faults counts the faults of each kind, and the operations that succeeded during them. A

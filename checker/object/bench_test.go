@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"testing"
@@ -63,4 +64,28 @@ func BenchmarkCounter(b *testing.B) {
 	b.Run(fmt.Sprintf("calls=%d", 2*n), func(b *testing.B) {
 		checkertest.Bench(b, Counter(CounterOptions{}), h.History(), checker.Valid)
 	})
+}
+
+// A million adds, and five reads of them all.
+func BenchmarkSet(b *testing.B) {
+	const n = 1_000_000
+	var h histories.Builder
+	call := func(op histories.Op, result json.RawMessage) {
+		op.Type = histories.Invoke
+		err := h.Add(op)
+		op.Type, op.Value = histories.OK, result
+		if err := cmp.Or(err, h.Add(op)); err != nil {
+			b.Fatal(err)
+		}
+	}
+	all := make([]int, n)
+	for i := range n {
+		all[i] = i
+		call(histories.Op{F: "add", Value: histories.Encode(i)}, histories.Encode(i))
+	}
+	for range 5 {
+		call(histories.Op{F: "read", Final: true}, histories.Encode(all))
+	}
+	b.Run("set", func(b *testing.B) { checkertest.Bench(b, Set(), h.History(), checker.Valid) })
+	b.Run("set-full", func(b *testing.B) { checkertest.Bench(b, SetFull(SetFullOptions{}), h.History(), checker.Valid) })
 }

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,12 +11,15 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 )
 
 // CounterOptions describes a counter and the promise about its reads.
 type CounterOptions struct {
 	Init int64 `json:"init"` // initial value
+	// Initial is another name of Init.
+	Initial int64 `json:"initial,omitempty"`
 	// Strict means that no read may lack an add that succeeded before it. Without Strict,
 	// this holds only for reads of the final phase. If the history has no such reads, it
 	// holds for all.
@@ -27,6 +31,8 @@ type CounterOptions struct {
 // greatest value that a counter can have during each read. It reports
 //
 //	out-of-bounds  a read of a number outside these bounds
+//	not-a-sum      a read of the final phase is within them, but not the sum of the adds that
+//	               succeeded before it and some of the others
 //
 // An add may take effect from its begin on. It must have taken effect when it has
 // succeeded, and never does if it failed.
@@ -34,20 +40,26 @@ type CounterOptions struct {
 // If the history has reads of the final phase and Strict is not set, earlier reads may
 // lack any adds. Their bounds are wider for that reason.
 //
-// A number within the bounds is accepted, even if no subset of the adds amounts to it.
-// The checker linearizable with the model counter reports such a number, but needs a
-// search. Counter is Jepsen's checker of the same name, extended to negative numbers.
+// Before the final phase, a number within the bounds is accepted, even if no subset of the
+// adds amounts to it. The checker linearizable with the model counter reports such a number.
+//
+// Counter is Jepsen's checker of the same name, extended to negative numbers. With final
+// reads, it is Maelstrom's checker of the eventual counters g-counter and pn-counter.
 func Counter(o CounterOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		f := checker.Find(declareCounter())
+		f := witness.Find(declareCounter(), h)
+		if o.Init != 0 && o.Initial != 0 && o.Init != o.Initial {
+			return f.Unknown(fmt.Errorf("init %d and initial %d: want one of them", o.Init, o.Initial))
+		}
+		o := CounterOptions{Init: cmp.Or(o.Init, o.Initial), Strict: o.Strict}
 		if o.Init < -sumMax || o.Init > sumMax {
 			return f.Unknown(fmt.Errorf("init %d: want a number between %d and %d", o.Init, int64(-sumMax), int64(sumMax)))
 		}
-		all := counters{Findings: f, h: h, init: o.Init, byKey: map[int]*counter{}}
+		all := counters{Findings: f, h: h, init: o.Init, byKey: map[int]*counter{}, work: sumsWork + sumsWorkPerOp*h.Len()}
 		for i := range h.Len() {
-			all.late = all.late || !o.Strict && h.Final(i) && h.F(i) == "read"
+			all.final = all.final || h.Final(i) && h.F(i) == "read"
 		}
-		if all.late {
+		if all.late = all.final && !o.Strict; all.late {
 			f.Skipped("whether reads before the final ones lack adds (--option strict=true checks that)")
 		}
 		others := map[string]bool{}
@@ -71,11 +83,14 @@ func Counter(o CounterOptions) checker.Checker {
 				return f.Unknown(err)
 			}
 		}
-		f.Skipped("whether a subset of the adds amounts to the number read")
+		all.finish()
 		if len(others) > 0 {
 			f.Skipped("operations other than add and read: " + strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 		}
 		f.Stats["adds"], f.Stats["reads"], f.Stats["worst"] = all.adds, all.reads, all.worst
+		if all.worst > 0 {
+			f.Stats["worst-relative"] = all.worstShare
+		}
 		switch {
 		case all.reads == 0:
 			f.Vacuous("no read succeeded")
@@ -92,12 +107,13 @@ func declareCounter() checker.Declaration {
 	return checker.Declaration{
 		Name:  "counter",
 		Doc:   "every read lies within the bounds that the adds allow: add n, read → n; one counter for each key",
-		Kinds: []string{"out-of-bounds"},
+		Kinds: []string{"out-of-bounds", "not-a-sum"},
 		Looks: "each read against the bounds of its counter",
 		New:   checker.Bind(Counter),
 		Options: map[string]string{
-			"init":   "the initial value",
-			"strict": "true if no read may lack adds, not even before the final reads",
+			"init":    "the initial value",
+			"initial": "another name of init",
+			"strict":  "true if no read may lack adds, not even before the final reads",
 		},
 		Example: "--option init=10",
 	}
@@ -105,14 +121,38 @@ func declareCounter() checker.Declaration {
 
 // counters judges all counters of a history.
 type counters struct {
-	*checker.Findings
+	*witness.Findings
 	h           histories.History
 	init        int64
+	final       bool             // the history has reads of the final phase
 	late        bool             // reads that are not final may lack adds
 	byKey       map[int]*counter // counters by History.KeyID
 	adds, reads int
-	tested      bool   // a read that had to reflect an add was judged
-	worst       uint64 // greatest distance of a read from its bounds
+	tested      bool    // a read that had to reflect an add was judged
+	worst       uint64  // greatest distance of a read from its bounds
+	worstShare  float64 // greatest such distance as a share of the bound, or of 1 if that is 0
+	work        int     // steps that remain for the searches for sums
+}
+
+// finish judges the sums of the final reads, and says which sums were not judged.
+func (s *counters) finish() {
+	const subset = "whether a subset of the adds amounts to the number read"
+	if !s.final {
+		s.Skipped(subset)
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(s.byKey)) {
+		c := s.byKey[key]
+		if len(c.finals) == 0 {
+			continue
+		}
+		if s.Key = scan.Name(string(s.h.Key(c.finals[0].begin))); !s.judgeSums(c) {
+			s.Skipped(subset + ": the adds of unknown outcome have too many sums")
+			return
+		}
+	}
+	s.Looked("each final read against the sums of the adds")
+	s.Skipped(subset + ", before the final reads")
 }
 
 // counter has a lower and an upper bound of a counter's value. The type bound can only
@@ -123,6 +163,10 @@ type counter struct {
 	// lower and upper bound, if any add may be missing
 	least, most lowest
 	sum         int64 // sum of the absolute values of all adds
+
+	// These are kept only if the history has final reads.
+	adds   []counterAdd // in the order of their invocations
+	finals []finalRead
 }
 
 // sumMax limits the sum of the adds, so that no addition overflows.
@@ -164,6 +208,13 @@ func (s *counters) add(i int) error {
 			return fmt.Errorf("op %d (add): all that was added is more than %d, which is as far as this counts", i, int64(sumMax))
 		}
 		c.sum -= size
+		if s.final {
+			a := counterAdd{begin: i, acked: histories.Never, op: max(i, end), n: n}
+			if s.h.Type(a.op) == histories.OK {
+				a.acked = a.op
+			}
+			c.adds = append(c.adds, a)
+		}
 		first.add(i, size)
 		furthest.value, furthest.by = furthest.value+size, i
 	}
@@ -198,10 +249,10 @@ func (s *counters) read(i int) error {
 	switch {
 	case n < low.value:
 		s.report(i, n, low.by, "least", low.value)
-		s.worst = max(s.worst, uint64(low.value)-uint64(n))
 	case n > -high.value:
 		s.report(i, n, high.by, "most", -high.value)
-		s.worst = max(s.worst, uint64(n)-uint64(-high.value))
+	case s.h.Final(i):
+		c.finals = append(c.finals, finalRead{begin, i, n})
 	}
 	return nil
 }
@@ -210,11 +261,35 @@ func (s *counters) read(i int) error {
 // n exceeds, and side says which one: "least" or "most". The parameter by is the index of
 // the op that last moved this bound, or -1.
 func (s *counters) report(read int, n int64, by int, side string, limit int64) {
+	excess := uint64(max(n, limit)) - uint64(min(n, limit))
+	s.worst, s.worstShare = max(s.worst, excess), max(s.worstShare, float64(excess)/float64(max(limit, -limit, 1)))
 	if by < 0 {
-		s.Addf("out-of-bounds", []int{read}, "op %d read %d, but the counter was at %s %d, its initial value", read, n, side, limit)
+		s.Reportf("out-of-bounds", []int{read}, nil, "op %d read %d, but the counter was at %s %d, its initial value", read, n, side, limit)
 		return
 	}
-	s.Addf("out-of-bounds", []int{read, by}, "op %d read %d, but the adds up to op %d make it at %s %d", read, n, by, side, limit)
+	s.Reportf("out-of-bounds", []int{read, by}, func(a *checker.Anomaly) {
+		outcome := histories.Info // an add moves a bound outwards as soon as it begins
+		if limit > s.init == (n < limit) {
+			outcome = histories.OK
+		}
+		a.Excerpt = append(s.oneAdd(read, limit-s.init, outcome), witness.Calls(s.h, []int{read})...)
+	}, "op %d read %d, but the adds up to op %d make it at %s %d", read, n, by, side, limit)
+}
+
+// oneAdd returns a call that stands for many adds in the excerpt of a read. It adds their
+// sum n, and is the first call of a client of its own.
+func (s *counters) oneAdd(read int, n int64, outcome histories.Type) []histories.Op {
+	op := histories.Op{Type: histories.Invoke, F: "add", Key: s.h.Key(read), Value: histories.Encode(n)}
+	used := map[histories.Process]bool{}
+	for i := range read + 1 {
+		used[s.h.Process(i)] = true
+	}
+	for used[op.Process] {
+		op.Process++
+	}
+	end := op
+	end.Type = outcome
+	return []histories.Op{op, end}
 }
 
 // bound records how a number changes, so that the method since can return its minimum

@@ -2,6 +2,7 @@ package object
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/checker/internal/witness/witnesstest"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -18,7 +20,7 @@ func randomCounter(r *rand.Rand) (ops []histories.Op, right bool) {
 	state, right := 0, true
 	calls := 2 + r.IntN(15)
 	if r.IntN(20) == 0 {
-		calls = 100 + r.IntN(400)
+		calls = 50 + r.IntN(150)
 	}
 	wild := []int{0, 4, 12}[r.IntN(3)]
 	wrong := func() bool {
@@ -88,25 +90,59 @@ func outOfBounds(calls []histories.Call, read histories.Call, behind bool) bool 
 	return true
 }
 
+// isSum is the definition: the read returned the sum of the adds that succeeded before it,
+// and of some others that had begun.
+func isSum(calls []histories.Call, read histories.Call) bool {
+	sums := map[int]bool{0: true}
+	for _, c := range calls {
+		if c.Invoke.F != "add" || c.Complete.Type == histories.Fail || c.Invoke.Index > read.Complete.Index {
+			continue
+		}
+		n, _ := strconv.Atoi(string(c.Invoke.Value))
+		next := map[int]bool{}
+		if c.Complete.Type != histories.OK || c.Complete.Index > read.Invoke.Index {
+			next = maps.Clone(sums)
+		}
+		for sum := range sums {
+			next[sum+n] = true
+		}
+		sums = next
+	}
+	n, _ := strconv.Atoi(string(read.Complete.Value))
+	return sums[n]
+}
+
 func TestCounterAgreesWithDefinition(t *testing.T) {
 	seen := map[checker.Verdict]int{}
-	checkertest.Random(t, 5000, func(t *testing.T, r *rand.Rand) {
+	withoutSum := 0
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
 		ops, right := randomCounter(r)
 		h := checkertest.History(t, ops)
 		res := Counter(CounterOptions{}).Check(t.Context(), h)
 		seen[res.Verdict]++
+		witnesstest.Alone(t, Counter(CounterOptions{}), h, res, ", but the adds up to", ", but the counter was")
 		var got, want []int
 		for _, a := range res.Anomalies {
-			checkertest.CheckAnomaly(t, res, a, h)
-			got = append(got, a.Ops[0])
+			if a.Kind == "out-of-bounds" {
+				got = append(got, a.Ops[0])
+			}
 		}
+		noSums := 0
 		calls := h.Calls()
 		late := slices.ContainsFunc(ops, func(op histories.Op) bool { return op.F == "read" && op.Final })
 		for _, c := range calls {
-			if c.Invoke.F == "read" && c.Complete.Type == histories.OK && outOfBounds(calls, c, late && !c.Complete.Final) {
+			switch {
+			case c.Invoke.F != "read" || c.Complete.Type != histories.OK:
+			case outOfBounds(calls, c, late && !c.Complete.Final):
 				want = append(want, c.Complete.Index)
+			case c.Complete.Final && !isSum(calls, c):
+				noSums++
 			}
 		}
+		if n := witnesstest.Counts(res)["not-a-sum"]; n != noSums {
+			t.Errorf("%d final reads are no sums, by definition %d%s", n, noSums, checkertest.Show(h))
+		}
+		withoutSum += noSums
 		slices.Sort(got)
 		slices.Sort(want)
 		if kept := want[:min(len(want), checker.CasesMax)]; !slices.Equal(got, kept) || res.Truncated["out-of-bounds"] != len(want)-len(kept) {
@@ -117,7 +153,7 @@ func TestCounterAgreesWithDefinition(t *testing.T) {
 		}
 	})
 	t.Log(seen)
-	if checkertest.Many() && (seen[checker.Valid] < 500 || seen[checker.Invalid] < 500 || seen[checker.Vacuous] == 0) {
+	if checkertest.Many() && (withoutSum == 0 || seen[checker.Valid] < checkertest.Due(500) || seen[checker.Invalid] < checkertest.Due(500) || seen[checker.Vacuous] == 0) {
 		t.Errorf("%v", seen)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -32,9 +33,9 @@ import (
 // This is Jepsen's checker set with three differences. Jepsen's accepts revived elements
 // and those applied twice, and judges only the last read.
 func Set() checker.Checker {
-	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		f := checker.Find(declareSet())
-		sets, err := readSets(f, h)
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		f := witness.Find(declareSet(), h)
+		sets, err := readSets(ctx, f, h)
 		if err != nil {
 			return f.Unknown(err)
 		}
@@ -56,7 +57,7 @@ func Set() checker.Checker {
 			read += len(reads[0].ids)
 			known, more, twice := s.judge(f, reads)
 			if twice {
-				s.checkTwice(f, h, reads)
+				s.checkTwice(f, reads, 1)
 			}
 			acknowledged, recovered = acknowledged+known, recovered+more
 			if len(reads) == 1 {
@@ -90,7 +91,7 @@ func (s *setHistory) finalReads() []setRead {
 // acknowledged is the number of elements whose add succeeded. recovered is the number of
 // elements in the last read, reads[0], whose adds have an unknown outcome. twice reports
 // whether a read returned an element more than once.
-func (s *setHistory) judge(f *checker.Findings, reads []setRead) (acknowledged, recovered int, twice bool) {
+func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, recovered int, twice bool) {
 	var seen, reported number.Marks
 	reported.Empty(len(s.ids.Texts))
 	for i, r := range reads {
@@ -122,7 +123,7 @@ func (s *setHistory) judge(f *checker.Findings, reads []setRead) (acknowledged, 
 			if i > 0 {
 				which = "a final"
 			}
-			f.Addf("lost", []int{a.end, r.end}, "op %d added %s, but op %d, %s read, did not return it", a.end, s.ids.Texts[id], r.end, which)
+			f.Reportf("lost", []int{a.end, r.end}, f.Only(s.ids.Texts[id]), "op %d added %s, but op %d, %s read, did not return it", a.end, s.ids.Texts[id], r.end, which)
 		}
 	}
 	return acknowledged, recovered, twice
@@ -175,6 +176,13 @@ type setHistory struct {
 	adds   map[int32]setAdd  // adds that did not fail, by element
 	failed map[int32]setAdd  // for each element, its first add that failed
 	reads  []setRead         // successful reads, sorted by their ends
+	calls  []addCall         // all adds
+}
+
+// addCall is one call of add: its element, and the op that names it.
+type addCall struct {
+	id int32
+	op int
 }
 
 // setAdd combines all adds of one element that did not fail. The field begin is the begin
@@ -199,12 +207,12 @@ func (s *setHistory) tried(id int32, r setRead) bool {
 
 // notAdded reports an element in r that was never added: as revived if an add of it
 // failed, and else as unexpected.
-func (s *setHistory) notAdded(f *checker.Findings, id int32, r setRead) {
+func (s *setHistory) notAdded(f *witness.Findings, id int32, r setRead) {
 	if a := s.failed[id]; s.tried(id, r) {
-		f.Addf("revived", []int{a.end, r.end}, "op %d read %s, but its add failed (op %d)", r.end, s.ids.Texts[id], a.end)
+		f.Reportf("revived", []int{a.end, r.end}, f.Only(s.ids.Texts[id]), "op %d read %s, but its add failed (op %d)", r.end, s.ids.Texts[id], a.end)
 		return
 	}
-	f.Addf("unexpected", []int{r.end}, "op %d read %s, which nobody had added", r.end, s.ids.Texts[id])
+	f.Reportf("unexpected", []int{r.end}, f.Only(s.ids.Texts[id]), "op %d read %s, which nobody had added", r.end, s.ids.Texts[id])
 }
 
 // add records one call of add for an element.
@@ -231,12 +239,16 @@ func (s *setHistory) add(id int32, a setAdd) {
 
 // readSets collects the operations on each set. The sets are sorted by their first
 // operation. There is at least one, even if the history has none.
-func readSets(f *checker.Findings, h histories.History) ([]*setHistory, error) {
+func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]*setHistory, error) {
 	byKey := map[int]*setHistory{}
 	var sets []*setHistory
 	others := map[string]bool{}
 	var err error
+	calls := 0
 	for c := range h.Spans() {
+		if calls++; calls%1024 == 1 && ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
 		begin, end := c.Begin, c.End
 		name := h.F(begin)
 		if name != "add" && name != "read" {
@@ -253,10 +265,16 @@ func readSets(f *checker.Findings, h histories.History) ([]*setHistory, error) {
 		}
 		switch {
 		case name == "add":
-			s.add(s.ids.Of([]byte(scan.Text(h.Value(begin)))), setAdd{begin, end, c.Outcome})
+			value := h.Value(begin)
+			if value == nil {
+				value = []byte("null")
+			}
+			id := s.ids.Of(value)
+			s.add(id, setAdd{begin, end, c.Outcome})
+			s.calls = append(s.calls, addCall{id, witness.Op(c)})
 		case c.Outcome == histories.OK:
 			r := setRead{begin: begin, end: end, final: h.Final(begin)}
-			if raw := h.Value(end); !scan.Null(raw) && !scan.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.ids.Of([]byte(scan.Text(e)))) }) {
+			if raw := h.Value(end); !scan.Null(raw) && !scan.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.ids.Of(e)) }) {
 				err = fmt.Errorf("op %d (read): value %.80s: want a list of elements", end, raw)
 			}
 			s.reads = append(s.reads, r)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/checker/internal/witness/witnesstest"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -100,8 +101,9 @@ func fate(calls []histories.Call, v string) (stable, lost, stale bool) {
 }
 
 // addedTwice is the definition of applied-twice: a read returned an element twice, no read
-// that began after the first such read returned it once, and one call added it.
-func addedTwice(calls, reads []histories.Call) bool {
+// that began after the first such read returned it once, and one call added it. At least
+// witnesses reads returned it.
+func addedTwice(calls, reads []histories.Call, witnesses int) bool {
 	count := func(read histories.Call, v json.Number) (n int) {
 		for _, e := range elementsOf(read.Complete) {
 			if e == v {
@@ -111,8 +113,12 @@ func addedTwice(calls, reads []histories.Call) bool {
 		return n
 	}
 	for _, r := range reads {
-		for _, v := range elementsOf(r.Complete) {
-			adds := 0
+		list := elementsOf(r.Complete)
+		for i, v := range list {
+			if !slices.Contains(list[:i], v) {
+				continue
+			}
+			adds, returned := 0, 0
 			for _, c := range calls {
 				if c.Invoke.F == "add" && string(c.Invoke.Value) == string(v) {
 					adds++
@@ -120,11 +126,11 @@ func addedTwice(calls, reads []histories.Call) bool {
 			}
 			first := r.Complete.Index
 			for _, other := range reads {
-				if count(other, v) > 1 {
+				if returned += min(1, count(other, v)); count(other, v) > 1 {
 					first = min(first, other.Complete.Index)
 				}
 			}
-			if adds == 1 && count(r, v) > 1 && !slices.ContainsFunc(reads, func(later histories.Call) bool {
+			if adds == 1 && returned >= witnesses && !slices.ContainsFunc(reads, func(later histories.Call) bool {
 				return later.Invoke.Index > first && count(later, v) == 1
 			}) {
 				return true
@@ -137,7 +143,7 @@ func addedTwice(calls, reads []histories.Call) bool {
 func TestSetFullAgreesWithDefinition(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
-	checkertest.Sample(t, 4000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
 		n := 2 + r.IntN(9)
 		if r.IntN(200) == 0 {
 			n = 300 // more elements than a word has bits
@@ -147,9 +153,7 @@ func TestSetFullAgreesWithDefinition(t *testing.T) {
 		if res.Verdict == checker.Unknown {
 			t.Fatal(res.Why)
 		}
-		for _, a := range res.Anomalies {
-			checkertest.CheckAnomaly(t, res, a, h)
-		}
+		witnesstest.Alone(t, SetFull(SetFullOptions{}), h, res)
 		for _, name := range []string{"stable-latency-ns", "lost-latency-ns"} {
 			if q, ok := res.Stats[name].(map[string]int64); ok && !slices.IsSorted([]int64{q["0"], q["0.5"], q["0.95"], q["0.99"], q["1"]}) {
 				t.Errorf("%s: %v", name, q)
@@ -197,7 +201,7 @@ func TestSetFullAgreesWithDefinition(t *testing.T) {
 			}
 		}
 		for kind, is := range map[string]bool{
-			"applied-twice": addedTwice(calls, reads), "lost": want["lost"] > 0, "stale": want["stale"] > 0, "revived": revived, "unexpected": unexpected, "duplicated": duplicated,
+			"applied-twice": addedTwice(calls, reads, 2), "lost": want["lost"] > 0, "stale": want["stale"] > 0, "revived": revived, "unexpected": unexpected, "duplicated": duplicated,
 		} {
 			seen[fmt.Sprint(kind, is)]++
 			if all := checkertest.KindsOf(slices.Concat(res.Anomalies, res.Permitted)); slices.Contains(all, kind) != is {
@@ -215,7 +219,7 @@ func TestSetFullAgreesWithDefinition(t *testing.T) {
 
 func TestSetAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
-	checkertest.Random(t, 3000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
 		ops := randomSet(r, 2+r.IntN(9))
 		for i := r.IntN(2 * len(ops)); i < len(ops); i++ {
 			ops[i].Final = ops[i].Type == histories.Invoke // the final phase begins
@@ -254,8 +258,10 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 				want["revived"] = want["revived"] || begin > last.Complete.Index && failed < last.Complete.Index
 			}
 		}
-		want["applied-twice"] = addedTwice(calls, ends)
-		got := checkertest.Kinds(Set().Check(t.Context(), h))
+		want["applied-twice"] = addedTwice(calls, ends, 1)
+		res := Set().Check(t.Context(), h)
+		witnesstest.Alone(t, Set(), h, res, ", the last read", ", a final read")
+		got := checkertest.Kinds(res)
 		seen[fmt.Sprint("several", want["several"])]++
 		for _, kind := range declareSet().Kinds {
 			seen[fmt.Sprint(kind, want[kind])]++

@@ -1,35 +1,45 @@
 package object
 
 import (
-	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/twice"
-	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/checker/internal/witness"
 )
 
 // checkTwice reports elements that the set has twice, although only one call added them.
-// It needs a second pass over the history, so it is called only if a read returned an
-// element twice.
-func (s *setHistory) checkTwice(f *checker.Findings, h histories.History, reads []setRead) {
-	adds := map[int32][]int{} // for each element: the ops that name its adds
-	for c := range h.Spans() {
-		if h.F(c.Begin) != "add" || scan.Name(string(h.Key(c.Begin))) != s.key {
-			continue
-		}
-		op := c.End
-		if op == histories.Never {
-			op = c.Begin
-		}
-		id := s.ids.Of([]byte(scan.Text(h.Value(c.Begin))))
-		adds[id] = append(adds[id], op)
+// At least witnesses reads must have returned the element: 1 or 2. It needs more passes
+// over the reads, so it is called only if a read returned an element twice.
+func (s *setHistory) checkTwice(f *witness.Findings, reads []setRead, witnesses int) {
+	type element struct {
+		adds, add int   // number of its adds, and the op that names the last
+		reads     []int // the first reads that returned it, at most witnesses
+	}
+	elements := make([]element, len(s.ids.Texts))
+	for _, c := range s.calls {
+		elements[c.id].adds++
+		elements[c.id].add = c.op
 	}
 	var all []twice.Read
+	var seen number.Marks
 	for _, r := range reads {
 		all = append(all, twice.Read{Begin: r.begin, End: r.end, IDs: r.ids})
-	}
-	for _, d := range twice.Elements(all, len(s.ids.Texts)) {
-		if by := adds[d.ID]; len(by) == 1 {
-			f.Addf("applied-twice", []int{by[0], d.By}, "op %d added %s once, but op %d read it twice", by[0], s.ids.Texts[d.ID], d.By)
+		seen.Empty(len(elements))
+		for _, id := range r.ids {
+			if e := &elements[id]; !seen.Has(id) && len(e.reads) < witnesses {
+				e.reads = append(e.reads, r.end)
+			}
+			seen.Set(id)
 		}
+	}
+	for _, d := range twice.Elements(all, len(elements)) {
+		e, name := elements[d.ID], s.ids.Texts[d.ID]
+		if e.adds != 1 || len(e.reads) < witnesses {
+			continue
+		}
+		var also []int
+		if witnesses > 1 {
+			also = e.reads
+		}
+		f.Reportf("applied-twice", []int{e.add, d.By}, f.Only(name, also...), "op %d added %s once, but op %d read it twice", e.add, name, d.By)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
 )
@@ -32,7 +33,8 @@ type SetFullOptions struct {
 //	stale       a read lacked a known element, but later reads returned it
 //	duplicated  a read returned an element twice
 //	applied-twice
-//	            so did all later reads that returned it, although one call added it
+//	            so did all later reads that returned it, although one call added it;
+//	            if only one read returned it at all, the read may be at fault
 //	revived     a read returned an element whose adds all failed
 //	unexpected  a read returned an element that no client added
 //
@@ -42,9 +44,9 @@ type SetFullOptions struct {
 // This is Jepsen's checker set-full with two differences. Jepsen's accepts revived
 // elements and, because of a bug, never reports duplicates.
 func SetFull(o SetFullOptions) checker.Checker {
-	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		f := checker.Find(declareSetFull())
-		sets, err := readSets(f, h)
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		f := witness.Find(declareSetFull(), h)
+		sets, err := readSets(ctx, f, h)
 		if err != nil {
 			return f.Unknown(err)
 		}
@@ -113,7 +115,7 @@ func (s *outcomes) report(stats map[string]any) {
 // timelines finds out what happened to each element of one set. Most of its slices have
 // one value for each element, in the order in which the adds began.
 type timelines struct {
-	*checker.Findings
+	*witness.Findings
 	setHistory
 	h       histories.History
 	settles bool
@@ -152,7 +154,7 @@ func (t *timelines) content() {
 			switch {
 			case seen.Has(id):
 				doubled = true
-				t.Addf("duplicated", []int{r.end}, "op %d read %s twice", r.end, t.ids.Texts[id])
+				t.Reportf("duplicated", []int{r.end}, t.Only(t.ids.Texts[id], t.addOf(id)...), "op %d read %s twice", r.end, t.ids.Texts[id])
 			case t.place[id] < 0 || t.adds[id].begin > r.end:
 				if i := (element{id, t.tried(id, r)}); !reported[i] {
 					t.notAdded(t.Findings, id, r)
@@ -165,8 +167,16 @@ func (t *timelines) content() {
 		}
 	}
 	if doubled {
-		t.checkTwice(t.Findings, t.h, t.reads)
+		t.checkTwice(t.Findings, t.reads, 2)
 	}
+}
+
+// addOf returns the first add of an element that did not fail, if there is one.
+func (t *timelines) addOf(id int32) []int {
+	if a, added := t.adds[id]; added {
+		return []int{a.begin}
+	}
+	return nil
 }
 
 // last finds the last read that returned each element, and the last that lacked it. It
@@ -246,11 +256,11 @@ func (t *timelines) judge() {
 				continue
 			}
 			t.stale++
-			t.Addf("stale", []int{known, t.reads[t.absent[i]].end}, "op %d lacks %s, known to be present since op %d; later reads return it", t.reads[t.absent[i]].end, name, known)
+			t.Reportf("stale", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin, there), "op %d lacks %s, known to be present since op %d; later reads return it", t.reads[t.absent[i]].end, name, known)
 		case known != histories.Never && gone != noRead && there < gone && known < gone && (!t.settles || t.h.Final(gone)):
 			t.lost++
 			t.lostLatency = append(t.lostLatency, t.latency(there, known))
-			t.Addf("lost", []int{known, t.reads[t.absent[i]].end}, "op %d and all later reads lack %s, known to be present since op %d", t.reads[t.absent[i]].end, name, known)
+			t.Reportf("lost", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin), "op %d and all later reads lack %s, known to be present since op %d", t.reads[t.absent[i]].end, name, known)
 		default:
 			t.unread++
 		}

@@ -1,13 +1,17 @@
 package txn
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 )
@@ -18,12 +22,15 @@ type BankOptions struct {
 	Accounts []json.RawMessage `json:"accounts,omitempty"`
 	// Total is the sum of all balances. nil: that of the first successful read.
 	Total *int64 `json:"total,omitempty"`
+	// TotalAmount is Jepsen's name of Total.
+	TotalAmount *int64 `json:"total-amount,omitempty"`
 	// NegativeBalances means that balances may be negative.
 	NegativeBalances bool `json:"negative-balances,omitempty"`
 }
 
-// Bank returns a checker of transfers between the accounts of a bank: transfer {"from",
-// "to", "amount"}, and read → {account: balance}. A read returns all accounts at one moment.
+// Bank returns a checker of transfers between the accounts of a bank, one for each key:
+// transfer {"from", "to", "amount"}, and read → {account: balance}. A read returns all
+// accounts at one moment. It may also return a list of balances, whose accounts are 0, 1, ….
 // This is Jepsen's workload bank. Of each read, the first of these anomalies is reported:
 //
 //	unexpected-key  it returned an account that does not exist
@@ -33,15 +40,23 @@ type BankOptions struct {
 //	                seen in part
 //	negative-value  a balance is negative
 //
-// A transfer of unknown outcome explains none of them, because it is atomic, too.
+// A transfer of unknown outcome explains none of them, because it is atomic, too. Without
+// Total, the verdict is Vacuous unless a bank was read twice.
 func Bank(o BankOptions) checker.Checker {
-	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		b := bank{Findings: checker.Find(declareBank()), BankOptions: o, first: -1}
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		b := banks{Findings: checker.Find(declareBank()), BankOptions: o, h: h, byKey: map[int]*bank{}}
+		if o.Total != nil && o.TotalAmount != nil && *o.Total != *o.TotalAmount {
+			return b.Unknown(errors.New("the options total and total-amount differ: want one of them"))
+		}
+		b.Total = cmp.Or(o.Total, o.TotalAmount)
 		for _, a := range o.Accounts {
-			b.accounts = append(b.accounts, scan.Name(string(a)))
+			b.given.Of([]byte(scan.Name(string(a))))
 		}
 		transfers := 0
 		for i := range h.Len() {
+			if i%4096 == 0 && ctx.Err() != nil {
+				return b.Unknown(ctx.Err())
+			}
 			if !h.Process(i).Client() || h.Type(i) != histories.OK {
 				continue
 			}
@@ -49,7 +64,7 @@ func Bank(o BankOptions) checker.Checker {
 			case "transfer":
 				transfers++
 			case "read":
-				if err := b.read(i, h.Value(i)); err != nil {
+				if err := b.read(i); err != nil {
 					return b.Unknown(err)
 				}
 			default:
@@ -57,11 +72,12 @@ func Bank(o BankOptions) checker.Checker {
 			}
 		}
 		b.Stats["reads"], b.Stats["transfers"] = b.reads, transfers
+		b.measures.report(b.Stats)
 		switch {
 		case b.reads == 0:
 			b.Vacuous("no read succeeded")
-		case b.summed:
-			b.Stats["lowest-total"], b.Stats["highest-total"] = b.lowest, b.highest
+		case !b.compared:
+			b.Vacuous("no total had another to be compared with: give the right one by --option total")
 		}
 		return b.Result()
 	})
@@ -77,92 +93,155 @@ func declareBank() checker.Declaration {
 		Options: map[string]string{
 			"accounts":          "the names of all accounts; without it, those of the first read",
 			"total":             "the sum of all balances; without it, that of the first read",
+			"total-amount":      "Jepsen's name of total",
 			"negative-balances": "true if balances may be negative",
 		},
 		Example: "--option accounts='[0,1]' --option total=100",
 	}
 }
 
-// bank judges the reads of a history.
-type bank struct {
+// banks judges the reads of a history.
+type banks struct {
 	*checker.Findings
 	BankOptions
-	accounts []string // names of all accounts
-	first    int      // the read that the accounts and the total are from, or -1
+	h        histories.History
+	given    number.Dictionary // BankOptions.Accounts
+	byKey    map[int]*bank     // by History.KeyID
 	reads    int
+	compared bool // a total was compared with the option, or with that of another read
+	measures bankMeasures
 
-	summed          bool // a read had a balance for each account
-	lowest, highest int64
+	balances []balance // of the current read
+	seen     number.Marks
 }
 
-// read judges read i, which returned the given value.
-func (b *bank) read(i int, value json.RawMessage) error {
-	var names []string
-	var balances []int64
-	var problem error
-	missing := -1 // index of an account without a balance
-	object := scan.Members(value, func(name, text []byte) bool {
-		n, ok := scan.Integer(text)
-		switch {
-		case scan.Null(text):
-			missing = len(names)
-		case !ok:
-			problem = fmt.Errorf("op %d (read): balance %.80s of account %s: want a whole number", i, text, name)
+// bank has what all reads of one key must return.
+type bank struct {
+	accounts          []string
+	place             map[string]int32 // position of each account in accounts
+	total             *int64
+	namedBy, summedBy []int // the reads that the accounts and the total are from; empty for options
+}
+
+type balance struct {
+	account []byte
+	amount  int64
+	null    bool
+}
+
+// parse sets b.balances to those that read i returned.
+func (b *banks) parse(i int) (err error) {
+	b.balances = b.balances[:0]
+	add := func(account, text []byte) bool {
+		v := balance{account: account, null: scan.Null(text)}
+		if n, ok := scan.Integer(text); ok {
+			v.amount = n
+		} else if !v.null && err == nil {
+			err = fmt.Errorf("op %d (read): balance %.80s of account %s: want a whole number", i, text, account)
 		}
-		names, balances = append(names, string(name)), append(balances, n)
-		return problem == nil
-	})
-	if problem != nil {
-		return problem
+		b.balances = append(b.balances, v)
+		return true
 	}
-	if !object {
+	value := b.h.Value(i)
+	if !scan.Members(value, add) && !scan.Elements(value, func(text []byte) { add(strconv.AppendInt(nil, int64(len(b.balances)), 10), text) }) {
 		return fmt.Errorf("op %d (read): value %.80s: want an object with the balance of each account", i, scan.Text(value))
 	}
-	if b.reads++; len(b.accounts) == 0 {
-		b.accounts = names
+	return err
+}
+
+// of returns the bank of read i. Its first read with any account names the accounts,
+// unless the options do.
+func (b *banks) of(i int) *bank {
+	k := b.byKey[b.h.KeyID(i)]
+	if k == nil {
+		k = &bank{total: b.Total, accounts: b.given.Texts}
+		b.byKey[b.h.KeyID(i)] = k
 	}
-	for _, name := range names {
-		if !slices.Contains(b.accounts, name) {
-			b.Addf("unexpected-key", []int{i}, "op %d read account %s, which does not exist. The accounts are %s", i, name, strings.Join(b.accounts, ", "))
-			return nil
+	if len(k.accounts) == 0 {
+		k.namedBy = []int{i}
+		for _, v := range b.balances {
+			k.accounts = append(k.accounts, string(v.account))
 		}
 	}
-	for _, name := range b.accounts {
-		if !slices.Contains(names, name) {
-			b.Addf("missing-key", []int{i}, "op %d did not read account %s", i, name)
-			return nil
+	if len(k.place) == 0 {
+		k.place = map[string]int32{}
+		for at, name := range k.accounts {
+			k.place[name] = int32(at)
 		}
 	}
-	if missing >= 0 {
-		b.Addf("nil-balance", []int{i}, "op %d read no balance of account %s", i, names[missing])
-		return nil
+	return k
+}
+
+// read judges read i.
+func (b *banks) read(i int) error {
+	if err := b.parse(i); err != nil {
+		return err
 	}
-	b.sum(i, names, balances)
+	b.reads++
+	b.Key = scan.Name(string(b.h.Key(i)))
+	k := b.of(i)
+	b.seen.Empty(len(k.accounts))
+	var unexpected, missing, null []string
+	for _, v := range b.balances {
+		if at, exists := k.place[string(v.account)]; exists {
+			b.seen.Set(at)
+		} else {
+			unexpected = append(unexpected, string(v.account))
+		}
+		if v.null {
+			null = append(null, string(v.account))
+		}
+	}
+	for at, name := range k.accounts {
+		if !b.seen.Has(int32(at)) {
+			missing = append(missing, name)
+		}
+	}
+	switch {
+	case len(unexpected) > 0:
+		b.report("unexpected-key", k.namedBy, i, float64(len(unexpected)), "op %d read account %s, which does not exist. The accounts are %s", i, unexpected[0], strings.Join(k.accounts, ", "))
+	case len(missing) > 0:
+		b.report("missing-key", k.namedBy, i, float64(len(missing)), "op %d did not read account %s", i, missing[0])
+	case len(null) > 0:
+		b.report("nil-balance", nil, i, float64(len(null)), "op %d read no balance of account %s", i, null[0])
+	default:
+		return b.sum(i, k)
+	}
 	return nil
 }
 
 // sum judges the balances that read i returned, one for each account.
-func (b *bank) sum(i int, names []string, balances []int64) {
-	sum := int64(0)
-	for _, n := range balances {
-		sum += n
-	}
-	if !b.summed {
-		b.summed, b.lowest, b.highest = true, sum, sum
-	}
-	b.lowest, b.highest = min(b.lowest, sum), max(b.highest, sum)
-	if b.Total == nil {
-		b.Total, b.first = &sum, i
-	}
-	if sum != *b.Total {
-		if b.first >= 0 {
-			b.Addf("wrong-total", []int{b.first, i}, "op %d read balances of %d in total, but op %d read %d", i, sum, b.first, *b.Total)
-		} else {
-			b.Addf("wrong-total", []int{i}, "op %d read balances of %d in total instead of %d", i, sum, *b.Total)
+func (b *banks) sum(i int, k *bank) error {
+	sum, debts := int64(0), 0.0
+	for _, v := range b.balances {
+		next := sum + v.amount
+		if next < sum != (v.amount < 0) {
+			return fmt.Errorf("op %d (read): the sum of the balances needs more than 64 bits", i)
 		}
-		return
+		sum, debts = next, debts-float64(min(v.amount, 0))
 	}
-	if k := slices.IndexFunc(balances, func(n int64) bool { return n < 0 }); k >= 0 && !b.NegativeBalances {
-		b.Addf("negative-value", []int{i}, "op %d read the balance %d of account %s", i, balances[k], names[k])
+	b.measures.total(b.h, i, sum)
+	if k.total == nil {
+		first := sum
+		k.total, k.summedBy = &first, []int{i}
+	} else {
+		b.compared = true
 	}
+	switch off := deviation(sum, *k.total); {
+	case sum != *k.total && len(k.summedBy) > 0:
+		b.report("wrong-total", k.summedBy, i, off, "op %d read balances of %d in total, but op %d read %d", i, sum, k.summedBy[0], *k.total)
+	case sum != *k.total:
+		b.report("wrong-total", nil, i, off, "op %d read balances of %d in total instead of %d", i, sum, *k.total)
+	case debts > 0 && !b.NegativeBalances:
+		v := b.balances[slices.IndexFunc(b.balances, func(v balance) bool { return v.amount < 0 })]
+		b.report("negative-value", nil, i, debts, "op %d read the balance %d of account %s", i, v.amount, v.account)
+	}
+	return nil
+}
+
+// report reports an anomaly of a read. standard has the earlier read that it contradicts,
+// if any. size says how bad it is among the anomalies of its kind.
+func (b *banks) report(kind string, standard []int, read int, size float64, format string, args ...any) {
+	b.measures.anomaly(kind, read, size)
+	b.Addf(kind, append(slices.Clip(standard), read), format, args...)
 }
