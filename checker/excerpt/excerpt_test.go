@@ -1,0 +1,151 @@
+package excerpt
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+// needs returns a checker that finds the kind "found" at the op called last, if the history
+// also has ops with all the given names. Otherwise it finds the kind lacking, unless that is
+// empty.
+func needs(lacking string, names ...string) checker.Checker {
+	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
+		have, last := namesOf(h), -1
+		for i := range h.Len() {
+			if h.F(i) == "last" {
+				last = i
+			}
+		}
+		found := checker.Anomaly{Kind: "found", Ops: []int{last}, Why: "all is there"}
+		switch lacks := slices.ContainsFunc(names, func(f string) bool { return !slices.Contains(have, f) }); {
+		case last < 0 || lacks && lacking == "":
+			return checker.Result{Verdict: checker.Valid}
+		case lacks && lacking == "found":
+			found.Ops, found.Why = nil, "something is missing"
+		case lacks:
+			return checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{found, {Kind: lacking}}}
+		}
+		return checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{found}}
+	})
+}
+
+func namesOf(h histories.History) (names []string) {
+	for c := range h.Spans() {
+		names = append(names, h.F(c.Begin))
+	}
+	return names
+}
+
+// calls returns a history with a call for each word, which is its name, or name/key.
+func calls(t *testing.T, words string) histories.History {
+	t.Helper()
+	var ops []histories.Op
+	for _, word := range strings.Fields(words) {
+		f, key, keyed := strings.Cut(word, "/")
+		op := histories.Op{Type: histories.Invoke, F: f}
+		if keyed {
+			op.Key = histories.Encode(key)
+		}
+		ops = append(ops, op)
+		op.Type = histories.OK
+		ops = append(ops, op)
+	}
+	h, err := histories.Of(ops...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func TestCut(t *testing.T) {
+	noise := strings.Repeat(" x ", 300)
+	for _, test := range []struct {
+		name, history, lacking, needs, want string
+	}{
+		{"the calls of the ops suffice", "x x last x", "", "", "last"},
+		{"earlier calls", "a" + noise + "b" + noise + "last x", "", "a b", "a b last"},
+		{"later calls", "a x last x b x", "", "a b", "a last b"},
+		{"calls of the key, however far", "a/k" + strings.Repeat(" x/other", addedMax+1) + " last/k", "", "a", "a last"},
+		{"calls of other keys", "a/other x/k last/k", "", "a", "a last"},
+		{"no new kind", "a x last", "other", "a", "a last"},
+		{"the same reason", "a x last", "found", "a", "a last"},
+		{"the same kind, if the reason is too far", "a" + strings.Repeat(" x", addedMax+1) + " last", "found", "a", "last"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			h, c := calls(t, test.history), needs(test.lacking, strings.Fields(test.needs)...)
+			r := c.Check(t.Context(), h)
+			cut, err := New(c, h, r).Cut(t.Context(), r.Anomalies[0])
+			if got := strings.Join(namesOf(cut), " "); err != nil || got != test.want {
+				t.Fatalf("%q, %v; want %q", got, err, test.want)
+			}
+			for i, op := range cut.All() {
+				if was, _, _ := histories.DecodeExt[int](op, Original); h.F(was) != op.F || h.Type(was) != op.Type || cut.Pair(i) < 0 {
+					t.Errorf("op %d, %s %s, was op %d", i, op.Type, op.F, was)
+				}
+			}
+		})
+	}
+}
+
+// A checker's own excerpt counts only if it reproduces the anomaly.
+func TestCutOfExcerpt(t *testing.T) {
+	h, c := calls(t, "a x last"), needs("", "a")
+	r := c.Check(t.Context(), h)
+	for own, want := range map[string]string{"a edited last": "a edited last", "edited last": "a last"} {
+		a := r.Anomalies[0]
+		for _, op := range calls(t, own).All() {
+			a.Excerpt = append(a.Excerpt, op)
+		}
+		cut, err := New(c, h, r).Cut(t.Context(), a)
+		if got := strings.Join(namesOf(cut), " "); err != nil || got != want {
+			t.Errorf("%s: %q, %v; want %q", own, got, err, want)
+		}
+	}
+}
+
+func TestCutFails(t *testing.T) {
+	a := checker.Anomaly{Kind: "found", Ops: []int{1}}
+	r := checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{a}}
+	never := needs("", "absent")
+	if _, err := New(never, calls(t, "last x"), r).Cut(t.Context(), a); !errors.Is(err, ErrNotAlone) {
+		t.Errorf("an anomaly that no part has: %v", err)
+	}
+	if _, err := New(never, calls(t, "last"+strings.Repeat(" x", addedMax+1)), r).Cut(t.Context(), a); !errors.Is(err, ErrBudget) {
+		t.Errorf("a long history: %v", err)
+	}
+	if _, err := New(never, calls(t, "last x"), r).Cut(t.Context(), checker.Anomaly{Kind: "found", Ops: []int{-1, 4}}); !errors.Is(err, ErrNoOps) {
+		t.Errorf("ops that the history lacks: %v", err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := New(never, calls(t, "last x"), r).Cut(ctx, a); !errors.Is(err, context.Canceled) {
+		t.Errorf("an ended context: %v", err)
+	}
+}
+
+// If every call is needed, the search ends at its bound with an excerpt that is not minimal.
+// Later anomalies get what is left of the shared bound.
+func TestCutIsBounded(t *testing.T) {
+	h, work := calls(t, strings.Repeat("x ", 1000)+"last"), 0
+	c := checker.Func(func(_ context.Context, part histories.History) checker.Result {
+		if work += part.Len(); part.Len() < h.Len() {
+			return checker.Result{Verdict: checker.Valid}
+		}
+		return checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "found", Ops: []int{h.Len() - 1}}}}
+	})
+	r := c.Check(t.Context(), h)
+	cutter := New(c, h, r)
+	cutter.left = 1 << 20
+	if cut, err := cutter.Cut(t.Context(), r.Anomalies[0]); err != nil || cut.Len() != h.Len() || work > h.Len()+1<<20/workPerOp {
+		t.Errorf("%d ops, %v, after checks of %d ops", cut.Len(), err, work)
+	}
+	if _, err := cutter.Cut(t.Context(), r.Anomalies[0]); !errors.Is(err, ErrBudget) {
+		t.Errorf("the second anomaly: %v", err)
+	}
+}
