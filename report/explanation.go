@@ -24,7 +24,11 @@ func explainRun(in Input) []story.Sentence {
 	if in.Result.Verdict != checker.Invalid {
 		return nil
 	}
-	return explain(in, withoutStats(in.Result).Anomalies)
+	anomalies := withoutStats(in.Result).Anomalies
+	if in.ofFile() && slices.ContainsFunc(anomalies, func(a checker.Anomaly) bool { return len(a.Steps) > 0 }) {
+		return nil // without roles and faults, an explanation would only repeat the steps
+	}
+	return explain(in, anomalies)
 }
 
 func storyRun(in Input) story.Run {

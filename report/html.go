@@ -11,6 +11,7 @@ import (
 	"html/template"
 	"io"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -62,6 +63,7 @@ type view struct {
 	Facts          [][2]string
 	Why            []string
 	Explanation    []story.Sentence
+	RuledOut       string
 	Kinds          []string
 	Looked, Not    []string // subjects that the checkers examined, and those that they could not
 	Anomalies      []anomalyView
@@ -109,6 +111,9 @@ type anomalyView struct {
 	Kind, Key, Why, File string
 	Ops                  []opView
 	More                 int
+	Steps, Notes         []string
+	Minimal              *Minimal
+	MinimalLink          string // path of the minimal history, from the page's folder
 }
 
 type opView struct {
@@ -131,7 +136,7 @@ func newView(in Input) view {
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: in.Result.Checked, Not: in.Result.Unchecked, Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		Latency: latencies(h, cs, fs), Rate: rates(h, cs, fs),
-		FaultKinds: faultCounts(every), Explanation: explainRun(in),
+		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result),
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(asset("page.js")),
 	}
@@ -139,11 +144,11 @@ func newView(in Input) view {
 	shown := asEvidence(in, in.Result.Anomalies)[:min(len(in.Result.Anomalies), anomaliesMax)]
 	v.More = total(in.Result) - len(shown)
 	for _, a := range shown {
-		v.Anomalies = append(v.Anomalies, newAnomaly(h, a))
+		v.Anomalies = append(v.Anomalies, newAnomaly(in, a))
 	}
 	v.PermittedKinds = kindCounts(in.Result, in.Result.Permitted)
 	for _, a := range firstOfEachKind(in.Result.Permitted) {
-		v.Permitted = append(v.Permitted, newAnomaly(h, a))
+		v.Permitted = append(v.Permitted, newAnomaly(in, a))
 	}
 	drawn := sample(h, cs, shown)
 	v.Drawn = len(drawn)
@@ -160,10 +165,20 @@ func newView(in Input) view {
 	return v
 }
 
-func newAnomaly(h histories.History, a checker.Anomaly) anomalyView {
-	v := anomalyView{Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(a.Why, 8000), File: a.File}
+func newAnomaly(in Input, a checker.Anomaly) anomalyView {
+	h := in.History
+	v := anomalyView{Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(a.Why, 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
+	for _, step := range a.Steps {
+		v.Steps = append(v.Steps, plain(clip(step, 8000)))
+	}
+	if v.Minimal != nil && v.Minimal.File != "" {
+		if path, err := filepath.Rel(in.Dir, v.Minimal.File); err == nil {
+			v.MinimalLink = filepath.ToSlash(path)
+		}
+	}
+	words := wordsOf(a.Why + " " + strings.Join(a.Steps, " "))
 	for i, index := range a.Ops {
-		if i == anomalyOps {
+		if i == max(anomalyOps, len(a.Steps)+1) {
 			v.More = len(a.Ops) - i
 			break
 		}
@@ -172,6 +187,9 @@ func newAnomaly(h histories.History, a checker.Anomaly) anomalyView {
 			continue
 		}
 		op := h.At(index)
+		if len(op.Value) > pageValue {
+			op.Value = shortened(op.Value, words)
+		}
 		v.Ops = append(v.Ops, opView{
 			Index: index, Time: seconds(op.Time), Micros: micros(op.Time), Process: plain(clip(op.Process.String(), 60)), Node: plain(clip(op.Node, 60)),
 			Type: op.Type.String(), F: plain(clip(op.F, 60)), Key: value(op.Key, pageValue), Value: value(op.Value, pageValue),

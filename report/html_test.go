@@ -275,6 +275,14 @@ func TestOddHistories(t *testing.T) {
 		if err := Text(&b, in); err != nil {
 			t.Fatal(err)
 		}
+		if n := strings.Count(b.String(), "\n"); n > textLines+5+len(firstOfEachKind(in.Result.Anomalies))*(callsShown+5) {
+			t.Fatalf("seed %d: %d lines for a file\n%s", seed, n, b.String())
+		}
+		in.Manifest.Target = "raft"
+		b.Reset()
+		if err := Text(&b, in); err != nil {
+			t.Fatal(err)
+		}
 		if n := strings.Count(b.String(), "\n"); n > textLines+5 {
 			t.Fatalf("seed %d: %d lines\n%s", seed, n, b.String())
 		}

@@ -35,6 +35,11 @@ type Input struct {
 	Command  string   // command that repeats the run
 	Advice   []string // how to get a verdict after a vacuous run
 	Colour   bool     // Text uses colours
+
+	// Of a file only:
+	Guess   string    // workload and flags, if the checker was guessed from the operations
+	Others  []string  // flags of other checkers that fit these operations
+	Minimal []Minimal // minimal history of each of Result.Anomalies, or nil
 }
 
 // title returns the target and workload of the run, such as "raft/register". Without a

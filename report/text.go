@@ -6,15 +6,12 @@ import (
 	"io"
 	"maps"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/store"
 )
 
 const (
@@ -30,13 +27,14 @@ const (
 // Text writes the result of a run for a terminal, in about 30 lines and the Explanation. It shows
 // the verdict, the anomalies with the most important ops, the run's directory, and how to
 // repeat the run. If torture failed before a client began an operation, it writes only the
-// reason.
+// reason. For a file, it shows an anomaly of each kind in full, however many lines that takes.
 func Text(w io.Writer, in Input) error {
 	b := bufio.NewWriter(w)
 	t := text{Writer: b, in: in}
 	if t.title(); in.Error != "" && !Worked(in.History) {
 		return b.Flush()
 	}
+	t.guess()
 	t.reasons()
 	t.anomalies(textLines - 11)
 	t.permitted()
@@ -119,6 +117,28 @@ func (t text) title() {
 	}
 }
 
+// guess writes which checker was guessed, and which others fit.
+func (t text) guess() {
+	if t.in.Guess == "" {
+		return
+	}
+	t.row("guessed", plain(t.in.Guess))
+	t.rows("or", t.in.Others)
+}
+
+// row writes a line with a name in its first column.
+func (t text) row(name, s string) {
+	fmt.Fprintf(t, "%s %s\n", t.paint(dim, fmt.Sprintf("%-7s", name)), s)
+}
+
+// rows writes a list of phrases in as many rows as it takes.
+func (t text) rows(name string, phrases []string) {
+	for _, line := range wrap(phrases, textWidth) {
+		t.row(name, plain(line))
+		name = ""
+	}
+}
+
 // reasons writes the reasons for the verdict that are not in an anomaly.
 func (t text) reasons() {
 	reasons := otherReasons(t.in.Result)
@@ -175,14 +195,19 @@ func (t text) anomalies(lines int) {
 	if n := total(r); n > 1 {
 		fmt.Fprintf(t, "%s anomalies: %s\n", number(n), plain(strings.Join(kindCounts(r, r.Anomalies), ", ")))
 	}
+	t.ruledOut()
 	if sentences := explainRun(t.in); sentences != nil {
 		fmt.Fprintln(t)
 		t.explanation(sentences)
 	}
+	if t.in.ofFile() && r.Verdict == checker.Invalid {
+		t.fileAnomalies(r)
+		return
+	}
 	apart := true // an empty line separates anomalies, except similar ones that have no ops
 	for i, a := range oneOfEachKindFirst(asEvidence(t.in, r.Anomalies)) {
 		shown := min(len(a.Ops), opsShown)
-		need := 3 + shown + min(strings.Count(a.Why, "\n"), whyLines)
+		need := 3 + shown + min(strings.Count(a.Why, "\n"), whyLines) + min(len(a.Steps), opsShown)
 		if apart = apart || shown > 0; !apart {
 			need -= 2
 		}
@@ -194,7 +219,11 @@ func (t text) anomalies(lines int) {
 		if apart {
 			fmt.Fprintln(t)
 		}
-		t.anomaly(a, i == 0 && shown > 0)
+		if len(a.Steps) > 0 {
+			t.evidence(a, opsShown)
+		} else {
+			t.anomaly(a, i == 0 && shown > 0)
+		}
 		apart = shown > 0
 	}
 	if more := total(r) - len(r.Anomalies); more > 0 {
@@ -209,9 +238,22 @@ func (t text) permitted() {
 	if len(r.Permitted) == 0 {
 		return
 	}
+	if t.in.ofFile() && len(r.Anomalies) > 0 {
+		fmt.Fprintln(t)
+	}
 	fmt.Fprintf(t, "permitted anomalies: %s\n", plain(strings.Join(kindCounts(r, r.Permitted), ", ")))
 	for _, a := range firstOfEachKind(r.Permitted) {
 		fmt.Fprintf(t, "  %s\n", plain(clip(a.Kind+": "+a.Why, 300)))
+	}
+	if len(r.Anomalies) == 0 {
+		t.ruledOut()
+	}
+}
+
+// ruledOut writes which consistency models the anomalies rule out.
+func (t text) ruledOut() {
+	if s := ruledOut(t.in.Result); s != "" {
+		t.hanging("", plain(s))
 	}
 }
 
@@ -258,9 +300,8 @@ func withoutStats(r checker.Result) checker.Result {
 	return r
 }
 
-// anomaly writes one anomaly with its ops. If header is true, the names of the columns
-// precede the ops.
-func (t text) anomaly(a checker.Anomaly, header bool) {
+// heading writes the kind of an anomaly and its reason.
+func (t text) heading(a checker.Anomaly) {
 	fmt.Fprint(t, t.paint(red, plain(a.Kind)))
 	if a.Key != "" && !strings.HasPrefix(a.Why, strings.Trim(a.Key, `"`)+": ") { // else the reason begins with the key
 		fmt.Fprintf(t, " %s", t.paint(bold, "key "+plain(clip(a.Key, 60))))
@@ -275,6 +316,12 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 			fmt.Fprintf(t, "  %s\n", plain(line))
 		}
 	}
+}
+
+// anomaly writes one anomaly of a run with its ops. If header is true, the names of the
+// columns precede the ops.
+func (t text) anomaly(a checker.Anomaly, header bool) {
+	t.heading(a)
 	table := &strings.Builder{}
 	tw := tabwriter.NewWriter(table, 0, 0, 2, ' ', 0)
 	var colours []string
@@ -293,10 +340,21 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 		}
 		op := t.in.History.At(index)
 		fmt.Fprintf(tw, "  %d\t%s\t%s\t%s\t%s\t%s\n", index, seconds(op.Time), plain(clip(op.Process.String(), 60)), plain(clip(op.Node, 60)), op.Type, opText(op, textValue))
-		colours = append(colours, map[histories.Type]string{histories.OK: "32", histories.Fail: "31", histories.Info: "33"}[op.Type])
+		colours = append(colours, typeColours[op.Type])
 	}
 	tw.Flush()
-	for i, line := range strings.Split(strings.TrimSuffix(table.String(), "\n"), "\n") {
+	t.lines(table.String(), colours)
+	if more := len(a.Ops) - opsShown; more > 0 {
+		fmt.Fprintf(t, "  %s\n", t.paint(dim, fmt.Sprintf("… and %s", plural(more, "more op"))))
+	}
+	t.timeouts(a)
+}
+
+var typeColours = map[histories.Type]string{histories.OK: "32", histories.Fail: "31", histories.Info: "33"}
+
+// lines writes the lines of a table, each in its colour.
+func (t text) lines(table string, colours []string) {
+	for i, line := range strings.Split(strings.TrimSuffix(table, "\n"), "\n") {
 		if line = strings.TrimRight(line, " "); line == "" {
 			continue
 		}
@@ -304,9 +362,6 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 			line = t.paint(colours[i], line)
 		}
 		fmt.Fprintln(t, line)
-	}
-	if more := len(a.Ops) - opsShown; more > 0 {
-		fmt.Fprintf(t, "  %s\n", t.paint(dim, fmt.Sprintf("… and %s", plural(more, "more op"))))
 	}
 }
 
@@ -325,79 +380,4 @@ func opText(op histories.Op, n int) string {
 		words = append(words, "[final]")
 	}
 	return strings.Join(words, " ")
-}
-
-func (t text) footer() {
-	h := t.in.History
-	cs := slices.Collect(h.Spans())
-	rows := operations(h, cs)
-	sum := rows[len(rows)-1]
-	row := func(name, s string) { fmt.Fprintf(t, "%s %s\n", t.paint(dim, fmt.Sprintf("%-7s", name)), s) }
-	fmt.Fprintln(t)
-	did := fmt.Sprintf("%s: %s ok, %s fail, %s info", plural(len(cs), "operation"), number(sum.OK), number(sum.Fail), number(sum.Info))
-	if n := h.Len(); n > 0 {
-		did += ", in " + brief(time.Duration(h.Time(n-1)))
-	}
-	if rate, slow := Slow(t.in.Manifest, h); slow {
-		did += fmt.Sprintf("; %.0f/s instead of %v/s", rate, t.in.Manifest.Rate)
-	}
-	row("clients", did)
-	for _, trouble := range troubles(h) {
-		row(trouble[0], trouble[1])
-	}
-	if kinds := faultCounts(faults(h)); len(kinds) > 0 {
-		var parts []string
-		for _, k := range kinds {
-			parts = append(parts, k.String())
-		}
-		row("faults", strings.Join(parts, ", "))
-	}
-	r := t.in.Result
-	for _, l := range []struct {
-		name string
-		list []string
-	}{{"checked", r.Checked}, {"skipped", r.Unchecked}, {"no sign", prefixed("of ", t.in.Finds)}, {"untried", t.in.Misses}, {"try", t.in.Advice}} {
-		for i, line := range wrap(l.list, textWidth) {
-			if i > 0 {
-				l.name = ""
-			}
-			row(l.name, plain(line))
-		}
-	}
-	if t.in.Dir != "" {
-		if t.in.Manifest.Target != "" {
-			row("run", plain(t.in.Dir))
-		}
-		if !t.in.Unsaved {
-			row("report", plain(filepath.Join(t.in.Dir, store.ReportName)))
-		}
-	}
-	if t.in.Command != "" {
-		row("repeat", t.paint(bold, plain(t.in.Command)))
-	}
-}
-
-func prefixed(prefix string, phrases []string) (all []string) {
-	for _, p := range phrases {
-		all = append(all, prefix+p)
-	}
-	return all
-}
-
-// wrap joins phrases by semicolons, and breaks them into lines of about width bytes.
-func wrap(phrases []string, width int) (lines []string) {
-	line := ""
-	for i, p := range phrases {
-		if i < len(phrases)-1 {
-			p += ";"
-		}
-		if line != "" && len(line)+1+len(p) > width {
-			lines, line = append(lines, line), ""
-		}
-		line = strings.TrimPrefix(line+" "+p, " ")
-	}
-	if line != "" {
-		lines = append(lines, line)
-	}
-	return lines
 }

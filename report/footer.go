@@ -1,0 +1,130 @@
+package report
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+)
+
+// census is what a single pass over a history counts. It lets the footer skip the other
+// passes over a long history of clients alone.
+type census struct {
+	outcomes [histories.Info + 1]int // calls of clients, by outcome
+	calls    int
+	nodes    bool // a call names its node
+	nemesis  bool // a nemesis has an op
+	world    bool // the harness has a record
+}
+
+func censusOf(h histories.History) (c census) {
+	completed := 0
+	for i := range h.Len() {
+		p, typ := h.Process(i), h.Type(i)
+		switch {
+		case p == histories.World:
+			c.world = true
+		case !p.Client():
+			c.nemesis = c.nemesis || p.Nemesis()
+		case typ == histories.Invoke:
+			c.calls++
+			c.nodes = c.nodes || h.Node(i) != ""
+		default:
+			c.outcomes[typ]++
+			if completed++; h.Pair(i) < 0 {
+				c.calls++
+				c.nodes = c.nodes || h.Node(i) != ""
+			}
+		}
+	}
+	c.outcomes[histories.Info] += c.calls - completed
+	return c
+}
+
+// footer writes what the clients and faults did, what was checked, and where the files are.
+func (t text) footer() {
+	h := t.in.History
+	c := censusOf(h)
+	fmt.Fprintln(t)
+	did := fmt.Sprintf("%s: %s ok, %s fail, %s info", plural(c.calls, "operation"),
+		number(c.outcomes[histories.OK]), number(c.outcomes[histories.Fail]), number(c.outcomes[histories.Info]))
+	if n := h.Len(); n > 0 {
+		did += ", in " + brief(time.Duration(h.Time(n-1)))
+	}
+	if rate, slow := Slow(t.in.Manifest, h); slow {
+		did += fmt.Sprintf("; %.0f/s instead of %v/s", rate, t.in.Manifest.Rate)
+	}
+	t.row("clients", did)
+	if c.world || c.nodes {
+		for _, trouble := range troubles(h) {
+			t.row(trouble[0], trouble[1])
+		}
+	}
+	if c.nemesis {
+		var parts []string
+		for _, k := range faultCounts(faults(h)) {
+			parts = append(parts, k.String())
+		}
+		if len(parts) > 0 {
+			t.row("faults", strings.Join(parts, ", "))
+		}
+	}
+	t.rows("checked", t.in.Result.Checked)
+	t.rows("skipped", t.in.Result.Unchecked)
+	t.rows("no sign", prefixed("of ", t.in.Finds))
+	t.rows("untried", t.in.Misses)
+	t.rows("try", t.in.Advice)
+	t.saved()
+	if t.in.Dir != "" {
+		if !t.in.ofFile() {
+			t.row("run", plain(t.in.Dir))
+		}
+		if !t.in.Unsaved {
+			t.row("report", plain(filepath.Join(t.in.Dir, store.ReportName)))
+		}
+	}
+	if t.in.Command != "" {
+		t.row("repeat", t.paint(bold, plain(t.in.Command)))
+	}
+}
+
+// saved writes for how many anomalies a minimal history was saved, if there are several.
+func (t text) saved() {
+	n, folder := 0, ""
+	for _, m := range t.in.Minimal {
+		if m.File != "" {
+			n, folder = n+1, filepath.Dir(m.File)
+		}
+	}
+	if n > 0 && len(t.in.Minimal) > 1 {
+		t.row("saved", fmt.Sprintf("minimal histories of %s of %s anomalies in %s", number(n), number(total(t.in.Result)), plain(folder)))
+	}
+}
+
+func prefixed(prefix string, phrases []string) (all []string) {
+	for _, p := range phrases {
+		all = append(all, prefix+p)
+	}
+	return all
+}
+
+// wrap joins phrases by semicolons, and breaks them into lines of about width bytes.
+func wrap(phrases []string, width int) (lines []string) {
+	line := ""
+	for i, p := range phrases {
+		if i < len(phrases)-1 {
+			p += ";"
+		}
+		if line != "" && len(line)+1+len(p) > width {
+			lines, line = append(lines, line), ""
+		}
+		line = strings.TrimPrefix(line+" "+p, " ")
+	}
+	if line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}
