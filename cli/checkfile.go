@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,20 +11,19 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // fileCheck holds the flags of check that apply to a history in a file.
 type fileCheck struct {
-	checker        string
-	options        []string
+	checker        string   // "": guess it
+	options        []string // each as name=value, with those for which --model and --lattice are short
 	read           histories.ReadOptions
 	independentSet bool   // --independent was given, as true or false
 	order          string // in which order to judge the ops: orderFile, orderTime or orderBoth
@@ -46,8 +46,7 @@ func (a *app) readFile(path string, stdin io.Reader, o histories.ReadOptions) (h
 	} else {
 		h, info, err = a.limits.ReadFile(path, o)
 	}
-	var bad *histories.Malformed
-	if errors.As(err, &bad) && bad.Other.Type == 0 && bad.Op.Type != histories.Invoke && !o.Compact {
+	if uninvoked(err) && !o.Compact {
 		err = fmt.Errorf("%w. If the file has only completions, without invocations, pass --compact", err)
 	}
 	if err != nil {
@@ -80,45 +79,82 @@ func (a *app) readFile(path string, stdin io.Reader, o histories.ReadOptions) (h
 	return h, info, nil
 }
 
+// uninvoked reports whether err is about a completion without an invocation.
+func uninvoked(err error) bool {
+	var bad *histories.Malformed
+	return errors.As(err, &bad) && bad.Other.Type == 0 && bad.Op.Type != histories.Invoke
+}
+
 // checkFile judges a history from the file at path, or from stdin if path is "-". It
 // prints the result, and returns a verdictError unless the history is valid.
 func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fileCheck) error {
-	opts, err := parseOptions(f.options)
+	read := a.readForChecker
+	if f.checker == "" {
+		read = a.readAndGuess
+	}
+	j, err := read(path, stdin, f)
 	if err != nil {
 		return err
-	}
-	known := a.catalogue().Checkers()
-	c, err := known.ByName(f.checker, opts)
-	if err != nil {
-		return err
-	}
-	o := f.read
-	if f.reportDir == "" { // a report needs all records of the nodes, the checker only some
-		o.Fields, o.Bare = known.Fields(), !known.LooksAtRecords(f.checker)
-	}
-	h, info, err := a.readFile(path, stdin, o)
-	if err != nil {
-		return err
-	}
-	if info.Tuples && !f.independentSet {
-		return fmt.Errorf("%s: all values are [key value] pairs. Pass --independent if each key is an object of its own, else --independent=false", path)
 	}
 	var r checker.Result
 	switch {
 	case f.order == orderTime:
-		if h, err = histories.ByTime(h); err != nil {
+		if j.history, err = histories.ByTime(j.history); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		r = c.Check(ctx, h)
-	case f.order == orderBoth && info.Backwards.Ops > 0:
-		r = a.checkBothOrders(ctx, path, c, h, info.Backwards)
+		r = j.checker.Check(ctx, j.history)
+	case f.order == orderBoth && j.info.Backwards.Ops > 0:
+		r = a.checkBothOrders(ctx, path, j.checker, j.history, j.info.Backwards)
 	default:
-		r = c.Check(ctx, h)
+		r = j.checker.Check(ctx, j.history)
 	}
-	if info.Torn > 0 {
-		r.Unchecked = append(slices.Clip(r.Unchecked), "ops after the last complete one: the file ends in the middle of an op")
+	if j.info.Torn > 0 {
+		j.skipped = append(j.skipped, "ops after the last complete one: the file ends in the middle of an op")
 	}
-	return a.printResult(h, r, f.reportDir)
+	r.Unchecked = slices.Concat(r.Unchecked, j.skipped)
+	in := report.Input{History: j.history, Result: r, Dir: f.reportDir}
+	if r.Verdict == checker.Invalid {
+		in.Minimal = a.saveMinimal(ctx, j, r, cmp.Or(f.reportDir, a.store))
+	}
+	return a.printResult(in, j.guess)
+}
+
+// fileJob is the history of a file, with the checker that is to judge it.
+type fileJob struct {
+	history histories.History
+	info    store.ReadInfo
+	checker checker.Checker
+	choice  all.Choice // name and options of the checker
+	guess   *guess     // nil if the user chose the checker
+	skipped []string   // parts of the file that the checker does not see
+}
+
+// readForChecker reads a file for the checker that --checker names.
+func (a *app) readForChecker(path string, stdin io.Reader, f fileCheck) (j fileJob, err error) {
+	j.choice = all.Choice{Checker: f.checker, Options: f.options}
+	if j.checker, err = a.makeChecker(j.choice); err != nil {
+		return j, err
+	}
+	o, known := f.read, a.catalogue().Checkers()
+	if f.reportDir == "" { // a report needs all records of the nodes, the checker only some
+		o.Fields, o.Bare = known.Fields(), !known.LooksAtRecords(f.checker)
+	}
+	if j.history, j.info, err = a.readFile(path, stdin, o); err != nil {
+		return j, err
+	}
+	if j.info.Tuples && !f.independentSet {
+		return j, fmt.Errorf("%s: all values are [key value] pairs. Pass --independent if each key is an object of its own, else --independent=false", path)
+	}
+	return j, nil
+}
+
+// makeChecker creates a checker by its name and options.
+func (a *app) makeChecker(c all.Choice) (checker.Checker, error) {
+	opts, err := parseOptions(c.Options)
+	if err != nil {
+		return nil, err
+	}
+	return a.catalogue().Checkers().ByName(c.Checker, opts)
 }
 
 // checkBothOrders judges a history whose times contradict the order of its lines.
@@ -159,18 +195,47 @@ func verdictWithReason(r checker.Result) string {
 	return fmt.Sprintf("%s (%s)", r.Verdict, why)
 }
 
-// printResult prints the result of a checker for the history of a file, and returns a
-// verdictError unless it is valid. If dir is not empty, it writes the report there.
-func (a *app) printResult(h histories.History, r checker.Result, dir string) error {
-	in := report.Input{History: h, Result: r, Dir: dir}
-	a.job.addResult(in, "")
-	if dir != "" {
-		if err := saveReport(in); err != nil {
-			return failed(err)
+// fileResult is the result for a file, as --json prints it and result.json keeps it.
+type fileResult struct {
+	checker.Result
+	Anomalies []fileAnomaly `json:"anomalies,omitempty"` // in place of those in Result
+	Guess     *guess        `json:"guess,omitempty"`
+}
+
+// fileAnomaly is an anomaly with what the command adds to it.
+type fileAnomaly struct {
+	checker.Anomaly
+	Notes   []string        `json:"notes,omitempty"` // see report.Timeouts
+	Minimal *report.Minimal `json:"minimal,omitempty"`
+}
+
+func newFileResult(in report.Input, g *guess) fileResult {
+	r := fileResult{Result: in.Result, Guess: g}
+	for i, anomaly := range in.Result.Anomalies {
+		a := fileAnomaly{Anomaly: anomaly, Notes: report.Timeouts(in, anomaly)}
+		if in.Dir == "" {
+			a.File = "" // the drawing is not saved
 		}
-	} else {
-		for i := range r.Anomalies {
-			r.Anomalies[i].File = "" // the drawing is not saved
+		if i < len(in.Minimal) {
+			a.Minimal = &in.Minimal[i]
+		}
+		r.Anomalies = append(r.Anomalies, a)
+	}
+	return r
+}
+
+// printResult prints the result of a checker for the history of a file, and returns a
+// verdictError unless it is valid. If in.Dir is not empty, it writes the report there. g is
+// nil unless the checker was guessed.
+func (a *app) printResult(in report.Input, g *guess) error {
+	if g != nil {
+		in.Guess, in.Others = g.Workload+": "+g.Flags, g.Others
+	}
+	r := newFileResult(in, g)
+	a.job.addResult(in, "")
+	if in.Dir != "" {
+		if err := saveReport(in, r); err != nil {
+			return failed(err)
 		}
 	}
 	if a.json {
@@ -180,7 +245,7 @@ func (a *app) printResult(h histories.History, r checker.Result, dir string) err
 		if err := report.Text(a.stdout, in); err != nil {
 			return failed(err)
 		}
-		if dir == "" && r.Verdict == checker.Invalid {
+		if in.Dir == "" && r.Verdict == checker.Invalid {
 			fmt.Fprintln(a.stdout, "report  none: pass --report DIR for a page with the timeline and drawings")
 		}
 	}
@@ -189,14 +254,14 @@ func (a *app) printResult(h histories.History, r checker.Result, dir string) err
 
 // saveReport writes result.json, report.html and the drawings of the checkers to the
 // folder in.Dir.
-func saveReport(in report.Input) error {
+func saveReport(in report.Input, r fileResult) error {
 	d := store.Dir(in.Dir)
 	for name, content := range in.Result.Files {
 		if err := d.SaveFile(name, content); err != nil {
 			return err
 		}
 	}
-	if err := d.Save(store.ResultName, in.Result); err != nil {
+	if err := d.Save(store.ResultName, r); err != nil {
 		return err
 	}
 	var page bytes.Buffer
@@ -239,11 +304,4 @@ func jepsenHistory(dir string) string {
 func isRun(dir string) bool {
 	_, err := os.Stat(store.Dir(dir).Path(store.ManifestName))
 	return !errors.Is(err, fs.ErrNotExist)
-}
-
-// needsChecker returns the error for a missing --checker, with an example for path.
-// what describes the file.
-func (a *app) needsChecker(path, what string) error {
-	return fmt.Errorf("%s: pass --checker, for example: %s check %s --checker linearizable. Checkers: %s",
-		what, a.torture(), conduct.Quoted(path), strings.Join(a.catalogue().Checkers().Names(), ", "))
 }

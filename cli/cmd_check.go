@@ -2,10 +2,8 @@ package cli
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -24,7 +22,11 @@ func newCheckCommand(a *app) *cobra.Command {
 
 For a run's directory it uses the run's own checkers, and replaces the run's
 result.json and report.html. For a file it uses the checker that --checker
-names.
+names. Without --checker, it guesses the workload from the operations, and prints
+the flags that the guess stands for.
+
+Each anomaly of a file is saved as a minimal history that reproduces it: in the
+folder anomalies of --report, or else of --store.
 
 A file holds JSON Lines, a JSON array, a sequence of JSON objects, or Jepsen's
 EDN. It may be compressed by gzip, bzip2 or zstd. - is standard input. For a
@@ -36,7 +38,8 @@ orders. The verdict is the one that both give, else unknown.
 ` + all.Help(a.catalogue().Checkers()) + exitStatus,
 		Example: `  torture check runs/20261122T120000.000000-raft-sim-7
   torture check history.edn --checker linearizable --option model=cas-register --independent
-  torture check store/etcd/latest --checker append --report /tmp/report`,
+  torture check history.edn
+  torture check store/postgres/latest --model snapshot-isolation --report /tmp/report`,
 		Args: oneArgument("FILE or DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := args[0]
@@ -44,22 +47,23 @@ orders. The verdict is the one that both give, else unknown.
 			if !slices.Contains([]string{orderBoth, orderFile, orderTime}, f.order) {
 				return fmt.Errorf("--order %s: want %s, %s or %s", f.order, orderFile, orderTime, orderBoth)
 			}
+			if err := a.addShortOptions(cmd, &f); err != nil {
+				return err
+			}
 			ctx := cmd.Context()
 			if path == "-" {
-				if f.checker == "" {
-					return a.needsChecker(path, "standard input")
-				}
 				return a.checkFile(ctx, path, cmd.InOrStdin(), f)
 			}
 			info, err := os.Stat(path)
 			if err != nil {
 				return err
 			}
-			what := path + " is a file"
 			switch {
 			case info.IsDir() && isRun(path):
-				if f.checker != "" {
-					return errors.New("--checker: the target defines the checkers for a run's directory. To use another one, pass the run's history.jsonl instead of the directory")
+				for _, flag := range []string{"checker", "model", "lattice"} {
+					if cmd.Flag(flag).Value.String() != "" {
+						return fmt.Errorf("--%s: the target defines the checkers for a run's directory. To use another one, pass the run's history.jsonl instead of the directory", flag)
+					}
 				}
 				c := a.conductor()
 				tr, opened, err := c.Open(path)
@@ -69,27 +73,28 @@ orders. The verdict is the one that both give, else unknown.
 				o, err := c.Judge(ctx, tr, path, c.CutShort(path, opened.History.Len()))
 				return a.printOutcomeOr(a.job.addRun(o, commandError(err)))
 			case info.IsDir():
-				found, err := historyIn(path)
-				if err != nil {
+				if path, err = historyIn(path); err != nil {
 					return err
 				}
-				path, what = found, path+" is a Jepsen run with its history in "+filepath.Base(found)
-			}
-			if f.checker == "" {
-				return a.needsChecker(args[0], what)
 			}
 			return a.checkFile(ctx, path, nil, f)
 		},
 	}
-	cmd.Flags().StringVar(&f.checker, "checker", "", "checker for a file, one of "+strings.Join(a.catalogue().Checkers().Names(), ", "))
+	cmd.Flags().StringVar(&f.checker, "checker", "", "checker for a file, by default guessed from its operations; one of "+strings.Join(a.catalogue().Checkers().Names(), ", "))
 	complete(cmd, "checker", a.catalogue().Checkers().Names()...)
 	cmd.Flags().StringArrayVar(&f.options, "option", nil, "option of the checker, as name=value; can be repeated")
+	cmd.Flags().String("model", "", "short for --option model=NAME: a consistency model of transactions, such as serializable, or a model of linearizable, such as queue")
+	_ = cmd.RegisterFlagCompletionFunc("model", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		return modelsOf(f.checker), cobra.ShellCompDirectiveNoFileComp
+	})
+	cmd.Flags().String("lattice", "", "short for --option lattice=NAME: elle for Elle's names and rules of consistency models")
+	complete(cmd, "lattice", "elle")
 	cmd.Flags().BoolVar(&f.read.Independent, "independent", false, "values are Jepsen's [key value] tuples; each key is an object of its own")
 	cmd.Flags().BoolVar(&f.read.Compact, "compact", false, "accept completions without an invocation, as operations that took no time")
 	cmd.Flags().StringVar(&f.order, "order", orderBoth, "order of the ops if the times contradict the order of the file: file, time, or both: judge both orders")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
-	cmd.Flags().StringVar(&f.reportDir, "report", "", "folder for the report about a file: result.json, report.html and the checker's drawings")
+	cmd.Flags().StringVar(&f.reportDir, "report", "", "folder for the report about a file: result.json, report.html, the checker's drawings and minimal histories")
 	return cmd
 }
 

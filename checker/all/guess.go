@@ -1,0 +1,269 @@
+package all
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/histories"
+)
+
+// Choice is a checker with options.
+type Choice struct {
+	Checker string   `json:"checker"`
+	Options []string `json:"options,omitempty"` // each as name=value
+}
+
+// Workload is what a history's operations suggest about the test that recorded them.
+type Workload struct {
+	Name string // a phrase, such as "transactions over lists"
+	// Fits are the checkers for such operations. The first is the one that Jepsen's test of
+	// the workload uses. The others check other promises.
+	Fits []Choice
+	// Records reports whether nodes report on themselves in the history. The guess does not
+	// consider their records.
+	Records bool
+}
+
+// Guess returns the workload of h. It looks at the names of all operations, and at the values
+// of the first calls of each. A workload fits only if it has every operation of h, so that no
+// checker passes a history of which it ignored a part. If none fits, the error names the
+// operations.
+func Guess(h histories.History) (Workload, error) {
+	s := sampleOf(h)
+	if len(s.ops) == 0 {
+		return Workload{}, fmt.Errorf("the history has no operations of clients")
+	}
+	if s.hasField("dot") {
+		return Workload{}, fmt.Errorf("the operations %s have dots, and so belong to the checker crdt or gossip, whose options they do not show", s.describe())
+	}
+	for _, guess := range []func(sample) Workload{guessTransactions, guessLog, guessRegister, guessWrites, guessAdds, guessCollection, guessLock, guessOthers} {
+		if w := guess(s); w.Fits != nil {
+			w.Records = hasRecords(h)
+			return w, nil
+		}
+	}
+	if s.within("read", "write", "cas") && s.of("write").asked.is(pair) {
+		return Workload{}, fmt.Errorf("the pairs in the operations %s may be [key value], which --independent reads, or [value version], which versioned-register judges", s.describe())
+	}
+	return Workload{}, fmt.Errorf("no known workload has the operations %s", s.describe())
+}
+
+func hasRecords(h histories.History) bool {
+	for i := range h.Len() {
+		if p := h.Process(i); !p.Client() && !p.Nemesis() && p != histories.World {
+			return true
+		}
+	}
+	return false
+}
+
+// workload returns a Workload. Each of fits is a checker's name and its options, separated
+// by spaces.
+func workload(name string, fits ...string) Workload {
+	w := Workload{Name: name}
+	for _, fit := range fits {
+		words := strings.Fields(fit)
+		w.Fits = append(w.Fits, Choice{words[0], words[1:]})
+	}
+	return w
+}
+
+// describe returns the first few operations, each with an example of its values.
+func (s sample) describe() string {
+	const most = 8
+	var all []string
+	for _, f := range s.names()[:min(len(s.ops), most)] {
+		calls := s.ops[f].sampled
+		c := calls[max(0, slices.IndexFunc(calls, func(c sampledCall) bool { return c.answer != nil }))]
+		text := fmt.Sprintf("%.40q", f)
+		if c.argument != nil {
+			text += " " + abridged(c.argument)
+		}
+		if c.answer != nil && !bytes.Equal(c.answer, c.argument) {
+			text += " → " + abridged(c.answer)
+		}
+		all = append(all, text)
+	}
+	if len(s.ops) > most {
+		all = append(all, fmt.Sprintf("and %d more", len(s.ops)-most))
+	}
+	return strings.Join(all, ", ")
+}
+
+func abridged(value []byte) string {
+	text := fmt.Sprintf("%.40s", value)
+	if len(text) < len(value) {
+		text += "…"
+	}
+	return text
+}
+
+func guessTransactions(s sample) Workload {
+	if !s.within("txn") {
+		return Workload{}
+	}
+	switch t := s.transactions(); {
+	case len(t.mops) == 0:
+	case t.within("r", "append") && t.reads.only(lists) && (t.mops["append"] || t.reads != 0):
+		return workload("transactions over lists", "list-append")
+	case !t.within("r", "w"):
+	case t.rewritten:
+		return workload("transactions over registers, with values that repeat", "linearizable model=multi-register")
+	case t.forks:
+		return workload("single writes and reads of groups of keys", "long-fork", "rw-register", "weak-isolation")
+	default:
+		return workload("transactions over registers", "rw-register", "weak-isolation", "linearizable model=multi-register")
+	}
+	return Workload{}
+}
+
+func guessLog(s sample) Workload {
+	t := s.transactions()
+	if s.within("send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions") && t.within("send", "poll") &&
+		(s.has("send", "poll") || len(t.mops) > 0) && s.of("send").asked.only(lists) {
+		return workload("logs with offsets", "kafka")
+	}
+	return Workload{}
+}
+
+func guessRegister(s sample) Workload {
+	read, write := s.of("read"), s.of("write")
+	if !s.within("read", "write", "cas", "delete") || !s.has("write", "cas") {
+		return Workload{}
+	}
+	versioned := write.any(func(c sampledCall) bool { return c.answer != nil && !bytes.Equal(c.answer, c.argument) })
+	switch {
+	case write.answered.is(pair) && read.answered.only(pair) && versioned:
+		return workload("registers with versions", "versioned-register")
+	case write.asked.is(pair): // perhaps [key value] or [value version]
+	case read.answered&lists != 0 && write.asked&lists == 0, read.elements()&pair != 0 && write.asked.only(lists) && !s.readsWritten():
+	case s.has("cas"):
+		return workload("registers with compare-and-set", "linearizable model=cas-register")
+	default:
+		return workload("registers", "linearizable model=register", "staleness")
+	}
+	return Workload{}
+}
+
+// readsWritten reports whether a read returned the value of a write.
+func (s sample) readsWritten() bool {
+	written := map[string]bool{}
+	for _, c := range s.of("write").sampled {
+		written[string(c.argument)] = true
+	}
+	return s.of("read").any(func(c sampledCall) bool { return c.answer != nil && written[string(c.answer)] })
+}
+
+// guessWrites recognises the workloads in which a read returns what several writes wrote.
+func guessWrites(s sample) Workload {
+	read, write := s.of("read"), s.of("write")
+	switch {
+	case !s.within("read", "write", "strong-read", "refresh") || !s.has("write"):
+	case s.has("strong-read"):
+		return workload("writes with final strong reads", "dirty-reads")
+	case s.has("refresh") || !read.answered.is(lists):
+	case read.elements()&lists != 0:
+		return workload("subkeys written in order", "sequential-subkeys")
+	case !write.asked.is(scalar):
+	case read.repeats() || s.readsFailed():
+		return workload("writes of all rows of a table", "dirty-reads", "causal-reverse")
+	default:
+		return workload("writes, and reads of all written values", "causal-reverse", "dirty-reads", "linearizable model=register siblings=true")
+	}
+	return Workload{}
+}
+
+// readsFailed reports whether a read returned a list with the value of a failed write.
+func (s sample) readsFailed() bool {
+	failed := map[string]bool{}
+	for _, c := range s.of("write").sampled {
+		failed[string(c.argument)] = c.Outcome == histories.Fail
+	}
+	return s.of("read").any(func(c sampledCall) (found bool) {
+		if c.answer != nil {
+			scan.Elements(c.answer, func(e []byte) { found = found || failed[string(e)] })
+		}
+		return found
+	})
+}
+
+func guessAdds(s sample) Workload {
+	read, add := s.of("read"), s.of("add")
+	switch {
+	case s.within("add", "remove", "contains") && s.has("remove", "contains"):
+		return workload("a set with removals and lookups", "linearizable model=set")
+	case !s.within("add", "read") || !s.has("add"):
+	case read.answered.is(integer) && add.asked.only(integer):
+		return workload("a counter", "counter strict=true", "counter", "linearizable model=counter")
+	case !read.answered.is(lists):
+	case add.any(isRow):
+		return workload("rows with increasing values and timestamps", "monotonic")
+	case read.first > add.last && (read.calls == 1 || s.h.Final(read.first)):
+		return workload("a set with final reads", "set", "set-full", "linearizable model=set")
+	default:
+		return workload("a set", "set-full", "set-full linearizable=true", "set", "linearizable model=set")
+	}
+	return Workload{}
+}
+
+// isRow reports whether an add returned a value with its timestamp.
+func isRow(c sampledCall) bool {
+	if shapeOf(c.answer) == mapping {
+		return scan.Field(c.answer, "sts") != nil
+	}
+	if !shapeOf(c.answer).is(lists) || c.Begin != c.End && bytes.Equal(c.argument, c.answer) { // the database makes a row, not the client
+		return false
+	}
+	part, _ := scan.Parts(c.answer)
+	return shapeOf(part[0]) == integer && shapeOf(part[1]).is(scalar)
+}
+
+func guessCollection(s sample) Workload {
+	switch {
+	case s.within("enqueue", "dequeue"):
+		return workload("a queue", "linearizable model=queue", "linearizable model=unordered-queue", "queue", "total-queue")
+	case s.within("enqueue", "dequeue", "drain"):
+		return workload("a queue that is drained", "total-queue", "total-queue exactly-once=true")
+	case s.within("push", "pop"):
+		return workload("a stack", "linearizable model=stack")
+	}
+	return Workload{}
+}
+
+func guessLock(s sample) Workload {
+	acquire := s.of("acquire")
+	fenced := acquire.any(func(c sampledCall) bool { return shapeOf(c.answer) == mapping && scan.Field(c.answer, "token") != nil })
+	switch {
+	case !s.within("acquire", "release", "write") || !s.has("acquire"):
+	case fenced:
+		return workload("a lock with fencing tokens", "lock fenced=true", "lock fenced=true lease=true")
+	case s.within("acquire", "write") && s.has("write") && acquire.answered.is(integer):
+		return workload("writes under a lock", "lock-holders")
+	case !s.has("write"):
+		return workload("a lock", "linearizable model=mutex", "linearizable model=owner-mutex", "linearizable model=reentrant-mutex", "linearizable model=semaphore", "lock")
+	}
+	return Workload{}
+}
+
+// lacksKey reports whether an insert has neither a key, nor the value [key, [a, b]].
+func (s sample) lacksKey(c sampledCall) bool {
+	part, _ := scan.Parts(c.argument)
+	return s.h.KeyID(c.Begin) < 0 && c.argument != nil && shapeOf(part[1]) != pair
+}
+
+func guessOthers(s sample) Workload {
+	switch {
+	case s.within("transfer", "read") && s.of("read").answered.only(mapping) && (s.has("transfer") || s.of("read").answered != 0):
+		return workload("transfers between accounts", "bank", "bank negative-balances=true")
+	case s.within("generate"):
+		return workload("generated ids", "unique-ids")
+	case s.within("insert") && s.of("insert").asked.is(pair) && !s.of("insert").any(s.lacksKey):
+		return workload("inserts guarded by predicates", "g2")
+	case s.within("broadcast", "read") && s.has("broadcast"):
+		return workload("broadcasts", "broadcast", "broadcast order=total")
+	}
+	return Workload{}
+}

@@ -1,0 +1,165 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// guess says which checker was chosen for a file without --checker.
+type guess struct {
+	Workload string   `json:"workload"`
+	Flags    string   `json:"flags"`            // flags that stand for the guess
+	Others   []string `json:"others,omitempty"` // flags of other checkers that fit the operations
+}
+
+// headBytes is how much of a file is read beforehand, to see whether its values are tuples.
+const headBytes = 256 << 10
+
+// readAndGuess reads a file, and chooses the checker by its operations.
+func (a *app) readAndGuess(path string, stdin io.Reader, f fileCheck) (j fileJob, err error) {
+	o := f.read
+	if f.reportDir == "" {
+		o.Fields = a.catalogue().Checkers().Fields()
+	}
+	beginsWithTuples := !f.independentSet && a.beginsWithTuples(path, o)
+	o.Independent = o.Independent || beginsWithTuples
+	j.history, j.info, err = a.readFile(path, stdin, o)
+	switch {
+	case uninvoked(err):
+		return j, fmt.Errorf("%w. The workload is then guessed, unless --checker names it", err)
+	case err != nil && beginsWithTuples:
+		return j, fmt.Errorf("%w. The file was read with --independent, since it begins with [key value] pairs; --independent=false turns that off", err)
+	case err != nil:
+		return j, err
+	case j.info.Tuples && !f.independentSet:
+		if j.history, err = splitTuples(j.history); err != nil {
+			return j, fmt.Errorf("%s: %w", path, err)
+		}
+		o.Independent = true
+	}
+
+	name, ofRun := path, ""
+	if path == "-" {
+		name = "standard input"
+	} else if dir := filepath.Dir(path); isRun(dir) && strings.HasPrefix(filepath.Base(path), "history.jsonl") {
+		ofRun = fmt.Sprintf("%s check %s, for the guarantees of the run's own target", a.torture(), conduct.Quoted(dir))
+	}
+	w, err := a.choose(j.history, f.options)
+	if err != nil {
+		if ofRun != "" {
+			ofRun = " Or use " + ofRun + "."
+		}
+		return j, fmt.Errorf("%s: %w. Pass --checker, for example: %s check %s --checker linearizable.%s Checkers: %s",
+			name, err, a.torture(), conduct.Quoted(path), ofRun, join(a.catalogue().Checkers().Names()))
+	}
+	j.choice = w.Fits[0]
+	j.guess = &guess{Workload: w.Name, Flags: flagsOf(j.choice)}
+	if o.Independent {
+		j.guess.Flags += " --independent"
+	}
+	for _, c := range w.Fits[1:] {
+		j.guess.Others = append(j.guess.Others, flagsOf(c))
+	}
+	if w.Records && !a.catalogue().Checkers().LooksAtRecords(j.choice.Checker) {
+		j.skipped = append(j.skipped, "the records of nodes, which checkers such as raft judge")
+	}
+	if ofRun != "" {
+		j.guess.Others = append(j.guess.Others, ofRun)
+	}
+	if j.checker, err = a.makeChecker(j.choice); err != nil {
+		return j, fmt.Errorf("%s: guessed %s: %w. To choose another checker, pass --checker", name, w.Name, err)
+	}
+	return j, nil
+}
+
+// choose returns the workload of h, with the checkers that this program has. The first of
+// them is the best that has the user's options, and includes them.
+func (a *app) choose(h histories.History, options []string) (all.Workload, error) {
+	w, err := all.Guess(h)
+	model, _ := optionOf(options, "model")
+	if slices.Contains(objectModels(), model) { // that is a choice, whatever the operations suggest
+		w.Fits = slices.DeleteFunc(w.Fits, func(c all.Choice) bool { return slices.Equal(c.Options, []string{"model=" + model}) })
+		w.Name, w.Fits = "a linearizable "+model, slices.Insert(w.Fits, 0, all.Choice{Checker: "linearizable", Options: options})
+		return w, nil
+	}
+	if err != nil {
+		return w, err
+	}
+	known := a.catalogue().Checkers().Names()
+	w.Fits = slices.DeleteFunc(w.Fits, func(c all.Choice) bool { return !slices.Contains(known, c.Checker) })
+	if len(w.Fits) == 0 {
+		return w, fmt.Errorf("this program has no checker for %s", w.Name)
+	}
+	best := slices.IndexFunc(w.Fits, func(c all.Choice) bool {
+		_, err := a.makeChecker(all.Choice{Checker: c.Checker, Options: withOptions(c.Options, options)})
+		return err == nil
+	})
+	if best < 0 && model != "" && !strings.HasPrefix(w.Name, "transactions") {
+		return w, fmt.Errorf("%s is a model of transactions, but the operations are those of %s, which %s judges", model, w.Name, flagsOf(w.Fits[0]))
+	}
+	best = max(best, 0) // if none has the options, the error of the first one says why
+	chosen := w.Fits[best]
+	chosen.Options = withOptions(chosen.Options, options)
+	others := slices.DeleteFunc(slices.Delete(w.Fits, best, best+1), func(c all.Choice) bool { return flagsOf(c) == flagsOf(chosen) })
+	w.Fits = slices.Insert(others, 0, chosen)
+	return w, nil
+}
+
+// flagsOf returns the flags that select a checker with its options, quoted for a shell.
+func flagsOf(c all.Choice) string {
+	flags := "--checker " + conduct.Quoted(c.Checker)
+	for _, o := range c.Options {
+		name, value, _ := strings.Cut(o, "=")
+		if name == "model" || name == "lattice" {
+			flags += " --" + name + " " + conduct.Quoted(value)
+		} else {
+			flags += " --option " + conduct.Quoted(o)
+		}
+	}
+	return flags
+}
+
+// beginsWithTuples reports whether the values at the beginning of a file are Jepsen's [key
+// value] tuples. It is false for a pipe, which cannot be read twice, and for a large
+// compressed file.
+func (a *app) beginsWithTuples(path string, o histories.ReadOptions) bool {
+	if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || info.Size() <= headBytes {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	_, info, err := a.limits.Read(io.LimitReader(file, headBytes), path, o)
+	return err == nil && info.Tuples
+}
+
+// splitTuples returns h as if it had been read with --independent. All values of its clients
+// must be [key value] tuples or null.
+func splitTuples(h histories.History) (histories.History, error) {
+	b := histories.Builder{Compact: true}
+	b.Grow(h.Len())
+	for _, op := range h.All() {
+		if op.Process.Client() && op.Value != nil {
+			var tuple [2]json.RawMessage
+			if err := json.Unmarshal(op.Value, &tuple); err != nil {
+				return h, fmt.Errorf("op %d: value %.80s: want [key, value]: %w", op.Index, op.Value, err)
+			}
+			op.Key, op.Value = tuple[0], tuple[1]
+		}
+		if err := b.Add(op); err != nil {
+			return h, err
+		}
+	}
+	return b.History(), nil
+}

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/excerpt"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/jsonl"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// minimalFolder is the folder of minimal histories, within that of --report or --store.
+const minimalFolder = "anomalies"
+
+var notInFileNames = regexp.MustCompile(`[^A-Za-z0-9-]+`)
+
+// saveMinimal saves a minimal history of each anomaly in r below dir, and returns them in the
+// order of the anomalies. A file that cannot be written causes a warning.
+//
+// A file's name is the anomaly's kind and a hash of the content. So a second check prints the
+// same names, and checks of different histories can share the folder.
+func (a *app) saveMinimal(ctx context.Context, j fileJob, r checker.Result, dir string) []report.Minimal {
+	cutter := excerpt.New(j.checker, j.history, r)
+	saved := make([]report.Minimal, len(r.Anomalies))
+	warned := false
+	for _, i := range firstsFirst(r.Anomalies) {
+		anomaly := r.Anomalies[i]
+		m, err := a.cutMinimal(ctx, cutter, anomaly)
+		if err != nil {
+			saved[i].Why = err.Error()
+			continue
+		}
+		hash := sha256.Sum256(m.content)
+		path := filepath.Join(dir, minimalFolder, fmt.Sprintf("%.60s-%x.jsonl", notInFileNames.ReplaceAllString(anomaly.Kind, "_"), hash[:5]))
+		if err := createFile(path, m.content); err != nil {
+			if !warned {
+				a.warn("warning: minimal histories cannot be saved: %v. Name another folder with --report or --store", err)
+			}
+			saved[i].Why, warned = "it could not be written to "+filepath.Dir(path), true
+			continue
+		}
+		saved[i] = report.Minimal{File: path, Ops: m.ops, Command: a.torture() + " check " + conduct.Quoted(path) + " " + flagsOf(j.choice) + m.flags}
+	}
+	return saved
+}
+
+// firstsFirst returns the indices of the anomalies: those of the first of each kind, which the
+// terminal shows, and then the others.
+func firstsFirst(anomalies []checker.Anomaly) []int {
+	var firsts, others []int
+	for i, a := range anomalies {
+		if slices.ContainsFunc(firsts, func(k int) bool { return anomalies[k].Kind == a.Kind }) {
+			others = append(others, i)
+		} else {
+			firsts = append(firsts, i)
+		}
+	}
+	return append(firsts, others...)
+}
+
+// minimalFile is a minimal history as JSON Lines.
+type minimalFile struct {
+	content []byte
+	ops     int
+	flags   string // flags that check needs to read the file, each after a space
+}
+
+// cutMinimal returns the minimal history of an anomaly. It reads the content as check would,
+// and fails unless that reproduces the anomaly.
+func (a *app) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly checker.Anomaly) (m minimalFile, err error) {
+	h, err := cutter.Cut(ctx, anomaly)
+	if err != nil {
+		return m, err
+	}
+	var content bytes.Buffer
+	if err := jsonl.Write(&content, h); err != nil {
+		return m, err
+	}
+	m.content, m.ops = content.Bytes(), h.Len()
+	o := histories.ReadOptions{}
+	for c := range h.Spans() {
+		o.Compact = o.Compact || c.Begin == c.End
+	}
+	back, info, err := a.limits.Read(bytes.NewReader(m.content), "the minimal history", o)
+	if err != nil {
+		return m, err
+	}
+	if !cutter.Reproduces(ctx, back, anomaly.Kind) {
+		return m, errors.New("its calls lose the anomaly when they are read from a file")
+	}
+	if o.Compact {
+		m.flags += " --compact"
+	}
+	if info.Tuples {
+		m.flags += " --independent=false"
+	}
+	if info.Backwards.Ops > 0 {
+		m.flags += " --order " + orderFile
+	}
+	return m, nil
+}
+
+// createFile writes a file and creates its folders, unless it has this content already. It
+// fails if the file has another content. No reader sees a part of the file.
+func createFile(path string, content []byte) error {
+	switch info, err := os.Lstat(path); {
+	case err == nil && info.Mode().IsRegular() && info.Size() == int64(len(content)):
+		if old, err := os.ReadFile(path); err != nil || bytes.Equal(old, content) {
+			return err
+		}
+		fallthrough
+	case err == nil:
+		return fmt.Errorf("%s exists with another content", path)
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+		return err
+	}
+	temporary := filepath.Join(filepath.Dir(path), "."+rand.Text())
+	defer os.Remove(temporary) // no effect after the rename
+	err := os.WriteFile(temporary, content, 0o644)
+	if err == nil {
+		err = os.Rename(temporary, path)
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", path, errors.Unwrap(err)) // without the random name
+	}
+	return nil
+}
