@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"strings"
 	"sync/atomic"
 
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -20,8 +19,13 @@ type Builder struct {
 	c       columns
 	arena   arena
 	strings map[string]uint32
-	keys    map[string]uint32
+	recent  [32]uint32 // numbers of strings that were used lately, by a cheap hash
+	keys    table
+	lists   lists
 	open    pending
+	txn     txnParser
+	asked   []Mop  // micro-operations of an invocation
+	txnText []byte // value of the transaction that is being added
 	scratch []byte
 }
 
@@ -85,8 +89,11 @@ type row struct {
 	lamport    uint64
 	f          uint32
 	node, err  uint32
-	invokedKey uint32 // the invocation's key, for a completion without one
+	keyID      uint32 // number of the key, if it is known from the invocation
+	line       int32  // line in the file, or 0
+	canonical  bool   // key and value are canonical; with mops, the value need not be
 	value, key []byte
+	mops       []Mop  // micro-operations of a client's value, if it is a transaction in the usual form
 	ext        []byte // additional fields: JSON members without braces, sorted by name
 }
 
@@ -98,41 +105,66 @@ func (b *Builder) push(r *row) error {
 	if i == math.MaxInt32 {
 		return &Malformed{Op: b.op(r), Why: "a history holds at most 2147483647 ops"}
 	}
-	pair := int32(-1)
-	other, busy := b.open.get(r.process)
-	if called := r.typ == Invoke || busy || r.process.Client(); called && !r.process.Nemesis() {
+	open := b.open.get(r.process)
+	if called := r.typ == Invoke || open.open || r.process.Client(); !r.canonical && called && !r.process.Nemesis() {
 		if err := r.canon(); err != nil {
 			return &Malformed{Op: b.op(r), Why: err.Error()}
 		}
+		if b.txn.reset(); r.process.Client() {
+			r.mops, _ = b.txn.parse(r.value, 0, true)
+		}
 	}
+	pair := int32(-1)
 	switch {
-	case r.typ == Invoke && busy:
-		first := History{&b.c}.At(int(other))
-		return &Malformed{Op: b.op(r), Other: first, Why: fmt.Sprintf("the process has not completed op %d (%s) yet", other, first.F)}
+	case r.typ == Invoke && open.open:
+		return b.conflict(r, open, fmt.Sprintf("the process has not completed op %d (%s) yet", open.op, History{&b.c}.F(int(open.op))))
 	case r.typ == Invoke:
-		b.open.set(r.process, int32(i))
-	case busy:
+		b.open.set(invocation{process: r.process, open: true, op: int32(i), line: r.line})
+	case open.open:
 		if r.process.Client() {
-			if why := b.contradiction(int(other), r); why != "" {
-				return &Malformed{Op: b.op(r), Other: History{&b.c}.At(int(other)), Why: why}
+			if why := b.contradiction(int(open.op), r); why != "" {
+				return b.conflict(r, open, why)
 			}
+			b.inherit(int(open.op), r)
 		}
-		pair = other
-		if r.process.Client() {
-			b.inherit(int(other), r)
-		}
+		pair = open.op
 		b.open.clear(r.process)
 		// A History returned earlier may be read concurrently. For it the call is still
 		// open, since i is beyond its end.
-		atomic.StoreInt32(&b.c.pair[b.c.row(int(other))], int32(i))
+		atomic.StoreInt32(&b.c.pair[b.c.row(int(pair))], int32(i))
 	case r.process.Client() && !b.Compact:
 		return &Malformed{Op: b.op(r), Why: "the completion has no invocation"}
 	}
-	meta := uint8(r.typ)
-	if r.final {
+	b.store(r, pair)
+	return nil
+}
+
+// conflict returns the error for an op that does not fit the open invocation of its process.
+func (b *Builder) conflict(r *row, open invocation, why string) error {
+	return &Malformed{Op: b.op(r), Other: History{&b.c}.At(int(open.op)), OtherLine: int(open.line), Why: why}
+}
+
+// store appends r to the columns. pair is the index of its invocation, or -1.
+func (b *Builder) store(r *row, pair int32) {
+	c := &b.c
+	if r.key != nil && r.keyID == 0 {
+		r.keyID = b.keys.number(b, r.key)
+		c.keys = b.keys.texts
+	}
+	text, meta := r.value, uint8(0)
+	if r.mops != nil {
+		text, meta = b.storedTxn(r.keyID, r.mops)
+	}
+	if meta |= uint8(r.typ); r.final {
 		meta |= metaFinal
 	}
-	c := &b.c
+	var value piece
+	if pair >= 0 {
+		value = c.value[c.row(int(pair))] // most completions of writes repeat it
+	}
+	if int(value.len) != len(text) || !bytes.Equal(c.bytes(value), text) {
+		value = b.arena.put(c, text)
+	}
 	at := len(c.meta)
 	if c.sparse {
 		c.rows.add(true)
@@ -142,19 +174,14 @@ func (b *Builder) push(r *row) error {
 	c.proc = append(c.proc, r.process)
 	c.time = append(c.time, r.time)
 	c.pair = append(c.pair, pair)
-	c.value = append(c.value, b.arena.put(c, r.value))
+	c.value = append(c.value, value)
 	c.node.put(at, r.node)
 	c.err.put(at, r.err)
 	c.lamport.put(at, r.lamport)
-	if r.key != nil {
-		c.key.put(at, b.internKey(r.key))
-	} else {
-		c.key.put(at, r.invokedKey)
-	}
+	c.key.put(at, r.keyID)
 	if r.ext != nil {
 		c.ext.put(at, b.arena.put(c, r.ext))
 	}
-	return nil
 }
 
 // canon converts the value and the key to canonical JSON, so that equal values have equal
@@ -173,13 +200,19 @@ func (r *row) canon() error {
 	return nil
 }
 
+// text returns the value of r, in canonical form if r.canonical is set.
+func (r *row) text() []byte {
+	if r.mops != nil {
+		return []byte(jsontext.Text(r.value))
+	}
+	return r.value
+}
+
 // inherit copies the key, the node and the field Final of an invocation, op i, to its
 // completion r, where r lacks them. So checkers can read them from either op.
 func (b *Builder) inherit(i int, r *row) {
 	i = b.c.row(i)
-	if r.key == nil {
-		r.invokedKey = b.c.key.at(i)
-	}
+	r.keyID = b.c.key.at(i) // r has the same key, if both have one
 	if r.node == 0 {
 		r.node = b.c.node.at(i)
 	}
@@ -200,10 +233,16 @@ func (b *Builder) contradiction(i int, r *row) string {
 	if key := invoked.Key(i); r.key != nil && key != nil && !bytes.Equal(r.key, key) {
 		return fmt.Sprintf("its key is %.80s, but the invocation, op %d, has key %.80s", r.key, i, key)
 	}
-	if r.typ == OK && b.string(r.f) == "txn" {
-		if why := contradicts(invoked.Value(i), r.value); why != "" {
-			return fmt.Sprintf("the completion of op %d has %.200s", i, why)
+	if r.typ != OK || b.string(r.f) != "txn" {
+		return ""
+	}
+	if row := b.c.row(i); b.c.meta[row]&metaMops != 0 {
+		if b.asked = b.c.appendMops(b.asked[:0], row); answers(b.asked, r.mops) {
+			return ""
 		}
+	}
+	if why := contradicts(invoked.Value(i), r.text()); why != "" {
+		return fmt.Sprintf("the completion of op %d has %.200s", i, why)
 	}
 	return ""
 }
@@ -212,65 +251,9 @@ func (b *Builder) contradiction(i int, r *row) string {
 func (b *Builder) op(r *row) Op {
 	return Op{
 		Index: b.c.len(), Time: r.time, Process: r.process, Type: r.typ, F: b.string(r.f),
-		Value: bytes.Clone(r.value), Key: bytes.Clone(r.key), Node: b.string(r.node), Final: r.final,
+		Value: bytes.Clone(r.text()), Key: bytes.Clone(r.key), Node: b.string(r.node), Final: r.final,
 		Error: b.string(r.err), Lamport: r.lamport, Ext: jsontext.MemberMap(bytes.Clone(r.ext)),
 	}
-}
-
-func (b *Builder) string(id uint32) string {
-	if id == 0 {
-		return ""
-	}
-	return b.c.strings[id]
-}
-
-// intern returns the index of s in columns.strings, and adds s there if necessary. The
-// index of "" is 0.
-func (b *Builder) intern(s string) uint32 {
-	if s == "" {
-		return 0
-	}
-	id, ok := b.strings[s]
-	if !ok {
-		id = b.newString(strings.Clone(s))
-	}
-	return id
-}
-
-func (b *Builder) internBytes(s []byte) uint32 {
-	if len(s) == 0 {
-		return 0
-	}
-	id, ok := b.strings[string(s)]
-	if !ok {
-		id = b.newString(string(s))
-	}
-	return id
-}
-
-func (b *Builder) newString(s string) uint32 {
-	if b.strings == nil {
-		b.strings = map[string]uint32{}
-		b.c.strings = append(b.c.strings, "")
-	}
-	id := uint32(len(b.c.strings))
-	b.c.strings = append(b.c.strings, s)
-	b.strings[s] = id
-	return id
-}
-
-func (b *Builder) internKey(k []byte) uint32 {
-	id, ok := b.keys[string(k)]
-	if !ok {
-		if b.keys == nil {
-			b.keys = map[string]uint32{}
-			b.c.keys = append(b.c.keys, nil)
-		}
-		id = uint32(len(b.c.keys))
-		b.c.keys = append(b.c.keys, bytes.Clone(k))
-		b.keys[string(k)] = id
-	}
-	return id
 }
 
 // History returns the ops added so far, in constant time. The result never changes, and can
@@ -290,46 +273,4 @@ func Of(ops ...Op) (History, error) {
 		}
 	}
 	return b.History(), nil
-}
-
-// pending maps each process with an open invocation to a number. In a Builder, the number
-// is the index of the invocation. In a Reader, it is the invocation's line in the file.
-type pending struct {
-	low  []int32 // for clients below lowMax: the number plus 1, or 0 if there is none
-	rest map[Process]int32
-}
-
-const lowMax = 1 << 16
-
-func (o *pending) get(p Process) (int32, bool) {
-	if p >= 0 && p < lowMax {
-		if int(p) >= len(o.low) || o.low[p] == 0 {
-			return 0, false
-		}
-		return o.low[p] - 1, true
-	}
-	i, ok := o.rest[p]
-	return i, ok
-}
-
-func (o *pending) set(p Process, i int32) {
-	if p >= 0 && p < lowMax {
-		for int(p) >= len(o.low) {
-			o.low = append(o.low, 0)
-		}
-		o.low[p] = i + 1
-		return
-	}
-	if o.rest == nil {
-		o.rest = map[Process]int32{}
-	}
-	o.rest[p] = i
-}
-
-func (o *pending) clear(p Process) {
-	if p >= 0 && p < lowMax {
-		o.low[p] = 0
-		return
-	}
-	delete(o.rest, p)
 }

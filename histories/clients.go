@@ -38,7 +38,7 @@ func (r *Reader) recogniseClient() {
 	}
 	client := p.process.asClient()
 	if p.typ == Info {
-		if _, busy := r.b.open.get(client); !busy {
+		if !r.b.open.get(client).open {
 			return
 		}
 	}

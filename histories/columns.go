@@ -1,9 +1,6 @@
 package histories
 
-import (
-	"encoding/json"
-	"slices"
-)
+import "encoding/json"
 
 // columns stores a history with one slice for each field of its ops. An op takes 33 bytes
 // and its value, without any pointer. Fields that few ops have are in sparse columns,
@@ -15,7 +12,7 @@ import (
 // completion in the slice pair. History.Pair ignores completions after the end of the
 // history.
 type columns struct {
-	meta  []uint8 // type and metaFinal
+	meta  []uint8 // type and flags, such as metaFinal
 	f     []uint32
 	proc  []Process
 	time  []Time
@@ -39,19 +36,28 @@ type columns struct {
 // grow makes room for the given total number of rows, to avoid copies later. A row holds
 // the fields of an op. An estimate is enough.
 func (c *columns) grow(rows int) {
-	if more := rows - len(c.meta); more > 0 {
-		c.meta = slices.Grow(c.meta, more)
-		c.f = slices.Grow(c.f, more)
-		c.proc = slices.Grow(c.proc, more)
-		c.time = slices.Grow(c.time, more)
-		c.pair = slices.Grow(c.pair, more)
-		c.value = slices.Grow(c.value, more)
+	c.meta = withRoom(c.meta, rows)
+	c.f = withRoom(c.f, rows)
+	c.proc = withRoom(c.proc, rows)
+	c.time = withRoom(c.time, rows)
+	c.pair = withRoom(c.pair, rows)
+	c.value = withRoom(c.value, rows)
+}
+
+// withRoom returns s with a capacity of at least n. Unlike slices.Grow, it does not touch the
+// new room, so that what stays unused takes no physical memory.
+func withRoom[T any](s []T, n int) []T {
+	if n <= cap(s) {
+		return s
 	}
+	return append(make([]T, 0, n), s...)
 }
 
 const (
 	metaType  = 7
 	metaFinal = 8
+	metaMops  = 16 // the value is a transaction in the form that storedTxn writes
+	metaLists = 32 // the transaction has references to lists
 )
 
 // A piece is the position of some bytes in memory: the value of an op, or its additional
@@ -74,28 +80,33 @@ const (
 )
 
 // An arena stores the values and additional fields of ops in a few large chunks of
-// memory. used is the number of bytes used in the last chunk. Bytes before used never
-// change, so that a History can be read while the Builder adds ops.
+// memory. used is the number of bytes used in the last chunk. Bytes to which an op
+// refers never change, so that a History can be read while the Builder adds ops.
 type arena struct{ used int }
 
 func (a *arena) put(c *columns, b []byte) piece {
 	if len(b) == 0 {
 		return piece{}
 	}
+	p := a.reserve(c, len(b))
+	copy(c.chunks[p.chunk][p.from:], b)
+	return p
+}
+
+// reserve returns size bytes of unused memory.
+func (a *arena) reserve(c *columns, size int) piece {
 	n := len(c.chunks)
-	if n == 0 || a.used+len(b) > len(c.chunks[n-1]) {
-		size := chunkMax
+	if n == 0 || a.used+size > len(c.chunks[n-1]) {
+		usual := chunkMax
 		if n < 10 {
-			size = chunkMin << n
+			usual = chunkMin << n
 		}
-		c.chunks = append(c.chunks, make([]byte, max(size, len(b))))
+		c.chunks = append(c.chunks, make([]byte, max(usual, size)))
 		a.used = 0
 		n++
 	}
-	s := piece{uint32(n - 1), uint32(a.used), uint32(len(b))}
-	copy(c.chunks[n-1][a.used:], b)
-	a.used += len(b)
-	return s
+	a.used += size
+	return piece{uint32(n - 1), uint32(a.used - size), uint32(size)}
 }
 
 // page is the number of ops for which a sparse column allocates memory at once. A sparse

@@ -53,8 +53,15 @@ func (h History) Type(i int) Type { return Type(h.c.meta[h.c.row(i)] & metaType)
 func (h History) F(i int) string { return h.string(h.c.f[h.c.row(i)]) }
 
 // Value returns the value of op i as JSON: the argument of an invocation, or the result of
-// a completion. It returns nil for null.
-func (h History) Value(i int) json.RawMessage { return h.c.bytes(h.c.value[h.c.row(i)]) }
+// a completion. It returns nil for null. For a transaction that read long lists, Value
+// assembles a new copy; AppendMops does not.
+func (h History) Value(i int) json.RawMessage {
+	row := h.c.row(i)
+	if h.c.meta[row]&metaLists != 0 {
+		return h.c.fullValue(row)
+	}
+	return h.c.bytes(h.c.value[row])
+}
 
 // Key returns the key of op i as JSON, or nil if it has none. Operations with different
 // keys act on independent objects.

@@ -1,6 +1,10 @@
 package histories
 
-import "github.com/torture-harness/torture/internal/jsontext"
+import (
+	"bytes"
+
+	"github.com/torture-harness/torture/internal/jsontext"
+)
 
 // MopKind is the kind of a micro-operation.
 type MopKind uint8
@@ -27,6 +31,9 @@ type Mop struct {
 // value is an array of micro-operations. A read without a place for its result, ["r", key],
 // has the Value nil. AppendMops is faster than Value, and allocates nothing but mops.
 func (h History) AppendMops(mops []Mop, i int) (_ []Mop, ok bool) {
+	if row := h.c.row(i); h.c.meta[row]&metaMops != 0 {
+		return h.c.appendMops(mops, row), true
+	}
 	value := h.Value(i)
 	if len(value) == 0 || value[0] != '[' {
 		return mops, false
@@ -50,4 +57,83 @@ func (h History) AppendMops(mops []Mop, i int) (_ []Mop, ok bool) {
 		mops = append(mops, m)
 	})
 	return mops, ok
+}
+
+// appendMops appends the micro-operations of a row with the flag metaMops.
+func (c *columns) appendMops(mops []Mop, row int) []Mop {
+	b := c.bytes(c.value[row])
+	for i := 1; i < len(b); i += len("],") {
+		mops = append(mops, Mop{})
+		m := &mops[len(mops)-1]
+		switch b[i+len(`["`)] {
+		case 'w':
+			m.Kind = WriteMop
+		case 'a':
+			m.Kind, i = AppendMop, i+len("ppend")
+		}
+		from := i + len(`["r",`)
+		i = storedEnd(b, from)
+		m.Key, from = b[from:i:i], i+1
+		switch first := b[from]; {
+		case first == 'n':
+			i = from + len("null")
+		case first == listMark:
+			m.List, m.Value, i = true, c.bytes(reference(b[from:])), from+referenceSize
+		case first == '[' && m.Kind == ReadMop:
+			i = storedEnd(b, from)
+			m.List, m.Value = true, b[from+1:i-1:i-1]
+		default:
+			i = storedEnd(b, from)
+			m.Value = b[from:i:i]
+		}
+	}
+	return mops
+}
+
+// storedEnd returns the index after the part of a stored micro-operation that begins at b[i].
+func storedEnd(b []byte, i int) int {
+	end := jsontext.SkipDigits(b, i)
+	if b[end] != ',' && b[end] != ']' {
+		end, _ = jsontext.SkipValue(b, i, 0)
+	}
+	return end
+}
+
+// appendHead appends the JSON text of m up to its value.
+func (m *Mop) appendHead(dst []byte) []byte {
+	switch m.Kind {
+	case ReadMop:
+		dst = append(dst, `["r",`...)
+	case WriteMop:
+		dst = append(dst, `["w",`...)
+	default:
+		dst = append(dst, `["append",`...)
+	}
+	return append(append(dst, m.Key...), ',')
+}
+
+// appendValue appends the JSON text of m's value.
+func (m *Mop) appendValue(dst []byte) []byte {
+	switch {
+	case m.List:
+		return append(append(append(dst, '['), m.Value...), ']')
+	case m.Value == nil:
+		return append(dst, "null"...)
+	}
+	return append(dst, m.Value...)
+}
+
+// answers reports whether done has the micro-operations of asked, apart from the results of
+// reads.
+func answers(asked, done []Mop) bool {
+	if len(asked) != len(done) {
+		return false
+	}
+	for i := range asked {
+		a, d := &asked[i], &done[i]
+		if a.Kind != d.Kind || !bytes.Equal(a.Key, d.Key) || a.Kind != ReadMop && !bytes.Equal(a.Value, d.Value) {
+			return false
+		}
+	}
+	return true
 }

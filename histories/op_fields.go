@@ -129,9 +129,20 @@ func (p *parser) readTime(raw []byte) error {
 	return nil
 }
 
+var errNewName = errors.New("the name is new")
+
 func (p *parser) parseProcess(raw []byte) error {
 	if raw[0] == '"' {
-		q, err := parseProcess(jsontext.Unquote(raw))
+		name := jsontext.Unquote(raw)
+		q, known := knownProcess(name)
+		var err error
+		switch {
+		case known:
+		case p.knownNames:
+			err = errNewName
+		default:
+			q, err = addName(string(name))
+		}
 		if err != nil {
 			return &scan.FieldError{Field: "process", Err: err}
 		}

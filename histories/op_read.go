@@ -11,26 +11,36 @@ import (
 )
 
 // record is a parsed op of a file. Its slices share memory with the line and the parser:
-// they are valid until the parser reads the next line.
+// they are valid until the parser is reset.
 type record struct {
-	has     field // fields that are present and not null
-	endless bool  // the time is endOfTime: the call never returned
-	index   int64
-	time    Time
-	// fraction is the time if the file gives it with a fraction, such as 1.5. Else it is 0.
-	fraction float64
-	process  Process
-	typ      Type
-	final    bool
-	marked   Type // type from the field TypeMark, or 0
-	keyed    bool // the field KeyMark is true
-	lamport  uint64
-	f, node  []byte // without quotes and escapes
-	err      []byte // text without quotes and escapes, or JSON if it is no string
-	value    []byte // as JSON
-	key      []byte // as JSON
-	ext      []byte // additional fields: JSON members without braces, sorted by name
+	has       field // fields that are present and not null
+	typ       Type
+	marked    Type // type from the field TypeMark, or 0
+	process   Process
+	endless   bool // the time is endOfTime: the call never returned
+	final     bool
+	keyed     bool // the field KeyMark is true
+	plain     bool // the value is known to be canonical
+	prepared  bool // see parser.prepare
+	canonical bool // as in row
+	renamed   bool // the op is a transaction, although the file has another f
+	size      int  // length of the op's text
+	line      int  // see Batch.Parse
+	index     int64
+	time      Time
+	fraction  float64 // the time if the file gives it with a fraction, such as 1.5. Else 0
+	lamport   uint64
+	f, node   []byte // without quotes and escapes
+	err       []byte // text without quotes and escapes, or JSON if it is no string
+	value     []byte // as JSON
+	key       []byte // as JSON
+	ext       []byte // additional fields: JSON members without braces, sorted by name
+	mops      []Mop  // micro-operations of the value, if it is a transaction in the usual form
+	timing    *timing
 }
+
+// timing has the additional fields of a record that stands for a whole call, see timed.go.
+type timing struct{ call, ret []byte }
 
 // field identifies a field of an op by one bit: bit i stands for ownFields[i]. Several
 // bits stand for a set of fields.
@@ -55,20 +65,29 @@ const (
 // parser parses ops into records. It scans each line once, and leaves values, keys and
 // additional fields as JSON.
 type parser struct {
-	record
-	durations bool     // accept times such as "2s"
-	fields    []string // names of the additional fields to keep; nil: all
-	seen      field
-	more      []extMember
-	buf       []byte
+	*record             // the op that was read last
+	durations  bool     // accept times such as "2s"
+	knownNames bool     // fail on a new name of a process, so that names are numbered in the order of the file
+	fields     []string // names of the additional fields to keep; nil: all
+	seen       field
+	more       []extMember
+	buf        []byte // additional fields of all records since reset
+	txn        txnParser
+}
+
+// reset frees the memory of the records so far for reuse.
+func (p *parser) reset() {
+	p.buf = p.buf[:0]
+	p.txn.reset()
 }
 
 type extMember struct{ name, value []byte }
 
-// parse parses the JSON object in line into p.record. If line ends within the object, the
+// parse parses the JSON object in line into r. If line ends within the object, the
 // error is jsontext.ErrCut.
-func (p *parser) parse(line []byte) error {
-	p.record, p.seen, p.more = record{}, 0, p.more[:0]
+func (p *parser) parse(r *record, line []byte) error {
+	*r = record{}
+	p.record, p.seen, p.more, r.size = r, 0, p.more[:0], len(line)
 	i := jsontext.SkipSpace(line, 0)
 	if i >= len(line) || line[i] != '{' {
 		return jsontext.Wrong(line, i, "an op: { … }")
@@ -87,14 +106,21 @@ func (p *parser) parse(line []byte) error {
 			name, from = jsontext.Unquote(line[i:nameEnd]), at
 			which = fieldNamed(name)
 		}
-		end, err := jsontext.SkipValue(line, from, 0)
-		if err == nil {
-			err = p.field(which, name, line[from:end])
-		} else if err != jsontext.ErrCut {
-			err = &scan.FieldError{Field: which.name(name), Err: err}
+		var err error
+		end := p.usualValue(which, line, from)
+		if end < 0 {
+			if end, err = jsontext.SkipValue(line, from, 0); err == nil {
+				err = p.field(which, name, line[from:end])
+			} else if err != jsontext.ErrCut {
+				err = &scan.FieldError{Field: which.name(name), Err: err}
+			}
+			if err != nil {
+				return err
+			}
 		}
-		if err != nil {
-			return err
+		if end < len(line) && line[end] == ',' {
+			i = jsontext.SkipSpace(line, end+1)
+			continue
 		}
 		if i, more, err = jsontext.SkipComma(line, end); err != nil {
 			return err
@@ -112,52 +138,6 @@ func (p *parser) parse(line []byte) error {
 		return scan.BadField("time", "got %d, which marks a call that never returned: only a completion may have it", int64(endOfTime))
 	}
 	return p.sortExt()
-}
-
-// usualField recognises the beginning of a field as AppendJSON writes it, such as "time":.
-// It returns the field and the index of its value in b, or 0 for any other text.
-func usualField(b []byte) (which field, value int) {
-	if len(b) < len(`"lamport":0`) {
-		return 0, 0
-	}
-	switch b[1] {
-	case 'i':
-		if string(b[:8]) == `"index":` {
-			return hasIndex, 8
-		}
-	case 't':
-		switch string(b[:7]) {
-		case `"time":`:
-			return hasTime, 7
-		case `"type":`:
-			return hasType, 7
-		}
-	case 'p':
-		if string(b[:10]) == `"process":` {
-			return hasProcess, 10
-		}
-	case 'f':
-		if string(b[:4]) == `"f":` {
-			return hasF, 4
-		}
-	case 'v':
-		if string(b[:8]) == `"value":` {
-			return hasValue, 8
-		}
-	case 'k':
-		if string(b[:6]) == `"key":` {
-			return hasKey, 6
-		}
-	case 'n':
-		if string(b[:7]) == `"node":` {
-			return hasNode, 7
-		}
-	case 'l':
-		if string(b[:10]) == `"lamport":` {
-			return hasLamport, 10
-		}
-	}
-	return 0, 0
 }
 
 // fieldNamed returns the field of Op called name, or 0 if Op has no such field.
@@ -190,22 +170,23 @@ func (p *parser) sortExt() error {
 		return nil
 	}
 	slices.SortFunc(p.more, func(a, b extMember) int { return bytes.Compare(a.name, b.name) })
-	p.buf = p.buf[:0]
+	start := len(p.buf)
 	for i, m := range p.more {
 		if i > 0 && bytes.Equal(m.name, p.more[i-1].name) {
 			return scan.BadField(string(m.name), "it appears twice")
 		}
+		p.noteTiming(m)
 		if p.fields != nil && p.has&(hasProcess|hasType) != 0 && !slices.Contains(p.fields, string(m.name)) {
 			continue
 		}
-		if len(p.buf) > 0 {
+		if len(p.buf) > start {
 			p.buf = append(p.buf, ',')
 		}
-		p.buf = append(jsontext.AppendString(p.buf, string(m.name)), ':')
+		p.buf = append(jsontext.AppendString(p.buf, m.name), ':')
 		p.buf = append(p.buf, m.value...)
 	}
-	if len(p.buf) > 0 {
-		p.ext = p.buf
+	if len(p.buf) > start {
+		p.ext = p.buf[start:]
 	}
 	return nil
 }
@@ -251,16 +232,25 @@ func (r *record) op() Op {
 }
 
 // addRecord adds an op that was read from a file. An op without a time gets its index as
-// its time.
-func (b *Builder) addRecord(r *record) error {
+// its time. n is its line.
+func (b *Builder) addRecord(r *record, n int) error {
 	if r.has&hasTime == 0 {
 		r.time = Time(b.c.len())
 	}
-	return b.push(&row{
+	w := row{
 		time: r.time, process: r.process, typ: r.typ, final: r.final, lamport: r.lamport,
-		f: b.internBytes(r.f), node: b.internBytes(r.node), err: b.internBytes(r.err),
-		value: r.value, key: r.key, ext: r.ext,
-	})
+		f: b.internBytes(r.f), value: r.value, key: r.key, ext: r.ext, canonical: r.canonical,
+	}
+	if r.node != nil || r.err != nil {
+		w.node, w.err = b.internBytes(r.node), b.internBytes(r.err)
+	}
+	if r.process.Client() {
+		w.line = int32(n)
+	}
+	if r.canonical {
+		w.mops = r.mops
+	}
+	return b.push(&w)
 }
 
 // OpParser parses single ops, in which any field may be missing. The zero OpParser is ready
@@ -268,6 +258,7 @@ func (b *Builder) addRecord(r *record) error {
 type OpParser struct {
 	Durations bool // accept times such as "1.5s"
 	p         parser
+	r         record
 }
 
 // Given reports which fields of an op are present and not null.
@@ -277,7 +268,8 @@ type Given struct{ Time, Process, Type, F bool }
 func (o *OpParser) Parse(line []byte) (Op, Given, error) {
 	p := &o.p
 	p.durations = o.Durations
-	if err := p.parse(line); err != nil {
+	p.reset()
+	if err := p.parse(&o.r, line); err != nil {
 		return Op{}, Given{}, err
 	}
 	has := func(f field) bool { return p.has&f != 0 }
@@ -288,7 +280,7 @@ func (o *OpParser) Parse(line []byte) (Op, Given, error) {
 // Ext.
 func (op *Op) UnmarshalJSON(b []byte) error {
 	var p parser
-	if err := p.parse(b); err != nil {
+	if err := p.parse(new(record), b); err != nil {
 		return err
 	}
 	if err := p.require(); err != nil {

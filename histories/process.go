@@ -59,24 +59,16 @@ func intern(name string) (Process, error) {
 	return addName(name)
 }
 
-// internBytes is like intern, but allocates no string if the name is known.
-func internBytes(name []byte) (Process, error) {
+// knownProcess returns the process that a file gives as a string. A string of digits is the
+// number of a client. ok is false if name is neither a number nor known.
+func knownProcess(name []byte) (p Process, ok bool) {
+	if p, ok = clientNumber(name); ok {
+		return p, true
+	}
 	names.RLock()
-	p, ok := names.byName[string(name)]
-	names.RUnlock()
-	if ok {
-		return p, nil
-	}
-	return addName(string(name))
-}
-
-// parseProcess returns the process that a file gives as a string. A string of digits is the
-// number of a client.
-func parseProcess(name []byte) (Process, error) {
-	if p, ok := clientNumber(name); ok {
-		return p, nil
-	}
-	return internBytes(name)
+	defer names.RUnlock()
+	p, ok = names.byName[string(name)]
+	return p, ok
 }
 
 func addName(name string) (Process, error) {
@@ -150,7 +142,10 @@ func (p *Process) UnmarshalJSON(b []byte) (err error) {
 		if err := json.Unmarshal(b, &name); err != nil {
 			return err
 		}
-		*p, err = parseProcess([]byte(name))
+		var known bool
+		if *p, known = knownProcess([]byte(name)); !known {
+			*p, err = addName(name)
+		}
 		return err
 	}
 	n, err := strconv.ParseInt(string(b), 10, 64)

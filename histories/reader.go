@@ -3,8 +3,8 @@ package histories
 import (
 	"bytes"
 	"encoding/json"
+	"math"
 
-	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -67,10 +67,10 @@ type ReadInfo struct {
 type Reader struct {
 	b         Builder
 	p         parser
+	own       record // what Op parses into
 	o         ReadOptions
 	info      ReadInfo
-	begun     bool    // a record was read before
-	invoked   pending // line of each open invocation
+	begun     bool // a record was read before
 	indices   indices
 	times     timeCheck
 	tuples    tuples
@@ -84,32 +84,36 @@ type Reader struct {
 // NewReader returns a Reader for a file of size bytes. The size may be 0 if it is unknown.
 func NewReader(o ReadOptions, size int64) *Reader {
 	r := &Reader{b: Builder{Compact: o.Compact}, p: parser{fields: o.Fields}, o: o, size: size}
+	r.p.txn.remember()
 	if o.Bare {
 		r.b.c.makeSparse()
 	}
 	return r
 }
 
-// sampleRows is the number of ops after which the Reader estimates their total number, to
-// reserve memory.
-const sampleRows = 1000
-
 // Op adds the op that begins in line n of the file. line holds the op as JSON on a single
 // line. If the op contradicts earlier ones, the error is a *Malformed. If line ends
 // within the op, the error is jsontext.ErrCut.
 func (r *Reader) Op(n int, line []byte) error {
 	p := &r.p
-	if err := p.parse(line); err != nil {
+	p.reset()
+	if err := p.parse(&r.own, line); err != nil {
 		return err
 	}
 	if !r.begun && p.has&(hasProcess|hasType) == 0 && jsontext.Member(p.ext, "example") != nil {
 		r.begun, r.info.Head = true, bytes.Clone(line)
 		return nil
 	}
-	r.begun = true
 	if err := p.require(); err != nil {
 		return err
 	}
+	return r.accept(n)
+}
+
+// accept interprets the op that was read last, from line n of the file, and adds it.
+func (r *Reader) accept(n int) error {
+	p := r.p.record
+	r.begun = true
 	if p.has&hasIndex != 0 {
 		r.indices.add(n, p.index)
 		if p.index != int64(r.b.c.len()) {
@@ -117,28 +121,70 @@ func (r *Reader) Op(n int, line []byte) error {
 		}
 	}
 	r.recogniseClient()
-	if r.o.Independent && p.process.Client() && p.value != nil && p.key == nil {
-		if err := p.splitTuple(); err != nil {
-			return err
+	if p.process.Client() {
+		if !p.prepared {
+			if err := r.p.prepare(r.o.Independent); err != nil {
+				return err
+			}
 		}
+		r.followRenaming()
+		r.tuples.add(p)
 	}
-	r.transaction()
-	r.tuples.add(&p.record)
-	if r.read += int64(len(line)) + 1; len(r.b.c.meta) == sampleRows {
-		r.b.c.grow(int(r.size * sampleRows / r.read))
+	if r.read += int64(p.size) + 1; len(r.b.c.meta) == cap(r.b.c.meta) {
+		r.grow()
 	}
 	return r.add(n)
 }
 
+// prepare does that part of the work on a client's op that does not depend on other ops.
+func (p *parser) prepare(independent bool) error {
+	r := p.record
+	if r.prepared = true; independent && r.value != nil && r.key == nil {
+		if err := r.splitTuple(); err != nil {
+			return err
+		}
+	}
+	r.transaction()
+	value, key := r.value, r.key
+	var err error
+	if !r.plain && r.mops == nil && value != nil {
+		value, err = jsontext.Canon(value)
+	}
+	if err == nil && key != nil {
+		key, err = jsontext.Canon(key)
+	}
+	if r.canonical = err == nil; r.canonical { // otherwise the Builder reports the error, in its turn
+		if r.value, r.key = value, key; r.mops == nil && len(value) >= len(`[["r",0,0]]`) {
+			r.mops, _ = p.txn.parse(value, 0, true)
+		}
+	}
+	return nil
+}
+
+// sampleSize is the number of bytes after which the Reader estimates the number of ops in the
+// whole file. The first lines are no good sample: their numbers and lists are short.
+const sampleSize = 8 << 20
+
+// grow makes room for more ops.
+func (r *Reader) grow() {
+	rows := len(r.b.c.meta)
+	want := max(2*rows, 16)
+	if r.read > sampleSize && r.read < r.size {
+		want = int(float64(rows) * float64(r.size) / float64(r.read))
+		want = min(want+want/8, math.MaxInt32)
+	}
+	r.b.c.grow(want)
+}
+
 // add appends the op that was read last, from line n of the file, to the history.
 func (r *Reader) add(n int) error {
-	p := &r.p
-	if r.timed != nil || len(p.more) > 0 && r.uninvoked() { // few ops have additional fields
+	p := r.p.record
+	if r.timed != nil || p.timing != nil && r.uninvoked() {
 		if taken, err := r.timedCall(n); taken || err != nil {
 			return err
 		}
 	}
-	r.times.scale(&r.b.c, &p.record)
+	r.times.scale(&r.b.c, p)
 	if p.endless {
 		r.neverReturned()
 	}
@@ -146,18 +192,11 @@ func (r *Reader) add(n int) error {
 		r.b.c.rows.add(false)
 		return nil
 	}
-	if err := r.b.addRecord(&p.record); err != nil {
-		if m, ok := err.(*Malformed); ok && m.Other.Type != 0 {
-			line, _ := r.invoked.get(p.process)
-			m.OtherLine = int(line)
-		}
+	if err := r.b.addRecord(p, n); err != nil {
 		return err
 	}
 	if p.process.Client() {
-		if p.typ == Invoke {
-			r.invoked.set(p.process, int32(n))
-		}
-		r.times.add(&p.record, n)
+		r.times.add(p, n)
 	}
 	return nil
 }
@@ -165,11 +204,7 @@ func (r *Reader) add(n int) error {
 // uninvoked reports whether the op that was read last is a completion without an
 // invocation.
 func (r *Reader) uninvoked() bool {
-	if r.p.typ == Invoke {
-		return false
-	}
-	_, busy := r.b.open.get(r.p.process)
-	return !busy
+	return r.p.typ != Invoke && !r.b.open.get(r.p.process).open
 }
 
 // neverReturned handles a completion at the largest possible time, which some tools write
@@ -203,34 +238,4 @@ func (r *Reader) History() (History, ReadInfo, error) {
 		return History{}, r.info, err
 	}
 	return r.b.History(), r.info, nil
-}
-
-// splitTuple splits the value [k, v] into key k and value v.
-func (r *record) splitTuple() error {
-	key, value, ok := tuple(r.value)
-	if !ok {
-		return scan.BadField("value", "got %.80s, want [key, value] for an independent object", r.value)
-	}
-	r.key, r.value = jsontext.NotNull(key), jsontext.NotNull(value)
-	return nil
-}
-
-// tuple returns the two elements of the JSON array v. ok is false if v is something else. v
-// must be valid JSON.
-func tuple(v []byte) (first, second []byte, ok bool) {
-	if v[0] != '[' {
-		return nil, nil, false
-	}
-	from := jsontext.SkipSpace(v, 1)
-	if v[from] == ']' {
-		return nil, nil, false
-	}
-	end, _ := jsontext.SkipValue(v, from, 0)
-	first = v[from:end]
-	if end = jsontext.SkipSpace(v, end); v[end] != ',' {
-		return nil, nil, false
-	}
-	from = jsontext.SkipSpace(v, end+1)
-	end, _ = jsontext.SkipValue(v, from, 0)
-	return first, v[from:end], v[jsontext.SkipSpace(v, end)] == ']'
 }

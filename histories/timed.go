@@ -53,25 +53,36 @@ func (m fileTime) nanoseconds(seconds bool) Time {
 	return inSeconds(float64(m.time))
 }
 
+// noteTiming keeps the additional field m if it is the begin or the end of a whole call.
+func (r *record) noteTiming(m extMember) {
+	if string(m.name) != "call" && string(m.name) != "return" || string(m.value) == "null" {
+		return
+	}
+	if r.timing == nil {
+		r.timing = new(timing)
+	}
+	if string(m.name) == "call" {
+		r.timing.call = m.value
+	} else {
+		r.timing.ret = m.value
+	}
+}
+
 // times returns when a call began and ended, if the line that was read last stands for a
 // whole call. ok reports whether it does: it has both times.
 func (p *parser) times() (begin, end fileTime, ok bool, err error) {
-	begun, ended := false, false
-	for _, m := range p.more {
-		if string(m.value) == "null" {
-			continue
-		}
-		switch string(m.name) {
-		case "call":
-			begun = true
-			begin, err = readMoment("call", m.value)
-		case "return":
-			ended = true
-			end, err = readMoment("return", m.value)
-		}
-		if err != nil {
-			return begin, end, false, err
-		}
+	if p.timing == nil {
+		return begin, end, false, nil
+	}
+	begun, ended := p.timing.call != nil, p.timing.ret != nil
+	if begun {
+		begin, err = readMoment("call", p.timing.call)
+	}
+	if ended && err == nil {
+		end, err = readMoment("return", p.timing.ret)
+	}
+	if err != nil {
+		return begin, end, false, err
 	}
 	if begun && !ended && p.typ == Info {
 		end, ended = fileTime{time: timeMax - 1, endless: true}, true
@@ -80,7 +91,7 @@ func (p *parser) times() (begin, end fileTime, ok bool, err error) {
 }
 
 func readMoment(name string, raw []byte) (fileTime, error) {
-	var p parser
+	p := parser{record: new(record)}
 	if err := p.parseTime(raw); err != nil {
 		return fileTime{}, scan.BadField(name, "got %.40s, want a number of nanoseconds", raw)
 	}

@@ -19,26 +19,33 @@ import (
 // transaction converts a client's transaction from the forms in Elle's histories to that
 // of torture (see the top of this file). It sets f to txn, and replaces each read ["r",
 // k] by ["r", k, null].
-func (r *Reader) transaction() {
-	p := &r.p
-	if !p.process.Client() {
+func (r *record) transaction() {
+	switch string(r.f) {
+	case "txn":
+		if r.typ != OK { // an ok has the results of all reads
+			r.completeReads()
+		}
+	case "", "read", "write", "append":
+		if r.renamed = r.mops != nil || isTransaction(r.value); r.renamed {
+			r.f = txnName
+			r.completeReads()
+		}
+	}
+}
+
+var txnName = []byte("txn")
+
+// followRenaming sets f to txn in the op that was read last, if it has no value and completes
+// a transaction that had another f.
+func (r *Reader) followRenaming() {
+	p := r.p.record
+	if r.txns = r.txns || p.renamed; !r.txns || p.value != nil || p.typ == Invoke {
 		return
 	}
 	switch string(p.f) {
-	case "txn":
-		if p.typ != OK { // an ok has the results of all reads
-			p.completeReads()
-		}
-	case "", "read", "write", "append":
-		switch {
-		case isTransaction(p.value):
-			p.f = []byte("txn")
-			p.completeReads()
-			r.txns = true
-		case r.txns && p.value == nil && len(p.f) > 0 && p.typ != Invoke:
-			if open, busy := r.b.open.get(p.process); busy && r.b.string(r.b.c.f[r.b.c.row(int(open))]) == "txn" {
-				p.f = []byte("txn")
-			}
+	case "read", "write", "append":
+		if open := r.b.open.get(p.process); open.open && (History{&r.b.c}).F(int(open.op)) == "txn" {
+			p.f = txnName
 		}
 	}
 }
@@ -58,6 +65,9 @@ func isTransaction(value []byte) bool {
 
 // completeReads replaces each ["r", k] in the value by ["r", k, null].
 func (r *record) completeReads() {
+	if r.mops != nil {
+		return
+	}
 	short := false
 	jsontext.Elements(r.value, func(mop []byte) {
 		name, _, _, n := microOp(mop)

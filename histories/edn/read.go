@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -22,13 +23,20 @@ import (
 // incomplete op at the end of the file is left out. torn is the number of such ops: 0 or
 // 1.
 func Read(in io.Reader, file string, max int, each func(line int, op []byte) error) (torn int, err error) {
-	cut, err := read(in, file, max, each)
+	cut, err := read(in, file, max, each, nil)
+	return min(cut, 1), err
+}
+
+// ReadInto reads ops like Read, and adds them to r. It parses on several processors. The
+// result and the error are those of Read with r.Op.
+func ReadInto(in io.Reader, file string, max int, r *histories.Reader) (torn int, err error) {
+	cut, err := read(in, file, max, r.Op, func() scan.Parser { return &parser{Batch: r.NewBatch(), max: max} })
 	return min(cut, 1), err
 }
 
 // ReadWhole reads ops like Read, but an incomplete last op is an error.
 func ReadWhole(in io.Reader, file string, max int, each func(line int, op []byte) error) error {
-	cut, err := read(in, file, max, each)
+	cut, err := read(in, file, max, each, nil)
 	if err == nil && cut > 0 {
 		err = scan.AtLine(file, cut, jsontext.ErrCut)
 	}
@@ -37,8 +45,9 @@ func ReadWhole(in io.Reader, file string, max int, each func(line int, op []byte
 
 // read reads ops like Read. If the last op is incomplete, cut is the number of its first
 // line, otherwise 0.
-func read(in io.Reader, file string, max int, each func(line int, op []byte) error) (cut int, err error) {
-	w := scan.NewWindow(in, max)
+func read(in io.Reader, file string, max int, each func(line int, op []byte) error, newParser func() scan.Parser) (cut int, err error) {
+	w := scan.NewWindow(in, max, newParser)
+	defer w.Close()
 	e := &text{}
 	var (
 		buf     []byte
@@ -46,8 +55,7 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 		nuls    bool // the file ends in NULs, which a file system may leave in place of lost data
 	)
 	for {
-		e.values, e.atEnd, e.nested = false, false, 0
-		c, err := e.next(0)
+		c, err := e.nextOp(max)
 		at, begin := e.i, e.consumed
 		switch {
 		case err != nil || c == 0 || c == closing || closing == 0 && (c == '[' || c == '('):
@@ -56,7 +64,7 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 		}
 		if !w.End && (c == 0 || err != nil && e.needsMore(err)) {
 			// The op may continue in the text that follows.
-			if err := w.More(begin); err != nil {
+			if err := w.Skip(begin); err != nil {
 				return 0, w.AtLine(file, begin, err)
 			}
 			if e.b, e.i = w.B, 0; w.End {
@@ -65,7 +73,13 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 			}
 			continue
 		}
-		switch {
+		reached := e.i
+		if err == jsontext.ErrCut {
+			reached = len(e.b)
+		}
+		switch long := w.Fits(reached - at); {
+		case long != nil: // before other errors, as if the text had come in smaller parts
+			return 0, w.AtLine(file, at, long)
 		case err == jsontext.ErrCut && e.opFollows(at):
 			return 0, w.AtLine(file, at, fmt.Errorf("%w, although more records follow", jsontext.ErrCut))
 		case err == jsontext.ErrCut:
@@ -85,14 +99,47 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 				closing = ')'
 			}
 		default:
-			if err = w.Fits(e.i - at); err == nil {
-				err = each(w.LineOf(at), buf)
-			}
-			if err != nil {
+			if err := each(w.LineOf(at), buf); err != nil {
 				return 0, w.AtLine(file, at, err)
 			}
 		}
 	}
+}
+
+// parser is the scan.Parser for EDN.
+type parser struct {
+	*histories.Batch
+	max int
+	e   text
+	buf []byte // the ops as JSON
+}
+
+func (p *parser) Parse(text []byte) (parsed int) {
+	p.Reset()
+	e := &p.e
+	e.b, e.i, p.buf = text, 0, p.buf[:0]
+	for n, counted := 0, 0; ; parsed = e.i {
+		c, err := e.nextOp(p.max)
+		if err != nil || e.atEnd {
+			return parsed
+		}
+		if c == 0 {
+			return len(text)
+		}
+		n, counted = n+bytes.Count(text[counted:e.i], []byte("\n")), e.i
+		start := len(p.buf)
+		if p.buf, err = e.op(p.buf, c); err != nil || e.i-counted > p.max || !p.Batch.Parse(n, p.buf[start:]) {
+			return parsed
+		}
+	}
+}
+
+// nextOp is like next, between two ops. A comment or a discarded form may have max bytes.
+func (e *text) nextOp(max int) (byte, error) {
+	e.values, e.atEnd, e.nested, e.skipMax = false, false, 0, max
+	c, err := e.next(0)
+	e.skipMax = 0
+	return c, err
 }
 
 // needsMore reports whether err may only mean that the rest of an op has not been read
@@ -107,7 +154,7 @@ func (e *text) op(dst []byte, c byte) ([]byte, error) {
 	for c == '#' {
 		at := e.i
 		e.i++
-		if tag := e.token(); !isSymbol(tag) {
+		if !isSymbol(e.token()) {
 			e.i = at
 			return dst, e.wrong("an op: {…}")
 		}

@@ -101,7 +101,7 @@ func readsAsMicroOp(value []byte) bool {
 		return false
 	}
 	name, keyword := strings.CutPrefix(string(jsontext.Unquote(value[i:end])), ":")
-	return keyword && microOps[name]
+	return keyword && isMicroOp(name)
 }
 
 // The parameter level of appendValue says what the value is, since this decides which
@@ -137,7 +137,7 @@ func appendValue(dst, b []byte, i, level int) (_ []byte, after int) {
 		dst = append(dst, v...)
 	case v[0] != '"':
 		dst = appendNumber(dst, v)
-	case level == nameLevel && microOps[string(jsontext.Unquote(v))]:
+	case level == nameLevel && isMicroOp(string(jsontext.Unquote(v))):
 		dst = appendName(dst, string(jsontext.Unquote(v)))
 	case level == fieldLevel:
 		dst = jsontext.AppendString(dst, string(jsontext.Unquote(v)))

@@ -5,9 +5,8 @@ package jsonl
 import (
 	"bufio"
 	"bytes"
-	"cmp"
-	"io"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -21,13 +20,20 @@ import (
 // incomplete op at the end of the file is left out. torn is the number of such ops: 0 or
 // 1.
 func Read(in *bufio.Reader, file string, max int, each func(line int, op []byte) error) (torn int, err error) {
-	cut, err := read(in, file, max, each)
+	cut, err := read(in, file, max, each, nil)
+	return min(cut, 1), err
+}
+
+// ReadInto reads ops like Read, and adds them to r. It parses on several processors. The
+// result and the error are those of Read with r.Op.
+func ReadInto(in *bufio.Reader, file string, max int, r *histories.Reader) (torn int, err error) {
+	cut, err := read(in, file, max, r.Op, r)
 	return min(cut, 1), err
 }
 
 // ReadWhole reads ops like Read, but an incomplete last op is an error.
 func ReadWhole(in *bufio.Reader, file string, max int, each func(line int, op []byte) error) error {
-	cut, err := read(in, file, max, each)
+	cut, err := read(in, file, max, each, nil)
 	if err == nil && cut > 0 {
 		err = scan.AtLine(file, cut, jsontext.ErrCut)
 	}
@@ -35,15 +41,20 @@ func ReadWhole(in *bufio.Reader, file string, max int, each func(line int, op []
 }
 
 // read reads ops like Read. If the last op is incomplete, cut is the number of its first
-// line, otherwise 0.
-func read(in *bufio.Reader, file string, max int, each func(line int, op []byte) error) (cut int, err error) {
-	switch {
-	case firstByte(in) == '[':
-		return readValues(in, file, max, true, each)
-	case indented(in):
-		return readValues(in, file, max, false, each)
+// line, otherwise 0. If r is not nil, it takes the ops that are parsed ahead.
+func read(in *bufio.Reader, file string, max int, each func(line int, op []byte) error, r *histories.Reader) (cut int, err error) {
+	array := firstByte(in) == '['
+	lines := !array && !indented(in)
+	var newParser func() scan.Parser
+	if r != nil {
+		newParser = func() scan.Parser { return &parser{Batch: r.NewBatch(), max: max, lines: lines, array: array} }
 	}
-	return scan.EachLine(in, file, max, each)
+	if lines {
+		return scan.EachLine(in, file, max, newParser, each)
+	}
+	w := scan.NewWindow(in, max, newParser)
+	defer w.Close()
+	return readValues(w, file, array, each)
 }
 
 // firstByte returns the first byte that is not white space, or 0.
@@ -74,13 +85,13 @@ func indented(in *bufio.Reader) bool {
 
 // readValues reads ops that may each take several lines. They are in a JSON array, as for
 // elle-cli, or follow one another, as jq prints them.
-func readValues(in io.Reader, file string, max int, array bool, each func(line int, op []byte) error) (cut int, err error) {
-	v := values{Window: scan.NewWindow(in, max)}
+func readValues(w *scan.Window, file string, array bool, each func(line int, op []byte) error) (cut int, err error) {
+	v := values{Window: w}
 	at := func(i int, err error) error { return v.AtLine(file, i, v.InLine(err)) }
-	more, err := v.next()
+	more, err := v.next(false)
 	if array && err == nil {
 		v.i++
-		more, err = v.next()
+		more, err = v.next(false)
 	}
 	var one []byte // an op on a single line
 	for n := 0; err == nil; n++ {
@@ -104,7 +115,7 @@ func readValues(in io.Reader, file string, max int, array bool, each func(line i
 			return 0, v.AtLine(file, v.i, err)
 		}
 		v.i = end
-		if more, err = v.next(); err != nil {
+		if more, err = v.next(!array); err != nil {
 			return 0, at(v.i, err)
 		}
 		if !array || !more {
@@ -118,7 +129,7 @@ func readValues(in io.Reader, file string, max int, array bool, each func(line i
 		default:
 			return 0, at(v.i, jsontext.Wrong(v.B, v.i, "a comma or ]"))
 		}
-		if more, err = v.next(); err != nil {
+		if more, err = v.next(true); err != nil {
 			return 0, at(v.i, err)
 		}
 	}
@@ -131,8 +142,13 @@ type values struct {
 	i int // index in B of the next byte to read
 }
 
-// next skips white space. It reports whether any text follows the white space.
-func (v *values) next() (bool, error) {
+// next skips white space. It reports whether any text follows the white space. If ahead
+// is true, it also skips ops that were parsed ahead, in an array with their commas.
+func (v *values) next(ahead bool) (bool, error) {
+	more := v.More
+	if ahead {
+		more = v.Skip
+	}
 	for {
 		if v.i = jsontext.SkipSpace(v.B, v.i); v.i < len(v.B) {
 			return true, nil
@@ -140,7 +156,7 @@ func (v *values) next() (bool, error) {
 		if v.End {
 			return false, nil
 		}
-		if err := v.More(v.i); err != nil {
+		if err := more(v.i); err != nil {
 			return false, err
 		}
 		v.i = 0
@@ -154,7 +170,13 @@ func (v *values) value() (end int, err error) {
 	for {
 		end, err = jsontext.SkipValue(v.B, v.i, 0)
 		if v.End || err != jsontext.ErrCut && end < len(v.B) {
-			return end, cmp.Or(err, v.Fits(end-v.i))
+			if err == jsontext.ErrCut {
+				end = len(v.B)
+			}
+			if long := v.Fits(end - v.i); long != nil { // as if the text had come in smaller parts
+				return v.i, long
+			}
+			return end, err
 		}
 		if err := v.More(v.i); err != nil {
 			return v.i, err
@@ -167,7 +189,7 @@ func (v *values) value() (end int, err error) {
 // position.
 func (v *values) expectEnd(file string) error {
 	v.i++
-	more, err := v.next()
+	more, err := v.next(false)
 	if err == nil && more {
 		err = jsontext.Wrong(v.B, v.i, "the end of the file")
 	}

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
-	"testing/iotest"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/edn"
@@ -35,6 +35,9 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(`{"process":"nemesis","type":"info","f":"kill"}`+"\n"+`{"process":0,"type":"ok","value":[1, [2,3]],"time":7}`+"\n"+`{"index"`), true, true)
 	f.Add([]byte(`[{"process":0,"type":"invoke","value":"\ud83d\u0000","x":{}},`+"\n"+`{"process":0,"type":"ok","error":{"a":1.0}}]`), false, false)
 	f.Add([]byte("\n\x00\x00\n"), false, false)
+	f.Add(written(f, transactions(f, 1, 30), jsonl.Write), false, false)
+	f.Add(written(f, transactions(f, 2, 10), jsonl.WriteArray), false, true)
+	f.Add([]byte(strings.Repeat(`{"process":0,"type":"ok","value":[["r",1,[100, 101,102,"103",[104],105,106,107,108]]]}`+"\n", 4)), false, true)
 	f.Add([]byte(`{"process":0,"type":"invoke","value":[{"#_x":1},{"#t":{"#inst":-0}},{"a b":1e400,":":"\\"}],"key":18446744073709551616,"#":[]}`), false, false)
 	f.Add([]byte(`{"process":"#_","type":"info","f":"_","node":"","value":{"":0,"nil":null,"-1":0.10,"#_":{}}}`), false, false)
 	f.Add([]byte("\ufeff{\n \"process\": \"0\",\n\"type\":\"invoke\", \"time\": 0.5, \"index\":-1 }\n{\"process\":0,\n\"type\":\"ok\",\"time\":-1,\"final?\":true}"), false, false)
@@ -58,20 +61,12 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// inBuffers calls Read, and checks that small buffers give the same result.
-func inBuffers(t *testing.T, data []byte, name string, o histories.ReadOptions) (h histories.History, info ReadInfo, err error) {
+// inBuffers reads data op by op. It checks that Read gives the same result in parallel, with
+// small buffers, and that this holds for a low limit, too.
+func inBuffers(t *testing.T, data []byte, name string, o histories.ReadOptions) (histories.History, ReadInfo, error) {
 	t.Helper()
-	h, info, err = Read(bytes.NewReader(data), name, o)
-	for _, size := range []int{1, 7, 64} {
-		historytest.Buffers(t, size, func() {
-			got, gotInfo, gotErr := Read(iotest.HalfReader(bytes.NewReader(data)), name, o)
-			if !reflect.DeepEqual(gotInfo, info) || wording(gotErr) != wording(err) {
-				t.Fatalf("buffers of %d bytes:\n got %+v, %v\nwant %+v, %v", size, gotInfo, gotErr, info, err)
-			}
-			historytest.WantEqual(t, got, h)
-		})
-	}
-	return h, info, err
+	sameInParallel(t, data, name, o, Limits{Record: 70}, 3, 40)
+	return sameInParallel(t, data, name, o, Limits{}, 1, 7, 64, 300)
 }
 
 // throughEDN writes h as EDN and reads it again. Only the JSON text of values may change.
@@ -106,7 +101,22 @@ func meaning(t *testing.T, op histories.Op) (m map[string]any) {
 	return m
 }
 
+// FuzzUnpack covers compressed files and UTF-16.
+func FuzzUnpack(f *testing.F) {
+	text := written(f, transactions(f, 3, 5), jsonl.Write)
+	for _, packed := range compressed(f, text) {
+		f.Add(packed)
+	}
+	f.Add([]byte("BZh91AY&SY"))
+	f.Add([]byte("\xff\xfe{\x00:\x00a\x00 \x001\x00}\x00"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		sameInParallel(t, data, "h", histories.ReadOptions{}, Limits{Record: 1 << 16}, 100)
+	})
+}
+
 func FuzzEDN(f *testing.F) {
+	f.Add(written(f, transactions(f, 1, 30), edn.Write), false, false)
+	f.Add([]byte(strings.Repeat(`{:process 0 :type :ok :value [[:r :k [:r 100, 101 #_ 1 102 "103" [104] 105N \a 107 108]]]} ; c`+"\n", 4)), false, true)
 	f.Add([]byte(`{:index 0, :time 5, :type :invoke, :process 3, :f :cas, :value [1 2N 1.5M 1/2 0x1f \a "s\n"]}`), true, false)
 	f.Add([]byte(`[#op{:type :info, :process :nemesis, :f nil :value #{:a} #_ x, :error {:b #c.D [1]}} ; x`+"\n"+`{:type :ok :process 1 :x/y #:n{:a 1 2 3}}`), false, true)
 	f.Add([]byte(`({:type :invoke :process 0 :f :txn :value [[:append :x 1e400] [:r "y" nil]]})`), false, false)

@@ -107,7 +107,7 @@ func (d Dir) readRecords(node string, l Limits) (records []nodeRecord, torn int,
 	defer f.Close()
 	self := histories.Named(node)
 	var p histories.OpParser
-	cut, err := scan.EachLine(f, f.Name(), l.record(), func(_ int, line []byte) error {
+	cut, err := scan.EachLine(f, f.Name(), l.record(), nil, func(_ int, line []byte) error {
 		op, given, err := p.Parse(line)
 		if err != nil {
 			return err

@@ -77,10 +77,12 @@ func (l Limits) Read(r io.Reader, name string, o histories.ReadOptions) (histori
 	reader := histories.NewReader(o, size)
 	if info.Format == "edn" {
 		text := &utf8Text{r: in}
-		info.Torn, err = edn.Read(text, name, l.record(), reader.Op)
-		info.NotUTF8 = text.wrong
+		info.Torn, err = edn.ReadInto(text, name, l.record(), reader)
+		if err == nil { // otherwise it is open how much of the text was read
+			info.NotUTF8 = text.wrong
+		}
 	} else { // JSON keeps the bytes of values, so they are not checked
-		info.Torn, err = jsonl.Read(in, name, l.record(), reader.Op)
+		info.Torn, err = jsonl.ReadInto(in, name, l.record(), reader)
 	}
 	if err != nil {
 		return histories.History{}, info, err
