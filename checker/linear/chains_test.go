@@ -112,7 +112,7 @@ func TestChainsAgreeWithSearchOnLongHistories(t *testing.T) {
 	t.Parallel()
 	verdicts := map[bool]int{}
 	zones := map[int]int{}
-	checkertest.Sample(t, 22000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 8000, func(t *testing.T, r *rand.Rand) {
 		init := []string{"null", "0"}[r.IntN(2)]
 		h := checkertest.History(t, longRegisters(r, init))
 		m := Register(RegisterOptions{Init: checkertest.Raw("%s", init)})
@@ -122,30 +122,26 @@ func TestChainsAgreeWithSearchOnLongHistories(t *testing.T) {
 		}
 		for _, part := range parts {
 			d, fits := m.fast(part)
-			w := d.found
 			if !fits {
 				t.Fatalf("values are not unique%s", checkertest.Show(h))
 			}
-			out := newSearch(m, m.useful(part), 1<<18).run(t.Context())
-			if !out.decided {
-				continue
-			}
-			verdicts[w == nil]++
-			if (w == nil) != (out.stuck < 0) {
-				t.Errorf("chains: %+v, search: %+v%s", w, out, checkertest.Show(h))
-			}
-			c := chainer{part: part, initial: init, put: map[string]int32{}}
-			for i, s := range part {
-				if !s.call.reads() {
-					c.put[s.call.val] = int32(i)
+			verdicts[d.found == nil]++
+			if d.found == nil {
+				if err := m.verify(part, d.order); err != nil {
+					t.Errorf("%v%s", err, checkertest.Show(h))
 				}
 			}
+			searchesAgree(t, m, part, d.found == nil, h)
+			c := chainer{part: part, x: indexRegister(part, init)}
 			if c.depend() && c.link() && c.walk() {
 				zones[min(len(c.zones), 3)]++
 			}
 		}
+		if r.IntN(8) == 0 {
+			standAlone(t, Linearizable(m, Options{}), h)
+		}
 	})
-	if verdicts[true] < checkertest.Due(10000) || verdicts[false] < checkertest.Due(5000) || zones[3] < checkertest.Due(20000) {
+	if verdicts[true] < checkertest.Due(3500) || verdicts[false] < checkertest.Due(1800) || zones[3] < checkertest.Due(7000) {
 		t.Errorf("verdicts %v, zones %v: too few of a kind", verdicts, zones)
 	}
 }

@@ -1,284 +1,292 @@
 package linear
 
-import (
-	"cmp"
-	"context"
-	"reflect"
-	"slices"
-)
+import "slices"
 
-// search decides whether the calls on an object are linearizable, by just-in-time
-// linearization (Lowe, "Testing for linearizability", Concurrency and Computation 29(4),
-// 2017).
+// breadthFirst decides whether calls are linearizable, by just-in-time linearization (Lowe,
+// "Testing for linearizability", Concurrency and Computation 29(4), 2017).
 //
-// It goes through the begins and ends of calls in order of time. A configuration is a
-// possible state of the object, together with the open calls that have taken effect. When
-// a call ends, it must have taken effect. In configurations without its effect, open
-// calls take effect in every possible order until this call has. If no configuration
-// remains, the calls are not linearizable.
+// It goes through the begins and ends of calls in order of time, with all configurations that
+// are possible. When a call ends, it must have taken effect. In configurations without its
+// effect, open calls take effect in every possible order until this call has. If no
+// configuration remains, the calls are not linearizable.
 //
-// Three optimizations keep the number of configurations small:
+// These reductions keep the number of configurations small:
 //
 //   - Reads take effect as soon as the state allows, since waiting has no advantage.
-//   - Calls of unknown outcome with the same arguments are only counted.
-//   - Calls that ended are not part of a configuration.
-type search[S comparable, C any] struct {
-	m       Model[S, C]
-	part    []span[C]
-	budget  int
-	visited int // number of configurations so far
+//   - Of equal updates, the one that ends first takes effect first.
+//   - Equal calls of unknown outcome are only counted.
+//   - A configuration is dropped if another differs only by more reads or fewer optional calls.
+//
+// Calls that ended are no part of a configuration, and states that none has are forgotten. So
+// where no call is open, the search is cut: only the possible states link it to the past.
+type breadthFirst[S comparable, C any] struct {
+	*plan[S, C]
+	layout
+	meter  *meter
+	states *stateTable[S, C]
 
-	bit     []int // for each call of known outcome: its bit in config.done
-	class   []int // for each call of unknown outcome: its class; equal calls have the same class
-	members []int // for each class: number of its calls that have begun
-	example []int // for each class: one of its calls
-	words   int   // number of bytes in config.done that hold bits
-	open    []int // open calls of known outcome
-}
+	now, next *configSet // before and after an event
+	waiting   *configSet // configurations in which the call that ends has not taken effect
+	from, to  config     // scratch space
 
-// config is a configuration of the search: a possible state of the object, and the calls
-// that have taken effect. The field done encodes these calls. It begins with a bit for
-// each open call of known outcome. Then follows a byte for each class of equal calls of
-// unknown outcome: the number of them that took effect.
-type config[S comparable] struct {
-	state S
-	done  string
+	openReads   []int32
+	openUpdates []int32  // sorted by end
+	twins       []int    // for each of openUpdates: the place there of the previous equal call, or -1
+	begun       []uint32 // for each slot of optional calls: how many have begun
+	example     []int32  // for each such slot: one of its calls
+	forgetAt    int      // bytes of states at which the unused ones are forgotten
 }
 
 // outcome is the result of a search for a legal order of the calls on an object.
 type outcome[S comparable] struct {
-	decided bool // false if the budget was exceeded or the context ended
-	stuck   int  // call that could not take effect before it ended; -1: the calls are linearizable
-	states  []S  // possible states when the call stuck ended
+	decided bool    // false if the budget was exceeded or the context ended
+	stuck   int     // call that could not take effect before it ended; -1: the calls are linearizable
+	states  []S     // possible states when the call stuck ended, at most statesMax
+	order   []int32 // a linearization, if the depth-first search found one
 }
 
-// edge is the begin or the end of a call.
-type edge struct {
-	at    int // time: twice the index of the op, plus 1 for an end; so a call of one op begins before it ends
-	call  int
-	begin bool
-}
+// statesMax is the maximum number of possible states that the explanation of a violation lists.
+const statesMax = 10
 
-func newSearch[S comparable, C any](m Model[S, C], part []span[C], budget int) *search[S, C] {
-	return &search[S, C]{m: m, part: part, budget: budget}
-}
+// forgetMin is the least memory of states, in bytes, that is worth a look for unused ones.
+const forgetMin = 1 << 20
 
-// run searches until a call cannot take effect, or until all calls have ended.
-func (s *search[S, C]) run(ctx context.Context) outcome[S] {
-	edges := s.prepare()
-	now := []config[S]{{s.m.Init, string(make([]byte, s.words+len(s.members)))}}
-	for i := range s.members {
-		s.members[i] = 0
+// sweep runs the breadth-first search. If width is not 0, it is the configSet's, and the search
+// may miss an order; then it is not decided.
+func (p *plan[S, C]) sweep(t *meter, width int) outcome[S] {
+	l := newLayout(p.updates, p.reads, p.optional)
+	set := func() *configSet { return &configSet{layout: l, meter: t, width: width} }
+	s := &breadthFirst[S, C]{
+		plan: p, layout: l, meter: t, states: newStateTable(p, t), now: set(), next: set(), waiting: set(),
+		from: make(config, l.sum+1), to: make(config, l.sum+1),
+		begun: make([]uint32, p.optional), example: make([]int32, p.optional), forgetAt: forgetMin,
 	}
-	for n, e := range edges {
-		if n%1024 == 0 && ctx.Err() != nil {
+	s.now.reset(1)
+	s.now.add(s.from)
+	for _, e := range p.events {
+		c := &p.calls[e.call]
+		switch {
+		case !s.allowed():
 			return outcome[S]{}
-		}
-		if e.begin {
-			now = s.begin(now, e.call)
+		case e.begin:
+			s.begin(e.call)
 			continue
-		}
-		next, ok := s.end(now, e.call)
-		if !ok {
+		case c.optional:
+			s.lapse(c)
+		case !s.end(e.call):
 			return outcome[S]{}
+		case s.next.len() == 0:
+			return outcome[S]{decided: !s.now.narrowed && !s.next.narrowed && !s.waiting.narrowed, stuck: int(c.index), states: s.possible()}
 		}
-		if len(next) == 0 {
-			return outcome[S]{decided: true, stuck: e.call, states: states(now)}
+		s.now, s.next = s.next, s.now
+		if s.states.bytes > s.forgetAt {
+			s.forget()
 		}
-		now = next
 	}
 	return outcome[S]{decided: true, stuck: -1}
 }
 
-// prepare gives each call its place in config.done: a bit, or a class if the outcome is
-// unknown. It returns the begins and ends of calls in order of time.
-func (s *search[S, C]) prepare() []edge {
-	edges := make([]edge, 0, 2*len(s.part))
-	classes := map[any]int{}
-	s.bit, s.class = make([]int, len(s.part)), make([]int, len(s.part))
-	for i, p := range s.part {
-		edges = append(edges, edge{2 * p.begin, i, true})
-		if !p.open() {
-			edges = append(edges, edge{2*p.end + 1, i, false})
+func (s *breadthFirst[S, C]) allowed() bool {
+	return s.meter.allows(s.states.bytes + s.now.bytes() + s.next.bytes() + s.waiting.bytes())
+}
+
+// bit returns the bit of a config that says whether a call has taken effect.
+func (s *breadthFirst[S, C]) bit(call int32) int32 {
+	c := &s.calls[call]
+	if c.reads {
+		return int32(32*s.layout.reads) + c.slot
+	}
+	return 32 + c.slot
+}
+
+// begin adds a call to the open ones. A read takes effect at once where the state allows.
+func (s *breadthFirst[S, C]) begin(call int32) {
+	switch c := &s.calls[call]; {
+	case c.optional:
+		s.begun[c.slot]++
+		s.example[c.slot] = call
+	case c.reads:
+		s.openReads = append(s.openReads, call)
+		for i := range s.now.len() {
+			if o := s.now.at(i); o != nil && s.states.step(int32(o[0]), call) != illegal {
+				o.set(s.bit(call))
+			}
+		}
+	default:
+		i, _ := slices.BinarySearchFunc(s.openUpdates, c.end, func(o int32, end int) int { return s.calls[o].end - end })
+		s.openUpdates = slices.Insert(s.openUpdates, i, call)
+	}
+}
+
+// lapse ends an optional call, and frees its slot. If the call fades, the blank call's slot
+// counts it from now on.
+func (s *breadthFirst[S, C]) lapse(c *entry[C]) {
+	s.begun[c.slot] = 0
+	if c.fades {
+		s.begun[0]++
+		s.example[0] = s.pool
+	}
+	s.next.reset(s.now.len())
+	for i := range s.now.len() {
+		o := s.now.at(i)
+		if o == nil {
 			continue
 		}
-		// Calls that cannot be compared are classes of their own.
-		var key any = i
-		if reflect.TypeFor[C]().Comparable() {
-			key = p.call
-		}
-		k, known := classes[key]
-		if !known || s.members[k] == 255 { // a count is a byte
-			k = len(s.members)
-			classes[key] = k
-			s.members, s.example = append(s.members, 0), append(s.example, i)
-		}
-		s.members[k]++
-		s.class[i] = k
-	}
-	slices.SortFunc(edges, func(a, b edge) int { return cmp.Compare(a.at, b.at) })
-	var free []int
-	used := 0
-	for _, e := range edges {
-		switch {
-		case s.part[e.call].open():
-		case !e.begin:
-			free = append(free, s.bit[e.call])
-		case len(free) > 0:
-			s.bit[e.call] = free[len(free)-1]
-			free = free[:len(free)-1]
-		default:
-			s.bit[e.call] = used
-			used++
-		}
-	}
-	s.words = (used + 7) / 8
-	return edges
-}
-
-// begin adds a call to the open ones, and returns the configurations that are then
-// possible. A read takes effect at once where the state allows.
-func (s *search[S, C]) begin(now []config[S], call int) []config[S] {
-	p := s.part[call]
-	if p.open() {
-		s.members[s.class[call]]++
-		return now
-	}
-	s.open = append(s.open, call)
-	if s.reads(call) {
-		for i, c := range now {
-			if _, ok := s.m.Step(c.state, p.call); ok {
-				now[i].done = s.set(c.done, call)
-			}
-		}
-	}
-	return now
-}
-
-// end returns the configurations that are possible after a call has ended. The call has
-// taken effect in all of them. ok is false if the search has visited more configurations
-// than it may.
-func (s *search[S, C]) end(now []config[S], call int) (next []config[S], ok bool) {
-	s.open = slices.DeleteFunc(s.open, func(o int) bool { return o == call })
-	kept := map[config[S]]bool{}
-	keep := func(c config[S]) {
-		c.done = s.clear(c.done, call)
-		if !kept[c] {
-			kept[c] = true
-			next = append(next, c)
-		}
-	}
-	seen := map[config[S]]bool{}
-	var todo []config[S]
-	for _, c := range now {
-		if s.has(c.done, call) {
-			keep(c)
+		count := &o[s.counts+int(c.slot)]
+		if c.fades {
+			o[s.counts] += *count
 		} else {
-			seen[c] = true
-			todo = append(todo, c)
+			o[s.sum] -= *count
 		}
+		*count = 0
+		s.next.add(o)
 	}
-	for len(todo) > 0 {
-		c := todo[len(todo)-1]
-		todo = todo[:len(todo)-1]
-		reach := func(state S, done string) {
-			to := config[S]{state, s.readAll(state, done, call)}
-			if s.has(to.done, call) {
-				keep(to)
-			} else if !seen[to] {
-				seen[to] = true
-				todo = append(todo, to)
-			}
-		}
-		if state, legal := s.m.Step(c.state, s.part[call].call); legal {
-			reach(state, s.set(c.done, call))
-		}
-		for _, o := range s.open {
-			if s.has(c.done, o) || s.reads(o) {
-				continue
-			}
-			if state, legal := s.m.Step(c.state, s.part[o].call); legal {
-				reach(state, s.set(c.done, o))
-			}
-		}
-		for k, began := range s.members {
-			if int(c.done[s.words+k]) == began {
-				continue
-			}
-			state, legal := s.m.Step(c.state, s.part[s.example[k]].call)
-			if legal && state != c.state {
-				done := []byte(c.done)
-				done[s.words+k]++
-				reach(state, string(done))
-			}
-		}
-		if s.visited+len(seen)+len(kept) > s.budget {
-			s.visited = s.budget
-			return nil, false
-		}
-	}
-	s.visited += len(seen) + len(kept)
-	return next, s.visited <= s.budget
 }
 
-// readAll lets every read take effect that the state allows. The parameter done encodes
-// which calls have taken effect, and the result is done with these reads added. The reads
-// are open calls, or the call that is about to end. The parameter ending is the index of
-// that call.
-func (s *search[S, C]) readAll(state S, done string, ending int) string {
-	read := func(call int) {
-		if s.reads(call) && !s.has(done, call) {
-			if _, legal := s.m.Step(state, s.part[call].call); legal {
-				done = s.set(done, call)
+// end puts into next the configurations that are possible after a call has ended. It returns
+// false if the budget is exceeded.
+func (s *breadthFirst[S, C]) end(call int32) bool {
+	s.next.reset(s.now.len())
+	s.waiting.reset(s.now.len())
+	ending := s.bit(call)
+	for i := range s.now.len() {
+		if c := s.now.at(i); c != nil {
+			copy(s.to, c)
+			s.keep(ending)
+		}
+		if !s.allowed() {
+			return false
+		}
+	}
+	if s.waiting.len() > 0 {
+		s.findTwins()
+	}
+	for i := 0; i < s.waiting.len(); i++ {
+		if c := s.waiting.at(i); c != nil {
+			copy(s.from, c)
+			if !s.expand(ending) {
+				return false
 			}
 		}
 	}
-	read(ending)
-	for _, o := range s.open {
-		read(o)
+	open := &s.openUpdates
+	if s.calls[call].reads {
+		open = &s.openReads
 	}
-	return done
+	s.meter.steps += len(*open) / 8
+	*open = slices.DeleteFunc(*open, func(o int32) bool { return o == call })
+	return true
 }
 
-// reads reports whether the call never changes the state.
-func (s *search[S, C]) reads(call int) bool { return s.m.Reads != nil && s.m.Reads(s.part[call].call) }
-
-// has reports whether a call has taken effect in a configuration. The parameter done
-// encodes all calls that have taken effect there.
-func (s *search[S, C]) has(done string, call int) bool {
-	b := s.bit[call]
-	return done[b/8]&(1<<(b%8)) != 0
-}
-
-// set marks a call as having taken effect. The parameter done encodes the calls that have
-// taken effect, and the result is the same with this call added.
-func (s *search[S, C]) set(done string, call int) string {
-	d := []byte(done)
-	d[s.bit[call]/8] |= 1 << (s.bit[call] % 8)
-	return string(d)
-}
-
-// clear removes a call that has ended from done, which encodes the open calls that have
-// taken effect. A later call can then use the same bit.
-func (s *search[S, C]) clear(done string, call int) string {
-	d := []byte(done)
-	d[s.bit[call]/8] &^= 1 << (s.bit[call] % 8)
-	return string(d)
-}
-
-// states returns the states of configurations without duplicates, at most statesMax.
-func states[S comparable](cs []config[S]) (all []S) {
-	for _, c := range cs {
-		if !slices.Contains(all, c.state) {
-			all = append(all, c.state)
+// findTwins links each open update to the previous one that is equal to it.
+func (s *breadthFirst[S, C]) findTwins() {
+	s.twins = s.twins[:0]
+	for i, call := range s.openUpdates {
+		k := i - 1
+		for k >= 0 && s.calls[s.openUpdates[k]].class != s.calls[call].class {
+			k--
 		}
-		if len(all) == statesMax {
-			break
+		s.meter.steps += (i - k) / 8
+		s.twins = append(s.twins, k)
+	}
+}
+
+// expand lets each call that can take effect in the configuration from do so. It returns false
+// if the budget is exceeded.
+func (s *breadthFirst[S, C]) expand(ending int32) bool {
+	state := int32(s.from[0])
+	for i, call := range s.openUpdates {
+		if s.from.has(s.bit(call)) || s.waits(i) {
+			continue
+		}
+		if next := s.states.step(state, call); next != illegal {
+			copy(s.to, s.from)
+			s.to.set(s.bit(call))
+			if !s.reach(next, ending) {
+				return false
+			}
+		}
+	}
+	for slot, begun := range s.begun {
+		if s.from[s.counts+slot] == begun {
+			continue
+		}
+		if next := s.states.step(state, s.example[slot]); next != illegal && next != state {
+			copy(s.to, s.from)
+			s.to[s.counts+slot]++
+			s.to[s.sum]++
+			if !s.reach(next, ending) {
+				return false
+			}
+		}
+	}
+	s.meter.steps += (len(s.openUpdates) + len(s.begun)) / 4
+	return s.allowed()
+}
+
+// waits reports whether an update that equals openUpdates[i] and ends earlier has yet to take
+// effect in the configuration from.
+func (s *breadthFirst[S, C]) waits(i int) bool {
+	for i = s.twins[i]; i >= 0; i = s.twins[i] {
+		s.meter.steps++
+		if !s.from.has(s.bit(s.openUpdates[i])) {
+			return true
+		}
+	}
+	return false
+}
+
+// reach gives the configuration to a new state, lets every read take effect that it allows, and
+// keeps the result. It returns false if the budget is exceeded.
+func (s *breadthFirst[S, C]) reach(state, ending int32) bool {
+	s.to[0] = uint32(state)
+	s.meter.steps += len(s.openReads) / 4
+	for _, call := range s.openReads {
+		if bit := s.bit(call); !s.to.has(bit) && s.states.step(state, call) != illegal {
+			s.to.set(bit)
+		}
+	}
+	s.keep(ending)
+	return s.allowed()
+}
+
+// keep adds the configuration to to next if the call that ends has taken effect in it, and to
+// waiting otherwise.
+func (s *breadthFirst[S, C]) keep(ending int32) {
+	if !s.to.has(ending) {
+		s.waiting.add(s.to)
+		return
+	}
+	s.to.unset(ending)
+	s.next.add(s.to)
+}
+
+// forget drops the states that no configuration has.
+func (s *breadthFirst[S, C]) forget() {
+	old := s.states.all
+	s.states.reset()
+	for i := range s.now.len() {
+		if c := s.now.at(i); c != nil {
+			c[0] = uint32(s.states.number(old[c[0]].state, old[c[0]].history))
+		}
+	}
+	s.forgetAt = max(forgetMin, 4*s.states.bytes)
+}
+
+// possible returns the states of the current configurations, at most statesMax.
+func (s *breadthFirst[S, C]) possible() (all []S) {
+	for i := 0; i < s.now.len() && len(all) < statesMax; i++ {
+		if c := s.now.at(i); c != nil && !s.m.among(all, s.states.all[c[0]].state) {
+			all = append(all, s.states.all[c[0]].state)
 		}
 	}
 	return all
 }
 
-// statesMax is the maximum number of possible states that the explanation of a violation
-// lists.
-const statesMax = 10
+// among reports whether all has the state s.
+func (m Model[S, C]) among(all []S, s S) bool {
+	if m.Equal == nil {
+		return slices.Contains(all, s)
+	}
+	return slices.ContainsFunc(all, func(o S) bool { return m.Equal(o, s) })
+}

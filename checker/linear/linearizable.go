@@ -1,39 +1,37 @@
 package linear
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 )
 
-// Options limits the search for an order of an object's calls. The limit is a number of
-// steps, not a time, so a history has the same verdict on every machine.
+// Options limits the search for an order of an object's calls. The limit is an amount of
+// work, not a time, so a history has the same verdict on every machine.
 type Options struct {
-	// Budget is the number of configurations that the search may visit per object; 0
-	// means a million. A configuration is a possible state, together with the calls that
-	// have taken effect. If the search needs more, the library porcupine tries with a
-	// similar limit. If that fails too, the verdict is Unknown.
+	// Budget is the work that the search may do per object, in configurations. A configuration
+	// is a possible state, together with the calls that have taken effect. Large ones count
+	// as several, so the budget bounds time and memory. If the search needs more, the verdict
+	// is Unknown. 0 means a million, and 64 more for each call on the object.
 	Budget int `json:"budget,omitempty"`
 
 	advise bool // suggest flags of the command line if the search exceeds its budget
 	noInit bool // the user has not chosen an initial value, so an anomaly may suggest one
 }
 
-const (
-	budgetDefault = 1 << 20
-	drawingMax    = 400     // maximum number of calls in the drawing of a violation
-	drawingSteps  = 1 << 18 // steps that the library porcupine may take to draw a violation
-	// bytes that the library porcupine may use to remember which states it has visited
-	cacheMax = 1 << 28
-)
+// budget returns the budget for an object with n calls.
+func (o Options) budget(n int) int {
+	if o.Budget > 0 {
+		return o.Budget
+	}
+	return defaultBudget(n)
+}
 
 // Linearizable returns a checker of linearizability with the model m. The calls on each
 // object must have an order that m allows and that respects real time: a call that ended
@@ -54,90 +52,128 @@ const (
 //
 // Each object is judged by itself, which is exact because linearizability is local. If
 // the model has a polynomial algorithm for the calls, that decides. Otherwise a search
-// decides, and if that exceeds its budget, porcupine.
+// decides, within the budget of o.
 func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker {
-	if o.Budget <= 0 {
-		o.Budget = budgetDefault
-	}
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		m := m.bind(ctx)
 		f := checker.Find(declareLinearizable())
 		f.Looked(m.looksAt())
 		keys, parts, err := m.split(h)
 		if err != nil {
 			return f.Unknown(err)
 		}
-		judgements := judgeAll(ctx, m, parts, o.Budget)
-		var undecided []string
-		drawn := map[string]int{} // index of the judgement that each drawing shows, by file name
-		calls, succeeded, fast, visited := 0, 0, 0, 0
-		for i, j := range judgements {
-			calls += len(parts[i])
-			for _, s := range parts[i] {
-				if !s.open() {
-					succeeded++
-				}
+		all := judgeAll(ctx, m, parts, o.Budget)
+		shown, truncated := firstViolations(all)
+		inParallel(len(shown), func(i int) {
+			j := &all[shown[i]]
+			m.explain(ctx, j)
+			if o.noInit {
+				j.found.why += m.suggestInit(ctx, j.part, o.Budget)
 			}
-			visited += j.visited
-			if j.fast {
-				fast++
-			}
-			switch {
-			case !j.decided:
-				undecided = append(undecided, fmt.Sprintf("%snot decided: the search of %d calls exceeded its budget of %d configurations%s", scan.Object(keys[i]), len(parts[i]), o.Budget, o.advice(keys)))
-			case j.found != nil:
-				if o.noInit {
-					j.found.why += suggestInit(ctx, m, parts[i], o.Budget)
-				}
-				a := checker.Anomaly{Kind: j.found.kind(), Key: scan.Name(keys[i]), Why: scan.Object(keys[i]) + j.found.why, Steps: j.found.steps, File: "linearizability.html"}
-				if a.Key != "" {
-					a.File = "linearizability-" + fileName(a.Key) + ".html"
-				}
-				if _, taken := drawn[a.File]; taken { // such as by the key "1" beside 1
-					a.File = fmt.Sprintf("linearizability-%s.%d.html", fileName(a.Key), i)
-				}
-				drawn[a.File] = i
-				for _, s := range j.found.spans {
-					a.Ops = append(a.Ops, j.part[s].op())
-				}
-				f.Add(a)
-				if j.twice != nil {
-					a.Kind, a.Why, a.Ops = "applied-twice", scan.Object(keys[i])+j.twice.why, nil
-					for _, s := range j.twice.spans {
-						a.Ops = append(a.Ops, parts[i][s].op())
-					}
-					f.Add(a)
-				}
-			}
-		}
-		f.Stats["model"], f.Stats["objects"], f.Stats["calls"] = m.Name, len(parts), calls
-		f.Stats["objects-by-shape"], f.Stats["configurations"] = fast, visited
+		})
 		if err := ctx.Err(); err != nil {
-			undecided = []string{err.Error()}
+			return f.Unknown(err)
 		}
-		if len(undecided) > checker.CasesMax {
-			undecided = append(undecided[:checker.CasesMax], fmt.Sprintf("and %d more", len(undecided)-checker.CasesMax))
+		files := map[string][]byte{}
+		failed := m.failedWrites(h, keys, all, shown)
+		pages := make([][]byte, len(shown))
+		inParallel(len(shown), func(n int) { pages[n] = draw(ctx, m, picture(parts[shown[n]], all[shown[n]].found), drawingSteps) })
+		for n, i := range shown {
+			j, file := all[i], ""
+			if pages[n] != nil {
+				file = drawingName(keys[i], i, files)
+				files[file] = pages[n]
+			}
+			if j.listed {
+				a := m.anomaly(h, j.found.kind(), keys[i], j.part, j.found, failed[i])
+				a.File = file
+				f.Add(a)
+			}
+			if j.twiceListed {
+				a := m.anomaly(h, "applied-twice", keys[i], j.part, j.twice, nil)
+				a.File = file
+				f.Add(a)
+			}
 		}
-		f.Undecided(strings.Join(undecided, "; "))
-		if succeeded == 0 {
-			f.Vacuous("no call succeeded")
-		}
+		f.Stats["model"] = m.Name
+		summarize(f, o, keys, all)
 		r := f.Result()
-		for i, a := range r.Anomalies {
-			if r.Files[a.File] != nil {
-				continue // another anomaly of the same object has it too
-			}
-			page := draw(ctx, m, judgements[drawn[a.File]].picture(), drawingSteps)
-			if page == nil {
-				r.Anomalies[i].File = ""
-				continue
-			}
-			if r.Files == nil {
-				r.Files = map[string][]byte{}
-			}
-			r.Files[a.File] = page
+		if len(files) > 0 {
+			r.Files = files
 		}
+		r.Truncated = truncated
 		return r
 	})
+}
+
+// bind returns the model for a check that ends with ctx.
+func (m Model[S, C]) bind(ctx context.Context) Model[S, C] {
+	if m.withContext != nil {
+		m.Step = m.withContext(ctx)
+	}
+	return m
+}
+
+// firstViolations chooses the anomalies of the Result, since an explanation costs more than a
+// verdict. Of each kind they are those that end first. shown has the indices of their
+// judgements, and truncated counts the others.
+func firstViolations[C any](all []judgement[C]) (shown []int, truncated map[string]int) {
+	var invalid []int
+	for i := range all {
+		if all[i].found != nil {
+			invalid = append(invalid, i)
+		}
+	}
+	slices.SortFunc(invalid, func(a, b int) int { return cmp.Or(cmp.Compare(all[a].last, all[b].last), cmp.Compare(a, b)) })
+	count := map[string]int{}
+	list := func(kind string) bool {
+		if count[kind]++; count[kind] <= checker.CasesMax {
+			return true
+		}
+		if truncated == nil {
+			truncated = map[string]int{}
+		}
+		truncated[kind]++
+		return false
+	}
+	for _, i := range invalid {
+		j := &all[i]
+		j.listed, j.twiceListed = list(j.found.kind()), j.twice != nil && list("applied-twice")
+		if j.listed || j.twiceListed {
+			shown = append(shown, i)
+		}
+	}
+	slices.Sort(shown)
+	return shown, truncated
+}
+
+// summarize adds to f the statistics, and the reasons why objects have no verdict.
+func summarize[C any](f *checker.Findings, o Options, keys []string, all []judgement[C]) {
+	var undecided []string
+	calls, fast, visited, more, succeeded := 0, 0, 0, 0, false
+	for i := range all {
+		j := &all[i]
+		calls, visited = calls+len(j.part), visited+j.visited
+		succeeded = succeeded || slices.ContainsFunc(j.part, func(s span[C]) bool { return !s.open() })
+		switch {
+		case j.fast:
+			fast++
+		case j.decided:
+		case len(undecided) == checker.CasesMax:
+			more++
+		default:
+			undecided = append(undecided, fmt.Sprintf("%snot decided: the search of %d calls exceeded its budget of %d configurations%s",
+				scan.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(keys, len(j.part))))
+		}
+	}
+	if more > 0 {
+		undecided = append(undecided, fmt.Sprintf("and %d more", more))
+	}
+	f.Stats["objects"], f.Stats["calls"], f.Stats["objects-by-shape"], f.Stats["configurations"] = len(all), calls, fast, visited
+	f.Undecided(strings.Join(undecided, "; "))
+	if !succeeded {
+		f.Vacuous("no call succeeded")
+	}
 }
 
 func declareLinearizable() checker.Declaration {
@@ -151,7 +187,7 @@ func declareLinearizable() checker.Declaration {
 			"init":     "its initial value",
 			"mismatch": "the error of a cas that found another value than expected; true if every failed cas did",
 			"siblings": "true if a read returns a list of all concurrent values",
-			"budget":   "how many configurations the search may visit per object",
+			"budget":   "how much work the search may do per object, in configurations",
 		},
 		Example: "--option model=cas-register --option init=0 --independent",
 	}
@@ -160,20 +196,22 @@ func declareLinearizable() checker.Declaration {
 // advice suggests flags of the command line for a search that exceeded its budget. keys
 // are the keys of all objects. If there is only one object, without a key, one of the
 // flags splits the history by key.
-func (o Options) advice(keys []string) string {
+func (o Options) advice(keys []string, calls int) string {
 	if !o.advise {
 		return ""
 	}
-	s := fmt.Sprintf(". Raise it with --option budget=%d", 16*o.Budget)
+	s := fmt.Sprintf(". Raise it with --option budget=%d", 16*o.budget(calls))
 	if len(keys) == 1 && keys[0] == "" {
 		s += ", or pass --independent if values are [key value]: then each key is judged by itself, which is faster"
 	}
 	return s
 }
 
+const suggestionBegins = "; with the initial value "
+
 // suggestInit returns a suggestion for calls that are not linearizable: an initial value
 // with which they are. It returns "" if it finds none.
-func suggestInit[S comparable, C any](ctx context.Context, m Model[S, C], part []span[C], budget int) string {
+func (m Model[S, C]) suggestInit(ctx context.Context, part []span[C], budget int) string {
 	if m.withInit == nil || m.guessInit == nil {
 		return ""
 	}
@@ -185,10 +223,22 @@ func suggestInit[S comparable, C any](ctx context.Context, m Model[S, C], part [
 	if err != nil {
 		return ""
 	}
-	if j := judge(ctx, other, part, min(budget, minimiseBudget)); !j.decided || j.found != nil {
+	if !other.decide(part, sideMeter(ctx, budget, len(part))).valid() {
 		return ""
 	}
-	return fmt.Sprintf("; with the initial value %s the history is linearizable: if that is right, pass --option init='%s'", init, init)
+	return fmt.Sprintf(suggestionBegins+"%s the history is linearizable: if that is right, pass --option init='%s'", init, init)
+}
+
+// drawingName returns the name of the drawing of object i, which is not yet in files.
+func drawingName(key string, i int, files map[string][]byte) string {
+	name := "linearizability"
+	if key := scan.Name(key); key != "" {
+		name += "-" + fileName(key)
+	}
+	if files[name+".html"] != nil { // such as by the key "1" beside 1
+		return fmt.Sprintf("%s.%d.html", name, i)
+	}
+	return name + ".html"
 }
 
 // fileName returns s with all characters except ASCII letters, digits, - and _ replaced
@@ -201,127 +251,6 @@ func fileName(s string) string {
 		return '_'
 	}, s)
 	return clean[:min(len(clean), 64)]
-}
-
-// judgement is the result for the calls on one object.
-type judgement[C any] struct {
-	part    []span[C] // calls on the object, without those that cannot matter
-	found   *witness  // proof that the calls are not linearizable, or nil
-	twice   *witness  // proof that an update took effect twice, or nil; its spans are indices of all calls on the object
-	decided bool      // the search was completed
-	fast    bool      // a polynomial algorithm decided, not a search
-	visited int       // number of configurations that the search visited
-}
-
-// judgeAll judges the calls on each object in parallel, those with most calls first. The
-// results have the order of parts.
-func judgeAll[S comparable, C any](ctx context.Context, m Model[S, C], parts [][]span[C], budget int) []judgement[C] {
-	order := make([]int, len(parts))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return len(parts[b]) - len(parts[a]) })
-	all := make([]judgement[C], len(parts))
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	var crash atomic.Value
-	for range min(runtime.GOMAXPROCS(0), len(parts)) {
-		wg.Go(func() {
-			defer func() {
-				if p := recover(); p != nil {
-					crash.CompareAndSwap(nil, fmt.Sprintf("%v, at %s", p, checker.Where()))
-				}
-			}()
-			for {
-				i := int(next.Add(1)) - 1
-				if i >= len(order) {
-					return
-				}
-				all[order[i]] = judge(ctx, m, parts[order[i]], budget)
-			}
-		})
-	}
-	wg.Wait()
-	if p := crash.Load(); p != nil {
-		panic(p)
-	}
-	return all
-}
-
-// judge decides whether the calls on an object are linearizable, and if not, whether
-// stale reads or an update that took effect twice explain that.
-func judge[S comparable, C any](ctx context.Context, m Model[S, C], part []span[C], budget int) judgement[C] {
-	j := order(ctx, m, part, budget)
-	if late := withStaleReads(part); j.found != nil && late != nil {
-		again := order(ctx, m, late, budget)
-		j.found.stale = again.decided && again.found == nil
-		j.visited += again.visited
-	}
-	if j.found != nil {
-		j.twice = appliedTwice(ctx, m, part)
-	}
-	return j
-}
-
-// withStaleReads returns a copy of part for which stale reads are no violation. Each read
-// that may be stale begins before all other calls there, so it may return any older
-// value. The result is nil if no read may be stale.
-func withStaleReads[C any](part []span[C]) []span[C] {
-	late := slices.Clone(part)
-	any := false
-	for i := range late {
-		if late[i].stale {
-			late[i].begin, any = -1, true
-		}
-	}
-	if !any {
-		return nil
-	}
-	return late
-}
-
-// order decides whether the calls of part have an order that the model allows and that
-// respects real time.
-func order[S comparable, C any](ctx context.Context, m Model[S, C], part []span[C], budget int) judgement[C] {
-	if m.fast != nil {
-		if d, fits := m.fast(part); fits {
-			return judgement[C]{part: part, found: d.found, decided: true, fast: true}
-		}
-	}
-	part = m.useful(part)
-	s := newSearch(m, part, budget)
-	out := s.run(ctx)
-	j := judgement[C]{part: part, decided: out.decided, visited: s.visited}
-	switch {
-	case !out.decided:
-		steps := min(2*budget, cacheMax/(len(part)/8+64))
-		var ok bool
-		if ok, j.decided = depthFirst(ctx, m, part, steps); j.decided && !ok {
-			j.found = &witness{why: fmt.Sprintf("no order of its %d calls is possible", len(part))}
-		}
-	case out.stuck >= 0:
-		j.found = minimise(ctx, m, part, out)
-	}
-	return j
-}
-
-// useful returns part without those calls of unknown outcome whose effect no call
-// observed.
-func (m Model[S, C]) useful(part []span[C]) []span[C] {
-	if m.unobserved == nil {
-		return part
-	}
-	drop := m.unobserved(part)
-	if !slices.Contains(drop, true) {
-		return part
-	}
-	var kept []span[C]
-	for i, s := range part {
-		if !drop[i] {
-			kept = append(kept, s)
-		}
-	}
-	return kept
 }
 
 // describe returns a text for a call, such as "write 3". It uses the function Describe if
@@ -340,36 +269,6 @@ func (m Model[S, C]) describeState(s S) string {
 		return m.DescribeState(s)
 	}
 	return fmt.Sprint(s)
-}
-
-// picture returns the calls to draw. If some calls prove that the object is not
-// linearizable, these are all calls that began before the last of them ended. If that is
-// too much for a drawing, picture returns only the calls of the proof.
-func (j judgement[C]) picture() []span[C] {
-	if j.found == nil || len(j.found.spans) == 0 {
-		return j.part[:min(len(j.part), drawingMax)]
-	}
-	last := 0
-	for _, s := range j.found.spans {
-		last = max(last, j.part[s].op())
-	}
-	var all []span[C]
-	for _, s := range j.part {
-		if s.begin <= last {
-			if s.end > last {
-				s.end = never
-			}
-			all = append(all, s)
-		}
-	}
-	if len(all) <= drawingMax {
-		return all
-	}
-	all = nil
-	for _, s := range slices.Sorted(slices.Values(j.found.spans)) {
-		all = append(all, j.part[s])
-	}
-	return all
 }
 
 // looksAt returns a phrase for the property that the checker judges, such as "register:

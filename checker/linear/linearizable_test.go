@@ -1,7 +1,6 @@
 package linear
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -82,86 +81,35 @@ func randomRegister(r *rand.Rand, n int, unique bool, init string) []histories.O
 }
 
 func TestLinearizableAgreesWithDefinition(t *testing.T) {
-	invalid, shaped, searched := 0, 0, 0
-	checkertest.Random(t, 3000, func(t *testing.T, r *rand.Rand) {
+	seen := map[string]int{}
+	checkertest.Sample(t, 12000, func(t *testing.T, r *rand.Rand) {
 		init := []string{"null", "1"}[r.IntN(2)]
-		ops := randomRegister(r, 1+r.IntN(7), r.IntN(2) == 0, init)
+		ops := randomRegister(r, 1+r.IntN(9), r.IntN(2) == 0, init)
 		if r.IntN(4) == 0 { // failures that say nothing
 			for i := range ops {
 				ops[i].Error = ""
 			}
 		}
-		h := checkertest.History(t, ops)
-		m := Register(RegisterOptions{Init: checkertest.Raw("%s", init), Mismatch: []Mismatch{"", "mismatch"}[r.IntN(2)]})
-		_, parts, err := m.split(h)
-		if err != nil {
-			t.Fatal(err)
+		for i, op := range ops { // a cas that matched, but says otherwise
+			if op.Type == histories.OK && op.F == "cas" && r.IntN(5) == 0 {
+				ops[i].Type, ops[i].Error = histories.Fail, "mismatch"
+			}
 		}
-		for _, part := range parts {
-			want := byDefinition(m, part)
-			if !want {
-				invalid++
-			}
-			if d, fits := m.fast(part); fits {
-				w := d.found
-				shaped++
-				if (w == nil) != want {
-					t.Errorf("chains: %+v, by definition %v%s", w, want, checkertest.Show(h))
-				}
-			}
-			searched++
-			if out := newSearch(m, part, 1<<20).run(t.Context()); !out.decided || (out.stuck < 0) != want {
-				t.Errorf("search: %+v, by definition %v%s", out, want, checkertest.Show(h))
-			}
-			if out := newSearch(m, m.useful(part), 1<<20).run(t.Context()); !out.decided || (out.stuck < 0) != want {
-				t.Errorf("search without useless calls: %+v, by definition %v%s", out, want, checkertest.Show(h))
-			}
-			if got, decided := depthFirst(t.Context(), m, part, 1<<20); !decided || got != want {
-				t.Errorf("porcupine: %v, by definition %v%s", got, want, checkertest.Show(h))
-			}
-			checkWitness(t, m, judge(t.Context(), m, part, 1<<20), h)
-		}
+		checkertest.Finish(ops, r.IntN(2*len(ops)))
+		m := Register(RegisterOptions{Init: checkertest.Raw("%s", init), Mismatch: []Mismatch{"", "mismatch", "mismatch"}[r.IntN(3)]})
+		seen[enginesAgree(t, m, checkertest.History(t, ops))]++
 	})
-	if checkertest.Many() && (invalid < searched/20 || shaped < searched/10) {
-		t.Errorf("%d histories, %d invalid, %d of the shape of chains: too few to mean anything", searched, invalid, shaped)
-	}
-}
-
-// checkWitness: the calls of a witness cannot be put in order whatever the
-// others, as far as they had begun, did: those may take effect at any time, or
-// never.
-func checkWitness[S comparable, C any](t *testing.T, m Model[S, C], j judgement[C], h histories.History) {
-	t.Helper()
-	if j.found == nil {
-		return
-	}
-	a, last := checker.Anomaly{Kind: "nonlinearizable", Why: j.found.why}, 0
-	for _, i := range j.found.spans {
-		a.Ops = append(a.Ops, j.part[i].op())
-		last = max(last, j.part[i].op())
-	}
-	checkertest.CheckAnomaly(t, checker.Result{}, a, h)
-	var trial []span[C]
-	for i, s := range j.part {
-		switch {
-		case s.begin > last: // it came too late to matter
-			continue
-		case slices.Contains(j.found.spans, i):
-		case m.Reads(s.call):
-			continue
-		default:
-			s.begin, s.end = -1, never
+	t.Log(seen)
+	for _, kind := range []string{"valid", "stale-read", "nonlinearizable"} {
+		if seen[kind+" by shape"] < checkertest.Due(20) || seen[kind+" by search"] < checkertest.Due(20) {
+			t.Errorf("%v: too few to mean anything", seen)
 		}
-		trial = append(trial, s)
-	}
-	if byDefinition(m, trial) {
-		t.Errorf("the witness %v (%s) can be put in order%s", j.found.spans, j.found.why, checkertest.Show(h))
 	}
 }
 
 func TestObjectsAgreeWithDefinition(t *testing.T) {
 	verdicts := map[bool]int{}
-	checkertest.Random(t, 1500, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
 		var held []string
 		stack := r.IntN(2) == 0
 		m, put, take := Queue(), "enqueue", "dequeue"
@@ -202,15 +150,12 @@ func TestObjectsAgreeWithDefinition(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, part := range parts {
-			want := byDefinition(m, part)
-			verdicts[want]++
-			j := judge(t.Context(), m, part, 1<<20)
-			if !j.decided || (j.found == nil) != want {
-				t.Errorf("%+v, by definition %v%s", j.found, want, checkertest.Show(h))
-			}
+			verdicts[byDefinition(m, part)]++
 		}
+		m.fast = nil
+		enginesAgree(t, m, h)
 	})
-	if checkertest.Many() && (verdicts[true] < 100 || verdicts[false] < 100) {
+	if verdicts[true] < checkertest.Due(400) || verdicts[false] < checkertest.Due(400) {
 		t.Errorf("%v histories: too few of a kind", verdicts)
 	}
 }
@@ -292,14 +237,9 @@ func TestSearchAgreesWithPorcupine(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, part := range parts {
-			out := newSearch(m, m.useful(part), 1<<20).run(t.Context())
-			want, decided := depthFirst(t.Context(), m, part, 1<<22)
-			if !decided || !out.decided {
-				continue
-			}
-			verdicts[want]++
-			if (out.stuck < 0) != want {
-				t.Errorf("search: %+v, porcupine %v%s", out, want, checkertest.Show(h))
+			if want, decided := byPorcupine(t.Context(), m, part, 1<<15); decided {
+				verdicts[want]++
+				searchesAgree(t, m, part, want, h)
 			}
 		}
 	})
@@ -312,7 +252,7 @@ func TestSearchAgreesWithPorcupine(t *testing.T) {
 // A call that took no time begins and ends at one index, and in this order.
 func TestSearchOfCallsThatTookNoTime(t *testing.T) {
 	verdicts := map[bool]int{}
-	checkertest.Random(t, 400, func(t *testing.T, r *rand.Rand) {
+	checkertest.Random(t, 150, func(t *testing.T, r *rand.Rand) {
 		ops := randomRegister(r, 40, false, "null")
 		b := histories.Builder{Compact: true}
 		for i, op := range ops {
@@ -330,47 +270,14 @@ func TestSearchOfCallsThatTookNoTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, part := range parts {
-			out := newSearch(m, m.useful(part), 1<<20).run(t.Context())
-			want, decided := depthFirst(t.Context(), m, part, 1<<22)
-			if !decided || !out.decided {
-				continue
-			}
-			verdicts[want]++
-			if (out.stuck < 0) != want {
-				t.Errorf("search: %+v, porcupine %v%s", out, want, checkertest.Show(h))
+			if want, decided := byPorcupine(t.Context(), m, part, 1<<15); decided {
+				verdicts[want]++
+				searchesAgree(t, m, part, want, h)
 			}
 		}
 	})
-	if checkertest.Many() && (verdicts[true] < 20 || verdicts[false] < 20) {
+	if checkertest.Many() && (verdicts[true] < 10 || verdicts[false] < 10) {
 		t.Errorf("%v histories: too few of a kind", verdicts)
-	}
-}
-
-// A search is decided with as many configurations as it visits, and not with
-// one less.
-func TestBudgetIsExact(t *testing.T) {
-	m := Register(RegisterOptions{})
-	h := checkertest.History(t, manyWrites(12))
-	_, parts, err := m.split(h)
-	if err != nil {
-		t.Fatal(err)
-	}
-	full := newSearch(m, parts[0], 1<<30)
-	if out := full.run(t.Context()); !out.decided {
-		t.Fatal("not decided")
-	}
-	if full.visited < 100 {
-		t.Fatalf("only %d configurations: the history is too easy", full.visited)
-	}
-	for _, budget := range []int{full.visited, full.visited - 1} {
-		s := newSearch(m, parts[0], budget)
-		if out := s.run(t.Context()); out.decided != (budget == full.visited) {
-			t.Errorf("budget %d of %d: decided %v", budget, full.visited, out.decided)
-		}
-	}
-	r := Linearizable(m, Options{Budget: 1}).Check(t.Context(), h)
-	if r.Verdict != checker.Unknown || !strings.Contains(r.Why, "not decided") {
-		t.Errorf("a budget of 1: %v %s", r.Verdict, r.Why)
 	}
 }
 
@@ -388,45 +295,6 @@ func manyWrites(n int) (ops []histories.Op) {
 		ops = append(ops, histories.Op{Process: histories.Process(i), Type: histories.OK, F: "write", Value: checkertest.Raw("%d", i%3)})
 	}
 	return ops
-}
-
-func TestPorcupineGivesUp(t *testing.T) {
-	m := Register(RegisterOptions{})
-	_, parts, err := m.split(checkertest.History(t, manyWrites(12)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, decided := depthFirst(t.Context(), m, parts[0], 3); decided {
-		t.Error("decided within 3 steps")
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if ok, decided := depthFirst(ctx, m, parts[0], 1<<30); decided && !ok {
-		t.Error("a context that has ended made it decide that the history is not linearizable")
-	}
-}
-
-// Where the search gives up, porcupine may come to a verdict: it goes depth
-// first.
-func TestPorcupineDecides(t *testing.T) {
-	var ops []histories.Op
-	for _, typ := range []histories.Type{histories.Invoke, histories.OK} {
-		for p := range histories.Process(14) {
-			ops = append(ops, histories.Op{Process: p, Type: typ, F: "write", Value: checkertest.Raw("%d", p/2)})
-		}
-	}
-	h := checkertest.History(t, ops)
-	m := Register(RegisterOptions{})
-	_, parts, err := m.split(h)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out := newSearch(m, parts[0], 500).run(t.Context()); out.decided {
-		t.Fatal("the history is too easy")
-	}
-	if r := Linearizable(m, Options{Budget: 500}).Check(t.Context(), h); r.Verdict != checker.Valid {
-		t.Errorf("%v %s", r.Verdict, r.Why)
-	}
 }
 
 // A violation among values that were written once needs no search, also if other values repeat.

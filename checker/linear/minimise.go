@@ -1,7 +1,6 @@
 package linear
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,104 +8,230 @@ import (
 )
 
 const (
-	minimiseBudget = 1 << 14 // configurations that one search of minimise may visit, to find out whether some calls can be left out
-	minimiseTotal  = 1 << 20 // limit for all searches of minimise together: number of calls plus configurations visited
+	witnessMax = 24 // maximum number of calls in the Ops of a violation that a search found
+	namedMax   = 8  // maximum number of earlier calls that the sentence about a violation names
+	lineMax    = 4  // maximum number of updates that a witness has before the one that it needs
 )
 
-// minimise returns a small set of calls that cannot be put in order. The parameter out is
-// the result of the search, which has found that all calls together cannot. minimise uses
-// delta debugging (Zeller and Hildebrandt, IEEE TSE 28(2), 2002): it leaves out calls as
-// long as the rest remains impossible.
-//
-// Only reads can be left out. Without an update, a read of its value would become a
-// violation that the history does not have. So updates are relaxed instead: they may take
-// effect at any time, or never. What remains impossible is then due to the calls that
-// were not relaxed.
-func minimise[S comparable, C any](ctx context.Context, m Model[S, C], part []span[C], out outcome[S]) *witness {
-	stuck := part[out.stuck]
-	var all []int // what could matter: the calls that began before the stuck one ended
-	for i, s := range part {
-		if s.begin <= stuck.end {
-			all = append(all, i)
+// explain completes the witnesses of a judgement, so that their calls alone show the same
+// anomalies for the same reasons.
+func (m Model[S, C]) explain(ctx context.Context, j *judgement[C]) {
+	e := explainer[S, C]{m: m, judgement: j, meter: sideMeter(ctx, 0, len(j.part))}
+	switch w := j.found; {
+	case j.searched:
+		e.explainSearch()
+	case w.missing == "":
+		e.complete(w, e.sameKind)
+	}
+	if j.twice != nil {
+		e.meter = sideMeter(ctx, 0, len(j.part))
+		write := j.part[j.twice.spans[0]].begin
+		e.complete(j.twice, func(sub []span[C]) bool {
+			w := m.appliedTwice(sub, e.meter)
+			return w != nil && sub[w.spans[0]].begin == write && m.decide(sub, e.meter).invalid()
+		})
+	}
+}
+
+// explainer is the state of Model.explain. If its meter runs out, witnesses stay larger than
+// they need to be.
+type explainer[S comparable, C any] struct {
+	*judgement[C]
+	m       Model[S, C]
+	meter   *meter
+	writers *writerIndex
+}
+
+// basis returns calls in the form in which they were found not to be linearizable.
+func (e *explainer[S, C]) basis(calls []span[C]) []span[C] {
+	if e.late {
+		if late := withStaleReads(calls); late != nil {
+			return late
 		}
 	}
-	kept := slices.Clone(all)
-	spent := 0
-	// attempt tells whether the calls in keep, the others freed, are at fault.
-	attempt := func(keep []int) bool {
-		trial := make([]span[C], 0, len(all))
-		k := 0
-		for _, i := range all {
-			s := part[i]
-			switch held := k < len(keep) && keep[k] == i; {
-			case held:
-				k++
-				if s.end > stuck.end {
-					s.end = never
-				}
-			case m.Reads != nil && m.Reads(s.call):
-				continue
-			default:
-				s.begin, s.end = -1, never
+	return calls
+}
+
+// sameKind reports whether sub has the kind of violation that the whole part has.
+func (e *explainer[S, C]) sameKind(sub []span[C]) bool {
+	v := e.m.decide(e.basis(sub), e.meter)
+	return v.invalid() && (v.found == nil || v.found.missing == "") && e.staysStale(sub)
+}
+
+// staysStale reports whether stale reads explain sub, if they explain the whole part.
+func (e *explainer[S, C]) staysStale(sub []span[C]) bool {
+	if !e.found.stale {
+		return true
+	}
+	late := withStaleReads(sub)
+	return late != nil && e.m.decide(late, e.meter).valid()
+}
+
+// complete sets the support of w, so that its calls satisfy same and nothing is found that none
+// of them wrote. It first tries the writers of values. Then it leaves out calls from the whole
+// part, which must satisfy same, beginning with those after the witness.
+func (e *explainer[S, C]) complete(w *witness, same func(sub []span[C]) bool) {
+	core := w.calls()
+	try := func(calls, plain []int) (ok bool) {
+		sub := pick(e.part, calls)
+		for _, i := range plain {
+			k, _ := slices.BinarySearch(calls, i)
+			sub[k].call, _, _ = e.m.values.plain(sub[k].call)
+		}
+		e.meter.steps += 64 + 8*len(sub)
+		e.meter.within(e.meter.left()/2, func() { ok = (e.m.values == nil || e.m.unwritten(sub) == nil) && same(sub) })
+		if ok {
+			w.support, w.plain = without(calls, core), plain
+		}
+		return ok
+	}
+	if try(core, nil) {
+		return
+	}
+	if e.m.values != nil {
+		if e.writers == nil {
+			e.writers = e.m.indexWriters(e.part)
+		}
+		calls, plain := e.m.withWriters(e.part, e.writers, core, lineMax)
+		if try(calls, plain) || plain != nil && try(e.m.withWriters(e.part, e.writers, core, len(e.part))) {
+			return
+		}
+	}
+	all := indices(len(e.part))
+	w.support = without(all, core)
+	for n, more := core[len(core)-1]+1, 16; n < len(all) && e.meter.allows(0) && !try(all[:n], nil); more *= 4 {
+		n += more
+	}
+	shrink(w.support, e.meter, func(rest []int) bool { return try(slices.Sorted(slices.Values(slices.Concat(core, rest))), nil) })
+}
+
+// explainSearch makes the witness of a violation that a search found.
+func (e *explainer[S, C]) explainSearch() {
+	w, stuck := e.found, e.found.spans[0]
+	end := e.part[stuck].end
+	n := slices.IndexFunc(e.part, func(s span[C]) bool { return s.begin > end })
+	if n < 0 {
+		n = len(e.part)
+	}
+	var core []int
+	e.meter.within(e.meter.left()/2, func() { core = e.minimise(e.basis(e.part[:n]), stuck) })
+	w.spans = append(w.spans, core...)
+
+	// run returns the outcome for sub, and whether it is stuck at the same call.
+	run := func(sub []span[C], reduce bool) (outcome[S], bool) {
+		out := newPlan(e.m, entries(e.basis(sub)), reduce, e.meter).sweep(e.meter, 0)
+		return out, out.decided && out.stuck >= 0 && sub[out.stuck].end == end
+	}
+	// If the call could have taken effect at some earlier time, it can in the witness too. So the
+	// witness has the updates that make its result plausible.
+	earlier := func(sub []span[C]) bool {
+		sub = slices.Clone(e.basis(sub))
+		sub = slices.DeleteFunc(sub, func(s span[C]) bool { return s.end > end && e.m.Reads != nil && e.m.Reads(s.call) })
+		for i := range sub {
+			if sub[i].end == end {
+				sub[i].begin = -1
+			} else if sub[i].end > end {
+				sub[i].end = never
 			}
-			trial = append(trial, s)
 		}
-		s := newSearch(m, m.useful(trial), minimiseBudget)
-		result := s.run(ctx)
-		spent += len(trial) + s.visited
-		if result.decided && result.stuck >= 0 {
-			out.states = result.states
-			return true
-		}
-		return false
+		out := e.m.search(sub, e.meter)
+		return out.decided && out.stuck < 0
 	}
-	for size := (len(kept) + 1) / 2; size >= 1; size /= 2 {
-		for from := 0; from < len(kept) && spent < minimiseTotal; {
-			rest := slices.Concat(kept[:from], kept[min(from+size, len(kept)):])
-			if attempt(rest) {
-				kept = rest
+	wasPossible := false
+	e.meter.within(e.meter.left()/4, func() { wasPossible = earlier(e.part[:n]) })
+	e.complete(w, func(sub []span[C]) bool {
+		_, same := run(sub, true)
+		return same && e.staysStale(sub) && (!wasPossible || earlier(sub))
+	})
+
+	e.meter = sideMeter(e.meter.ctx, 0, 0)
+	out, same := run(pick(e.part, w.calls()), false)
+	if !same || w.plain != nil {
+		out.states = nil
+	}
+	before := without(w.calls(), []int{stuck})
+	listed := lastOf(before, witnessMax-1)
+	if len(listed) < len(before) {
+		listed = lastOf(core, witnessMax-1)
+	}
+	w.spans, w.support = append([]int{stuck}, listed...), without(before, listed)
+	w.why = e.m.sentence(e.part, stuck, lastOf(listed, namedMax), len(before), out.states)
+}
+
+// minimise returns a small set of calls because of which the call stuck cannot take effect. All
+// calls of part began before it ended. The result is sorted.
+//
+// Only reads can be left out. Without an update, a read of its value would become a violation
+// that the history does not have. So updates are relaxed instead: they need not take effect.
+// What remains impossible is then due to the calls that were not relaxed.
+func (e *explainer[S, C]) minimise(part []span[C], stuck int) []int {
+	var kept []int
+	for i := range part {
+		if part[i].end < part[stuck].end {
+			kept = append(kept, i)
+		}
+	}
+	return shrink(kept, e.meter, func(keep []int) bool {
+		all := entries(part)
+		calls := all[:0]
+		for i, c := range all {
+			if len(keep) > 0 && keep[0] == i {
+				keep = keep[1:]
+			} else if i != stuck {
+				if c.optional = true; e.m.Reads != nil && e.m.Reads(c.call) {
+					continue
+				}
+			}
+			calls = append(calls, c)
+		}
+		var out outcome[S]
+		e.meter.within(e.meter.left()/4, func() { out = newPlan(e.m, calls, true, e.meter).sweep(e.meter, 0) })
+		return out.decided && out.stuck >= 0
+	})
+}
+
+// shrink returns a small subset of all that satisfies ok; all itself must. It stops when t runs
+// out. The cause of a violation is usually recent, so it first tries ever longer ends of all. It
+// goes on by delta debugging (Zeller and Hildebrandt, IEEE TSE 28(2), 2002).
+func shrink(all []int, t *meter, ok func([]int) bool) []int {
+	for n := 16; n < len(all)/2 && t.allows(0); n *= 4 {
+		if ok(lastOf(all, n)) {
+			all = lastOf(all, n)
+		}
+	}
+	for size := len(all); size > 0; size /= 2 {
+		for from := 0; from < len(all) && t.allows(0); {
+			if rest := slices.Concat(all[:from], all[min(from+size, len(all)):]); ok(rest) {
+				all = rest
 			} else {
 				from += size
 			}
 		}
 	}
-	return m.witness(part, kept, out)
+	return all
 }
 
-const (
-	witnessMax = 24 // maximum number of calls in the proof of a violation, if minimise finds no smaller one
-	namedMax   = 8  // maximum number of earlier calls that the sentence about a violation names
-)
-
-// witness returns the proof that the calls in part are not linearizable. The parameter
-// kept has the calls that suffice for this, as indices in part. In the proof, the call
-// that ended last comes first, and then the others in the order of their invocations. The
-// parameter out is the result of the search.
-func (m Model[S, C]) witness(part []span[C], kept []int, out outcome[S]) *witness {
-	ended := slices.DeleteFunc(slices.Clone(kept), func(i int) bool { return part[i].end > part[out.stuck].end })
-	last := slices.MaxFunc(ended, func(a, b int) int { return cmp.Compare(part[a].end, part[b].end) })
-	before := slices.DeleteFunc(kept, func(i int) bool { return i == last })
-	n := len(before)
-	before = before[max(0, n-witnessMax+1):]
-	var given []string
-	if named := before[max(0, len(before)-namedMax):]; len(named) > 0 {
-		if n > len(named) {
-			given = append(given, fmt.Sprintf("%d earlier calls", n-len(named)))
-		}
-		for _, i := range named {
-			given = append(given, m.describeSpan(part[i]))
-		}
-	}
-	var held []string
-	for _, s := range out.states {
+// sentence says that the call stuck cannot take effect in the given states, because of n earlier
+// calls. It names some of those.
+func (m Model[S, C]) sentence(part []span[C], stuck int, named []int, n int, states []S) string {
+	why := m.describeSpan(part[stuck]) + " fits no order of the calls"
+	var held, given []string
+	for _, s := range states {
 		held = append(held, m.describeState(s))
 	}
-	slices.Sort(held)
-	why := m.describeSpan(part[last]) + " fits no order of the calls: before it ended, the state could be " + strings.Join(held, " or ")
+	if slices.Sort(held); len(held) > 0 {
+		why += ": before it ended, the state could be " + strings.Join(held, " or ")
+	}
+	if n > len(named) {
+		given = append(given, fmt.Sprintf("%d earlier calls", n-len(named)))
+	}
+	for _, i := range named {
+		given = append(given, m.describeSpan(part[i]))
+	}
 	if len(given) > 0 {
 		why += ", given " + strings.Join(given, ", ")
 	}
-	return &witness{spans: append([]int{last}, before...), why: why}
+	return why
 }
 
 // describeSpan returns a text for a call: "op 7 (process 3) read → 5".

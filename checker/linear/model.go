@@ -1,10 +1,9 @@
 package linear
 
 import (
+	"context"
 	"encoding/json"
-	"slices"
 
-	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -45,7 +44,7 @@ type Model[S comparable, C any] struct {
 	DescribeState func(s S) string
 
 	// Size returns the number of bytes that a state occupies. The search charges them to its
-	// budget. If Size is nil, a state that is a string has its length, and any other is small.
+	// budget. If Size is nil, they are estimated by reflection.
 	Size func(s S) int
 
 	// Equal reports whether two states are the same. If it is nil, the search compares and
@@ -66,6 +65,18 @@ type Model[S comparable, C any] struct {
 	// unobserved reports for each call whether it has an unknown outcome and no call
 	// observed its effect. Such calls can be left out.
 	unobserved func(part []span[C]) []bool
+
+	// reduce simplifies the calls of a plan in a way that changes no verdict.
+	reduce func(p *plan[S, C])
+
+	// quick does what Decode does, but faster.
+	quick *quickDecoder[C]
+
+	// partition divides the calls on a key further, into independent objects.
+	partition func(part []span[C]) ([][]span[C], error)
+
+	// withContext returns a Step that may give up when ctx ends.
+	withContext func(ctx context.Context) func(S, C) (S, bool)
 
 	// repeats returns the updates that may have taken effect twice. If it is nil, no such
 	// update is looked for.
@@ -98,6 +109,12 @@ type values[C any] struct {
 	// writes appends the values that c writes if it takes effect. It is also asked about
 	// failed calls, if Decode accepts them.
 	writes func(to []string, c C) []string
+
+	// plain returns an update that writes what c writes but finds nothing, and its operation
+	// and argument. It ends a long line of updates in a witness. It is optional.
+	plain func(c C) (_ C, f, argument string)
+	// inFast means that Model.fast itself reports the values that nobody wrote.
+	inFast bool
 }
 
 // decision is the answer of an algorithm for the calls on one object: a linearization, or
@@ -119,7 +136,7 @@ type span[C any] struct {
 	begin   int // index of the invocation
 	end     int // index of the completion, or never
 	process histories.Process
-	node    string // the node that was asked, or ""
+	node    uint16 // number of the node that was asked, or 0
 	stale   bool   // the call is a read before the final phase, and so may be stale
 }
 
@@ -128,11 +145,11 @@ func (s span[C]) open() bool { return s.end == never }
 
 // asked identifies the node that was asked. If the history names none, each client counts
 // as one.
-func (s span[C]) asked() any {
-	if s.node != "" {
-		return s.node
+func (s span[C]) asked() int {
+	if s.node != 0 {
+		return -int(s.node)
 	}
-	return s.process
+	return int(s.process)
 }
 
 // op returns the index that identifies the call in reports: that of its completion, or
@@ -151,6 +168,12 @@ type witness struct {
 	why   string   // one sentence about these calls
 	steps []string // one sentence for each step of the proof; optional
 	stale bool     // the calls are linearizable if reads may return older values; set by judge
+
+	// missing is the value that one of spans found although nobody wrote it, or "".
+	missing string
+	// support has further calls that the proof needs in order to stand alone, and plain those of
+	// them that stand for a plain write of their value.
+	support, plain []int
 }
 
 // kind returns the kind of anomaly: stale-read or nonlinearizable.
@@ -159,53 +182,4 @@ func (w *witness) kind() string {
 		return "stale-read"
 	}
 	return "nonlinearizable"
-}
-
-// split decodes the calls of h and groups them by object, each group in the order of
-// invocations. It leaves out calls that reveal nothing, such as failed ones. keys has
-// the key of each group.
-func (m Model[S, C]) split(h histories.History) (keys []string, parts [][]span[C], err error) {
-	byKey := map[string]int{}
-	byID := make([]int, len(h.Keys())+1) // 1 + the part of a key, by KeyID + 1
-	for at := range h.Spans() {
-		begin, outcome := at.Begin, at.Outcome
-		if slices.Contains(checker.OwnOperations, h.F(begin)) {
-			continue
-		}
-		c := histories.Call{Invoke: h.At(begin)}
-		s := span[C]{begin: begin, end: never, process: c.Invoke.Process, node: c.Invoke.Node}
-		if at.End == never {
-			c.Complete = c.Invoke
-			c.Complete.Value = nil
-		} else {
-			c.Complete = h.At(at.End)
-		}
-		c.Complete.Type = outcome
-		switch {
-		case outcome == histories.Fail && (m.Observes == nil || !m.Observes(c)):
-			continue
-		case outcome != histories.Info:
-			s.end = at.End
-		}
-		if s.call, err = m.Decode(c); err != nil {
-			return nil, nil, err
-		}
-		if s.open() && m.Reads != nil && m.Reads(s.call) {
-			continue
-		}
-		s.stale = outcome == histories.OK && !h.Final(begin) && m.Reads != nil && m.Reads(s.call)
-		k := byID[h.KeyID(begin)+1] - 1
-		key := string(c.Invoke.Key)
-		if m.Part != nil {
-			key = m.Part(c.Invoke)
-			k = byKey[key] - 1
-		}
-		if k < 0 {
-			k = len(parts)
-			keys, parts = append(keys, key), append(parts, nil)
-			byID[h.KeyID(begin)+1], byKey[key] = k+1, k+1
-		}
-		parts[k] = append(parts[k], s)
-	}
-	return keys, parts, nil
 }

@@ -164,12 +164,12 @@ func TestAdviceOnBudget(t *testing.T) {
 	}
 	for key, independent := range map[string]bool{"": true, " @a": false} {
 		text := strings.ReplaceAll(calls+"; 0 read 2; 0 read 3; 0 read 1; 0 read 0", ";", key+";") + key
-		c, err := declareLinearizable().Make(map[string]json.RawMessage{"budget": checkertest.Raw("20")})
+		c, err := declareLinearizable().Make(map[string]json.RawMessage{"budget": checkertest.Raw("2")})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := c.Check(t.Context(), checkertest.Compactly(t, text))
-		if r.Verdict != checker.Unknown || !strings.Contains(r.Why, "--option budget=320") || strings.Contains(r.Why, "--independent") != independent {
+		if r.Verdict != checker.Unknown || !strings.Contains(r.Why, "--option budget=32") || strings.Contains(r.Why, "--independent") != independent {
 			t.Errorf("%v %q", r.Verdict, r.Why)
 		}
 	}

@@ -64,8 +64,8 @@ const (
 // are compared as JSON, not as text: 1 equals 1.0, and the order of an object's members does
 // not matter.
 //
-// If all written values are different, checking takes linear time. Otherwise it needs a
-// search.
+// If all written values are different, checking takes n log n time. Otherwise it needs a
+// search. So do failed cas that RegisterOptions.Mismatch makes observations.
 func Register(o RegisterOptions) Model[string, RegisterCall] {
 	initial := "null"
 	if o.Init != nil {
@@ -79,13 +79,30 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 		Reads:         RegisterCall.reads,
 		Describe:      RegisterCall.String,
 		DescribeState: func(s string) string { return s },
-		unobserved:    unobservedUpdates,
+		reduce:        func(p *plan[string, RegisterCall]) { reduceRegister(p, initial) },
 		repeats:       func(part []span[RegisterCall]) []repeat { return repeatedWrites(part, initial) },
-		fast: func(part []span[RegisterCall]) (decision, bool) {
-			w, fits := decideByChains(part, initial)
-			return decision{found: w}, fits
+		fast:          func(part []span[RegisterCall]) (decision, bool) { return decideRegister(part, initial) },
+		values: &values[RegisterCall]{
+			initial: []string{initial},
+			finds: func(to []string, c RegisterCall) []string {
+				if v, ok := c.finds(); ok {
+					return append(to, v)
+				}
+				return to
+			},
+			writes: func(to []string, c RegisterCall) []string {
+				if c.kind == registerRead {
+					return to
+				}
+				return append(to, c.val)
+			},
+			plain: func(c RegisterCall) (RegisterCall, string, string) {
+				return RegisterCall{kind: registerWrite, val: c.val}, "write", c.val
+			},
+			inFast: true,
 		},
 	}
+	m.quick = newQuickDecoder(m.Decode, o.decodeFields)
 	if o.Mismatch != "" {
 		m.Observes = func(c histories.Call) bool {
 			return c.Invoke.F == "cas" && (o.Mismatch == AnyError || c.Complete.Error == string(o.Mismatch))
@@ -118,106 +135,51 @@ func declareCASRegister() NamedModel {
 // guessRegister returns the first value that was read but never written, as a guess of
 // the initial value.
 func guessRegister(part []span[RegisterCall]) json.RawMessage {
-	put := map[string]bool{}
-	for _, s := range part {
-		if !s.call.reads() {
-			put[s.call.val] = true
-		}
-	}
-	for _, s := range part {
-		if v := s.call.val; s.call.kind == registerRead && !put[v] && v != "null" {
-			return json.RawMessage(v)
+	x := indexRegister(part, "null")
+	for i, s := range part {
+		if s.call.kind == registerRead && x.writers[x.found[i]] == 0 {
+			return json.RawMessage(s.call.val)
 		}
 	}
 	return nil
 }
 
-// decideByChains decides whether the calls on a register are linearizable, if the fast
-// function chains can. w is the proof that they are not, or nil.
-//
-// chains cannot handle a cas that failed because it found another value, nor a value that
-// was written twice. Such calls are left out first. If the other calls are not
-// linearizable, neither are all calls together. If they are, fits is false, so that a
-// search decides.
-func decideByChains(part []span[RegisterCall], initial string) (w *witness, fits bool) {
-	repeated := repeatedValues(part, initial)
-	var rest []span[RegisterCall]
-	var place []int
-	for i, s := range part {
-		if s.call.kind != registerMismatch && !repeated[s.call.val] {
-			rest, place = append(rest, s), append(place, i)
-		}
-	}
-	if len(rest) == len(part) {
-		return chains(part, initial)
-	}
-	if w, _ = chains(rest, initial); w == nil {
-		return nil, false
-	}
-	for i, s := range w.spans {
-		w.spans[i] = place[s]
-	}
-	return w, true
-}
-
-// repeatedValues returns the values that were written more than once, counting the initial
-// value as written, without those that a cas expected or wrote. Without the reads and writes of
-// such a value, an order of the other calls stays legal: each read still follows the write of its
-// value, with no other write in between.
-func repeatedValues(part []span[RegisterCall], initial string) map[string]bool {
-	written, swapped := map[string]bool{initial: true}, map[string]bool{}
-	var repeated map[string]bool
-	for _, s := range part {
-		switch s.call.kind {
-		case registerCAS:
-			swapped[s.call.old], swapped[s.call.val] = true, true
-		case registerWrite:
-			if written[s.call.val] {
-				if repeated == nil {
-					repeated = map[string]bool{}
-				}
-				repeated[s.call.val] = true
-			}
-			written[s.call.val] = true
-		}
-	}
-	for v := range swapped { // the order makes no difference
-		delete(repeated, v)
-	}
-	return repeated
-}
-
 // decode converts a call from the history, for Model.Decode.
 func (o RegisterOptions) decode(c histories.Call) (RegisterCall, error) {
-	switch c.Invoke.F {
+	return o.decodeFields(c.Invoke.Index, c.Invoke.F, c.Invoke.Value, c.Complete.Value, c.Complete.Type, scan.Text)
+}
+
+// decodeFields converts the call that begins with the op at index. text converts a value.
+func (o RegisterOptions) decodeFields(index int, f string, argument, result []byte, outcome histories.Type, text func([]byte) string) (RegisterCall, error) {
+	switch f {
 	case "read":
 		if o.Siblings {
-			return RegisterCall{kind: registerRead, val: siblings(c.Complete.Value)}, nil
+			return RegisterCall{kind: registerRead, val: siblings(result)}, nil
 		}
-		return RegisterCall{kind: registerRead, val: scan.Text(c.Complete.Value)}, nil
+		return RegisterCall{kind: registerRead, val: text(result)}, nil
 	case "delete":
 		return RegisterCall{kind: registerWrite, val: "null"}, nil
 	case "write":
-		return RegisterCall{kind: registerWrite, val: scan.Text(c.Invoke.Value)}, nil
+		return RegisterCall{kind: registerWrite, val: text(argument)}, nil
 	case "cas":
 		var pair [2]string
 		n := 0
-		array := scan.Elements(c.Invoke.Value, func(e []byte) {
+		array := scan.Elements(argument, func(e []byte) {
 			if n < 2 {
-				pair[n] = scan.Text(e)
+				pair[n] = text(e)
 			}
 			n++
 		})
 		if !array || n != 2 {
-			return RegisterCall{}, fmt.Errorf("op %d (cas): value %s: want [old, new]", c.Invoke.Index, c.Invoke.Value)
+			return RegisterCall{}, fmt.Errorf("op %d (cas): value %s: want [old, new]", index, argument)
 		}
 		kind := registerCAS
-		if c.Complete.Type == histories.Fail {
+		if outcome == histories.Fail {
 			kind = registerMismatch
 		}
 		return RegisterCall{kind: kind, old: pair[0], val: pair[1]}, nil
 	}
-	return RegisterCall{}, fmt.Errorf("op %d: f %q: want read, write or cas; or delete, which writes null", c.Invoke.Index, c.Invoke.F)
+	return RegisterCall{}, fmt.Errorf("op %d: f %q: want read, write or cas; or delete, which writes null", index, f)
 }
 
 // siblings returns the value of a read that returned a JSON array of concurrent values. It is null
@@ -266,37 +228,10 @@ func (c RegisterCall) String() string {
 	return "write " + c.val
 }
 
-// unobservedUpdates reports for each call whether it is an update of unknown outcome that
-// the search can leave out. That is so if no call reads or expects its value: if the
-// calls have a legal order, it stays legal without the update.
-//
-// If a cas failed because it found another value than expected, the result is nil: an
-// update that no call observed may have written that value.
-func unobservedUpdates(part []span[RegisterCall]) []bool {
-	observers := map[string]int{}
-	watch := func(c RegisterCall, by int) {
-		switch c.kind {
-		case registerRead:
-			observers[c.val] += by
-		case registerCAS:
-			observers[c.old] += by
-		}
+// finds returns the value that the register had before the call, if the call shows it.
+func (c RegisterCall) finds() (value string, ok bool) {
+	if c.kind == registerCAS {
+		return c.old, true
 	}
-	for _, s := range part {
-		if s.call.kind == registerMismatch {
-			return nil
-		}
-		watch(s.call, 1)
-	}
-	drop := make([]bool, len(part))
-	for again := true; again; {
-		again = false
-		for i, s := range part {
-			if !drop[i] && s.open() && observers[s.call.val] == 0 {
-				drop[i], again = true, true
-				watch(s.call, -1)
-			}
-		}
-	}
-	return drop
+	return c.val, c.kind == registerRead
 }

@@ -1,16 +1,12 @@
 package linear
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"slices"
 )
 
-const (
-	twiceBudget = 1 << 16 // configurations that a search for a write applied twice may visit
-	twiceMost   = 8       // maximum number of writes for which such a search is made
-)
+// twiceMost is the maximum number of writes for which a search asks whether they were applied twice.
+const twiceMost = 8
 
 // repeat is a write that may have taken effect twice: its value was read, then another
 // one, and then its value again. The numbers are indices of calls.
@@ -19,18 +15,16 @@ type repeat struct{ write, first, other, again int }
 // appliedTwice returns the proof that an update took effect twice, for calls that are not
 // linearizable. They must be linearizable once that update may take effect a second time.
 // The result is nil if there is no such update.
-func appliedTwice[S comparable, C any](ctx context.Context, m Model[S, C], part []span[C]) *witness {
+func (m Model[S, C]) appliedTwice(part []span[C], t *meter) *witness {
 	if m.repeats == nil {
 		return nil
 	}
-	for n, r := range m.repeats(part) {
-		if n == twiceMost {
-			break
-		}
+	for _, r := range m.repeats(part) {
 		copied := part[r.write]
 		copied.end = never
-		out := newSearch(m, m.useful(append(slices.Clip(part), copied)), twiceBudget).run(ctx)
-		if !out.decided || out.stuck >= 0 {
+		var v verdict[S]
+		t.within(t.left()/2, func() { v = m.decide(slices.Concat(part[:r.write+1], []span[C]{copied}, part[r.write+1:]), t) })
+		if !v.valid() {
 			continue
 		}
 		name := func(i int) string { return fmt.Sprintf("op %d (process %s)", part[i].op(), part[i].process) }
@@ -43,83 +37,53 @@ func appliedTwice[S comparable, C any](ctx context.Context, m Model[S, C], part 
 	return nil
 }
 
-// finding is a value that a node returned.
-type finding struct {
-	value string
-	node  any
-}
-
 // repeatedWrites returns the updates of a register that may have taken effect twice, in
-// the order of their invocations. The value of such an update was written once. It was
+// the order of their invocations, at most twiceMost. The value of such an update was written once. It was
 // found before and after another value.
 //
 // The update must still have been open when that other value was found. Otherwise, a lost
 // write explains the same results. The node that returned the other value must itself
 // return the first one again. Otherwise, it can be a stale read at another node.
 func repeatedWrites(part []span[RegisterCall], initial string) (all []repeat) {
-	type value struct {
-		writes, write int
-		first, last   int // the call that ended first and the one that began last, among those that found the value
-	}
-	values := map[string]*value{initial: {writes: 1, write: -1, first: -1, last: -1}}
-	of := func(text string) *value {
-		if values[text] == nil {
-			values[text] = &value{write: -1, first: -1, last: -1}
+	x := indexRegister(part, initial)
+	finds := func(i int) bool { _, ok := part[i].call.finds(); return ok && !part[i].open() }
+	// For each value: 1 + the call that ended first and the one that began last, among those that
+	// found it. For each such call: 1 + the previous one.
+	first, last, previous := make([]int32, len(x.writers)), make([]int32, len(x.writers)), make([]int32, len(part))
+	for i := range part {
+		if v := x.found[i]; finds(i) {
+			if first[v] == 0 || part[i].end < part[first[v]-1].end {
+				first[v] = int32(i + 1)
+			}
+			previous[i], last[v] = last[v], int32(i+1)
 		}
-		return values[text]
 	}
-	var found []int // calls that found a value
-	for i, s := range part {
-		if s.call.kind != registerRead {
-			v := of(s.call.val)
-			v.write = i
-			v.writes++
-		}
-		text, ok := s.call.finds()
-		if !ok || s.open() {
+	// Many writes that stay open while their values are read for long would take quadratic time.
+	steps := 1<<16 + 32*len(part)
+	for i := range part {
+		v := x.wrote[i]
+		if part[i].call.reads() || x.writers[v] > 1 || first[v] == 0 {
 			continue
 		}
-		found = append(found, i)
-		v := of(text)
-		if v.first < 0 || s.end < part[v.first].end {
-			v.first = i
-		}
-		if v.last < 0 || s.begin > part[v.last].begin {
-			v.last = i
-		}
-	}
-	slices.SortFunc(found, func(a, b int) int { return cmp.Compare(part[a].begin, part[b].begin) })
-	latest := map[finding]int{} // the call that began last
-	for _, i := range found {
-		text, _ := part[i].call.finds()
-		latest[finding{text, part[i].asked()}] = i
-	}
-	for i, s := range part {
-		v := values[s.call.val]
-		if s.call.reads() || v.write != i || v.writes > 1 || v.first < 0 {
-			continue
-		}
-		from, until := part[v.first].end, min(s.end, part[v.last].begin)
-		k, _ := slices.BinarySearchFunc(found, from, func(f, from int) int { return cmp.Compare(part[f].begin, from) })
-		for ; k < len(found) && part[found[k]].begin < until; k++ {
-			text, _ := part[found[k]].call.finds()
-			if part[found[k]].end >= until || text == s.call.val {
+		from, until := part[first[v]-1].end, min(part[i].end, part[last[v]-1].begin)
+	others:
+		for k := int(first[v]); from < until && k < len(part) && part[k].begin < until; k++ {
+			if steps--; steps < 0 {
+				return all
+			}
+			if !finds(k) || part[k].begin <= from || part[k].end >= until || x.found[k] == v {
 				continue
 			}
-			x := part[found[k]]
-			if last, again := latest[finding{s.call.val, x.asked()}]; again && part[last].begin > x.end {
-				all = append(all, repeat{i, v.first, found[k], last})
-				break
+			for again := last[v] - 1; again >= 0 && part[again].begin > part[k].end; again = previous[again] - 1 {
+				if steps--; part[again].asked() == part[k].asked() {
+					all = append(all, repeat{i, int(first[v] - 1), k, int(again)})
+					break others
+				}
 			}
+		}
+		if len(all) == twiceMost {
+			break
 		}
 	}
 	return all
-}
-
-// finds returns the value that the register had before the call, if the call shows it.
-func (c RegisterCall) finds() (value string, ok bool) {
-	if c.kind == registerCAS {
-		return c.old, true
-	}
-	return c.val, c.kind == registerRead
 }

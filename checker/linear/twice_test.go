@@ -102,7 +102,7 @@ func twiceByDefinition(m Model[string, RegisterCall], part []span[RegisterCall])
 
 func TestAppliedTwiceAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
-	checkertest.Random(t, 6000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 6000, func(t *testing.T, r *rand.Rand) {
 		h := checkertest.History(t, repeating(r))
 		m := Register(RegisterOptions{Mismatch: []Mismatch{"", "mismatch"}[r.IntN(2)]})
 		_, parts, err := m.split(h)
@@ -113,17 +113,14 @@ func TestAppliedTwiceAgreesWithDefinition(t *testing.T) {
 		for _, part := range parts {
 			want = want || !byDefinition(m, part) && twiceByDefinition(m, part)
 		}
-		res := Linearizable(m, Options{}).Check(t.Context(), h)
+		res := standAlone(t, Linearizable(m, Options{}), h)
 		if got := slices.Contains(checkertest.Kinds(res), "applied-twice"); got != want {
 			t.Errorf("applied-twice: %v, by definition %v: %+v%s", got, want, res.Anomalies, checkertest.Show(h))
-		}
-		for _, a := range res.Anomalies {
-			checkertest.CheckAnomaly(t, res, a, h)
 		}
 		seen[fmt.Sprint(res.Verdict == checker.Valid, want)]++
 	})
 	t.Log(seen)
-	if checkertest.Many() && (seen["false true"] < 100 || seen["false false"] < 100 || seen["true false"] < 100) {
+	if min(seen["false true"], seen["false false"], seen["true false"]) < checkertest.Due(100) {
 		t.Errorf("%v: too few to mean anything", seen)
 	}
 }

@@ -31,3 +31,11 @@ func (m Model[S, C]) verify(part []span[C], order []int32) error {
 	}
 	return nil
 }
+
+// mustVerify panics if order is not a linearization of part, so that a mistake of an algorithm
+// never passes a history. After the context of t has ended, a model may refuse any step.
+func (m Model[S, C]) mustVerify(part []span[C], order []int32, t *meter) {
+	if err := m.verify(part, order); err != nil && t.ctx.Err() == nil {
+		panic(fmt.Sprintf("the order that was found for the model %s is wrong: %v; does its Step change the state that it is given?", m.Name, err))
+	}
+}
