@@ -191,7 +191,7 @@ func (c *chainer) describe(i int32) string {
 		verb = "replaced " + s.call.old + " with " + s.call.val
 	}
 	if s.open() {
-		verb += fmt.Sprintf(", as op %d shows,", c.part[c.proof[i]-1].op())
+		verb += fmt.Sprintf(" (as op %d shows)", c.part[c.proof[i]-1].op())
 	}
 	return fmt.Sprintf("op %d (process %s) %s", s.op(), s.process, verb)
 }

@@ -71,7 +71,7 @@ func (p *plan[S, C]) sweep(t *meter, width int) outcome[S] {
 		case e.begin:
 			s.begin(e.call)
 			continue
-		case c.optional:
+		case c.optional && !c.relaxed:
 			s.lapse(c)
 		case !s.end(e.call):
 			return outcome[S]{}
@@ -93,7 +93,10 @@ func (s *breadthFirst[S, C]) allowed() bool {
 // bit returns the bit of a config that says whether a call has taken effect.
 func (s *breadthFirst[S, C]) bit(call int32) int32 {
 	c := &s.calls[call]
-	if c.reads {
+	switch {
+	case c.optional: // it is alone in its slot, so the count is 0 or 1
+		return 32 * (int32(s.counts) + c.slot)
+	case c.reads:
 		return int32(32*s.layout.reads) + c.slot
 	}
 	return 32 + c.slot
@@ -151,6 +154,9 @@ func (s *breadthFirst[S, C]) end(call int32) bool {
 	ending := s.bit(call)
 	for i := range s.now.len() {
 		if c := s.now.at(i); c != nil {
+			if s.calls[call].relaxed && !c.has(ending) {
+				s.next.add(c)
+			}
 			copy(s.to, c)
 			s.keep(ending)
 		}
@@ -168,6 +174,10 @@ func (s *breadthFirst[S, C]) end(call int32) bool {
 				return false
 			}
 		}
+	}
+	if c := &s.calls[call]; c.relaxed {
+		s.begun[c.slot] = 0
+		return true
 	}
 	open := &s.openUpdates
 	if s.calls[call].reads {
@@ -257,7 +267,9 @@ func (s *breadthFirst[S, C]) keep(ending int32) {
 		s.waiting.add(s.to)
 		return
 	}
-	s.to.unset(ending)
+	if s.to.unset(ending); int(ending/32) >= s.counts {
+		s.to[s.sum]--
+	}
 	s.next.add(s.to)
 }
 

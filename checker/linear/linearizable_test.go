@@ -95,6 +95,11 @@ func TestLinearizableAgreesWithDefinition(t *testing.T) {
 				ops[i].Type, ops[i].Error = histories.Fail, "mismatch"
 			}
 		}
+		for i, op := range ops { // an old value
+			if op.Type == histories.OK && op.F == "read" && r.IntN(4) == 0 {
+				ops[i].Value = json.RawMessage([]string{init, "1", "2"}[r.IntN(3)])
+			}
+		}
 		checkertest.Finish(ops, r.IntN(2*len(ops)))
 		m := Register(RegisterOptions{Init: checkertest.Raw("%s", init), Mismatch: []Mismatch{"", "mismatch", "mismatch"}[r.IntN(3)]})
 		seen[enginesAgree(t, m, checkertest.History(t, ops))]++

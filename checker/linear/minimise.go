@@ -141,7 +141,7 @@ func (e *explainer[S, C]) explainSearch() {
 	e.meter.within(e.meter.left()/4, func() { wasPossible = earlier(e.part[:n]) })
 	e.complete(w, func(sub []span[C]) bool {
 		_, same := run(sub, true)
-		return same && e.staysStale(sub) && (!wasPossible || earlier(sub))
+		return same && e.sameKind(sub) && (!wasPossible || earlier(sub))
 	})
 
 	e.meter = sideMeter(e.meter.ctx, 0, 0)
@@ -178,7 +178,7 @@ func (e *explainer[S, C]) minimise(part []span[C], stuck int) []int {
 			if len(keep) > 0 && keep[0] == i {
 				keep = keep[1:]
 			} else if i != stuck {
-				if c.optional = true; e.m.Reads != nil && e.m.Reads(c.call) {
+				if c.optional, c.relaxed = true, !c.optional; e.m.Reads != nil && e.m.Reads(c.call) {
 					continue
 				}
 			}
@@ -219,6 +219,9 @@ func (m Model[S, C]) sentence(part []span[C], stuck int, named []int, n int, sta
 	for _, s := range states {
 		held = append(held, m.describeState(s))
 	}
+	if n == 0 {
+		return why + ", nor the initial state " + m.describeState(m.Init)
+	}
 	if slices.Sort(held); len(held) > 0 {
 		why += ": before it ended, the state could be " + strings.Join(held, " or ")
 	}
@@ -228,10 +231,7 @@ func (m Model[S, C]) sentence(part []span[C], stuck int, named []int, n int, sta
 	for _, i := range named {
 		given = append(given, m.describeSpan(part[i]))
 	}
-	if len(given) > 0 {
-		why += ", given " + strings.Join(given, ", ")
-	}
-	return why
+	return why + ", given " + strings.Join(given, ", ")
 }
 
 // describeSpan returns a text for a call: "op 7 (process 3) read → 5".

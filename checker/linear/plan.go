@@ -15,6 +15,10 @@ type entry[C any] struct {
 	// An optional call need not take effect, and cannot after its end. If it fades, it can still
 	// take effect then, but does the same as the plan's blank call.
 	optional, fades bool
+	// An optional call is tried only when another call ends, so its end must be that of the last
+	// call that it can serve. That does not hold if it is relaxed: it was not optional before.
+	// Only the breadth-first search knows such calls.
+	relaxed bool
 
 	reads bool  // it never changes the state
 	class int32 // the same for equal calls
