@@ -52,7 +52,7 @@ func (g *g2) judge(calls []histories.Span) error {
 		g.contest(calls)
 		return nil
 	}
-	var keys number.Dictionary
+	var keys number.Values
 	var byKey [][]histories.Span
 	for _, s := range calls {
 		if err := g.interrupted(); err != nil {
@@ -69,7 +69,7 @@ func (g *g2) judge(calls []histories.Span) error {
 		byKey[id] = append(byKey[id], s)
 	}
 	for id, calls := range byKey {
-		g.Key = keys.Name(int32(id))
+		g.Key = scan.Name(keys.Texts[id])
 		g.contest(calls)
 	}
 	return nil

@@ -78,10 +78,16 @@ type monotonic struct {
 
 // adds has the adds of one object.
 type adds struct {
-	acked    []row          // by value, then by completion
+	acked    []ack          // by value, then by completion
 	failed   map[rowID]int  // completions of the adds that failed
 	possible map[int64]bool // values of the adds of unknown outcome
 	unnamed  bool           // an add of unknown outcome does not say its row
+}
+
+// ack is the completion of a successful add.
+type ack struct {
+	value int64
+	at    int
 }
 
 // rowID stands for the rows with a value and a timestamp, or with any if time is empty.
@@ -105,15 +111,15 @@ func (m *monotonic) judge(calls []histories.Span) error {
 			continue
 		}
 		op := witness.Op(s)
-		r, named := parseRow(m.h.Value(op), op)
+		r, named := parseRow(m.h.Value(op), 0)
 		if !named {
-			r, named = parseRow(m.h.Value(s.Begin), op)
+			r, named = parseRow(m.h.Value(s.Begin), 0)
 		}
 		switch {
 		case s.Outcome == histories.OK && !named:
 			return m.malformed(op, rowForm)
 		case s.Outcome == histories.OK:
-			a.acked = append(a.acked, r)
+			a.acked = append(a.acked, ack{r.value, op})
 		case s.Outcome == histories.Info && named:
 			a.possible[r.value] = true
 		case s.Outcome == histories.Info:
@@ -126,7 +132,7 @@ func (m *monotonic) judge(calls []histories.Span) error {
 	if last == none && len(a.acked) > 0 {
 		m.neverRead = cmp.Or(m.neverRead, scan.Object(m.Key)+"no read succeeded")
 	}
-	slices.SortFunc(a.acked, byValue)
+	slices.SortFunc(a.acked, func(a, b ack) int { return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.at, b.at)) })
 	for _, s := range reads {
 		if s.End == last || m.h.Final(s.End) {
 			if err := cmp.Or(m.ctx.Err(), m.read(s, a)); err != nil {
@@ -138,7 +144,7 @@ func (m *monotonic) judge(calls []histories.Span) error {
 }
 
 func (m *monotonic) read(s histories.Span, a adds) error {
-	var rows []row
+	rows := make([]row, 0, min(len(a.acked), len(m.h.Value(s.End))/len("[1,1],")))
 	wellFormed := true
 	err := m.elements(s.End, func(text []byte) {
 		r, ok := parseRow(text, len(rows))
@@ -208,7 +214,7 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 		} else {
 			value = acked[0].value
 		}
-		there, added := take(&rows, value), take(&acked, value)
+		there, added := take(&rows, func(r row) bool { return r.value == value }), take(&acked, func(a ack) bool { return a.value == value })
 		if len(there) > 1 {
 			m.Reportf("duplicate", []int{op}, m.only(there[:2]...), "op %d read two rows with the value %d", op, value)
 		}

@@ -22,7 +22,7 @@ type row struct {
 	value int64
 	time  []byte              // a number
 	in    [len(scopes)][]byte // names the row's scopes; nil for global, and where the row does not say
-	at    int                 // position in a read, or the completion of an add
+	at    int                 // position in a read
 }
 
 const rowForm = `[value, timestamp, node, process] or {"val", "sts", "node", "process", "tb"}, with a whole number as value and a number as timestamp`
@@ -64,12 +64,12 @@ func parseRow(text []byte, at int) (r row, ok bool) {
 
 func byValue(a, b row) int { return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.at, b.at)) }
 
-// take removes the first rows as far as they have the value, and returns them.
-func take(rows *[]row, value int64) (taken []row) {
+// take removes the first elements of a list as far as they fit, and returns them.
+func take[T any](list *[]T, fits func(T) bool) (taken []T) {
 	n := 0
-	for n < len(*rows) && (*rows)[n].value == value {
+	for n < len(*list) && fits((*list)[n]) {
 		n++
 	}
-	taken, *rows = (*rows)[:n], (*rows)[n:]
+	taken, *list = (*list)[:n], (*list)[n:]
 	return taken
 }

@@ -78,7 +78,7 @@ var queueOperations = []string{"enqueue", "dequeue", "drain"}
 
 // queue has the operations on one queue.
 type queue struct {
-	number.Dictionary
+	number.Values
 	elements []element // by their numbers
 
 	drains       int            // number of drains, whatever their outcome

@@ -68,7 +68,7 @@ type uniqueIDs struct {
 
 func (u *uniqueIDs) judge(calls []histories.Span) error {
 	type issue struct{ count, first, second int }
-	var ids number.Dictionary
+	var ids number.Values
 	var issues []issue // by the number of the id
 	u.attempts += len(calls)
 	for _, s := range calls {

@@ -8,7 +8,7 @@ import (
 
 // writes has the values of one object, and what is known about the writes of each.
 type writes struct {
-	number.Dictionary
+	number.Values
 	of []written // by the number of the value
 }
 

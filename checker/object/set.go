@@ -43,9 +43,9 @@ func Set() checker.Checker {
 		attempts, acknowledged, recovered, read := 0, 0, 0, 0
 		for _, s := range sets {
 			f.Key = s.key
-			attempts += len(s.adds)
+			attempts += len(s.order)
 			for id := range s.failed {
-				if _, perhaps := s.adds[id]; !perhaps {
+				if s.adds[id].outcome == 0 {
 					attempts++
 				}
 			}
@@ -97,9 +97,9 @@ func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, 
 	for i, r := range reads {
 		seen.Empty(len(s.ids.Texts))
 		for _, id := range r.ids {
-			a, known := s.adds[id]
+			a := s.adds[id]
 			switch {
-			case !known || a.begin > r.end:
+			case a.outcome == 0 || a.begin > r.end:
 				s.notAdded(f, id, r)
 			case i == 0 && a.outcome == histories.Info && !seen.Has(id):
 				recovered++
@@ -133,7 +133,8 @@ func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, 
 // "". That is no anomaly before the final phase, because replicas may need time.
 func (s *setHistory) incompleteRead() string {
 	added := -1
-	for _, a := range s.adds {
+	for _, id := range s.order {
+		a := s.adds[id]
 		added = max(added, a.begin)
 		if a.outcome == histories.OK {
 			added = max(added, a.end)
@@ -170,13 +171,13 @@ func declareSet() checker.Declaration {
 
 // setHistory has the operations on one set.
 type setHistory struct {
-	key    string            // key of the set, without quotes
-	ids    number.Dictionary // gives each element a number, its id
-	order  []int32           // ids of the elements with an add that did not fail, sorted by its begin
-	adds   map[int32]setAdd  // adds that did not fail, by element
-	failed map[int32]setAdd  // for each element, its first add that failed
-	reads  []setRead         // successful reads, sorted by their ends
-	calls  []addCall         // all adds
+	key    string           // key of the set, without quotes
+	ids    number.Values    // gives each element a number, its id
+	order  []int32          // ids of the elements with an add that did not fail, sorted by its begin
+	adds   []setAdd         // adds that did not fail, by element; the outcome is 0 if there is none
+	failed map[int32]setAdd // for each element, its first add that failed
+	reads  []setRead        // successful reads, sorted by their ends
+	calls  []addCall        // all adds
 }
 
 // addCall is one call of add: its element, and the op that names it.
@@ -215,6 +216,15 @@ func (s *setHistory) notAdded(f *witness.Findings, id int32, r setRead) {
 	f.Reportf("unexpected", []int{r.end}, f.Only(s.ids.Texts[id]), "op %d read %s, which nobody had added", r.end, s.ids.Texts[id])
 }
 
+// id returns the number of an element.
+func (s *setHistory) id(element []byte) int32 {
+	id := s.ids.Of(element)
+	if int(id) == len(s.adds) {
+		s.adds = append(s.adds, setAdd{})
+	}
+	return id
+}
+
 // add records one call of add for an element.
 func (s *setHistory) add(id int32, a setAdd) {
 	if a.outcome == histories.Fail {
@@ -223,9 +233,9 @@ func (s *setHistory) add(id int32, a setAdd) {
 		}
 		return
 	}
-	before, again := s.adds[id]
+	before := s.adds[id]
 	switch {
-	case !again:
+	case before.outcome == 0:
 		s.order = append(s.order, id)
 	case before.outcome != histories.OK:
 		a.begin = before.begin
@@ -259,7 +269,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]
 		}
 		s := byKey[h.KeyID(begin)]
 		if s == nil {
-			s = &setHistory{key: scan.Name(string(h.Key(begin))), adds: map[int32]setAdd{}, failed: map[int32]setAdd{}}
+			s = &setHistory{key: scan.Name(string(h.Key(begin))), failed: map[int32]setAdd{}}
 			byKey[h.KeyID(begin)] = s
 			sets = append(sets, s)
 		}
@@ -269,12 +279,12 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]
 			if value == nil {
 				value = []byte("null")
 			}
-			id := s.ids.Of(value)
+			id := s.id(value)
 			s.add(id, setAdd{begin, end, c.Outcome})
 			s.calls = append(s.calls, addCall{id, witness.Op(c)})
 		case c.Outcome == histories.OK:
 			r := setRead{begin: begin, end: end, final: h.Final(begin)}
-			if raw := h.Value(end); !scan.Null(raw) && !scan.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.ids.Of(e)) }) {
+			if raw := h.Value(end); !scan.Null(raw) && !scan.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.id(e)) }) {
 				err = fmt.Errorf("op %d (read): value %.80s: want a list of elements", end, raw)
 			}
 			s.reads = append(s.reads, r)

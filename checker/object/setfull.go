@@ -173,7 +173,7 @@ func (t *timelines) content() {
 
 // addOf returns the first add of an element that did not fail, if there is one.
 func (t *timelines) addOf(id int32) []int {
-	if a, added := t.adds[id]; added {
+	if a := t.adds[id]; a.outcome != 0 {
 		return []int{a.begin}
 	}
 	return nil
