@@ -113,7 +113,7 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 	}
 	r.Unchecked = slices.Concat(r.Unchecked, j.skipped)
 	in := report.Input{History: j.history, Result: r, Dir: f.reportDir}
-	if r.Verdict == checker.Invalid {
+	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
 		in.Minimal = a.saveMinimal(ctx, j, r, cmp.Or(f.reportDir, a.store))
 	}
 	return a.printResult(in, j.guess)
@@ -124,7 +124,7 @@ type fileJob struct {
 	history histories.History
 	info    store.ReadInfo
 	checker checker.Checker
-	choice  all.Choice // name and options of the checker
+	choice  all.Choice // name and options of the checker; empty for the checkers of a run
 	guess   *guess     // nil if the user chose the checker
 	skipped []string   // parts of the file that the checker does not see
 }

@@ -22,7 +22,7 @@ func TestCheckEncodings(t *testing.T) {
 `, "INVALID"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			do(t, "check", write(t, test.file, test.content), "--checker", "linearizable").want(t, exitInvalid, test.want)
+			do(t, "check", write(t, test.file, test.content), "--checker", "linearizable", "--store", t.TempDir()).want(t, exitInvalid, test.want)
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -25,60 +26,79 @@ type guess struct {
 const headBytes = 256 << 10
 
 // readAndGuess reads a file, and chooses the checker by its operations.
-func (a *app) readAndGuess(path string, stdin io.Reader, f fileCheck) (j fileJob, err error) {
-	o := f.read
-	if f.reportDir == "" {
-		o.Fields = a.catalogue().Checkers().Fields()
-	}
-	beginsWithTuples := !f.independentSet && a.beginsWithTuples(path, o)
-	o.Independent = o.Independent || beginsWithTuples
-	j.history, j.info, err = a.readFile(path, stdin, o)
-	switch {
-	case uninvoked(err):
-		return j, fmt.Errorf("%w. The workload is then guessed, unless --checker names it", err)
-	case err != nil && beginsWithTuples:
-		return j, fmt.Errorf("%w. The file was read with --independent, since it begins with [key value] pairs; --independent=false turns that off", err)
-	case err != nil:
+func (a *app) readAndGuess(path string, stdin io.Reader, f fileCheck) (fileJob, error) {
+	j, independent, err := a.readTuples(path, stdin, f)
+	if err != nil {
 		return j, err
-	case j.info.Tuples && !f.independentSet:
-		if j.history, err = splitTuples(j.history); err != nil {
-			return j, fmt.Errorf("%s: %w", path, err)
-		}
-		o.Independent = true
 	}
-
-	name, ofRun := path, ""
+	name, runDir, ofRun := path, "", ""
 	if path == "-" {
 		name = "standard input"
-	} else if dir := filepath.Dir(path); isRun(dir) && strings.HasPrefix(filepath.Base(path), "history.jsonl") {
-		ofRun = fmt.Sprintf("%s check %s, for the guarantees of the run's own target", a.torture(), conduct.Quoted(dir))
+	} else if dir := filepath.Dir(path); isRun(dir) && strings.TrimSuffix(filepath.Base(path), ".zst") == store.HistoryName {
+		runDir, ofRun = dir, a.torture()+" check "+conduct.Quoted(dir)
 	}
 	w, err := a.choose(j.history, f.options)
 	if err != nil {
-		if ofRun != "" {
-			ofRun = " Or use " + ofRun + "."
+		if runDir != "" && len(f.options) == 0 && a.takeRunCheckers(&j, runDir) {
+			j.guess = &guess{Workload: "the workload that run.json names", Flags: ofRun}
+			return j, nil
 		}
-		return j, fmt.Errorf("%s: %w. Pass --checker, for example: %s check %s --checker linearizable.%s Checkers: %s",
-			name, err, a.torture(), conduct.Quoted(path), ofRun, join(a.catalogue().Checkers().Names()))
+		return j, fmt.Errorf("%s: %w. Pass --checker, for example: %s check %s --checker linearizable. Checkers: %s",
+			name, err, a.torture(), conduct.Quoted(path), join(a.catalogue().Checkers().Names()))
 	}
 	j.choice = w.Fits[0]
 	j.guess = &guess{Workload: w.Name, Flags: flagsOf(j.choice)}
-	if o.Independent {
+	if independent {
 		j.guess.Flags += " --independent"
 	}
 	for _, c := range w.Fits[1:] {
 		j.guess.Others = append(j.guess.Others, flagsOf(c))
 	}
+	if runDir != "" {
+		j.guess.Others = append(j.guess.Others, ofRun+", for the guarantees of the run's own target")
+	}
 	if w.Records && !a.catalogue().Checkers().LooksAtRecords(j.choice.Checker) {
 		j.skipped = append(j.skipped, "the records of nodes, which checkers such as raft judge")
-	}
-	if ofRun != "" {
-		j.guess.Others = append(j.guess.Others, ofRun)
 	}
 	if j.checker, err = a.makeChecker(j.choice); err != nil {
 		return j, fmt.Errorf("%s: guessed %s: %w. To choose another checker, pass --checker", name, w.Name, err)
 	}
 	return j, nil
+}
+
+// readTuples reads a file for any checker. Unless the user gave --independent, it recognises
+// Jepsen's [key value] tuples. independent reports whether the values were split.
+func (a *app) readTuples(path string, stdin io.Reader, f fileCheck) (j fileJob, independent bool, err error) {
+	o := f.read
+	if f.reportDir == "" {
+		o.Fields = a.catalogue().Checkers().Fields()
+	}
+	early := !f.independentSet && a.beginsWithTuples(path, o)
+	o.Independent = o.Independent || early
+	j.history, j.info, err = a.readFile(path, stdin, o)
+	switch {
+	case uninvoked(err):
+		err = fmt.Errorf("%w. The workload is then guessed, unless --checker names it", err)
+	case err != nil && early:
+		err = fmt.Errorf("%w. The file was read with --independent, since it begins with [key value] pairs; --independent=false turns that off", err)
+	case err == nil && j.info.Tuples && !f.independentSet:
+		j.history, err = splitTuples(j.history)
+		o.Independent = true
+	}
+	return j, o.Independent, err
+}
+
+// takeRunCheckers gives j the history and the checkers of the run in dir, and reports whether
+// that is possible. It is not for a run that was cut short, whose history is never valid.
+func (a *app) takeRunCheckers(j *fileJob, dir string) bool {
+	c := a.conductor()
+	tr, opened, err := c.Open(dir)
+	if err != nil || c.CutShort(dir, opened.History.Len()) != nil {
+		return false
+	}
+	j.history, j.info, j.checker = opened.History, store.ReadInfo{}, tr.Checker()
+	j.skipped = append(j.skipped, "the logs of nodes")
+	return true
 }
 
 // choose returns the workload of h, with the checkers that this program has. The first of

@@ -151,7 +151,7 @@ func TestExampleChecker(t *testing.T) {
 {"process":0,"type":"ok","f":"read","value":7}
 `)
 	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=7").want(t, exitValid, "the numbers that were read")
-	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=6").want(t, exitInvalid, "above-limit", "op 1 read 7, which is more than 6")
+	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=6", "--store", t.TempDir()).want(t, exitInvalid, "above-limit", "op 1 read 7, which is more than 6")
 }
 
 // gossip is what mirror is known for.

@@ -52,7 +52,7 @@ func TestNumbersOutOfBounds(t *testing.T) {
 // Flags can raise the limits on input files.
 func TestLimitFlags(t *testing.T) {
 	file := write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"read"`+strings.Repeat(" ", 2000)+"}\n"+`{"process":0,"type":"ok","f":"read"}`+"\n")
-	check := []string{"check", file, "--checker", "linearizable"}
+	check := []string{"check", file, "--checker", "linearizable", "--store", t.TempDir()}
 	do(t, append(check, "--max-record", "1kB")...).want(t, exitUsage, file+":1: the line is longer than 1024 bytes: raise the limit with --max-record")
 	do(t, append(check, "--max-record", "1MB")...).want(t, exitValid)
 	do(t, append(check, "--max-record", "2GB")...).want(t, exitUsage, "want a size from 1 to 1GB, such as 64MB")

@@ -206,6 +206,7 @@ func TestJobFilesOfCheck(t *testing.T) {
 	dir := t.TempDir()
 	file, summary := filepath.Join(dir, "junit.xml"), filepath.Join(dir, "summary.md")
 	history := write(t, "h.jsonl", twoReads)
+	t.Chdir(dir) // the store is there
 	do(t, "check", history, "--checker", "linearizable", "--junit", file, "--summary", summary).want(t, exitInvalid)
 	f, got := junit(t, file)
 	if want := []string{"check/linearizable failure nonlinearizable", "check/verdict"}; !slices.Equal(got, want) {
@@ -295,7 +296,7 @@ func TestSummaryFiles(t *testing.T) {
 	history := write(t, "h.jsonl", twoReads)
 	check := func(summary string) {
 		t.Helper()
-		do(t, "check", history, "--checker", "linearizable", "--summary", summary).want(t, exitInvalid)
+		do(t, "check", history, "--checker", "linearizable", "--store", t.TempDir(), "--summary", summary).want(t, exitInvalid)
 	}
 	collected := write(t, "collected.md", "| of another |\n")
 	t.Setenv(envSummary, collected)

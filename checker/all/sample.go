@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 )
@@ -79,10 +80,6 @@ type sample struct {
 	ops map[string]*operation
 }
 
-// probes are the operations by which torture asks nodes about their state. They belong to no
-// workload.
-var probes = []string{"final", "primary"}
-
 func sampleOf(h histories.History) sample {
 	s := sample{h, map[string]*operation{}}
 	for c := range h.Spans() {
@@ -103,7 +100,7 @@ func sampleOf(h histories.History) sample {
 		o.sampled, o.bytes = append(o.sampled, call), o.bytes+len(call.argument)+len(call.answer)
 		o.asked, o.answered = o.asked|shapeOf(call.argument), o.answered|shapeOf(call.answer)
 	}
-	for _, f := range probes {
+	for _, f := range checker.OwnOperations {
 		delete(s.ops, f)
 	}
 	return s
