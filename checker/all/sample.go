@@ -58,6 +58,7 @@ func (s shape) is(allowed shape) bool { return s != 0 && s.only(allowed) }
 
 // operation is what a history shows of the calls with one f.
 type operation struct {
+	f           string
 	calls       int // in the whole history
 	first, last int // the first and the last of their invocations
 
@@ -82,11 +83,17 @@ type sample struct {
 
 func sampleOf(h histories.History) sample {
 	s := sample{h, map[string]*operation{}}
+	var frequent []*operation // the first few, which are found faster than in the map
 	for c := range h.Spans() {
-		o := s.ops[h.F(c.Begin)]
-		if o == nil {
-			o = &operation{first: c.Begin}
-			s.ops[h.F(c.Begin)] = o
+		f := h.F(c.Begin)
+		var o *operation
+		if i := slices.IndexFunc(frequent, func(o *operation) bool { return o.f == f }); i >= 0 {
+			o = frequent[i]
+		} else if o = s.ops[f]; o == nil {
+			o = &operation{f: f, first: c.Begin}
+			if s.ops[f] = o; len(frequent) < 4 {
+				frequent = append(frequent, o)
+			}
 		}
 		o.calls, o.last = o.calls+1, c.Begin
 		// Many calls may fail before the first answer shows what the operation returns.
