@@ -65,8 +65,8 @@ func FuzzRead(f *testing.F) {
 // small buffers, and that this holds for a low limit, too.
 func inBuffers(t *testing.T, data []byte, name string, o histories.ReadOptions) (histories.History, ReadInfo, error) {
 	t.Helper()
-	sameInParallel(t, data, name, o, Limits{Record: 70}, 3, 40)
-	return sameInParallel(t, data, name, o, Limits{}, 1, 7, 64, 300)
+	sameInParallel(t, data, name, o, Limits{Record: 70}, 1+len(data)%40)
+	return sameInParallel(t, data, name, o, Limits{}, 1+len(data)%16, 64+len(data)%256)
 }
 
 // throughEDN writes h as EDN and reads it again. Only the JSON text of values may change.

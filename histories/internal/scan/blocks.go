@@ -51,6 +51,7 @@ func (b *block) parse() {
 const (
 	threadsMax    = 8 // more threads would wait for the one that reads and commits
 	blocksAThread = 4
+	shortText     = 8 << 10 // size of the first read, so that a short text takes little memory
 )
 
 // blocks reads a text in blocks, and has workers parse the blocks that lie ahead. Only the
@@ -127,16 +128,22 @@ func (s *blocks) stop() {
 func (s *blocks) read(b *block) *block {
 	const longest = 8 // a block grows to this multiple of Buffer to reach the end of a line
 	if b == nil {
-		b = &block{text: make([]byte, 0, Buffer+Buffer/16)}
+		b = new(block)
 	}
 	b.text = append(b.text[:0], s.carry...)
 	end := 0
 	for n := 0; n < longest && end == 0 && b.err == nil; n++ {
 		full := len(b.text) + Buffer
-		b.text = slices.Grow(b.text, Buffer)
 		for len(b.text) < full && b.err == nil {
+			if len(b.text) == cap(b.text) {
+				room := full - len(b.text) + Buffer/16 // the carry varies
+				if s.current == nil && len(b.text) == 0 {
+					room = min(room, shortText)
+				}
+				b.text = slices.Grow(b.text, room)
+			}
 			var got int
-			got, b.err = s.r.Read(b.text[len(b.text):full])
+			got, b.err = s.r.Read(b.text[len(b.text):min(full, cap(b.text))])
 			b.text = b.text[:len(b.text)+got]
 		}
 		end = blockEnd(b.text)
