@@ -11,9 +11,7 @@ type Batch struct {
 
 // NewBatch returns an empty Batch for ops of r's file.
 func (r *Reader) NewBatch() *Batch {
-	b := &Batch{reader: r, o: r.o, p: parser{fields: r.o.Fields, knownNames: true}}
-	b.p.txn.remember()
-	return b
+	return &Batch{reader: r, o: r.o, p: parser{fields: r.o.Fields, knownNames: true, txn: txnParser{lists: r.p.txn.lists}}}
 }
 
 // Reset empties b.

@@ -25,7 +25,7 @@ type Builder struct {
 	open    pending
 	txn     txnParser
 	asked   []Mop  // micro-operations of an invocation
-	txnText []byte // value of the transaction that is being added
+	stored  []byte // value of the transaction that is being added
 	scratch []byte
 }
 
@@ -76,25 +76,6 @@ func (b *Builder) Add(op Op) error {
 		r.ext = b.scratch
 	}
 	return b.push(&r)
-}
-
-// row is an op that Builder.push adds to the history. The fields f, node and err stand
-// for texts: they are the numbers that Builder.intern gave to them. push copies the bytes
-// of value, key and ext.
-type row struct {
-	time       Time
-	process    Process
-	typ        Type
-	final      bool
-	lamport    uint64
-	f          uint32
-	node, err  uint32
-	keyID      uint32 // number of the key, if it is known from the invocation
-	line       int32  // line in the file, or 0
-	canonical  bool   // key and value are canonical; with mops, the value need not be
-	value, key []byte
-	mops       []Mop  // micro-operations of a client's value, if it is a transaction in the usual form
-	ext        []byte // additional fields: JSON members without braces, sorted by name
 }
 
 func (b *Builder) push(r *row) error {
@@ -182,30 +163,6 @@ func (b *Builder) store(r *row, pair int32) {
 	if r.ext != nil {
 		c.ext.put(at, b.arena.put(c, r.ext))
 	}
-}
-
-// canon converts the value and the key to canonical JSON, so that equal values have equal
-// text. It is not used for records, the events that nodes report. These are never
-// compared as a whole.
-func (r *row) canon() error {
-	value, err := jsontext.Canon(r.value)
-	if err != nil {
-		return fmt.Errorf("value %.80s: %w", r.value, err)
-	}
-	key, err := jsontext.Canon(r.key)
-	if err != nil {
-		return fmt.Errorf("key %.80s: %w", r.key, err)
-	}
-	r.value, r.key = jsontext.NotNull(value), jsontext.NotNull(key)
-	return nil
-}
-
-// text returns the value of r, in canonical form if r.canonical is set.
-func (r *row) text() []byte {
-	if r.mops != nil {
-		return []byte(jsontext.Text(r.value))
-	}
-	return r.value
 }
 
 // inherit copies the key, the node and the field Final of an invocation, op i, to its

@@ -110,8 +110,9 @@ func ByTime(h History) (History, error) {
 	}
 	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(h.Time(i), h.Time(j)) })
 	b := Builder{Compact: true}
+	b.Grow(len(order))
 	for _, i := range order {
-		if err := b.Add(h.At(i)); err != nil {
+		if err := b.addFrom(h, i); err != nil {
 			return History{}, fmt.Errorf("the history is invalid once its ops are sorted by time: %w", err)
 		}
 	}

@@ -85,7 +85,7 @@ func (b *Builder) agrees(s storedList, text []byte) bool {
 // storedTxn returns the value that stands for mops in the history, and its flags for
 // columns.meta. The value is valid until the next call. object is the number of the op's key.
 func (b *Builder) storedTxn(object uint32, mops []Mop) (value []byte, meta uint8) {
-	value, meta = append(b.txnText[:0], '['), metaMops
+	value, meta = append(b.stored[:0], '['), metaMops
 	for i := range mops {
 		m := &mops[i]
 		if value = m.appendHead(value); m.List && len(m.Value) > inlineMax {
@@ -96,22 +96,12 @@ func (b *Builder) storedTxn(object uint32, mops []Mop) (value []byte, meta uint8
 		value = append(value, ']', ',')
 	}
 	value[len(value)-1] = ']'
-	b.txnText = value
+	b.stored = value
 	return value, meta
 }
 
 // fullValue returns the JSON text of the transaction in a row with the flag metaLists.
 func (c *columns) fullValue(row int) []byte {
 	var few [8]Mop
-	mops := c.appendMops(few[:0], row)
-	size := int(c.value[row].len)
-	for _, m := range mops {
-		size += len(m.Value)
-	}
-	value := append(make([]byte, 0, size), '[')
-	for i := range mops {
-		value = append(mops[i].appendValue(mops[i].appendHead(value)), ']', ',')
-	}
-	value[len(value)-1] = ']'
-	return value[:len(value):len(value)]
+	return txnText(c.appendMops(few[:0], row))
 }

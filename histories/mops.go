@@ -99,6 +99,20 @@ func storedEnd(b []byte, i int) int {
 	return end
 }
 
+// txnText returns the canonical JSON of a transaction with at least one micro-operation.
+func txnText(mops []Mop) []byte {
+	size := 1
+	for _, m := range mops {
+		size += len(`["append",,null],`) + len(m.Key) + len(m.Value)
+	}
+	text := append(make([]byte, 0, size), '[')
+	for i := range mops {
+		text = append(mops[i].appendValue(mops[i].appendHead(text)), ']', ',')
+	}
+	text[len(text)-1] = ']'
+	return text[:len(text):len(text)]
+}
+
 // appendHead appends the JSON text of m up to its value.
 func (m *Mop) appendHead(dst []byte) []byte {
 	switch m.Kind {

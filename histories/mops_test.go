@@ -59,6 +59,11 @@ func TestTransactionsKeepTheirValues(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantValues(t, "built", built, ops)
+		sorted, err := histories.ByTime(built)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantValues(t, "by time", sorted, ops)
 		var asEDN strings.Builder
 		if err := edn.Write(&asEDN, built); err != nil {
 			t.Fatal(err)

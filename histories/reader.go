@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math"
 
+	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -84,7 +85,7 @@ type Reader struct {
 // NewReader returns a Reader for a file of size bytes. The size may be 0 if it is unknown.
 func NewReader(o ReadOptions, size int64) *Reader {
 	r := &Reader{b: Builder{Compact: o.Compact}, p: parser{fields: o.Fields}, o: o, size: size}
-	r.p.txn.remember()
+	r.p.txn.lists = new(scan.ListPool)
 	if o.Bare {
 		r.b.c.makeSparse()
 	}

@@ -9,13 +9,10 @@ import (
 // each micro-operation has three parts, and each key, value and element of a list is
 // canonical. White space between them is allowed.
 type txnParser struct {
-	lists *scan.Lists // nil: every list is parsed in full
-	mops  []Mop       // of all transactions since reset
-	buf   []byte      // lists without their white space
+	lists *scan.ListPool // nil: each list is parsed in full, and must have no white space
+	mops  []Mop          // of all transactions since reset
+	buf   []byte         // lists without their white space
 }
-
-// remember makes t recognise the elements that a list repeats from an earlier one.
-func (t *txnParser) remember() { t.lists = new(scan.Lists) }
 
 // reset frees the memory of the results so far for reuse.
 func (t *txnParser) reset() { t.mops, t.buf = t.mops[:0], t.buf[:0] }
@@ -29,10 +26,9 @@ func (t *txnParser) parse(b []byte, i int, canonical bool) (mops []Mop, end int)
 	}
 	for first := len(t.mops); ; {
 		if i = t.mop(b, jsontext.SkipSpace(b, i+1), canonical); i >= 0 {
-			if end := behind(b, i, ']'); end >= 0 {
-				return t.mops[first:len(t.mops):len(t.mops)], jsontext.SkipSpace(b, i) + 1
+			if i = jsontext.SkipSpace(b, i); i < len(b) && b[i] == ']' {
+				return t.mops[first:len(t.mops):len(t.mops)], i + 1
 			}
-			i = jsontext.SkipSpace(b, i)
 		}
 		if i < 0 || i >= len(b) || b[i] != ',' {
 			t.mops = t.mops[:first]
@@ -83,23 +79,21 @@ func (t *txnParser) mop(b []byte, i int, canonical bool) int {
 // list returns the elements of the list whose opening bracket is before b[from], as in
 // Mop.Value. end is the index after the closing bracket, or -1.
 func (t *txnParser) list(key, b []byte, from int, canonical bool) (elements []byte, end int) {
-	if canonical && t.lists == nil {
-		end = skipPart(b, from-1, 2, true)
+	if t.lists == nil {
+		if end = skipPart(b, from-1, 2, canonical); end < 0 {
+			return nil, -1
+		}
 		return b[from : end-1], end
 	}
-	i, start := from, len(t.buf)
-	if t.lists != nil {
-		n, known := t.lists.Begin(key, b[from:])
-		i, t.buf = i+n, append(t.buf, known...)
-	}
-	for {
+	lists := t.lists.Get()
+	defer t.lists.Put(lists)
+	n, known := lists.Begin(key, b[from:])
+	i, start := from+n, len(t.buf)
+	for t.buf = append(t.buf, known...); ; lists.Element(i-from, len(t.buf)-start) {
 		last := i
 		if i = jsontext.SkipSpace(b, i); i < len(b) && b[i] == ']' {
 			elements = t.buf[start:]
-			if t.lists != nil {
-				t.lists.End(b[from:], elements)
-			}
-			if len(elements) == last-from { // there is no white space to drop
+			if lists.End(b[from:], elements); len(elements) == last-from { // there is no white space to drop
 				elements, t.buf = b[from:last], t.buf[:start]
 			}
 			return elements, i + 1
@@ -111,9 +105,6 @@ func (t *txnParser) list(key, b []byte, from int, canonical bool) (elements []by
 			return nil, -1
 		}
 		i, t.buf = end, append(t.buf, b[i:end]...)
-		if t.lists != nil {
-			t.lists.Element(i-from, len(t.buf)-start)
-		}
 	}
 }
 
@@ -131,6 +122,9 @@ func behind(b []byte, i int, c byte) int {
 func skipPart(b []byte, i, depth int, canonical bool) int {
 	if i < 0 {
 		return -1
+	}
+	if end := jsontext.SkipDigits(b, i); end > i && end-i < 20 && end < len(b) && b[i] != '0' && (b[end] == ',' || b[end] == ']') {
+		return end // most parts are natural numbers
 	}
 	if !canonical {
 		return jsontext.SkipCanonical(b, i, depth)

@@ -43,7 +43,9 @@ func (e *text) seq(dst []byte, closing byte, depth int) ([]byte, error) {
 func (e *text) list(dst, key []byte) ([]byte, error) {
 	const depth = microOpDepth + 1
 	from, start := e.i+1, len(dst)+1
-	n, known := e.lists.Begin(key, e.b[from:])
+	lists := e.lists.Get()
+	defer e.lists.Put(lists)
+	n, known := lists.Begin(key, e.b[from:])
 	e.i, dst = from+n, append(append(dst, '['), known...)
 	for {
 		c, err := e.next(depth)
@@ -51,7 +53,7 @@ func (e *text) list(dst, key []byte) ([]byte, error) {
 			return dst, err
 		}
 		if c == ']' {
-			e.lists.End(e.b[from:], dst[start:])
+			lists.End(e.b[from:], dst[start:])
 			e.i++
 			return append(dst, ']'), nil
 		}
@@ -62,7 +64,7 @@ func (e *text) list(dst, key []byte) ([]byte, error) {
 		if dst, err = e.element(dst, c, first, depth); err != nil {
 			return dst, err
 		}
-		e.lists.Element(e.i-from, len(dst)-start)
+		lists.Element(e.i-from, len(dst)-start)
 	}
 }
 

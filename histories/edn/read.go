@@ -30,7 +30,7 @@ func Read(in io.Reader, file string, max int, each func(line int, op []byte) err
 // ReadInto reads ops like Read, and adds them to r. It parses on several processors. The
 // result and the error are those of Read with r.Op.
 func ReadInto(in io.Reader, file string, max int, r *histories.Reader) (torn int, err error) {
-	cut, err := read(in, file, max, r.Op, func() scan.Parser { return &parser{Batch: r.NewBatch(), max: max} })
+	cut, err := read(in, file, max, r.Op, r)
 	return min(cut, 1), err
 }
 
@@ -44,11 +44,15 @@ func ReadWhole(in io.Reader, file string, max int, each func(line int, op []byte
 }
 
 // read reads ops like Read. If the last op is incomplete, cut is the number of its first
-// line, otherwise 0.
-func read(in io.Reader, file string, max int, each func(line int, op []byte) error, newParser func() scan.Parser) (cut int, err error) {
+// line, otherwise 0. If r is not nil, it takes the ops that are parsed ahead.
+func read(in io.Reader, file string, max int, each func(line int, op []byte) error, r *histories.Reader) (cut int, err error) {
+	e := &text{lists: new(scan.ListPool)}
+	var newParser func() scan.Parser
+	if r != nil {
+		newParser = func() scan.Parser { return &parser{Batch: r.NewBatch(), max: max, e: text{lists: e.lists}} }
+	}
 	w := scan.NewWindow(in, max, newParser)
 	defer w.Close()
-	e := &text{}
 	var (
 		buf     []byte
 		closing byte // end of the vector or list that holds the ops, or 0

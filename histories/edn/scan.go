@@ -44,7 +44,7 @@ type text struct {
 	consumed int  // index before which the text is no longer needed; set by next at depth 0
 	nested   int  // number of sets and map keys around b[i] that count towards nestMax
 	skipMax  int  // between ops: maximum length of a comment or a discarded form. Else 0
-	lists    scan.Lists
+	lists    *scan.ListPool
 }
 
 func (e *text) wrong(want string) error { return jsontext.Wrong(e.b, e.i, want) }

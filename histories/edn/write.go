@@ -30,7 +30,9 @@ func Write(w io.Writer, h histories.History) error {
 // appendOp appends op as an EDN map. Strings are written by jsontext.AppendString, since EDN
 // has the same escapes as JSON.
 func appendOp(dst []byte, op histories.Op) []byte {
-	dst = fmt.Appendf(dst, "{:index %d, :time %d, :process ", op.Index, op.Time)
+	dst = strconv.AppendInt(append(dst, "{:index "...), int64(op.Index), 10)
+	dst = strconv.AppendInt(append(dst, ", :time "...), int64(op.Time), 10)
+	dst = append(dst, ", :process "...)
 	if !op.Process.HasName() {
 		dst = strconv.AppendInt(dst, int64(op.Process), 10)
 	} else {
@@ -38,7 +40,7 @@ func appendOp(dst []byte, op histories.Op) []byte {
 	}
 	typ, keyed := op.ForJepsen()
 	keyed = keyed && !readsAsMicroOp(op.Value)
-	if dst = fmt.Appendf(dst, ", :type :%s", typ); typ != op.Type {
+	if dst = append(append(dst, ", :type :"...), typ.String()...); typ != op.Type {
 		dst = fmt.Appendf(dst, ", :%s :%s", histories.TypeMark, op.Type)
 	}
 	if op.F != "" {
@@ -167,6 +169,9 @@ func appendArray(dst, b []byte, i, level int) (_ []byte, after int) {
 	}
 	dst = append(dst, '[')
 	for i = jsontext.SkipSpace(b, i+1); b[i] != ']'; {
+		if level != nameLevel {
+			dst, i = appendNaturals(dst, b, i)
+		}
 		dst, i = appendValue(dst, b, i, level)
 		if level == nameLevel {
 			level = 0 // only the first element is a name
@@ -178,6 +183,24 @@ func appendArray(dst, b []byte, i, level int) (_ []byte, after int) {
 	}
 	return append(dst, ']'), i + 1
 }
+
+// appendNaturals appends the elements of an array from b[i] on, as long as they are natural
+// numbers of 64 bits with a comma behind them. It returns the index of the next element.
+func appendNaturals(dst, b []byte, i int) (_ []byte, next int) {
+	next = i
+	for end := jsontext.SkipDigits(b, i); end > next && end-next < 19 && b[end] == ','; end = jsontext.SkipDigits(b, next) {
+		next = end + 1
+	}
+	from := len(dst)
+	dst = append(dst, b[i:next]...)
+	for k, c := range dst[from:] {
+		dst[from+k] = blanked[c]
+	}
+	return dst, jsontext.SkipSpace(b, next)
+}
+
+// blanked maps a comma to a blank, and digits to themselves.
+var blanked = [256]byte{',': ' ', '0': '0', '1', '2', '3', '4', '5', '6', '7', '8', '9'}
 
 func appendObject(dst, b []byte, i, level int) (_ []byte, after int) {
 	if tag, value, ok := taggedObject(b, i); ok {
@@ -223,11 +246,11 @@ func taggedObject(b []byte, i int) (tag []byte, value int, ok bool) {
 // or M if it needs one.
 func appendNumber(dst, v []byte) []byte {
 	dst = append(dst, v...)
-	if !bytes.ContainsAny(v, ".eE") {
-		if _, err := strconv.ParseInt(string(v), 10, 64); err != nil {
-			dst = append(dst, 'N')
-		}
+	if _, ok := jsontext.PlainInteger(v); ok {
 		return dst
+	}
+	if !bytes.ContainsAny(v, ".eE") {
+		return append(dst, 'N')
 	}
 	digits, zero := 0, true
 	for _, c := range v {

@@ -198,3 +198,28 @@ func BenchmarkRead(b *testing.B) {
 		})
 	}
 }
+
+func BenchmarkWrite(b *testing.B) {
+	appends, err := histories.Of(historytest.Appends(rand.New(rand.NewPCG(1, 1)), 20_000, false)...)
+	registers, err2 := histories.Of(historytest.Typical(100_000)...)
+	if err := errors.Join(err, err2); err != nil {
+		b.Fatal(err)
+	}
+	for _, file := range []struct {
+		name  string
+		h     histories.History
+		write func(io.Writer, histories.History) error
+	}{
+		{"list-append.jsonl", appends, jsonl.Write}, {"list-append.edn", appends, edn.Write},
+		{"register.jsonl", registers, jsonl.Write}, {"register.edn", registers, edn.Write},
+	} {
+		b.Run(file.name, func(b *testing.B) {
+			for b.Loop() {
+				if err := file.write(io.Discard, file.h); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed())/float64(b.N*file.h.Len()), "ns/line")
+		})
+	}
+}

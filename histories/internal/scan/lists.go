@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"sort"
+	"sync"
 )
 
 // Lists remembers the list that was last read under each key, as text of the file and as
@@ -13,11 +14,12 @@ import (
 // To convert a list, call Begin, then Element for each further element, then End. The result
 // never depends on what Lists remembers. The zero Lists is ready to use.
 type Lists struct {
-	slots   []*list // by the hash of a key
-	size    int     // bytes of text that the slots have taken
-	slot    **list  // of the list that is being converted
-	known   int     // number of its elements that Begin recognised
-	further []ends  // its other elements
+	slots       []*list // by the hash of a key
+	size        int     // bytes of text that the slots have taken
+	hit, missed int     // elements that were known, and elements of unknown lists, since the last resize
+	slot        **list  // of the list that is being converted
+	known       int     // number of its elements that Begin recognised
+	further     []ends  // its other elements
 }
 
 // list holds the elements of a list, without the opening bracket. text includes the byte
@@ -30,10 +32,25 @@ type list struct {
 // ends are the indices after an element in the text and in the JSON of its list.
 type ends struct{ text, json uint32 }
 
+// A ListPool gives each processor a Lists of its own. The zero ListPool is ready to use.
+type ListPool struct{ pool sync.Pool }
+
+// Get returns a Lists for the caller's use, until Put.
+func (p *ListPool) Get() *Lists {
+	if c, ok := p.pool.Get().(*Lists); ok {
+		return c
+	}
+	return new(Lists)
+}
+
+// Put returns c to the pool.
+func (p *ListPool) Put(c *Lists) { p.pool.Put(c) }
+
 const (
-	listSlots = 1 << 10
-	listMin   = 32      // length of the shortest text that is worth remembering
-	listsMax  = 1 << 20 // bytes of text at which all other lists are forgotten
+	slotsMin = 61
+	slotsMax = 3000    // number of slots from which they no longer grow
+	listMin  = 32      // length of the shortest text that is worth remembering
+	listsMax = 4 << 20 // bytes of text at which all other lists are forgotten
 )
 
 // Begin begins a list that was read under key. text is the rest of the file after the list's
@@ -41,13 +58,13 @@ const (
 // commas between them. json is valid until End.
 func (c *Lists) Begin(key, text []byte) (n int, json []byte) {
 	if c.slots == nil {
-		c.slots = make([]*list, listSlots)
+		c.slots = make([]*list, slotsMin)
 	}
-	var hash uint
+	var hash uint32
 	for _, b := range key {
-		hash = 11*hash + uint(b)
+		hash = 10*hash + uint32(b) // consecutive numbers get consecutive slots
 	}
-	c.slot, c.known, c.further = &c.slots[hash%listSlots], 0, c.further[:0]
+	c.slot, c.known, c.further = &c.slots[hash%uint32(len(c.slots))], 0, c.further[:0]
 	l := *c.slot
 	if l == nil {
 		return 0, nil
@@ -74,11 +91,11 @@ func (c *Lists) Element(text, json int) {
 
 // End ends a valid list. text is that of Begin, and json has all elements.
 func (c *Lists) End(text, json []byte) {
-	if len(c.further) < 2 { // the list is a prefix of the one that is known, or nearly
+	if c.hit += c.known; len(c.further) < 2 { // the list is a prefix of the one that is known, or nearly
 		return
 	}
 	length := int(c.further[len(c.further)-1].text) + 1
-	if length < listMin {
+	if length < listMin || c.known < len(c.further) && c.resize() {
 		return
 	}
 	l := *c.slot
@@ -98,6 +115,21 @@ func (c *Lists) End(text, json []byte) {
 		c.size = cap(l.text)
 	}
 	*c.slot = l
+}
+
+// resize counts a list that was mostly unknown. If that happens often, more keys are in use than
+// there are slots. Then resize begins again with more slots, and returns true. Few slots are
+// better while they suffice, because new keys reuse the memory of retired ones.
+func (c *Lists) resize() bool {
+	const sample = 1 << 16
+	if c.missed += len(c.further); c.missed < sample*len(c.slots)/slotsMin {
+		return false
+	}
+	crowded := c.missed > c.hit/8 && len(c.slots) < slotsMax
+	if c.hit, c.missed = 0, 0; crowded {
+		c.slots, c.size = make([]*list, 8*len(c.slots)+3), 0
+	}
+	return crowded
 }
 
 // commonPrefix returns the number of bytes with which both a and b begin.

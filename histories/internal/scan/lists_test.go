@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -36,5 +37,22 @@ func TestListsSpareWork(t *testing.T) {
 		if json, parsed := convert(&c, step.key, step.text); json != strings.ReplaceAll(elements, " ", ", ") || parsed != step.parsed {
 			t.Errorf("%s: got %s after parsing %d elements, want %d", step.text, json, parsed, step.parsed)
 		}
+	}
+}
+
+func TestListsAdaptToManyKeys(t *testing.T) {
+	const keys, length = 300, 50
+	var c Lists
+	parsed := 0
+	for range 8 {
+		parsed = 0
+		for k := range keys {
+			key := strconv.Itoa(1000 + k)
+			_, n := convert(&c, key, strings.Repeat(key+" ", length-1)+"0]")
+			parsed += n
+		}
+	}
+	if parsed > 0 {
+		t.Errorf("%d elements were parsed again", parsed)
 	}
 }
