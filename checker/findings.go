@@ -65,6 +65,10 @@ func (f *Findings) Addf(kind string, ops []int, format string, args ...any) {
 	f.notef(kind, ops, format, args...)
 }
 
+// Omit counts n more anomalies of a kind that was added, for a checker that picks the
+// CasesMax earliest ones itself.
+func (f *Findings) Omit(kind string, n int) { f.count[kind] += n }
+
 // Emptyf adds an anomaly that means that too little happened, such as no successful
 // read. If there are no other anomalies, the verdict is Vacuous.
 func (f *Findings) Emptyf(kind string, format string, args ...any) {

@@ -172,7 +172,7 @@ func TestEveryKindHasAGoldenHistory(t *testing.T) {
 	for _, g := range goldens(t) {
 		for _, kind := range slices.Concat(g.Anomalies, g.Permitted) {
 			family, _, _ := strings.Cut(kind, ":")
-			provoked[g.Checker+" "+family] = true
+			provoked[ownName(g.Checker)+" "+family] = true
 		}
 	}
 	for _, d := range Checkers() {
@@ -180,9 +180,17 @@ func TestEveryKindHasAGoldenHistory(t *testing.T) {
 			continue // it looks at no history
 		}
 		for _, kind := range d.Kinds {
-			if !provoked[d.Name+" "+kind] {
+			if !provoked[ownName(d.Name)+" "+kind] {
 				t.Errorf("no history in histories/golden makes %s report %s", d.Name, kind)
 			}
 		}
 	}
+}
+
+// ownName returns the name of a checker that may go by another one.
+func ownName(checker string) string {
+	if checker == "append" {
+		return "list-append"
+	}
+	return checker
 }

@@ -8,10 +8,14 @@ import (
 	"github.com/torture-harness/torture/checker"
 )
 
+// specialCycles are cycles of transactions that have a more general name too.
+var specialCycles = []string{}
+
 // together are kinds of anomaly that have not been seen without another so far, by
 // their checkers; and those that no history shows, but files beside it.
 var together = map[string][]string{
-	"append":             {"applied-twice", "lost-append"},
+	"list-append":        slices.Concat(specialCycles, []string{"applied-twice", "lost-append", "dirty-update", "G-cursor", "timestamp-inversion"}),
+	"rw-register":        specialCycles,
 	"linearizable":       {"applied-twice"},
 	"set-full":           {"applied-twice"},
 	"versioned-register": {"id-reused"},
@@ -27,7 +31,7 @@ func TestEachRuleIsNeeded(t *testing.T) {
 	needed := map[rule]bool{}
 	for _, g := range goldens(t) {
 		for _, kind := range g.Permitted { // without the rule nobody would hear of it
-			needed[rule{g.Checker, kind}] = true
+			needed[rule{ownName(g.Checker), kind}] = true
 		}
 		for _, kind := range g.Anomalies {
 			kind, _, _ = strings.Cut(kind, ":")
@@ -37,13 +41,13 @@ func TestEachRuleIsNeeded(t *testing.T) {
 			}
 			without := checker.Permit(c, func(a checker.Anomaly) bool { return a.Kind == kind || strings.HasPrefix(a.Kind, kind+":") })
 			if without.Check(t.Context(), g.history).Verdict != checker.Invalid {
-				needed[rule{g.Checker, kind}] = true
+				needed[rule{ownName(g.Checker), kind}] = true
 			}
 		}
 	}
 	for _, d := range Checkers() {
 		for _, kind := range d.Kinds {
-			alone, listed := needed[rule{d.Name, kind}], slices.Contains(together[d.Name], kind)
+			alone, listed := needed[rule{ownName(d.Name), kind}], slices.Contains(together[ownName(d.Name)], kind)
 			if !alone && !listed {
 				t.Errorf("checker %s without %s passes no golden history that is bad: add one of which that is all that is wrong", d.Name, kind)
 			}

@@ -25,8 +25,6 @@ type Found struct {
 	Cycles []Cycle
 	// Undecided has the levels, ascending, at which the search for GSingle exceeded its budget.
 	Undecided []Level
-	// Size is the number of vertices and edges of the graph.
-	Size int
 }
 
 // Find returns the cycles of the dependencies in b, whose first vertices are the
@@ -42,7 +40,6 @@ func Find(ctx context.Context, b *graph.Builder, txns []Txn, o Options) (found F
 	whole := &part{Subgraph: &graph.Subgraph{}}
 	b.Build(&whole.Graph)
 	*b = graph.Builder{}
-	found.Size = whole.Size()
 
 	// The components of a level lie within those of the next.
 	levels := make([][]*part, o.Level+2)

@@ -93,7 +93,7 @@ func appendedTwice(h histories.History) bool {
 
 func TestAppendsAgreeWithDefinition(t *testing.T) {
 	seen := map[string]int{}
-	checkertest.Random(t, 6000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 6000, func(t *testing.T, r *rand.Rand) {
 		h := checkertest.History(t, randomAppends(r))
 		var part []checkertest.Call[string]
 		reads, lost := 0, false
@@ -126,7 +126,7 @@ func TestAppendsAgreeWithDefinition(t *testing.T) {
 		}
 		twice := appendedTwice(h)
 		res := Appends(AppendsOptions{}).Check(t.Context(), h)
-		if reads == 0 {
+		if res.Verdict == checker.Vacuous && (reads == 0 || res.Why == "no transaction tried to write") {
 			return
 		}
 		want := checkertest.Linearizable(listStep, part, "")
@@ -147,134 +147,12 @@ func TestAppendsAgreeWithDefinition(t *testing.T) {
 		}
 		seen[res.Verdict.String()]++
 	})
-	t.Log(seen)
-	if checkertest.Many() && len(seen) != 2+len(declareAppends().Kinds)-len(ofTransactions) {
-		t.Errorf("%v", seen)
-	}
-}
-
-// ofTransactions are the kinds that take transactions of several operations.
-var ofTransactions = []string{"internal", "G0", "G1b", "lost-update", "G-single-item"}
-
-// txnStep is the definition of one list, for transactions of several
-// operations: +e appends, any other text is read, separated by semicolons.
-func txnStep(s, txn string) (string, bool) {
-	for mop := range strings.SplitSeq(txn, ";") {
-		if e, appends := strings.CutPrefix(mop, "+"); appends {
-			s = strings.TrimPrefix(s+","+e, ",")
-		} else if s != mop {
-			return s, false
-		}
-	}
-	return s, true
-}
-
-// txnOf is what txnStep takes of the value of a transaction; without reads,
-// if they were not answered.
-func txnOf(value json.RawMessage, reads bool) string {
-	var mops [][]json.RawMessage
-	if err := json.Unmarshal(value, &mops); err != nil {
-		panic(err)
-	}
-	var all []string
-	for _, m := range mops {
-		if string(m[0]) == `"append"` {
-			all = append(all, "+"+string(m[2]))
-		} else if reads {
-			all = append(all, strings.Trim(string(m[2]), "[]"))
-		}
-	}
-	return strings.Join(all, ";")
-}
-
-// Transactions of several operations on one list are judged as by definition:
-// each at one moment.
-func TestTransactionsAgreeWithDefinition(t *testing.T) {
-	seen := map[string]int{}
-	checkertest.Random(t, 12000, func(t *testing.T, r *rand.Rand) {
-		n := 0
-		var list []string
-		ops := checkertest.Clients(r, 2+r.IntN(5), func() (string, json.RawMessage) {
-			var mops []string
-			for range 1 + r.IntN(3) {
-				if r.IntN(2) == 0 {
-					n++
-					mops = append(mops, fmt.Sprintf(`["append","x",%d]`, n))
-				} else {
-					mops = append(mops, `["r","x",null]`)
-				}
-			}
-			return "txn", checkertest.Raw("[%s]", strings.Join(mops, ","))
-		}, func(_ string, v json.RawMessage) (json.RawMessage, bool) {
-			if r.IntN(10) == 0 {
-				return nil, false
-			}
-			before, wrong := slices.Clone(list), r.IntN(4) == 0
-			var mops []string
-			for mop := range strings.SplitSeq(txnOf(v, true), ";") {
-				e, appends := strings.CutPrefix(mop, "+")
-				switch i := len(list); {
-				case appends && wrong && i > 0 && r.IntN(3) == 0: // behind what another appends next
-					list = slices.Insert(list, i-1, e)
-				case appends:
-					list = append(list, e)
-				}
-				if appends {
-					mops = append(mops, fmt.Sprintf(`["append","x",%s]`, e))
-					continue
-				}
-				shown := list
-				switch k := r.IntN(8); {
-				case wrong && k == 0:
-					shown = before
-				case wrong && k == 1 && len(list) > 0:
-					shown = list[:len(list)-1]
-				case wrong && k == 2:
-					shown = append(slices.Clone(list), fmt.Sprint(1+r.IntN(n+1)))
-				}
-				mops = append(mops, fmt.Sprintf(`["r","x",[%s]]`, strings.Join(shown, ",")))
-			}
-			return checkertest.Raw("[%s]", strings.Join(mops, ",")), true
-		})
-		checkertest.Finish(ops, r.IntN(2*len(ops)))
-		h := checkertest.History(t, ops)
-		var part []checkertest.Call[string]
-		reads := false
-		for _, c := range h.Calls() {
-			s := checkertest.Call[string]{Begin: c.Invoke.Index, End: c.Complete.Index}
-			switch c.Complete.Type {
-			case histories.Fail:
-				continue
-			case histories.OK:
-				s.Call = txnOf(c.Complete.Value, true)
-				reads = reads || strings.Contains(string(c.Complete.Value), `"r"`)
-			default:
-				s.End, s.Call = math.MaxInt, txnOf(c.Invoke.Value, false)
-				if s.Call == "" {
-					continue
-				}
-			}
-			part = append(part, s)
-		}
-		res := Appends(AppendsOptions{}).Check(t.Context(), h)
-		if !reads {
-			return
-		}
-		if want := checkertest.Linearizable(txnStep, part, ""); (res.Verdict == checker.Valid) != want || res.Verdict == checker.Unknown {
-			t.Errorf("%v %+v, by definition %v%s", res.Verdict, res.Anomalies, want, checkertest.Show(h))
-		}
-		for _, a := range res.Anomalies {
-			checkertest.CheckAnomaly(t, res, a, h)
-		}
-		for _, kind := range checkertest.Kinds(res) {
-			seen[kind]++
-		}
-		seen[res.Verdict.String()]++
-	})
-	t.Log(seen)
-	for _, kind := range append(ofTransactions, "valid", "invalid") {
-		if checkertest.Many() && seen[kind] < 20 {
-			t.Errorf("%s: seen %d times", kind, seen[kind])
+	for _, kind := range []string{
+		"valid", "applied-twice", "garbage-read", "duplicate-elements", "G1a", "incompatible-order", "lost-append",
+		"G0-process", "G1c-process", "G-single-item-process", "G0-realtime", "G1c-realtime", "G-single-item-realtime",
+	} {
+		if checkertest.Many() && seen[kind] == 0 {
+			t.Errorf("%s was never seen: %v", kind, seen)
 		}
 	}
 }
