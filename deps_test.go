@@ -80,7 +80,7 @@ var rules = []rule{
 }
 
 // subjects are the packages of checkers.
-var subjects = []string{"checker/all", "checker/linear", "checker/txn", "checker/object", "checker/classic", "checker/kafka", "checker/pattern", "checker/health"}
+var subjects = []string{"checker/all", "checker/linear", "checker/txn", "checker/object", "checker/classic", "checker/kafka", "checker/lock", "checker/pattern", "checker/health"}
 
 // A loan is a module of others that only the packages under a directory may import,
 // and of it only some packages; tests are free.

@@ -57,6 +57,9 @@ func TestResultSurvivesJSON(t *testing.T) {
 		if err := json.Unmarshal(b, &back); err != nil {
 			t.Fatalf("%s: %v", g.file, err)
 		}
+		for i := range r.Anomalies {
+			r.Anomalies[i].Excerpt = nil // it is saved as a file
+		}
 		if back.Verdict != r.Verdict || !reflect.DeepEqual(back.Anomalies, r.Anomalies) || back.Why != r.Why {
 			t.Errorf("%s: %+v, after JSON %+v", g.file, r, back)
 		}

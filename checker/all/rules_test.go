@@ -8,14 +8,12 @@ import (
 	"github.com/torture-harness/torture/checker"
 )
 
-// specialCycles are cycles of transactions that have a more general name too.
-var specialCycles = []string{}
-
 // together are kinds of anomaly that have not been seen without another so far, by
 // their checkers; and those that no history shows, but files beside it.
 var together = map[string][]string{
-	"list-append":        slices.Concat(specialCycles, []string{"applied-twice", "lost-append", "dirty-update", "G-cursor", "timestamp-inversion"}),
-	"rw-register":        specialCycles,
+	"list-append":        {"applied-twice", "lost-append", "dirty-update"},
+	"weak-isolation":     {"NonRepeatableRead"},
+	"dirty-reads":        {"some-lost"},
 	"linearizable":       {"applied-twice"},
 	"set-full":           {"applied-twice"},
 	"versioned-register": {"id-reused"},

@@ -206,7 +206,7 @@ func (c *check) numberOf(write int32, s source) (n int64, ok bool, err error) {
 	case commitTimes:
 		return c.number(c.mops[write].txn, commitField)
 	}
-	text, i := c.h.Ext(op, versionField), int32(0)
+	text, i := c.h.Ext(op, "version"), int32(0)
 	if !jsontext.Elements(text, func(element []byte) {
 		if i == c.mops[write].at {
 			n, ok = jsontext.Integer(element)
@@ -222,11 +222,11 @@ func (c *check) numberOf(write int32, s source) (n int64, ok bool, err error) {
 }
 
 // number returns a field of a transaction's completion, which a successful one must have.
-func (t *table) number(txn int32, field string) (n int64, ok bool, err error) {
+func (t *table) number(txn int32, name string) (n int64, ok bool, err error) {
 	op := int(t.txns[txn].End)
-	text := t.h.Ext(op, field)
+	text := t.h.Ext(op, name)
 	if n, ok = jsontext.Integer(text); !ok && t.txns[txn].OK {
-		err = fmt.Errorf("op %d: field %s is %.80s: want a whole number", op, field, jsontext.Text(text))
+		err = fmt.Errorf("op %d: field %s is %.80s: want a whole number", op, name, jsontext.Text(text))
 	}
 	return n, ok, err
 }
