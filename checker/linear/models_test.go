@@ -115,6 +115,8 @@ func TestInitialValues(t *testing.T) {
 		{"stack", "0 pop 2; 0 push 3; 0 pop 3; 0 pop 1; 0 pop null", `[1,2]`, true, `[2,1]`},
 		{"mutex", "0 release; 1 acquire", `true`, true, `false`},
 		{"owner-mutex", "3 release; 1 acquire", `3`, true, `1`},
+		{"reentrant-mutex", "3 acquire; 3 release; 3 release; 1 acquire", `3`, true, `1`},
+		{"unordered-queue", "0 dequeue 2; 0 dequeue 1; 0 dequeue null", `[2,1]`, true, `[1,2,3]`},
 		{"counter", "0 read 10; 0 add 1; 0 read 11", `10`, true, `0`},
 	} {
 		judge := func(init string) checker.Result {
@@ -141,6 +143,7 @@ func TestInitialValues(t *testing.T) {
 		}
 	}
 	for model, bad := range map[string]string{
+		"set": "1", "semaphore": "2", "log": "1", "priority-queue": `["a"]`, "fetch-and-add": "[]", "reentrant-mutex": "true", "unordered-queue": "1",
 		"queue": "1", "stack": "{}", "mutex": "7", "owner-mutex": "-1", "counter": "1.5", "multi-register": "[1]", "register": `{"a":1,"a":2}`,
 	} {
 		if _, err := declareLinearizable().Make(map[string]json.RawMessage{"model": checkertest.Raw("%q", model), "init": checkertest.Raw("%s", bad)}); err == nil || !strings.Contains(err.Error(), "init") {
@@ -152,6 +155,24 @@ func TestInitialValues(t *testing.T) {
 		c, _ := declareLinearizable().Make(nil)
 		if r := c.Check(t.Context(), checkertest.Compactly(t, calls)); r.Verdict != checker.Invalid || strings.Contains(r.Anomalies[0].Why, "--option") {
 			t.Errorf("%s: %v %+v", calls, r.Verdict, r.Anomalies)
+		}
+	}
+}
+
+func TestOptionsOfOtherModelsAreRefused(t *testing.T) {
+	for members, want := range map[string]string{
+		`"model":"mutex","permits":2`:               "only the semaphore",
+		`"model":"semaphore","permits":0`:           "want at least 1",
+		`"model":"semaphore","permits":2,"init":-1`: "from 0 to 2",
+		`"model":"set","mismatch":true`:             "no option mismatch",
+		`"model":"counter","siblings":true`:         "no option siblings",
+	} {
+		var opts map[string]json.RawMessage
+		if err := json.Unmarshal([]byte("{"+members+"}"), &opts); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := declareLinearizable().Make(opts); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", members, err, want)
 		}
 	}
 }
