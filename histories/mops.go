@@ -29,7 +29,7 @@ type Mop struct {
 
 // AppendMops appends the micro-operations of op i to mops. ok reports whether the op's
 // value is an array of micro-operations. A read without a place for its result, ["r", key],
-// has the Value nil; an op of type OK must not have one. AppendMops is faster than Value, and allocates nothing but mops.
+// has the Value nil. AppendMops is faster than Value, and allocates nothing but mops.
 func (h History) AppendMops(mops []Mop, i int) (_ []Mop, ok bool) {
 	if row := h.c.row(i); h.c.meta[row]&metaMops != 0 {
 		return h.c.appendMops(mops, row), true
@@ -43,7 +43,7 @@ func (h History) AppendMops(mops []Mop, i int) (_ []Mop, ok bool) {
 		name, key, value, n := microOp(text)
 		m := Mop{Key: key, Value: jsontext.NotNull(value)}
 		switch {
-		case string(name) == `"r"` && (n == 3 || n == 2 && h.Type(i) != OK):
+		case string(name) == `"r"` && (n == 2 || n == 3):
 			if m.List = len(value) > 0 && value[0] == '['; m.List {
 				m.Value = value[1 : len(value)-1]
 			}

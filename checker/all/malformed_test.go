@@ -27,7 +27,7 @@ func TestMalformedOpsAreNamed(t *testing.T) {
 		{"append", `{}`, `0 txn [["append",1,1]]; 0 append 1`, "op 1: f"},
 		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn 1`, "op 1 (txn)"},
 		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn [1]`, "op 1 (txn)"},
-		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn [["r",1]]`, "op 1 (txn)"},
+		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn [["r"]]`, "op 1 (txn)"},
 		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn [["r",1,[],1]]`, "op 1 (txn)"},
 		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn [["w",1,1]]`, "op 1 (txn)"},
 		{"append", `{}`, `0 txn [["append",1,1]]; 0 txn [["r",1,7]]`, "op 1 (txn)"},
