@@ -2,13 +2,11 @@ package kafka
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -106,7 +104,6 @@ func (a *analysis) measureLag() {
 			worst[k] = max(worst[k], int64(a.h.Time(int(a.calls[poll].begin))-known[at.next]))
 		}
 	}
-	var listed number.Marks
 	for n := range a.calls {
 		c := &a.calls[n]
 		if cursors[c.client] == nil {
@@ -115,14 +112,11 @@ func (a *analysis) measureLag() {
 		own := cursors[c.client]
 		switch {
 		case c.verb != transact && c.outcome != histories.Fail:
-			listed.Empty(len(a.keys))
-			for _, k := range a.keysOf(c) {
-				listed.Set(k)
-			}
-			maps.DeleteFunc(own, func(k int32, at cursor) bool {
+			for k, at := range own {
 				settle(c.client, k, at)
-				return c.seeks || !listed.Has(k)
-			})
+			}
+			own = retained(own, a.keysOf(c), c.seeks)
+			cursors[c.client] = own
 			for _, k := range a.keysOf(c) {
 				if _, kept := own[k]; !kept && c.verb == assign { // a subscriber may not get the key
 					own[k] = cursor{a.keys[k].log.from, int32(n)}

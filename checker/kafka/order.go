@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"fmt"
-	"maps"
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
@@ -30,16 +29,16 @@ func (a *analysis) newStream(s stream) *stream {
 func (a *analysis) judgeOrder() {
 	polls := a.newStream(stream{backWithin: "int-nonmonotonic-poll", skipWithin: "int-poll-skip", backBetween: "nonmonotonic-poll", skipBetween: "poll-skip"})
 	sends := a.newStream(stream{backWithin: "int-nonmonotonic-send", skipWithin: "int-send-skip", backBetween: "nonmonotonic-send"})
-	var listed number.Marks
+	var rebalanced number.Marks
 	for n := range a.calls {
 		c := &a.calls[n]
-		listed.Empty(len(a.keys))
+		rebalanced.Empty(len(a.keys))
 		for _, k := range a.keysOf(c) {
-			listed.Set(k)
+			rebalanced.Set(k)
 		}
 		if c.verb != transact && c.outcome != histories.Fail {
 			for _, s := range []*stream{polls, sends} {
-				maps.DeleteFunc(s.position[c.client], func(k, _ int32) bool { return c.seeks || !listed.Has(k) })
+				s.position[c.client] = retained(s.position[c.client], a.keysOf(c), c.seeks)
 			}
 		}
 		for i := c.items.from; i < c.items.to; i++ {
@@ -48,7 +47,7 @@ func (a *analysis) judgeOrder() {
 				s = sends
 			}
 			if before := s.latest[it.key]; before >= c.items.from {
-				if it.send || !listed.Has(it.key) {
+				if it.send || !rebalanced.Has(it.key) {
 					a.judgeStep(before, i, s.backWithin, s.skipWithin)
 				}
 			} else if before, ok := s.position[c.client][it.key]; ok && (!it.send || c.outcome != histories.Fail) {
@@ -64,6 +63,17 @@ func (a *analysis) judgeOrder() {
 			}
 		}
 	}
+}
+
+// retained returns the positions that a consumer keeps when it gets new keys.
+func retained[P any](positions map[int32]P, keys []int32, seeks bool) map[int32]P {
+	kept := map[int32]P{}
+	for _, k := range keys {
+		if p, ok := positions[k]; ok && !seeks {
+			kept[k] = p
+		}
+	}
+	return kept
 }
 
 // judgeStep reports an anomaly of the kind back if item j is not after item i in the log,

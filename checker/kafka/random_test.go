@@ -233,7 +233,17 @@ func BenchmarkKafka(b *testing.B) {
 	}{{"valid", "", 8, checker.Valid}, {"one-key", "", 1, checker.Valid}, {"duplicates", "retries", 8, checker.Invalid}} {
 		b.Run(test.name, func(b *testing.B) {
 			requests := simulate(checkertest.Rand(1), 500_000, test.keys, "assign", test.defect, false)
-			checkertest.Bench(b, New(Options{}), checkertest.History(b, render(requests)), test.want)
+			checkertest.Bench(b, New(Options{WWDeps: test.defect != ""}), checkertest.History(b, render(requests)), test.want)
 		})
 	}
+	b.Run("many-keys", func(b *testing.B) {
+		var requests []*request
+		for k := range 250_000 {
+			for n, f := range []string{"send", "poll"} {
+				at := 2 * len(requests)
+				requests = append(requests, &request{process: n, begin: at, end: at + 1, outcome: histories.OK, f: f, mops: []micro{{n == 0, []record{{k, 0, 1}}}}})
+			}
+		}
+		checkertest.Bench(b, New(Options{}), checkertest.History(b, render(requests)), checker.Valid)
+	})
 }
