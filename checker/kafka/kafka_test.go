@@ -47,6 +47,11 @@ func TestRules(t *testing.T) {
 		{"a final poll without a value", two + one + `1 invoke poll [["poll"]] "final":true; 1 info poll null`, "vacuous (unseen)"},
 		{"a rewind that stalls", two + one + seek + `2 ok poll [["poll",{"t":[]}]]`, "invalid unseen"},
 		{"a rewind that catches up", two + seek + `2 ok poll [["poll",{}]]; 2 ok poll [["poll",{"t":[[0,1]]}]]`, "vacuous (unseen)"},
+		{"a failed assign after a rewind", two + one + seek + `2 fail assign ["u"]; 2 ok poll [["poll",{}]]`, "invalid unseen"},
+		{"an assign after a rewind", two + one + seek + `2 info assign ["u"]; 2 ok poll [["poll",{}]]`, "vacuous (unseen)"},
+		{"a failed rewind", two + one + `2 fail assign ["t"] "seek-to-beginning":true; 2 ok poll [["poll",{}]]`, "vacuous (unseen)"},
+		{"a copy beyond the last poll", `0 ok send [["send","t",[0,1]]]; 1 fail poll [["poll",{"t":[[9,1]]}]]; 2 fail poll [["poll",{"t":[[5,1]]}]];
+			3 info send [["send","t",2]]; 4 ok poll [["poll",{"t":[[7,2]]}]]`, "invalid duplicate (unseen)"},
 		{"a rewind of another key", two + one + `2 ok assign ["u"] "seek-to-beginning?":true; 2 ok poll [["poll",{}]]`, "vacuous (unseen)"},
 		{"a rewind before the last send", seek + two + one + `2 ok poll [["poll",{}]]`, "valid (unseen)"},
 		{"no seek", two + one + `1 ok assign ["t"] "seek-to-beginning?":false; 1 ok poll [["poll",{"t":[[1,2]]}]]`, "valid"},
@@ -170,6 +175,22 @@ func TestExcerpt(t *testing.T) {
 		`[["poll"]]`, `[["poll",{"1":[[2,"c"],[3,"d"]]}]]`, `[["poll",{"1":[[1,"b"],[3,"d"]]}]]`}
 	if summary(r) != "invalid int-poll-skip" || !slices.Equal(values, want) {
 		t.Errorf("%s, with the excerpt %s", summary(r), values)
+	}
+}
+
+func TestSentences(t *testing.T) {
+	for ops, want := range map[string]string{
+		`0 ok send [["send","t",[0,1]]] "key":"a"; 1 ok poll [["poll",{"t":[[4,1]]}]] "key":"a"`:                                                                                                   "duplicate [0 1] a/t: op 0 sent 1 at offset 0, and op 1 polled 1 at offset 4 []",
+		`0 ok send [["send","t",[0,1]]]; 1 fail poll [["poll",{"t":[[4,1]]}]]; 2 ok poll [["poll",{"t":[[0,1]]}]]`:                                                                                 "duplicate [0 1 2] t: op 0 sent 1 at offset 0, and op 1 polled 1 at offset 4 []",
+		`0 ok send [["send","t",[0,1]]]; 2 ok poll [["poll",{"t":[[0,1]]}]]; 1 ok poll [["poll",{"t":[[4,1]]}]]`:                                                                                   "duplicate [0 2] t: op 0 sent 1 at offset 0, and op 2 polled 1 at offset 4 []",
+		`0 invoke send [["send","t",1]]; 0 fail send null; 1 invoke poll [["poll"]]; 1 ok poll [["poll",{"t":[[null,1]]}]]`:                                                                        "G1a [1 3] t: op 3 polled 1, although op 1, which sent it, failed []",
+		`0 ok send [["send","t",[0,1]],["send","t",[5,4]]]; 1 ok send [["send","t",[1,2]],["send","t",[2,3]]]; 2 ok poll [["poll",{"t":[[0,1],[5,4]]}]]; 3 ok poll [["poll",{"t":[[1,2],[2,3]]}]]`: "int-poll-skip [0 1 2 3] t: op 2 polled 1 at offset 0, and next op 2 polled 4 at offset 5, which skips 2 messages: op 1 sent 2 at offset 1 []",
+		`0 invoke poll [["poll"]]; 0 ok poll [["poll",{"t":[[0,1]]}]]; 0 invoke send [["send","t",1]]; 0 ok send [["send","t",[0,1]]]`:                                                             `G1c-process [1 3] op 1 must precede op 3, which must precede op 1 ["process 0 ran op 1 before op 3" "op 3 sent 1 to key t, and op 1 polled it"]`,
+		`0 invoke send [["send","t",1]]; 0 ok send [["send","t",[7,1]]]; 1 invoke send [["send","t",2]]; 1 ok send [["send","t",[6,2]]]; 2 ok poll [["poll",{"t":[[6,2],[7,1]]}]]`:                 `G0-realtime [1 3 4] op 1 must precede op 3, which must precede op 1 ["op 1 completed before op 3 began" "op 3 sent 2 to offset 6 of key t, before op 1 sent 1 to offset 7"]`,
+	} {
+		if got := sentences(New(Options{WWDeps: true}).Check(t.Context(), parse(t, ops))); len(got) == 0 || got[0] != "\n"+want {
+			t.Errorf("%s: %v, want %s", ops, got, want)
+		}
 	}
 }
 

@@ -36,8 +36,8 @@ func TestElectionRules(t *testing.T) {
 
 func TestElectionStats(t *testing.T) {
 	r := Election().Check(t.Context(), checkertest.ReadJSON(t, lines(`n1 info leader {"term":5}; n2 info crash {}; n1 info role {"role":"leader"};
-		n1 info role {"role":"follower"}; n1 info crash {}; n3 info leader {"term":2}; n2 info leader {"term":7}; n3 info crash {}; n2 info crash {}; 0 ok read 1`)))
-	if got, want := fmt.Sprint(r.Stats), "map[acknowledged:0 leaderless:4ns terms:3 terms-without-leader:3]"; got != want {
+		n1 info role {"role":"follower"}; n1 info crash {}; n3 info leader {"term":2}; n2 info leader {"term":7}; n3 info crash {}; n2 info crash {}; 0 ok read 1; 0 ok read 1 "term":7`)))
+	if got, want := fmt.Sprint(r.Stats), "map[acknowledged:1 leaderless:5ns terms:3 terms-without-leader:3]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

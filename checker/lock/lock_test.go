@@ -44,7 +44,7 @@ func summary(r checker.Result) string {
 }
 
 func TestRules(t *testing.T) {
-	fenced, lease := Options{Fenced: true}, Options{Fenced: true, Lease: true}
+	fenced, lease, reentrant := Options{Fenced: true}, Options{Fenced: true, Lease: true}, Options{Fenced: true, Reentrant: true}
 	for _, test := range []struct {
 		opts      Options
 		ops, want string
@@ -65,6 +65,14 @@ func TestRules(t *testing.T) {
 		{fenced, `0 ok acquire -2; 0 ok release {"token":-9}; 1 ok acquire {"token":0}`, "valid"},
 		{Options{Fenced: true, Reentrant: true}, "0 info acquire; 0 ok acquire 0; 0 ok acquire 0", "valid"},
 		{lease, `0 ok acquire 1; 1 ok acquire 2; 1 ok read {"token":2}; 0 ok read 1; 0 invoke write {"token":1}; 0 ok write`, "invalid stale-token-accepted[2 5]"},
+		{reentrant, "0 ok acquire 1; 0 ok acquire 1; 0 ok release; 0 ok release; 0 ok acquire 1", "invalid token-reused[1 2 3 4] token-not-monotonic[1 2 3 4]"},
+		{reentrant, "0 ok acquire 1; 0 ok acquire 2; 0 ok acquire 1", "invalid token-reused[0 1 2] token-not-monotonic[1 2]"},
+		{Options{Fenced: true, Reentrant: true, Lease: true}, "0 ok acquire 1; 1 ok acquire 2; 0 ok acquire 1", "invalid token-not-monotonic[1 2]"},
+		{Options{Fenced: true, Reentrant: true, Permits: 2}, "0 ok acquire 1; 1 ok acquire 2; 0 ok acquire 1", "valid"},
+		{lease, "0 ok acquire 1; 1 ok acquire 2; 1 invoke write; 0 invoke write; 1 ok write 2; 0 ok write 1; 1 ok write 2; 0 fail write 1", "valid"},
+		{Options{ReleaseOnCrash: true}, `0 ok acquire; 0 info write 1 "key":2; 1 ok acquire`, "valid"},
+		{Options{ReleaseOnCrash: true}, "0 ok acquire; 0 fail write; 0 ok write; 1 ok acquire", "invalid mutual-exclusion[0 3]"},
+		{Options{ReleaseOnCrash: true, Reentrant: true}, "0 ok acquire; 0 ok acquire; 0 info release; 1 ok acquire", "valid"},
 		{lease, `0 ok acquire "a"`, `unknown: op 0 (acquire): the value is "a": want a whole number as the fencing token, such as 7 or {"token":7}`},
 		{lease, `0 ok write`, `unknown: op 0 (write): the value is null: want a whole number as the fencing token, such as 7 or {"token":7}`},
 	} {
@@ -96,6 +104,25 @@ func TestOverlapsOfLeases(t *testing.T) {
 	}
 	if len(r.Unchecked) != 1 || !strings.HasPrefix(r.Unchecked[0], "mutual exclusion") {
 		t.Errorf("not checked: %q", r.Unchecked)
+	}
+}
+
+// A verdict covers the resource and the acknowledgements only if the history has some.
+func TestCoverage(t *testing.T) {
+	for _, test := range []struct {
+		checker      checker.Checker
+		ops, stat    string
+		n, unchecked int
+	}{
+		{New(Options{Fenced: true}), "0 ok acquire 1", "accepted", 0, 1},
+		{New(Options{Fenced: true}), "0 ok acquire 1; 0 ok write 1", "accepted", 1, 0},
+		{Election(), `0 ok write {"term":1}`, "acknowledged", 1, 1},
+		{Election(), `0 ok write {"term":1}; 0 ok write {"term":1}`, "acknowledged", 2, 0},
+	} {
+		r := test.checker.Check(t.Context(), checkertest.ReadJSON(t, lines(test.ops)))
+		if r.Stats[test.stat] != test.n || len(r.Unchecked) != test.unchecked {
+			t.Errorf("%s: %v, and not checked: %q", test.ops, r.Stats, r.Unchecked)
+		}
 	}
 }
 
