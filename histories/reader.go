@@ -57,7 +57,8 @@ type ReadInfo struct {
 }
 
 // Reader builds a history from the ops of a file in any format. A package for the format,
-// such as edn, finds the ops in the text, and passes each to Op as a JSON object.
+// such as edn, finds the ops in the text, and passes each to Op as a JSON object,
+// or to a Batch.
 //
 // An op's index is its position in the file. The file's own indices are only checked: if
 // they are not ascending, each process must have counted its own ops. An op without a
@@ -172,7 +173,7 @@ func (r *Reader) grow() {
 	want := max(2*rows, 16)
 	if r.read > sampleSize && r.read < r.size {
 		want = int(float64(rows) * float64(r.size) / float64(r.read))
-		want = min(want+want/8, math.MaxInt32)
+		want = min(want+want/8, 256*rows, math.MaxInt32) // the rest of the file may hold no ops
 	}
 	r.b.c.grow(want)
 }

@@ -74,11 +74,7 @@ func (e *text) element(dst []byte, c byte, first bool, depth int) ([]byte, error
 	if !first || c != ':' || depth < microOpDepth {
 		return e.formAt(dst, c, depth+1)
 	}
-	k, err := e.keyword()
-	if isMicroOp(string(k)) {
-		return jsontext.AppendString(dst, k), err
-	}
-	return e.appendKeyword(dst, k), err
+	return e.word(dst, true)
 }
 
 // microOpDepth is the nesting depth of a micro-operation such as [:r :x nil]. The op has

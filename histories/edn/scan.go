@@ -2,10 +2,7 @@ package edn
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -144,8 +141,7 @@ func (e *text) formAt(dst []byte, c byte, depth int) ([]byte, error) {
 		s, err := e.char()
 		return jsontext.AppendString(dst, s), err
 	case ':':
-		k, err := e.keyword()
-		return e.appendKeyword(dst, k), err
+		return e.word(dst, false)
 	case '[':
 		return e.seq(dst, ']', depth)
 	case '(':
@@ -201,9 +197,12 @@ func (e *text) object(dst []byte, ns string, depth int) ([]byte, error) {
 }
 
 func (e *text) key(dst []byte, c byte, ns string, depth int) ([]byte, error) {
+	if c == ':' && ns == "" {
+		return e.word(dst, false)
+	}
 	if c == ':' {
 		k, err := e.keyword()
-		if ns != "" && bytes.IndexByte(k, '/') < 0 {
+		if bytes.IndexByte(k, '/') < 0 {
 			k = append([]byte(ns+"/"), k...)
 		}
 		return e.appendKeyword(dst, k), err
@@ -267,63 +266,4 @@ func (e *text) dispatch(dst []byte, depth int) ([]byte, error) {
 var droppedTags = map[string]bool{
 	"inst": true, "uuid": true, "jepsen.history.Op": true, "jepsen.independent.tuple": true, "jepsen.independent.Tuple": true,
 	"jepsen.independent/tuple": true, "clojure.lang.MapEntry": true,
-}
-
-// keyword returns the name of the keyword at the current position, without its colon.
-func (e *text) keyword() ([]byte, error) {
-	e.i++
-	at := e.i
-	k := e.token()
-	if len(k) == 0 {
-		return nil, e.wrong("the name of a keyword")
-	}
-	if k[0] == ':' {
-		e.i = at
-		return nil, e.wrong("a keyword with one colon")
-	}
-	return k, nil
-}
-
-func (e *text) appendKeyword(dst, k []byte) []byte {
-	if !e.values {
-		return jsontext.AppendString(dst, k)
-	}
-	quote := len(dst) + 1
-	dst = jsontext.AppendString(append(dst, '"'), k)
-	dst[quote] = ':'
-	return dst
-}
-
-// Words returns value, which was read from EDN, with keywords as plain words: ":kill"
-// becomes "kill". Use it for values that torture itself interprets, such as faults.
-func Words(value json.RawMessage) json.RawMessage {
-	var out []byte
-	for i := 0; i < len(value); {
-		if value[i] != '"' {
-			out = append(out, value[i])
-			i++
-			continue
-		}
-		end, err := jsontext.SkipValue(value, i, 0)
-		if err != nil {
-			return value
-		}
-		s := string(jsontext.Unquote(value[i:end]))
-		if likeKeyword(s) {
-			s = s[1:]
-		}
-		out, i = jsontext.AppendString(out, s), end
-	}
-	return out
-}
-
-// likeKeyword reports whether the string s looks like a keyword, such as ":x" or "::x".
-// In an op's value or key, such a string gets one more colon as JSON, since the keyword
-// :x becomes ":x".
-func likeKeyword(s string) bool {
-	name := strings.TrimLeft(s, ":")
-	if name == "" || len(name) == len(s) {
-		return false
-	}
-	return !slices.ContainsFunc([]byte(name), func(c byte) bool { return endsToken[c] })
 }
