@@ -183,8 +183,9 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 	isShort := map[string]bool{}
 	count := 0
 	for _, s := range short {
-		ops, names, isShort[s.name] = append(append(ops, s.due...), s.out...), append(names, s.name), true
-		if count += len(s.due) - len(s.out); count > len(q.unknown) {
+		n := min(len(s.due)-len(s.out), len(q.unknown)+1-count)
+		ops, names, isShort[s.name] = append(append(ops, s.due[:len(s.out)+n]...), s.out...), append(names, s.name), true
+		if count += n; count > len(q.unknown) {
 			t.Reportf("lost", sorted(ops, q.unknown, drain), t.Keep(func(_ int, e []byte) bool { return isShort[string(e)] }),
 				"%d enqueued elements (%s) never came out, %s; dequeues of unknown outcome, such as op %d, explain at most %d", count, some(names), end, q.unknown[0], len(q.unknown))
 			return true
