@@ -64,13 +64,19 @@ func Set(reads float64) Workload {
 
 // Appends returns the workload append: transactions that append to lists and read them. own is the
 // distribution of keys, unless the run names another. After perKey operations, a fresh list
-// replaces the old one.
+// replaces the old one. Each list by itself must be strictly serializable.
 func Appends(own gen.KeyDist, perKey int) Workload {
 	return Workload{
 		Name: "append", Doc: "transactions that append to lists and read them", Requests: []system.Request{txnRequest},
 		Ops:   func(p Params) gen.Generator { return gen.Appends(p.KeyDist(own), perKey) },
 		Final: Asked(gen.Op{F: "txn", Value: json.RawMessage(`[["r",0,null],["r",1,null],["r",2,null],["r",3,null],["r",4,null]]`)}),
 	}.judged(func() checker.Checker { return txn.Appends(txn.AppendsOptions{EachList: true}) })
+}
+
+// Transactions returns the workload of Appends for a target that promises more: transactions must
+// be strictly serializable over all lists together.
+func Transactions(own gen.KeyDist, perKey int) Workload {
+	return Appends(own, perKey).judged(func() checker.Checker { return txn.ListAppend(txn.Options{}) })
 }
 
 // keysEnd is greater than all keys of workloads with whole numbers as keys.

@@ -91,6 +91,8 @@ func TestLinearizable(t *testing.T) {
 		{"lists as values", "n1 write k [1] ok; n1 read k [1] ok", Yes, registers, "--checker linearizable"},
 		{"counter", "n1 add - 2 ok; n1 add - -1 ok; n2 read - 1 ok", Yes, counters, "--checker linearizable --option model=counter"},
 		{"slow counter", "n1 add - 2 ok; n2 read - 0 ok", No, counters, "--checker linearizable --option model=counter"},
+		{"transactions", `n1 txn - [["append",1,5],["append",2,6]] ok; n2 txn - [["r",1,[5]],["r",2,[6]]] ok`, Yes, lists, "--checker list-append"},
+		{"half of a transaction", `n1 txn - [["append",1,5],["append",2,6]] info; n2 txn - [["r",1,null],["r",2,[6]]] ok; n2 txn - [["r",1,[5]]] ok`, No, lists, "--checker list-append"},
 		{"messages", "n1 broadcast - 2 ok; n2 read - [2] ok", Absent, "", ""},
 		{"calls", "n1 call - 2 ok", Absent, "", ""},
 		{"transfers", `n1 transfer - {"from":1} ok`, Absent, "", ""},

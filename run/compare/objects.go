@@ -71,7 +71,8 @@ func (s shape) only(need string, others ...string) bool {
 	return slices.Contains(s.ops, need) && !slices.ContainsFunc(s.ops, func(f string) bool { return f != need && !slices.Contains(others, f) })
 }
 
-// linearizable answers whether the objects of h are linearizable.
+// linearizable answers whether the objects of h are linearizable. Since transactions span
+// lists, all lists together are one object: this is strict serializability.
 func linearizable(ctx context.Context, h histories.History) Answer {
 	s := shapeOf(h)
 	a := Answer{Check: []string{"--checker", "linearizable"}}
@@ -94,8 +95,8 @@ func linearizable(ctx context.Context, h histories.History) Answer {
 		c = linear.Linearizable(linear.Counter(), limit)
 	case s.only("txn"):
 		a.Of = lists
-		a.Check = []string{"--checker", "append", "--option", "each-list=true"}
-		c = txn.Appends(txn.AppendsOptions{EachList: true})
+		a.Check = []string{"--checker", "list-append"}
+		c = txn.ListAppend(txn.Options{})
 	default:
 		return Answer{Holds: Absent, Why: "there are no registers, lists or counters: clients use " + cmp.Or(strings.Join(s.ops, ", "), "nothing")}
 	}

@@ -46,11 +46,11 @@ var Target = targets.Target{
 	}}},
 	Answers: []string{overdrawn},
 	Workloads: []targets.Workload{
-		coordinated(targets.Appends(gen.Uniform(5), 100)),
+		coordinated(targets.Transactions(gen.Uniform(5), 100)),
 		coordinated(targets.Bank(targets.BankOptions{Accounts: accounts, Opening: opening, Most: 5})),
 	},
 	Promises: slices.Concat(
-		promises("append", "each list is strict-serializable"),
+		promises("append", "transactions are strictly serializable"),
 		promises("bank", "the sum of all balances stays the same"),
 	),
 	Permits: []targets.Permit{

@@ -55,13 +55,13 @@ var Target = targets.Target{
 		targets.Registers(0).Beside(properties),
 		targets.CAS(40).Beside(properties),
 		targets.Set(0.1).Beside(func(targets.Params) checker.Checker { return object.Set() }).Beside(properties),
-		targets.Appends(gen.Uniform(5), 100).Beside(properties),
+		targets.Transactions(gen.Uniform(5), 100).Beside(properties),
 	},
 	Promises: slices.Concat(
 		promises("register", "linearizable per key"),
 		promises("cas", "linearizable per key"),
 		promises("set", "linearizable"),
-		promises("append", "each list is strict-serializable"),
+		promises("append", "transactions are strictly serializable"),
 	),
 	Permits: []targets.Permit{{
 		Anomaly: "stale-read",
@@ -132,4 +132,10 @@ var bugs = []targets.Bug{{
 	Name: "lease-outlives-transfer", Workload: "register", Flags: map[string]string{"reads": "lease"}, Under: []nemesis.Kind{nemesis.Maintenance, nemesis.Delay},
 	Anomalies: []string{"overlapping-leases", "stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 200},
 	Doc: "A leader keeps its lease after it transfers the leadership. It serves old values until it hears from its successor.",
+}, {
+	Name: "fractured-read", Workload: "append", Anomalies: []string{"fractured-read"}, Within: 10, Clients: &targets.Symptom{Within: 10},
+	Doc: "A read-only transaction reads one list at a time, and the node applies entries in between. It can return only some of another transaction's appends.",
+}, {
+	Name: "misses-own-append", Workload: "append", Anomalies: []string{"internal"}, Within: 5, Clients: &targets.Symptom{Within: 5},
+	Doc: "A transaction buffers its appends until its end, and its reads bypass the buffer.",
 }}
