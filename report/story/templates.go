@@ -16,6 +16,8 @@ func templateOf(kind string) template {
 	return template{rule: "the guarantees that were checked allow no anomaly of this kind"}
 }
 
+const serial = "transactions must appear to run one at a time, in a single order"
+
 var templates = map[string]template{
 	// Registers, sets, counters and lists, as clients see them.
 	"stale-read":             {sequence, "a read must reflect every write that was acknowledged, or read by anyone, before the read began"},
@@ -34,7 +36,7 @@ var templates = map[string]template{
 	"duplicate-elements":     {nil, "an element that was appended once must be in the list once"},
 	"garbage-read":           {nil, "a list may only hold elements that a client appended"},
 	"incompatible-order":     {nil, "a list only grows at its end, so of two reads one must be the beginning of the other"},
-	"internal":               {nil, "a transaction must see its own earlier reads and appends"},
+	"internal":               {ownAppend, "a transaction must see its own earlier reads and appends"},
 	"lost-update":            {nil, "of two transactions that read and change the same state, one must see the change of the other"},
 	"G0":                     {nil, "the writes of two transactions must not interleave"},
 	"G0-process":             {nil, "the appends of one client must take effect in the order in which it made them"},
@@ -43,7 +45,7 @@ var templates = map[string]template{
 	"G1b":                    {nil, "a read must see all writes of a transaction, or none"},
 	"G1c-process":            {nil, "a client cannot read what it only writes later"},
 	"G1c-realtime":           {nil, "a read cannot return what is only written after it"},
-	"G-single-item":          {nil, "no other write may come between a transaction's read of a list and its append to it"},
+	"G-single-item":          {fractured, "a transaction must see all writes of the transactions on which it depends"},
 	"G-single-item-process":  {missing, "a client must see what it has appended or read before"},
 	"G-single-item-realtime": {missing, "a read must see every append that was acknowledged or read before it began"},
 	"wrong-total":            {nil, "a total must be the sum of the updates, with none lost and none counted twice"},
@@ -52,6 +54,19 @@ var templates = map[string]template{
 	"read-your-writes":       {nil, "a session must see its own earlier writes"},
 	"monotonic-reads":        {nil, "a session must not read an older state than it has read before"},
 	"wrong-outcome":          {nil, "the outcome that a client is told must be what happened to its request"},
+
+	// Transactions on several keys.
+	"fractured-read":              {fractured, "a transaction must see all writes of another, or none"},
+	"fractured-read-process":      {nil, "a transaction must see all writes of its client's earlier transactions"},
+	"causality-violation":         {nil, "a transaction that sees a write must see all that its writer had seen"},
+	"long-fork":                   {nil, "all transactions must see independent writes in the same order"},
+	"G1c":                         {nil, "transactions must not depend on each other's writes in a circle"},
+	"G-nonadjacent-item":          {nil, serial},
+	"G-nonadjacent-item-process":  {nil, serial + ", which keeps the order of each client"},
+	"G-nonadjacent-item-realtime": {nil, serial + ", which keeps the order of real time"},
+	"G2-item":                     {nil, serial},
+	"G2-item-process":             {nil, serial + ", which keeps the order of each client"},
+	"G2-item-realtime":            {nil, serial + ", which keeps the order of real time"},
 
 	// Locks.
 	"two-holders": {twoHolders, "a lock has one holder, so a former holder must not write once another client has acquired it"},
