@@ -102,6 +102,7 @@ func TestJepsenForms(t *testing.T) {
 
 func TestMalformed(t *testing.T) {
 	for ops, want := range map[string]string{
+		`0 invoke send [["send",1,5],["send",1,5]]; 0 info send null`: `op 1 (send): it sends 5 to key 1, as op 1 did`,
 		`0 ok write 1`:                                              `op 0: f is "write"`,
 		`0 ok send 1`:                                               `op 0 (send): 1: want a list of`,
 		`0 ok send null`:                                            `op 0 (send): null: want a list of`,
@@ -173,7 +174,7 @@ func TestExcerpt(t *testing.T) {
 	}
 	want := []string{`[["send",1,"b"],["send",1,"c"],["send",1,"d"]]`, `[["send",1,[1,"b"]],["send",1,[2,"c"]],["send",1,[3,"d"]]]`,
 		`[["poll"]]`, `[["poll",{"1":[[2,"c"],[3,"d"]]}]]`, `[["poll",{"1":[[1,"b"],[3,"d"]]}]]`}
-	if summary(r) != "invalid int-poll-skip" || !slices.Equal(values, want) {
+	if summary(r) != "invalid int-poll-skip" || !slices.Equal(values, want) || r.Truncated != nil {
 		t.Errorf("%s, with the excerpt %s", summary(r), values)
 	}
 }
