@@ -8,7 +8,7 @@ const replicas = 3
 //
 // A list reveals all its earlier versions, and all reads of it must be prefixes of one
 // order. Two rules ensure this at weak levels. A view that has a commit has all earlier
-// commits to the same keys. A transaction that has read its own append aborts if another
+// commits to the same lists. A transaction that has read its own append aborts if another
 // append gets ahead of it.
 type database struct {
 	*driver
@@ -145,12 +145,12 @@ func (t *transaction) begin() bool {
 		}
 		t.lock(true)
 	case anySubset:
-		t.snapshot = db.receive(db.prefix(), 2)
+		t.snapshot = db.receive(view{}, 3)
 	case replicated:
 		if t.replica = int(t.session.process) % replicas; !db.session {
 			t.replica = db.rand.IntN(replicas)
 		}
-		t.snapshot = db.receive(db.replica[t.replica], 8)
+		t.snapshot = db.receive(db.replica[t.replica], 64)
 		db.replica[t.replica] = t.snapshot
 	case stale:
 		if t.snapshot = db.prefix(); db.session {
@@ -298,7 +298,7 @@ func (t *transaction) commit() {
 		if m.write == 0 {
 			continue
 		}
-		if n := len(m.versions); n > 0 {
+		if n := len(m.versions); n > 0 && db.lists {
 			if last := m.versions[n-1].commit; last != commit && commit-last < window {
 				past = past.union(db.pasts[last%window])
 			}
