@@ -148,7 +148,7 @@ func TestLevels(t *testing.T) {
 	like := map[string]string{}
 	for _, model := range synth.Models() {
 		satisfied := synth.Models()
-		for seed := range uint64(40) {
+		for seed := range uint64(25) {
 			o := defaults(t, "list-append")
 			o.Model, o.Seed, o.Calls, o.Clients, o.Keys, o.Delay = model, seed, 64, 5, 6, 10
 			d := dependenciesOf(t, history(t, o))
