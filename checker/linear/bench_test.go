@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -133,4 +134,15 @@ func BenchmarkBesidePorcupine(b *testing.B) {
 			})
 		}
 	}
+}
+
+func BenchmarkVersioned(b *testing.B) {
+	var ops []histories.Op
+	for _, op := range generated(b, synth.Options{Kind: "register", Calls: 1e6, Clients: 1}).All() {
+		if op.Type == histories.OK { // a single client writes ever greater values
+			op.Value = checkertest.Raw("[%s,%s]", cmp.Or(string(op.Value), "0"), cmp.Or(string(op.Value), "0"))
+		}
+		ops = append(ops, op)
+	}
+	checkertest.Bench(b, Versioned(), checkertest.History(b, ops), checker.Valid)
 }

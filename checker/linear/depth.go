@@ -212,8 +212,11 @@ func (d *depthFirst[S, C]) take(call int32) bool {
 	if next == illegal {
 		return false
 	}
-	if d.needed != nil && next != d.state && d.needed[d.states.all[d.state].state] > d.events[d.event].at {
-		return false
+	if d.needed != nil && next != d.state {
+		d.meter.steps += 2
+		if n := d.needed[d.states.all[d.state].state]; n.until > d.events[d.event].at || n.by != 0 && n.by != d.calls[call].index+1 {
+			return false
+		}
 	}
 	d.state = next
 	if c := &d.calls[call]; c.optional {

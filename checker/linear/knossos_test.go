@@ -5,6 +5,9 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
@@ -34,6 +37,7 @@ func TestKnossosCorpus(t *testing.T) {
 	for i, name := range rows[0] {
 		column[name] = i
 	}
+	verdicts := map[checker.Verdict]int{}
 	for _, row := range rows[1:] {
 		file, model := row[column["file"]], row[column["workload"]]
 		h, _, err := store.ReadFile(filepath.Join(corpus, file), histories.ReadOptions{})
@@ -51,7 +55,7 @@ func TestKnossosCorpus(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		r := c.Check(t.Context(), h)
+		r := standAlone(t, c, h)
 		want := checker.Valid
 		switch {
 		case row[column["expected_valid"]] == "false":
@@ -62,14 +66,16 @@ func TestKnossosCorpus(t *testing.T) {
 		if r.Verdict != want {
 			t.Errorf("%s: %v %s, want %v", file, r.Verdict, r.Why, want)
 		}
-		if n := r.Stats["configurations"].(int); n > 1<<16 {
-			t.Logf("%s: %d configurations", file, n)
-		}
+		verdicts[r.Verdict]++
 		for _, a := range r.Anomalies {
 			t.Logf("%s: %v %s", file, a.Ops, a.Why)
-			checkertest.CheckAnomaly(t, r, a, h)
+			// Knossos names the first op that fits no order. A value that nobody wrote may come later.
+			if op, _ := strconv.Atoi(row[column["failing_op_index"]]); !slices.Contains(a.Ops, op) && !strings.Contains(a.Why, "nobody wrote") {
+				t.Errorf("%s: ops %v, want %d among them", file, a.Ops, op)
+			}
 		}
 	}
+	t.Logf("%d rows: %v", len(rows)-1, verdicts)
 }
 
 // withoutNilReads leaves out the reads that returned nil. For Knossos that is

@@ -229,7 +229,11 @@ func (m Model[S, C]) sentence(part []span[C], stuck int, named []int, n int, sta
 		given = append(given, fmt.Sprintf("%d earlier calls", n-len(named)))
 	}
 	for _, i := range named {
-		given = append(given, m.describeSpan(part[i]))
+		text := m.describeSpan(part[i])
+		if part[i].begin > part[stuck].end {
+			text += " (which began later)"
+		}
+		given = append(given, text)
 	}
 	return why + ", given " + strings.Join(given, ", ")
 }

@@ -96,7 +96,7 @@ type Model[S comparable, C any] struct {
 }
 
 // values describes a model in which a call can only find a value that the object initially
-// held, or that some call wrote. Values are JSON text.
+// held, or that some call wrote. Values are text for sentences, usually JSON.
 //
 // The checker uses it in two ways. Before any algorithm runs, it reports a value that nobody
 // wrote, or only a failed call. And it adds the writers of values to the witness of a search.

@@ -3,7 +3,6 @@ package linear
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -39,28 +38,17 @@ func multiRegister(init map[string]string) Model[string, MultiCall] {
 		Decode: decodeMulti,
 		Part:   func(histories.Op) string { return "" },
 		Step: func(s string, c MultiCall) (string, bool) {
-			held := map[string]string{}
-			for line := range strings.Lines(s) {
-				k, v, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-				held[k] = v
-			}
 			for _, m := range c.mops {
-				v, has := held[m.key]
-				if !has {
-					v = first(m.key)
-				}
+				from, to := findRegister(s, m.key)
 				switch {
 				case m.write:
-					held[m.key] = m.value
-				case !c.unknown && v != m.value:
+					s = s[:from] + m.key + "\t" + m.value + "\n" + s[to:]
+				case c.unknown:
+				case from == to && m.value != first(m.key), from < to && m.value != s[from+len(m.key)+1:to-1]:
 					return s, false
 				}
 			}
-			var b strings.Builder
-			for _, k := range slices.Sorted(maps.Keys(held)) {
-				b.WriteString(k + "\t" + held[k] + "\n")
-			}
-			return b.String(), true
+			return s, true
 		},
 		Reads:    func(c MultiCall) bool { return !slices.ContainsFunc(c.mops, func(m mop) bool { return m.write }) },
 		Describe: MultiCall.String,
@@ -79,7 +67,40 @@ func multiRegister(init map[string]string) Model[string, MultiCall] {
 			return multiRegister(held), nil
 		},
 		guessInit: guessMulti,
+		values: &values[MultiCall]{
+			finds: func(to []string, c MultiCall) []string {
+				for _, m := range c.mops {
+					if !m.write && m.value != first(m.key) {
+						to = append(to, m.value+" to "+m.key)
+					}
+				}
+				return to
+			},
+			writes: func(to []string, c MultiCall) []string {
+				for _, m := range c.mops {
+					if m.write {
+						to = append(to, m.value+" to "+m.key)
+					}
+				}
+				return to
+			},
+		},
 	}
+}
+
+// findRegister returns the line of a key in a state, or the place for it. A state has a line for
+// each register that was written, with a tab between key and value, sorted by key.
+func findRegister(state, key string) (from, to int) {
+	for line := range strings.Lines(state) {
+		switch k, _, _ := strings.Cut(line, "\t"); {
+		case k == key:
+			return from, from + len(line)
+		case k > key:
+			return from, from
+		}
+		from += len(line)
+	}
+	return from, from
 }
 
 // guessMulti returns a guess of the initial values: for each register, the first value
@@ -138,22 +159,24 @@ func (c MultiCall) String() string {
 
 // decodeMulti converts a transaction from the history, for Model.Decode.
 func decodeMulti(c histories.Call) (MultiCall, error) {
-	m := MultiCall{unknown: c.Complete.Type == histories.Info}
+	m := MultiCall{unknown: c.Complete.Type != histories.OK}
 	op := c.Invoke
 	if c.Complete.Type == histories.OK {
 		op = c.Complete
 	}
-	wrong := fmt.Errorf("op %d (%s): value %s: want a txn, a list of [\"r\" or \"w\", key, value]", op.Index, op.F, op.Value)
+	wrong := func() error {
+		return fmt.Errorf("op %d (%s): value %s: want a txn, a list of [\"r\" or \"w\", key, value]", op.Index, op.F, op.Value)
+	}
 	var mops [][]json.RawMessage
 	if err := json.Unmarshal(op.Value, &mops); err != nil || op.F != "txn" {
-		return m, wrong
+		return m, wrong()
 	}
 	for _, raw := range mops {
 		if m.unknown && len(raw) == 2 { // a read that was not answered
 			raw = append(raw, nil)
 		}
 		if len(raw) != 3 {
-			return m, wrong
+			return m, wrong()
 		}
 		kind := strings.Trim(string(raw[0]), `"`)
 		if err := scan.OneOf("operation", kind, []string{"r", "w", "read", "write"}); err != nil {

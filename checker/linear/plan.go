@@ -34,13 +34,18 @@ type plan[S comparable, C any] struct {
 
 	// blank is what calls that fade do in the end.
 	blank C
-	// needed has states that arise once only. For each it has the begin of the last call that
-	// needs it, so an order that leaves it earlier has no future.
-	needed map[S]int
+	// needed has states that arise once only, and that calls need.
+	needed map[S]need
 
 	events                   []event
 	reads, updates, optional int   // numbers of slots
 	pool                     int32 // index in calls of the blank call, if a call fades
+}
+
+// need says how a state must end. An order that leaves it otherwise has no future.
+type need struct {
+	until int   // begin of the last call that needs the state
+	by    int32 // 1 + the index in its part of the update that must end it, or 0
 }
 
 // event is the begin or the end of a call.

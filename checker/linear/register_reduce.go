@@ -12,7 +12,7 @@ const unseen = "(another value)"
 // which an optional update matters, so that few of them are open at once.
 //
 //   - If a value has one writer, that takes effect before the first call ends that finds the value.
-//     The value then stays until the last such call begins.
+//     The value then stays until the last such call begins. If one of them is a cas, that ends it.
 //   - A read takes effect after some writer of its value began.
 //   - A value that no call finds only makes a cas fail. It is like any other such value, once all
 //     failed cas that expected it have ended.
@@ -67,14 +67,17 @@ func reduceRegister(p *plan[string, RegisterCall], initial string) {
 
 // limitWriters lets an optional update end with the first call that needs it. finders are the
 // calls that certainly found a value. The result is plan.needed.
-func limitWriters(calls []entry[RegisterCall], x registerIndex, finders []int32) map[string]int {
+func limitWriters(calls []entry[RegisterCall], x registerIndex, finders []int32) map[string]need {
 	slices.SortStableFunc(finders, func(a, b int32) int { return cmp.Compare(calls[a].end, calls[b].end) })
-	until := make([]int, len(x.writers))
+	needs := make([]need, len(x.writers))
 	certain := make([]bool, len(calls))
 	for _, i := range finders {
 		for end := calls[i].end; x.writers[x.found[i]] == 1; {
 			v := x.found[i]
-			until[v] = max(until[v], calls[i].begin)
+			needs[v].until = max(needs[v].until, calls[i].begin)
+			if calls[i].call.kind == registerCAS {
+				needs[v].by = calls[i].index + 1
+			}
 			if i = x.writer[v]; i == origin || !calls[i].optional || certain[i] {
 				break
 			}
@@ -84,13 +87,13 @@ func limitWriters(calls []entry[RegisterCall], x registerIndex, finders []int32)
 			}
 		}
 	}
-	var needed map[string]int
+	var needed map[string]need
 	for i := range calls {
-		if v, finds := calls[i].call.finds(); finds && until[x.found[i]] > 0 {
+		if v, finds := calls[i].call.finds(); finds && needs[x.found[i]] != (need{}) {
 			if needed == nil {
-				needed = map[string]int{}
+				needed = map[string]need{}
 			}
-			needed[v], until[x.found[i]] = until[x.found[i]], 0
+			needed[v], needs[x.found[i]] = needs[x.found[i]], need{}
 		}
 	}
 	return needed

@@ -77,6 +77,7 @@ func (m Model[S, C]) split(h histories.History) (keys []string, parts [][]span[C
 			}
 		}
 		spare = make([]span[C], total)
+		keys, parts = make([]string, 0, len(room)), make([][]span[C], 0, len(room))
 	}
 	byID := make([]int32, len(room)) // 1 + the part of a key
 	byName := map[string]int32{}

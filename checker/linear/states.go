@@ -60,7 +60,7 @@ func (s *stateTable[S, C]) step(from, call int32) int32 {
 		return t.to
 	}
 	before := s.all[from]
-	s.meter.steps += 2 + before.size/bytesPerStep
+	s.meter.steps += 4 + before.size/bytesPerStep
 	to := from
 	switch next, legal := s.plan.m.Step(before.state, c.call); {
 	case !legal:
@@ -79,7 +79,7 @@ func (s *stateTable[S, C]) step(from, call int32) int32 {
 func (s *stateTable[S, C]) number(state S, history uint64) int32 {
 	m := &s.plan.m
 	k := knownState[S]{state: state, size: m.size(state), history: history}
-	cost, n := 4+k.size/bytesPerStep, int32(len(s.all))
+	cost, n := 8+k.size/bytesPerStep, int32(len(s.all))
 	s.meter.steps += cost
 	if m.Equal == nil {
 		if known, ok := s.numbers[state]; ok {
@@ -100,7 +100,7 @@ func (s *stateTable[S, C]) number(state S, history uint64) int32 {
 		}
 		s.buckets[hash] = n + 1
 	}
-	s.meter.steps += 16 + cost
+	s.meter.steps += 64 + cost
 	s.all, s.bytes = append(s.all, k), s.bytes+k.size+128
 	return n
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
@@ -44,8 +45,11 @@ type VersionedOptions struct {
 // write creates. If the history is invalid with this meaning but valid with IfVersion,
 // the verdict is Unknown, and its reason suggests the option.
 func VersionedBy(o VersionedOptions) checker.Checker {
-	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		r, given := versioned(h, o.IfVersion)
+		if err := ctx.Err(); err != nil {
+			return checker.Find(declareVersioned()).Unknown(err)
+		}
 		if o.IfVersion || given < 0 || r.Verdict != checker.Invalid {
 			return r
 		}
@@ -72,7 +76,7 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 		want, place = "[version, value]", 1
 	}
 	f.Looked("values as " + want)
-	var all []versions.Call
+	all := make([]versions.Call, 0, h.Len()/2)
 	var answers twice.Answers
 	for c := range h.Spans() {
 		if c.Outcome != histories.OK {
@@ -84,7 +88,7 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 			if n++; (n == 1) == first {
 				v.Version, ok = scan.Integer(e)
 			} else {
-				v.Value = scan.Text(e)
+				v.Value = sharedText(e)
 			}
 		})
 		if !array || !ok || n != 2 {
@@ -112,7 +116,51 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 	if len(all) == 0 {
 		f.Vacuous("no call succeeded")
 	}
-	return f.Result(), given
+	r = f.Result()
+	for i, a := range r.Anomalies {
+		if a.Kind == "applied-twice" {
+			r.Anomalies[i].Ops = withWrite(h, all, a.Ops, place)
+		}
+	}
+	return r, given
+}
+
+// withWrite returns the ops of an anomaly applied-twice with what they need to show it alone:
+// the call that wrote the value, and an earlier version, lest the value pass as the initial one.
+// place is that of the value in the argument of a write.
+func withWrite(h histories.History, all []versions.Call, ops []int, place int) []int {
+	first := all[slices.IndexFunc(all, func(v versions.Call) bool { return v.End == ops[0] })]
+	if first.Write {
+		return ops
+	}
+	add := func(op int) {
+		if !slices.Contains(ops, op) {
+			ops = append(ops, op)
+		}
+	}
+	lowest := first
+	for _, v := range all {
+		if v.Key == first.Key && v.Version < lowest.Version {
+			lowest = v
+		}
+	}
+	add(lowest.End)
+	for c := range h.Spans() {
+		if h.F(c.Begin) == "read" {
+			continue
+		}
+		wrote, n := sharedText(h.Value(c.Begin)) == first.Value, 0
+		scan.Elements(h.Value(c.Begin), func(e []byte) {
+			wrote = wrote || n == place && sharedText(e) == first.Value
+			n++
+		})
+		if wrote && c.End == never {
+			add(c.Begin)
+		} else if wrote {
+			add(c.End)
+		}
+	}
+	return ops
 }
 
 func declareVersioned() checker.Declaration {

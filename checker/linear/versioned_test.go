@@ -139,7 +139,7 @@ func TestVersionedAgreesWithDefinition(t *testing.T) {
 			part[i].Call.known = written[part[i].Call.n]
 		}
 		want := checkertest.Linearizable(versionedStep, part, version{0, "null"})
-		res := Versioned().Check(t.Context(), h)
+		res := standAlone(t, Versioned(), h)
 		reused, twice := reissued(t, h)
 		if kinds := checkertest.Kinds(res); slices.Contains(kinds, "id-reused") != reused || slices.Contains(kinds, "applied-twice") != twice {
 			t.Errorf("%+v, by definition id-reused %v, applied-twice %v%s", res.Anomalies, reused, twice, checkertest.Show(h))
@@ -147,9 +147,6 @@ func TestVersionedAgreesWithDefinition(t *testing.T) {
 		want = want && !twice
 		if res.Verdict != cmp.Or(map[bool]checker.Verdict{false: checker.Invalid}[want], map[bool]checker.Verdict{true: checker.Vacuous}[len(part) == 0], checker.Valid) {
 			t.Errorf("%v %+v, by definition %v%s", res.Verdict, res.Anomalies, want, checkertest.Show(h))
-		}
-		for _, a := range res.Anomalies {
-			checkertest.CheckAnomaly(t, res, a, h)
 		}
 		for _, kind := range checkertest.Kinds(res) {
 			seen[kind]++
