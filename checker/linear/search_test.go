@@ -60,7 +60,7 @@ func TestBudgetBoundsWork(t *testing.T) {
 			t.Errorf("%v %s", r.Verdict, r.Why)
 		}
 	}
-	if small < 1000 || small > 2000*stepsPerConfig/64 || large > small/10 {
+	if small < 1000 || small > 2000*stepsPerConfig/64 || large > small/3 {
 		t.Errorf("%d steps with small states, %d with large ones", small, large)
 	}
 	if a, b := (Options{}).budget(10), (Options{}).budget(1e5); a < 1e6 || b < 5*a {

@@ -47,7 +47,7 @@ func TestPlantedAnomalies(t *testing.T) {
 		"stale-read": "stale-read", "lost-write": "stale-read", "garbage": "nonlinearizable", "aborted-read": "nonlinearizable", "future-read": "nonlinearizable",
 	} {
 		for _, values := range []int{0, 5} {
-			h := generated(t, synth.Options{Kind: "cas-register", Calls: 300, Values: values, Info: 0.05, Anomaly: anomaly, At: 0.9})
+			h := generated(t, synth.Options{Kind: "cas-register", Calls: 300, Values: values, Info: 0.05, Anomaly: anomaly, At: 1})
 			r := standAlone(t, Linearizable(Register(RegisterOptions{Mismatch: "mismatch"}), Options{}), h)
 			if len(r.Anomalies) != 1 || r.Anomalies[0].Kind != want || len(r.Anomalies[0].Ops) > 4 || r.Anomalies[0].Excerpt != nil {
 				t.Errorf("%s, %d values: %v %s %+v", anomaly, values, r.Verdict, r.Why, r.Anomalies)
