@@ -66,7 +66,7 @@ func read(in io.Reader, file string, max int, each func(line int, op []byte) err
 		default:
 			buf, err = e.op(buf[:0], c)
 		}
-		if !w.End && (c == 0 || err != nil && e.needsMore(err)) {
+		if !w.End && (err == nil && c == 0 || err != nil && e.needsMore(err)) {
 			// The op may continue in the text that follows.
 			if err := w.Skip(begin); err != nil {
 				return 0, w.AtLine(file, begin, err)

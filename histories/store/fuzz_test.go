@@ -116,6 +116,7 @@ func FuzzUnpack(f *testing.F) {
 
 func FuzzEDN(f *testing.F) {
 	f.Add(written(f, transactions(f, 1, 30), edn.Write), false, false)
+	f.Add([]byte("#_ [}\n"+strings.Repeat("{:process :n1 :type :info}\n", 20)), false, false)
 	f.Add([]byte(strings.Repeat(`{:process 0 :type :ok :value [[:r :k [:r 100, 101 #_ 1 102 "103" [104] 105N \a 107 108]]]} ; c`+"\n", 4)), false, true)
 	f.Add([]byte(`{:index 0, :time 5, :type :invoke, :process 3, :f :cas, :value [1 2N 1.5M 1/2 0x1f \a "s\n"]}`), true, false)
 	f.Add([]byte(`[#op{:type :info, :process :nemesis, :f nil :value #{:a} #_ x, :error {:b #c.D [1]}} ; x`+"\n"+`{:type :ok :process 1 :x/y #:n{:a 1 2 3}}`), false, true)
