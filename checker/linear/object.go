@@ -26,14 +26,12 @@ type ObjectCall struct {
 // String returns the call as text: "dequeue → 3".
 func (c ObjectCall) String() string {
 	s := c.f
-	if c.arg != "null" {
+	takes := c.f == "dequeue" || c.f == "pop" || c.f == "read"
+	if c.arg != "null" && !takes { // in compact form, the argument of such a call is its result
 		s += " " + c.arg
 	}
-	switch c.f {
-	case "dequeue", "pop", "read", "fetch-and-add", "append":
-		if !c.unknown {
-			s += " → " + c.result
-		}
+	if !c.unknown && (takes || c.f == "fetch-and-add" || c.f == "append") {
+		s += " → " + c.result
 	}
 	return s
 }
