@@ -62,10 +62,6 @@ type Model[S comparable, C any] struct {
 	// linearizable. It returns nil if it has no guess.
 	guessInit func(part []span[C]) json.RawMessage
 
-	// unobserved reports for each call whether it has an unknown outcome and no call
-	// observed its effect. Such calls can be left out.
-	unobserved func(part []span[C]) []bool
-
 	// reduce simplifies the calls of a plan in a way that changes no verdict.
 	reduce func(p *plan[S, C])
 

@@ -12,7 +12,7 @@ const narrowWidth = 2
 // search looks for an order with few calls of unknown outcome, and a complete one decides. If
 // these exceed their share of the budget, the depth-first search has the rest.
 func (m Model[S, C]) search(part []span[C], t *meter) (out outcome[S]) {
-	calls, all := m.useful(part)
+	calls, all := useful(part)
 	p := newPlan(m, calls, true, t)
 	exhausted := false
 	t.within(min(t.left()/4, diveSteps*len(calls)), func() { out, exhausted = p.dive(t) })
@@ -36,22 +36,14 @@ func (m Model[S, C]) search(part []span[C], t *meter) (out outcome[S]) {
 	return out
 }
 
-// useful returns the calls of part that a search must consider. It leaves out calls of unknown
-// outcome that the model knows to be unobserved. Of equal reads that begin before everything
-// else, only the one that ends first matters; all reports whether no other such read was there.
-func (m Model[S, C]) useful(part []span[C]) (calls []entry[C], all bool) {
-	var drop []bool
-	if m.unobserved != nil {
-		drop = m.unobserved(part)
-	}
+// useful returns the calls of part that a search must consider. Of equal reads that begin before
+// everything else, only the one that ends first matters. all reports whether no call was left out.
+func useful[C any](part []span[C]) (calls []entry[C], all bool) {
 	all = true
 	early := map[any]int{} // places in calls
 	every := entries(part)
 	calls = every[:0]
 	for i, c := range every {
-		if drop != nil && drop[i] {
-			continue
-		}
 		if c.begin < 0 && part[i].stale {
 			if key, ok := asKey(c.call); ok {
 				if k, again := early[key]; again {
