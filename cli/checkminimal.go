@@ -97,7 +97,7 @@ func (a *app) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly ch
 	if err != nil {
 		return m, err
 	}
-	if !cutter.Reproduces(ctx, back, anomaly.Kind) {
+	if !cutter.Alike(ctx, h, back) {
 		return m, errors.New("its calls lose the anomaly when they are read from a file")
 	}
 	if o.Compact {

@@ -86,7 +86,10 @@ func TestMinimalHistoriesOfGoldens(t *testing.T) {
 				again = j.checker.Check(t.Context(), h)
 			}
 			found, known := anomalyKinds(again.Anomalies), anomalyKinds(r.Anomalies)
-			if !slices.Contains(found, kind) || slices.ContainsFunc(found, func(k string) bool { return !slices.Contains(known, k) }) {
+			isNew := func(a checker.Anomaly) bool { // a cycle of transactions may be implied by a known kind
+				return !slices.Contains(known, a.Kind) && (len(r.Not) == 0 || len(a.Steps) == 0)
+			}
+			if !slices.Contains(found, kind) || slices.ContainsFunc(again.Anomalies, isNew) {
 				t.Errorf("%s: %s finds %v, want %s, and none but %v", g.path, m.Command, found, kind, known)
 			}
 		}

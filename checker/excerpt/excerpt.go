@@ -34,7 +34,8 @@ const (
 	workPerCheck   = 4 << 10  // beside the ops
 	workPerState   = 64       // for each configuration that a checker's search visits
 	workPerAnomaly = 12 << 20 // bound of the search for one excerpt
-	workInAll      = 48 << 20 // bound of the searches of a Cutter
+	workInAll      = 24 << 20 // bound of the searches of a Cutter
+	workPerKind    = 2 << 20  // for the first search of each kind, even beyond workInAll
 )
 
 // Cutter cuts the excerpts for the anomalies of one Result. They share a bound of work, so
@@ -43,7 +44,9 @@ type Cutter struct {
 	checker checker.Checker
 	h       histories.History
 	kinds   map[string]bool // kinds of the Result's anomalies, permitted ones included
+	not     []string        // consistency models that the Result rules out
 	left    int             // work left for all searches
+	sought  map[string]bool // kinds that had a search
 }
 
 // New returns a Cutter for r, the Result of c for h.
@@ -52,19 +55,22 @@ func New(c checker.Checker, h histories.History, r checker.Result) *Cutter {
 	for _, a := range slices.Concat(r.Anomalies, r.Permitted) {
 		kinds[a.Kind] = true
 	}
-	return &Cutter{checker: c, h: h, kinds: kinds, left: workInAll}
+	return &Cutter{checker: c, h: h, kinds: kinds, not: slices.Concat(r.Not, r.AlsoNot), left: workInAll, sought: map[string]bool{}}
 }
 
-// Cut returns a history that reproduces the anomaly a: see Reproduces. It may have
-// completions without invocations, if the whole history has them.
+// Cut returns a history that is invalid by an anomaly of a's kind, and has no kind of anomaly
+// that the whole history lacks; see implied for an exception. It may have completions without
+// invocations, if the whole history has them.
 //
 // The history is a.Excerpt, or else the calls of a.Ops. If these do not show the anomaly for
 // the same reason, Cut adds other calls until they do. Then it removes as many of the added
 // calls as it can by delta debugging.
 func (c *Cutter) Cut(ctx context.Context, a checker.Anomaly) (histories.History, error) {
 	if len(a.Excerpt) > 0 {
-		if h, err := build(a.Excerpt); err == nil && c.Reproduces(ctx, h, a.Kind) {
-			return h, nil
+		if h, err := build(a.Excerpt); err == nil {
+			if r := c.checker.Check(ctx, h); c.implied(r, a.Kind) || len(c.cases(r, a.Kind)) > 0 {
+				return h, nil
+			}
 		}
 	}
 	s := search{Cutter: c, ctx: ctx, anomaly: a, named: c.callsOf(a.Ops), left: min(c.left, workPerAnomaly)}
@@ -74,6 +80,9 @@ func (c *Cutter) Cut(ctx context.Context, a checker.Anomaly) (histories.History,
 	h, shown := s.try(nil)
 	if shown == sameReason {
 		return h, nil
+	}
+	if !c.sought[a.Kind] {
+		c.sought[a.Kind], s.left = true, max(s.left, workPerKind)
 	}
 	budget := s.left
 	wider, found := s.widen()
@@ -91,10 +100,20 @@ func (c *Cutter) Cut(ctx context.Context, a checker.Anomaly) (histories.History,
 	return histories.History{}, ErrNotAlone
 }
 
-// Reproduces reports whether h is invalid by an anomaly of the given kind, and has no kind
-// of anomaly that the whole history lacks.
-func (c *Cutter) Reproduces(ctx context.Context, h histories.History, kind string) bool {
-	return len(c.cases(c.checker.Check(ctx, h), kind)) > 0
+// implied reports whether r, the Result for a checker's own excerpt, has the given kind, and
+// rules out only consistency models that the whole history rules out. r may then have new
+// kinds of cycles, since checkers of transactions omit a kind if they found one that implies it.
+func (c *Cutter) implied(r checker.Result, kind string) bool {
+	return r.Verdict == checker.Invalid && slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Kind == kind }) &&
+		!slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return !c.kinds[a.Kind] && len(a.Steps) == 0 }) &&
+		len(r.Not) > 0 && !slices.ContainsFunc(r.Not, func(model string) bool { return !slices.Contains(c.not, model) })
+}
+
+// Alike reports whether two histories have the same verdict and the same kinds of anomalies,
+// such as an excerpt before and after it was written to a file.
+func (c *Cutter) Alike(ctx context.Context, a, b histories.History) bool {
+	ra, rb := c.checker.Check(ctx, a), c.checker.Check(ctx, b)
+	return ra.Verdict == rb.Verdict && slices.EqualFunc(ra.Anomalies, rb.Anomalies, func(a, b checker.Anomaly) bool { return a.Kind == b.Kind })
 }
 
 // cases returns the anomalies of a kind in r, the Result for an excerpt, or nil if the excerpt

@@ -109,6 +109,34 @@ func TestCutOfExcerpt(t *testing.T) {
 	}
 }
 
+// A checker's own excerpt may have new kinds only if they are cycles, and rule out no new model.
+func TestCutOfExcerptWithImpliedKinds(t *testing.T) {
+	h := calls(t, "x last")
+	a := checker.Anomaly{Kind: "found", Excerpt: []histories.Op{h.At(2), h.At(3)}}
+	for not, want := range map[string]bool{"weak": true, "strong": true, "weakest": false, "": false, "weak strong": false} {
+		added := checker.Anomaly{Kind: "new", Steps: []string{"a cycle"}}
+		if not == "weak strong" {
+			added.Steps = nil
+		}
+		c := checker.Func(func(context.Context, histories.History) checker.Result {
+			return checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "found"}, added}, Not: strings.Fields(not)}
+		})
+		whole := checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{a}, Not: []string{"weak"}, AlsoNot: []string{"strong"}}
+		if _, err := New(c, h, whole).Cut(t.Context(), a); (err == nil) != want {
+			t.Errorf("an excerpt that rules out %q: %v", not, err)
+		}
+	}
+}
+
+func TestAlike(t *testing.T) {
+	c := New(needs("other", "a"), histories.History{}, checker.Result{})
+	for other, want := range map[string]bool{"x a last": true, "last": false, "a": false} {
+		if got := c.Alike(t.Context(), calls(t, "a last"), calls(t, other)); got != want {
+			t.Errorf("%s: %v", other, got)
+		}
+	}
+}
+
 func TestCutFails(t *testing.T) {
 	a := checker.Anomaly{Kind: "found", Ops: []int{1}}
 	r := checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{a}}
@@ -130,7 +158,7 @@ func TestCutFails(t *testing.T) {
 }
 
 // If every call is needed, the search ends at its bound with an excerpt that is not minimal.
-// Later anomalies get what is left of the shared bound.
+// Once the shared bound is reached, only the first anomaly of a kind gets a search.
 func TestCutIsBounded(t *testing.T) {
 	h, work := calls(t, strings.Repeat("x ", 1000)+"last"), 0
 	c := checker.Func(func(_ context.Context, part histories.History) checker.Result {
@@ -141,8 +169,8 @@ func TestCutIsBounded(t *testing.T) {
 	})
 	r := c.Check(t.Context(), h)
 	cutter := New(c, h, r)
-	cutter.left = 1 << 20
-	if cut, err := cutter.Cut(t.Context(), r.Anomalies[0]); err != nil || cut.Len() != h.Len() || work > h.Len()+1<<20/workPerOp {
+	cutter.left = 0
+	if cut, err := cutter.Cut(t.Context(), r.Anomalies[0]); err != nil || cut.Len() != h.Len() || work > h.Len()+workPerKind/workPerOp+4 {
 		t.Errorf("%d ops, %v, after checks of %d ops", cut.Len(), err, work)
 	}
 	if _, err := cutter.Cut(t.Context(), r.Anomalies[0]); !errors.Is(err, ErrBudget) {
