@@ -169,6 +169,9 @@ func (s *screenText) Write(b []byte) (int, error) {
 	return s.text.Write(b)
 }
 
+// checkerPages are the documents that describe checkers.
+var checkerPages = []string{"checkers.md", "transactions.md", "linearizability.md", "classics.md", "kafka.md", "locks.md"}
+
 // TestPagesAreWhole requires that the reference pages name each command, each target
 // with its flags and planted bugs, and each checker with its options.
 func TestPagesAreWhole(t *testing.T) {
@@ -196,7 +199,13 @@ func TestPagesAreWhole(t *testing.T) {
 	for _, c := range checkers.Checkers() {
 		lacks("checkers.md", "`"+c.Name+"`")
 		for option := range c.Options {
-			lacks("checkers.md", "`"+option+"`")
+			describes := func(page string) bool {
+				text := read(t, "..", "docs", page)
+				return strings.Contains(text, c.Name) && regexp.MustCompile("(`|--option )"+option+"[`=]").MatchString(text)
+			}
+			if !slices.ContainsFunc(checkerPages, describes) {
+				t.Errorf("none of %v has the option `%s` of %s", checkerPages, option, c.Name)
+			}
 		}
 	}
 }
