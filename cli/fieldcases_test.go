@@ -10,37 +10,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // fieldCasesVar is the environment variable with the folders of the field cases, in the
 // form of PATH. Field cases are histories and schedules as they occur in practice, with
 // their correct exit codes.
 const fieldCasesVar = "TORTURE_FIELD_CASES"
-
-// noVerdict stands for the exit code of a case that does not end within patience.
-const (
-	noVerdict = -1
-	patience  = 10 * time.Second
-)
-
-// wrongCases lists the field cases that torture still gets wrong: its exit code, and
-// what it lacks. A case that torture gets right must not be listed.
-var wrongCases = map[string]struct {
-	code int
-	why  string
-}{
-	"56-total-queue-drain.edn":  {exitUsage, "needs the checker of total queues"},
-	"58-queue-unordered-ok.edn": {exitUsage, "needs the model of unordered queues"},
-	"66-unique-ids-twice.edn":   {exitUsage, "needs the checker of unique ids"},
-	"67-long-fork-reads.edn":    {exitUsage, "needs the checker of long forks"},
-	"101-total-queue-twice.edn": {exitUsage, "needs the checker of total queues"},
-
-	"130-lock-reentrant-ok.edn":                     {exitUsage, "needs the model of reentrant locks"},
-	"131-kafka-skipped-offset.edn":                  {exitUsage, "needs the checker of logs with offsets"},
-	"138-queue-of-60-calls.jsonl":                   {noVerdict, "needs a budget that bounds the time of a search"},
-	"139-60-at-once-and-a-value-from-nowhere.jsonl": {exitUnknown, "needs a look at the values before the search"},
-}
 
 // fieldWords are texts that the output of a case must contain. An entry can apply to
 // only one of several correct exit codes.
@@ -49,14 +24,15 @@ var fieldWords = []struct {
 	code int // -1: any
 	want []string
 }{
-	{"01-append-write-skew.edn", exitUnknown, []string{"cycles over several lists"}},
+	{"01-append-write-skew.edn", -1, []string{"G2-item"}},
 	{"02-append-g1b.edn", exitInvalid, []string{"G1b"}},
 	{"03-append-lost-update.edn", exitInvalid, []string{"lost-update"}},
-	{"07-append-future-read.edn", exitInvalid, []string{"internal"}},
+	{"07-append-future-read.edn", exitInvalid, []string{"future-read"}},
 	{"14-append-no-process.edn", -1, []string{"field process"}},
 	{"15-append-completions-only.edn check FILE --checker append", exitUsage, []string{"--compact"}},
 	{"21-rw-index-per-process.edn", -1, []string{"index"}},
 	{"32-register-completes-uninvoked.edn", -1, []string{"op 0", "process "}},
+	{"34-register-aborted-read.edn", -1, []string{"op 3, write 82", "A timeout is info"}},
 	{"36-register-initial-zero.edn check FILE --checker linearizable", -1, []string{"--option init"}},
 	{"37-independent-without-flag.edn", -1, []string{"--independent"}},
 	{"39-independent-cas-flat-triple.edn", -1, []string{"39-independent-cas-flat-triple.edn:", "[key, value]"}},
@@ -67,7 +43,7 @@ var fieldWords = []struct {
 	{"87-read-init-causal.edn", -1, []string{"read-init"}},
 	{"89-wrapped-in-test-map.edn", -1, []string{"test map"}},
 	{"95-schedule-delay-one-link.jsonl", -1, []string{"delay", "drop"}},
-	{"98-jepsen-store/latest", exitUsage, []string{"history.edn", "--checker"}},
+	{"98-jepsen-store/latest", -1, []string{"guessed", "--checker"}},
 	{"99-exceptions-by-class.edn", -1, []string{"timeout"}},
 	{"105-torn-last-line.jsonl", -1, []string{"torn"}},
 	{"110-many-crashed-writes.edn", exitUnknown, []string{"--option budget"}},
@@ -76,8 +52,7 @@ var fieldWords = []struct {
 	{"135-one-record-for-each-call.jsonl", -1, []string{"a call time and a return time"}},
 }
 
-// TestFieldCases tries every field case. A case that torture gets wrong must be in
-// wrongCases, and must not be VALID if that is wrong.
+// TestFieldCases requires a correct exit code for every field case.
 func TestFieldCases(t *testing.T) {
 	folders := filepath.SplitList(os.Getenv(fieldCasesVar))
 	if len(folders) == 0 {
@@ -89,53 +64,16 @@ func TestFieldCases(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			listed, known := wrongCases[c.name]
-			args := append(c.args, "--store", t.TempDir())
-			if known && listed.code == noVerdict && !endsSoon(t, args) {
-				return
-			}
-			d := do(t, args...)
-			wrong := c.wrong(d)
-			switch {
-			case known && listed.code == exitValid:
-				t.Error("a case that is VALID and should not be is not to be listed: it is to be mended")
-			case wrong == "" && known:
-				t.Errorf("it is right now: take it from the list\n%s", d)
-			case wrong != "" && !known:
+			d := do(t, append(c.args, "--store", t.TempDir())...)
+			if wrong := c.wrong(d); wrong != "" {
 				t.Errorf("%s\nright is: %s\n%s", wrong, c.why, d)
-			case known && d.code != listed.code:
-				t.Errorf("exit %d, want %d as listed, or rather one of %v: %s\n%s", d.code, listed.code, c.accept, c.why, d)
 			}
 		})
-	}
-	for name := range wrongCases {
-		if !slices.ContainsFunc(cases, func(c fieldCase) bool { return c.name == name }) {
-			t.Errorf("%s is listed as wrong, and there is no such case", name)
-		}
 	}
 	for _, w := range fieldWords {
 		if !slices.ContainsFunc(cases, func(c fieldCase) bool { return c.name == w.name }) {
 			t.Errorf("%s must say %q, and there is no such case", w.name, w.want)
 		}
-	}
-}
-
-// endsSoon reports whether a command ends within the time limit of these tests.
-func endsSoon(t *testing.T, args []string) bool {
-	t.Helper()
-	p := start(t, self(t), nil, args...)
-	ended := make(chan struct{})
-	go func() {
-		_ = p.Wait()
-		close(ended)
-	}()
-	select {
-	case <-ended:
-		return true
-	case <-time.After(patience):
-		_ = p.Process.Kill()
-		<-ended
-		return false
 	}
 }
 
