@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/linear"
+	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -66,7 +67,7 @@ func (a *app) knownModel(name, model string) error {
 		if best := targets.Closest(model, modelsOf("")); best != "" {
 			meant = " Did you mean " + best + "?"
 		}
-		return fmt.Errorf("model %q is unknown.%s Models of transactions: %s. Models of linearizable: %s", model, meant, join(transactionModels()), join(objectModels()))
+		return fmt.Errorf("model %q is unknown.%s Models of transactions: %s. Models of linearizable: %s", model, meant, join(txn.Models()), join(objectModels()))
 	case len(owners) > 0 && slices.Contains(with, name) && !slices.Contains(owners, name):
 		return fmt.Errorf("model %s belongs to --checker %s, not to %s", model, strings.Join(owners, " or "), name)
 	}
@@ -77,11 +78,11 @@ func (a *app) knownModel(name, model string) error {
 func modelsOf(name string) []string {
 	switch name {
 	case "":
-		return append(transactionModels(), objectModels()...)
+		return append(txn.Models(), objectModels()...)
 	case "linearizable":
 		return objectModels()
 	}
-	return transactionModels()
+	return txn.Models()
 }
 
 // objectModels returns the models of the checker linearizable.
@@ -90,11 +91,6 @@ func objectModels() (names []string) {
 		names = append(names, m.Name)
 	}
 	return names
-}
-
-// transactionModels returns the consistency models of transactions.
-func transactionModels() []string {
-	return []string{"strict-serializable", "serializable", "snapshot-isolation", "repeatable-read", "read-committed", "read-uncommitted"}
 }
 
 // optionOf returns the value of the last option called name in a list of name=value. A JSON

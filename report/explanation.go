@@ -25,8 +25,9 @@ func explainRun(in Input) []story.Sentence {
 		return nil
 	}
 	anomalies := withoutStats(in.Result).Anomalies
-	if in.ofFile() && slices.ContainsFunc(anomalies, func(a checker.Anomaly) bool { return len(a.Steps) > 0 }) {
-		return nil // without roles and faults, an explanation would only repeat the steps
+	hasSteps := func(a checker.Anomaly) bool { return len(a.Steps) > 0 }
+	if in.ofFile() && (slices.ContainsFunc(anomalies, hasSteps) || !slices.ContainsFunc(anomalies, story.HasRule)) {
+		return nil // without roles and faults, an explanation would only repeat the anomaly
 	}
 	return explain(in, anomalies)
 }

@@ -196,8 +196,10 @@ func guessAdds(s sample) Workload {
 	case s.within("add", "remove", "contains") && s.has("remove", "contains"):
 		return workload("a set with removals and lookups", "linearizable model=set")
 	case !s.within("add", "read") || !s.has("add"):
+	case read.answered.is(integer) && add.asked.only(integer) && s.h.Final(read.last):
+		return workload("an eventual counter with final reads", "counter", "counter strict=true", "linearizable model=counter")
 	case read.answered.is(integer) && add.asked.only(integer):
-		return workload("a counter", "counter strict=true", "counter", "linearizable model=counter")
+		return workload("a counter", "counter strict=true", "linearizable model=counter")
 	case !read.answered.is(lists):
 	case add.any(isRow):
 		return workload("rows with increasing values and timestamps", "monotonic")
@@ -238,7 +240,7 @@ func guessLock(s sample) Workload {
 	fenced := acquire.any(func(c sampledCall) bool { return shapeOf(c.answer) == mapping && scan.Field(c.answer, "token") != nil })
 	switch {
 	case !s.within("acquire", "release", "write") || !s.has("acquire"):
-	case fenced:
+	case fenced, s.has("release") && s.has("write") && acquire.answered.is(integer):
 		return workload("a lock with fencing tokens", "lock fenced=true", "lock fenced=true lease=true")
 	case s.within("acquire", "write") && s.has("write") && acquire.answered.is(integer):
 		return workload("writes under a lock", "lock-holders")
@@ -256,8 +258,10 @@ func (s sample) lacksKey(c sampledCall) bool {
 
 func guessOthers(s sample) Workload {
 	switch {
-	case s.within("transfer", "read") && s.of("read").answered.only(mapping) && (s.has("transfer") || s.of("read").answered != 0):
+	case s.within("transfer", "read") && s.of("read").answered.only(mapping) && s.has("transfer"):
 		return workload("transfers between accounts", "bank", "bank negative-balances=true")
+	case s.within("inc", "read") && s.of("read").answered.is(mapping) && s.has("inc"):
+		return workload("numbers that only grow", "monotonic-keys order=realtime", "monotonic-keys")
 	case s.within("generate"):
 		return workload("generated ids", "unique-ids")
 	case s.within("insert") && s.of("insert").asked.is(pair) && !s.of("insert").any(s.lacksKey):

@@ -92,6 +92,11 @@ func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	return slices.Concat(anomalies[best:best+1], anomalies[:best], anomalies[best+1:])
 }
 
+// HasRule reports whether an explanation can state the rule that an anomaly breaks.
+func HasRule(a checker.Anomaly) bool {
+	return templates[a.Kind].rule != ""
+}
+
 // evident returns the op at which an anomaly shows, or histories.Never if that takes the whole run.
 func evident(a checker.Anomaly) int {
 	if len(a.Ops) == 0 || aboutTheEnd.MatchString(a.Why) {
