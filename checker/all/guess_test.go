@@ -117,7 +117,7 @@ func TestGuess(t *testing.T) {
 		{`broadcast 1; read null [1]`, "broadcast"},
 		// Neither a rare operation nor a late answer escapes the sample.
 		{strings.Repeat(`add 1; `, 2*sampledCalls+1) + `read null 1; reset null`, ""},
-		{`add 1; ` + strings.Repeat(`read null fail; `, 2*sampledCalls+1) + `read null [1]`, "set"},
+		{`add 1; ` + strings.Repeat(`read null fail; `, 2*sampledCalls+1) + `read null [1]`, "set-full"},
 	} {
 		calls, want := test[0], test[1]
 		w, err := Guess(guessable(t, calls))
