@@ -15,12 +15,13 @@ type growth struct {
 
 // arrival is the moment at which an element enters a set that only grows.
 type arrival struct {
-	element string
-	add     int // the call that brings it about, or noCall for an initial element
-	after   int // the call that began last of those that it cannot precede
-	before  int // the call that ended first of those that it cannot follow, or noCall
-	read    int // the smallest read that returned the element, or noCall
-	time    int
+	element  string
+	add      int // the call that brings it about, or noCall for an initial element
+	after    int // the call that began last of those that it cannot precede
+	before   int // the call that ended first of those that it cannot follow, or noCall
+	read     int // the smallest read that returned the element, or noCall
+	earliest int // begin of the call after
+	time     int // when it happens in the linearization
 }
 
 // bound is the call whose begin delays an arrival or a read most, with that arrival or read.
@@ -85,6 +86,8 @@ func decideGrowth(part []span[SetCall], init []string, members []*member, reads 
 				return d, false
 			case a == previous:
 				return g.violation(fmt.Sprintf("%s read %s twice", caller(part[r]), e), []int{r}, a), true
+			case a.add != noCall && part[r].end < a.earliest:
+				return g.violation(fmt.Sprintf("%s read %s before %s", caller(part[r]), e, g.absent(a)), []int{r, a.after}, a), true
 			case a.read == noCall && a.add != noCall:
 				a.read, arrived = r, append(arrived, a)
 			}
@@ -104,7 +107,7 @@ func decideGrowth(part []span[SetCall], init []string, members []*member, reads 
 		}
 		time, ok := place(bound{call: r}, r)
 		if !ok {
-			return g.lateRead(latest, r, arrived[len(arrived)-1]), true
+			return g.lateRead(latest.call, r, arrived[len(arrived)-1]), true
 		}
 		t.add(r, time)
 	}
@@ -141,6 +144,9 @@ func (g growth) arrivalOf(m *member) *arrival {
 	}
 	if a.after == noCall || a.add != noCall && g.part[a.add].begin > g.part[a.after].begin {
 		a.after = a.add
+	}
+	if a.after != noCall {
+		a.earliest = g.part[a.after].begin
 	}
 	return a
 }
@@ -191,13 +197,11 @@ func (g growth) lateArrival(b bound, a *arrival) decision {
 		[]int{r, a.before, b.call}, a, b.arrival)
 }
 
-// lateRead returns the violation that a read belongs after something that began when the read
-// had ended. newest is the last arrival that it returned.
-func (g growth) lateRead(b bound, read int, newest *arrival) decision {
-	if b.arrival == nil {
-		return g.violation(fmt.Sprintf("%s read the set without %s, but %s had read %[2]s before that read began", caller(g.part[b.call]), newest.element, caller(g.part[read])), []int{b.call, read}, newest)
-	}
-	return g.violation(fmt.Sprintf("%s read %s before %s", caller(g.part[read]), b.arrival.element, g.absent(b.arrival)), []int{read, b.call}, b.arrival)
+// lateRead returns the violation that a read ended before a smaller one began. newest is the last
+// arrival that it returned.
+func (g growth) lateRead(smaller, read int, newest *arrival) decision {
+	return g.violation(fmt.Sprintf("%s read the set without %s, but %s had read %[2]s before that read began",
+		caller(g.part[smaller]), newest.element, caller(g.part[read])), []int{smaller, read}, newest)
 }
 
 // violation returns a violation by the given calls and the adds of the given elements. Its
