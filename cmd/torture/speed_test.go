@@ -71,14 +71,16 @@ func BenchmarkUnknownOutcomes(b *testing.B) {
 func BenchmarkWorstCases(b *testing.B) {
 	var inputs []input
 	for _, kind := range []string{"list-append", "rw-register"} {
-		hot := 1_000_000
+		// Stale reads put 99 % of the committed transactions into one component, through real
+		// time. For registers only a read of null is known to be stale, so keys retire early.
+		giant, hot := " --model read-atomic --keys 50 --writes-per-key 3", 1_000_000
 		if kind == "list-append" {
+			giant = " --model read-atomic"
 			hot = 20_000 // each read has the whole list, so the file grows quadratically: 1.2 GB
 		}
 		inputs = append(inputs,
 			input{name: kind + "/violation-at-end", calls: 1e6, gen: kind + " --anomaly G-single-realtime", exit: 1},
-			// Stale snapshots put cycles through real time everywhere.
-			input{name: kind + "/giant-component", calls: 1e6, gen: kind + " --model snapshot-isolation --keys 100", check: "--checker " + kind, exit: 1},
+			input{name: kind + "/giant-component", calls: 1e6, gen: kind + giant, check: "--checker " + kind, exit: 1},
 			input{name: kind + "/concurrent-info", calls: 1e6, gen: kind + " --info 0.01 --delay CALLS"},
 			input{name: kind + "/hot-key", calls: hot, gen: kind + " --keys 1 --writes-per-key 0"},
 			input{name: kind + "/million-keys", calls: 1e6, gen: kind + " --writes-per-key 1"},
