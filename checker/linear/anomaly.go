@@ -18,7 +18,7 @@ import (
 func (m Model[S, C]) anomaly(h histories.History, kind, key string, part []span[C], w *witness, failed *histories.Span) checker.Anomaly {
 	a := checker.Anomaly{Kind: kind, Key: scan.Name(key), Why: w.why, Steps: w.steps}
 	listed := slices.Concat(w.support, w.spans)
-	if len(w.support) > 0 && (len(listed) > witnessMax || w.plain != nil) {
+	if w.plain != nil || len(w.support) > 0 && len(listed) > witnessMax {
 		listed, a.Excerpt = w.spans, m.excerpt(h, part, w)
 	}
 	for _, i := range listed {

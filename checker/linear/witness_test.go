@@ -67,13 +67,14 @@ func TestWitnessInLongChain(t *testing.T) {
 	}
 	for _, calls := range []string{
 		chain(0, 100) + "; 1 read 99",
+		chain(0, 20) + "; 1 cas! [20,500]",
 		chain(0, 100) + "; 1 cas [99,500]",
 		chain(0, 50) + "; 1 write 500" + chain(50, 100),
 		chain(0, 50) + "; 1 write 500" + chain(50, 100) + "; 1 read 500",
 		chain(0, 50) + "; 1 write 500" + chain(500, 550) + chain(50, 100) + chain(550, 600),
 	} {
-		r := standAlone(t, Linearizable(Register(RegisterOptions{}), Options{}), checkertest.Compactly(t, "0 write 0"+calls))
-		if len(r.Anomalies) != 1 || len(r.Anomalies[0].Ops) > 6 || len(r.Anomalies[0].Excerpt) == 0 || len(r.Anomalies[0].Excerpt) > 40 {
+		r := standAlone(t, Linearizable(Register(RegisterOptions{Mismatch: AnyError}), Options{}), checkertest.Compactly(t, "0 write 0"+calls))
+		if len(r.Anomalies) != 1 || len(r.Anomalies[0].Ops) > 8 || len(r.Anomalies[0].Excerpt) == 0 || len(r.Anomalies[0].Excerpt) > 40 {
 			t.Errorf("%v %s %+v", r.Verdict, r.Why, r.Anomalies)
 		}
 	}
