@@ -130,9 +130,6 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 // place is that of the value in the argument of a write.
 func withWrite(h histories.History, all []versions.Call, ops []int, place int) []int {
 	first := all[slices.IndexFunc(all, func(v versions.Call) bool { return v.End == ops[0] })]
-	if first.Write {
-		return ops
-	}
 	add := func(op int) {
 		if !slices.Contains(ops, op) {
 			ops = append(ops, op)
@@ -140,7 +137,7 @@ func withWrite(h histories.History, all []versions.Call, ops []int, place int) [
 	}
 	lowest := first
 	for _, v := range all {
-		if v.Key == first.Key && v.Version < lowest.Version {
+		if !first.Write && v.Key == first.Key && v.Version < lowest.Version {
 			lowest = v
 		}
 	}
