@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -162,7 +163,7 @@ func (a *app) suggestCommand(root *cobra.Command, word string) string {
 		}
 	}
 	if near := root.SuggestionsFor(word); len(near) > 0 {
-		return fmt.Sprintf(": did you mean %s %s?", a.torture(), near[0])
+		return fmt.Sprintf(": did you mean %s %s?", a.torture(), cmp.Or(targets.Closest(word, near), near[0]))
 	}
 	return ""
 }
