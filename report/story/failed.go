@@ -97,7 +97,7 @@ func (s *scene) doubt(anomalies []checker.Anomaly) string {
 	for i, a := range anomalies {
 		o := newScene(s.cluster, a)
 		switch f, sole := o.failedWrite(); {
-		case i == 0 && sole, a.Kind == "failed-effect":
+		case i == 0 && (sole || a.Kind == "G1a" || a.Kind == "revived"), a.Kind == "failed-effect":
 			return "Either the system applied a write that it refused" + or
 		case f != nil:
 			return fmt.Sprintf("A client found %s %s, and %s was reported as failed %s; either the system is at fault%s",

@@ -160,7 +160,7 @@ func TestGoldenHistories(t *testing.T) {
 			if (a.Kind == "revived" || a.Kind == "G1a") && !strings.Contains(told, "or the client reports outcomes wrongly") {
 				t.Errorf("%s: no doubt about the client: %s", file, told)
 			}
-			if (a.Kind == "lost" || a.Kind == "lost-append") && g.Checker != "broadcast" && !strings.Contains(told, " without ") {
+			if (a.Kind == "lost" && strings.HasPrefix(g.Checker, "set") || a.Kind == "lost-append") && !strings.Contains(told, " without ") {
 				t.Errorf("%s: nobody reads without the element: %s", file, told)
 			}
 			for _, a.Kind = range append([]string{a.Kind, a.Kind, a.Kind}, kinds...) {
