@@ -36,10 +36,14 @@ var corrections = map[string]func(*example){
 	"rw-03-wfr-off": func(e *example) {
 		e.Valid, e.Anomalies, e.Not, e.NotElle = false, []string{"G-single-item"}, []string{"read-atomic"}, &[]string{}
 	},
+	// A single read with the sum 99 contradicts nothing, unless the total is known.
+	"d-bank-1": func(e *example) { e.Opts = map[string]json.RawMessage{"total": json.RawMessage("100")} },
+	// An operation that never succeeded breaks no guarantee: without this option the run is vacuous.
+	"d-stats-1": func(e *example) { e.Opts = map[string]json.RawMessage{"require-ok": json.RawMessage("true")} },
 }
 
 // refinements are kinds of torture that are special cases of a kind of the examples.
-var refinements = map[string]string{"linearizable stale-read": "nonlinearizable"}
+var refinements = map[string]string{"linearizable stale-read": "nonlinearizable", "versioned-register id-reused": "version-conflict"}
 
 func TestExamplesOfTheSpecification(t *testing.T) {
 	path := os.Getenv(specVar)
@@ -87,6 +91,7 @@ func (e example) compare(t *testing.T) {
 		}
 	}
 	if e.Not == nil {
+		got = slices.Compact(slices.Sorted(slices.Values(got)))
 		if want := slices.Sorted(slices.Values(e.Anomalies)); !slices.Equal(got, want) {
 			t.Errorf("anomalies %q, want %q", got, want)
 		}
