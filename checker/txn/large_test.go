@@ -259,3 +259,12 @@ func BenchmarkTransactions(b *testing.B) {
 		}
 	}
 }
+
+// Under a weak level, real time joins nearly all transactions into one component.
+func BenchmarkGiantComponent(b *testing.B) {
+	for kind, c := range map[string]checker.Checker{"list-append": ListAppend(Options{}), "rw-register": RWRegister(Options{})} {
+		b.Run(kind, func(b *testing.B) {
+			checkertest.Bench(b, c, simulated(b, kind, "read-atomic", 200_000, nil), checker.Invalid)
+		})
+	}
+}
