@@ -56,7 +56,7 @@ var rules = []rule{
 	{dir: "histories", may: []string{"histories"}, not: []string{"histories/store", "histories/edn", "histories/jsonl"}, why: "every part of torture, and every tool beside it, reads histories"},
 	{dir: "generators/synth", may: []string{"histories", "generators/synth"}, not: []string{"histories/store"}, why: "its histories test the checkers, so it shares no code with them"},
 	{dir: "generators", may: []string{"histories"}, why: "a generator plans operations, and knows neither worlds nor checkers"},
-	{dir: "checker/all", may: []string{"checker"}, why: "it is a list"},
+	{dir: "checker/all", may: []string{"checker", "histories"}, not: []string{"histories/store"}, why: "it lists the checkers, and guesses which fits a history"},
 	{dir: "checker/pattern", alone: true, may: []string{"checker"}, why: "it is a list"},
 	{dir: "checker", alone: true, may: []string{"histories", "checker/internal", "node"}, not: []string{"histories/store"}, why: "it is what checkers are made of, and knows none of them"},
 	{dir: "checker", may: []string{"histories", "checker", "node"}, not: append(subjects, "histories/store"), why: "a history is judged by what it says, not by what made it or where it lies; of node it knows when values are equal. Subjects know nothing of each other: what they share is in checker/internal"},

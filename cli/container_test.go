@@ -67,7 +67,7 @@ func buildStatic(name, pkg string, command ...string) (string, error) {
 		builtDir = dir
 	}
 	path := filepath.Join(builtDir, name)
-	cmd := exec.Command("go", append(command, "-trimpath", "-ldflags=-s -w", "-o", path, pkg)...)
+	cmd := exec.Command("go", append(command, "-ldflags=-s -w", "-o", path, pkg)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", errors.New(err.Error() + ": " + string(out))

@@ -38,7 +38,7 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, seen tally
 		res := of(o).Check(t.Context(), h)
 		holds, defined := d.holds(o.Model)
 		switch {
-		case res.Verdict == checker.Vacuous && (len(d.reads) == 0 || !slices.ContainsFunc(d.writes, func(keys uint8) bool { return keys != 0 })):
+		case res.Verdict == checker.Vacuous && len(d.reads) == 0:
 		case res.Verdict != checker.Valid && res.Verdict != checker.Invalid:
 			t.Fatalf("%s: %v: %s%s", o.Model, res.Verdict, res.Why, checkertest.Show(h))
 		case !defined:
@@ -64,7 +64,7 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, seen tally
 }
 
 // checkAnomalies checks the sentences of each anomaly, and that the first of each kind has an
-// excerpt which shows it, or one that implies it.
+// excerpt which shows it, or one at least as grave.
 func checkAnomalies(t *testing.T, c checker.Checker, res checker.Result, h histories.History, seen tally) {
 	t.Helper()
 	all := slices.Concat(res.Anomalies, res.Permitted)
@@ -84,7 +84,7 @@ func checkAnomalies(t *testing.T, c checker.Checker, res checker.Result, h histo
 		case slices.Contains(kinds, "garbage-read") && !slices.Contains(checkertest.KindsOf(all), "garbage-read"):
 			t.Fatalf("the excerpt of %s lacks a write:%s\nof%s", a.Kind, checkertest.Show(excerpt), checkertest.Show(h))
 		case slices.Contains(kinds, a.Kind):
-		case slices.ContainsFunc(kinds, func(kind string) bool { return extended().implies[kind][a.Kind] }):
+		case rulesOutAsMuch(again, a.Kind):
 			seen["excerpt with a graver anomaly"]++
 		case slices.Contains(kinds, "incompatible-order") && slices.Contains(checkertest.KindsOf(all), "incompatible-order"):
 			// Another read is the longest there.
@@ -94,6 +94,12 @@ func checkAnomalies(t *testing.T, c checker.Checker, res checker.Result, h histo
 			t.Fatalf("the excerpt of %s (%s) has %q %s:%s\nof%s", a.Kind, a.Why, kinds, again.Why, checkertest.Show(excerpt), checkertest.Show(h))
 		}
 	}
+}
+
+// rulesOutAsMuch reports whether a result rules out all models that a kind does.
+func rulesOutAsMuch(r checker.Result, kind string) bool {
+	not, _ := extended().ruledOut([]string{kind})
+	return len(not) > 0 && !slices.ContainsFunc(not, func(m string) bool { return !slices.Contains(r.Not, m) && !slices.Contains(r.AlsoNot, m) })
 }
 
 var commonKinds = []string{

@@ -57,7 +57,7 @@ func Bank(o BankOptions) checker.Checker {
 			if i%4096 == 0 && ctx.Err() != nil {
 				return b.Unknown(ctx.Err())
 			}
-			if !h.Process(i).Client() || h.Type(i) != histories.OK {
+			if !h.Process(i).Client() || h.Type(i) != histories.OK || slices.Contains(checker.OwnOperations, h.F(i)) {
 				continue
 			}
 			switch f := h.F(i); f {

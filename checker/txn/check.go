@@ -182,7 +182,7 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 	case c.reads == 0:
 		f.Vacuous("no " + strings.TrimSuffix(objects, "s") + " was read")
 	case c.writes == 0:
-		f.Vacuous("no transaction tried to write")
+		f.Skipped("isolation of writes: no transaction tried one")
 	}
 	r := f.Result()
 	if len(files) > 0 {

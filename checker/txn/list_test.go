@@ -126,7 +126,7 @@ func TestAppendsAgreeWithDefinition(t *testing.T) {
 		}
 		twice := appendedTwice(h)
 		res := Appends(AppendsOptions{}).Check(t.Context(), h)
-		if res.Verdict == checker.Vacuous && (reads == 0 || res.Why == "no transaction tried to write") {
+		if reads == 0 {
 			return
 		}
 		want := checkertest.Linearizable(listStep, part, "")

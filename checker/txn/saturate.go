@@ -153,6 +153,7 @@ func (s *saturation) report(found []cycles.Cycle) {
 	const explainedMax = 256
 	slices.SortStableFunc(found, func(x, y cycles.Cycle) int { return cmp.Compare(s.lastOf(x.Steps), s.lastOf(y.Steps)) })
 	var w window
+	var suspects []int32
 	reported := 0
 	for _, cycle := range found {
 		// A proof can only make the anomaly less severe.
@@ -169,10 +170,16 @@ func (s *saturation) report(found []cycles.Cycle) {
 		})
 		if kind := s.name(cycle, needs); s.goal.prohibited[kind] {
 			s.cases.add(kind, s.lastOf(cycle.Steps), func(p *proof) { *p = *told })
+			for _, m := range told.used {
+				suspects = append(suspects, s.mops[m].txn)
+			}
 			if reported++; reported == explainedMax {
-				return
+				break
 			}
 		}
+	}
+	if s.implied("G-single-process") || s.implied("prefix-cycle-process") {
+		s.nameVisibility(suspects)
 	}
 }
 
