@@ -74,8 +74,10 @@ func addsOf(calls []histories.Call, v string) (begin, failed, known int) {
 }
 
 func elementsOf(read histories.Op) (list []json.Number) {
-	if err := json.Unmarshal(read.Value, &list); err != nil {
-		panic(err)
+	for element := range strings.FieldsFuncSeq(string(read.Value), func(r rune) bool { return strings.ContainsRune("[,]", r) }) {
+		if element != "null" {
+			list = append(list, json.Number(element))
+		}
 	}
 	return list
 }

@@ -91,16 +91,21 @@ func (c *check) judgeRegisters() {
 		c.reportCycles(c.findCycles(c.dependencies()))
 	}
 	// Real time orders transactions that are far apart, so saturation misses little there.
-	if !c.invalid() && (!assumed || a.level < cycles.RealtimeLevel) {
+	if !c.cyclic() && (!assumed || a.level < cycles.RealtimeLevel) {
 		c.decideVisibility()
 	}
-	if !c.invalid() && assumed {
+	if !c.cyclic() && assumed {
 		s.report(inferred.Cycles)
 	}
 }
 
 func (c *check) invalid() bool {
 	return c.cases.has(func(kind string) bool { return c.goal.prohibited[kind] })
+}
+
+// cyclic reports whether a prohibited cycle was found.
+func (c *check) cyclic() bool {
+	return c.cases.has(func(kind string) bool { return c.goal.prohibited[kind] && slices.Contains(cycleKinds, kind) })
 }
 
 // implied reports whether an anomaly was found that counts as kind.

@@ -156,8 +156,9 @@ func (s *saturation) report(found []cycles.Cycle) {
 	var suspects []int32
 	reported := 0
 	for _, cycle := range found {
-		// A proof can only make the anomaly less severe.
-		if cycle.Type != cycles.G0 && !s.goal.prohibited[cycle.Kind()] {
+		// A proof can only make an anomaly less severe. One that assumes more than causality
+		// says nothing about prefixes.
+		if !s.goal.prohibited[cycle.Kind()] || cycle.Type >= cycles.PrefixCycle && s.labels.Has(cycles.WW) {
 			continue
 		}
 		told := &proof{check: s.check}
@@ -178,7 +179,7 @@ func (s *saturation) report(found []cycles.Cycle) {
 			}
 		}
 	}
-	if s.implied("G-single-process") || s.implied("prefix-cycle-process") {
+	if reported > 0 {
 		s.nameVisibility(suspects)
 	}
 }
@@ -200,14 +201,9 @@ func (s *saturation) name(cycle cycles.Cycle, needs premises) string {
 		cycle.Type = cycles.PrefixCycle
 	case needs.visible && t < cycles.GSingle:
 		cycle.Type = cycles.GSingle
-	case needs.visible && t >= cycles.PrefixCycle && s.labels.Has(cycles.WW):
-		cycle.Type = cycles.GNonadjacent
 	case needs.visible && t == cycles.LongFork:
 		cycle.Type = cycles.PrefixCycle
 	}
 	cycle.Level = max(cycle.Level, needs.level)
-	if cycle.Type >= cycles.PrefixCycle && cycle.Level == cycles.RealtimeLevel {
-		cycle.Type = cycles.GNonadjacent
-	}
 	return cycle.Kind()
 }
