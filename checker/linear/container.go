@@ -20,6 +20,8 @@ type container struct {
 
 	// step is the model's Step.
 	step func(s string, c ObjectCall) (string, bool)
+	// replay is the Model.replay of an empty container; it is needed with decide.
+	replay func() func(ObjectCall) bool
 	// decide is the polynomial algorithm for distinct elements.
 	decide func(c *contents) (d decision, fits bool)
 }
@@ -60,6 +62,13 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 		m.Init, _ = k.step(m.Init, ObjectCall{f: k.put, arg: e})
 	}
 	if k.decide != nil {
+		m.replay = func() func(ObjectCall) bool {
+			step := k.replay()
+			for _, e := range init {
+				step(ObjectCall{f: k.put, arg: e})
+			}
+			return step
+		}
 		m.fast = func(part []span[ObjectCall]) (decision, bool) {
 			c := &contents{container: k, part: part}
 			if d, fits := c.match(init); !fits || d.found != nil {

@@ -187,6 +187,7 @@ func declareLinearizable() checker.Declaration {
 			"init":     "its initial value",
 			"mismatch": "the error of a cas that found another value than expected; true if every failed cas did",
 			"siblings": "true if a read returns a list of all concurrent values",
+			"permits":  "the number of permits of a semaphore (default 1)",
 			"budget":   "how much work the search may do per object, in configurations",
 		},
 		Example: "--option model=cas-register --option init=0 --independent",

@@ -82,6 +82,10 @@ type Model[S comparable, C any] struct {
 	// for values that nobody wrote.
 	values *values[C]
 
+	// replay returns a Step that changes a state of its own in place, beginning with Init. If it is
+	// not nil, it verifies linearizations, so that no step copies a large state.
+	replay func() func(c C) bool
+
 	// fast decides with a polynomial algorithm whether the given calls are linearizable.
 	// fits is false if the algorithm does not apply to them; then the search decides. Every
 	// value that a call of known outcome finds has a writer, if the model has values.

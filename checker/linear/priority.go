@@ -24,7 +24,7 @@ func declarePriorityQueue() NamedModel {
 
 // priorityQueueFrom returns the model of a priority queue with initial elements.
 func priorityQueueFrom(init []string) Model[string, ObjectCall] {
-	m := queueOf("priority-queue", stepPriority, nil).model(init)
+	m := queueOf("priority-queue", stepPriority, nil, nil).model(init)
 	decode := m.Decode
 	m.Decode = func(c histories.Call) (ObjectCall, error) {
 		o, err := decode(c)

@@ -8,7 +8,9 @@ import (
 
 // Queue returns the model of a first-in-first-out queue, initially empty: enqueue(v) and
 // dequeue() → v, or null if the queue is empty.
-func Queue() Model[string, ObjectCall] { return queueOf("queue", stepQueue, decideQueue).model(nil) }
+func Queue() Model[string, ObjectCall] {
+	return queueOf("queue", stepQueue, replayQueue, decideQueue).model(nil)
+}
 
 func declareQueue() NamedModel {
 	return NamedModel{
@@ -20,8 +22,8 @@ func declareQueue() NamedModel {
 }
 
 // queueOf returns a container with the operations enqueue and dequeue.
-func queueOf(name string, step func(string, ObjectCall) (string, bool), decide func(*contents) (decision, bool)) container {
-	return container{name: name, noun: "queue", put: "enqueue", take: "dequeue", given: "enqueued", took: "dequeued", step: step, decide: decide}
+func queueOf(name string, step func(string, ObjectCall) (string, bool), replay func() func(ObjectCall) bool, decide func(*contents) (decision, bool)) container {
+	return container{name: name, noun: "queue", put: "enqueue", take: "dequeue", given: "enqueued", took: "dequeued", step: step, replay: replay, decide: decide}
 }
 
 // stepQueue is the Step of a queue. The oldest element comes first in the state.
@@ -110,7 +112,7 @@ func (c *contents) schedule(cores []int32, leave []int, fifo bool) decision {
 // UnorderedQueue returns the model of a queue without order, initially empty: enqueue(v) and
 // dequeue() → v for any element v, or null if the queue is empty.
 func UnorderedQueue() Model[string, ObjectCall] {
-	return queueOf("unordered-queue", stepUnordered, decideUnordered).model(nil)
+	return queueOf("unordered-queue", stepUnordered, replayUnordered, decideUnordered).model(nil)
 }
 
 func declareUnorderedQueue() NamedModel {

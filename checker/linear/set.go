@@ -121,6 +121,7 @@ func setFrom(init []string) Model[string, SetCall] {
 		Reads:         func(c SetCall) bool { return c.f == "contains" || c.f == "read" },
 		Describe:      SetCall.String,
 		DescribeState: describeLines,
+		replay:        func() func(SetCall) bool { return replaySet(joinLines(init)) },
 		partition:     byElement,
 		withInit: func(raw json.RawMessage) (Model[string, SetCall], error) {
 			held, ok := sortedElements(raw)

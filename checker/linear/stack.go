@@ -11,7 +11,7 @@ import (
 // Stack returns the model of a stack, initially empty: push(v) and pop() → v, or null if
 // the stack is empty.
 func Stack() Model[string, ObjectCall] {
-	m := container{name: "stack", noun: "stack", put: "push", take: "pop", given: "pushed", took: "popped", step: stepStack, decide: decideStack}.model(nil)
+	m := container{name: "stack", noun: "stack", put: "push", take: "pop", given: "pushed", took: "popped", step: stepStack, replay: replayStack, decide: decideStack}.model(nil)
 	m.guessInit = func(part []span[ObjectCall]) json.RawMessage { return list(reversed(neverPut(part, "push"))) }
 	return m
 }

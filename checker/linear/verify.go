@@ -8,6 +8,10 @@ import "fmt"
 func (m Model[S, C]) verify(part []span[C], order []int32) error {
 	placed := make([]bool, len(part))
 	state, latest := m.Init, -1
+	var replay func(C) bool
+	if m.replay != nil {
+		replay = m.replay()
+	}
 	for _, i := range order {
 		s := &part[i]
 		if placed[i] {
@@ -18,6 +22,12 @@ func (m Model[S, C]) verify(part []span[C], order []int32) error {
 			return fmt.Errorf("op %d takes effect after op %d, which began later than it ended", s.op(), latest)
 		}
 		latest = max(latest, s.begin)
+		if replay != nil {
+			if !replay(s.call) {
+				return fmt.Errorf("%s takes effect in a state that does not allow it", m.describeSpan(*s))
+			}
+			continue
+		}
 		next, ok := m.Step(state, s.call)
 		if !ok {
 			return fmt.Errorf("%s takes effect in the state %s", m.describeSpan(*s), m.describeState(state))
