@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Choice is a checker with options.
@@ -184,7 +184,7 @@ func (s sample) readsFailed() bool {
 	}
 	return s.of("read").any(func(c sampledCall) (found bool) {
 		if c.answer != nil {
-			scan.Elements(c.answer, func(e []byte) { found = found || failed[string(e)] })
+			jsontext.Elements(c.answer, func(e []byte) { found = found || failed[string(e)] })
 		}
 		return found
 	})
@@ -214,12 +214,12 @@ func guessAdds(s sample) Workload {
 // isRow reports whether an add returned a value with its timestamp.
 func isRow(c sampledCall) bool {
 	if shapeOf(c.answer) == mapping {
-		return scan.Field(c.answer, "sts") != nil
+		return jsontext.Field(c.answer, "sts") != nil
 	}
 	if !shapeOf(c.answer).is(lists) || c.Begin != c.End && bytes.Equal(c.argument, c.answer) { // the database makes a row, not the client
 		return false
 	}
-	part, _ := scan.Parts(c.answer)
+	part, _ := jsontext.Parts(c.answer)
 	return shapeOf(part[0]) == integer && shapeOf(part[1]).is(scalar)
 }
 
@@ -237,7 +237,9 @@ func guessCollection(s sample) Workload {
 
 func guessLock(s sample) Workload {
 	acquire := s.of("acquire")
-	fenced := acquire.any(func(c sampledCall) bool { return shapeOf(c.answer) == mapping && scan.Field(c.answer, "token") != nil })
+	fenced := acquire.any(func(c sampledCall) bool {
+		return shapeOf(c.answer) == mapping && jsontext.Field(c.answer, "token") != nil
+	})
 	switch {
 	case !s.within("acquire", "release", "write") || !s.has("acquire"):
 	case fenced, s.has("release") && s.has("write") && acquire.answered.is(integer):
@@ -252,7 +254,7 @@ func guessLock(s sample) Workload {
 
 // lacksKey reports whether an insert has neither a key, nor the value [key, [a, b]].
 func (s sample) lacksKey(c sampledCall) bool {
-	part, _ := scan.Parts(c.argument)
+	part, _ := jsontext.Parts(c.argument)
 	return s.h.KeyID(c.Begin) < 0 && c.argument != nil && shapeOf(part[1]) != pair
 }
 

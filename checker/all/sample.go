@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Bounds of the calls of each operation whose values a sample has.
@@ -32,19 +32,19 @@ const (
 
 // shapeOf returns the form of a value. It is 0 for null.
 func shapeOf(value []byte) shape {
-	if scan.Null(value) {
+	if jsontext.Null(value) {
 		return 0
 	}
 	switch value[0] {
 	case '{':
 		return mapping
 	case '[':
-		if _, n := scan.Parts(value); n == 2 {
+		if _, n := jsontext.Parts(value); n == 2 {
 			return pair
 		}
 		return list
 	}
-	if _, ok := scan.Integer(value); ok {
+	if _, ok := jsontext.Integer(value); ok {
 		return integer
 	}
 	return atom
@@ -151,7 +151,7 @@ func (o *operation) any(is func(sampledCall) bool) bool { return slices.Contains
 func (o *operation) elements() (s shape) {
 	for _, c := range o.sampled {
 		if shapeOf(c.answer).is(lists) {
-			scan.Elements(c.answer, func(e []byte) { s |= shapeOf(e) })
+			jsontext.Elements(c.answer, func(e []byte) { s |= shapeOf(e) })
 		}
 	}
 	return s
@@ -162,7 +162,7 @@ func (o *operation) repeats() bool {
 	return o.any(func(c sampledCall) (twice bool) {
 		var last []byte
 		if shapeOf(c.answer).is(lists) {
-			scan.Elements(c.answer, func(e []byte) { twice, last = twice || bytes.Equal(e, last), e })
+			jsontext.Elements(c.answer, func(e []byte) { twice, last = twice || bytes.Equal(e, last), e })
 		}
 		return twice
 	})
@@ -193,12 +193,12 @@ func (s sample) transactions() transactions {
 			continue
 		}
 		reads, writes := 0, 0
-		scan.Elements(value, func(mop []byte) {
+		jsontext.Elements(value, func(mop []byte) {
 			if !shapeOf(mop).is(lists) {
 				t.mops[""] = true
 				return
 			}
-			part, _ := scan.Parts(mop)
+			part, _ := jsontext.Parts(mop)
 			name := string(bytes.Trim(part[0], `"`))
 			switch t.mops[name] = true; name {
 			case "r":

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the declarations of this package's checkers.
@@ -95,7 +96,7 @@ func (c *check) keyID(s histories.Span) int { return c.h.KeyID(witness.Op(s)) }
 
 // malformed returns the error for an op whose value is not what the workload has.
 func (c *check) malformed(op int, want string) error {
-	return fmt.Errorf("op %d (%s): value %.80s: want %s", op, c.h.F(op), scan.Text(c.h.Value(op)), want)
+	return fmt.Errorf("op %d (%s): value %.80s: want %s", op, c.h.F(op), jsontext.Text(c.h.Value(op)), want)
 }
 
 // argument returns the value with which a call was invoked. Some clients choose the value
@@ -113,7 +114,7 @@ func (c *check) argument(s histories.Span) ([]byte, error) {
 // elements calls yield with each element of the list that an op returned. null is the
 // empty list.
 func (c *check) elements(op int, yield func([]byte)) error {
-	if v := c.h.Value(op); v != nil && !scan.Elements(v, yield) {
+	if v := c.h.Value(op); v != nil && !jsontext.Elements(v, yield) {
 		return c.malformed(op, "a list")
 	}
 	return nil

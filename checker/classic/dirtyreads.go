@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // DirtyReads returns a checker of the operations write(v), read() → v or [v, …], and
@@ -104,12 +105,12 @@ func (d *dirtyReads) judge(calls []histories.Span) error {
 		case "read":
 			d.reads++
 			read := func(value []byte) {
-				if !scan.Null(value) {
+				if !jsontext.Null(value) {
 					v := sight(value)
 					v.read = min(v.read, s.End)
 				}
 			}
-			if value := d.h.Value(s.End); !scan.Elements(value, read) {
+			if value := d.h.Value(s.End); !jsontext.Elements(value, read) {
 				read(value)
 			}
 		case "strong-read":

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // G2 returns a checker of Adya's write skew on predicates. The operation insert is a
@@ -58,7 +59,7 @@ func (g *g2) judge(calls []histories.Span) error {
 		if err := g.interrupted(); err != nil {
 			return err
 		}
-		part, n := scan.Parts(g.h.Value(s.Begin))
+		part, n := jsontext.Parts(g.h.Value(s.Begin))
 		if n != 2 || part[1][0] != '[' {
 			return g.malformed(s.Begin, "[key, [a, b]], or an op with the field key")
 		}

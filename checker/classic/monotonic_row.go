@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A scope is a set of rows that have something in common.
@@ -30,14 +30,14 @@ const rowForm = `[value, timestamp, node, process] or {"val", "sts", "node", "pr
 func parseRow(text []byte, at int) (r row, ok bool) {
 	var field [2 + perTable][]byte // value, timestamp, and the scopes but global
 	n := 0
-	isList := scan.Elements(text, func(e []byte) {
+	isList := jsontext.Elements(text, func(e []byte) {
 		if n < len(field) {
 			field[n] = e
 		}
 		n++
 	})
 	if !isList {
-		scan.Members(text, func(name, value []byte) bool {
+		jsontext.Members(text, func(name, value []byte) bool {
 			switch string(name) {
 			case "val":
 				field[0] = value
@@ -58,7 +58,7 @@ func parseRow(text []byte, at int) (r row, ok bool) {
 	}
 	r.at, r.time = at, bytes.Trim(field[1], `"`)
 	copy(r.in[1:], field[2:])
-	r.value, ok = scan.Integer(field[0])
+	r.value, ok = jsontext.Integer(field[0])
 	return r, ok && isNumber(r.time)
 }
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // SequentialSubkeys returns a checker of sequential consistency across shards. A client
@@ -74,7 +74,7 @@ func (c *subkeys) judge(calls []histories.Span) (err error) {
 		if c.h.F(s.Begin) != "write" {
 			continue
 		}
-		scan.Elements(c.h.Value(s.Begin), func(name []byte) {
+		jsontext.Elements(c.h.Value(s.Begin), func(name []byte) {
 			nth++
 			switch first, again := c.writes[string(name)]; {
 			case !again || first.Outcome == histories.Fail:
@@ -100,23 +100,23 @@ func (c *subkeys) judge(calls []histories.Span) (err error) {
 // read judges one read, and reports at most one anomaly.
 func (c *subkeys) read(op int) error {
 	list := c.h.Value(op)
-	if part, n := scan.Parts(list); n == 2 && part[0][0] != '[' && part[1][0] == '[' {
+	if part, n := jsontext.Parts(list); n == 2 && part[0][0] != '[' && part[1][0] == '[' {
 		list = part[1]
 	}
 	var unwritten []byte // first subkey found that no write names
 	// The subkeys found so far that were written last: of each client, and of each call.
 	ofClient, ofCall := map[histories.Process]found{}, map[int]found{}
 	at, present, reported, wellFormed := -1, 0, false, true
-	isList := scan.Elements(list, func(entry []byte) {
+	isList := jsontext.Elements(list, func(entry []byte) {
 		at++
 		name, value := entry, entry
 		if entry[0] == '[' {
-			part, n := scan.Parts(entry)
+			part, n := jsontext.Parts(entry)
 			name, value, wellFormed = part[0], part[1], wellFormed && n == 2
 		}
 		w, written := c.writes[string(name)]
 		switch {
-		case !scan.Null(value):
+		case !jsontext.Null(value):
 			present++
 			if !written && unwritten == nil {
 				unwritten = name

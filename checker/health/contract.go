@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Contract returns a checker of the rules for nodes: answer each request at most once,
@@ -34,7 +35,7 @@ func Contract() checker.Checker {
 				if op.F == histories.AnsweredUnaskedRecord {
 					wrong = ", which it never received"
 				}
-				f.Addf(op.F, []int{i}, "op %d: %s answered request %s%s, with %s", i, op.Process, scan.Field(op.Value, "request"), wrong, describeAnswer(op.Value))
+				f.Addf(op.F, []int{i}, "op %d: %s answered request %s%s, with %s", i, op.Process, jsontext.Field(op.Value, "request"), wrong, describeAnswer(op.Value))
 			case histories.AnsweredAmissRecord:
 				op := h.At(i)
 				var report struct {
@@ -81,9 +82,9 @@ func nodeOf(op histories.Op) string {
 // value or error. The parameter is the value of the op by which the harness reports the
 // answer.
 func describeAnswer(value json.RawMessage) string {
-	kind := scan.Name(string(scan.Field(value, "type")))
+	kind := scan.Name(string(jsontext.Field(value, "type")))
 	for _, name := range []string{"value", "error"} {
-		if v := scan.Field(value, name); v != nil {
+		if v := jsontext.Field(value, name); v != nil {
 			return fmt.Sprintf("%s %.80s", kind, v)
 		}
 	}
@@ -93,8 +94,8 @@ func describeAnswer(value json.RawMessage) string {
 // livelock says in a phrase which handler of a node does not end: "Timer spin does not
 // return". The parameter is the value of the op by which the harness reports this.
 func livelock(value json.RawMessage) string {
-	handler := scan.Name(string(scan.Field(value, "handler")))
-	if times, ok := scan.Integer(scan.Field(value, "times")); ok {
+	handler := scan.Name(string(jsontext.Field(value, "handler")))
+	if times, ok := jsontext.Integer(jsontext.Field(value, "times")); ok {
 		return fmt.Sprintf("%s was called %d times within a second", handler, times)
 	}
 	return handler + " does not return"

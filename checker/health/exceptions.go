@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Exceptions returns a checker that counts the operations of unknown outcome for each
@@ -65,10 +66,10 @@ func declareExceptions() checker.Declaration {
 // is in the field class, or else in the field type of the first element of the list via.
 // The result is "" if there is neither.
 func exceptionClass(exception []byte) (name string) {
-	if name = scan.Name(string(scan.Field(exception, "class"))); name == "" {
-		scan.Elements(scan.Field(exception, "via"), func(cause []byte) {
+	if name = scan.Name(string(jsontext.Field(exception, "class"))); name == "" {
+		jsontext.Elements(jsontext.Field(exception, "via"), func(cause []byte) {
 			if name == "" {
-				name = scan.Name(string(scan.Field(cause, "type")))
+				name = scan.Name(string(jsontext.Field(cause, "type")))
 			}
 		})
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -43,7 +43,7 @@ func Panics() checker.Checker {
 			case histories.CrashRecord:
 				crashes++
 				kind := ""
-				if raw := scan.Field(op.Value, "kind"); raw != nil {
+				if raw := jsontext.Field(op.Value, "kind"); raw != nil {
 					kind = strings.Trim(string(raw), `"`)
 				}
 				switch kind {
@@ -94,7 +94,7 @@ func crashLoops(f *checker.Findings, h histories.History) {
 
 // supervised reports whether op i is a crash after which the node is restarted by its own policy.
 func supervised(h histories.History, i int) bool {
-	return h.F(i) == histories.CrashRecord && string(scan.Field(h.Value(i), "kind")) == `"`+histories.CrashSupervised+`"`
+	return h.F(i) == histories.CrashRecord && string(jsontext.Field(h.Value(i), "kind")) == `"`+histories.CrashSupervised+`"`
 }
 
 func declarePanics() checker.Declaration {

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // StormOptions limits the number of messages that nodes send to each other in any ten
@@ -92,19 +93,19 @@ func (s *storm) read() {
 		}
 		switch s.h.F(i) {
 		case histories.SentRecord:
-			if n, ok := scan.Integer(scan.Field(s.h.Value(i), "messages")); ok {
+			if n, ok := jsontext.Integer(jsontext.Field(s.h.Value(i), "messages")); ok {
 				s.sent = append(s.sent, sentRecord{int64(s.h.Clock(i)), i, p.String(), n})
 			}
 		case histories.StormRecord:
 			s.ended = true
 			op := s.h.At(i)
-			n, _ := scan.Integer(scan.Field(op.Value, "messages"))
+			n, _ := jsontext.Integer(jsontext.Field(op.Value, "messages"))
 			size := ""
-			if bytes, ok := scan.Integer(scan.Field(op.Value, "bytes")); ok { // earlier versions did not count them
+			if bytes, ok := jsontext.Integer(jsontext.Field(op.Value, "bytes")); ok { // earlier versions did not count them
 				size = fmt.Sprintf(" (%d bytes)", bytes)
 			}
 			s.Addf("message-storm", []int{i}, "op %d: the world ended the run, since nodes sent %d messages%s within a second; most were %s",
-				i, n, size, scan.Name(string(scan.Field(op.Value, "most"))))
+				i, n, size, scan.Name(string(jsontext.Field(op.Value, "most"))))
 		}
 	}
 	for c := range s.h.Spans() {

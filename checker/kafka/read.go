@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // reader fills an analysis with the calls of a history.
@@ -101,7 +101,7 @@ func (r *reader) assignment(c *call, v verb) error {
 
 // list reads a list of keys. Null is an empty list.
 func (r *reader) list(keys []byte) {
-	if !scan.Null(keys) && !scan.Elements(keys, func(k []byte) { r.listed = append(r.listed, r.key(k)) }) {
+	if !jsontext.Null(keys) && !jsontext.Elements(keys, func(k []byte) { r.listed = append(r.listed, r.key(k)) }) {
 		r.failf("%.80s is no list of keys", keys)
 	}
 }
@@ -138,7 +138,7 @@ func (r *reader) transaction(c *call) error {
 		r.send(c, m, none)
 	}
 	log := r.h.Ext(int(c.op), rebalanceField)
-	if !scan.Null(log) && !scan.Elements(log, func(event []byte) { r.list(scan.Field(event, "keys")) }) {
+	if !jsontext.Null(log) && !jsontext.Elements(log, func(event []byte) { r.list(jsontext.Field(event, "keys")) }) {
 		r.failf(`%s is %.80s: want [{"keys":[…]},…]`, rebalanceField, log)
 	}
 	return r.errorAt(c.op)
@@ -148,8 +148,8 @@ var errForm = errors.New(`want a list of ["send",key,value], ["send",key,[offset
 
 // mops calls send or poll for each micro-operation in value.
 func (r *reader) mops(value []byte, send func(message int32, offset int64), poll func(result []byte)) {
-	if !scan.Elements(value, func(mop []byte) {
-		part, n := scan.Parts(mop)
+	if !jsontext.Elements(value, func(mop []byte) {
+		part, n := jsontext.Parts(mop)
 		switch name := string(unquote(part[0])); {
 		case name == "send" && n == 3:
 			k := r.key(part[1])
@@ -165,7 +165,7 @@ func (r *reader) mops(value []byte, send func(message int32, offset int64), poll
 			r.failf("%.80s: %w", mop, errForm)
 		}
 	}) {
-		r.failf("%.80s: %w", scan.Text(value), errForm)
+		r.failf("%.80s: %w", jsontext.Text(value), errForm)
 	}
 }
 
@@ -185,9 +185,9 @@ func (r *reader) send(c *call, m int32, offset int64) {
 
 // poll adds the items of a poll's result.
 func (r *reader) poll(result []byte) {
-	if !scan.Null(result) && !scan.Members(result, func(name, pairs []byte) bool {
+	if !jsontext.Null(result) && !jsontext.Members(result, func(name, pairs []byte) bool {
 		k := r.member(name)
-		return scan.Null(pairs) || scan.Elements(pairs, func(p []byte) {
+		return jsontext.Null(pairs) || jsontext.Elements(pairs, func(p []byte) {
 			offset, v, ok := pair(p)
 			if !ok {
 				r.failf("the poll of key %s returned %.80s: want [offset,value]", name, p)
@@ -208,14 +208,14 @@ func (r *reader) badPoll(result []byte) bool {
 
 // pair reads [offset, value]. An unknown offset is null, or negative as in Kafka's clients.
 func pair(raw []byte) (offset int64, value []byte, ok bool) {
-	part, n := scan.Parts(raw)
+	part, n := jsontext.Parts(raw)
 	if n != 2 {
 		return none, nil, false
 	}
-	if scan.Null(part[0]) {
+	if jsontext.Null(part[0]) {
 		return none, part[1], true
 	}
-	offset, ok = scan.Integer(part[0])
+	offset, ok = jsontext.Integer(part[0])
 	return max(offset, none), part[1], ok
 }
 

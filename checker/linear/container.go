@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // container describes a queue or stack. Its state is the JSON text of the elements, each
@@ -37,7 +37,7 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 		guessInit:     func(part []span[ObjectCall]) json.RawMessage { return list(neverPut(part, k.put)) },
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string
-			if !scan.Elements(raw, func(e []byte) { held = append(held, scan.Text(e)) }) {
+			if !jsontext.Elements(raw, func(e []byte) { held = append(held, jsontext.Text(e)) }) {
 				return k.model(init), fmt.Errorf("init %s: want the elements of a %s, oldest first, such as [1,2]", raw, k.noun)
 			}
 			return k.model(held), nil

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Counter returns the model of a number, initially 0: add(n) and read() → n. It has 64
@@ -41,9 +41,9 @@ func lowerReads(init int64) func(histories.History, checker.Anomaly, []histories
 		if len(others) != 1 || !strings.Contains(a.Why, tooLow) {
 			return false
 		}
-		low, _ := scan.Integer([]byte(scan.Text(h.At(a.Ops[0]).Value)))
+		low, _ := jsontext.Integer([]byte(jsontext.Text(h.At(a.Ops[0]).Value)))
 		for i, op := range ops {
-			if n, _ := scan.Integer([]byte(scan.Text(op.Value))); op.F == "read" && op.Type == histories.OK {
+			if n, _ := jsontext.Integer([]byte(jsontext.Text(op.Value))); op.F == "read" && op.Type == histories.OK {
 				lowered := init + min(max(n-low, 0), 1)
 				ops[i].Value, edited = strconv.AppendInt(nil, lowered, 10), edited || lowered != n
 			}
@@ -67,7 +67,7 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			if o.f == "read" {
 				raw = []byte(o.result)
 			}
-			if o.number, ok = scan.Integer(raw); !ok && !(o.f == "read" && o.unknown) {
+			if o.number, ok = jsontext.Integer(raw); !ok && !(o.f == "read" && o.unknown) {
 				return o, fmt.Errorf("op %d (%s): value %s: want a whole number of 64 bits", c.Invoke.Index, o.f, raw)
 			}
 			return o, nil
@@ -89,7 +89,7 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			return nil
 		},
 		withInit: func(raw json.RawMessage) (Model[int64, ObjectCall], error) {
-			n, ok := scan.Integer(raw)
+			n, ok := jsontext.Integer(raw)
 			if !ok {
 				return counterFrom(init), fmt.Errorf("init %s: want a whole number", raw)
 			}

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // FetchAndAdd returns the model of a number, initially 0: fetch-and-add(n) → [n, the number
@@ -36,26 +36,26 @@ func fetchAndAddFrom(init int64) Model[int64, ObjectCall] {
 			ok, want := true, "a whole number"
 			if o.f != "read" {
 				want = "n in the invocation and [n, the number before] in the completion, with whole numbers"
-				if part, n := scan.Parts([]byte(o.arg)); n == 2 {
+				if part, n := jsontext.Parts([]byte(o.arg)); n == 2 {
 					o.arg = string(part[0])
 				}
-				o.number, ok = scan.Integer([]byte(o.arg))
-				part, n := scan.Parts([]byte(o.result))
+				o.number, ok = jsontext.Integer([]byte(o.arg))
+				part, n := jsontext.Parts([]byte(o.result))
 				o.result, ok = string(part[1]), ok && (o.unknown || n == 2 && string(part[0]) == o.arg)
 			}
-			if _, whole := scan.Integer([]byte(o.result)); !ok || !whole && !o.unknown {
-				return o, fmt.Errorf("op %d (%s): value %s: want %s of 64 bits", c.Complete.Index, o.f, scan.Text(c.Complete.Value), want)
+			if _, whole := jsontext.Integer([]byte(o.result)); !ok || !whole && !o.unknown {
+				return o, fmt.Errorf("op %d (%s): value %s: want %s of 64 bits", c.Complete.Index, o.f, jsontext.Text(c.Complete.Value), want)
 			}
 			return o, nil
 		},
 		Step: func(n int64, c ObjectCall) (int64, bool) {
-			found, _ := scan.Integer([]byte(c.result))
+			found, _ := jsontext.Integer([]byte(c.result))
 			return n + c.number, c.unknown || found == n
 		},
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
 		withInit: func(raw json.RawMessage) (Model[int64, ObjectCall], error) {
-			n, ok := scan.Integer(raw)
+			n, ok := jsontext.Integer(raw)
 			if !ok {
 				return fetchAndAddFrom(init), fmt.Errorf("init %s: want a whole number", raw)
 			}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Log returns the model of a log, initially empty: append(v) → [v, offset] and read() → [v,
@@ -43,7 +43,7 @@ func logFrom(init []string) Model[string, ObjectCall] {
 		DescribeState: describeLines,
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string
-			if !scan.Elements(raw, func(e []byte) { held = append(held, scan.Text(e)) }) {
+			if !jsontext.Elements(raw, func(e []byte) { held = append(held, jsontext.Text(e)) }) {
 				return logFrom(init), fmt.Errorf("init %s: want the entries of a log, such as [1,2]", raw)
 			}
 			return logFrom(held), nil
@@ -66,8 +66,8 @@ func decodeLog(c histories.Call) (ObjectCall, error) {
 		}
 		return o, err
 	}
-	part, n := scan.Parts([]byte(o.result))
-	offset, ok := scan.Integer(part[1])
+	part, n := jsontext.Parts([]byte(o.result))
+	offset, ok := jsontext.Integer(part[1])
 	if compact := c.Invoke.Index == c.Complete.Index; n != 2 || !ok || !compact && string(part[0]) != o.arg {
 		return o, fmt.Errorf("op %d (append): value %s: want [%s, its offset]", c.Complete.Index, o.result, o.arg)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // MultiRegister returns the model of a map of registers, which transactions read and
@@ -62,7 +63,7 @@ func multiRegister(init map[string]string) Model[string, MultiCall] {
 			}
 			held := map[string]string{}
 			for name, v := range values {
-				held[name] = scan.Text(v)
+				held[name] = jsontext.Text(v)
 			}
 			return multiRegister(held), nil
 		},
@@ -182,7 +183,7 @@ func decodeMulti(c histories.Call) (MultiCall, error) {
 		if err := scan.OneOf("operation", kind, []string{"r", "w", "read", "write"}); err != nil {
 			return m, fmt.Errorf("op %d (txn): %w", op.Index, err)
 		}
-		m.mops = append(m.mops, mop{write: kind[0] == 'w', key: scan.Text(raw[1]), value: scan.Text(raw[2])})
+		m.mops = append(m.mops, mop{write: kind[0] == 'w', key: jsontext.Text(raw[1]), value: jsontext.Text(raw[2])})
 	}
 	return m, nil
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Mutex returns the model of a lock, initially free: acquire and release. Any process
@@ -32,10 +32,10 @@ func mutexFrom(held bool) Model[bool, ObjectCall] {
 		},
 		guessInit: func([]span[ObjectCall]) json.RawMessage { return json.RawMessage("true") },
 		withInit: func(init json.RawMessage) (Model[bool, ObjectCall], error) {
-			if s := scan.Text(init); s != "true" && s != "false" && s != "null" {
+			if s := jsontext.Text(init); s != "true" && s != "false" && s != "null" {
 				return mutexFrom(held), fmt.Errorf("init %s: want true if the mutex is initially held, else false", init)
 			}
-			return mutexFrom(scan.Text(init) == "true"), nil
+			return mutexFrom(jsontext.Text(init) == "true"), nil
 		},
 		fast: func(part []span[ObjectCall]) (decision, bool) { return decidePermits(part, taken, 1, mutexWords), true },
 	}
@@ -71,7 +71,7 @@ func semaphoreFrom(taken, permits int64) Model[int64, ObjectCall] {
 		Describe:      ObjectCall.String,
 		DescribeState: func(n int64) string { return fmt.Sprintf("%d of %d taken", n, permits) },
 		withInit: func(init json.RawMessage) (Model[int64, ObjectCall], error) {
-			n, ok := scan.Integer(init)
+			n, ok := jsontext.Integer(init)
 			if !ok || n < 0 || n > permits {
 				return semaphoreFrom(taken, permits), fmt.Errorf("init %s: want the number of permits that are initially taken, from 0 to %d", init, permits)
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // ObjectCall is a call on a collection, lock or counter. Values are JSON text. Calls of
@@ -43,9 +44,9 @@ func decodeObject(model string, fs ...string) func(histories.Call) (ObjectCall, 
 			return ObjectCall{}, fmt.Errorf("op %d (%s): %w", c.Invoke.Index, model, err)
 		}
 		if c.Complete.Type == histories.Info {
-			return ObjectCall{f: c.Invoke.F, arg: scan.Text(c.Invoke.Value), unknown: true}, nil
+			return ObjectCall{f: c.Invoke.F, arg: jsontext.Text(c.Invoke.Value), unknown: true}, nil
 		}
-		return ObjectCall{f: c.Invoke.F, arg: scan.Text(c.Invoke.Value), result: scan.Text(c.Complete.Value)}, nil
+		return ObjectCall{f: c.Invoke.F, arg: jsontext.Text(c.Invoke.Value), result: jsontext.Text(c.Complete.Value)}, nil
 	}
 }
 

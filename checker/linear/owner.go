@@ -6,8 +6,8 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // OwnerMutex returns the model of a lock, initially free: acquire and release. Only the
@@ -83,10 +83,10 @@ func ownedLock(name string, reentrant bool, init int) Model[int, ObjectCall] {
 			return nil
 		},
 		withInit: func(raw json.RawMessage) (Model[int, ObjectCall], error) {
-			if scan.Null(raw) {
+			if jsontext.Null(raw) {
 				return ownedLock(name, reentrant, 0), nil
 			}
-			n, ok := scan.Integer(raw)
+			n, ok := jsontext.Integer(raw)
 			if !ok || n < 0 || n >= math.MaxInt32 {
 				return ownedLock(name, reentrant, init), fmt.Errorf("init %s: want the number of the process that initially holds the mutex, or null", raw)
 			}

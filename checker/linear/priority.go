@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // PriorityQueue returns the model of a priority queue of whole numbers, initially empty:
@@ -28,7 +28,7 @@ func priorityQueueFrom(init []string) Model[string, ObjectCall] {
 	decode := m.Decode
 	m.Decode = func(c histories.Call) (ObjectCall, error) {
 		o, err := decode(c)
-		if _, ok := scan.Integer([]byte(o.arg)); o.f == "enqueue" && !ok {
+		if _, ok := jsontext.Integer([]byte(o.arg)); o.f == "enqueue" && !ok {
 			err = fmt.Errorf("op %d (enqueue): value %s: want a whole number of 64 bits", c.Invoke.Index, o.arg)
 		}
 		return o, err
@@ -36,7 +36,7 @@ func priorityQueueFrom(init []string) Model[string, ObjectCall] {
 	m.withInit = func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 		held, ok := sortedElements(raw)
 		for _, e := range held {
-			_, whole := scan.Integer([]byte(e))
+			_, whole := jsontext.Integer([]byte(e))
 			ok = ok && whole
 		}
 		if !ok {
@@ -53,8 +53,8 @@ func stepPriority(s string, c ObjectCall) (string, bool) {
 		return stepQueue(s, c)
 	}
 	at, _ := findLine(s, c.arg, func(a, b string) int {
-		x, _ := scan.Integer([]byte(a))
-		y, _ := scan.Integer([]byte(b))
+		x, _ := jsontext.Integer([]byte(a))
+		y, _ := jsontext.Integer([]byte(b))
 		return cmp.Compare(x, y)
 	})
 	return s[:at] + c.arg + "\n" + s[at:], true

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // RegisterOptions adapts the model Register to a history. The zero value is for a
@@ -69,7 +69,7 @@ const (
 func Register(o RegisterOptions) Model[string, RegisterCall] {
 	initial := "null"
 	if o.Init != nil {
-		initial = scan.Text(o.Init)
+		initial = jsontext.Text(o.Init)
 	}
 	m := Model[string, RegisterCall]{
 		Name:          "register",
@@ -146,7 +146,7 @@ func guessRegister(part []span[RegisterCall]) json.RawMessage {
 
 // decode converts a call from the history, for Model.Decode.
 func (o RegisterOptions) decode(c histories.Call) (RegisterCall, error) {
-	return o.decodeFields(c.Invoke.Index, c.Invoke.F, c.Invoke.Value, c.Complete.Value, c.Complete.Type, scan.Text)
+	return o.decodeFields(c.Invoke.Index, c.Invoke.F, c.Invoke.Value, c.Complete.Value, c.Complete.Type, jsontext.Text)
 }
 
 // decodeFields converts the call that begins with the op at index. text converts a value.
@@ -164,7 +164,7 @@ func (o RegisterOptions) decodeFields(index int, f string, argument, result []by
 	case "cas":
 		var pair [2]string
 		n := 0
-		array := scan.Elements(argument, func(e []byte) {
+		array := jsontext.Elements(argument, func(e []byte) {
 			if n < 2 {
 				pair[n] = text(e)
 			}
@@ -186,8 +186,8 @@ func (o RegisterOptions) decodeFields(index int, f string, argument, result []by
 // if there are none. Several values have a text that no write has, such as "1 and 2 at once".
 func siblings(value []byte) string {
 	var all []string
-	if !scan.Elements(value, func(e []byte) { all = append(all, scan.Text(e)) }) {
-		return scan.Text(value)
+	if !jsontext.Elements(value, func(e []byte) { all = append(all, jsontext.Text(e)) }) {
+		return jsontext.Text(value)
 	}
 	switch len(all) {
 	case 0:

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // SetCall is a call on a set.
@@ -154,7 +155,7 @@ func setFrom(init []string) Model[string, SetCall] {
 
 // sortedElements returns the elements of a JSON array in canonical form, sorted.
 func sortedElements(raw []byte) (all []string, ok bool) {
-	ok = scan.Elements(raw, func(e []byte) { all = append(all, scan.Text(e)) })
+	ok = jsontext.Elements(raw, func(e []byte) { all = append(all, jsontext.Text(e)) })
 	slices.Sort(all)
 	return all, ok
 }
@@ -162,15 +163,15 @@ func sortedElements(raw []byte) (all []string, ok bool) {
 // elementOf splits the value of an op into the element and the result. The value is [v, true],
 // [v, false], [v, null] or v.
 func elementOf(raw []byte) (element, result string) {
-	if part, n := scan.Parts(raw); n == 2 {
-		switch result = scan.Text(part[1]); result {
+	if part, n := jsontext.Parts(raw); n == 2 {
+		switch result = jsontext.Text(part[1]); result {
 		case "true", "false":
-			return scan.Text(part[0]), result
+			return jsontext.Text(part[0]), result
 		case "null":
-			return scan.Text(part[0]), ""
+			return jsontext.Text(part[0]), ""
 		}
 	}
-	return scan.Text(raw), ""
+	return jsontext.Text(raw), ""
 }
 
 // decodeSet is the Decode of a set.
@@ -187,7 +188,7 @@ func decodeSet(c histories.Call) (SetCall, error) {
 	}
 	if s.f == "read" {
 		all, ok := sortedElements(c.Complete.Value)
-		if !ok && !scan.Null(c.Complete.Value) {
+		if !ok && !jsontext.Null(c.Complete.Value) {
 			return s, fmt.Errorf("op %d (read): value %s: want the elements of the set, such as [1,2]", c.Complete.Index, c.Complete.Value)
 		}
 		s.value = joinLines(all)
@@ -195,7 +196,7 @@ func decodeSet(c histories.Call) (SetCall, error) {
 	}
 	var element string
 	if element, s.result = elementOf(c.Complete.Value); element != s.value || s.f == "contains" && s.result == "" {
-		return s, fmt.Errorf("op %d (%s): value %s: want [%s,true] or [%[4]s,false]", c.Complete.Index, s.f, scan.Text(c.Complete.Value), s.value)
+		return s, fmt.Errorf("op %d (%s): value %s: want [%s,true] or [%[4]s,false]", c.Complete.Index, s.f, jsontext.Text(c.Complete.Value), s.value)
 	}
 	return s, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Versioned returns a checker of linearizability for registers that number their values.
@@ -84,9 +85,9 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 		}
 		v := versions.Call{Key: h.KeyID(c.Begin), Begin: c.Begin, End: c.End, Write: h.F(c.Begin) != "read"}
 		n, ok := 0, true
-		array := scan.Elements(h.Value(c.End), func(e []byte) {
+		array := jsontext.Elements(h.Value(c.End), func(e []byte) {
 			if n++; (n == 1) == first {
-				v.Version, ok = scan.Integer(e)
+				v.Version, ok = jsontext.Integer(e)
 			} else {
 				v.Value = sharedText(e)
 			}
@@ -147,7 +148,7 @@ func withWrite(h histories.History, all []versions.Call, ops []int, place int) [
 			continue
 		}
 		wrote, n := sharedText(h.Value(c.Begin)) == first.Value, 0
-		scan.Elements(h.Value(c.Begin), func(e []byte) {
+		jsontext.Elements(h.Value(c.Begin), func(e []byte) {
 			wrote = wrote || n == place && sharedText(e) == first.Value
 			n++
 		})
@@ -179,7 +180,7 @@ func versionFirst(h histories.History) (first bool, err error) {
 	places := [2]int{-1, -1} // the first op that has null in that place alone
 	for c := range h.Spans() {
 		var empty []bool
-		scan.Elements(h.Value(c.Begin), func(e []byte) { empty = append(empty, scan.Null(e)) })
+		jsontext.Elements(h.Value(c.Begin), func(e []byte) { empty = append(empty, jsontext.Null(e)) })
 		if h.F(c.Begin) == "read" || h.Type(c.Begin) != histories.Invoke || len(empty) != 2 || empty[0] == empty[1] {
 			continue
 		}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // version is a state of a versioned register, and a call of it.
@@ -94,7 +94,7 @@ func reissued(t *testing.T, h histories.History) (reused, twice bool) {
 		if err := json.Unmarshal(c.Complete.Value, &v); err != nil {
 			t.Fatal(err)
 		}
-		n, _ := scan.Integer(v[1])
+		n, _ := jsontext.Integer(v[1])
 		all = append(all, shown{n, string(v[0]), c.Invoke.F == "write"})
 	}
 	clear := func(a shown) bool { // its version has no other value
@@ -127,7 +127,7 @@ func TestVersionedAgreesWithDefinition(t *testing.T) {
 			if err := json.Unmarshal(c.Complete.Value, &v); err != nil {
 				t.Fatal(err)
 			}
-			n, _ := scan.Integer(v[1])
+			n, _ := jsontext.Integer(v[1])
 			versioned := versionCall{version: version{n, string(v[0])}, write: c.Invoke.F == "write"}
 			if n == 0 && !versioned.write && versioned.value != "null" { // the initial value has no version to tell it by
 				return
@@ -183,7 +183,7 @@ func TestIfVersionAgreesWithVersions(t *testing.T) {
 				if string(was[0]) != string(ops[begun[op.Process]].Value) {
 					return // it returned another value than it wrote, which only its argument shows
 				}
-				n, _ := scan.Integer(was[1])
+				n, _ := jsontext.Integer(was[1])
 				asked[i].Value = checkertest.Raw("[%s,%d]", was[0], n-1)
 				asked[begun[op.Process]].Value = asked[i].Value
 			}

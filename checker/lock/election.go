@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 func declareElection() checker.Declaration {
@@ -104,7 +105,7 @@ func (e *election) step(i int) error {
 		if h.Type(i) == histories.OK {
 			return e.ack(g, key, i)
 		}
-	case h.F(i) == histories.CrashRecord || h.F(i) == histories.RoleRecord && scan.Name(string(scan.Field(h.Value(i), "role"))) != "leader":
+	case h.F(i) == histories.CrashRecord || h.F(i) == histories.RoleRecord && scan.Name(string(jsontext.Field(h.Value(i), "role"))) != "leader":
 		if !g.vacant && g.leader == p.String() {
 			g.vacant, g.since = true, h.Time(i)
 		}
@@ -116,10 +117,10 @@ func (e *election) step(i int) error {
 // the node null, the op knows no leader of its term.
 func (e *election) claim(g *group, key, i int) error {
 	p, value := e.h.Process(i), e.h.Value(i)
-	term, ok := scan.Integer(scan.Field(value, "term"))
-	named := scan.Field(value, "node")
+	term, ok := jsontext.Integer(jsontext.Field(value, "term"))
+	named := jsontext.Field(value, "node")
 	if !ok || named == nil && p.Client() {
-		return fmt.Errorf(`the value is %.80s: want one such as {"term":3,"node":"n1"}`, scan.Text(value))
+		return fmt.Errorf(`the value is %.80s: want one such as {"term":3,"node":"n1"}`, jsontext.Text(value))
 	}
 	e.claims++
 	if !p.Client() { // a client may ask a node that lags
@@ -159,13 +160,13 @@ func (e *election) claim(g *group, key, i int) error {
 // op, or as a member of its value.
 func (e *election) ack(g *group, key, i int) error {
 	raw := []byte(e.h.Ext(i, "term"))
-	if scan.Null(raw) {
-		raw = scan.Field(e.h.Value(i), "term")
+	if jsontext.Null(raw) {
+		raw = jsontext.Field(e.h.Value(i), "term")
 	}
-	if scan.Null(raw) {
+	if jsontext.Null(raw) {
 		return nil
 	}
-	term, ok := scan.Integer(raw)
+	term, ok := jsontext.Integer(raw)
 	if !ok {
 		return fmt.Errorf("the term is %.80s: want a whole number", raw)
 	}

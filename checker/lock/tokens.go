@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // grant is a token or a term, with the completion that carried it. The zero grant is none.
@@ -31,10 +31,10 @@ type grantID struct {
 
 // token reads 7 or {"token":7}.
 func token(value []byte) (int64, bool) {
-	if field := scan.Field(value, "token"); field != nil {
+	if field := jsontext.Field(value, "token"); field != nil {
 		value = field
 	}
-	return scan.Integer(value)
+	return jsontext.Integer(value)
 }
 
 // grant judges the token of the successful acquire that op i completes.
@@ -79,7 +79,7 @@ func (s *sweep) grants(o *owner, first, second int) []int {
 // operation with {"token":…}. The token is in op i or in its invocation.
 func (s *sweep) access(l *lock, i int) error {
 	for _, op := range []int{i, s.h.Pair(i)} {
-		if op < 0 || s.h.F(i) != "write" && scan.Field(s.h.Value(op), "token") == nil {
+		if op < 0 || s.h.F(i) != "write" && jsontext.Field(s.h.Value(op), "token") == nil {
 			continue
 		}
 		t, ok := token(s.h.Value(op))
@@ -100,5 +100,5 @@ func (s *sweep) access(l *lock, i int) error {
 }
 
 func (s *sweep) noToken(i int) error {
-	return fmt.Errorf(`op %d (%s): the value is %.80s: want a whole number as the fencing token, such as 7 or {"token":7}`, i, s.h.F(i), scan.Text(s.h.Value(i)))
+	return fmt.Errorf(`op %d (%s): the value is %.80s: want a whole number as the fencing token, such as 7 or {"token":7}`, i, s.h.F(i), jsontext.Text(s.h.Value(i)))
 }

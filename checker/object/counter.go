@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // CounterOptions describes a counter and the promise about its reads.
@@ -193,9 +194,9 @@ func (s *counters) add(i int) error {
 	if s.h.Type(i) == histories.Fail || end >= 0 && s.h.Type(end) == histories.Fail {
 		return nil
 	}
-	n, ok := scan.Integer(s.h.Value(begin))
+	n, ok := jsontext.Integer(s.h.Value(begin))
 	if !ok {
-		return fmt.Errorf("op %d (add): value %.80s: want a whole number", begin, scan.Text(s.h.Value(begin)))
+		return fmt.Errorf("op %d (add): value %.80s: want a whole number", begin, jsontext.Text(s.h.Value(begin)))
 	}
 	c := s.of(begin)
 	// The bound that n pushes out moves first, and then the other one.
@@ -229,9 +230,9 @@ func (s *counters) read(i int) error {
 	if s.h.Type(i) != histories.OK {
 		return nil
 	}
-	n, ok := scan.Integer(s.h.Value(i))
+	n, ok := jsontext.Integer(s.h.Value(i))
 	if !ok {
-		return fmt.Errorf("op %d (read): value %.80s: want a whole number", i, scan.Text(s.h.Value(i)))
+		return fmt.Errorf("op %d (read): value %.80s: want a whole number", i, jsontext.Text(s.h.Value(i)))
 	}
 	s.reads++
 	begin := i

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // answer is a read or write whose version is known.
@@ -152,15 +153,15 @@ func (s *sessions) readUnsure(sessionOf func(histories.Process) (int, bool)) {
 // it is neither a read nor a write.
 func (s *sessions) readVersion(a *answer) (ok bool, err error) {
 	raw, f := s.h.Ext(a.end, "version"), s.h.F(a.end)
-	if scan.Null(raw) {
+	if jsontext.Null(raw) {
 		raw = s.h.Ext(a.end, "idx")
 	}
-	if a.version, ok = scan.Integer(raw); ok {
+	if a.version, ok = jsontext.Integer(raw); ok {
 		return true, nil
 	}
 	switch {
-	case !scan.Null(raw):
-	case f == "read" && scan.Null(s.h.Value(a.end)):
+	case !jsontext.Null(raw):
+	case f == "read" && jsontext.Null(s.h.Value(a.end)):
 		a.version = nothing
 		return true, nil
 	case f != "read" && f != "write":
@@ -168,14 +169,14 @@ func (s *sessions) readVersion(a *answer) (ok bool, err error) {
 	case s.readTriple(a):
 		return true, nil
 	}
-	return false, fmt.Errorf("op %d (%s): field version %s: want a whole number, the version of the key that it read or wrote", a.end, f, scan.Text(raw))
+	return false, fmt.Errorf("op %d (%s): field version %s: want a whole number, the version of the key that it read or wrote", a.end, f, jsontext.Text(raw))
 }
 
 // readTriple sets key and version of an answer from a value [key, value, version]. It
 // returns false if the value has another form.
 func (s *sessions) readTriple(a *answer) (is bool) {
-	part, n := scan.Parts(s.h.Value(a.end))
-	if a.version, is = scan.Integer(part[2]); !is || n != 3 || a.key > 0 {
+	part, n := jsontext.Parts(s.h.Value(a.end))
+	if a.version, is = jsontext.Integer(part[2]); !is || n != 3 || a.key > 0 {
 		return false
 	}
 	a.key = 1 + len(s.h.Keys()) + int(s.inValues.Of(part[0]))
@@ -193,10 +194,10 @@ func (s *sessions) recordValue(a answer) {
 		return
 	}
 	if a.key > len(s.h.Keys()) { // the value is [key, value, version]
-		part, _ := scan.Parts(s.h.Value(a.end))
+		part, _ := jsontext.Parts(s.h.Value(a.end))
 		value = part[1]
 	}
-	s.values.Add(twice.Answer{Key: a.key, Op: a.end, Write: a.write, Version: a.version, Value: scan.Text(value)})
+	s.values.Add(twice.Answer{Key: a.key, Op: a.end, Write: a.write, Version: a.version, Value: jsontext.Text(value)})
 }
 
 // recordWriter remembers which write created a version, if the answer a is that of a

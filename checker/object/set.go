@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Set returns a checker of sets, one for each key, with the operations add(v) and read()
@@ -284,7 +285,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]
 			s.calls = append(s.calls, addCall{id, witness.Op(c)})
 		case c.Outcome == histories.OK:
 			r := setRead{begin: begin, end: end, final: h.Final(begin)}
-			if raw := h.Value(end); !scan.Null(raw) && !scan.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.id(e)) }) {
+			if raw := h.Value(end); !jsontext.Null(raw) && !jsontext.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.id(e)) }) {
 				err = fmt.Errorf("op %d (read): value %.80s: want a list of elements", end, raw)
 			}
 			s.reads = append(s.reads, r)

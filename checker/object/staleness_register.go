@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // register has the reads and the written values of one key.
@@ -84,10 +84,10 @@ func (s *staleness) version(c histories.Span) (int64, bool) {
 		return 0, false
 	}
 	raw := s.h.Ext(c.End, "version")
-	if scan.Null(raw) {
+	if jsontext.Null(raw) {
 		raw = s.h.Ext(c.End, "idx")
 	}
-	return scan.Integer(raw)
+	return jsontext.Integer(raw)
 }
 
 // take adds a call to r.
@@ -95,15 +95,15 @@ func (s *staleness) take(r *register, f string, c histories.Span) error {
 	text := ""
 	switch f {
 	case "read":
-		text = scan.Text(s.h.Value(c.End))
+		text = jsontext.Text(s.h.Value(c.End))
 	case "write":
-		text = scan.Text(s.h.Value(c.Begin))
+		text = jsontext.Text(s.h.Value(c.Begin))
 	case "cas":
-		part, n := scan.Parts(s.h.Value(c.Begin))
+		part, n := jsontext.Parts(s.h.Value(c.Begin))
 		if n != 2 {
 			return fmt.Errorf("op %d (cas): value %.80s: want [old, new]", c.Begin, s.h.Value(c.Begin))
 		}
-		text = scan.Text(part[1])
+		text = jsontext.Text(part[1])
 	}
 	i, version, named := int32(0), int64(0), false
 	if r.versioned {

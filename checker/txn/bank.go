@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // BankOptions describes the accounts of a bank.
@@ -133,8 +134,8 @@ type balance struct {
 func (b *banks) parse(i int) (err error) {
 	b.balances = b.balances[:0]
 	add := func(account, text []byte) bool {
-		v := balance{account: account, null: scan.Null(text)}
-		if n, ok := scan.Integer(text); ok {
+		v := balance{account: account, null: jsontext.Null(text)}
+		if n, ok := jsontext.Integer(text); ok {
 			v.amount = n
 		} else if !v.null && err == nil {
 			err = fmt.Errorf("op %d (read): balance %.80s of account %s: want a whole number", i, text, account)
@@ -143,8 +144,8 @@ func (b *banks) parse(i int) (err error) {
 		return true
 	}
 	value := b.h.Value(i)
-	if !scan.Members(value, add) && !scan.Elements(value, func(text []byte) { add(strconv.AppendInt(nil, int64(len(b.balances)), 10), text) }) {
-		return fmt.Errorf("op %d (read): value %.80s: want an object with the balance of each account", i, scan.Text(value))
+	if !jsontext.Members(value, add) && !jsontext.Elements(value, func(text []byte) { add(strconv.AppendInt(nil, int64(len(b.balances)), 10), text) }) {
+		return fmt.Errorf("op %d (read): value %.80s: want an object with the balance of each account", i, jsontext.Text(value))
 	}
 	return err
 }

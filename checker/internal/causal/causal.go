@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Dot identifies an update as the N-th that a replica accepted. If N is 0, the dot is
@@ -43,9 +44,9 @@ func (s Stamp) Compare(o Stamp) int {
 
 // ReadStamp parses a timestamp [time, node].
 func ReadStamp(raw json.RawMessage) (s Stamp, ok bool) {
-	part, parts := scan.Parts(raw)
-	s.Time, ok = scan.Integer(part[0])
-	s.Node = scan.Name(scan.Text(part[1]))
+	part, parts := jsontext.Parts(raw)
+	s.Time, ok = jsontext.Integer(part[0])
+	s.Node = scan.Name(jsontext.Text(part[1]))
 	return s, ok && parts == 2
 }
 
@@ -54,22 +55,22 @@ type Replicas struct{ number.Dictionary }
 
 // Dot parses a dot [replica, n]. It returns false if raw has another form.
 func (r *Replicas) Dot(raw []byte) (Dot, bool) {
-	part, parts := scan.Parts(raw)
-	n, ok := scan.Integer(part[1])
+	part, parts := jsontext.Parts(raw)
+	n, ok := jsontext.Integer(part[1])
 	if parts != 2 || !ok || n < 1 {
 		return Dot{}, false
 	}
-	return Dot{r.Of([]byte(scan.Name(scan.Text(part[0])))), n}, true
+	return Dot{r.Of([]byte(scan.Name(jsontext.Text(part[0])))), n}, true
 }
 
 // Dots parses a list of dots. The result is nil if raw is null or missing. It returns
 // false if raw has another form.
 func (r *Replicas) Dots(raw json.RawMessage) ([]Dot, bool) {
-	if scan.Null(raw) {
+	if jsontext.Null(raw) {
 		return nil, true
 	}
 	all, well := []Dot{}, true
-	list := scan.Elements(raw, func(e []byte) {
+	list := jsontext.Elements(raw, func(e []byte) {
 		d, ok := r.Dot(e)
 		well = well && ok
 		all = append(all, d)
@@ -81,12 +82,12 @@ func (r *Replicas) Dots(raw json.RawMessage) ([]Dot, bool) {
 // number i. The result is nil if raw is null or missing. Vector returns false if raw has
 // another form.
 func (r *Replicas) Vector(raw json.RawMessage) ([]int64, bool) {
-	if scan.Null(raw) {
+	if jsontext.Null(raw) {
 		return nil, true
 	}
 	vv, well := []int64{}, true
-	object := scan.Members(raw, func(name, value []byte) bool {
-		n, ok := scan.Integer(value)
+	object := jsontext.Members(raw, func(name, value []byte) bool {
+		n, ok := jsontext.Integer(value)
 		well = well && ok && n >= 0
 		if n > 0 {
 			replica := int(r.Of(name))

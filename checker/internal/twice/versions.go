@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Answer is a successful call that returned a value together with its version.
@@ -109,11 +109,11 @@ func writesOf(h histories.History, place int) map[string]int {
 			continue
 		}
 		raw := h.Value(c.Begin)
-		count[scan.Text(raw)]++
+		count[jsontext.Text(raw)]++
 		n := 0
-		scan.Elements(raw, func(e []byte) {
+		jsontext.Elements(raw, func(e []byte) {
 			if place < 0 || n == place {
-				count[scan.Text(e)]++
+				count[jsontext.Text(e)]++
 			}
 			n++
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Findings is checker.Findings for anomalies with a Detail.
@@ -101,7 +102,7 @@ func (f *Findings) Keep(keep func(at int, element []byte) bool, also ...int) Det
 				continue
 			}
 			list, at := []byte{'['}, 0
-			isList := scan.Elements(op.Value, func(e []byte) {
+			isList := jsontext.Elements(op.Value, func(e []byte) {
 				if keep(at, e) {
 					if len(list) > 1 {
 						list = append(list, ',')

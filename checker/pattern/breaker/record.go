@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // States of a breaker.
@@ -33,10 +34,10 @@ type record struct {
 func recordOf(h histories.History, i int, by string) (record, error) {
 	r := record{op: i, by: by, at: h.Time(i).Duration()}
 	decision, timed := "", true
-	scan.Members(h.Value(i), func(name, text []byte) bool {
+	jsontext.Members(h.Value(i), func(name, text []byte) bool {
 		switch string(name) {
 		case "id":
-			r.id = scan.Name(scan.Text(text))
+			r.id = scan.Name(jsontext.Text(text))
 		case "decision":
 			decision = scan.Name(string(text))
 		case "ok":
@@ -49,7 +50,7 @@ func recordOf(h histories.History, i int, by string) (record, error) {
 			r.to = scan.Name(string(text))
 		case "at":
 			var at int64
-			at, timed = scan.Integer(text)
+			at, timed = jsontext.Integer(text)
 			r.at = time.Duration(at)
 		}
 		return true

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the description of the checker broadcast: its name, options and
@@ -204,7 +205,7 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 		case "bcast", "deliver":
 			op := h.At(i)
 			raw, seq, value := fieldsOf(op.Value)
-			if scan.Null(raw) {
+			if jsontext.Null(raw) {
 				return records.Missing(op, "want an object with the id of a message")
 			}
 			id := g.ids.Of(raw)
@@ -219,21 +220,21 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 			}
 		case "held":
 			op := h.At(i)
-			held, ok := scan.Integer(scan.Field(op.Value, "len"))
+			held, ok := jsontext.Integer(jsontext.Field(op.Value, "len"))
 			if !ok || held < 0 {
 				return records.Missing(op, "want an object with len, how many messages the node's log has")
 			}
 			g.checkHeld(i, n, held)
 		case "disconnect":
 			op := h.At(i)
-			to := scan.Field(op.Value, "to")
-			if scan.Null(to) {
+			to := jsontext.Field(op.Value, "to")
+			if jsontext.Null(to) {
 				return records.Missing(op, "want an object with to, the node at the other end")
 			}
 			if m.ended == nil {
 				m.ended = map[string]int{}
 			}
-			m.ended[scan.Name(scan.Text(to))] = i + 1
+			m.ended[scan.Name(jsontext.Text(to))] = i + 1
 		}
 	}
 	return nil
@@ -241,7 +242,7 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 
 // fieldsOf returns the fields id, seq and value of a record, as JSON. Missing ones are nil.
 func fieldsOf(record []byte) (id, seq, value []byte) {
-	scan.Members(record, func(name, text []byte) bool {
+	jsontext.Members(record, func(name, text []byte) bool {
 		switch {
 		case id == nil && string(name) == "id":
 			id = text
@@ -285,7 +286,7 @@ func (g *group) checkHeld(op int, n int32, held int64) {
 func (g *group) deliver(op histories.Op, n, id int32, position []byte) {
 	g.deliveries++
 	m, msg := g.members[n], &g.messages[id]
-	seq, numbered := scan.Integer(position)
+	seq, numbered := jsontext.Integer(position)
 	if numbered && g.o.Order == "total" && !g.o.Volatile {
 		g.checkIssued(op.Index, n, id, seq)
 		g.checkKept(op.Index, n, id, seq)

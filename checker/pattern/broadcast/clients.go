@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // clientLogs judges the delivery logs that clients read. Each read returns the whole log of a
@@ -97,10 +97,10 @@ func (c *clientLogs) decode(r *clientRead, before clientRead) error {
 			raw = append([]byte{'['}, rest[1:]...)
 		}
 	}
-	if scan.Null(raw) {
+	if jsontext.Null(raw) {
 		return nil
 	}
-	if !scan.Elements(raw, func(e []byte) { r.ids = append(r.ids, c.ids.Of(e)) }) {
+	if !jsontext.Elements(raw, func(e []byte) { r.ids = append(r.ids, c.ids.Of(e)) }) {
 		return errNoList
 	}
 	return nil

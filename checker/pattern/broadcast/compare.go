@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A comparison judges what nodes told their clients by what the nodes had recorded.
@@ -48,7 +48,7 @@ func (g *group) acknowledged(h histories.History) {
 			continue
 		}
 		raw := h.Ext(i, "id")
-		if scan.Null(raw) {
+		if jsontext.Null(raw) {
 			continue
 		}
 		id := g.ids.Of(raw)

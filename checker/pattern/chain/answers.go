@@ -7,8 +7,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // An answer is a node's answer to a client.
@@ -25,10 +25,10 @@ type answer struct {
 // asked.
 func (c *check) readAnswer(i int) error {
 	raw := c.h.Ext(i, "epoch")
-	if c.h.Type(i) != histories.OK || scan.Null(raw) {
+	if c.h.Type(i) != histories.OK || jsontext.Null(raw) {
 		return nil
 	}
-	epoch, ok := scan.Integer(raw)
+	epoch, ok := jsontext.Integer(raw)
 	if !ok || epoch < 0 {
 		return fmt.Errorf("op %d (%s): field epoch %s: want a whole number", i, c.h.F(i), raw)
 	}
@@ -42,7 +42,7 @@ func (c *check) readAnswer(i int) error {
 		a.requested = begin
 	}
 	node := c.h.Node(i)
-	if raw := c.h.Ext(i, "by"); !scan.Null(raw) && json.Unmarshal(raw, &node) != nil {
+	if raw := c.h.Ext(i, "by"); !jsontext.Null(raw) && json.Unmarshal(raw, &node) != nil {
 		return fmt.Errorf("op %d (%s): field by %s: want the name of a node", i, c.h.F(i), raw)
 	}
 	if node != "" {
@@ -60,7 +60,7 @@ func (c *check) readAnswer(i int) error {
 func (c *check) judgeAnswer(a answer, op, seq []byte) error {
 	c.answers++
 	e := c.chains[a.chain]
-	write := !scan.Null(op)
+	write := !jsontext.Null(op)
 	if write {
 		id := c.ops.Of(op)
 		if c.h.Process(a.op).Client() {
@@ -79,13 +79,13 @@ func (c *check) judgeAnswer(a answer, op, seq []byte) error {
 		c.Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in epoch %d (op %d), but is not in its chain (op %d)", who, e.epoch, a.op, e.record)
 		return nil
 	case place == len(e.members)-1:
-		if n, ok := scan.Integer(seq); ok && n >= 0 && !write {
+		if n, ok := jsontext.Integer(seq); ok && n >= 0 && !write {
 			c.checkTailRead(a, uint64(n))
 		}
 	case write || c.Reads != "craq":
 		c.Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in epoch %d (op %d), but the tail is %s (op %d)", who, e.epoch, a.op, c.nodes.Names[e.members[len(e.members)-1]], e.record)
 	default:
-		n, ok := scan.Integer(seq)
+		n, ok := jsontext.Integer(seq)
 		if !ok || n < 0 {
 			return records.Missing(c.h.At(a.op), "want seq, the position up to which the log was read")
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the description of the checker chain: its name, options and kinds
@@ -175,15 +176,15 @@ func (c *check) readChains() error {
 	c.unrecorded = math.MaxUint64 // unless nodes tell of their logs
 	for i := range c.h.Len() {
 		if c.h.F(i) == "append" && !c.h.Process(i).Client() {
-			c.compared = c.compared || c.unrecorded > 0 && !scan.Null(scan.Field(c.h.Value(i), "f"))
+			c.compared = c.compared || c.unrecorded > 0 && !jsontext.Null(jsontext.Field(c.h.Value(i), "f"))
 			c.unrecorded = 0
 		}
 		if c.h.F(i) != "chain" || c.nodes.Of(c.h.Process(i)) == number.NotNode {
 			continue
 		}
-		epoch, ok := scan.Integer(scan.Field(c.h.Value(i), "epoch"))
+		epoch, ok := jsontext.Integer(jsontext.Field(c.h.Value(i), "epoch"))
 		var chain []histories.Process
-		if err := json.Unmarshal(scan.Field(c.h.Value(i), "chain"), &chain); err != nil || !ok || epoch < 0 || chain == nil {
+		if err := json.Unmarshal(jsontext.Field(c.h.Value(i), "chain"), &chain); err != nil || !ok || epoch < 0 || chain == nil {
 			return records.Missing(c.h.At(i), "want an object with epoch, a whole number, and chain, a list of nodes")
 		}
 		e := chainEpoch{epoch: uint64(epoch), record: i}
@@ -245,7 +246,7 @@ func (c *check) read(ctx context.Context) error {
 				return err
 			}
 		case "chain":
-			if epoch, _ := scan.Integer(scan.Field(c.h.Value(i), "epoch")); epoch >= 0 {
+			if epoch, _ := jsontext.Integer(jsontext.Field(c.h.Value(i), "epoch")); epoch >= 0 {
 				c.checkEpoch(i, n, uint64(epoch))
 			}
 			if next < len(c.chains) && c.chains[next].record == i {
@@ -265,7 +266,7 @@ func (c *check) read(ctx context.Context) error {
 // log, snapshot for a copy of another log, or answer for an answer to a client.
 func (c *check) readRecord(i int, n int32, f string) error {
 	value := fieldsOf(c.h.Value(i))
-	epoch, ok := scan.Integer(value.epoch)
+	epoch, ok := jsontext.Integer(value.epoch)
 	if !ok || epoch < 0 {
 		return records.Missing(c.h.At(i), "want an object with a whole number as epoch")
 	}
@@ -274,7 +275,7 @@ func (c *check) readRecord(i int, n int32, f string) error {
 		c.checkEpoch(i, n, uint64(epoch))
 	}
 	if f == "snapshot" {
-		seqs, ok := scan.Integer(value.seqs)
+		seqs, ok := jsontext.Integer(value.seqs)
 		if !ok || seqs < 0 {
 			return records.Missing(c.h.At(i), "want an object with seqs, how many updates the copy has")
 		}
@@ -289,8 +290,8 @@ func (c *check) readRecord(i int, n int32, f string) error {
 	}
 	in, known := c.byEpoch[uint64(epoch)]
 	if f == "append" {
-		seq, ok := scan.Integer(value.seq)
-		if !ok || seq < 1 || scan.Null(value.op) {
+		seq, ok := jsontext.Integer(value.seq)
+		if !ok || seq < 1 || jsontext.Null(value.op) {
 			return records.Missing(c.h.At(i), "want an object with op and seq, which counts from 1")
 		}
 		if !known {
@@ -308,8 +309,8 @@ func (c *check) readRecord(i int, n int32, f string) error {
 		return nil
 	}
 	a := answer{op: i, requested: i, node: n, chain: in}
-	if !scan.Null(value.inv) {
-		inv, ok := scan.Integer(value.inv)
+	if !jsontext.Null(value.inv) {
+		inv, ok := jsontext.Integer(value.inv)
 		if !ok || inv < 0 || inv > int64(i) {
 			return records.Missing(c.h.At(i), "want inv to be an op before this one")
 		}
@@ -323,7 +324,7 @@ type fields struct{ epoch, seq, seqs, op, inv, f, key, value []byte }
 
 // fieldsOf returns the fields of a record's value.
 func fieldsOf(value []byte) (r fields) {
-	scan.Members(value, func(name, text []byte) bool {
+	jsontext.Members(value, func(name, text []byte) bool {
 		var field *[]byte
 		switch string(name) {
 		case "epoch":

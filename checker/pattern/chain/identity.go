@@ -6,6 +6,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // identity has what updates and log positions stand for. An update is committed once the tail
@@ -41,7 +42,7 @@ type placement struct {
 // request returns the number of the request with the given function, key and value.
 func (d *identity) request(f string, key, value []byte) int32 {
 	text := slices.Concat([]byte(f), []byte{' '}, key, []byte{' '}, value)
-	if scan.Null(key) {
+	if jsontext.Null(key) {
 		text = slices.Concat([]byte(f), []byte("  "), value)
 	}
 	r := d.requests.Of(text)
@@ -64,7 +65,7 @@ func (c *check) identify(i int, op int32, shown fields) {
 	if c.first.Get(uint64(op)) == 0 {
 		c.first.Put(uint64(op), i+1)
 	}
-	if scan.Null(shown.f) {
+	if jsontext.Null(shown.f) {
 		return
 	}
 	r := c.request(scan.Name(string(shown.f)), shown.key, shown.value) + 1

@@ -5,13 +5,13 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/leases"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // lease reads record i, by which node n tells of its lease. It reports a lease that the
 // node has although a chain without it has begun.
 func (c *check) lease(i int, n int32) error {
-	epoch, ok := scan.Integer(scan.Field(c.h.Value(i), "epoch"))
+	epoch, ok := jsontext.Integer(jsontext.Field(c.h.Value(i), "epoch"))
 	if !ok || epoch < 0 {
 		return records.Missing(c.h.At(i), "want an object with a whole number as epoch")
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A result is what a client got from a node.
@@ -63,13 +64,13 @@ func (c *check) checkResult(o objects, r result) {
 			c.reportValue(r, q.key, closed(list), got)
 		}
 	case "cas":
-		if pair, _ := scan.Parts(q.value); r.update && !same(o.registers[text(q.key)], pair[0]) {
+		if pair, _ := jsontext.Parts(q.value); r.update && !same(o.registers[text(q.key)], pair[0]) {
 			c.Addf("wrong-value", []int{r.op}, "%s acknowledged the cas %.80s of %s in op %d, but the log up to %d gives %.80s", c.answering(r.op), q.value, objectName(q.key), r.op, r.seq, text(o.registers[text(q.key)]))
 		}
 	case "txn":
 		own := objects{map[string][]byte{}, map[string][]byte{}}
-		scan.Elements(got, func(m []byte) {
-			part, _ := scan.Parts(m)
+		jsontext.Elements(got, func(m []byte) {
+			part, _ := jsontext.Parts(m)
 			list := own.lists[text(part[1])]
 			if list == nil {
 				list = slices.Clip(o.lists[text(part[1])])
@@ -94,7 +95,7 @@ func (c *check) reportValue(r result, key, want, got []byte) {
 
 // answering returns the name of the node that answered a client in op i.
 func (c *check) answering(i int) string {
-	if by := c.h.Ext(i, "by"); !scan.Null(by) {
+	if by := c.h.Ext(i, "by"); !jsontext.Null(by) {
 		return scan.Name(string(by))
 	}
 	return records.NodeOf(c.h, i)
@@ -102,7 +103,7 @@ func (c *check) answering(i int) string {
 
 // objectName returns the key of a register or list. The workload's only set has no key.
 func objectName(key []byte) string {
-	if scan.Null(key) {
+	if jsontext.Null(key) {
 		return "the set"
 	}
 	return scan.Name(string(key))
@@ -117,12 +118,12 @@ func (o objects) apply(q requestParts) {
 	case "add":
 		o.lists[key] = longer(o.lists[key], q.value)
 	case "cas":
-		if pair, _ := scan.Parts(q.value); same(o.registers[key], pair[0]) {
+		if pair, _ := jsontext.Parts(q.value); same(o.registers[key], pair[0]) {
 			o.registers[key] = pair[1]
 		}
 	case "txn":
-		scan.Elements(q.value, func(m []byte) {
-			if part, _ := scan.Parts(m); string(part[0]) == `"append"` {
+		jsontext.Elements(q.value, func(m []byte) {
+			if part, _ := jsontext.Parts(m); string(part[0]) == `"append"` {
 				o.lists[text(part[1])] = longer(o.lists[text(part[1])], part[2])
 			}
 		})
@@ -153,7 +154,7 @@ func same(a, b []byte) bool {
 	if string(b) == "[]" {
 		b = nil
 	}
-	return bytes.Equal(a, b) || scan.Text(a) == scan.Text(b)
+	return bytes.Equal(a, b) || jsontext.Text(a) == jsontext.Text(b)
 }
 
 // sameList reports whether got is the list, which has no closing bracket.
@@ -172,7 +173,7 @@ func text(raw []byte) string {
 // repeated returns an element that a list has twice, or "".
 func repeated(list []byte) (again string) {
 	seen := map[string]bool{}
-	scan.Elements(list, func(e []byte) {
+	jsontext.Elements(list, func(e []byte) {
 		if seen[string(e)] {
 			again = string(e)
 		}
@@ -187,8 +188,8 @@ func (c *check) noteResult(i int, update, seq []byte) {
 	if !c.compared || c.h.Type(i) != histories.OK {
 		return
 	}
-	if scan.Null(update) {
-		if n, ok := scan.Integer(seq); ok && n >= 0 {
+	if jsontext.Null(update) {
+		if n, ok := jsontext.Integer(seq); ok && n >= 0 {
 			c.results = append(c.results, result{i, uint64(n), false})
 		}
 	} else if at := c.committedAt.Get(uint64(c.ops.Of(update))); at.record > 0 {

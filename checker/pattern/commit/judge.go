@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // judge reports the anomalies of all transactions.
@@ -146,7 +146,7 @@ func (c *check) checkDecided(t *transaction, settled func(int) bool) {
 // end. It may hold locks for ever.
 func (c *check) checkFinals(f failures) {
 	for _, a := range c.finals {
-		scan.Elements(c.h.Value(a.op), func(name []byte) {
+		jsontext.Elements(c.h.Value(a.op), func(name []byte) {
 			t := c.byName[string(name)]
 			if t == nil || t.begin < 0 || f.open || c.h.Time(a.begin)-c.h.Time(max(t.begin, f.last)) < histories.Time(c.Bound) || t.begin > a.begin {
 				return

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // read collects the records of the nodes and the answers to clients. It reports nodes that
@@ -36,8 +37,8 @@ func (c *check) read(ctx context.Context) error {
 			}
 			s.waiting = nil
 		case "begin", "wait", "locked", "vote", "decide", "apply":
-			name := scan.Field(c.h.Value(i), "tx")
-			if scan.Null(name) {
+			name := jsontext.Field(c.h.Value(i), "tx")
+			if jsontext.Null(name) {
 				return records.Missing(c.h.At(i), "want an object with tx, the name of a transaction")
 			}
 			if err := c.readRecord(i, n, f, c.txn(name)); err != nil {
@@ -70,7 +71,7 @@ func (c *check) readAnswer(i int) {
 		c.finals = append(c.finals, final{i, begin})
 	}
 	name := c.h.Ext(i, "tx")
-	if scan.Null(name) {
+	if jsontext.Null(name) {
 		return
 	}
 	t := c.txn(name)
@@ -87,21 +88,21 @@ func (c *check) readRecord(i int, n int32, f string, t *transaction) error {
 	case "begin":
 		return c.readBegin(i, n, t)
 	case "wait":
-		other := scan.Field(c.h.Value(i), "for")
-		if scan.Null(other) {
+		other := jsontext.Field(c.h.Value(i), "for")
+		if jsontext.Null(other) {
 			return records.Missing(c.h.At(i), "want the field for to be the name of another transaction")
 		}
 		c.wait(i, n, t, c.txn(other))
 	case "locked":
 		return c.readLocks(i, n, t)
 	case "vote":
-		vote := scan.Name(string(scan.Field(c.h.Value(i), "vote")))
+		vote := scan.Name(string(jsontext.Field(c.h.Value(i), "vote")))
 		if !slices.Contains([]string{"yes", "no", "read-only"}, vote) {
 			return records.Missing(c.h.At(i), "want the field vote to be yes, no or read-only")
 		}
 		c.vote(i, n, t, vote)
 	case "decide":
-		decision := scan.Name(string(scan.Field(c.h.Value(i), "decision")))
+		decision := scan.Name(string(jsontext.Field(c.h.Value(i), "decision")))
 		if decision != "commit" && decision != "abort" {
 			return records.Missing(c.h.At(i), "want the field decision to be commit or abort")
 		}
@@ -110,7 +111,7 @@ func (c *check) readRecord(i int, n int32, f string, t *transaction) error {
 		c.applies = true
 		if m := t.member(n); m.applied < 0 {
 			m.applied = i
-			m.unchanged = missing(m.keys, scan.Field(c.h.Value(i), "keys"))
+			m.unchanged = missing(m.keys, jsontext.Field(c.h.Value(i), "keys"))
 		}
 	}
 	return nil
@@ -118,7 +119,7 @@ func (c *check) readRecord(i int, n int32, f string, t *transaction) error {
 
 func (c *check) readBegin(i int, n int32, t *transaction) error {
 	var names []histories.Process
-	if err := json.Unmarshal(scan.Field(c.h.Value(i), "participants"), &names); err != nil || len(names) == 0 {
+	if err := json.Unmarshal(jsontext.Field(c.h.Value(i), "participants"), &names); err != nil || len(names) == 0 {
 		return records.Missing(c.h.At(i), "want the field participants to be a list of nodes")
 	}
 	if t.begin >= 0 {
@@ -146,7 +147,7 @@ func (c *check) readLocks(i int, n int32, t *transaction) error {
 	}
 	listed := false
 	for field, exclusive := range map[string]bool{"keys": true, "shared": false} { // the order makes no difference
-		listed = scan.Elements(scan.Field(c.h.Value(i), field), func(key []byte) {
+		listed = jsontext.Elements(jsontext.Field(c.h.Value(i), field), func(key []byte) {
 			m.keys[string(key)] = m.keys[string(key)] || exclusive
 		}) || listed
 	}
@@ -179,7 +180,7 @@ func conflict(a, b map[string]bool) (first string, found bool) {
 // result is "" if there is none, or no list.
 func missing(locked map[string]bool, changed []byte) string {
 	has := map[string]bool{}
-	if !scan.Elements(changed, func(key []byte) { has[string(key)] = true }) {
+	if !jsontext.Elements(changed, func(key []byte) { has[string(key)] = true }) {
 		return ""
 	}
 	for _, key := range slices.Sorted(maps.Keys(locked)) {

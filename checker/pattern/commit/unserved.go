@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 const (
@@ -87,8 +88,8 @@ func (c *check) owners() map[string]int {
 // The result known is false if it is not clear which they are.
 func participants(owners map[string]int, txn []byte) (needed []int, known bool) {
 	known = true
-	list := scan.Elements(txn, func(step []byte) {
-		part, n := scan.Parts(step)
+	list := jsontext.Elements(txn, func(step []byte) {
+		part, n := jsontext.Parts(step)
 		owner, is := owners[scan.Name(string(part[1]))]
 		known = known && n >= 2 && is && owner >= 0
 		needed = append(needed, owner)

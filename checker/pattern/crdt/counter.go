@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A counter is the data type of g-counter and pn-counter. It also has the parts of lww-counter
@@ -26,7 +26,7 @@ func (c *counter) supports(f string) bool { return f == "add" }
 
 func (c *counter) update(u *update, value json.RawMessage) error {
 	var ok bool
-	if u.amount, ok = scan.Integer(value); !ok {
+	if u.amount, ok = jsontext.Integer(value); !ok {
 		return errors.New("want a whole number")
 	}
 	if c.grows && u.amount < 0 {
@@ -38,7 +38,7 @@ func (c *counter) update(u *update, value json.RawMessage) error {
 
 func (c *counter) read(r *read) error {
 	var ok bool
-	if r.total, ok = scan.Integer(r.raw); !ok && !scan.Null(r.raw) {
+	if r.total, ok = jsontext.Integer(r.raw); !ok && !jsontext.Null(r.raw) {
 		return errors.New("want a whole number")
 	}
 	return nil

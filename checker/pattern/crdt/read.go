@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // An object is one replicated object, with all operations on it.
@@ -111,7 +112,7 @@ func (r *read) includes(u *update) bool { return r.shows(int(u.dot.Replica)) >= 
 // list parses the list that the read returned into r.ids. The function number gets an
 // element as JSON text, and returns the number that stands for it.
 func (r *read) list(number func(element []byte) int32) error {
-	if !scan.Null(r.raw) && !scan.Elements(r.raw, func(e []byte) { r.ids = append(r.ids, number(e)) }) {
+	if !jsontext.Null(r.raw) && !jsontext.Elements(r.raw, func(e []byte) { r.ids = append(r.ids, number(e)) }) {
 		return errors.New("want a list")
 	}
 	return nil
@@ -133,7 +134,7 @@ func (r *read) sortedList(number func(element []byte) int32) error {
 // numberOf returns the number by which the checker refers to a value. The argument list has
 // an element for each number. A new value gets the next number, and the element fresh.
 func numberOf[T any](values *number.Dictionary, list *[]T, value []byte, fresh T) int32 {
-	id := values.Of([]byte(scan.Text(value)))
+	id := values.Of([]byte(jsontext.Text(value)))
 	if int(id) == len(*list) {
 		*list = append(*list, fresh)
 	}
@@ -252,7 +253,7 @@ func recordedUpdates(h histories.History) map[call][]int {
 	recorded := map[call][]int{}
 	for i := range h.Len() {
 		if h.F(i) == "update" && !h.Process(i).Client() {
-			text := func(name string) string { return scan.Text(scan.Field(h.Value(i), name)) }
+			text := func(name string) string { return jsontext.Text(jsontext.Field(h.Value(i), name)) }
 			call := call{h.Process(i).String(), scan.Name(text("f")), text("value"), text("key")}
 			recorded[call] = append(recorded[call], i)
 			call.node = ""
@@ -264,7 +265,7 @@ func recordedUpdates(h histories.History) map[call][]int {
 
 // countRequest counts the update that op i requests.
 func (x *object) countRequest(h histories.History, i int) {
-	call := call{"", h.F(i), scan.Text(h.Value(i)), scan.Text(h.Key(i))}
+	call := call{"", h.F(i), jsontext.Text(h.Value(i)), jsontext.Text(h.Key(i))}
 	if x.requests[call]++; x.requests[call] == 1 {
 		x.requested = append(x.requested, call)
 	}
@@ -280,8 +281,8 @@ func (x *object) checkRepeated(f *checker.Findings, h histories.History, recorde
 		}
 		dots := map[string]bool{}
 		accepted = slices.DeleteFunc(slices.Clone(accepted), func(i int) bool {
-			dot := scan.Text(scan.Field(h.Value(i), "dot"))
-			again := dots[dot] || scan.Null(json.RawMessage(dot))
+			dot := jsontext.Text(jsontext.Field(h.Value(i), "dot"))
+			again := dots[dot] || jsontext.Null(json.RawMessage(dot))
 			dots[dot] = true
 			return again
 		})
@@ -302,11 +303,11 @@ func (x *object) matchRecords(h histories.History, recorded map[call][]int) erro
 		known[u.dot] = true
 	}
 	for _, u := range x.updates {
-		call := call{u.node, u.f, scan.Text(h.Value(u.begin)), scan.Text(h.Key(u.begin))}
+		call := call{u.node, u.f, jsontext.Text(h.Value(u.begin)), jsontext.Text(h.Key(u.begin))}
 		for !u.ok && !u.replayable && len(recorded[call]) > 0 {
 			i := recorded[call][0]
 			recorded[call] = recorded[call][1:]
-			field := func(name string) json.RawMessage { return scan.Field(h.Value(i), name) }
+			field := func(name string) json.RawMessage { return jsontext.Field(h.Value(i), name) }
 			if d, ok := x.replicas.Dot(field("dot")); i < u.begin || ok && known[d] {
 				continue // record of an acknowledged or earlier update
 			}
@@ -327,7 +328,7 @@ func (x *object) fields(u *update, i int, field func(name string) json.RawMessag
 		return fmt.Errorf("op %d (%s): %s %.80s: want %s", i, u.f, name, raw, want)
 	}
 	var ok bool
-	if raw := field("dot"); !scan.Null(raw) {
+	if raw := field("dot"); !jsontext.Null(raw) {
 		if u.dot, ok = x.replicas.Dot(raw); !ok {
 			return wrong("dot", raw, "[replica, n], n from 1 on")
 		}
@@ -336,12 +337,12 @@ func (x *object) fields(u *update, i int, field func(name string) json.RawMessag
 	if u.observed, ok = x.replicas.Dots(field("observed")); !ok {
 		return wrong("observed", field("observed"), "a list of dots, [replica, n]")
 	}
-	if raw := field("ts"); !scan.Null(raw) {
+	if raw := field("ts"); !jsontext.Null(raw) {
 		if u.ts, ok = causal.ReadStamp(raw); !ok {
 			return wrong("ts", raw, "[time, node], the time a whole number")
 		}
 	}
-	if raw := field("ctx"); !scan.Null(raw) {
+	if raw := field("ctx"); !jsontext.Null(raw) {
 		if u.ctx, ok = x.replicas.Vector(raw); !ok {
 			return wrong("ctx", raw, "{replica: n}, n from 0 on")
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A register has the parts that lwwRegister and mvRegister share.
@@ -30,7 +30,7 @@ func (c *register) number(value []byte) int32 {
 }
 
 func (c *register) update(u *update, value json.RawMessage) error {
-	if scan.Null(value) {
+	if jsontext.Null(value) {
 		return errors.New("want a value: null stands for a register without a write")
 	}
 	u.element = c.number(value)
@@ -72,7 +72,7 @@ type lwwRegister struct {
 }
 
 func (c *lwwRegister) read(r *read) error {
-	if !scan.Null(r.raw) {
+	if !jsontext.Null(r.raw) {
 		r.ids = []int32{c.number(r.raw)}
 		if c.readsOf == nil {
 			c.readsOf = map[int32][]*read{}

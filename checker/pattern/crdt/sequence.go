@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A sequence is the replicated growable array of Roh, Jeon, Kim and Lee, "Replicated abstract
@@ -55,20 +55,20 @@ func (s *sequence) number(value []byte) int32 {
 
 func (s *sequence) update(u *update, value json.RawMessage) error {
 	if u.f == "delete" {
-		if scan.Null(value) {
+		if jsontext.Null(value) {
 			return errors.New("want the id of an element")
 		}
 		u.element = s.number(value)
 		s.deletes = append(s.deletes, u)
 		return nil
 	}
-	id := scan.Field(value, "id")
-	if scan.Null(id) {
+	id := jsontext.Field(value, "id")
+	if jsontext.Null(id) {
 		return errors.New("want an object with id, and after unless it is the first element")
 	}
 	u.element = s.number(id)
 	after := int32(-1)
-	if raw := scan.Field(value, "after"); !scan.Null(raw) {
+	if raw := jsontext.Field(value, "after"); !jsontext.Null(raw) {
 		after = s.number(raw)
 	}
 	e := &s.elements[u.element]

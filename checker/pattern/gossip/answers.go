@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // An answer is an update that a replica acknowledged, or a read that succeeded.
@@ -38,15 +39,15 @@ func (g *gossip) readAnswers(ctx context.Context) error {
 			}
 			continue
 		}
-		if by := g.h.Ext(c.End, "by"); !scan.Null(by) {
-			node = scan.Name(scan.Text(by))
+		if by := g.h.Ext(c.End, "by"); !jsontext.Null(by) {
+			node = scan.Name(jsontext.Text(by))
 		}
 		a := &answer{process: g.h.Process(c.Begin), view: view{op: c.End, replica: g.replicas.Of([]byte(node))}, begin: c.Begin, coordinator: coordinator, life: lives.Of(node, c.Begin, c.End)}
 		g.served[a.replica] = true
 		switch f := g.h.F(c.Begin); f {
 		case "write", "delete":
 			if f == "write" {
-				a.values = []string{scan.Text(g.h.Value(c.Begin))}
+				a.values = []string{jsontext.Text(g.h.Value(c.Begin))}
 			}
 			if d, ok := g.replicas.Dot(g.h.Ext(c.End, "dot")); ok {
 				a.version = g.versions.of(d)
@@ -81,9 +82,9 @@ func (g *gossip) readRead(k *key, a *answer) error {
 	g.reads++
 	a.isRead, a.hidesDeletes, a.final = true, true, g.end.Judged && g.h.Final(a.begin)
 	raw, dots, known := g.h.Value(a.op), g.h.Ext(a.op, "dots"), g.h.Ext(a.op, "ctx")
-	if g.lww && !scan.Null(raw) {
-		a.values = []string{scan.Text(raw)}
-	} else if !g.lww && !scan.Null(raw) && !scan.Elements(raw, func(e []byte) { a.values = append(a.values, scan.Text(e)) }) {
+	if g.lww && !jsontext.Null(raw) {
+		a.values = []string{jsontext.Text(raw)}
+	} else if !g.lww && !jsontext.Null(raw) && !jsontext.Elements(raw, func(e []byte) { a.values = append(a.values, jsontext.Text(e)) }) {
 		return wrong("value", raw, "a list of values")
 	}
 	slices.Sort(a.values)

@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the description of the checker gossip: its name, options and kinds
@@ -252,10 +253,10 @@ func (g *gossip) name(d causal.Dot) string {
 
 // key returns the key whose name is the JSON text raw, and adds it if it is new.
 func (g *gossip) key(raw json.RawMessage) *key {
-	id := g.keys.Of([]byte(scan.Text(raw)))
+	id := g.keys.Of([]byte(jsontext.Text(raw)))
 	if int(id) == len(g.all) {
 		k := &key{id: id, writesOf: map[string][]int{}, unknownReads: map[int32]int{}, lastUpdate: -1}
-		if !scan.Null(raw) {
+		if !jsontext.Null(raw) {
 			k.name = g.keys.Name(id)
 		}
 		g.all = append(g.all, k)

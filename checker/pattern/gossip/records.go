@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A view has the versions of a key that one replica had at some moment. It comes from the
@@ -109,7 +109,7 @@ func (g *gossip) readRecords(ctx context.Context) error {
 // replica that wrote it. The replicaState has what this replica had recorded about the
 // key before.
 func (g *gossip) stateOf(i int) (*key, *replicaState, int32) {
-	k, replica := g.key(scan.Field(g.h.Value(i), "key")), g.replicas.Of([]byte(g.h.Process(i).String()))
+	k, replica := g.key(jsontext.Field(g.h.Value(i), "key")), g.replicas.Of([]byte(g.h.Process(i).String()))
 	g.Key = k.name
 	return k, k.replica(replica), replica
 }
@@ -119,7 +119,7 @@ func (g *gossip) stateOf(i int) (*key, *replicaState, int32) {
 // record shows the state at the end of the history.
 func (g *gossip) readState(i int, final bool) error {
 	k, c, replica := g.stateOf(i)
-	v, err := g.parseView(k, i, replica, scan.Field(g.h.Value(i), "live"), scan.Field(g.h.Value(i), "covered"))
+	v, err := g.parseView(k, i, replica, jsontext.Field(g.h.Value(i), "live"), jsontext.Field(g.h.Value(i), "covered"))
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (g *gossip) readState(i int, final bool) error {
 // live is the list of the current versions, and covered identifies all updates that the
 // replica ever knew.
 func (g *gossip) parseView(k *key, i int, replica int32, live, covered json.RawMessage) (view, error) {
-	v := view{op: i, replica: replica, hasContext: !scan.Null(covered)}
+	v := view{op: i, replica: replica, hasContext: !jsontext.Null(covered)}
 	var ok bool
 	if v.live, ok = g.replicas.Dots(live); !ok || v.live == nil {
 		return v, records.Missing(g.h.At(i), "want an object with live, a list of dots, [replica, n]")
@@ -164,7 +164,7 @@ func (g *gossip) parseView(k *key, i int, replica int32, live, covered json.RawM
 // deletes and deleted versions.
 func (g *gossip) readMarked(i int, collected bool) error {
 	k, c, replica := g.stateOf(i)
-	dots, ok := g.replicas.Dots(scan.Field(g.h.Value(i), "dots"))
+	dots, ok := g.replicas.Dots(jsontext.Field(g.h.Value(i), "dots"))
 	if !ok || dots == nil {
 		return records.Missing(g.h.At(i), "want an object with dots, a list of [replica, n]")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A version is the result of an update: a written value, or a delete.
@@ -114,11 +115,11 @@ func (g *gossip) readUpdates(ctx context.Context) error {
 		}
 		g.recordsUpdates = true
 		value := g.h.Value(i)
-		v := &version{op: i, acked: -1, deletes: scan.Name(string(scan.Field(value, "f"))) == "delete", value: scan.Text(scan.Field(value, "value"))}
-		if op := scan.Field(value, "op"); !scan.Null(op) {
-			v.request, g.hasRequests = scan.Text(op), true
+		v := &version{op: i, acked: -1, deletes: scan.Name(string(jsontext.Field(value, "f"))) == "delete", value: jsontext.Text(jsontext.Field(value, "value"))}
+		if op := jsontext.Field(value, "op"); !jsontext.Null(op) {
+			v.request, g.hasRequests = jsontext.Text(op), true
 		}
-		if err := g.addVersion(v, g.key(scan.Field(value, "key")), i, func(name string) json.RawMessage { return scan.Field(value, name) }); err != nil {
+		if err := g.addVersion(v, g.key(jsontext.Field(value, "key")), i, func(name string) json.RawMessage { return jsontext.Field(value, name) }); err != nil {
 			return err
 		}
 		if v.N == 0 {
@@ -131,7 +132,7 @@ func (g *gossip) readUpdates(ctx context.Context) error {
 		if f != "write" && f != "delete" || c.Outcome == histories.Fail {
 			continue
 		}
-		k, value := g.key(g.h.Key(c.Begin)), scan.Text(g.h.Value(c.Begin))
+		k, value := g.key(g.h.Key(c.Begin)), jsontext.Text(g.h.Value(c.Begin))
 		if f == "write" {
 			g.hasWrites = true
 			k.writesOf[value] = append(k.writesOf[value], c.Begin)
@@ -149,7 +150,7 @@ func (g *gossip) readUpdates(ctx context.Context) error {
 			k.missingDots = true
 			g.updates++
 		}
-		if !g.recordsUpdates && !scan.Null(g.h.Ext(c.End, "by")) { // a replica that was asked before may have accepted it, too
+		if !g.recordsUpdates && !jsontext.Null(g.h.Ext(c.End, "by")) { // a replica that was asked before may have accepted it, too
 			k.missingDots = true
 		}
 	}
@@ -166,10 +167,10 @@ func (g *gossip) readUpdates(ctx context.Context) error {
 // answered has the first answer to each request, by name.
 func (g *gossip) checkName(i int, answered map[string]int) {
 	op := g.h.Ext(i, "op")
-	if scan.Null(op) {
+	if jsontext.Null(op) {
 		return
 	}
-	name := scan.Text(op)
+	name := jsontext.Text(op)
 	if first, used := answered[name]; used {
 		g.Addf("id-reused", []int{first, i}, "two requests had the name %s: op %d answers the first, and op %d the second. A replica takes the second for a repetition of the first", name, first, i)
 		return
@@ -189,7 +190,7 @@ func (g *gossip) addVersion(v *version, k *key, i int, field func(name string) j
 		return fmt.Errorf("op %d (%s): %s %.80s: want %s", i, g.h.F(i), name, field(name), want)
 	}
 	k.lastUpdate = max(k.lastUpdate, i)
-	if scan.Null(field("dot")) {
+	if jsontext.Null(field("dot")) {
 		return nil
 	}
 	var ok bool
@@ -203,7 +204,7 @@ func (g *gossip) addVersion(v *version, k *key, i int, field func(name string) j
 	if own := int(v.Replica); own < len(v.seen) {
 		v.seen[own] = min(v.seen[own], v.N-1) // a version does not replace itself
 	}
-	if raw := field("ts"); !scan.Null(raw) {
+	if raw := field("ts"); !jsontext.Null(raw) {
 		if v.stamp, ok = causal.ReadStamp(raw); !ok {
 			return wrong("ts", "[time, node], the time a whole number")
 		}

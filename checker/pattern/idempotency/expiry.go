@@ -7,12 +7,13 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // expire reads op i, by which the service forgets a key.
 func (c *history) expire(k *key, i int) error {
-	age := scan.Field(c.h.Value(i), "age")
-	if _, ok := scan.Integer(age); !ok && !scan.Null(age) {
+	age := jsontext.Field(c.h.Value(i), "age")
+	if _, ok := jsontext.Integer(age); !ok && !jsontext.Null(age) {
 		return records.Missing(c.h.At(i), "want a whole number of nanoseconds as age")
 	}
 	k.expired, c.recorded = append(k.expired, i), true
@@ -24,7 +25,7 @@ func (c *history) expire(k *key, i int) error {
 func (c *history) expiries(k *key) {
 	before := -1
 	for _, i := range k.expired {
-		age, told := scan.Integer(scan.Field(c.h.Value(i), "age"))
+		age, told := jsontext.Integer(jsontext.Field(c.h.Value(i), "age"))
 		if told && age < int64(c.o.Retention) {
 			c.Addf("expired-early", []int{i}, "%s: the service forgot the key in op %d after %v, but must remember it for %v", scan.Name(k.name), i, histories.Time(age), c.o.Retention)
 		} else if last := c.written(k, before, i); last >= 0 && c.soon(last, i) {
@@ -93,12 +94,12 @@ func (c *history) outagesOf(node histories.Process) []histories.Interval {
 		case "bandwidth", "client", "delay", "duplicate", "loss", "partition", "reorder":
 			continue
 		case "clock": // the time of day does not matter
-			if scan.Name(string(scan.Field(scan.Field(v.Value, "params"), "shape"))) != "drift" {
+			if scan.Name(string(jsontext.Field(jsontext.Field(v.Value, "params"), "shape"))) != "drift" {
 				continue
 			}
 		}
 		hit := false
-		scan.Elements(scan.Field(v.Value, "targets"), func(name []byte) { hit = hit || scan.Name(string(name)) == node.String() })
+		jsontext.Elements(jsontext.Field(v.Value, "targets"), func(name []byte) { hit = hit || scan.Name(string(name)) == node.String() })
 		if !hit {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A movement changes the balance of an account.
@@ -26,8 +27,8 @@ func (c *history) refused() {
 				continue
 			}
 			value := c.h.Value(r.Begin)
-			payer := scan.Name(string(scan.Field(value, "from")))
-			amount, ok := scan.Integer(scan.Field(value, "amount"))
+			payer := scan.Name(string(jsontext.Field(value, "from")))
+			amount, ok := jsontext.Integer(jsontext.Field(value, "amount"))
 			if least := c.least(moved[payer], r.Begin, r.End); ok && least >= amount {
 				c.Addf("cached-error", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error of an earlier one, %q, although %s had %d or more all the time", scan.Name(k.name), r.Begin, r.End, r.err, payer, least)
 			}
@@ -66,7 +67,7 @@ func (c *history) movements() (all map[string][]movement, until int) {
 	slices.SortFunc(effects, func(a, b effect) int { return a.op - b.op })
 	all, now := map[string][]movement{}, map[string]int64{}
 	for _, e := range effects {
-		amount, ok := scan.Integer(e.amount)
+		amount, ok := jsontext.Integer(e.amount)
 		if !ok {
 			return all, min(until, e.op)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A statement is a client's read of all balances.
@@ -21,15 +22,15 @@ type statement struct {
 func (c *history) statement(read histories.Span) (s statement, err error) {
 	i := read.End
 	s, valid := statement{Span: read, entries: -1, balance: map[string]int64{}}, true
-	scan.Members(c.h.Value(i), func(name, value []byte) bool {
-		n, ok := scan.Integer(value)
+	jsontext.Members(c.h.Value(i), func(name, value []byte) bool {
+		n, ok := jsontext.Integer(value)
 		valid, s.balance[string(name)] = valid && ok, n
 		return true
 	})
 	if !valid || len(s.balance) == 0 {
 		return s, records.Missing(c.h.At(i), "want an object with the balance of each account")
 	}
-	if n, ok := scan.Integer(c.h.Ext(i, "entries")); ok && n >= 0 {
+	if n, ok := jsontext.Integer(c.h.Ext(i, "entries")); ok && n >= 0 {
 		s.entries = int(n)
 	}
 	return s, nil
@@ -63,7 +64,7 @@ func (c *history) balances() (agree bool, err error) {
 		}
 		for ; n < s.entries; n++ {
 			e := longest.entries[n]
-			amount, _ := scan.Integer(e.amount)
+			amount, _ := jsontext.Integer(e.amount)
 			moved[scan.Name(string(e.from))] -= amount
 			moved[scan.Name(string(e.to))] += amount
 		}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // history has what clients and nodes told, sorted by key.
@@ -65,7 +65,7 @@ type entry struct {
 func (c *history) of(name []byte) *key {
 	k := c.keys[string(name)]
 	if k == nil {
-		k = &key{name: scan.Text(name)}
+		k = &key{name: jsontext.Text(name)}
 		if known := c.keys[k.name]; known != nil {
 			k = known
 		} else {
@@ -89,8 +89,8 @@ func (c *history) read(ctx context.Context) error {
 		if f != "execute" && f != "effect" && f != "expire" {
 			continue
 		}
-		name := scan.Field(c.h.Value(i), "key")
-		if scan.Null(name) {
+		name := jsontext.Field(c.h.Value(i), "key")
+		if jsontext.Null(name) {
 			return records.Missing(c.h.At(i), "want an object with key, the idempotency key")
 		}
 		switch k := c.of(name); f {
@@ -121,12 +121,12 @@ func (c *history) call(s histories.Span) error {
 		if payload == "" {
 			return records.Missing(c.h.At(s.Begin), "want an object with key, from, to and amount")
 		}
-		if scan.Null(name) {
+		if jsontext.Null(name) {
 			return nil // nobody can tell which requests belong together
 		}
 		r := request{Span: s, payload: payload}
 		if ok {
-			r.reply, r.id = scan.Text(c.h.Ext(s.End, "reply")), idOf(c.h.Ext(s.End, "reply"))
+			r.reply, r.id = jsontext.Text(c.h.Ext(s.End, "reply")), idOf(c.h.Ext(s.End, "reply"))
 		} else if s.Outcome == histories.Fail {
 			r.err = c.h.Error(s.End)
 		}
@@ -138,9 +138,9 @@ func (c *history) call(s histories.Span) error {
 			return nil
 		}
 		l := ledger{Span: s}
-		valid := scan.Elements(c.h.Value(s.End), func(e []byte) {
+		valid := jsontext.Elements(c.h.Value(s.End), func(e []byte) {
 			name, payload := split(e)
-			one := entry{key: scan.Text(name), id: idOf(e), from: scan.Field(e, "from"), to: scan.Field(e, "to"), amount: scan.Field(e, "amount")}
+			one := entry{key: jsontext.Text(name), id: idOf(e), from: jsontext.Field(e, "from"), to: jsontext.Field(e, "to"), amount: jsontext.Field(e, "amount")}
 			if one.from != nil {
 				one.payload = payload
 			}
@@ -160,8 +160,8 @@ func (c *history) call(s histories.Span) error {
 
 // idOf returns the ID of a transfer, from a reply or an entry of the ledger, or "".
 func idOf(value []byte) string {
-	if id := scan.Field(value, "id"); !scan.Null(id) {
-		return scan.Text(id)
+	if id := jsontext.Field(value, "id"); !jsontext.Null(id) {
+		return jsontext.Text(id)
 	}
 	return ""
 }
@@ -171,12 +171,12 @@ func idOf(value []byte) string {
 func split(value []byte) (name []byte, payload string) {
 	var b strings.Builder
 	for _, member := range []string{"from", "to", "amount"} {
-		b.WriteString(scan.Text(scan.Field(value, member)) + " ")
+		b.WriteString(jsontext.Text(jsontext.Field(value, member)) + " ")
 	}
-	if !scan.Members(value, func([]byte, []byte) bool { return true }) {
+	if !jsontext.Members(value, func([]byte, []byte) bool { return true }) {
 		return nil, ""
 	}
-	return scan.Field(value, "key"), b.String()
+	return jsontext.Field(value, "key"), b.String()
 }
 
 // forgotten reports whether the service was allowed to forget a key between two ops, and may have

@@ -6,8 +6,8 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // keys identifies each key that clients name by a small number, and has the insertions
@@ -154,7 +154,7 @@ type keyName struct {
 }
 
 func nameOf(raw []byte) keyName {
-	if n, ok := scan.Integer(raw); ok {
+	if n, ok := jsontext.Integer(raw); ok {
 		return keyName{n: n}
 	}
 	return keyName{text: string(raw)}
@@ -181,7 +181,7 @@ type keyRange struct {
 }
 
 func rangeOf(from, to []byte) keyRange {
-	return keyRange{nameOf(from), nameOf(to), [2]bool{scan.Null(from), scan.Null(to)}}
+	return keyRange{nameOf(from), nameOf(to), [2]bool{jsontext.Null(from), jsontext.Null(to)}}
 }
 
 func (r keyRange) has(k keyName) bool {

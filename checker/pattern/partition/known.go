@@ -5,8 +5,8 @@ import (
 	"sort"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // knowledge is the newest map that each node has shown to know. A node can forget its map,
@@ -71,7 +71,7 @@ func (p *check) checkEnd() {
 		if c.Outcome != histories.OK || p.h.F(c.Begin) != "final" || !p.h.Final(c.Begin) {
 			continue
 		}
-		epoch, ok := scan.Integer(p.h.Value(c.End))
+		epoch, ok := jsontext.Integer(p.h.Value(c.End))
 		if c.Begin < last || p.h.Clock(c.Begin)-p.h.Clock(last) < quiet {
 			return
 		}

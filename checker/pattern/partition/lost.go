@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // registers finds writes that the owners of keys lost. The answers to clients name the
@@ -59,10 +60,10 @@ func (r *register) received(epoch int64) string {
 // newValue returns the value that op i, a write or cas, gives to its key.
 func newValue(h histories.History, i int) string {
 	if h.F(i) == "cas" {
-		pair, _ := scan.Parts(h.Value(i))
-		return scan.Text(pair[1])
+		pair, _ := jsontext.Parts(h.Value(i))
+		return jsontext.Text(pair[1])
 	}
-	return scan.Text(h.Value(i))
+	return jsontext.Text(h.Value(i))
 }
 
 // checkValue judges the value of a key in the answer s, if it is that of a read, write or
@@ -92,7 +93,7 @@ func (p *check) checkValue(s servedOp) {
 		}
 		return
 	}
-	value := scan.Text(p.h.Value(s.op))
+	value := jsontext.Text(p.h.Value(s.op))
 	if len(r.updates) > 0 && value == r.updates[r.of].value {
 		if s.since >= r.proof.since {
 			r.proof = s

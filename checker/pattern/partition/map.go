@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // extent is the set of positions that belong to a shard. The position of a key is its
@@ -139,12 +140,12 @@ func (s *shardMaps) assignSlots(m *shardMap) {
 // if nodes own ranges of keys, whole numbers as keys. If the second bound is null, the
 // range has no end. ok is false if the range is malformed or empty.
 func parseRange(raw []byte) (e extent, ok bool) {
-	part, n := scan.Parts(raw)
+	part, n := jsontext.Parts(raw)
 	e = extent{known: true, last: math.MaxUint64}
 	if e.first, ok = parsePosition(part[0]); !ok || n != 2 {
 		return e, false
 	}
-	if !scan.Null(part[1]) {
+	if !jsontext.Null(part[1]) {
 		if e.last, ok = parsePosition(part[1]); !ok || e.last <= e.first {
 			return e, false
 		}
@@ -157,10 +158,10 @@ func parseRange(raw []byte) (e extent, ok bool) {
 // the key itself. It accepts a whole number of 64 bits without sign, or a string that
 // contains one.
 func parsePosition(raw []byte) (uint64, bool) {
-	if n, ok := scan.Integer(raw); ok {
+	if n, ok := jsontext.Integer(raw); ok {
 		return uint64(n), n >= 0
 	}
-	n, err := strconv.ParseUint(scan.Name(scan.Text(raw)), 10, 64)
+	n, err := strconv.ParseUint(scan.Name(jsontext.Text(raw)), 10, 64)
 	return n, err == nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // MovementOptions describe how data are divided, and how much of them may move.
@@ -104,9 +105,9 @@ func (m *movement) read(h histories.History) error {
 		}
 		raw := h.Ext(i, "at")
 		if !client {
-			raw = scan.Field(h.Value(i), "at")
+			raw = jsontext.Field(h.Value(i), "at")
 		}
-		if at, ok := parsePosition(raw); ok && !scan.Null(raw) {
+		if at, ok := parsePosition(raw); ok && !jsontext.Null(raw) {
 			m.positions = append(m.positions, at)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // ownerID states that a node owns a shard in an epoch, which is the version number of a
@@ -66,7 +66,7 @@ func (p *check) newOwnership(i int, r ownerID) ownership {
 // own processes record i, "own": a node starts serving a shard.
 func (p *check) own(i int, r ownerID) error {
 	c := p.newOwnership(i, r)
-	if raw := scan.Field(p.h.Value(i), "range"); !scan.Null(raw) {
+	if raw := jsontext.Field(p.h.Value(i), "range"); !jsontext.Null(raw) {
 		var ok bool
 		if c.extent, ok = parseRange(raw); !ok {
 			return records.Missing(p.h.At(i), "want range to be [from, to] with whole numbers, to excluded and null for no end")
@@ -207,7 +207,7 @@ func (s servedOp) where(p *check) string {
 // hash of the key or, if nodes own ranges of keys, the key. The parameter known is the
 // epoch of the newest shard map that the node knew. Both are JSON, and can be null.
 func (p *check) serve(s servedOp, at, known []byte) error {
-	if !scan.Null(at) {
+	if !jsontext.Null(at) {
 		if s.at, s.located = parsePosition(at); !s.located {
 			return fmt.Errorf("op %d: position %s: want a whole number", s.op, at)
 		}
@@ -229,9 +229,9 @@ func (p *check) serve(s servedOp, at, known []byte) error {
 			s.op, who, s.where(p), s.epoch, p.nodes.Names[n.node], n.epoch, n.from)
 	}
 	newest, why := learned{s.op, -1}, "It knew"
-	if !scan.Null(known) {
+	if !jsontext.Null(known) {
 		var ok bool
-		if newest.epoch, ok = scan.Integer(known); !ok {
+		if newest.epoch, ok = jsontext.Integer(known); !ok {
 			return fmt.Errorf("op %d: map %s: want the epoch of a map", s.op, known)
 		}
 	}

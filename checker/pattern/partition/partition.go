@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -218,9 +219,9 @@ func (p *check) readOwnership(context.Context) error {
 // parseOwnerID returns the shard and the epoch in a record, together with n, the node
 // that wrote it. i is the index of the record, and value its content.
 func (p *check) parseOwnerID(i int, n int32, value []byte) (ownerID, error) {
-	shard := bytes.Trim(scan.Field(value, "shard"), `"`)
-	epoch, ok := scan.Integer(scan.Field(value, "epoch"))
-	if !ok || epoch < 0 || scan.Null(shard) {
+	shard := bytes.Trim(jsontext.Field(value, "shard"), `"`)
+	epoch, ok := jsontext.Integer(jsontext.Field(value, "epoch"))
+	if !ok || epoch < 0 || jsontext.Null(shard) {
 		return ownerID{}, records.Missing(p.h.At(i), "want an object with shard and a whole number as epoch")
 	}
 	return ownerID{n, p.shards.Of(shard), epoch}, nil
@@ -252,7 +253,7 @@ func (p *check) checkServed(ctx context.Context) error {
 			return err
 		}
 		s := servedOp{op: i, since: i, ownerID: r}
-		if err := p.serve(s, scan.Field(value, "at"), scan.Field(value, "map")); err != nil {
+		if err := p.serve(s, jsontext.Field(value, "at"), jsontext.Field(value, "map")); err != nil {
 			return err
 		}
 	}
@@ -266,15 +267,15 @@ func (p *check) onAnswer(i int) error {
 		return nil
 	}
 	shard := p.h.Ext(i, "shard")
-	if scan.Null(shard) {
+	if jsontext.Null(shard) {
 		return nil
 	}
-	epoch, ok := scan.Integer(p.h.Ext(i, "epoch"))
+	epoch, ok := jsontext.Integer(p.h.Ext(i, "epoch"))
 	if !ok || epoch < 0 {
 		return fmt.Errorf("op %d (%s): field epoch %s: want a whole number", i, p.h.F(i), p.h.Ext(i, "epoch"))
 	}
 	by := p.h.Node(i)
-	if raw := p.h.Ext(i, "by"); !scan.Null(raw) {
+	if raw := p.h.Ext(i, "by"); !jsontext.Null(raw) {
 		if by = scan.Name(string(raw)); by != p.h.Node(i) {
 			p.forwarded++
 		}

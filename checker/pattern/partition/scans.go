@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // finalKeys are all keys of a shard at the end of the history.
@@ -22,7 +22,7 @@ type finalKeys struct {
 // The list replaces an earlier one of the same node and shard.
 func (p *check) onFinalKeys(i int, r ownerID) error {
 	d := finalKeys{ownership: p.newOwnership(i, r)}
-	if !scan.Elements(scan.Field(p.h.Value(i), "keys"), func(e []byte) { d.keys = append(d.keys, p.keys.of([]byte(scan.Text(e)))) }) {
+	if !jsontext.Elements(jsontext.Field(p.h.Value(i), "keys"), func(e []byte) { d.keys = append(d.keys, p.keys.of([]byte(jsontext.Text(e)))) }) {
 		return records.Missing(p.h.At(i), "want keys, a list")
 	}
 	p.finals = slices.DeleteFunc(p.finals, func(o finalKeys) bool { return o.node == r.node && o.shard == r.shard })
@@ -57,7 +57,7 @@ func (p *check) checkScans(ctx context.Context) error {
 		default:
 			continue
 		}
-		if c.Outcome != histories.Fail && !scan.Null(key) {
+		if c.Outcome != histories.Fail && !jsontext.Null(key) {
 			p.keys.change(p.keys.of(key), deleted, c)
 		}
 	}
@@ -84,12 +84,12 @@ func (p *check) checkScans(ctx context.Context) error {
 
 // checkScan judges the keys that scan c returned.
 func (p *check) checkScan(c histories.Span) error {
-	bound, n := scan.Parts(scan.Field(p.h.Value(c.Begin), "range"))
+	bound, n := jsontext.Parts(jsontext.Field(p.h.Value(c.Begin), "range"))
 	if n != 2 {
 		return fmt.Errorf("op %d (scan): value %.80s: want an object with range, [from, to]", c.Begin, p.h.Value(c.Begin))
 	}
 	p.shown = p.shown[:0]
-	if !scan.Elements(scan.Field(p.h.Value(c.End), "keys"), func(e []byte) { p.shown = append(p.shown, p.keys.of(e)) }) {
+	if !jsontext.Elements(jsontext.Field(p.h.Value(c.End), "keys"), func(e []byte) { p.shown = append(p.shown, p.keys.of(e)) }) {
 		return fmt.Errorf("op %d (scan): value %.80s: want an object with keys, a list", c.End, p.h.Value(c.End))
 	}
 	lost, revived := "scan-missing", "scan-unexpected"

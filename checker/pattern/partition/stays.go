@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 const (
@@ -75,7 +76,7 @@ func (p *check) positions() (at map[string]uint64, kinds map[string]bool) {
 		if !p.h.Process(i).Client() || p.h.Type(i) != histories.OK {
 			continue
 		}
-		if raw := p.h.Ext(i, "at"); !scan.Null(raw) && !scan.Null(p.h.Key(i)) {
+		if raw := p.h.Ext(i, "at"); !jsontext.Null(raw) && !jsontext.Null(p.h.Key(i)) {
 			if position, ok := parsePosition(raw); ok {
 				at[string(p.h.Key(i))], kinds[p.h.F(i)] = position, true
 			}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // splitBrain reports a write that a primary acknowledged, although a primary of a later
@@ -38,7 +38,7 @@ func (p *check) splitBrain() {
 // acknowledged returns the term in which a primary appended the write that op i
 // acknowledges. It returns nil if op i acknowledges no write, or if no record has the write.
 func (p *check) acknowledged(i int) *termLog {
-	if i == histories.Never || !p.h.Process(i).Client() || p.h.Type(i) != histories.OK || p.h.F(i) == "read" || scan.Null(p.h.Ext(i, "op")) {
+	if i == histories.Never || !p.h.Process(i).Client() || p.h.Type(i) != histories.OK || p.h.F(i) == "read" || jsontext.Null(p.h.Ext(i, "op")) {
 		return nil
 	}
 	return p.terms.byOp.Get(uint64(p.ops.Of(p.h.Ext(i, "op"))))

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // finals returns the numbers of the nodes that recorded their log at the end of the
@@ -89,7 +89,7 @@ calls:
 			continue
 		}
 		name := p.h.Ext(end, "op")
-		if scan.Null(name) {
+		if jsontext.Null(name) {
 			continue
 		}
 		op := p.ops.Of(name)

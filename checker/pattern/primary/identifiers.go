@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // identifiers has the first use of each identifier, to find those that stand for two
@@ -50,8 +50,8 @@ func (p *check) reusedName(i int, n int32, op int32) {
 		p.ids.appended.Put(uint64(op), i+1)
 		return
 	}
-	was, now := scan.Field(p.h.Value(by), "does"), scan.Field(p.h.Value(i), "does")
-	if !scan.Null(was) && !scan.Null(now) && !bytes.Equal(was, now) {
+	was, now := jsontext.Field(p.h.Value(by), "does"), jsontext.Field(p.h.Value(i), "does")
+	if !jsontext.Null(was) && !jsontext.Null(now) && !bytes.Equal(was, now) {
 		meant, _ := effects(was)
 		means, _ := effects(now)
 		p.Addf("id-reused", []int{by, i}, "op %d: %s appended %s under the name %s, which stood for %s in op %d", i, p.nodes.Names[n], describe(means), p.ops.Name(op), describe(meant), by)
@@ -62,7 +62,7 @@ func (p *check) reusedName(i int, n int32, op int32) {
 // A repeated request may get the same name again.
 func (p *check) reusedAck(i int) {
 	name := p.h.Ext(i, "op")
-	if scan.Null(name) {
+	if jsontext.Null(name) {
 		return
 	}
 	op := uint64(p.ops.Of(name))

@@ -6,8 +6,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // replicaLog is the log of one node and the node's state, as its records show them.
@@ -127,13 +127,13 @@ func (p *check) read(ctx context.Context) error {
 				return err
 			}
 		case "truncate", "rtruncate":
-			idx, ok := scan.Integer(scan.Field(p.h.Value(i), "idx"))
+			idx, ok := jsontext.Integer(jsontext.Field(p.h.Value(i), "idx"))
 			if !ok || idx < 0 {
 				return records.Missing(p.h.At(i), "want an object with the idx to cut after")
 			}
 			p.truncate(i, log, uint64(idx))
 		case "held":
-			idx, ok := scan.Integer(scan.Field(p.h.Value(i), "idx"))
+			idx, ok := jsontext.Integer(jsontext.Field(p.h.Value(i), "idx"))
 			if !ok || idx < 0 {
 				return records.Missing(p.h.At(i), "want an object with the idx up to which the node has the log on disk")
 			}
@@ -152,9 +152,9 @@ func (p *check) read(ctx context.Context) error {
 // log.
 func (p *check) onEntry(i int, n int32, log *replicaLog) error {
 	value := p.h.Value(i)
-	at, ok := scan.Integer(scan.Field(value, "idx"))
-	name := scan.Field(value, "op")
-	if !ok || at < 1 || scan.Null(name) {
+	at, ok := jsontext.Integer(jsontext.Field(value, "idx"))
+	name := jsontext.Field(value, "op")
+	if !ok || at < 1 || jsontext.Null(name) {
 		return records.Missing(p.h.At(i), "want an object with op, and with idx, which counts from 1")
 	}
 	p.records++
@@ -175,7 +175,7 @@ func (p *check) onEntry(i int, n int32, log *replicaLog) error {
 		log.roles = append(log.roles, role{i, true, p.term(i)})
 	}
 	if by := log.held.Get(uint64(op)); by > 0 {
-		if was, _ := scan.Integer(scan.Field(p.h.Value(by-1), "idx")); log.entries.Get(uint64(was)).by == by {
+		if was, _ := jsontext.Integer(jsontext.Field(p.h.Value(by-1), "idx")); log.entries.Get(uint64(was)).by == by {
 			p.Addf("applied-twice", []int{by - 1, i}, "op %d: %s put %s at log position %d. Its log has it at position %d already (op %d)", i, who, p.ops.Name(op), idx, was, by-1)
 		}
 	}
@@ -257,12 +257,12 @@ func (p *check) sequence(i int, n int32, log *replicaLog, idx uint64, op int32) 
 // onFinalLog processes record i, by which a node lists its log at the end.
 func (p *check) onFinalLog(i int, n int32, log *replicaLog) error {
 	value := p.h.Value(i)
-	f := &finalLog{by: i, from: 1, hash: scan.Field(value, "hash")}
-	if from, ok := scan.Integer(scan.Field(value, "from")); ok && from > 0 {
+	f := &finalLog{by: i, from: 1, hash: jsontext.Field(value, "hash")}
+	if from, ok := jsontext.Integer(jsontext.Field(value, "from")); ok && from > 0 {
 		f.from = uint64(from)
 	}
-	list := scan.Field(value, "ops")
-	if list == nil && f.hash == nil || list != nil && !scan.Elements(list, func(e []byte) { f.ops = append(f.ops, p.ops.Of(e)) }) {
+	list := jsontext.Field(value, "ops")
+	if list == nil && f.hash == nil || list != nil && !jsontext.Elements(list, func(e []byte) { f.ops = append(f.ops, p.ops.Of(e)) }) {
 		return records.Missing(p.h.At(i), "want an object with ops, a list, or hash")
 	}
 	if list != nil {

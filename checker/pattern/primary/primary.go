@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -214,7 +215,7 @@ func (p *check) promotes(i int) bool {
 
 // term returns the term that record i names, or 0.
 func (p *check) term(i int) uint64 {
-	term, _ := scan.Integer(scan.Field(p.h.Value(i), "term"))
+	term, _ := jsontext.Integer(jsontext.Field(p.h.Value(i), "term"))
 	return uint64(term)
 }
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // replicate returns a correct run: the primary n1 appends and acknowledges writes, replicas copy
@@ -178,7 +178,7 @@ func TestReadsAgreeWithDefinition(t *testing.T) {
 		}
 		h := checkertest.History(t, ops)
 		at := func(c histories.Call) int64 {
-			n, _ := scan.Integer(c.Complete.Ext["idx"])
+			n, _ := jsontext.Integer(c.Complete.Ext["idx"])
 			return n
 		}
 		unsynced := r.IntN(2) == 0

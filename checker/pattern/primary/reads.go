@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // answers judges clients' answers by the times of their requests:
@@ -44,7 +45,7 @@ func (p *check) answers() error {
 		}
 		f, key := p.h.F(i), c.key.at.key
 		p.notRefused(i, invoked, f)
-		idx, ok := scan.Integer(p.h.Ext(i, "idx"))
+		idx, ok := jsontext.Integer(p.h.Ext(i, "idx"))
 		if raw := p.h.Ext(i, "idx"); !ok && raw != nil {
 			return records.Missing(p.h.At(i), "want a whole number as idx, not "+string(raw))
 		}
@@ -153,7 +154,7 @@ func (p *check) notRefused(i, invoked int, f string) {
 // an older term than the latest that a primary had announced. invoked is the index of the
 // request. A node that had announced a later term itself before that has no such excuse.
 func (p *check) deposed(i, invoked int) bool {
-	term, ok := scan.Integer(p.h.Ext(i, "term"))
+	term, ok := jsontext.Integer(p.h.Ext(i, "term"))
 	if p.o.Reads != "primary" || !ok || uint64(term) >= records.Before(p.announced, i) {
 		return false
 	}
@@ -166,11 +167,11 @@ func (p *check) deposed(i, invoked int) bool {
 func (p *check) valueAfter(i, invoked int) string {
 	switch p.h.F(i) {
 	case "read":
-		return scan.Text(p.h.Value(i))
+		return jsontext.Text(p.h.Value(i))
 	case "cas":
 		var new string
-		scan.Elements(p.h.Value(invoked), func(e []byte) { new = scan.Text(e) })
+		jsontext.Elements(p.h.Value(invoked), func(e []byte) { new = jsontext.Text(e) })
 		return new
 	}
-	return scan.Text(p.h.Value(invoked))
+	return jsontext.Text(p.h.Value(invoked))
 }

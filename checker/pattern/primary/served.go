@@ -1,8 +1,8 @@
 package primary
 
 import (
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // replicaKey is one key at one node, for comparing what the node served of it over time.
@@ -90,7 +90,7 @@ func (s *served) recorded(i int) {
 	node := s.h.Process(i).String()
 	switch f := s.h.F(i); {
 	case s.o.MayLose && !s.ownCuts[i] && (f == "truncate" || f == "rtruncate"):
-		idx, _ := scan.Integer(scan.Field(s.h.Value(i), "idx"))
+		idx, _ := jsontext.Integer(jsontext.Field(s.h.Value(i), "idx"))
 		s.cut(i, node, idx)
 	case s.losesServed(i):
 		s.cut(i, node, 0)
@@ -130,6 +130,6 @@ func (p *check) losesServed(i int) bool {
 	if !p.o.Unsynced || p.h.F(i) != histories.CrashRecord {
 		return false
 	}
-	kind := string(scan.Field(p.h.Value(i), "kind"))
+	kind := string(jsontext.Field(p.h.Value(i), "kind"))
 	return kind != `"kill"` && kind != `"stop"`
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // logState is the database that results from replaying a log. It knows the value of every
@@ -132,8 +133,8 @@ func (k *keyState) list(idx uint64, own []string) string {
 // that was never written reads as null or [].
 func (k *keyState) matches(value []byte, idx uint64) bool {
 	n := countUpTo(k.elements, idx)
-	if n == 0 && (len(k.values) > 0 || scan.Text(value) == "null") {
-		return scan.Text(value) == k.register(idx)
+	if n == 0 && (len(k.values) > 0 || jsontext.Text(value) == "null") {
+		return jsontext.Text(value) == k.register(idx)
 	}
 	return k.matchesList(value, idx, nil)
 }
@@ -143,25 +144,25 @@ func (k *keyState) matches(value []byte, idx uint64) bool {
 // before the read.
 func (k *keyState) matchesList(value []byte, idx uint64, own []string) bool {
 	n, i, same := countUpTo(k.elements, idx), 0, true
-	array := scan.Elements(value, func(e []byte) {
+	array := jsontext.Elements(value, func(e []byte) {
 		switch {
 		case i < n:
-			same = same && scan.Text(e) == k.elements[i].value
+			same = same && jsontext.Text(e) == k.elements[i].value
 		case i < n+len(own):
-			same = same && scan.Text(e) == own[i-n]
+			same = same && jsontext.Text(e) == own[i-n]
 		}
 		i++
 	})
-	return same && (array && i == n+len(own) || scan.Null(value) && n+len(own) == 0)
+	return same && (array && i == n+len(own) || jsontext.Null(value) && n+len(own) == 0)
 }
 
 // effects parses the list of writes in an append record, which is in the record's field
 // "does". ok is false if it is malformed.
 func effects(raw []byte) (does []effect, ok bool) {
-	ok = scan.Elements(raw, func(m []byte) {
-		part, n := scan.Parts(m)
+	ok = jsontext.Elements(raw, func(m []byte) {
+		part, n := jsontext.Parts(m)
 		if n == 3 && (string(part[0]) == `"w"` || string(part[0]) == `"append"`) {
-			does = append(does, effect{string(part[0]) == `"append"`, scan.Text(part[1]), scan.Text(part[2])})
+			does = append(does, effect{string(part[0]) == `"append"`, jsontext.Text(part[1]), jsontext.Text(part[2])})
 		} else {
 			does = append(does, effect{})
 		}
@@ -205,16 +206,16 @@ func (s *logState) cut(idx uint64) {
 func requestedEffects(f string, key, value []byte) (does []effect) {
 	switch f {
 	case "write":
-		return []effect{{false, scan.Text(key), scan.Text(value)}}
+		return []effect{{false, jsontext.Text(key), jsontext.Text(value)}}
 	case "cas":
-		part, _ := scan.Parts(value)
-		return []effect{{false, scan.Text(key), scan.Text(part[1])}}
+		part, _ := jsontext.Parts(value)
+		return []effect{{false, jsontext.Text(key), jsontext.Text(part[1])}}
 	case "add":
-		return []effect{{true, scan.Text(key), scan.Text(value)}}
+		return []effect{{true, jsontext.Text(key), jsontext.Text(value)}}
 	case "txn":
-		scan.Elements(value, func(m []byte) {
-			if part, _ := scan.Parts(m); string(part[0]) == `"append"` {
-				does = append(does, effect{true, scan.Text(part[1]), scan.Text(part[2])})
+		jsontext.Elements(value, func(m []byte) {
+			if part, _ := jsontext.Parts(m); string(part[0]) == `"append"` {
+				does = append(does, effect{true, jsontext.Text(part[1]), jsontext.Text(part[2])})
 			}
 		})
 	}

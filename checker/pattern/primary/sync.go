@@ -6,8 +6,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // onHeld processes record i: the log of node n is on disk up to log position idx. The
@@ -36,7 +36,7 @@ func (p *check) onAnswer(i int) {
 		p.dirtyRead(i, idx, by)
 	}
 	p.shown = records.Further(p.shown, i, idx)
-	if term, ok := scan.Integer(p.h.Ext(i, "term")); ok && p.terms.byTerm[uint64(term)] != nil {
+	if term, ok := jsontext.Integer(p.h.Ext(i, "term")); ok && p.terms.byTerm[uint64(term)] != nil {
 		r := p.terms.byTerm[uint64(term)]
 		r.shown = records.Further(r.shown, i, idx)
 	}
@@ -96,7 +96,7 @@ func (p *check) underReplicated(i int, idx uint64) {
 	}
 	var with []string
 	op := int32(-1) // unknown
-	if name := p.h.Ext(i, "op"); !scan.Null(name) {
+	if name := p.h.Ext(i, "op"); !jsontext.Null(name) {
 		op = p.ops.Of(name)
 	}
 	answered := p.h.Node(i)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // randomCopies returns a random run in which nodes record their logs and the part that is on disk,
@@ -104,7 +104,7 @@ func copiesOf(ops []histories.Op, unsynced bool, n string) (all []copyRecord) {
 		if op.Process != histories.Named(n) || op.F == "role" || op.F == "restart" {
 			continue
 		}
-		idx, _ := scan.Integer(scan.Field(op.Value, "idx"))
+		idx, _ := jsontext.Integer(jsontext.Field(op.Value, "idx"))
 		c := copyRecord{i: i, f: op.F, idx: int(idx), left: math.MaxInt}
 		_, durable, has := copiesBy(all, i)
 		switch {
@@ -202,7 +202,7 @@ func TestCopiesAgreeWithDefinition(t *testing.T) {
 			switch place := op.Ext; {
 			case op.Type == histories.OK && op.F == "read":
 				known := slices.ContainsFunc(ops[:i], func(o histories.Op) bool { return o.Process == histories.Named(op.Node) })
-				at, _ := scan.Integer(place["at"])
+				at, _ := jsontext.Integer(place["at"])
 				want["dirty-read"] = want["dirty-read"] || known && int(at) > shownBy(copies[op.Node], i)
 				with := 0
 				for _, n := range []string{"n1", "n2", "n3"} {
@@ -215,7 +215,7 @@ func TestCopiesAgreeWithDefinition(t *testing.T) {
 			case op.Type == histories.OK && op.F == "write":
 				with := 0
 				for _, n := range []string{"n2", "n3"} {
-					at, _ := scan.Integer(place["idx"])
+					at, _ := jsontext.Integer(place["idx"])
 					if _, durable, _ := copiesBy(copies[n], i); min(durable, shownBy(copies[n], i)) >= int(at) {
 						with++
 					}

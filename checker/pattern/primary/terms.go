@@ -5,8 +5,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // termLog is the entries that a primary appended in one term, on top of the log that it found.
@@ -63,8 +63,8 @@ func (p *check) addToTerm(i int, n int32, idx uint64, op int32, log *replicaLog)
 		}
 	}
 	all.byOp.Put(uint64(op), r)
-	does := scan.Field(p.h.Value(i), "does")
-	if scan.Null(does) {
+	does := jsontext.Field(p.h.Value(i), "does")
+	if jsontext.Null(does) {
 		return true
 	}
 	e := logEntry{by: i + 1, idx: idx, op: op}
@@ -96,7 +96,7 @@ func (p *check) answeredIn(c histories.Span) *termLog {
 	if c.Outcome != histories.OK {
 		return p.refusedIn(c)
 	}
-	term, ok := scan.Integer(p.h.Ext(c.End, "term"))
+	term, ok := jsontext.Integer(p.h.Ext(c.End, "term"))
 	if ok && term == 0 { // the log was empty, as it is at the start of each term
 		return p.terms.all[0]
 	}
@@ -122,7 +122,7 @@ func (p *check) refusedIn(c histories.Span) *termLog {
 // no write, as after a read of a key that was never written.
 func (p *check) writeSurvives(end int) bool {
 	name := p.h.Ext(end, "op")
-	if len(p.terms.all) < 2 || scan.Null(name) {
+	if len(p.terms.all) < 2 || jsontext.Null(name) {
 		return true
 	}
 	op := uint64(p.ops.Of(name))
@@ -137,7 +137,7 @@ func (p *check) prefixSurvives(end int) bool {
 		return true
 	}
 	idx, _, _ := p.position(end)
-	term, _ := scan.Integer(p.h.Ext(end, "term"))
+	term, _ := jsontext.Integer(p.h.Ext(end, "term"))
 	r := p.terms.byTerm[uint64(term)]
 	return idx == 0 || r != nil && idx <= r.surviving
 }
@@ -146,5 +146,5 @@ func (p *check) prefixSurvives(end int) bool {
 // client's answer reflects. The answer is the op with index end. If it does not name its
 // term, the result is false.
 func (p *check) prefixLost(end int) bool {
-	return !scan.Null(p.h.Ext(end, "term")) && !p.prefixSurvives(end)
+	return !jsontext.Null(p.h.Ext(end, "term")) && !p.prefixSurvives(end)
 }

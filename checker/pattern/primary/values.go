@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // values compares every answer with the log position that it names. A read must return
@@ -130,7 +131,7 @@ func (p *check) phantomWrites(r *termLog) {
 // false if the answer has neither.
 func (p *check) position(end int) (idx uint64, by string, ok bool) {
 	for _, name := range []string{"at", "idx"} {
-		if n, ok := scan.Integer(p.h.Ext(end, name)); ok && n >= 0 {
+		if n, ok := jsontext.Integer(p.h.Ext(end, name)); ok && n >= 0 {
 			return uint64(n), name, true
 		}
 	}
@@ -145,7 +146,7 @@ func (p *check) wrongValue(end int) {
 		return
 	}
 	p.judged++
-	key, value := scan.Text(p.h.Key(end)), p.h.Value(end)
+	key, value := jsontext.Text(p.h.Key(end)), p.h.Value(end)
 	k, e := p.state.key(key), p.state.entries.Get(at)
 	switch {
 	case at > p.state.last || at > 0 && e.by-1 > end:
@@ -161,9 +162,9 @@ func (p *check) wrongValue(end int) {
 			ops = append(ops, p.state.entries.Get(last).by-1)
 		}
 		p.twiceInList(end, value, k, at, nil)
-		p.Addf("wrong-value", ops, "op %d: %s read %.100s%s. The log up to position %d gives %.100s", end, p.h.Node(end), scan.Text(value), keyPhrase(" from key ", key), at, want)
+		p.Addf("wrong-value", ops, "op %d: %s read %.100s%s. The log up to position %d gives %.100s", end, p.h.Node(end), jsontext.Text(value), keyPhrase(" from key ", key), at, want)
 	case by == "at":
-		if idx, ok := scan.Integer(p.h.Ext(end, "idx")); ok && uint64(idx) != k.version(at) {
+		if idx, ok := jsontext.Integer(p.h.Ext(end, "idx")); ok && uint64(idx) != k.version(at) {
 			p.Addf("wrong-value", []int{end}, "op %d: %s read%s and named log entry %d as its last write. Up to position %d that is entry %d", end, p.h.Node(end), keyPhrase(" key ", key), idx, at, k.version(at))
 		}
 	}
@@ -181,8 +182,8 @@ func (p *check) twiceInList(end int, value []byte, k *keyState, at uint64, own [
 		logged[v]++
 	}
 	read := map[string]int{}
-	scan.Elements(value, func(e []byte) {
-		v := scan.Text(e)
+	jsontext.Elements(value, func(e []byte) {
+		v := jsontext.Text(e)
 		if read[v]++; logged[v] > 0 && read[v] == logged[v]+1 {
 			p.Addf("applied-twice", []int{end}, "op %d: %s read element %.100s of a list %d×. The log up to position %d has it %d×", end, p.h.Node(end), v, read[v], at, logged[v])
 		}
@@ -210,7 +211,7 @@ func (p *check) wrongOutcome(f string, begin, end int) {
 		case idx == 0 || e.by == 0:
 			p.Addf("wrong-outcome", []int{end}, "op %d: log entry %d was acknowledged, but no primary recorded it", end, idx)
 			return
-		case !scan.Null(p.h.Ext(end, "op")) && p.ops.Of(p.h.Ext(end, "op")) != e.op:
+		case !jsontext.Null(p.h.Ext(end, "op")) && p.ops.Of(p.h.Ext(end, "op")) != e.op:
 			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: write %s was acknowledged as log entry %d, which is %s (op %d)", end, scan.Name(string(p.h.Ext(end, "op"))), idx, p.ops.Name(e.op), e.by-1)
 			return
 		case !slices.Equal(want, e.does):
@@ -226,21 +227,21 @@ func (p *check) wrongOutcome(f string, begin, end int) {
 	}
 	switch f {
 	case "cas":
-		part, _ := scan.Parts(p.h.Value(begin))
-		key := scan.Text(p.h.Key(begin))
-		if held := p.state.key(key).register(before); held != scan.Text(part[0]) {
-			p.Addf("wrong-outcome", []int{end}, "op %d: cas from %s to %s%s succeeded. After log entry %d the value was %s", end, scan.Text(part[0]), scan.Text(part[1]), keyPhrase(" in key ", key), before, held)
+		part, _ := jsontext.Parts(p.h.Value(begin))
+		key := jsontext.Text(p.h.Key(begin))
+		if held := p.state.key(key).register(before); held != jsontext.Text(part[0]) {
+			p.Addf("wrong-outcome", []int{end}, "op %d: cas from %s to %s%s succeeded. After log entry %d the value was %s", end, jsontext.Text(part[0]), jsontext.Text(part[1]), keyPhrase(" in key ", key), before, held)
 		}
 	case "txn":
 		own := map[string][]string{}
-		scan.Elements(p.h.Value(end), func(m []byte) {
-			part, _ := scan.Parts(m)
-			key := scan.Text(part[1])
+		jsontext.Elements(p.h.Value(end), func(m []byte) {
+			part, _ := jsontext.Parts(m)
+			key := jsontext.Text(part[1])
 			if string(part[0]) == `"append"` {
-				own[key] = append(own[key], scan.Text(part[2]))
+				own[key] = append(own[key], jsontext.Text(part[2]))
 			} else if k := p.state.key(key); !k.matchesList(part[2], before, own[key]) {
 				p.twiceInList(end, part[2], k, before, own[key])
-				p.Addf("wrong-value", []int{end}, "op %d: the transaction read %.100s%s. The log up to position %d and its own appends give %.100s", end, scan.Text(part[2]), keyPhrase(" from key ", key), before, k.list(before, own[key]))
+				p.Addf("wrong-value", []int{end}, "op %d: the transaction read %.100s%s. The log up to position %d and its own appends give %.100s", end, jsontext.Text(part[2]), keyPhrase(" from key ", key), before, k.list(before, own[key]))
 			}
 		})
 	}
@@ -271,8 +272,8 @@ func (p *check) wrongMismatch(r *termLog, begin, end int) {
 		return
 	}
 	p.judged++
-	part, _ := scan.Parts(p.h.Value(begin))
-	key, old := scan.Text(p.h.Key(begin)), scan.Text(part[0])
+	part, _ := jsontext.Parts(p.h.Value(begin))
+	key, old := jsontext.Text(p.h.Key(begin)), jsontext.Text(part[0])
 	k := p.state.key(key)
 	for n := countUpTo(k.values, low); n <= countUpTo(k.values, high); n++ {
 		if n == 0 && old != "null" || n > 0 && k.values[n-1].value != old {

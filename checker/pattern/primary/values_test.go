@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // plainLog is a primary's log with the effects of its entries, by log position.
@@ -347,7 +347,7 @@ func anomaliesByLog(h histories.History) map[string]bool {
 		}
 		switch {
 		case end.Type == histories.OK && f == "read":
-			switch value := scan.Text(end.Value); {
+			switch value := jsontext.Text(end.Value); {
 			case idx > last || on && e.at > end.Index:
 				wrong["wrong-value"] = true
 			case idx > whole:

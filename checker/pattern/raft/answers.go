@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // answers judges the answers to clients and administrators by the entries that state
@@ -27,7 +28,7 @@ func (r *check) answers() error {
 		if r.h.Type(i) != histories.OK {
 			continue
 		}
-		if op := r.h.Ext(i, "op"); !scan.Null(op) && len(r.applied) > 0 {
+		if op := r.h.Ext(i, "op"); !jsontext.Null(op) && len(r.applied) > 0 {
 			if place == nil {
 				place = r.places()
 			}
@@ -45,8 +46,8 @@ func (r *check) answers() error {
 			acknowledged[id] = i + 1
 			r.outcome(i, op, idx)
 		}
-		if raw := r.h.Ext(i, "idx"); !scan.Null(raw) {
-			idx, ok := scan.Integer(raw)
+		if raw := r.h.Ext(i, "idx"); !jsontext.Null(raw) {
+			idx, ok := jsontext.Integer(raw)
 			if !ok || idx < 0 {
 				return fmt.Errorf("op %d (%s): field idx %s: want a whole number", i, r.h.F(i), raw)
 			}
@@ -79,7 +80,7 @@ func (r *check) answering(i int) string { return records.NodeOf(r.h, i) }
 
 // keyIn returns the key of op i with the word in, such as "k1 in ", or "" if the op has no key.
 func (r *check) keyIn(i int) string {
-	if key := r.h.Key(i); !scan.Null(key) {
+	if key := r.h.Key(i); !jsontext.Null(key) {
 		return scan.Name(string(key)) + " in "
 	}
 	return ""
@@ -110,7 +111,7 @@ func (r *check) outcome(i int, op []byte, idx uint64) {
 	if e.does == 0 || e.does == r.effect([]byte(want)) {
 		return
 	}
-	does := scan.Field(r.h.Value(e.by-1), "does")
+	does := jsontext.Field(r.h.Value(e.by-1), "does")
 	if sameJSON(does, []byte(want)) {
 		return
 	}

@@ -1,6 +1,9 @@
 package raft
 
-import "github.com/torture-harness/torture/checker/internal/scan"
+import (
+	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
 
 // execution is the first execution of a log entry by a state machine.
 type execution struct {
@@ -23,7 +26,7 @@ func (r *check) apply(i int, n int32, idx uint64, op, does []byte) {
 	r.advance(i, n, idx)
 	m.maxApplied = max(m.maxApplied, idx)
 	e := execution{op: r.hash(op), by: i + 1}
-	if !scan.Null(does) {
+	if !jsontext.Null(does) {
 		e.does = r.effect(does)
 	}
 	first, known := r.applied[idx]
@@ -36,7 +39,7 @@ func (r *check) apply(i int, n int32, idx uint64, op, does []byte) {
 			i, r.name(n), scan.Name(string(op)), idx, r.h.Process(first.by-1), r.opOf(first.by-1), first.by-1)
 	case first.does != e.does && first.does != 0 && e.does != 0:
 		r.Addf("state-machine-safety", []int{first.by - 1, i}, "op %d: entry %d (%s) has the effects %s on %s. On %s it had %s (op %d)",
-			i, idx, scan.Name(string(op)), does, r.name(n), r.h.Process(first.by-1), scan.Field(r.h.Value(first.by-1), "does"), first.by-1)
+			i, idx, scan.Name(string(op)), does, r.name(n), r.h.Process(first.by-1), jsontext.Field(r.h.Value(first.by-1), "does"), first.by-1)
 	}
 }
 
@@ -104,6 +107,6 @@ func (r *check) first(i int, n int32, idx uint64, e execution, op, does []byte) 
 		r.Addf("applied-twice", []int{old.by - 1, i}, "op %d: %s applied %s as entry %d. It had taken effect as entry %d (op %d)", i, r.name(n), scan.Name(string(op)), idx, before, old.by-1)
 	} else {
 		r.Addf("id-reused", []int{old.by - 1, i}, "op %d: %s applied %s with the effects %s. In op %d the operation of this name had %s",
-			i, r.name(n), scan.Name(string(op)), does, old.by-1, scan.Field(r.h.Value(old.by-1), "does"))
+			i, r.name(n), scan.Name(string(op)), does, old.by-1, jsontext.Field(r.h.Value(old.by-1), "does"))
 	}
 }

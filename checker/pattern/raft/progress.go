@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // progress reports a cluster that makes no progress after all faults have ended, although
@@ -57,7 +57,7 @@ func (r *check) stragglers(healed int, bound time.Duration) {
 			continue
 		}
 		up[n] = r.h.F(i) != histories.CrashRecord
-		if idx, ok := scan.Integer(scan.Field(r.h.Value(i), "idx")); ok && i < healed && r.h.F(i) == "commit" && uint64(idx) > committed {
+		if idx, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "idx")); ok && i < healed && r.h.F(i) == "commit" && uint64(idx) > committed {
 			committed, by = uint64(idx), i
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // place is the place of a log's last entry. Of two logs, the one with the greater place is
@@ -81,11 +82,11 @@ func (r *check) compareLogs(i int, n int32, term uint64, who string) {
 // group returns the numbers of the nodes in a list of members. Without a list it returns
 // the group that was known before.
 func (r *check) group(members []byte, before []int32) []int32 {
-	if scan.Null(members) {
+	if jsontext.Null(members) {
 		return before
 	}
 	var all []int32
-	scan.Elements(members, func(who []byte) {
+	jsontext.Elements(members, func(who []byte) {
 		if n := r.nodes.Of(histories.Named(scan.Name(string(who)))); n >= 0 {
 			all = append(all, n)
 		}
@@ -167,8 +168,8 @@ func (r *check) keptPrefix(i int, n int32, idx, term uint64) bool {
 // them. The argument terms lists the terms of the log's entries, in order.
 func (r *check) ordered(i int, n int32, terms []byte) {
 	last := int64(0)
-	scan.Elements(terms, func(t []byte) {
-		term, _ := scan.Integer(t)
+	jsontext.Elements(terms, func(t []byte) {
+		term, _ := jsontext.Integer(t)
 		if term < last {
 			r.Addf("durability-lost", []int{i}, "op %d: after a crash, the log of %s has an entry of term %d after one of term %d. The node had removed the former", i, r.name(n), term, last)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -203,7 +204,7 @@ func (r *check) read(ctx context.Context) error {
 			r.leases.Crash(n)
 			continue
 		case histories.RoleRecord:
-			if term, ok := scan.Integer(scan.Field(r.h.Value(i), "term")); ok && term > 0 {
+			if term, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "term")); ok && term > 0 {
 				r.showTerm(i, n, uint64(term), "is in")
 			}
 			continue
@@ -215,7 +216,7 @@ func (r *check) read(ctx context.Context) error {
 		value := r.h.Value(i)
 		var v struct{ idx, term uint64 }
 		for _, name := range fields {
-			n, ok := scan.Integer(scan.Field(value, name))
+			n, ok := jsontext.Integer(jsontext.Field(value, name))
 			if !ok || n < 0 {
 				return records.Missing(r.h.At(i), "want an object with a whole number as "+name)
 			}
@@ -232,24 +233,24 @@ func (r *check) read(ctx context.Context) error {
 		case "leader":
 			r.lead(i, n, v.term)
 		case "vote":
-			r.vote(i, n, v.term, string(scan.Field(value, "for")))
+			r.vote(i, n, v.term, string(jsontext.Field(value, "for")))
 		case "voted":
-			r.voted(i, n, v.term, string(scan.Field(value, "for")))
+			r.voted(i, n, v.term, string(jsontext.Field(value, "for")))
 		case "append":
-			r.append(i, n, v.term, v.idx, scan.Field(value, "op"))
+			r.append(i, n, v.term, v.idx, jsontext.Field(value, "op"))
 		case "truncate":
-			last, _ := scan.Integer(scan.Field(value, "term"))
+			last, _ := jsontext.Integer(jsontext.Field(value, "term"))
 			r.truncate(i, n, v.idx, uint64(last))
 		case "commit":
 			r.commit(i, n, v.idx)
 		case "apply":
-			r.apply(i, n, v.idx, scan.Field(value, "op"), scan.Field(value, "does"))
+			r.apply(i, n, v.idx, jsontext.Field(value, "op"), jsontext.Field(value, "does"))
 		case "lease":
 			if err := r.lease(i, n, v.term); err != nil {
 				return err
 			}
 		case "snapshot":
-			r.snapshot(i, n, v.idx, scan.Field(value, "hash"))
+			r.snapshot(i, n, v.idx, jsontext.Field(value, "hash"))
 		}
 	}
 	return nil
@@ -398,7 +399,7 @@ func (r *check) forgetUncertain(m *node) {
 
 // opOf returns the operation that an append or apply record names.
 func (r *check) opOf(record int) string {
-	return scan.Name(string(scan.Field(r.h.Value(record), "op")))
+	return scan.Name(string(jsontext.Field(r.h.Value(record), "op")))
 }
 
 // truncate processes a truncate record: the node drops the entries after idx. The first such
@@ -406,7 +407,7 @@ func (r *check) opOf(record int) string {
 // term of the last entry; otherwise term is 0.
 func (r *check) truncate(i int, n int32, idx, term uint64) {
 	m := r.members[n]
-	r.ordered(i, n, scan.Field(r.h.Value(i), "terms"))
+	r.ordered(i, n, jsontext.Field(r.h.Value(i), "terms"))
 	if m.uncertain && term > 0 && idx >= m.maxCommit && r.keptPrefix(i, n, idx, term) {
 		return
 	}
@@ -478,12 +479,12 @@ func (r *check) commit(i int, n int32, idx uint64) {
 func (r *check) snapshot(i int, n int32, idx uint64, hash []byte) {
 	m := r.members[n]
 	m.position = max(m.position, idx)
-	m.members = r.group(scan.Field(r.h.Value(i), "members"), m.members)
+	m.members = r.group(jsontext.Field(r.h.Value(i), "members"), m.members)
 	r.regroup(i, idx, m.members)
 	if hash != nil {
 		if first, known := r.snapshots[idx]; !known {
 			r.snapshots[idx] = i
-		} else if before := scan.Field(r.h.Value(first), "hash"); string(before) != string(hash) {
+		} else if before := jsontext.Field(r.h.Value(first), "hash"); string(before) != string(hash) {
 			r.Addf("state-machine-safety", []int{first, i}, "op %d: the state of %s after entry %d has the hash %s. That of %s has %s (op %d)",
 				i, r.name(n), idx, scan.Name(string(hash)), r.h.Process(first), scan.Name(string(before)), first)
 		}

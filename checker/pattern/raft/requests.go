@@ -1,8 +1,8 @@
 package raft
 
 import (
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // requested reports effects that clients requested less often than they occurred. Either a
@@ -21,7 +21,7 @@ func (r *check) requested() {
 	type occurrences struct{ n, by int } // their number, and 1 + the last record that a request explains
 	found := map[uint64]occurrences{}    // for each effect, by its hash
 	for _, i := range r.effective {
-		scan.Elements(scan.Field(r.h.Value(i), "does"), func(effect []byte) {
+		jsontext.Elements(jsontext.Field(r.h.Value(i), "does"), func(effect []byte) {
 			id := r.effect(effect)
 			o := found[id]
 			o.n++
@@ -39,13 +39,13 @@ func (r *check) requested() {
 }
 
 // effect returns the hash of an effect. It does not depend on how the JSON text is formatted.
-func (r *check) effect(text []byte) uint64 { return r.hash([]byte(scan.Text(text))) }
+func (r *check) effect(text []byte) uint64 { return r.hash([]byte(jsontext.Text(text))) }
 
 // effects calls yield with each effect of a request that succeeds, in the form that the
 // field does of a record has.
 func effects(f string, key, value []byte, yield func(effect string)) {
 	text := func(kind string, key, value []byte) string {
-		if scan.Null(key) {
+		if jsontext.Null(key) {
 			key = []byte("null")
 		}
 		return `["` + kind + `",` + string(key) + "," + string(value) + "]"
@@ -56,12 +56,12 @@ func effects(f string, key, value []byte, yield func(effect string)) {
 	case "add":
 		yield(text("append", key, value))
 	case "cas":
-		if part, n := scan.Parts(value); n == 2 {
+		if part, n := jsontext.Parts(value); n == 2 {
 			yield(text("w", key, part[1]))
 		}
 	case "txn":
-		scan.Elements(value, func(m []byte) {
-			if part, n := scan.Parts(m); n == 3 && string(part[0]) == `"append"` {
+		jsontext.Elements(value, func(m []byte) {
+			if part, n := jsontext.Parts(m); n == 3 && string(part[0]) == `"append"` {
 				yield(text("append", part[1], part[2]))
 			}
 		})

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // replayed is the state after each entry of the applied log, as far as records list the
@@ -36,8 +36,8 @@ func (r *check) replay() *replayed {
 	}
 	for ; r.applied[s.last+1].does != 0; s.last++ {
 		idx := s.last + 1
-		scan.Elements(scan.Field(r.h.Value(r.applied[idx].by-1), "does"), func(does []byte) {
-			part, _ := scan.Parts(does)
+		jsontext.Elements(jsontext.Field(r.h.Value(r.applied[idx].by-1), "does"), func(does []byte) {
+			part, _ := jsontext.Parts(does)
 			key := string(part[1])
 			s.keys[key] = append(s.keys[key], assigned{idx, string(part[0]) == `"append"`, string(part[2])})
 		})
@@ -51,7 +51,7 @@ func (s *replayed) read(f string, key []byte, idx uint64) (want value, known boo
 	if f != "read" || idx > s.last {
 		return value{}, false
 	}
-	if scan.Null(key) {
+	if jsontext.Null(key) {
 		key = []byte("null")
 	}
 	all := s.keys[string(key)]
@@ -76,12 +76,12 @@ func (s *replayed) same(f string, key []byte, idx, later uint64) bool {
 // matches reports whether a read returned this value.
 func (v value) matches(got []byte) bool {
 	if n := len(v.changes); n == 0 {
-		return scan.Null(got) || v.set && string(got) == "[]"
+		return jsontext.Null(got) || v.set && string(got) == "[]"
 	} else if last := v.changes[n-1]; !last.append {
 		return string(got) == last.value || sameJSON(got, []byte(last.value))
 	}
 	i, same := 0, true
-	array := scan.Elements(got, func(e []byte) {
+	array := jsontext.Elements(got, func(e []byte) {
 		same = same && i < len(v.changes) && string(e) == v.changes[i].value
 		i++
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // effects compares the effects that the dependency recorded with what clients were told.
@@ -32,7 +33,7 @@ func (e *effects) read() error {
 			continue
 		}
 		var call, value, result []byte
-		scan.Members(e.h.Value(i), func(name, text []byte) bool {
+		jsontext.Members(e.h.Value(i), func(name, text []byte) bool {
 			switch string(name) {
 			case "call":
 				call = text
@@ -43,7 +44,7 @@ func (e *effects) read() error {
 			}
 			return true
 		})
-		if scan.Null(call) {
+		if jsontext.Null(call) {
 			return records.Missing(e.h.At(i), "want an object with call, the name of a call")
 		}
 		if first, twice := e.of[string(call)]; twice {
@@ -55,7 +56,7 @@ func (e *effects) read() error {
 			v := e.number(value)
 			done := effect{op: i}
 			if len(result) > 0 {
-				done.result = scan.Text(result)
+				done.result = jsontext.Text(result)
 			}
 			e.done[v] = append(e.done[v], done)
 		}
@@ -68,7 +69,7 @@ func (e *effects) read() error {
 
 // number returns the number of a value.
 func (e *effects) number(value []byte) int32 {
-	v := e.values.Of([]byte(scan.Text(value)))
+	v := e.values.Of([]byte(jsontext.Text(value)))
 	for int(v) >= len(e.done) {
 		e.done = append(e.done, nil)
 	}
@@ -109,7 +110,7 @@ func (e *effects) success(c histories.Span, v int32) {
 		e.Addf("lost-acknowledged-effect", []int{c.End}, "the client was told in op %d that call %s had succeeded, but it had not taken effect", c.End, e.values.Name(v))
 		return
 	}
-	got := scan.Text(e.h.Value(c.End))
+	got := jsontext.Text(e.h.Value(c.End))
 	if !slices.ContainsFunc(done, func(d effect) bool { return d.result == "" || d.result == got }) {
 		e.Addf("wrong-result", []int{done[0].op, c.End}, "the client was told in op %d that call %s had the result %s, but its effect in op %d had the result %s",
 			c.End, e.values.Name(v), got, done[0].op, done[0].result)

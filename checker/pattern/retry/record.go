@@ -6,6 +6,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // A record is what a caller tells about one of its calls.
@@ -27,17 +28,17 @@ func recordOf(h histories.History, i, node int) (record, error) {
 	r := record{op: i, node: node, at: h.Time(i).Duration()}
 	valid := true
 	duration := func(d *time.Duration, text []byte) bool {
-		n, ok := scan.Integer(text)
+		n, ok := jsontext.Integer(text)
 		*d = time.Duration(n)
 		valid = valid && ok
 		return ok
 	}
-	scan.Members(h.Value(i), func(name, text []byte) bool {
+	jsontext.Members(h.Value(i), func(name, text []byte) bool {
 		switch string(name) {
 		case "call":
-			r.call = scan.Name(scan.Text(text))
+			r.call = scan.Name(jsontext.Text(text))
 		case "result", "error":
-			r.result = scan.Name(scan.Text(text))
+			r.result = scan.Name(jsontext.Text(text))
 		case "retryable":
 			r.permanent = string(text) == "false"
 		case "at":
