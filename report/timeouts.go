@@ -58,7 +58,7 @@ func timeoutOf(h histories.History, i int) string {
 }
 
 // timeoutIn returns the first string in a decoded JSON value that tells of a timeout, or "".
-// It skips stack traces, whose frames may be called timeout whatever was thrown.
+// It skips stack traces, whose frames may be called timeout under any exception.
 func timeoutIn(v any) string {
 	switch v := v.(type) {
 	case string:

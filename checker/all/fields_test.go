@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -16,6 +17,9 @@ func TestFields(t *testing.T) {
 	}
 	asked := regexp.MustCompile(`(?:\.Ext\(\w+, |DecodeExt\[\w+\]\(\w+, )(?:"(\w+)"|(\w+))\)`)
 	for _, file := range files {
+		if strings.HasSuffix(file, "_test.go") {
+			continue
+		}
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -81,7 +81,7 @@ type queue struct {
 	number.Values
 	elements []element // by their numbers
 
-	drains       int            // number of drains, whatever their outcome
+	drains       int            // number of drains, of any outcome
 	drain        histories.Span // the successful drain that began last; its Outcome is 0 if there is none
 	unknownDrain int            // a drain of unknown outcome, or none
 	unknown      []int          // dequeues of unknown outcome
@@ -92,7 +92,7 @@ type element struct {
 	in       []histories.Span // enqueues that did not fail, in the order of their invocations
 	out      []int            // completions that returned it, ascending; a drain may be there more than once
 	failed   int              // completion of an enqueue that failed, or none
-	attempts int              // number of enqueues, whatever their outcome
+	attempts int              // number of enqueues, of any outcome
 }
 
 func (q *queue) element(value []byte) *element {

@@ -76,8 +76,8 @@ func retained[P any](positions map[int32]P, keys []int32, seeks bool) map[int32]
 	return kept
 }
 
-// judgeStep reports an anomaly of the kind back if item j is not after item i in the log,
-// and one of the kind skip if the log has a message between them.
+// judgeStep reports an anomaly of the kind back if item j is not after item i in the log.
+// It reports one of the kind skip if the log has a message between them.
 func (a *analysis) judgeStep(i, j int32, back, skip string) {
 	from, to := a.slotOf(i), a.slotOf(j)
 	switch {

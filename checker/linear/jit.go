@@ -90,7 +90,7 @@ func (s *breadthFirst[S, C]) allowed() bool {
 	return s.meter.allows(s.states.bytes + s.now.bytes() + s.next.bytes() + s.waiting.bytes())
 }
 
-// bit returns the bit of a config that says whether a call has taken effect.
+// bit returns the bit of a config that tells if a call has taken effect.
 func (s *breadthFirst[S, C]) bit(call int32) int32 {
 	c := &s.calls[call]
 	switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 )
 
-// verdict says whether some calls are linearizable.
+// verdict reports whether some calls are linearizable.
 type verdict[S comparable] struct {
 	outcome[S]          // of the search, or as if there had been one
 	found      *witness // proof of a violation that needed no search
@@ -57,7 +57,7 @@ type judgement[C any] struct {
 	searched bool
 	// late means that found holds even if reads may return older values.
 	late bool
-	// listed and twiceListed say whether the Result has an anomaly for found and for twice.
+	// listed and twiceListed report whether the Result has an anomaly for found and for twice.
 	listed, twiceListed bool
 }
 

@@ -20,7 +20,7 @@ type Options struct {
 	// Models are further models that must hold. If Model is empty and Models is nil, the
 	// model is strict-serializable.
 	Models []string
-	// Anomalies are prohibited whatever the models, with all that imply them: G1 prohibits G1a.
+	// Anomalies are prohibited under any model, with all that imply them: G1 prohibits G1a.
 	Anomalies []string
 	// Lattice is "extended", the default, or "elle". With "elle" the checker knows only Elle's
 	// anomalies and models, and infers no order of versions from the model.

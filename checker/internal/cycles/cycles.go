@@ -91,7 +91,7 @@ func addProcesses(b *graph.Builder, txns []Txn) {
 }
 
 // addTimeline adds the order of real time with at most three edges for each transaction,
-// whatever the concurrency. Each group has a chain of auxiliary vertices, which stand for
+// at any concurrency. Each group has a chain of auxiliary vertices, which stand for
 // moments. A transaction has an edge from the last moment before its invocation, and one to
 // the first moment after its completion.
 func addTimeline(b *graph.Builder, txns []Txn) {
