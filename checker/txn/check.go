@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/cycles"
@@ -20,10 +21,11 @@ type check struct {
 	goal goal
 	*table
 
-	orders    []order // known order of the values of registers
-	unordered bool    // the order of some versions is not known
-	cases     cases
-	undecided []string // prohibited kinds whose search exceeded its budget
+	orders     []order // known order of the values of registers, sorted by key, earlier and later
+	orderStart []int32 // where those of each key begin
+	unordered  bool    // the order of some versions is not known
+	cases      cases
+	undecided  []string // prohibited kinds whose search exceeded its budget
 }
 
 func newCheck(ctx context.Context, d checker.Declaration, o Options, g goal) *check {
@@ -79,23 +81,29 @@ func (c *check) prepare(h histories.History, lists bool) (err error) {
 // those that the goal implies.
 func (c *check) judgeRegisters() {
 	a, assumed := c.assumption()
-	var inferred cycles.Found
-	var s *saturation
-	if assumed = assumed && c.unordered; assumed {
-		s = c.saturate(a)
+	if !assumed || !c.unordered {
+		c.reportCycles(c.findCycles(c.dependencies()))
+		if !c.cyclic() {
+			c.decideVisibility()
+		}
+		return
+	}
+	s := c.saturate(a)
+	inferred := sync.OnceValue(func() []cycles.Cycle {
 		b := c.dependencies()
 		s.addTo(b)
-		inferred = c.findCycles(b)
-	}
-	if !assumed || len(inferred.Cycles) > 0 { // otherwise the smaller graph has none either
+		return c.findCycles(b).Cycles
+	})
+	// A valid history needs only the larger graph, and most invalid ones only the smaller.
+	if slices.Contains(s.contradicted, true) || len(inferred()) > 0 {
 		c.reportCycles(c.findCycles(c.dependencies()))
 	}
 	// Real time orders transactions that are far apart, so saturation misses little there.
-	if !c.cyclic() && (!assumed || a.level < cycles.RealtimeLevel) {
+	if !c.cyclic() && a.level < cycles.RealtimeLevel {
 		c.decideVisibility()
 	}
-	if !c.cyclic() && assumed {
-		s.report(inferred.Cycles)
+	if !c.cyclic() {
+		s.report(inferred())
 	}
 }
 

@@ -46,7 +46,8 @@ type mop struct {
 	// link is, for a read, the write whose version it returned: of a list, the last element that
 	// another transaction appended. For a write it is the first read that shows it.
 	link int32
-	// pos is the position of an appended element from 1, or the length of a list read.
+	// pos is the position of an appended element from 1, or the length of a list read. Of a
+	// register's value it is the number among those of its key.
 	pos int32
 	// next is, in a list, the write that follows the version. For a register it chains a write
 	// and the reads of its value.
@@ -283,7 +284,15 @@ func (t *table) mopsOf(txn, key int32) []int32 {
 
 // lastWrite returns a transaction's last write of a key, or none.
 func (t *table) lastWrite(txn, key int32) int32 {
-	for _, m := range t.mopsOf(txn, key) {
+	if from, to := t.span(txn); to-from <= 16 { // the usual transaction is within a few cache lines
+		for m := from; m < to; m++ {
+			if t.mops[m].key == key && t.mops[m].is(isLast) {
+				return m
+			}
+		}
+		return none
+	}
+	for _, m := range slices.Backward(t.mopsOf(txn, key)) {
 		if t.mops[m].is(isLast) {
 			return m
 		}

@@ -50,10 +50,11 @@ const (
 type saturation struct {
 	*check
 	assumption
-	given   bool           // the user's sources order some values
-	regular int            // number of windows of consecutive transactions
-	stale   [][]int32      // transactions of the other windows
-	edges   [][]graph.Edge // by window; Why is the window's complement
+	given        bool           // the user's sources order some values
+	regular      int            // number of windows of consecutive transactions
+	stale        [][]int32      // transactions of the other windows
+	edges        [][]graph.Edge // by window; Why is the window's complement
+	contradicted []bool         // by window: its edges form a cycle
 }
 
 func (c *check) saturate(a assumption) *saturation {
@@ -63,11 +64,13 @@ func (c *check) saturate(a assumption) *saturation {
 		s.findStale()
 	}
 	s.edges = make([][]graph.Edge, s.regular+len(s.stale))
+	s.contradicted = make([]bool, len(s.edges))
 	parallel.Each(len(s.edges), func(w *window, i int) {
 		if c.ctx.Err() != nil {
 			return
 		}
 		w.saturate(s, i)
+		s.contradicted[i] = len(w.components.Cyclic) > 0
 		edges := make([]graph.Edge, 0, len(w.inferred))
 		for _, inferred := range w.inferred {
 			if c.mops[inferred.read].link != initial { // the graph has those

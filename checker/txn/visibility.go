@@ -80,7 +80,7 @@ type commitOrder struct {
 }
 
 // violations adds the violations of an axiom to out, and reports whether there are any. If
-// reads and processes form a cycle by themselves, it finds none: that is a G1c.
+// reads and processes form a cycle by themselves, it may find none: that is a G1c.
 func (c *check) violations(a axiom, members []int32, out *cases) bool {
 	o := &commitOrder{check: c, axiom: a, txns: c.txns, out: out, violated: map[int32]bool{}}
 	o.work = c.o.Budget * (len(c.mops) + len(c.txns))
@@ -98,8 +98,10 @@ func (c *check) violations(a axiom, members []int32, out *cases) bool {
 			}
 		}
 	}
-	if o.addKnown(); !o.sort() {
-		return false
+	if !c.lists || a.visible == causalPast {
+		if o.addKnown(); !o.sort() {
+			return false
+		}
 	}
 	acyclic := true
 	if a.visible == causalPast {

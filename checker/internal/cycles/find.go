@@ -48,8 +48,8 @@ func Find(ctx context.Context, b *graph.Builder, txns []Txn, o Options) (found F
 		for _, outer := range levels[l+1] {
 			levels[l] = append(levels[l], outer.split(Level(l), len(txns))...)
 		}
+		whole.Subgraph = nil // frees it
 	}
-	whole.Subgraph = nil
 	for l, parts := range levels[:o.Level+1] {
 		parallel.Each(len(parts), func(s *searcher, i int) {
 			if ctx.Err() == nil {

@@ -181,16 +181,24 @@ func (g *Graph) Cyclic(labels Labels) []*Subgraph {
 	if g.Components(Any(labels), &c); len(c.Cyclic) == 0 {
 		return nil
 	}
-	local := make([]int32, g.Len())
 	parts := make([]*Subgraph, len(c.Cyclic))
+	partOf := make([]int32, g.Len()) // by component: 1 + its index in parts, or 0
 	for i, members := range c.Cyclic {
-		s := &Subgraph{Vertices: slices.Sorted(slices.Values(members))}
+		parts[i], partOf[c.Of[members[0]]] = &Subgraph{Vertices: make([]int32, 0, len(members))}, int32(i+1)
+	}
+	local := c.Order // not needed any more
+	for v, component := range c.Of {
+		if i := partOf[component]; i > 0 {
+			s := parts[i-1]
+			local[v], s.Vertices = int32(len(s.Vertices)), append(s.Vertices, int32(v))
+		}
+	}
+	for _, s := range parts {
 		m := 0
-		for j, v := range s.Vertices {
-			local[v] = int32(j)
+		for _, v := range s.Vertices {
 			m += int(g.start[v+1] - g.start[v])
 		}
-		s.start = make([]int32, 1, len(members)+1)
+		s.start = make([]int32, 1, len(s.Vertices)+1)
 		s.from, s.why, s.label = make([]int32, 0, m), make([]int32, 0, m), make([]Label, 0, m)
 		for _, v := range s.Vertices {
 			for e := g.start[v]; e < g.start[v+1]; e++ {
@@ -200,7 +208,6 @@ func (g *Graph) Cyclic(labels Labels) []*Subgraph {
 			}
 			s.start = append(s.start, int32(len(s.from)))
 		}
-		parts[i] = s
 	}
 	return parts
 }
