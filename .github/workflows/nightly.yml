@@ -130,7 +130,7 @@ jobs:
       - run: go test -timeout 110m ./checker/... -rounds 20
   fuzz:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
@@ -143,6 +143,10 @@ jobs:
             for target in $(sed -n 's/^func \(Fuzz[A-Za-z]*\).*/\1/p' "$file"); do
               go test "./$(dirname "$file")" -run '^$' -fuzz "^$target\$" -fuzztime 60s -fuzzminimizetime 100x || failed=1
             done
+          done
+          # Every checker and every model, a minute each.
+          for subject in $(go test ./checker/all -run FuzzSubjects -v | sed -n 's/.* subject //p'); do
+            TORTURE_FUZZ=$subject go test ./checker/all -run '^$' -fuzz FuzzCheckers -fuzztime 60s -fuzzminimizetime 100x || failed=1
           done
           exit $failed
       - if: failure()

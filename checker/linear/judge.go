@@ -2,13 +2,9 @@ package linear
 
 import (
 	"context"
-	"fmt"
-	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 
-	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/parallel"
 )
 
 // verdict reports whether some calls are linearizable.
@@ -80,25 +76,7 @@ func judgeAll[S comparable, C any](ctx context.Context, m Model[S, C], parts [][
 
 // inParallel calls f with the numbers below n, on all processors. If f panics, so does inParallel.
 func inParallel(n int, f func(i int)) {
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	var crash atomic.Value
-	for range min(runtime.GOMAXPROCS(0), n) {
-		wg.Go(func() {
-			defer func() {
-				if p := recover(); p != nil {
-					crash.CompareAndSwap(nil, fmt.Sprintf("%v, at %s", p, checker.Where()))
-				}
-			}()
-			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				f(i)
-			}
-		})
-	}
-	wg.Wait()
-	if p := crash.Load(); p != nil {
-		panic(p)
-	}
+	parallel.Each(n, func(_ *struct{}, i int) { f(i) })
 }
 
 // classify decides whether the calls on an object are linearizable, and if not, whether

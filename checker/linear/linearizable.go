@@ -64,10 +64,10 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		}
 		all := judgeAll(ctx, m, parts, o.Budget)
 		shown, truncated := firstViolations(all)
+		inParallel(len(shown), func(i int) { m.explain(ctx, &all[shown[i]]) })
+		failed := m.failedWrites(h, keys, all, shown)
 		inParallel(len(shown), func(i int) {
-			j := &all[shown[i]]
-			m.explain(ctx, j)
-			if o.noInit {
+			if j := &all[shown[i]]; o.noInit && failed[shown[i]] == nil { // a failed write is the likelier cause
 				j.found.why += m.suggestInit(ctx, j.part, o.Budget)
 			}
 		})
@@ -75,7 +75,6 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			return f.Unknown(err)
 		}
 		files := map[string][]byte{}
-		failed := m.failedWrites(h, keys, all, shown)
 		pages := make([][]byte, len(shown))
 		inParallel(len(shown), func(n int) { pages[n] = draw(ctx, m, picture(parts[shown[n]], all[shown[n]].found), drawingSteps) })
 		for n, i := range shown {

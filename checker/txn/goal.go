@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -51,15 +52,10 @@ func newGoal(o Options) (goal, error) {
 
 // model returns the lattice's name of a model.
 func (l *lattice) model(name string) (string, error) {
-	if model, ok := aliases[name]; ok {
+	switch model := cmp.Or(aliases[name], name); {
+	case l.weaker[model] != nil:
 		return model, nil
-	}
-	switch {
-	case l.weaker[name] != nil:
-		return name, nil
-	case name == "causal":
-		return "", fmt.Errorf("model %q is ambiguous for transactions: want strong-session-causal if the order of each process counts, else causal-cerone", name)
-	case extended().weaker[name] != nil:
+	case extended().weaker[model] != nil:
 		return "", fmt.Errorf("model %q is not in Elle's lattice: choose the lattice extended", name)
 	}
 	return "", fmt.Errorf("model %q is unknown: want one of %s", name, strings.Join(l.models, ", "))

@@ -52,6 +52,7 @@ var aliases = map[string]string{
 	"PL-2.99": "repeatable-read", "PL-3U": "update-serializable", "PL-SI": "snapshot-isolation",
 	"PL-3": "serializable", "conflict-serializable": "serializable",
 	"PL-SS": "strict-serializable", "strong-serializable": "strict-serializable",
+	"causal":      "strong-session-causal",
 	"strong-PL-1": "strong-read-uncommitted", "strong-session-PL-1": "strong-session-read-uncommitted",
 	"strong-PL-2": "strong-read-committed", "strong-session-PL-2": "strong-session-read-committed",
 }

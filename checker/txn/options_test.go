@@ -76,6 +76,7 @@ func TestOptions(t *testing.T) {
 		{"append", `{}`, stale, "invalid G-single-item-realtime"},
 		{"append", `{"instant":false}`, stale, "valid; "},
 		{"append", `{"each-list":true,"model":"serializable"}`, skew, "valid; checked: serializable per list; unchecked: cycles over several lists"},
+		{"list-append", `{"model":"causal"}`, skew, "valid; checked: strong-session-causal of"},
 		{"list-append", `{"model":"PL-SI"}`, skew, "valid; checked: snapshot-isolation of"},
 		{"list-append", `{"model":"PL-SI","anomalies":"G0,G2"}`, skew, "invalid G2-item; checked: snapshot-isolation and no G0 and no G2"},
 		{"list-append", `{"models":["prefix","repeatable-read"]}`, skew, "invalid G2-item"},
@@ -106,7 +107,6 @@ func TestOptions(t *testing.T) {
 		{"monotonic-keys", `{}`, `0 read {"a":1}; 0 read {"a":1}`, "vacuous; "},
 		{"monotonic-keys", `{}`, `0 read {"a":"1"}`, "unknown; op 0 (read)"},
 
-		{"list-append", `{"model":"causal"}`, stale, "error; strong-session-causal"},
 		{"list-append", `{"model":"linearizable"}`, stale, "error; want one of strict-serializable"},
 		{"list-append", `{"model":"strong-session-causal","lattice":"elle"}`, stale, "error; not in Elle's lattice"},
 		{"list-append", `{"lattice":"adya"}`, stale, "error; want extended or elle"},
