@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -73,7 +74,8 @@ func checkShapeOf[S comparable, C any](t *testing.T, m Model[S, C], o optionsByN
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := shapeCheck{fits: true}
+	c, plain := shapeCheck{fits: true}, m
+	plain.fast, plain.values = nil, nil
 	for _, part := range parts {
 		for i, part := range [][]span[C]{part, withStaleReads(part)} {
 			d, fits := m.fast(part)
@@ -82,17 +84,14 @@ func checkShapeOf[S comparable, C any](t *testing.T, m Model[S, C], o optionsByN
 				c.fits = c.fits && i > 0
 			case d.found != nil:
 				c.proofs = append(c.proofs, d.found.why)
+				if search && plain.decide(part, newMeter(t.Context(), 300, len(part))).valid() {
+					t.Errorf("the search finds an order, but %s%s", d.found.why, checkertest.Show(h))
+				}
 			default:
 				if err := m.verify(part, d.order); err != nil {
 					t.Errorf("linearization %v: %v%s", d.order, err, checkertest.Show(h))
 				}
 			}
-		}
-	}
-	if search && c.fits && len(c.proofs) > 0 {
-		m.fast = nil
-		if r := Linearizable(m, Options{Budget: 300}).Check(t.Context(), h); r.Verdict == checker.Valid {
-			t.Errorf("the search finds an order, but %s%s", c.proofs[0], checkertest.Show(h))
 		}
 	}
 	return c
@@ -101,12 +100,31 @@ func checkShapeOf[S comparable, C any](t *testing.T, m Model[S, C], o optionsByN
 // reasons are the words by which the sentences about different violations differ.
 var reasons = regexp.MustCompile(`began to \w+ it|only once|empty, but|ahead of|popped|acquired (a|the)|released (a|the)|can have taken effect by then, and|at least|only grew|found it (present|absent),|twice|but not|the set without|read \S+ before`)
 
+// shapeClaims matches what a sentence says of a call: its op, its process, a verb and a value.
+var shapeClaims = regexp.MustCompile(`op (\d+)(?: \(process (\d+)\))?(?: had| began to)? (enqueue|dequeue|push|pop|add|remove|acquire|release|read)(?:d|ed|ped)?(?: (-?\d+))?`)
+
+// checkShapeClaims fails the test if the sentences of a misquote a call, or if a names one twice.
+func checkShapeClaims(t *testing.T, a checker.Anomaly, h histories.History) {
+	for _, said := range shapeClaims.FindAllStringSubmatch(a.Why+" "+strings.Join(a.Steps, " "), -1) {
+		i, _ := strconv.Atoi(said[1])
+		op := h.At(i)
+		values := strings.FieldsFunc(string(op.Value), func(r rune) bool { return strings.ContainsRune("[,]", r) })
+		if !slices.Contains(a.Ops, i) || said[2] != "" && said[2] != op.Process.String() || said[3] != op.F || said[4] != "" && !slices.Contains(values, said[4]) {
+			t.Errorf("%q is wrong in %+v%s", said[0], a, checkertest.Show(h))
+		}
+	}
+	if len(slices.Compact(slices.Sorted(slices.Values(a.Ops)))) != len(a.Ops) {
+		t.Errorf("an op is repeated in %+v%s", a, checkertest.Show(h))
+	}
+}
+
 // checkAlone fails the test unless the calls of a have the same anomaly by themselves. Only
 // the proofs of polynomial algorithms are examined.
 func checkAlone(t *testing.T, c checker.Checker, a checker.Anomaly, h histories.History, shape shapeCheck) {
 	if !slices.ContainsFunc(shape.proofs, func(why string) bool { return strings.Contains(a.Why, why) }) {
 		return
 	}
+	checkShapeClaims(t, a, h)
 	ops := a.Excerpt
 	if ops == nil {
 		ops = callsOf(h, a.Ops)
@@ -135,26 +153,26 @@ func TestModelsAgreeWithDefinition(t *testing.T) {
 					o.spoil(r, calls)
 				}
 				h, timed := o.history(t, r, calls)
-				want, got := o.kind(timed), c.Check(t.Context(), h)
-				kind := "" // the worst of any element of a set
-				if kinds := checkertest.Kinds(got); len(kinds) > 0 {
-					kind = kinds[0]
+				want, got := o.kinds(timed), c.Check(t.Context(), h)
+				var kinds []string
+				for _, a := range got.Anomalies {
+					kinds = append(kinds, a.Kind)
 				}
-				if kind != want || got.Verdict == checker.Unknown {
+				if slices.Sort(kinds); !slices.Equal(kinds, want) || got.Verdict == checker.Unknown {
 					t.Fatalf("%v %s %+v, by definition %q%s", got.Verdict, got.Why, got.Anomalies, want, checkertest.Show(h))
 				}
-				shape := checkShape(t, o.options, h, false)
+				shape := checkShape(t, o.options, h, true)
 				for _, a := range got.Anomalies {
 					checkertest.CheckAnomaly(t, got, a, h)
 					checkAlone(t, c, a, h, shape)
 				}
-				if all++; want != "" {
+				if all++; want != nil {
 					invalid++
 				}
 				if shape.fits {
 					fast++
 				}
-				if shape.fits || want == "" { // a value that nobody wrote does not reach the algorithm
+				if shape.fits || want == nil { // a value that nobody wrote does not reach the algorithm
 					decidable++
 				}
 			})
@@ -176,9 +194,13 @@ func TestShapesOfLongerHistories(t *testing.T) {
 		t.Run(o.name, func(t *testing.T) {
 			c := withOptions(t, o.options)
 			var all, open int
-			checkertest.Sample(t, 100, func(t *testing.T, r *rand.Rand) {
-				calls := o.serial(r, 10+r.IntN(40))
-				spoiled := r.IntN(2) == 0
+			n := 600
+			if strings.HasPrefix(o.name, "stack") { // its deadlines need rare combinations of calls
+				n = 4000
+			}
+			checkertest.Sample(t, n, func(t *testing.T, r *rand.Rand) {
+				calls := o.serial(r, 9+r.IntN(1+r.IntN(40)))
+				spoiled := r.IntN(3) > 0
 				if spoiled {
 					o.spoil(r, calls[len(calls)*r.IntN(4)/4:])
 				}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
@@ -40,6 +41,7 @@ type objectSpec struct {
 	arg     func(r *rand.Rand, nth int) int        // nil if calls have no argument
 	effects func(s []int, c specCall) []specEffect // none if the call must fail
 	silent  int                                    // percentage of updates whose completion hides the result
+	lost    int                                    // percentage of takes and releases of unknown outcome, beside those among all calls
 	fast    int                                    // least percentage of histories that need no search
 }
 
@@ -127,33 +129,40 @@ func objectSpecs() []objectSpec {
 	queue, stack, lock := []string{"enqueue", "dequeue"}, []string{"push", "pop"}, []string{"acquire", "release"}
 	set, grow, counter := []string{"add", "remove", "contains"}, []string{"add", "add", "read", "read", "contains"}, []string{"add", "read"}
 	one := func(*rand.Rand, int) int { return 1 }
+	signed := func(r *rand.Rand, _ int) int { return r.IntN(4) - 2 }
 	return []objectSpec{
 		{name: "queue", options: `"model":"queue"`, fs: queue, arg: distinctArg, effects: fifo, fast: 100},
 		{name: "queue/init", options: `"model":"queue","init":[-2,-1]`, init: []int{-2, -1}, fs: queue, arg: distinctArg, effects: fifo, fast: 100},
+		{name: "queue/lost", options: `"model":"queue"`, fs: queue, arg: distinctArg, effects: fifo, lost: 30, fast: 100},
+		{name: "queue/init-repeats", options: `"model":"queue","init":[3,1]`, init: []int{3, 1}, fs: queue, arg: distinctArg, effects: fifo},
 		{name: "queue/repeats", options: `"model":"queue"`, fs: queue, arg: argBelow(3), effects: fifo},
 		{name: "unordered-queue", options: `"model":"unordered-queue"`, fs: queue, arg: distinctArg, effects: unordered, fast: 100},
 		{name: "unordered-queue/repeats", options: `"model":"unordered-queue","init":[2,1]`, init: []int{2, 1}, fs: queue, arg: argBelow(3), effects: unordered},
 		{name: "stack", options: `"model":"stack"`, fs: stack, arg: distinctArg, effects: lifo, fast: 99},
 		{name: "stack/init", options: `"model":"stack","init":[-2,-1]`, init: []int{-2, -1}, fs: stack, arg: distinctArg, effects: lifo, fast: 99},
+		{name: "stack/lost", options: `"model":"stack"`, fs: stack, arg: distinctArg, effects: lifo, lost: 30, fast: 98},
 		{name: "stack/repeats", options: `"model":"stack"`, fs: stack, arg: argBelow(3), effects: lifo},
 		{name: "priority-queue", options: `"model":"priority-queue","init":[10,9]`, init: []int{10, 9}, fs: queue, arg: argBelow(12), effects: least},
+		{name: "priority-queue/signed", options: `"model":"priority-queue"`, fs: queue, arg: signed, effects: least},
 		{name: "mutex", options: `"model":"mutex"`, fs: lock, effects: lockEffects(1, false, false), fast: 100},
 		{name: "mutex/init", options: `"model":"mutex","init":true`, init: []int{0}, fs: lock, effects: lockEffects(1, false, false), fast: 100},
 		{name: "semaphore", options: `"model":"semaphore","permits":2`, fs: lock, effects: lockEffects(2, false, false), fast: 100},
 		{name: "semaphore/init", options: `"model":"semaphore","permits":3,"init":2`, init: []int{0, 0}, fs: lock, effects: lockEffects(3, false, false), fast: 100},
+		{name: "semaphore/full", options: `"model":"semaphore","permits":2,"init":2`, init: []int{0, 0}, fs: lock, effects: lockEffects(2, false, false), lost: 20, fast: 100},
 		{name: "owner-mutex", options: `"model":"owner-mutex"`, fs: lock, effects: lockEffects(1, true, false), fast: 70},
 		{name: "owner-mutex/init", options: `"model":"owner-mutex","init":0`, init: []int{0}, fs: lock, effects: lockEffects(1, true, false), fast: 70},
 		{name: "reentrant-mutex", options: `"model":"reentrant-mutex"`, fs: lock, effects: lockEffects(1, true, true), fast: 70},
 		{name: "reentrant-mutex/init", options: `"model":"reentrant-mutex","init":0`, init: []int{0}, fs: lock, effects: lockEffects(1, true, true), fast: 70},
 		{name: "counter", options: `"model":"counter","init":5`, init: []int{5}, fs: counter, arg: one, effects: numberEffects, fast: 100},
-		{name: "counter/amounts", options: `"model":"counter"`, init: []int{0}, fs: counter, arg: argBelow(3), effects: numberEffects},
+		{name: "counter/amounts", options: `"model":"counter"`, init: []int{0}, fs: counter, arg: signed, effects: numberEffects},
 		{name: "set", options: `"model":"set"`, fs: set, arg: argBelow(1), effects: setEffects, fast: 100},
 		{name: "set/init", options: `"model":"set","init":[1,1]`, init: []int{1}, fs: set, arg: argBelow(2), effects: setEffects, fast: 100},
 		{name: "set/silent", options: `"model":"set"`, fs: set, arg: argBelow(1), effects: setEffects, silent: 60},
 		{name: "set/grow", options: `"model":"set"`, fs: grow[:4], arg: distinctArg, effects: setEffects, silent: 100, fast: 100},
 		{name: "set/grow-again", options: `"model":"set","init":[3]`, init: []int{3}, fs: grow, arg: argBelow(4), effects: setEffects, silent: 50, fast: 100},
+		{name: "set/grow-results", options: `"model":"set","init":[10,2]`, init: []int{10, 2}, fs: append(grow, "contains"), arg: argBelow(3), effects: setEffects, fast: 100},
 		{name: "set/reads", options: `"model":"set"`, fs: append(set, "read"), arg: argBelow(2), effects: setEffects, silent: 30},
-		{name: "fetch-and-add", options: `"model":"fetch-and-add","init":5`, init: []int{5}, fs: []string{"fetch-and-add", "read"}, arg: argBelow(3), effects: numberEffects},
+		{name: "fetch-and-add", options: `"model":"fetch-and-add","init":5`, init: []int{5}, fs: []string{"fetch-and-add", "read"}, arg: signed, effects: numberEffects},
 		{name: "log", options: `"model":"log","init":[1]`, init: []int{1}, fs: []string{"append", "read"}, arg: argBelow(3), effects: logEffects},
 	}
 }
@@ -178,7 +187,7 @@ func (o objectSpec) serial(r *rand.Rand, n int) (calls []specCall) {
 		if len(all) == 0 && r.IntN(8) > 0 {
 			continue
 		}
-		if r.IntN(100) < unknown {
+		if r.IntN(100) < unknown || o.lost > 0 && !o.hasArg(c) && c.f != "acquire" && r.IntN(100) < o.lost {
 			if c.outcome = histories.Info; !goOn {
 				processes[p] = 10 + tries
 			}
@@ -197,7 +206,14 @@ func (o objectSpec) serial(r *rand.Rand, n int) (calls []specCall) {
 // spoil makes one mistake in the calls, which often leaves them linearizable.
 func (o objectSpec) spoil(r *rand.Rand, calls []specCall) {
 	a, b := &calls[r.IntN(len(calls))], &calls[r.IntN(len(calls))]
-	switch r.IntN(4) {
+	switch r.IntN(5) {
+	case 4: // a read loses an element, or a call repeats the answer of another
+		var all []int
+		if a.f == "read" && json.Unmarshal([]byte(a.result), &all) == nil && len(all) > 0 {
+			a.result = jsonOf(minus(all, r.IntN(len(all))))
+		} else if a.f == b.f && a.arg == b.arg && b.result != "" {
+			a.result = b.result
+		}
 	case 0:
 		*a, *b = *b, *a
 	case 1:
@@ -266,6 +282,29 @@ func (o objectSpec) history(t *testing.T, r *rand.Rand, calls []specCall) (histo
 		}
 	}
 	return b.History(), slices.DeleteFunc(timed, func(c checkertest.Call[specCall]) bool { return c.Call.outcome == histories.Fail })
+}
+
+// kinds returns the kind of each anomaly that the calls have by definition, sorted. Each element
+// of a set is an object, unless a call reads the whole set.
+func (o objectSpec) kinds(calls []checkertest.Call[specCall]) (all []string) {
+	whole := !strings.HasPrefix(o.name, "set") || slices.ContainsFunc(calls, func(c checkertest.Call[specCall]) bool {
+		return c.Call.f == "read" && c.End != math.MaxInt
+	})
+	objects := map[int][]checkertest.Call[specCall]{}
+	for _, c := range calls {
+		if whole {
+			objects[0] = append(objects[0], c)
+		} else {
+			objects[c.Call.arg] = append(objects[c.Call.arg], c)
+		}
+	}
+	for _, calls := range objects {
+		if kind := o.kind(calls); kind != "" {
+			all = append(all, kind)
+		}
+	}
+	slices.Sort(all)
+	return all
 }
 
 // kind returns the kind of anomaly that the calls have by definition, or "".
