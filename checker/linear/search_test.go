@@ -308,3 +308,22 @@ func TestNumbering(t *testing.T) {
 		}
 	}
 }
+
+// If the breadth-first search exceeds its share, the depth-first search has the rest of the budget.
+func TestSecondDive(t *testing.T) {
+	m := journal(1, new(int))
+	step := m.Step
+	m.Step = func(s, c string) (string, bool) {
+		if c == "-1" {
+			return s, s == "012387654"
+		}
+		return step(s, c)
+	}
+	part, meter := onlyPart(t, m, checkertest.History(t, atOnce(9))), newMeter(t.Context(), 4000, 0)
+	if out := m.search(part, meter); !out.decided || out.stuck >= 0 || meter.steps < meter.limit/2 {
+		t.Errorf("%+v after %d of %d steps", out, meter.steps, meter.limit)
+	}
+	if out := m.search(onlyPart(t, m, checkertest.History(t, atOnce(4))), newMeter(t.Context(), 0, 0)); out.stuck != 4 || len(out.states) != statesMax {
+		t.Errorf("%+v, want %d of the 24 states", out, statesMax)
+	}
+}

@@ -124,3 +124,85 @@ func TestAppliedTwiceAgreesWithDefinition(t *testing.T) {
 		t.Errorf("%v: too few to mean anything", seen)
 	}
 }
+
+// arbitraryRegister returns writes of 1 and 2, and calls of three other clients that find any values.
+func arbitraryRegister(t *testing.T, r *rand.Rand) []histories.Op {
+	text, ends := "3w1 4w2", [5]string{3: "!", 4: "!"}
+	for range 10 + r.IntN(30) {
+		p, v := r.IntN(3), 1+r.IntN(3)
+		if r.IntN(10) == 0 {
+			p = 3 + r.IntN(2)
+		}
+		word := ends[p]
+		switch ends[p] = ""; {
+		case word != "" && r.IntN(10) == 0:
+			word = "?"
+		case word != "":
+		case p >= 3:
+			word, ends[p] = fmt.Sprint("w", v), "!"
+		case r.IntN(3) == 0:
+			word, ends[p] = fmt.Sprintf("c%d,%d", v, 2+r.IntN(12)), []string{"!", "x"}[r.IntN(2)]
+		default:
+			word, ends[p] = "r", fmt.Sprint("=", v)
+		}
+		text += fmt.Sprintf(" %d%s", p, word)
+	}
+	ops := parseRegister(t, text)
+	nodes := [][5]string{{}, {"a", "a", "b"}, {"a"}, {"a", "a", "a"}}[r.IntN(4)]
+	for i := range ops {
+		ops[i].Node = nodes[ops[i].Process]
+	}
+	return ops
+}
+
+// The candidates for applied-twice and their calls are those of the definition.
+func TestRepeatedWritesAgreeWithDefinition(t *testing.T) {
+	m, seen := Register(RegisterOptions{Mismatch: "mismatch"}), 0
+	checkertest.Sample(t, 10000, func(t *testing.T, r *rand.Rand) {
+		h := checkertest.History(t, arbitraryRegister(t, r))
+		_, parts, _ := m.split(h)
+		for _, part := range parts {
+			found := func(i int) string {
+				if v, ok := part[i].call.finds(); ok && !part[i].open() {
+					return v
+				}
+				return ""
+			}
+			holds := func(x repeat) bool {
+				v, other := part[x.write].call.val, part[x.other]
+				return found(x.first) == v && found(x.again) == v && found(x.other) != "" && found(x.other) != v &&
+					part[x.first].end < other.begin && other.end < part[x.again].begin && other.end < part[x.write].end &&
+					h.Node(other.begin) == h.Node(part[x.again].begin) && (h.Node(other.begin) != "" || other.process == part[x.again].process)
+			}
+			var want, got []int
+			for w, s := range part {
+				if s.call.reads() || s.call.val == "3" || slices.ContainsFunc(part, func(o span[RegisterCall]) bool {
+					return !o.call.reads() && o.call.val == s.call.val && o.begin != s.begin
+				}) {
+					continue
+				}
+				finders := slices.DeleteFunc(indices(len(part)), func(i int) bool { return found(i) != s.call.val })
+				for _, first := range finders {
+					for _, again := range finders {
+						for other := range part {
+							if holds(repeat{w, first, other, again}) {
+								want = append(want, w)
+							}
+						}
+					}
+				}
+			}
+			for _, x := range repeatedWrites(part, "3") {
+				if got, seen = append(got, x.write), seen+1; !holds(x) {
+					t.Errorf("%+v is no repetition%s", x, checkertest.Show(h))
+				}
+			}
+			if !slices.Equal(got, slices.Compact(want)) {
+				t.Errorf("writes %v, by definition %v%s", got, want, checkertest.Show(h))
+			}
+		}
+	})
+	if seen < checkertest.Due(500) {
+		t.Errorf("%d repetitions: too few", seen)
+	}
+}

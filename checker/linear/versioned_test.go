@@ -231,3 +231,11 @@ func TestPlaceOfVersions(t *testing.T) {
 		}
 	}
 }
+
+// The older version in an anomaly applied-twice is one of the same key.
+func TestAppliedTwiceAmongKeys(t *testing.T) {
+	r := standAlone(t, Versioned(), checkertest.Compactly(t, "0 write [7,1] @b; 0 write [9,2] @a; 1 write? [1,null] @a; 0 read [1,3] @a; 0 write [2,4] @a; 0 read [1,5] @a"))
+	if len(r.Anomalies) != 1 || r.Anomalies[0].Key != "a" || !slices.Equal(r.Anomalies[0].Ops, []int{3, 4, 5, 1, 2}) || r.Stats["calls"] != 5 {
+		t.Errorf("%v %v %+v", r.Verdict, r.Stats, r.Anomalies)
+	}
+}

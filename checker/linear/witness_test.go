@@ -29,6 +29,7 @@ func TestValuesThatNobodyWrote(t *testing.T) {
 		{register, "1 read! 7; 1 cas! [7,8]; 0 read 7", []int{2}, "which nobody wrote"},
 		{register, "1 write! 7 @a; 0 read 7 @b", []int{1}, "which nobody wrote"},
 		{multi, `0 txn [["w","x",7]]; 0 txn [["r","y",7]]`, []int{1}, `but nobody wrote 7 to "y"`},
+		{multi, `1 txn! [["w","x",7]] @a; 0 txn [["r","x",7]] @b`, []int{0, 1}, `op 0 (process 1) tried to, but failed`},
 		{multi, `1 txn! [["w","x",7]]; 0 txn [["r","x",7]]`, []int{0, 1}, `but nobody wrote 7 to "x": op 0 (process 1) tried to, but failed`},
 	} {
 		r := standAlone(t, test.c, checkertest.Compactly(t, test.calls))
@@ -37,8 +38,8 @@ func TestValuesThatNobodyWrote(t *testing.T) {
 		}
 	}
 	r := Linearizable(Register(RegisterOptions{}), Options{noInit: true}).Check(t.Context(), checkertest.Compactly(t, "1 write! 7; 0 read 7"))
-	if why := r.Anomalies[0].Why; !strings.Contains(why, "but failed; with the initial value 7 the history is") {
-		t.Errorf("no suggestion: %s", why)
+	if why := r.Anomalies[0].Why; !strings.HasSuffix(why, "but failed") {
+		t.Errorf("a suggestion, although a failed write explains the read: %s", why)
 	}
 }
 
@@ -84,9 +85,11 @@ func TestWitnessInLongChain(t *testing.T) {
 func TestLongWitness(t *testing.T) {
 	m := Counter()
 	m.fast = nil
-	r := standAlone(t, Linearizable(m, Options{}), checkertest.Compactly(t, strings.Repeat("0 add 1; ", 30)+"0 read 29"))
-	if len(r.Anomalies) != 1 || len(r.Anomalies[0].Ops) > witnessMax || len(r.Anomalies[0].Excerpt) != 2*31 {
-		t.Errorf("%v %s %+v", r.Verdict, r.Why, r.Anomalies)
+	for adds, excerpt := range map[int]int{witnessMax - 1: 0, witnessMax: 2 * (witnessMax + 1), 30: 2 * 31} {
+		r := standAlone(t, Linearizable(m, Options{}), checkertest.Compactly(t, strings.Repeat("0 add 1; ", adds)+fmt.Sprint("0 read ", adds-1)))
+		if len(r.Anomalies) != 1 || len(r.Anomalies[0].Ops) > witnessMax || !slices.Contains(r.Anomalies[0].Ops, adds) || len(r.Anomalies[0].Excerpt) != excerpt {
+			t.Errorf("%d adds: %v %s %+v", adds, r.Verdict, r.Why, r.Anomalies)
+		}
 	}
 }
 
