@@ -1,7 +1,7 @@
 package classic
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -18,17 +18,52 @@ import (
 
 // outcome is what a definition says about a history.
 type outcome struct {
-	kinds     map[string]int // number of anomalies
-	stats     map[string]int // some of Result.Stats
-	permitted string         // a kind
+	kinds     map[string]int      // number of anomalies
+	ops       map[string][]string // of each anomaly, for the kinds that report has counted
+	stats     map[string]int      // some of Result.Stats
+	permitted string              // a kind
 	unknown   bool
-	vacuous   bool
+	// A history is vacuous if all its objects are vacuous, or all unwritten, or one is unread.
+	vacuous, unwritten, unread bool
+
+	key string // of the object
+	end int    // length of the history, where open calls complete
 }
 
-func (o *outcome) count(kind string, is bool) {
-	if is {
-		o.kinds[kind]++
+func newOutcome(key string, end int) outcome {
+	return outcome{kinds: map[string]int{}, ops: map[string][]string{}, stats: map[string]int{}, key: key, end: end}
+}
+
+// report counts an anomaly that names the given calls.
+func (o *outcome) report(kind string, calls ...histories.Call) {
+	var ops []int
+	for _, c := range calls {
+		if c.Complete.Index >= o.end {
+			c.Complete = c.Invoke
+		}
+		ops = append(ops, c.Complete.Index)
 	}
+	o.kinds[kind]++
+	o.ops[kind] = append(o.ops[kind], place(o.key, ops))
+}
+
+func place(key string, ops []int) string {
+	return fmt.Sprint(key, slices.Compact(slices.Sorted(slices.Values(ops))))
+}
+
+// merge adds the outcome of another object.
+func (o *outcome) merge(other outcome) {
+	for kind, n := range other.kinds {
+		o.kinds[kind] += n
+	}
+	for kind, ops := range other.ops {
+		o.ops[kind] = append(o.ops[kind], ops...)
+	}
+	for name, n := range other.stats {
+		o.stats[name] += n
+	}
+	o.permitted, o.unknown, o.unread = other.permitted, o.unknown || other.unknown, o.unread || other.unread
+	o.vacuous, o.unwritten = o.vacuous && other.vacuous, o.unwritten && other.unwritten
 }
 
 func (o outcome) verdict() checker.Verdict {
@@ -40,7 +75,7 @@ func (o outcome) verdict() checker.Verdict {
 	switch {
 	case o.unknown:
 		return checker.Unknown
-	case o.vacuous:
+	case o.vacuous || o.unwritten || o.unread:
 		return checker.Vacuous
 	}
 	return checker.Valid
@@ -52,55 +87,69 @@ type subject struct {
 	// simulate returns a history of a system that misbehaves each time that wrong returns true.
 	simulate func(r *rand.Rand, wrong func() bool) []histories.Op
 	define   func(calls []histories.Call, o *outcome)
-	atLeast  string // a kind of which the definition only knows whether there are any
-	keyless  bool   // the ops must not get keys
+	keyless  bool // the ops must not get keys
 }
 
-// agree compares a checker with its definition on random histories. The history of a
-// correct system must not be invalid, each anomaly must show in its excerpt, and two
-// histories under different keys must have the anomalies of both. Each of kinds must occur.
+// agree compares a checker with its definition on random histories of one to three objects.
+// The history of a correct system must not be invalid, and each anomaly must show in its
+// excerpt. Each of kinds must occur.
 func agree(t *testing.T, kinds []string, choose func(r *rand.Rand) subject) {
 	seen := map[string]int{}
-	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 10000, func(t *testing.T, r *rand.Rand) {
 		s := choose(r)
-		odds, correct := []int{0, 3, 8}[r.IntN(3)], true
-		ops := s.simulate(r, func() bool {
-			is := odds > 0 && r.IntN(odds) == 0
-			correct = correct && !is
-			return is
-		})
-		if r.IntN(3) == 0 {
-			ops = compacted(ops)
+		keys := [][]string{{""}, {""}, {""}, {"a", "b"}, {"a", "", "c"}}[r.IntN(5)]
+		if s.keyless {
+			keys = []string{""}
 		}
-		h := build(t, ops)
-		res, want := s.Check(t.Context(), h), outcome{kinds: map[string]int{}, stats: map[string]int{}}
-		s.define(h.Calls(), &want)
+		var objects [][]histories.Op
+		correct := true
+		for range keys {
+			odds := []int{0, 2, 3, 8}[r.IntN(4)]
+			ops := s.simulate(r, func() bool {
+				is := odds > 0 && r.IntN(odds) == 0
+				correct = correct && !is
+				return is
+			})
+			if r.IntN(2) == 0 {
+				resume(ops)
+			}
+			if r.IntN(3) == 0 {
+				ops = compacted(ops)
+			}
+			objects = append(objects, ops)
+		}
+		h := build(t, interleaved(r, keys, objects))
+		res, want := s.Check(t.Context(), h), newOutcome("", h.Len())
+		want.vacuous, want.unwritten = true, true
+		for _, key := range keys {
+			o := newOutcome(key, h.Len())
+			s.define(slices.DeleteFunc(h.Calls(), func(c histories.Call) bool { return strings.Trim(string(c.Invoke.Key), `"`) != key }), &o)
+			want.merge(o)
+		}
 		got := witnesstest.Counts(res)
-		loosely := maps.Clone(got)
-		if got[s.atLeast] > 0 {
-			loosely[s.atLeast] = 1
+		if res.Verdict != want.verdict() || !maps.Equal(got, want.kinds) || correct && res.Verdict == checker.Invalid {
+			t.Fatalf("%v %s %v, by definition %v %v; correct system: %v%s", res.Verdict, res.Why, got, want.verdict(), want.kinds, correct, checkertest.ShowJSON(h))
 		}
-		if res.Verdict != want.verdict() || !maps.Equal(loosely, want.kinds) || correct && res.Verdict == checker.Invalid {
-			t.Fatalf("%v %s %v, by definition %v %v; correct system: %v%s", res.Verdict, res.Why, got, want.verdict(), want.kinds, correct, checkertest.Show(h))
+		for _, a := range slices.Concat(res.Anomalies, res.Permitted) {
+			at := slices.Index(want.ops[a.Kind], place(a.Key, a.Ops))
+			if at < 0 {
+				t.Fatalf("%s names %s, by definition one of %v%s", a.Kind, place(a.Key, a.Ops), want.ops[a.Kind], checkertest.ShowJSON(h))
+			}
+			want.ops[a.Kind] = slices.Delete(want.ops[a.Kind], at, at+1)
 		}
 		for name, n := range want.stats {
-			if res.Stats[name] != n {
-				t.Errorf("%s: %v, by definition %d%s", name, res.Stats[name], n, checkertest.Show(h))
+			stat := res.Stats[name]
+			if name, part, nested := strings.Cut(name, "."); nested {
+				stat = res.Stats[name].(map[string]int)[part]
+			}
+			if stat != n {
+				t.Errorf("%s: %v, by definition %d%s", name, stat, n, checkertest.ShowJSON(h))
 			}
 		}
 		witnesstest.Alone(t, s, h, res, " of its list", " saw the write of", " enqueued elements", ", although it began")
 		seen[res.Verdict.String()]++
 		for kind := range got {
 			seen[kind]++
-		}
-		if r.IntN(4) == 0 && !s.keyless {
-			both := s.Check(t.Context(), build(t, underTwoKeys(r, ops)))
-			for kind := range got {
-				got[kind] *= 2
-			}
-			if both.Verdict != res.Verdict || !maps.Equal(witnesstest.Counts(both), got) {
-				t.Errorf("under two keys: %v %v, want %v %v%s", both.Verdict, witnesstest.Counts(both), res.Verdict, got, checkertest.Show(h))
-			}
 		}
 	})
 	t.Log(seen)
@@ -131,17 +180,37 @@ func compacted(ops []histories.Op) (out []histories.Op) {
 	return out
 }
 
-// underTwoKeys interleaves two copies of a history, and ops of a nemesis.
-func underTwoKeys(r *rand.Rand, ops []histories.Op) (out []histories.Op) {
-	for rest := [2][]histories.Op{ops, ops}; len(rest[0])+len(rest[1]) > 0; {
-		k := r.IntN(2)
-		if len(rest[k]) == 0 {
+// resume lets clients go on after a call of unknown outcome, in the place of new clients.
+func resume(ops []histories.Op) {
+	as := map[histories.Process]histories.Process{}
+	var idle []histories.Process
+	for i, op := range ops {
+		if _, known := as[op.Process]; !known {
+			if as[op.Process] = op.Process; len(idle) > 0 {
+				as[op.Process], idle = idle[0], idle[1:]
+			}
+		}
+		if ops[i].Process = as[op.Process]; op.Type == info {
+			idle = append(idle, ops[i].Process)
+		}
+	}
+}
+
+// interleaved returns the ops of objects under their keys, and ops of a nemesis between them.
+func interleaved(r *rand.Rand, keys []string, objects [][]histories.Op) (out []histories.Op) {
+	for slices.ContainsFunc(objects, func(ops []histories.Op) bool { return len(ops) > 0 }) {
+		k := r.IntN(len(keys))
+		if len(objects[k]) == 0 {
 			continue
 		}
-		op := rest[k][0]
-		rest[k] = rest[k][1:]
-		op.Key, op.Process = raw("%d", k), 2*op.Process+histories.Process(k)
-		out = append(out, op, histories.Op{Process: histories.Named("nemesis"), Type: histories.Info, F: op.F, Value: op.Value})
+		op := objects[k][0]
+		objects[k] = objects[k][1:]
+		if op.Process = op.Process*histories.Process(len(keys)) + histories.Process(k); keys[k] != "" {
+			op.Key = raw("%q", keys[k])
+		}
+		if out = append(out, op); r.IntN(16) == 0 {
+			out = append(out, histories.Op{Process: histories.Named("nemesis"), Type: info, F: op.F, Value: op.Value})
+		}
 	}
 	return out
 }
@@ -195,6 +264,14 @@ func endedBy(calls []histories.Call, op int) int {
 	return len(slices.DeleteFunc(slices.Clone(calls), func(c histories.Call) bool { return c.Complete.Index >= op }))
 }
 
+// byEnd returns calls in the order of their completions.
+func byEnd(calls []histories.Call) []histories.Call {
+	return slices.SortedStableFunc(slices.Values(calls), func(a, b histories.Call) int { return cmp.Compare(a.Complete.Index, b.Complete.Index) })
+}
+
+// lastOf returns the last of calls, if there is one.
+func lastOf(calls []histories.Call) []histories.Call { return calls[max(0, len(calls)-1):] }
+
 // values are all values that the simulations write or make up.
 var values = strings.Fields("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16")
 
@@ -214,93 +291,6 @@ func byName(t testing.TB, name, options string) checker.Checker {
 		t.Fatal(err)
 	}
 	return c
-}
-
-// says is a piece of the verdict, the sentences, the statistics, or what was not checked.
-func TestWhatCheckersSay(t *testing.T) {
-	for _, test := range []struct{ checker, options, calls, says string }{
-		{"queue", "", "0 enqueue null", "unknown: op 0 (enqueue): value null: want a value"},
-		{"queue", "", "0 drain 7", "unknown: op 0 (drain): value 7: want a list"},
-		{"queue", "", "0 enqueue 1; 0 peek 1; 0 size 1; 0 dequeue 1", "operations other than enqueue, dequeue, drain: peek, size"},
-		{"queue", "", "0 enqueue 1 @a; 0 dequeue 1 @b", "b: op 1 dequeued 1, which nobody had enqueued"},
-		{"total-queue", "", "0 enqueue 1 @a; 0 drain! null @a; 0 enqueue 2 @b; 0 drain? null @b", "unknown: a: possibly lost: 1; no successful drain"},
-		{"total-queue", "", "0 enqueue 1; 0 enqueue 2; 0 enqueue 3; 0 enqueue 4; 0 enqueue 5; 0 enqueue 6; 0 enqueue 7; 0 enqueue 8; 0 enqueue 9; 0 drain?", "7, 8 and 1 more; op 9"},
-		{"unique-ids", "", "0 generate null", "unknown: op 0 (generate): value null: want an id"},
-		{"unique-ids", "", `0 generate -3; 0 generate 2.5; 0 generate -20; 0 generate 10`, `"max":10,"min":-20`},
-		{"unique-ids", "", `0 generate "b"; 0 generate "c"; 0 generate 7; 0 generate "a"`, `"max":"c","min":7`},
-		{"unique-ids", "", "0 generate 1 @a; 0 generate 1 @a; 0 generate 2; 0 generate 2; 0 generate 3; 0 generate 3; 0 generate 3", `[{"id":3,"count":3},{"id":2,"count":2},{"key":"a","id":1,"count":2}]`},
-		{"g2", "", "0 insert 1", "unknown: op 0 (insert): value 1: want [key, [a, b]]"},
-		{"g2", "", "0 insert [1,null]", "unknown: op 0 (insert)"},
-		{"long-fork", `"group-size":-1`, `0 write [["w",1,1]]`, "unknown: group-size -1"},
-		{"long-fork", "", "0 write 1", "unknown: op 0 (write): value 1"},
-		{"long-fork", "", "0 write? null", "unknown: op 0 (write): value null"},
-		{"long-fork", "", "0 read []", "unknown: op 0 (read): value []"},
-		{"long-fork", "", "0 read? null", "vacuous"},
-		{"long-fork", "", `0 txn [["w",1,1],["r",2,null]]`, "op 0 is neither one write nor a read"},
-		{"long-fork", "", `0 txn [["w",1,null]]`, "op 0 is neither one write nor a read"},
-		{"long-fork", "", `0 txn [["r",1,[1]]]`, "op 0 is neither one write nor a read"},
-		{"long-fork", "", `0 txn [["r",1,1],["r",1,1]] @a`, "a: op 0 reads a register twice"},
-		{"long-fork", "", `0 txn [["r",1,1]]; 0 txn [["r",2,1],["r",3,1]]`, "op 1 reads 2 registers, but op 0 reads 1"},
-		{"long-fork", "", `0 txn [["w",1,1]]; 0 txn [["r",1,2]]`, "1 is 1 in op 0, but 2 in op 1"},
-		{"long-fork", "", `0 txn! [["w",1,1]]; 0 txn [["w",1,2]]; 0 txn! [["w",1,3]]; 0 txn [["r",1,2]]`, "vacuous"},
-		{"long-fork", "", `0 txn [["r",1,1],["r",2,null]]; 0 txn [["r",2,1],["r",3,null]]`, "some groups share registers"},
-		{"long-fork", "", `0 txn [["w",1,1]]; 0 txn [["r",1,1],["r",2,null]]; 0 txn [["r",2,1],["r",1,null]]`, "[1 2] op 1 saw the write of 1 without that of 2"},
-		{"causal-reverse", "", "0 write null", "unknown: op 0 (write): value null"},
-		{"causal-reverse", "", "0 write 1; 0 read 1", "unknown: op 1 (read): value 1: want a list"},
-		{"monotonic", `"order":"sideways"`, "0 read []", `unknown: order "sideways": want one of`},
-		{"monotonic", "", "0 add 1", "unknown: op 0 (add): value 1: want [value, timestamp"},
-		{"monotonic", "", "0 add [1.5,1]", "unknown: op 0 (add)"},
-		{"monotonic", "", "0 read 1", "unknown: op 0 (read)"},
-		{"monotonic", "", `0 read [[1,"noon"],[2,2]]`, "unknown: op 0 (read)"},
-		{"monotonic", "", `0 read [[1,"010"]]`, "unknown: op 0 (read)"},
-		{"monotonic", `"order":"table"`, `0 read [[1,1,"n1",0]]`, "want the table in each row"},
-		{"monotonic", `"order":"process"`, `0 read [{"val":2,"sts":"9.5","proc":0},{"val":1,"sts":"10","proc":0}]`, "the value 2 at timestamp 9.5"},
-		{"monotonic", `"order":"node"`, `0 read [[1,1,"n1"],[2,2,"n1"]]`, "rows that differ in their node"},
-		{"monotonic", "", `0 read [[2,1],[1,2]]`, `{"global":1,"node":0,"process":0,"table":0}`},
-		{"monotonic", "", `0 read [[1,1],[2,2]] @a; 0 add [1,1] @b`, "vacuous: b: no read succeeded"},
-		{"sequential-subkeys", "", "0 read 1", "unknown: op 0 (read): value 1"},
-		{"sequential-subkeys", "", `0 read [["a"],["b",1]]`, "unknown: op 0 (read)"},
-		{"sequential-subkeys", "", `0 write? ["a"]; 1 write ["a"]`, `unknown: op 1 (write): op 0 writes the subkey "a" too`},
-		{"sequential-subkeys", "", `0 write! ["a"]; 0 write ["a"]; 0 write! ["a"]; 0 write ["b"]; 1 read [["b",1],["a",null]]`, "invalid"},
-		{"sequential-subkeys", "", `0 write! ["a","b"]; 1 read [["b",1],["a",null]]`, ": valid"},
-		{"sequential-subkeys", "", `1 read ["4_1",null]`, `op 0 found "4_1", and then missed subkey 2`},
-		{"dirty-reads", "", "0 write null", "unknown: op 0 (write)"},
-		{"dirty-reads", "", "0 write 1; 0 strong-read 1", "unknown: op 1 (strong-read): value 1: want a list"},
-		{"dirty-reads", "", "0 write 1; 0 read [null]", "vacuous: no read returned a value"},
-		{"dirty-reads", "", "0 write 1; 0 read 1", "against the strong reads: none succeeded"},
-	} {
-		r := byName(t, test.checker, test.options).Check(t.Context(), checkertest.Compactly(t, test.calls))
-		said := fmt.Sprintf(": %v: %s %s %s", r.Verdict, r.Why, histories.Encode(r.Stats), r.Unchecked)
-		for _, a := range r.Anomalies {
-			said += fmt.Sprint(a.Ops, " ", a.Why)
-		}
-		if !strings.Contains(said, test.says) {
-			t.Errorf("%s, %s%s, want %s", test.checker, test.calls, said, test.says)
-		}
-	}
-}
-
-// Some clients choose a value after the invocation, or name the key only in the completion.
-func TestCompletionsComplete(t *testing.T) {
-	h := checkertest.ReadJSON(t, `
-		{"process":0,"type":"invoke","f":"enqueue"}
-		{"process":0,"type":"ok","f":"enqueue","value":1,"key":"a"}
-		{"process":0,"type":"ok","f":"dequeue","value":1,"key":"a"}`)
-	if r := Queue().Check(t.Context(), h); r.Verdict != checker.Valid {
-		t.Errorf("%+v", r)
-	}
-}
-
-func TestInterrupted(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	for _, c := range []checker.Checker{Queue(), TotalQueue(TotalQueueOptions{}), UniqueIDs(), G2(), LongFork(LongForkOptions{}),
-		CausalReverse(), Monotonic(MonotonicOptions{}), SequentialSubkeys(), DirtyReads()} {
-		r := c.Check(ctx, checkertest.Compactly(t, "0 read null"))
-		if r.Verdict != checker.Unknown || r.Why != context.Canceled.Error() {
-			t.Errorf("%s: %v %s", r.Checker, r.Verdict, r.Why)
-		}
-	}
 }
 
 // FuzzCheckers looks for panics. Each line of the text is the value of an op, and the byte

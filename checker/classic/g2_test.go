@@ -13,7 +13,7 @@ import (
 func TestG2AgreesWithDefinition(t *testing.T) {
 	agree(t, declareG2().Kinds, func(r *rand.Rand) subject {
 		// With a key in the op, that in the value does not count. So only histories with one key
-		// in the values can be judged again under keys.
+		// in the values can get keys.
 		keys := 1 + r.IntN(2)*2
 		return subject{Checker: G2(), keyless: keys > 1, simulate: func(r *rand.Rand, wrong func() bool) []histories.Op {
 			taken := map[string]bool{}
@@ -28,7 +28,12 @@ func TestG2AgreesWithDefinition(t *testing.T) {
 			for _, key := range values {
 				of := slices.DeleteFunc(slices.Clone(calls), func(c histories.Call) bool { return texts(c.Invoke.Value)[0] != key })
 				won := len(where(of, "insert", ok))
-				o.count("G2", won > 1)
+				if won > 1 {
+					if of[0].Invoke.Key == nil {
+						o.key = key
+					}
+					o.report("G2", where(of, "insert", ok)[:2]...)
+				}
 				o.stats["keys"] += min(len(of), 1)
 				if won > 0 && len(of) > 1 {
 					o.stats["contested"]++

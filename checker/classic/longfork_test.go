@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
@@ -46,21 +47,39 @@ func simulateGroups(size int) func(*rand.Rand, func() bool) []histories.Op {
 	}
 }
 
-// defineLongFork compares all pairs of reads.
+// defineLongFork compares all pairs of reads. If there are forks, those are reported whose reads
+// follow each other when a group's reads are sorted by how many writes they returned.
 func defineLongFork(calls []histories.Call, o *outcome) {
+	var registers []string // in the order of their appearance
+	for _, c := range calls {
+		if c.Invoke.F == "write" || c.Complete.Type == ok {
+			for _, mop := range texts(c.Invoke.Value) {
+				registers = append(registers, strings.Split(mop, ",")[1])
+			}
+		}
+	}
+	writes := func(k string, outcomes ...histories.Type) []histories.Call {
+		return where(with(calls, `[["w",`+k+`,1]]`), "write", outcomes...)
+	}
+	readers := byEnd(where(calls, "read", ok))
+	slices.SortStableFunc(readers, func(a, b histories.Call) int {
+		return strings.Count(string(b.Complete.Value), "null") - strings.Count(string(a.Complete.Value), "null")
+	})
 	var reads []map[string]bool
-	for _, c := range where(calls, "read", ok) {
+	for _, c := range readers {
 		read := map[string]bool{}
 		for _, mop := range texts(c.Complete.Value) {
-			part := texts(raw("%s", mop))
-			read[part[1]] = part[2] == "1"
-			o.count("aborted-read", part[2] == "1" && len(where(with(calls, `[["w",`+part[1]+`,1]]`), "write", fail)) > 0)
+			part := strings.Split(strings.Trim(mop, "[]"), ",")
+			if read[part[1]] = part[2] == "1"; read[part[1]] && len(writes(part[1], fail)) > 0 {
+				o.report("aborted-read", writes(part[1], fail)[0], c)
+			}
 		}
 		reads = append(reads, read)
 	}
-	ahead := func(a, b map[string]bool) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(a)), func(k string) bool { return a[k] && !b[k] })
+	ahead := func(a, b map[string]bool) int {
+		return slices.IndexFunc(registers, func(k string) bool { return a[k] && !b[k] })
 	}
+	forked := false
 	o.vacuous = true
 	o.stats = map[string]int{"reads": len(reads), "early-reads": 0, "late-reads": 0}
 	for i, a := range reads {
@@ -71,20 +90,31 @@ func defineLongFork(calls []histories.Call, o *outcome) {
 		} else if late {
 			o.stats["late-reads"]++
 		}
+		next := true
 		for j, b := range reads {
 			if i != j && maps.EqualFunc(a, b, func(bool, bool) bool { return true }) {
 				o.vacuous = o.vacuous && (early || late)
-				if ahead(a, b) && ahead(b, a) {
-					o.kinds["long-fork"] = 1
+				x, y := ahead(a, b), ahead(b, a)
+				forked = forked || x >= 0 && y >= 0
+				if j > i && next && x >= 0 && y >= 0 {
+					both := slices.Concat(writes(registers[x], ok, info), writes(registers[y], ok, info))
+					if len(both) < 2 {
+						both = nil
+					}
+					o.report("long-fork", append(both, readers[i], readers[j])...)
 				}
+				next = next && j < i
 			}
 		}
+	}
+	if forked {
+		o.kinds["long-fork"] = max(1, o.kinds["long-fork"])
 	}
 }
 
 func TestLongForkAgreesWithDefinition(t *testing.T) {
 	agree(t, []string{"long-fork", "aborted-read"}, func(r *rand.Rand) subject {
 		size := 2 + r.IntN(3)
-		return subject{Checker: LongFork(LongForkOptions{GroupSize: size * r.IntN(2)}), simulate: simulateGroups(size), define: defineLongFork, atLeast: "long-fork"}
+		return subject{Checker: LongFork(LongForkOptions{GroupSize: size * r.IntN(2)}), simulate: simulateGroups(size), define: defineLongFork}
 	})
 }

@@ -1,6 +1,7 @@
 package classic
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -84,21 +85,48 @@ func defineMonotonic(calls []histories.Call, read histories.Call, scope int, o *
 	o.stats["rows"] += len(rows)
 	o.vacuous = o.vacuous && len(rows) < 2
 	for i, b := range rows {
-		o.count("off-order-ts", i > 0 && rows[i-1][1] > b[1])
-		if slices.ContainsFunc(rows, func(a plainRow) bool { return a[1] < b[1] && a[0] > b[0] && (scope == 0 || a[scope] == b[scope]) }) {
-			o.kinds["off-order-value"] = 1
+		if i > 0 && rows[i-1][1] > b[1] {
+			o.report("off-order-ts", read)
 		}
 	}
+	// Rows are out of order if two that follow each other in a scope are.
+	byTime := slices.Clone(rows)
+	slices.SortStableFunc(byTime, func(a, b plainRow) int { return cmp.Or(a[1]-b[1], a[0]-b[0]) })
+	for column, name := range map[int]string{0: "global", 2: "node", 3: "process", 4: "table"} {
+		o.stats["reorders."+name] += 0
+		for i, b := range byTime {
+			before := slices.DeleteFunc(slices.Clone(byTime[:i]), func(a plainRow) bool { return column != 0 && a[column] != b[column] })
+			if len(before) > 0 && before[len(before)-1][0] > b[0] {
+				if o.stats["reorders."+name]++; column == scope {
+					o.report("off-order-value", read)
+				}
+			}
+		}
+	}
+	adds := map[int][]histories.Call{} // by value
+	for _, c := range where(calls, "add") {
+		if c.Complete.Value != nil {
+			value := decoded[plainRow](c)[0]
+			adds[value] = append(adds[value], c)
+		}
+	}
+	unnamed := slices.ContainsFunc(where(calls, "add", info), func(c histories.Call) bool { return c.Complete.Value == nil })
 	for value := -2; value < 14; value++ {
 		there := slices.DeleteFunc(slices.Clone(rows), func(r plainRow) bool { return r[0] != value })
-		of := slices.DeleteFunc(where(calls, "add"), func(c histories.Call) bool { return c.Complete.Value == nil || decoded[plainRow](c)[0] != value })
-		unnamed := slices.ContainsFunc(where(calls, "add", info), func(c histories.Call) bool { return c.Complete.Value == nil })
-		o.count("duplicate", len(there) > 1)
-		o.count("lost", endedBy(where(of, "add", ok), read.Invoke.Index) > len(there))
-		failed := where(of, "add", fail)
-		o.count("revived", len(there) > 0 && len(failed) == len(of) && slices.ContainsFunc(failed, func(c histories.Call) bool {
-			return !unnamed || slices.ContainsFunc(there, func(r plainRow) bool { return r[1] == decoded[plainRow](c)[1] })
-		}))
+		of := adds[value]
+		if len(there) > 1 {
+			o.report("duplicate", read)
+		}
+		if acked := byEnd(where(of, "add", ok)); endedBy(acked, read.Invoke.Index) > len(there) {
+			o.report("lost", append(acked[:len(there)+1], read)...)
+		}
+		for _, r := range there {
+			its := slices.DeleteFunc(slices.Clone(of), func(c histories.Call) bool { return unnamed && r[1] != decoded[plainRow](c)[1] })
+			if len(its) > 0 && len(where(of, "add", fail)) == len(of) {
+				o.report("revived", lastOf(its)[0], read)
+				break
+			}
+		}
 	}
 }
 
@@ -109,9 +137,10 @@ func TestMonotonicAgreesWithDefinition(t *testing.T) {
 		if scope == 1 {
 			scope = 0
 		}
-		return subject{Checker: Monotonic(MonotonicOptions{Order: order}), simulate: simulateRows, atLeast: "off-order-value", define: func(calls []histories.Call, o *outcome) {
+		return subject{Checker: Monotonic(MonotonicOptions{Order: order}), simulate: simulateRows, define: func(calls []histories.Call, o *outcome) {
 			reads := where(calls, "read", ok)
 			o.vacuous, o.stats["acknowledged"] = true, len(where(calls, "add", ok))
+			o.unread = len(reads) == 0 && o.stats["acknowledged"] > 0
 			for _, read := range reads {
 				if read.Complete.Final || endedBy(reads, read.Complete.Index) == len(reads)-1 {
 					defineMonotonic(calls, read, scope, o)

@@ -13,6 +13,7 @@ import (
 // simulateQueue runs a queue that may lose, keep or invent elements. It is drained in the end.
 func simulateQueue(r *rand.Rand, wrong func() bool) []histories.Op {
 	var held []string
+	distinct := 1 + r.IntN(4)
 	effect := func(f string, v json.RawMessage) (json.RawMessage, bool) {
 		if f == "enqueue" {
 			succeeds := r.IntN(5) > 0
@@ -39,11 +40,11 @@ func simulateQueue(r *rand.Rand, wrong func() bool) []histories.Op {
 		}
 		return v, true
 	}
-	ops := checkertest.Clients(r, r.IntN(12), func() (string, json.RawMessage) {
+	ops := checkertest.Clients(r, r.IntN(16), func() (string, json.RawMessage) {
 		if f := []string{"drain", "dequeue", "dequeue", "dequeue", "", "", "", "", ""}[r.IntN(9)]; f != "" {
 			return f, nil
 		}
-		return "enqueue", raw("%s", values[r.IntN(4)])
+		return "enqueue", raw("%s", values[r.IntN(distinct)])
 	}, effect)
 	if r.IntN(6) == 0 && (len(held) == 0 || wrong()) {
 		return ops
@@ -56,7 +57,7 @@ func simulateQueue(r *rand.Rand, wrong func() bool) []histories.Op {
 	}))
 }
 
-// deliveries returns a call for each time that v came out of the queue.
+// deliveries returns a call for each time that v came out of the queue, in that order.
 func deliveries(calls []histories.Call, v string) (out []histories.Call) {
 	for _, c := range slices.Concat(where(calls, "dequeue", ok), where(calls, "drain", ok)) {
 		for _, e := range texts(c.Complete.Value) {
@@ -65,7 +66,23 @@ func deliveries(calls []histories.Call, v string) (out []histories.Call) {
 			}
 		}
 	}
-	return out
+	return byEnd(out)
+}
+
+// inOrderOfAppearance returns the elements that were enqueued or came out.
+func inOrderOfAppearance(calls []histories.Call) (all []string) {
+	for _, c := range calls {
+		value := c.Invoke.Value
+		if c.Complete.Type == ok {
+			value = c.Complete.Value
+		}
+		for _, v := range texts(value) {
+			if !slices.Contains(all, v) {
+				all = append(all, v)
+			}
+		}
+	}
+	return all
 }
 
 func TestQueueAgreesWithDefinition(t *testing.T) {
@@ -75,9 +92,12 @@ func TestQueueAgreesWithDefinition(t *testing.T) {
 			for _, v := range values {
 				out := deliveries(calls, v)
 				o.stats["dequeues"] += len(out)
-				o.count("dequeue-from-nowhere", slices.ContainsFunc(out, func(c histories.Call) bool {
-					return endedBy(out, c.Complete.Index+1) > begunBy(with(enqueues, v), c.Complete.Index)
-				}))
+				for n, c := range out {
+					if in := with(enqueues, v); n >= begunBy(in, c.Complete.Index) {
+						o.report("dequeue-from-nowhere", slices.Concat(in[:n], out[:n+1], lastOf(where(with(calls, v), "enqueue", fail)))...)
+						break
+					}
+				}
 			}
 			o.stats["enqueues"], o.vacuous = len(enqueues), o.stats["dequeues"] == 0
 		}}
@@ -94,18 +114,31 @@ func TestTotalQueueAgreesWithDefinition(t *testing.T) {
 			if once == nil || !*once {
 				o.permitted = "duplicated"
 			}
-			short, shortElements := 0, 0
-			for _, v := range values {
+			drain, excuses := lastOf(where(calls, "drain", ok)), where(calls, "dequeue", info)
+			certain := len(where(calls, "drain", info)) == 0
+			short, proof := 0, slices.Concat(drain, excuses)
+			for _, v := range inOrderOfAppearance(calls) {
 				out, of := deliveries(calls, v), with(calls, v)
-				acked, possible, failed := where(of, "enqueue", ok), len(where(of, "enqueue", ok, info)), len(where(of, "enqueue", fail))
-				consumers := map[histories.Process]bool{}
+				in, acked := where(of, "enqueue", ok, info), byEnd(where(of, "enqueue", ok))
+				possible, failed := len(in), len(where(of, "enqueue", fail))
+				var firsts []histories.Call // of each consumer
 				for _, c := range out {
-					consumers[c.Complete.Process] = true
+					if !slices.ContainsFunc(firsts, func(f histories.Call) bool { return f.Complete.Process == c.Complete.Process }) {
+						firsts = append(firsts, c)
+					}
 				}
-				o.count("revived", len(out) > 0 && possible == 0 && failed > 0)
-				o.count("unexpected", len(out) > 0 && possible+failed == 0)
-				o.count("duplicated", possible > 0 && len(out) > possible)
-				o.count("two-consumers", once == nil && possible > 0 && len(consumers) > possible)
+				switch {
+				case len(out) <= possible:
+				case possible > 0:
+					o.report("duplicated", slices.Concat(in, out[:possible+1])...)
+				case failed > 0:
+					o.report("revived", lastOf(where(of, "enqueue", fail))[0], out[0])
+				default:
+					o.report("unexpected", out[0])
+				}
+				if once == nil && possible > 0 && len(firsts) > possible {
+					o.report("two-consumers", slices.Concat(in, firsts[:possible+1])...)
+				}
 				due := 0
 				for _, drain := range where(calls, "drain", ok) {
 					due = max(due, endedBy(acked, drain.Invoke.Index))
@@ -113,8 +146,11 @@ func TestTotalQueueAgreesWithDefinition(t *testing.T) {
 				if len(where(calls, "drain")) == 0 {
 					due = len(acked)
 				}
-				if due > len(out) {
-					short, shortElements = short+due-len(out), shortElements+1
+				if due > len(out) && certain && len(excuses) == 0 {
+					o.report("lost", slices.Concat(acked[:len(out)+1], out, drain)...)
+				}
+				for n := len(out); n < due && short <= len(excuses); n++ {
+					short, proof = short+1, slices.Concat(proof, acked[:n+1], out)
 				}
 				o.stats["attempts"] += possible + failed
 				o.stats["acknowledged"] += len(acked)
@@ -123,10 +159,8 @@ func TestTotalQueueAgreesWithDefinition(t *testing.T) {
 				o.stats["recovered"] += max(0, min(len(out), possible)-len(acked))
 				o.stats[map[bool]string{true: "unexpected", false: "duplicated"}[possible == 0]] += max(0, len(out)-possible)
 			}
-			if excuses := len(where(calls, "dequeue", info)); short > excuses && len(where(calls, "drain", info)) == 0 {
-				if o.kinds["lost"] = 1; excuses == 0 {
-					o.kinds["lost"] = shortElements
-				}
+			if certain && len(excuses) > 0 && short > len(excuses) {
+				o.report("lost", proof...)
 			}
 			o.unknown, o.vacuous = o.stats["missing"] > 0, o.stats["acknowledged"]+o.stats["dequeued"] == 0
 		}}

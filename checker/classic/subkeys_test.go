@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// simulateSubkeys runs clients that write one or two subkeys in each call. In Jepsen's form,
+// simulateSubkeys runs clients that write up to three subkeys in each call. In Jepsen's form,
 // a call writes the key that has them all, and may end after any of them.
 func simulateSubkeys(jepsen bool) func(*rand.Rand, func() bool) []histories.Op {
 	return func(r *rand.Rand, wrong func() bool) []histories.Op {
@@ -20,7 +20,7 @@ func simulateSubkeys(jepsen bool) func(*rand.Rand, func() bool) []histories.Op {
 				return "read", nil
 			}
 			from := n
-			if n += 1 + r.IntN(2); jepsen {
+			if n += 1 + r.IntN(3); jepsen {
 				return "write", raw("0")
 			}
 			return "write", list(values[from:n])
@@ -36,7 +36,7 @@ func simulateSubkeys(jepsen bool) func(*rand.Rand, func() bool) []histories.Op {
 				return v, succeeds
 			}
 			names := slices.Clone(values[:n])
-			if slices.Reverse(names); !jepsen && r.IntN(3) == 0 {
+			if slices.Reverse(names); !jepsen && r.IntN(2) == 0 {
 				r.Shuffle(n, func(i, j int) { names[i], names[j] = names[j], names[i] })
 			}
 			for i, name := range names {
@@ -81,7 +81,7 @@ func TestSubkeysAgreesWithDefinition(t *testing.T) {
 					entries = texts(raw("%s", entries[1]))
 				}
 				var found []string
-				missed := false
+				var proof []histories.Call
 				for _, entry := range entries {
 					part := texts(raw("[%s]", entry))
 					if !jepsen {
@@ -91,9 +91,22 @@ func TestSubkeysAgreesWithDefinition(t *testing.T) {
 						found = append(found, part[0])
 						continue
 					}
-					missed = missed || slices.ContainsFunc(found, func(later string) bool { return jepsen || writtenBefore(calls, part[0], later) })
+					later := slices.DeleteFunc(slices.Clone(found), func(later string) bool { return !jepsen && !writtenBefore(calls, part[0], later) })
+					if proof != nil || len(later) == 0 {
+						continue
+					}
+					if proof = append(proof, read); !jepsen {
+						last := slices.MaxFunc(later, func(a, b string) int { return slices.Index(values, a) - slices.Index(values, b) })
+						for _, w := range where(calls, "write") {
+							if names := texts(w.Invoke.Value); slices.Contains(names, part[0]) || slices.Contains(names, last) {
+								proof = append(proof, w)
+							}
+						}
+					}
 				}
-				o.count("missing-predecessor", missed)
+				if proof != nil {
+					o.report("missing-predecessor", proof...)
+				}
 				o.stats[map[int]string{0: "some", 1: "all", 2: "none", 3: "none"}[bit(len(found) == len(entries))+2*bit(len(found) == 0)]]++
 			}
 			o.vacuous = o.stats["all"]+o.stats["some"] == 0

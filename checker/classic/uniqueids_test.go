@@ -3,6 +3,8 @@ package classic
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
@@ -22,13 +24,9 @@ func TestUniqueIDsAgreesWithDefinition(t *testing.T) {
 	define := func(calls []histories.Call, o *outcome) {
 		acked := where(calls, "generate", ok)
 		for _, v := range values {
-			n := 0
-			for _, c := range acked {
-				if string(c.Complete.Value) == v {
-					n++
-				}
+			if got := slices.DeleteFunc(slices.Clone(acked), func(c histories.Call) bool { return string(c.Complete.Value) != v }); len(got) > 1 {
+				o.report("duplicated", got[:2]...)
 			}
-			o.count("duplicated", n > 1)
 		}
 		o.stats, o.vacuous = map[string]int{"attempts": len(calls), "acknowledged": len(acked), "duplicated": o.kinds["duplicated"]}, len(acked) < 2
 	}
@@ -40,7 +38,12 @@ func TestDuplicatesAreLimited(t *testing.T) {
 	for i := range 100 {
 		ops = append(ops, histories.Op{Type: ok, F: "generate", Value: raw("%d", i/2)})
 	}
-	if r := UniqueIDs().Check(t.Context(), build(t, ops)); r.Stats["duplicated"] != 50 || len(r.Stats["duplicates"].([]duplicate)) != 48 {
+	r := UniqueIDs().Check(t.Context(), build(t, append(ops, ops[99])))
+	want := []duplicate{{ID: raw("49"), Count: 3}}
+	for id := range 47 {
+		want = append(want, duplicate{ID: raw("%d", id), Count: 2})
+	}
+	if r.Stats["duplicated"] != 50 || !reflect.DeepEqual(r.Stats["duplicates"], want) {
 		t.Errorf("%v", r.Stats)
 	}
 }

@@ -15,7 +15,7 @@ import (
 func simulateTable(reads ...string) func(*rand.Rand, func() bool) []histories.Op {
 	return func(r *rand.Rand, wrong func() bool) []histories.Op {
 		var held []string
-		n := 0
+		n, repeats := 0, 1+r.IntN(3)
 		effect := func(f string, v json.RawMessage) (json.RawMessage, bool) {
 			if f == "write" {
 				succeeds := r.IntN(5) > 0
@@ -32,6 +32,9 @@ func simulateTable(reads ...string) func(*rand.Rand, func() bool) []histories.Op
 			if r.IntN(2) == 0 && wrong() {
 				seen = append(seen, values[r.IntN(n+1)])
 			}
+			if len(seen) > 0 && r.IntN(8) == 0 {
+				seen = append(seen, seen[0])
+			}
 			r.Shuffle(len(seen), func(i, j int) { seen[i], seen[j] = seen[j], seen[i] })
 			if len(reads) > 1 && f == "read" && len(seen) > 0 && r.IntN(2) == 0 {
 				return raw("%s", seen[0]), true
@@ -40,7 +43,7 @@ func simulateTable(reads ...string) func(*rand.Rand, func() bool) []histories.Op
 		}
 		ops := checkertest.Clients(r, r.IntN(12), func() (string, json.RawMessage) {
 			switch k := r.IntN(10); {
-			case k == 0 && n > 0:
+			case k < repeats && n > 0:
 				return "write", raw("%s", values[r.IntN(n)])
 			case k < 5:
 				n++
@@ -48,7 +51,7 @@ func simulateTable(reads ...string) func(*rand.Rand, func() bool) []histories.Op
 			}
 			return reads[r.IntN(len(reads))], nil
 		}, effect)
-		return then(ops, checkertest.Clients(r, r.IntN(3), func() (string, json.RawMessage) { return reads[len(reads)-1], nil }, effect))
+		return then(ops, checkertest.Clients(r, r.IntN(2+len(reads)), func() (string, json.RawMessage) { return reads[len(reads)-1], nil }, effect))
 	}
 }
 
@@ -59,21 +62,26 @@ func TestCausalReverseAgreesWithDefinition(t *testing.T) {
 		reads, acked := where(calls, "read", ok), where(calls, "write", ok)
 		o.vacuous = true
 		for _, read := range reads {
-			reversed := false
+			var visible []histories.Call // the first write of each value read
 			for _, v := range texts(read.Complete.Value) {
 				o.vacuous = false
-				writes := where(with(calls, v), "write", ok, info)
-				if begunBy(writes, read.Complete.Index) == 0 {
-					failed := len(where(with(calls, v), "write", fail)) > 0
-					o.count("aborted-read", failed)
-					o.count("unexpected", !failed)
-					continue
-				}
-				for _, w := range acked {
-					reversed = reversed || w.Complete.Index < writes[0].Invoke.Index && !has(read, string(w.Invoke.Value))
+				writes, failed := where(with(calls, v), "write", ok, info), byEnd(where(with(calls, v), "write", fail))
+				switch {
+				case begunBy(writes, read.Complete.Index) > 0:
+					visible = append(visible, writes[0])
+				case len(failed) > 0:
+					o.report("aborted-read", failed[0], read)
+				default:
+					o.report("unexpected", read)
 				}
 			}
-			o.count("missing-predecessor", reversed)
+			slices.SortFunc(visible, func(a, b histories.Call) int { return a.Invoke.Index - b.Invoke.Index })
+			for _, w := range byEnd(acked) {
+				if !has(read, string(w.Invoke.Value)) && begunBy(visible, w.Complete.Index) < len(visible) {
+					o.report("missing-predecessor", w, lastOf(visible)[0], read)
+					break
+				}
+			}
 		}
 		o.stats["reads"] = len(reads)
 		for _, v := range values {
@@ -97,14 +105,26 @@ func TestDirtyReadsAgreesWithDefinition(t *testing.T) {
 			missedAfter := func(earlier []histories.Call) bool {
 				return slices.ContainsFunc(strong, func(s histories.Call) bool { return lacks(s) && endedBy(earlier, s.Invoke.Index) > 0 })
 			}
-			o.count("aborted-read", len(where(of, "write", fail)) > 0 && slices.ContainsFunc(slices.Concat(saw, kept), func(c histories.Call) bool {
-				return begunBy(possible, c.Complete.Index) == 0
-			}))
-			o.count("dirty", len(kept) == 0 && missedAfter(saw))
-			o.count("lost", len(kept) == 0 && missedAfter(acked))
-			o.count("some-lost", len(kept) > 0 && missedAfter(acked))
+			acked, saw, kept = byEnd(acked), byEnd(saw), byEnd(kept)
+			if seen, failed := byEnd(slices.Concat(saw, kept)), byEnd(where(of, "write", fail)); len(seen) > 0 && len(failed) > 0 && begunBy(possible, seen[0].Complete.Index) == 0 {
+				o.report("aborted-read", failed[0], seen[0])
+			}
+			without := lastOf(slices.DeleteFunc(slices.Clone(strong), func(c histories.Call) bool { return has(c, v) }))
+			if len(kept) == 0 && missedAfter(saw) {
+				o.report("dirty", saw[0], without[0])
+			}
+			if len(kept) == 0 && missedAfter(acked) {
+				o.report("lost", acked[0], without[0])
+			}
+			if len(kept) > 0 && missedAfter(acked) {
+				o.report("some-lost", acked[0], kept[0], without[0])
+			}
 			differ := 0 < len(kept) && len(kept) < len(strong)
-			o.count("nodes-disagree", differ && (len(possible) == 0 || missedAfter(slices.Concat(acked, saw, kept))))
+			if known := byEnd(slices.Concat(acked, saw)); differ && (len(possible) == 0 || missedAfter(kept)) {
+				o.report("nodes-disagree", kept[0], without[0])
+			} else if differ && missedAfter(known) {
+				o.report("nodes-disagree", known[0], kept[0], without[0])
+			}
 			o.unknown = o.unknown || differ && len(acked) == 0
 			o.vacuous = o.vacuous && len(saw)+len(kept) == 0
 			o.stats["values"] += min(1, len(where(of, "write")))
@@ -113,7 +133,7 @@ func TestDirtyReadsAgreesWithDefinition(t *testing.T) {
 				o.stats["on-all"] += len(kept) / len(strong)
 			}
 		}
-		o.vacuous = o.vacuous || o.stats["values"] == 0
+		o.unwritten = o.stats["values"] == 0
 		o.stats["reads"], o.stats["strong-reads"] = len(reads), len(strong)
 	}
 	agree(t, append(declareDirtyReads().Kinds, "unknown"), func(*rand.Rand) subject {
