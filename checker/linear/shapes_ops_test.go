@@ -25,6 +25,7 @@ func TestOpsOfShapeProofs(t *testing.T) {
 			{"2x 0 ok enqueue #\n2 ok dequeue; 1 info dequeue", bad + "[2 1]"},
 			{"8x 0 ok enqueue #; 10# info dequeue\n0 ok enqueue 98; 2 ok dequeue", bad + "[17 16 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15]"},
 			{"9x 0 ok enqueue #; 10# info dequeue\n0 ok enqueue 98; 2 ok dequeue", bad + "[19 18]"},
+			{"1 invoke enqueue 2; 0 ok enqueue 1; 1 ok enqueue 2; 2 info dequeue; 0 ok dequeue", bad + "[4 2 1 3]"},
 			{"0 fail enqueue 1; 1 ok dequeue 1", bad + "[0 1]"},
 			{"0 info enqueue 1; 1 ok enqueue 2; 1 ok dequeue 2; 1 ok dequeue; 1 ok dequeue 1", "valid"},
 		},
@@ -57,6 +58,11 @@ func TestOpsOfShapeProofs(t *testing.T) {
 			{"2x 0 ok push #\n0 invoke pop; 1 info pop; 0 ok pop 1", "valid"},
 			{"3x 0 ok push #\n2x # info pop\n0 ok pop 1", "valid"},
 			{"4x 0 ok push #\n2x # info pop\n0 ok pop 1", bad + "[6 0 3]"},
+			// The push of 3 begins within the time of 2, and ends within that of 1.
+			{"0 invoke push 1; 1 ok push 2; 2 invoke push 3; 0 ok push 1; 1 ok pop 2; 2 ok push 3; 0 ok pop 1; 3 info pop", bad + "[6 3 5 1 4]"},
+			// Three elements of a chain of four suffice, but no two.
+			{"0 ok push 1; 1 invoke push 2; 1 ok push 2; 2 invoke pop; 0 ok push 3; 1 invoke pop; 2 ok pop 1\n" +
+				"0 ok push 4; 0 invoke pop; 2 ok pop 4; 0 ok pop 3; 1 ok pop 2", bad + "[6 0 2 11 4 10]"},
 			// Returned elements cross, whatever became of the missing one.
 			{"3x 0 ok push #\n1 info pop; 0 ok pop 1; 0 ok pop 2", bad + "[4 0 1 5]"},
 			// Two elements of a longer chain suffice, at its begin or at its end.
@@ -76,6 +82,7 @@ func TestOpsOfShapeProofs(t *testing.T) {
 			{"0 ok add 1; 1 invoke read; 0 ok add 1; 1 ok read 0", stale + "[3 0]"},
 			{"0 ok add 1; 1 invoke read; 2 ok read 1; 1 ok read 0", stale + "[3 0]"},
 			{"0 invoke add 1; 1 ok read 0; 0 ok add 1; 1 ok read 0", stale + "[3 2]"},
+			{"1 invoke read; 0 ok add 1; 0 ok add 1; 1 ok read 1; 2 ok read 1", stale + "[4 1 2]"},
 			{"0 ok add 1; 1 ok read -1", bad + "[1]"},
 			{"0 ok add 0; 1 ok read 0", "valid"},
 		},
