@@ -36,7 +36,8 @@ func simulateGroups(size int) func(*rand.Rand, func() bool) []histories.Op {
 				set[k] = r.IntN(8) > 0
 				return v, set[k]
 			}
-			lies := wrong() || wrong()
+			lies := wrong()
+			lies = lies || wrong() // twice the odds
 			for i, mop := range mops {
 				if k := texts(raw("%s", mop))[1]; !lies && set[k] || lies && begun[k] && r.IntN(2) == 0 {
 					mops[i] = fmt.Sprintf(`["r",%s,1]`, k)
