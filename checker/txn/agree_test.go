@@ -24,9 +24,9 @@ func (seen tally) demand(t *testing.T, times int, names ...string) {
 	}
 }
 
-// agree compares a checker with the definition of three random models. An anomaly must be
+// agree compares a checker with the definition of three of the models. An anomaly must be
 // real, and so must each model that it rules out. A miss must be admitted in Unchecked.
-func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, seen tally) {
+func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, models []string, seen tally) {
 	t.Helper()
 	h, d := plain.history(t), define(plain, o.Versions)
 	of := RWRegister
@@ -34,7 +34,7 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, seen tally
 		of = ListAppend
 	}
 	for i := range 3 {
-		o.Model = definedModels[r.IntN(len(definedModels))]
+		o.Model = models[r.IntN(len(models))]
 		res := of(o).Check(t.Context(), h)
 		holds, defined := d.holds(o.Model)
 		switch {
@@ -49,7 +49,7 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, seen tally
 		default:
 			seen["admitted miss"]++
 		}
-		if i > 0 {
+		if i > 0 && len(models) == len(definedModels) {
 			continue
 		}
 		for _, model := range slices.Concat(res.Not, res.AlsoNot) {
@@ -60,6 +60,9 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, seen tally
 			}
 		}
 		checkAnomalies(t, of(o), res, h, seen)
+		for _, a := range slices.Concat(res.Anomalies, res.Permitted) {
+			checkSentences(t, plain, h, a)
+		}
 	}
 }
 
@@ -110,7 +113,7 @@ var commonKinds = []string{
 func TestListAppendAgreesWithDefinition(t *testing.T) {
 	seen := tally{}
 	checkertest.Sample(t, 12000, func(t *testing.T, r *rand.Rand) {
-		agree(t, r, randomHistory(r, true, 2+r.IntN(5)), Options{}, seen)
+		agree(t, r, randomHistory(r, true, 2+r.IntN(5)), Options{}, definedModels, seen)
 	})
 	seen.demand(t, 10, append(commonKinds, "G0", "incompatible-order", "duplicate-elements", "G-cursor")...)
 }
@@ -118,10 +121,31 @@ func TestListAppendAgreesWithDefinition(t *testing.T) {
 func TestRWRegisterAgreesWithDefinition(t *testing.T) {
 	seen := tally{}
 	checkertest.Sample(t, 12000, func(t *testing.T, r *rand.Rand) {
-		agree(t, r, randomHistory(r, false, 2+r.IntN(5)), Options{}, seen)
+		agree(t, r, randomHistory(r, false, 2+r.IntN(5)), Options{}, definedModels, seen)
 	})
 	seen.demand(t, 10, commonKinds...)
-	if seen["admitted miss"] > seen["invalid"]/50 {
+	if seen["admitted miss"] > seen["invalid"]/400 {
+		t.Error("the inference of orders misses too much")
+	}
+}
+
+// Causal histories of blind writes can only be refuted by inferring the order of their values.
+func TestInferenceAgreesWithDefinition(t *testing.T) {
+	seen := tally{}
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
+		for {
+			plain := blindHistory(r)
+			d := define(plain, false)
+			if causal, _ := d.holds("strong-session-causal"); causal {
+				if strict, _ := d.holds("strict-serializable"); !strict {
+					agree(t, r, plain, Options{}, definedModels[slices.Index(definedModels, "prefix"):], seen)
+					return
+				}
+			}
+		}
+	})
+	seen.demand(t, 20, "valid", "G-single-item-realtime", "G2-item", "G2-item-process", "G2-item-realtime", "G-nonadjacent-item")
+	if seen["admitted miss"] > seen["invalid"]/8 {
 		t.Error("the inference of orders misses too much")
 	}
 }
@@ -131,7 +155,7 @@ func TestRWRegisterWithVersionsAgreesWithDefinition(t *testing.T) {
 	seen := tally{}
 	checkertest.Sample(t, 6000, func(t *testing.T, r *rand.Rand) {
 		plain := randomHistory(r, false, 2+r.IntN(5))
-		agree(t, r, plain, Options{Sources: Sources{Versions: true}}, seen)
+		agree(t, r, plain, Options{Sources: Sources{Versions: true}}, definedModels, seen)
 	})
 	seen.demand(t, 10, "valid", "invalid", "G0-realtime", "G-single-item", "G2-item")
 }
@@ -148,6 +172,9 @@ func TestWeakIsolationAgreesWithDefinition(t *testing.T) {
 				t.Fatalf("%s: %v %+v, by definition %v%s", level, res.Verdict, res.Anomalies, holds, checkertest.Show(h))
 			}
 			checkAnomalies(t, c, res, h, seen)
+			for _, a := range res.Anomalies {
+				checkSentences(t, plain, h, a)
+			}
 		}
 	})
 	seen.demand(t, 10, "RC-violation", "RA-violation", "CC-violation", "CyclicCO", notMyOwnWrite, nonRepeatableRead)

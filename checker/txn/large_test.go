@@ -158,7 +158,7 @@ func TestPaddingKeepsTheVerdict(t *testing.T) {
 			for i := range plain.txns {
 				plain.txns[i].mops = slices.DeleteFunc(plain.txns[i].mops[:1], func(m plainMop) bool { return m.key != 0 })
 			}
-			gap = 150
+			gap = []int{35, 50, 150}[r.IntN(3)] // two windows, or many
 		} else if r.IntN(2) == 0 {
 			model = []string{"serializable", "strong-session-serializable", "strong-session-causal", "read-atomic"}[r.IntN(4)]
 		}
@@ -169,12 +169,12 @@ func TestPaddingKeepsTheVerdict(t *testing.T) {
 			return
 		}
 		c := RWRegister(Options{Model: model})
-		h := checkertest.History(t, padded(plain.ops(), 1+r.IntN(2*windowSize), gap))
+		h := checkertest.History(t, padded(plain.ops(), 1+r.IntN(2*windowSize)*r.IntN(2), gap))
 		res := c.Check(t.Context(), h)
 		if holds != (res.Verdict == checker.Valid) {
 			t.Fatalf("%s, gap %d: %v %+v, by definition %v%s", model, gap, res.Verdict, res.Anomalies, holds, checkertest.Show(plain.history(t)))
 		}
-		seen[fmt.Sprint(res.Verdict, gap > 100)]++
+		seen[fmt.Sprint(res.Verdict, gap > 30)]++
 		checkAnomalies(t, c, res, h, tally{})
 	})
 	seen.demand(t, 20, "valid true", "valid false", "invalid true", "invalid false")

@@ -118,6 +118,29 @@ func randomHistory(r *rand.Rand, lists bool, n int) plainHistory {
 	return h
 }
 
+// blindHistory returns transactions on registers that never read the initial value, or a key that
+// they write. So no order of values is known beforehand.
+func blindHistory(r *rand.Rand) (h plainHistory) {
+	const keys = 3
+	var values [keys][]int
+	spread := []int{12, 30, 200}[r.IntN(3)]
+	for i := range 5 + r.IntN(3) {
+		t := plainTxn{outcome: histories.OK, begin: (10*i-r.IntN(spread))*256 + 2*i, end: (10*i+r.IntN(spread))*256 + 2*i + 1}
+		for _, key := range r.Perm(keys)[:1+r.IntN(keys)] {
+			m := plainMop{key: key, value: 10*i + key + 1, write: len(values[key]) == 0 || r.IntN(5) < 2}
+			if n := len(values[key]); m.write {
+				values[key] = append(values[key], m.value)
+			} else {
+				m.read = values[key][max(n-1-r.IntN(2), 0):][:1]
+			}
+			t.mops = append(t.mops, m)
+		}
+		h.txns = append(h.txns, t)
+	}
+	h.assignProcesses(r)
+	return h
+}
+
 // spoil changes a read, if it hits one. values is the greatest value written.
 func (h *plainHistory) spoil(r *rand.Rand, values int) {
 	t := &h.txns[r.IntN(len(h.txns))]

@@ -59,10 +59,13 @@ func (c *check) checkCommits(writes []numbered) error {
 				p.sayf("%s started at timestamp %d and %s %s, although %s committed %s only at %d", p.op(b.write), start, p.wrote(), p.value(b.write), p.op(a.write), p.value(a.write), a.n)
 			})
 		}
-		if c.lists && a.n < b.n && c.mops[b.write].pos < c.mops[a.write].pos {
+		if !c.lists {
+			continue
+		}
+		if first := c.firstAppend(c.mops[b.write].txn, c.mops[b.write].key, 0); a.n < b.n && c.mops[first].pos < c.mops[a.write].pos {
 			c.cases.add("timestamp-inversion", last, func(p *proof) {
 				p.sayf("%s committed %s at timestamp %d, and %s committed %s at %d, but %s shows the opposite order",
-					p.op(a.write), p.value(a.write), a.n, p.op(b.write), p.value(b.write), b.n, p.op(p.witness(b.write, a.write)))
+					p.op(a.write), p.value(a.write), a.n, p.op(first), p.value(first), b.n, p.op(p.witness(first, a.write)))
 			})
 		}
 	}

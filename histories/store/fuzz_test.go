@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -69,6 +70,10 @@ func inBuffers(t *testing.T, data []byte, name string, o histories.ReadOptions) 
 	return sameInParallel(t, data, name, o, Limits{}, 1+len(data)%16, 64+len(data)%256)
 }
 
+// keywordMop matches a list that begins with a string such as ":append". Where a
+// micro-operation may stand, EDN has no form for that: :append is read as "append".
+var keywordMop = regexp.MustCompile(`\[\s*":(r|w|append)"`)
+
 // throughEDN writes h as EDN and reads it again. Only the JSON text of values may change.
 func throughEDN(t *testing.T, h histories.History, compact bool) histories.History {
 	t.Helper()
@@ -82,6 +87,9 @@ func throughEDN(t *testing.T, h histories.History, compact bool) histories.Histo
 		t.Fatalf("%d of %d ops, %+v, %v\n%s", got.Len(), h.Len(), info, err, text)
 	}
 	for i := range h.Len() {
+		if keywordMop.Match(h.Value(i)) {
+			continue
+		}
 		if g, w := meaning(t, got.At(i)), meaning(t, h.At(i)); !reflect.DeepEqual(g, w) {
 			t.Fatalf("op %d\n got %v\nwant %v\nfrom %s", i, g, w, text)
 		}

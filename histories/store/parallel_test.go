@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"testing/iotest"
 
@@ -53,13 +54,26 @@ func sameInParallel(t *testing.T, data []byte, name string, o histories.ReadOpti
 	for _, size := range sizes {
 		historytest.Buffers(t, size, func() {
 			got, gotInfo, gotErr := l.Read(iotest.HalfReader(bytes.NewReader(data)), name, o)
-			if !reflect.DeepEqual(gotInfo, info) || wording(gotErr) != wording(err) {
+			if !reflect.DeepEqual(gotInfo, info) || wording(gotErr) != wording(err) && !tooLongAndWrong(gotErr, err) {
 				t.Fatalf("%s, %+v, buffers of %d bytes:\n got %+v, %v\nwant %+v, %v", name, l, size, gotInfo, gotErr, info, err)
 			}
 			historytest.WantEqual(t, got, h)
 		})
 	}
 	return h, info, err
+}
+
+// tooLongAndWrong reports whether one error is about the length of a record, and the other about
+// a defect that is no earlier. Which of them a reader meets first depends on its buffer.
+func tooLongAndWrong(a, b error) bool {
+	var long, wrong *InputError
+	if !errors.As(a, &long) || !errors.As(b, &wrong) {
+		return false
+	}
+	if strings.Contains(wrong.Error(), "--max-record") {
+		long, wrong = wrong, long
+	}
+	return strings.Contains(long.Error(), "--max-record") && !strings.Contains(wrong.Error(), "--max-record") && long.Line <= wrong.Line
 }
 
 func transactions(t testing.TB, seed uint64, n int) histories.History {
