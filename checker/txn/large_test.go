@@ -249,6 +249,39 @@ func TestUndecided(t *testing.T) {
 	}
 }
 
+// Two chains of appends have many anti-dependencies between them, but no cycle with only one.
+func TestBudgetOfGSingle(t *testing.T) {
+	const n = 600
+	var ops []histories.Op
+	var missed, elements []string
+	for i := range n {
+		last := ""
+		if i == n-1 {
+			last = `,["r","first",[]]`
+		}
+		ops = append(ops, call(histories.Process(i), `[["append","a",%d],["append",%[1]d,1]%s]`, i, last)...)
+		missed, elements = append(missed, fmt.Sprintf(`["r",%d,[]]`, i)), append(elements, fmt.Sprint(i))
+	}
+	for i := range n {
+		more := map[int]string{0: `,["append","first",1]`, n - 1: "," + strings.Join(missed, ",")}[i]
+		ops = append(ops, call(histories.Process(n+i), `[["append","b",%d]%s]`, i, more)...)
+	}
+	h := checkertest.History(t, append(ops, call(2*n, `[["r","a",[%s]],["r","b",[%[1]s]]]`, strings.Join(elements, ","))...))
+	for _, c := range []struct {
+		o    Options
+		want checker.Verdict
+	}{
+		{Options{Model: "consistent-view"}, checker.Valid},
+		{Options{Model: "consistent-view", Budget: 1}, checker.Unknown},
+		{Options{Model: "read-committed", Budget: 1}, checker.Valid},
+		{Options{Model: "snapshot-isolation", Budget: 1}, checker.Invalid},
+	} {
+		if r := ListAppend(c.o).Check(t.Context(), h); r.Verdict != c.want {
+			t.Errorf("%+v: %v %s %q, want %v", c.o, r.Verdict, r.Why, checkertest.Kinds(r), c.want)
+		}
+	}
+}
+
 func BenchmarkTransactions(b *testing.B) {
 	for _, kind := range []string{"list-append", "rw-register"} {
 		for _, model := range []string{"strict-serializable", "serializable", "snapshot-isolation", "strong-session-causal"} {

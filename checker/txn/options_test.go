@@ -104,7 +104,13 @@ func TestOptions(t *testing.T) {
 		{"rw-register", `{"txn-order":{"0":4,"1":4}}`, blind, "unknown; op 0 and op 1 both write 1 with the number 4"},
 		{"rw-register", `{"versions":true}`, blind, "unknown; op 0: field version is null"},
 		{"rw-register", `{"timestamps":true}`, blind, "unknown; op 0: field commit-ts"},
-		{"monotonic-keys", `{}`, `0 read {"a":1}; 0 read {"a":1}`, "vacuous; "},
+		{"rw-register", `{}`, `0 final null; 0 primary "n1"; ` + chained, "valid; "},
+		{"rw-register", `{}`, chained + `; 0 read 1`, "unknown; op 2: f"},
+		{"rw-register", `{}`, chained + `; 0 txn [["r",1,1,1]]`, "unknown; op 2 (txn)"},
+		{"weak-isolation", `{}`, stale, "unknown; op 0 (txn)"},
+		{"weak-isolation", `{}`, `0 txn [["w",1,1]]`, "vacuous; no register was read"},
+		{"monotonic-keys", `{}`, `0 read {"a":1}; 1 read {"b":2}`, "vacuous; "},
+		{"monotonic-keys", `{}`, `0 final null; 0 read {"a":1}; 0 read {"a":1}`, "vacuous; "},
 		{"monotonic-keys", `{}`, `0 read {"a":"1"}`, "unknown; op 0 (read)"},
 
 		{"list-append", `{"model":"linearizable"}`, stale, "error; want one of strict-serializable"},
@@ -159,5 +165,26 @@ func TestIndependentObjects(t *testing.T) {
 {"process":0,"type":"ok","f":"txn","key":"b","value":[["r",1,[]],["append",1,1]]}`)
 	if r := ListAppend(Options{}).Check(t.Context(), h); r.Verdict != checker.Valid {
 		t.Errorf("%v %s %+v", r.Verdict, r.Why, r.Anomalies)
+	}
+}
+
+func TestMalformedFields(t *testing.T) {
+	for _, c := range []struct {
+		o             Options
+		history, want string
+	}{
+		{Options{Sources: Sources{Versions: true}}, `0:rx wx1 {"version":[1]}`, "op 1: field version [1]"},
+		{Options{Timestamps: true}, `0:wx1 {"commit-ts":1}; 1:wx2 {"commit-ts":2}`, "op 3: field start-ts"},
+		{Options{Timestamps: true}, `0:rx {"commit-ts":1}`, "op 1: field start-ts"},
+		{Options{Model: "none"}, `0:rx`, `model "none" is unknown`},
+	} {
+		if r := RWRegister(c.o).Check(t.Context(), script(t, c.history, false)); r.Verdict != checker.Unknown || !strings.Contains(r.Why, c.want) {
+			t.Errorf("%s: %v %s, want %s", c.history, r.Verdict, r.Why, c.want)
+		}
+	}
+	h := checkertest.ReadJSON(t, `{"process":0,"type":"invoke","f":"txn","value":[["w","x",1]]}
+{"process":0,"type":"ok","f":"txn","value":[]}`)
+	if r := RWRegister(Options{}).Check(t.Context(), h); !strings.Contains(r.Why, "op 1 (txn): it answers none") {
+		t.Errorf("%v %s", r.Verdict, r.Why)
 	}
 }
