@@ -59,6 +59,24 @@ func TestRules(t *testing.T) {
 		{"keys in the completion", two + one + `1 invoke assign null; 1 ok assign ["t"]; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "invalid nonmonotonic-poll"},
 		{"keys in the invocation", two + one + `1 invoke assign ["t"]; 1 ok assign null; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "invalid nonmonotonic-poll"},
 		{"a new client after a crash", two + one + `1 ok crash null; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "valid"},
+		{"a seek in the completion", two + one + `1 invoke assign ["t"]; 1 ok assign ["t"] "seek-to-beginning?":true; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "valid"},
+		{"keys in a completion of unknown outcome", two + one + `1 invoke assign null; 1 info assign "timeout"; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "valid"},
+		{"other keys in the completion", two + one + `1 invoke assign ["t"]; 1 ok assign ["u"]; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "invalid nonmonotonic-poll"},
+		{"final only in the completion", two + one + `1 invoke poll [["poll"]]; 1 ok poll [["poll",{}]] "final":true`, "invalid unseen"},
+		{"a rewind right after the last send", one + two + seek + `2 ok poll [["poll",{}]]`, "invalid unseen"},
+		{"a last send that rewinds nothing", one + `0 ok txn [["send","t",[0,1]],["send","t",[1,2]],["poll",{}]] "final":true`, "valid (unseen)"},
+		{"an error that is a list", `0 invoke send [["send","t",1]]; 0 info send ["timeout"];` + one + `2 invoke send [["send","t",2]]; 2 fail send []`, "valid"},
+		{"an open call without a value", two + one + `2 invoke poll null`, "valid (unseen)"},
+		{"keys that are empty or numbers", `0 ok send [["send","",[0,1]],["send",1,[0,1]],["send","1",[1,2]],["send",123,[0,1]]]; 1 ok poll [["poll",{"":[[0,1]],"1":[[0,1],[1,2]],"123":[[0,1]]}]]`, "valid"},
+		{"a key without messages before another", `0 ok send [["send","t",[0,1]]]; 1 ok poll [["poll",{"s":null,"r":[],"t":[[0,1]]}]]`, "valid"},
+		{"an aborted value that is a pair", `0 invoke send [["send","t",[null,[1,2]]]]; 0 fail send null; 1 ok poll [["poll",{"t":[[0,[1,2]]]}]]`, "invalid G1a"},
+		{"large offsets", `0 ok send [["send","t",[1,1]],["send","t",[4294967297,2]]]; 1 ok poll [["poll",{"t":[[1,1],[4294967297,2]]}]]`, "valid"},
+		{"a debug call between two polls", two + one + `1 ok debug-topic-partitions ["u"]; 1 ok poll [["poll",{"t":[[0,1],[1,2]]}]]`, "invalid nonmonotonic-poll"},
+		{"a poll before the send of its process", `0 ok poll [["poll",{"t":[[0,1]]}]] "key":"a"; 0 ok send [["send","t",[0,1]]] "key":"a"`, "invalid G1c-process"},
+		{"no order between independent keys", `0 ok poll [["poll",{"t":[[0,1]]}]] "key":"a"; 0 ok send [["send","t",[0,1]]] "key":"b";
+			1 ok poll [["poll",{"t":[[0,1]]}]] "key":"b"; 1 ok send [["send","t",[0,1]]] "key":"a"`, "valid"},
+		{"no order between a key and no key", `0 ok poll [["poll",{"t":[[0,1]]}]] "key":"a"; 0 ok send [["send","t",[0,1]]];
+			1 ok poll [["poll",{"t":[[0,1]]}]]; 1 ok send [["send","t",[0,1]]] "key":"a"`, "valid"},
 		{"only sends", `0 ok send [["send","t",[0,1]]]`, "vacuous (unseen)"},
 		{"only empty polls", `0 ok poll [["poll",{"t":null}]]`, "vacuous"},
 		{"a timeout without a value", `0 invoke send [["send","t",1]]; 0 info send "timeout";` + one + `2 invoke send [["send","t",2]]`, "valid"},
@@ -73,8 +91,19 @@ func TestRules(t *testing.T) {
 		{"calls without invocations have no real time", one + `0 ok send [["send","t",[0,1]]]`, "valid"},
 		{"an open send from the future", `1 invoke poll [["poll"]];` + one + `0 invoke send [["send","t",1]]`, "invalid G1c-realtime"},
 	} {
-		if r := New(Options{}).Check(t.Context(), parse(t, test.ops)); summary(r) != test.want {
+		r := New(Options{}).Check(t.Context(), parse(t, test.ops))
+		if summary(r) != test.want {
 			t.Errorf("%s: %s, want %s: %s %v", test.name, summary(r), test.want, r.Why, sentences(r))
+		}
+		for _, a := range r.Anomalies {
+			var lines []byte
+			for i, op := range a.Excerpt {
+				op.Index = i
+				lines = append(histories.AppendJSON(lines, op), '\n')
+			}
+			if alone := New(Options{}).Check(t.Context(), checkertest.ReadJSON(t, string(lines))); counts(alone)[a.Kind] == 0 {
+				t.Errorf("%s: the excerpt of %s is %s: %s\n%s", test.name, a.Kind, summary(alone), alone.Why, lines)
+			}
 		}
 	}
 }
@@ -102,26 +131,34 @@ func TestJepsenForms(t *testing.T) {
 
 func TestMalformed(t *testing.T) {
 	for ops, want := range map[string]string{
-		`0 invoke send [["send",1,5],["send",1,5]]; 0 info send null`: `op 1 (send): it sends 5 to key 1, as op 1 did`,
-		`0 ok write 1`:                                              `op 0: f is "write"`,
-		`0 ok send 1`:                                               `op 0 (send): 1: want a list of`,
-		`0 ok send null`:                                            `op 0 (send): null: want a list of`,
-		`0 ok txn [["append",1,1]]`:                                 `op 0 (txn): ["append",1,1]: want`,
-		`0 ok send [["send",1]]`:                                    `op 0 (send): ["send",1]: want`,
-		`0 ok poll [["poll",{},1]]`:                                 `op 0 (poll): ["poll",{},1]: want`,
-		`0 ok send [["send",["t",0],1]]`:                            `op 0 (send): the key ["t",0]`,
-		`0 ok assign [{}]`:                                          `op 0 (assign): the key {}`,
-		`0 ok assign "t"`:                                           `op 0 (assign): "t" is no list of keys`,
-		`0 ok poll [["poll",[]]]`:                                   `op 0 (poll): the poll returned []`,
-		`0 ok poll [["poll",{"t":1}]]`:                              `op 0 (poll): the poll returned {"t":1}`,
-		`0 ok poll [["poll",{"t":[["a",1]]}]]`:                      `op 0 (poll): the poll of key t returned ["a",1]`,
-		`0 ok poll [["poll",{}]] "rebalance-log":7`:                 `op 0 (poll): rebalance-log is 7`,
-		`0 invoke send 1; 0 ok send [["send",1,1]]`:                 `op 0 (send): 1`,
-		`0 ok send [["send",1,5],["send",1,5]]`:                     `op 0 (send): it sends 5 to key 1, as op 0 did`,
-		`0 fail send [["send",1,5]]; 1 ok send [["send",1,5]]`:      `op 1 (send): it sends 5 to key 1, as op 0 did`,
-		`0 invoke send [["send",1,5]]; 0 ok send [["send",1,6]]`:    `op 1 (send): it sends 6, which op 0 did not invoke`,
-		`0 invoke txn [["poll"]]; 0 ok txn [["send",1,6]]`:          `op 1 (txn): it sends 6, which op 0 did not invoke`,
-		`0 invoke txn [["send",1,5],["poll"]]; 0 ok txn [["poll"]]`: `op 1 (txn): it lacks the send of 5`,
+		`0 invoke send [["send",1,5],["send",1,5]]; 0 info send null`:                      `op 1 (send): it sends 5 to key 1, as op 1 did`,
+		`0 invoke send [["send",1,5],["send",1,6]]; 0 ok send [["send",1,6],["send",1,5]]`: `op 1 (send): it sends 6, which op 0 did not invoke`,
+		`0 invoke send [["send",1,5]]; 0 info send [["send",1,6]]`:                         `op 1 (send): it sends 6, which op 0 did not invoke`,
+		`0 invoke send [["send",1,5]]; 0 ok send null`:                                     `op 1 (send): null: want a list of`,
+		`0 invoke assign null; 0 ok assign 7`:                                              `op 1 (assign): 7 is no list of keys`,
+		`0 invoke send "x"`:                                                                `op 0 (send): "x": want a list of`,
+		`0 ok send [["send",1,2,3]]`:                                                       `op 0 (send): ["send",1,2,3]: want`,
+		`0 ok poll [["poll",{"t":[[0,1,2]]}]]`:                                             `op 0 (poll): the poll of key t returned [0,1,2]`,
+		`0 ok poll [["poll",{"t":[[0]]}]]`:                                                 `op 0 (poll): the poll of key t returned [0]`,
+		`0 ok write 1`:                                                                     `op 0: f is "write"`,
+		`0 ok send 1`:                                                                      `op 0 (send): 1: want a list of`,
+		`0 ok send null`:                                                                   `op 0 (send): null: want a list of`,
+		`0 ok txn [["append",1,1]]`:                                                        `op 0 (txn): ["append",1,1]: want`,
+		`0 ok send [["send",1]]`:                                                           `op 0 (send): ["send",1]: want`,
+		`0 ok poll [["poll",{},1]]`:                                                        `op 0 (poll): ["poll",{},1]: want`,
+		`0 ok send [["send",["t",0],1]]`:                                                   `op 0 (send): the key ["t",0]`,
+		`0 ok assign [{}]`:                                                                 `op 0 (assign): the key {}`,
+		`0 ok assign "t"`:                                                                  `op 0 (assign): "t" is no list of keys`,
+		`0 ok poll [["poll",[]]]`:                                                          `op 0 (poll): the poll returned []`,
+		`0 ok poll [["poll",{"t":1}]]`:                                                     `op 0 (poll): the poll returned {"t":1}`,
+		`0 ok poll [["poll",{"t":[["a",1]]}]]`:                                             `op 0 (poll): the poll of key t returned ["a",1]`,
+		`0 ok poll [["poll",{}]] "rebalance-log":7`:                                        `op 0 (poll): rebalance-log is 7`,
+		`0 invoke send 1; 0 ok send [["send",1,1]]`:                                        `op 0 (send): 1`,
+		`0 ok send [["send",1,5],["send",1,5]]`:                                            `op 0 (send): it sends 5 to key 1, as op 0 did`,
+		`0 fail send [["send",1,5]]; 1 ok send [["send",1,5]]`:                             `op 1 (send): it sends 5 to key 1, as op 0 did`,
+		`0 invoke send [["send",1,5]]; 0 ok send [["send",1,6]]`:                           `op 1 (send): it sends 6, which op 0 did not invoke`,
+		`0 invoke txn [["poll"]]; 0 ok txn [["send",1,6]]`:                                 `op 1 (txn): it sends 6, which op 0 did not invoke`,
+		`0 invoke txn [["send",1,5],["poll"]]; 0 ok txn [["poll"]]`:                        `op 1 (txn): it lacks the send of 5`,
 	} {
 		if r := New(Options{}).Check(t.Context(), parse(t, ops)); r.Verdict != checker.Unknown || !strings.HasPrefix(r.Why, want) {
 			t.Errorf("%s: %v %q, want %q", ops, r.Verdict, r.Why, want)
@@ -163,6 +200,50 @@ func TestTruncation(t *testing.T) {
 	}
 }
 
+// An anomaly ends with its last op, be that the poll or the failure of the send.
+func TestTruncationByLastOp(t *testing.T) {
+	for _, n := range []int{checker.CasesMax, checker.CasesMax + 1, checker.CasesMax + 5} {
+		for _, pollsFirst := range []bool{true, false} {
+			ops := make([]string, 2*n)
+			for k := range n {
+				poll, send := k, 2*n-1-k
+				if !pollsFirst {
+					poll, send = send, poll
+				}
+				ops[poll], ops[send] = fmt.Sprintf(`0 ok poll [["poll",{"%d":[[0,1]]}]]`, k), fmt.Sprintf(`1 fail send [["send",%d,1]]`, k)
+			}
+			r := New(Options{}).Check(t.Context(), parse(t, strings.Join(ops, ";")))
+			omitted := n - checker.CasesMax
+			if len(r.Anomalies) != checker.CasesMax || r.Truncated["G1a"] != omitted || len(r.Truncated) != min(omitted, 1) {
+				t.Fatalf("of %d anomalies, %d are there and %v left out", n, len(r.Anomalies), r.Truncated)
+			}
+			for i, a := range r.Anomalies {
+				if k := omitted + i; !slices.Equal(a.Ops, []int{k, 2*n - 1 - k}) {
+					t.Errorf("anomaly %d of %d has the ops %v", i, n, a.Ops)
+				}
+			}
+		}
+	}
+}
+
+// Of anomalies that end with one op, the Result has the first. The Stats have the worst keys.
+func TestManyKeys(t *testing.T) {
+	var sends []string
+	for k := range checker.CasesMax + 2 {
+		sends = append(sends, fmt.Sprintf(`["send",%d,1]`, k))
+	}
+	r := New(Options{Drained: true}).Check(t.Context(), parse(t, fmt.Sprintf(`0 ok send [%s,["send","z",1],["send","z",2]]`, strings.Join(sends, ","))))
+	byKey := r.Stats["unseen-by-key"].(map[string]any)
+	if len(byKey) != checker.CasesMax || byKey["z"] != int64(2) || byKey["0"] != int64(1) {
+		t.Errorf("unseen by key: %v", byKey)
+	}
+	for k := range checker.CasesMax {
+		if !slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Key == fmt.Sprint(k) }) {
+			t.Errorf("key %d has no anomaly: %v", k, sentences(r))
+		}
+	}
+}
+
 // An excerpt has only the messages that matter, each with its send and a poll.
 func TestExcerpt(t *testing.T) {
 	r := New(Options{}).Check(t.Context(), parse(t, `0 invoke send [["send",1,"a"],["send",1,"b"],["send",1,"c"],["send",1,"d"]];
@@ -192,6 +273,15 @@ func TestSentences(t *testing.T) {
 		if got := sentences(New(Options{WWDeps: true}).Check(t.Context(), parse(t, ops))); len(got) == 0 || got[0] != "\n"+want {
 			t.Errorf("%s: %v, want %s", ops, got, want)
 		}
+	}
+}
+
+// Op 2 shows the offsets of the sends of op 0, and only op 3 proves their commit.
+func TestCycleNamesProofOfCommit(t *testing.T) {
+	r := New(Options{WWDeps: true}).Check(t.Context(), parse(t, `0 info txn [["send","t",1],["send","u",1],["send","v",1]];
+		1 ok txn [["send","t",[1,2]],["send","u",[0,2]]]; 2 fail poll [["poll",{"t":[[0,1]],"u":[[1,1]]}]]; 3 ok poll [["poll",{"v":[[0,1]]}]]`))
+	if !slices.ContainsFunc(r.Permitted, func(a checker.Anomaly) bool { return a.Kind == "G0" && slices.Equal(a.Ops, []int{0, 1, 2, 3}) }) {
+		t.Errorf("%s: %v", summary(r), sentences(r))
 	}
 }
 

@@ -12,9 +12,11 @@ type oracle struct {
 	Options
 	requests []*request
 	uses     []use
-	log      []use          // the uses that show an offset
-	counts   map[string]int // anomalies by kind
-	harmless bool           // no unseen message is an error
+	log      []use           // the uses that show an offset
+	counts   map[string]int  // anomalies by kind
+	proofs   map[string]bool // kind, ops and key of each anomaly that may be reported
+	vacuous  bool
+	harmless bool // no unseen message is an error
 }
 
 // use is a record that a call sent or polled.
@@ -38,7 +40,7 @@ func filter[T any](all []T, keep func(T) bool) (kept []T) {
 }
 
 func newOracle(requests []*request, opts Options) *oracle {
-	o := &oracle{Options: opts, requests: requests, counts: map[string]int{}}
+	o := &oracle{Options: opts, requests: requests, counts: map[string]int{}, proofs: map[string]bool{}}
 	for _, q := range requests {
 		if q.end == none {
 			q.forget()
@@ -52,6 +54,7 @@ func newOracle(requests []*request, opts Options) *oracle {
 	o.log = filter(o.uses, func(u use) bool { return u.offset != none && (!u.send || o.committed(u.by)) })
 	o.judgeMessages()
 	o.judgeUnseen()
+	o.proveMessages()
 	for _, q := range requests {
 		for key := range 3 {
 			o.judgeOrder(q, key, false, "poll")
@@ -153,7 +156,7 @@ func (o *oracle) judgeUnseen() {
 	}
 	unseen := o.unseen(2 * len(o.requests))
 	errors := filter(unseen, func(u use) bool {
-		return o.Drained || o.lost(u.record) || slices.ContainsFunc(o.requests, func(q *request) bool {
+		finals := filter(o.requests, func(q *request) bool {
 			assigns := filter(o.earlier(q), (*request).reassigns)
 			return q.polls() && late(q) && (q.final ||
 				len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && late(assigns[0]) && slices.Contains(assigns[0].keys, u.key) &&
@@ -161,7 +164,26 @@ func (o *oracle) judgeUnseen() {
 					return p.polls() && p.begin > q.begin && p.process == q.process && filter(o.earlier(p), (*request).reassigns)[0] == assigns[0]
 				}))
 		})
+		if o.lost(u.record) {
+			return true
+		}
+		for _, q := range finals {
+			if q.final {
+				o.prove("unseen", []use{u}, q)
+			}
+			if assigns := filter(o.earlier(q), (*request).reassigns); len(assigns) > 0 {
+				o.prove("unseen", []use{u}, assigns[0], q)
+			}
+		}
+		if len(finals) == 0 {
+			o.prove("unseen", []use{u})
+		}
+		return o.Drained || len(finals) > 0
 	})
+	attempted := slices.ContainsFunc(o.requests, func(q *request) bool {
+		return late(q) && (q.seeks || q.final && slices.ContainsFunc(q.mops, func(m micro) bool { return !m.send }))
+	})
+	o.vacuous = attempted && len(errors) < len(unseen) || !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && o.polled(u.record) })
 	if o.harmless = len(errors) == 0; !o.harmless {
 		unseen = errors
 	}
@@ -178,6 +200,7 @@ func (o *oracle) judgeOrder(q *request, key int, send bool, verb string) {
 	step := func(u, v use, prefix string) {
 		from, to := o.offset(u), o.offset(v)
 		if from != none && to != none {
+			o.proveStep(u, v, prefix, verb)
 			o.count(prefix+"nonmonotonic-"+verb, to <= from)
 			o.count(prefix+verb+"-skip", (!send || prefix != "") &&
 				slices.ContainsFunc(o.log, func(w use) bool { return w.key == key && from < w.offset && w.offset < to }))

@@ -105,24 +105,7 @@ func TestAgreesWithOracle(t *testing.T) {
 		for range r.IntN(5) {
 			mutate(r, requests)
 		}
-		opts := Options{SubVia: pick(r, "", "", "assign", "subscribe"), Drained: r.IntN(8) == 0, WWDeps: r.IntN(2) == 0}
-		o := newOracle(requests, opts)
-		h := checkertest.History(t, render(requests))
-		got := New(opts).Check(t.Context(), h)
-		compare(t, o, got)
-		compareStats(t, o, got)
-		for _, a := range slices.Concat(got.Anomalies, got.Permitted) {
-			checkertest.CheckAnomaly(t, got, a, h)
-			if !reproduce(t, opts, h, got, a) {
-				seen["impure"]++
-			}
-			seen["anomaly"]++
-			seen[a.Kind]++
-		}
-		seen[got.Verdict.String()]++
-		if t.Failed() {
-			t.Logf("%+v: %v\n%s", opts, sentences(got), checkertest.ShowJSON(h))
-		}
+		judge(t, r, requests, seen)
 	})
 	t.Log(seen)
 	if seen["impure"] > seen["anomaly"]/25 && checkertest.Many() {
@@ -132,6 +115,28 @@ func TestAgreesWithOracle(t *testing.T) {
 		if seen[kind] < checkertest.Due(20) {
 			t.Errorf("%s occurred only %d times", kind, seen[kind])
 		}
+	}
+}
+
+// judge compares the checker with the oracle, under random options. It counts what occurs in seen.
+func judge(t *testing.T, r *rand.Rand, requests []*request, seen map[string]int) {
+	opts := Options{SubVia: pick(r, "", "", "assign", "subscribe"), Drained: r.IntN(8) == 0, WWDeps: r.IntN(2) == 0}
+	o := newOracle(requests, opts)
+	h := checkertest.History(t, render(requests))
+	got := New(opts).Check(t.Context(), h)
+	compare(t, o, got)
+	compareStats(t, o, got)
+	for _, a := range slices.Concat(got.Anomalies, got.Permitted) {
+		checkertest.CheckAnomaly(t, got, a, h)
+		if !reproduce(t, opts, h, got, a) {
+			seen["impure"]++
+		}
+		seen["anomaly"]++
+		seen[a.Kind]++
+	}
+	seen[got.Verdict.String()]++
+	if t.Failed() {
+		t.Logf("%+v: %v\n%s", opts, sentences(got), checkertest.ShowJSON(h))
 	}
 }
 
@@ -163,6 +168,14 @@ func compare(t *testing.T, o *oracle, got checker.Result) {
 			t.Errorf("%s is permitted", a.Kind)
 		}
 	}
+	for _, a := range slices.Concat(got.Anomalies, got.Permitted) {
+		if classes[a.Kind] == 0 && !o.proofs[fmt.Sprint(a.Kind, a.Ops, a.Key)] {
+			t.Errorf("%s of key %s has the ops %v, want one of %v", a.Kind, a.Key, a.Ops, o.proofs)
+		}
+	}
+	if got.Verdict != checker.Invalid && (got.Verdict == checker.Vacuous) != o.vacuous {
+		t.Errorf("verdict %v, but vacuous is %v", got.Verdict, o.vacuous)
+	}
 	if got.Verdict == checker.Unknown || (got.Verdict == checker.Invalid) != (len(got.Anomalies) > 0) {
 		t.Errorf("verdict %v: %s", got.Verdict, got.Why)
 	}
@@ -174,7 +187,7 @@ func compareStats(t *testing.T, o *oracle, got checker.Result) {
 		peak = max(peak, len(o.unseen(q.end)))
 	}
 	lags, unseen := map[string]any{}, map[string]any{}
-	for key := range 2 {
+	for key := range 3 {
 		if lag := o.lag(key); lag > 0 {
 			lags[fmt.Sprint(key)] = time.Duration(10 * lag)
 		}
@@ -187,7 +200,7 @@ func compareStats(t *testing.T, o *oracle, got checker.Result) {
 		"sent": len(sent), "acknowledged": len(filter(sent, func(u use) bool { return u.by.ok() })),
 		"polled": len(filter(sent, func(u use) bool { return o.polled(u.record) })),
 		"unseen": len(o.unseen(end)), "unseen-peak": peak, "unseen-by-key": unseen, "consumed-again": o.repeats(),
-		"worst-lag": time.Duration(10 * max(o.lag(0), o.lag(1))), "worst-lag-by-key": lags,
+		"worst-lag": time.Duration(10 * max(o.lag(0), o.lag(1), o.lag(2))), "worst-lag-by-key": lags,
 	} {
 		text := fmt.Sprint(want)
 		if stat, ok := got.Stats[name]; fmt.Sprint(stat) != text && (ok || text != "0" && text != "map[]") {
@@ -216,7 +229,8 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 			pure = !slices.ContainsFunc(slices.Collect(maps.Keys(found)), func(kind string) bool { return counts(r)[kind] == 0 })
 		}
 		// Without the messages that contest its offsets, a cycle may have a stronger one beside it.
-		stronger := opts.WWDeps && a.Steps != nil && counts(r)["inconsistent-offsets"] > 0 &&
+		// So it may if unchanged calls have a duplicate without its lowest offset.
+		stronger := opts.WWDeps && a.Steps != nil && (counts(r)["inconsistent-offsets"] > 0 || n == 1 && counts(r)["duplicate"] > 0) &&
 			slices.ContainsFunc(got.Permitted, func(a checker.Anomaly) bool { return a.Steps != nil })
 		if found[a.Kind] == 0 && !stronger {
 			t.Errorf("%s %v is not in its excerpt %d: %s %v\n%s", a.Kind, a.Ops, n, got.Why, sentences(got), checkertest.ShowJSON(cut))

@@ -314,7 +314,8 @@ func render(requests []*request) []histories.Op {
 			if q.mops == nil {
 				op.Value = histories.Encode(q.keys)
 			} else if op.Value = q.value(i == q.begin); q.keys != nil && i == q.end {
-				op.Ext = map[string]json.RawMessage{rebalanceField: histories.Encode([]any{map[string]any{"keys": q.keys}})}
+				events := []any{map[string]any{"keys": q.keys[:len(q.keys)/2]}, map[string]any{"keys": q.keys[len(q.keys)/2:]}, map[string]any{}}
+				op.Ext = map[string]json.RawMessage{rebalanceField: histories.Encode(events)}
 			}
 			if q.seeks {
 				op.Ext = map[string]json.RawMessage{seekField: json.RawMessage("true")}

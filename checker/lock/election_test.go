@@ -3,7 +3,6 @@ package lock
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -40,74 +39,127 @@ func TestElectionStats(t *testing.T) {
 	if got, want := fmt.Sprint(r.Stats), "map[acknowledged:1 leaderless:5ns terms:3 terms-without-leader:3]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
+	// Key 1 is vacant from op 2 to op 4, and key 2 from op 3 to the end.
+	r = Election().Check(t.Context(), checkertest.ReadJSON(t, lines(`n1 info leader {"term":-5} "key":1; n2 info leader {"term":4} "key":2;
+		n1 info crash {} "key":1; n2 info role {"role":"candidate"} "key":2; n3 info leader {"term":-2} "key":1; n3 info leader {"term":1} "key":2; n3 info restart {} "key":1; 0 ok read 1`)))
+	if got, want := fmt.Sprint(r.Stats), "map[acknowledged:0 leaderless:6ns terms:4 terms-without-leader:4]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
 }
 
-// event is a record that names a leader, or a call with a term if leader is negative.
-type event struct{ by, key, term, leader, begin, end int }
+// event is an op that names a leader, or a call.
+type event struct {
+	call
+	node   bool   // process is the number of a node
+	leader string // empty if the op knows none
+}
+
+// arbitraryElection returns claims and successful calls with a term, which is their token, in
+// the order of their last ops. The history also has ops that must not count.
+func arbitraryElection(r *rand.Rand) (events []event, ops []histories.Op) {
+	term, first, keys, open := -2, r.IntN(2), 1+r.IntN(2), map[int]event{}
+	for range 2 + r.IntN(20) {
+		term += r.IntN(3) / 2
+		e := event{call: call{process: r.IntN(3), key: first + r.IntN(keys), token: term - r.IntN(6)/4*(1+r.IntN(2)), f: pick(r, "write", "write", "leader"), begin: len(ops)}}
+		op := histories.Op{Process: histories.Process(e.process), Type: pick(r, histories.OK, histories.OK, histories.OK, histories.Fail, histories.Info)}
+		before, busy := open[e.process]
+		switch how := r.IntN(10); {
+		case how < 4:
+			e.node, e.f, op.Process, op.Type = true, "leader", histories.Named(fmt.Sprint("n", e.process)), histories.Info
+		case how == 4:
+			op.Process, op.Type, e.f = histories.Named("nemesis"), histories.Info, "leader"
+		case busy:
+			e = before
+			delete(open, e.process)
+		case how < 8:
+			open[e.process], op.Type = e, histories.Invoke
+		}
+		e.end, e.leader, op.F = len(ops), fmt.Sprint("n", (e.token+6+r.IntN(5)/4)%3), e.f
+		op.Value = checkertest.Raw(`{"term":%d,"node":%q}`, e.token, e.leader)
+		counts := e.node || op.Type == histories.OK
+		switch how := r.IntN(5); {
+		case e.f == "leader" && how == 0:
+			e.leader, op.Value = "", checkertest.Raw(`{"term":%d,"node":null}`, e.token)
+		case e.node && how == 1:
+			e.leader, op.Value = op.Process.String(), checkertest.Raw(`{"term":%d}`, e.token)
+		case e.f == "write" && how == 0:
+			counts, op.Value = false, checkertest.Raw(`{"term":null}`)
+		case e.f == "write" && how == 1:
+			op.Ext = map[string]json.RawMessage{"term": checkertest.Raw("null")}
+		case e.f == "write" && how == 2:
+			op.Value, op.Ext = checkertest.Raw(`{"term":99}`), map[string]json.RawMessage{"term": checkertest.Raw("%d", e.token)}
+		}
+		setKey(&op, e.key)
+		if ops = append(ops, op); counts {
+			e.outcome = histories.OK
+			events = append(events, e)
+		}
+	}
+	return events, ops
+}
 
 func TestElectionAgreesWithOracle(t *testing.T) {
 	seen := map[string]int{}
-	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
-		var events []event
-		var ops []histories.Op
-		term, keyed, open := 0, r.IntN(2) == 0, map[int]event{}
-		for range 4 + r.IntN(20) {
-			term += r.IntN(3) / 2
-			e := event{by: r.IntN(3), key: r.IntN(2), term: term - r.IntN(8)/7, leader: -1, begin: len(ops), end: len(ops)}
-			op := histories.Op{Process: histories.Process(e.by), Type: histories.Invoke, F: "write"}
-			if call, busy := open[e.by]; r.IntN(2) == 0 {
-				e.leader = (e.term + 3 + r.IntN(10)/9) % 3
-				op = histories.Op{Process: histories.Named(fmt.Sprint("n", e.by)), Type: histories.Info, F: "leader", Value: checkertest.Raw(`{"term":%d,"node":"n%d"}`, e.term, e.leader)}
-				events = append(events, e)
-			} else if !busy {
-				open[e.by] = e
-			} else {
-				delete(open, e.by)
-				e, op.Type, op.Ext = call, histories.Fail, map[string]json.RawMessage{"term": checkertest.Raw("%d", call.term)}
-				if e.end = len(ops); r.IntN(5) > 0 {
-					op.Type, events = histories.OK, append(events, e)
-				}
-			}
-			if keyed || e.leader < 0 {
-				op.Key = checkertest.Raw("%d", e.key)
-			}
-			ops = append(ops, op)
-		}
-		h := checkertest.History(t, ops)
+	checkertest.Sample(t, 20000, func(t *testing.T, r *rand.Rand) {
+		events, ops := arbitraryElection(r)
+		h := compact(t, ops)
 		got := Election().Check(t.Context(), h)
-		n := counts(t, Election(), h, got)
-		if want := electionAnomalies(events, keyed); !maps.Equal(n, want) {
-			t.Errorf("%v, want %v\n%s", n, want, checkertest.ShowJSON(h))
+		want, verdict := electionAnomalies(events)
+		compareAnomalies(t, h, got, want)
+		if got.Verdict != verdict {
+			t.Errorf("%v %s, want %v", got.Verdict, got.Why, verdict)
 		}
-		for kind := range n {
+		for kind := range counts(t, Election(), h, got) {
 			seen[kind]++
 		}
-		seen[got.Verdict.String()]++
+		if seen[got.Verdict.String()]++; t.Failed() {
+			t.Log(checkertest.ShowJSON(h))
+		}
 	})
 	requireAll(t, seen, declareElection())
 }
 
-// electionAnomalies compares all pairs of events, and counts the later events of bad pairs.
-func electionAnomalies(events []event, keyed bool) map[string]int {
-	counts := map[string]int{}
-	shared := !keyed && slices.ContainsFunc(events, func(e event) bool { return e.leader >= 0 })
-	for _, b := range events {
-		first := func(bad func(a event) bool) int {
-			return slices.IndexFunc(events, func(a event) bool {
-				return (shared || a.key == b.key) && a.end < b.begin && (a.leader < 0) == (b.leader < 0) && bad(a)
-			})
+// electionAnomalies compares each event with all earlier ones.
+func electionAnomalies(events []event) (found []string, verdict checker.Verdict) {
+	shared := slices.IndexFunc(events, func(e event) bool { return e.f == "leader" && e.key == 0 })
+	total := map[string]int{}
+	verdict = checker.Vacuous
+	for n, b := range events {
+		if total[b.f]++; total[b.f] > 1 {
+			verdict = checker.Valid
 		}
-		if b.leader < 0 && first(func(a event) bool { return a.term > b.term }) >= 0 {
-			counts["deposed-leader-acked"]++
+		add := func(kind string, a *call) {
+			ops, key := []int{a.end, b.end}, keyNames[b.key]
+			if shared >= 0 {
+				if key = ""; a.key != b.key {
+					ops = append(ops, events[shared].end)
+				}
+			}
+			found = append(found, fmt.Sprint(kind, slices.Compact(slices.Sorted(slices.Values(ops))), key))
 		}
-		if b.leader >= 0 && first(func(a event) bool { return a.by == b.by && a.term > b.term }) >= 0 {
-			counts["term-went-back"]++
+		var bounds []*call // the events whose terms b must reach
+		elected := false
+		for _, a := range events[:n] {
+			if shared < 0 && a.key != b.key || a.f != b.f {
+				continue
+			}
+			if b.f == "write" && a.end < b.begin || a.node && b.node && a.process == b.process {
+				bounds = append(bounds, &a.call)
+			}
+			if b.f == "leader" && a.token == b.token && a.leader != "" && b.leader != "" && !elected {
+				if elected = true; a.leader != b.leader {
+					add("two-leaders-in-term", &a.call)
+				}
+			}
 		}
-		if i := first(func(a event) bool { return a.term == b.term }); i >= 0 && events[i].leader != b.leader {
-			counts["two-leaders-in-term"]++
+		if a := greatest(bounds, func(a *call) bool { return a.token > b.token }); a != nil {
+			add(map[string]string{"write": "deposed-leader-acked", "leader": "term-went-back"}[b.f], a)
 		}
 	}
-	return counts
+	if len(found) > 0 {
+		verdict = checker.Invalid
+	}
+	return found, verdict
 }
 
 func BenchmarkElection(b *testing.B) {

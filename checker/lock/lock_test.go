@@ -58,6 +58,13 @@ func TestRules(t *testing.T) {
 		{Options{}, "0 ok acquire; 0 ok write; 0 ok release; 1 ok acquire", "valid"},
 		{Options{}, "0 info release; 0 ok acquire; 1 ok acquire", "valid"},
 		{Options{}, "0 info release; 0 ok acquire; 0 ok acquire; 1 ok acquire", "invalid mutual-exclusion[2 3]"},
+		{Options{}, "0 info release; 0 info release; 0 ok acquire; 0 ok acquire; 1 ok acquire", "valid"},
+		{Options{}, "n1 ok acquire; 0 ok acquire; n1 ok release; 0 ok release; 1 ok acquire", "valid"},
+		{lease, `0 ok acquire 1; 1 ok acquire 2; 1 ok write 2; 0 invoke write 1; 0 ok write "done"`, "invalid stale-token-accepted[2 4]"},
+		{lease, `0 ok acquire 1; 1 ok acquire 2; 1 ok write 2; 0 invoke cas {"token":1}; 0 ok cas 5`, "invalid stale-token-accepted[2 4]"},
+		{lease, `0 ok acquire 1; 1 ok acquire 2; 1 ok write 2; 0 invoke read 1; 0 ok read {"token":"x"}`, "valid"},
+		{lease, `0 invoke write 2; 0 ok write; 1 ok write 1`, "invalid stale-token-accepted[1 2]"},
+		{lease, `0 ok acquire 4294967296; 1 ok acquire 8589934592`, "valid"},
 		{Options{}, "0 info acquire; 0 ok release; 0 ok release", "invalid release-not-held[2]"},
 		{Options{}, "0 info acquire; 0 ok release; 0 ok acquire; 1 ok acquire", "invalid mutual-exclusion[2 3]"},
 		{Options{Permits: -1}, "0 ok acquire", "unknown: permits is -1: want at least 1"},
@@ -82,6 +89,28 @@ func TestRules(t *testing.T) {
 	}
 	if _, err := declareLock().Make(map[string]json.RawMessage{"permits": checkertest.Raw("-1")}); err == nil {
 		t.Error("negative permits are accepted")
+	}
+}
+
+func TestSentences(t *testing.T) {
+	lease := New(Options{Fenced: true, Lease: true})
+	for _, test := range []struct {
+		checker   checker.Checker
+		ops, want string
+	}{
+		{New(Options{Permits: 2}), "5 ok acquire; 6 ok acquire; 7 ok acquire", "op 2 acquired the lock for process 7, while it was held by process 5 since op 0 and by process 6 since op 1"},
+		{New(Options{}), "5 ok acquire; 5 ok acquire", "op 1 acquired the lock, which its process 5 had held since op 0"},
+		{New(Options{}), "5 invoke release; 5 ok release", "op 1 released the lock, which its process 5 did not hold"},
+		{lease, "5 ok acquire 8; 6 ok acquire 8", "op 1 acquired the lock with token 8, which op 0 had got too"},
+		{lease, "5 ok acquire 9; 6 ok acquire 8", "op 1 acquired the lock with token 8, after op 0 had got token 9"},
+		{lease, "5 ok write 9; 6 ok write 8", "the resource accepted op 1 with token 8, after it had accepted op 0 with token 9"},
+		{Election(), `n1 info leader {"term":9}; n2 info leader {"term":9}`, "term 9 has two leaders: n1 in op 0, and n2 in op 1"},
+		{Election(), `n1 info leader {"term":9}; n1 info leader {"term":8}`, "n1 announced term 8 in op 1, after term 9 in op 0"},
+		{Election(), `5 ok write {"term":9}; 6 ok write {"term":8}`, "the leader of term 8 acknowledged op 1, which began after op 0 had succeeded in term 9"},
+	} {
+		if r := test.checker.Check(t.Context(), checkertest.ReadJSON(t, lines(test.ops))); len(r.Anomalies) == 0 || r.Anomalies[0].Why != test.want {
+			t.Errorf("%s: %v, want %s", test.ops, r.Anomalies, test.want)
+		}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// call is an operation on a lock. end is math.MaxInt unless it succeeded.
+// call is an operation on a lock. In simulate, end is math.MaxInt unless it succeeded.
 type call struct {
 	process, key, token int
 	f                   string
@@ -160,7 +160,7 @@ func counts(t *testing.T, c checker.Checker, h histories.History, r checker.Resu
 				ops = append(ops, op)
 			}
 		}
-		if alone := c.Check(t.Context(), checkertest.History(t, ops)); !slices.Contains(checkertest.Kinds(alone), a.Kind) {
+		if alone := c.Check(t.Context(), compact(t, ops)); !slices.Contains(checkertest.Kinds(alone), a.Kind) {
 			t.Errorf("the calls of %s %v are %s", a.Kind, a.Ops, summary(alone))
 		}
 	}

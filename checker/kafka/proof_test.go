@@ -1,0 +1,115 @@
+package kafka
+
+import (
+	"fmt"
+	"slices"
+)
+
+// prove notes the ops that an anomaly of these uses must name: their calls and the others, the
+// senders, the polls that prove their commits, and a successful poll of each message.
+func (o *oracle) prove(kind string, uses []use, others ...*request) {
+	calls := slices.Clone(others)
+	for _, u := range uses {
+		calls = append(calls, u.by)
+		if sender := o.sender(u.record); sender != nil {
+			calls = append(calls, sender)
+		}
+		if u.send && !u.by.ok() && o.committed(u.by) {
+			calls = append(calls, o.polls(func(v use) bool { return o.sender(v.record) == u.by })[0].by)
+		}
+	}
+	named := slices.Clone(calls)
+	for _, u := range uses {
+		polls := o.polls(func(v use) bool { return v.same(u.record) })
+		if len(polls) > 0 && !slices.ContainsFunc(polls, func(v use) bool { return slices.Contains(named, v.by) }) {
+			calls = append(calls, polls[0].by)
+		}
+	}
+	var ops []int
+	for _, q := range calls {
+		ops = append(ops, max(q.begin, q.end))
+	}
+	slices.Sort(ops)
+	o.proofs[fmt.Sprint(kind, slices.Compact(ops), fmt.Sprint(uses[0].key))] = true
+}
+
+// polls returns the successful polls that keep accepts.
+func (o *oracle) polls(keep func(use) bool) []use {
+	return filter(o.uses, func(u use) bool { return !u.send && u.by.ok() && keep(u) })
+}
+
+// at returns the uses that show a message at an offset.
+func (o *oracle) at(r record, offset int) []use {
+	return filter(o.log, func(u use) bool { return u.same(r) && u.offset == offset })
+}
+
+// shown returns u if it shows its offset, and otherwise the first use with its lowest offset.
+func (o *oracle) shown(u use) use {
+	if slices.Contains(o.log, u) {
+		return u
+	}
+	return o.at(u.record, o.offset(u))[0]
+}
+
+// proveMessages notes the proofs of the anomalies of single messages and offsets.
+func (o *oracle) proveMessages() {
+	for i, u := range o.uses {
+		sender, own, polls := o.sender(u.record), o.offsets(u.record), o.polls(func(v use) bool { return v.same(u.record) })
+		switch {
+		case sender == nil && !slices.ContainsFunc(o.uses[:i], func(v use) bool { return v.same(u.record) }):
+			o.prove("garbage-read", []use{u})
+		case !u.send && sender == u.by:
+			o.prove("precommitted-read", []use{u})
+		case u.send && len(polls) > 0:
+			o.prove("G1a", polls[:1])
+		case u.send && o.lost(u.record):
+			o.proveLoss(u, o.at(u.record, own[len(own)-1])[0])
+		}
+		if len(own) > 1 && !slices.ContainsFunc(o.uses[:i], func(v use) bool { return v.same(u.record) }) {
+			o.prove("duplicate", []use{o.at(u.record, own[0])[0], o.at(u.record, own[len(own)-1])[0]})
+		}
+	}
+	// Any use of a duplicated message will do. Of the others, it is the first.
+	firsts := filter(o.log, func(u use) bool { return len(o.offsets(u.record)) > 1 || o.at(u.record, u.offset)[0] == u })
+	for i, u := range firsts {
+		for _, v := range firsts[:i] {
+			if u.key == v.key && u.offset == v.offset && u.value != v.value {
+				o.prove("inconsistent-offsets", []use{u, v})
+			}
+		}
+	}
+}
+
+// proveLoss notes the proofs that a send is lost: last shows its highest offset, and a poll
+// returned the furthest message of its key.
+func (o *oracle) proveLoss(send, last use) {
+	polls := o.polls(func(v use) bool { return v.key == send.key && len(o.offsets(v.record)) > 0 })
+	furthest := none
+	for _, v := range polls {
+		furthest = max(furthest, o.offsets(v.record)[0])
+	}
+	for i, v := range polls {
+		if o.offsets(v.record)[0] == furthest && !slices.ContainsFunc(polls[:i], func(w use) bool { return w.same(v.record) }) {
+			for _, kind := range []string{"lost-write", "unseen"} {
+				o.prove(kind, []use{send, last, v, o.at(v.record, furthest)[0]})
+			}
+		}
+	}
+}
+
+// proveStep notes the proofs of a step from u to v that goes back, or skips the next message.
+func (o *oracle) proveStep(u, v use, prefix, verb string) {
+	from, next := o.offset(u), o.offset(v)
+	if next <= from {
+		o.prove(prefix+"nonmonotonic-"+verb, []use{u, v, o.shown(u), o.shown(v)})
+	}
+	between := filter(o.log, func(w use) bool { return w.key == u.key && from < w.offset && w.offset < next })
+	for _, w := range between {
+		next = min(next, w.offset)
+	}
+	for _, w := range between {
+		if w.offset == next && o.at(w.record, next)[0] == w {
+			o.prove(prefix+verb+"-skip", []use{u, v, o.shown(u), o.shown(v), w})
+		}
+	}
+}
