@@ -255,3 +255,46 @@ func TestManyOpenCalls(t *testing.T) {
 		}
 	}
 }
+
+// Few updates of unknown outcome must serve many later calls. So it matters which of them a search
+// spends, and that it counts them.
+func TestScarceUpdatesAgreeWithSearch(t *testing.T) {
+	m, verdicts := Register(RegisterOptions{Init: checkertest.Raw("9"), Mismatch: AnyError}), map[bool]int{}
+	spare := []string{"w%d", "w%d", "c9,%d", "c1,%d"}
+	uses := []string{"0c%d,7 0x", "0c%d,7 0x", "0w9 0! 0c9,%d 0x", "0w8 0! 0c8,%d 0x", "0r 0=%d 0w9 0!", "0c%d,8 0!", "0w8 0! 0r 0=%d"}
+	checkertest.Sample(t, 20000, func(t *testing.T, r *rand.Rand) {
+		text, values, kinds := "", 2+r.IntN(3), []int{4, len(uses)}[r.IntN(2)]
+		for p := range 2 + r.IntN(4) {
+			text += fmt.Sprintf(" %d"+spare[r.IntN(len(spare))], p+1, 1+r.IntN(values))
+		}
+		for range 2 + r.IntN(8) {
+			text += " " + fmt.Sprintf(uses[r.IntN(kinds)], 1+r.IntN(values))
+		}
+		h, meter := checkertest.History(t, parseRegister(t, text)), newMeter(t.Context(), 0, 0)
+		part := onlyPart(t, m, h)
+		want := newPlan(m, entries(part), false, meter).sweep(meter, 0).stuck < 0
+		verdicts[want]++
+		searchesAgree(t, m, part, want, h)
+	})
+	if min(verdicts[true], verdicts[false]) < checkertest.Due(2000) {
+		t.Errorf("%v: too few of a kind", verdicts)
+	}
+}
+
+// States that are so large that the search forgets them after almost every call change no verdict.
+func TestForgettingKeepsVerdicts(t *testing.T) {
+	m := Register(RegisterOptions{Mismatch: "mismatch"})
+	large := m
+	large.Size = func(string) int { return forgetMin }
+	checkertest.Sample(t, 5000, func(t *testing.T, r *rand.Rand) {
+		_, ops := denseRegister(r, 8+r.IntN(12), "null")
+		h, meter := checkertest.History(t, ops), newMeter(t.Context(), 1<<40, 0)
+		_, parts, _ := m.split(h)
+		for _, part := range parts {
+			want := newPlan(m, entries(part), false, meter).sweep(meter, 0)
+			if got := newPlan(large, entries(part), false, meter).sweep(meter, 0); !got.decided || got.stuck != want.stuck {
+				t.Errorf("%+v, want %+v%s", got, want, checkertest.Show(h))
+			}
+		}
+	})
+}
