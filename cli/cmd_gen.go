@@ -2,17 +2,13 @@ package cli
 
 import (
 	"cmp"
-	"compress/gzip"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/klauspost/compress/zstd"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -129,19 +125,21 @@ func (a *app) generate(ctx context.Context, o synth.Options, f synth.Format, out
 	}
 	var err error
 	if out == "-" {
-		err = write(a.stdout)
+		if err = write(a.stdout); err != nil {
+			err = fmt.Errorf("write standard output: %w", err)
+		}
 	} else {
 		if folder := filepath.Dir(out); !exists(folder) {
 			a.warn("note: creating the folder %s", folder)
 		}
 		ctx, stop := a.process.NotifyContext(ctx) // an interrupt must not leave half a file
 		defer stop()
-		if err = writeWhole(ctx, out, write); err != nil && ctx.Err() != nil {
+		if err = store.WriteText(ctx, out, write); err != nil && ctx.Err() != nil {
 			return verdictError(checker.Unknown)
 		}
 	}
 	if err != nil {
-		return failed(fmt.Errorf("write %s: %w", out, err))
+		return failed(err)
 	}
 	name, options := o.Checker()
 	check := a.torture() + " check " + conduct.Quoted(out) + " --checker " + name
@@ -154,51 +152,6 @@ func (a *app) generate(ctx context.Context, o synth.Options, f synth.Format, out
 		a.warn("%s; to judge them: %s", count(ops/2, "call"), check)
 	}
 	return nil
-}
-
-// writeWhole fills the file path by write, compressed if its name ends in .gz or .zst. If
-// write fails or ctx ends, the file is unchanged.
-func writeWhole(ctx context.Context, path string, write func(io.Writer) error) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	temporary := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+rand.Text())
-	file, err := os.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temporary) // no effect after a successful rename
-	defer file.Close()
-	var w io.WriteCloser = file
-	switch filepath.Ext(path) {
-	case ".gz":
-		w = gzip.NewWriter(file)
-	case ".zst":
-		if w, err = zstd.NewWriter(file); err != nil {
-			return err
-		}
-	}
-	err = cmp.Or(write(writerUntil{ctx, w}), w.Close())
-	if w != file {
-		err = cmp.Or(err, file.Close())
-	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(temporary, path)
-}
-
-// writerUntil is a writer that fails after its context has ended.
-type writerUntil struct {
-	ctx context.Context
-	w   io.Writer
-}
-
-func (u writerUntil) Write(b []byte) (int, error) {
-	if err := u.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return u.w.Write(b)
 }
 
 func genHelp() string {

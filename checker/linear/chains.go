@@ -212,8 +212,7 @@ func (c *chainer) add(z *zone, i int32, latest int, latestOp int32) bool {
 }
 
 // order looks for two chains of which neither can come first, and returns false if it finds
-// some. If there are several such pairs, it reports the one whose calls contradicted each other
-// first.
+// some. If there are several such pairs, it reports an early one.
 func (c *chainer) order() bool {
 	c.sorted = make([]uint64, len(c.zones))
 	for i, z := range c.zones {

@@ -136,6 +136,9 @@ func (c *chainer) explain(a, b zone) {
 		spans = []int32{c.lastSource(a), a.fOp, b.fOp, b.sOp, a.sOp}
 	}
 	last := c.describe(a.sOp)
+	if call := c.part[a.sOp].call; call.kind == registerCAS {
+		last += ", so it found " + call.old
+	}
 	if from := c.lastSource(a); from != origin && from != a.sOp {
 		last += fmt.Sprintf(", written by %s", c.name(from))
 	} else if from == origin {
@@ -147,9 +150,11 @@ func (c *chainer) explain(a, b zone) {
 		why = fmt.Sprintf("%s, but %s before it began", last, c.describe(b.fOp))
 	case !b.forward() && b.fOp == b.sOp:
 		why = fmt.Sprintf("%s, but %s after %s ended and before %s began", last, c.describe(b.fOp), c.name(a.fOp), c.name(a.sOp))
+	case !b.forward() && a.fOp == origin:
+		why = fmt.Sprintf("%s, but another value was current before: %s and ended before %s began", last, c.describe(b.fOp), c.name(a.sOp))
 	case !b.forward():
 		why = fmt.Sprintf("%s, but another value was current in between: %s and ended before %s began, %s and began after %s ended",
-			last, c.describe(b.fOp), c.name(a.sOp), c.describe(b.sOp), c.nameOrBeginning(a.fOp))
+			last, c.describe(b.fOp), c.name(a.sOp), c.describe(b.sOp), c.name(a.fOp))
 	default:
 		why = fmt.Sprintf("%s, so its value was current from %s to %s at least; but %s, whose value was current from %s to %s at least: neither value can come first",
 			last, c.nameOrBeginning(a.fOp), c.name(a.sOp), c.describe(b.sOp), c.nameOrBeginning(b.fOp), c.name(b.sOp))

@@ -53,7 +53,8 @@ func (p *proof) tellStale(cycle []graph.Edge) bool {
 	verb := "appended"
 	if n > 2 {
 		seen := cycle[0]
-		if n > 3 || seen.Label != cycles.WR || seen.Why != missed.Why {
+		shows := func(m int32) bool { return p.mops[m].is(isOrdered) && p.mops[m].pos >= p.mops[write].pos }
+		if n > 3 || seen.Label != cycles.WR || seen.Why != missed.Why || !slices.ContainsFunc(p.mopsOf(seen.To, seen.Why), shows) {
 			return false
 		}
 		verb = "read"

@@ -200,8 +200,6 @@ func (s *saturation) name(cycle cycles.Cycle, needs premises) string {
 	switch t := cycle.Type; {
 	case needs.anti:
 		cycle.Type = cycles.G2
-	case needs.visible && t < cycles.GSingle && !s.labels.Has(cycles.WW):
-		cycle.Type = cycles.PrefixCycle
 	case needs.visible && t < cycles.GSingle:
 		cycle.Type = cycles.GSingle
 	case needs.visible && t == cycles.LongFork:

@@ -30,6 +30,12 @@ func WriteFileUntil(ctx context.Context, path string, h histories.History) error
 		return err
 	}
 	write := writers[filepath.Ext(plainName(path))]
+	return WriteText(ctx, path, func(w io.Writer) error { return write(w, h) })
+}
+
+// WriteText fills the file path by write, compressed if its name ends in .zst or .gz. If write
+// fails or ctx ends, the file is unchanged.
+func WriteText(ctx context.Context, path string, write func(io.Writer) error) error {
 	folder, name := filepath.Split(path)
 	return Dir(cmp.Or(folder, ".")).writeAtomically(name, func(file *os.File) error {
 		f := contextWriter{ctx, file}
@@ -43,9 +49,9 @@ func WriteFileUntil(ctx context.Context, path string, h histories.History) error
 		case ".gz":
 			z = gzip.NewWriter(f)
 		default:
-			return write(f, h)
+			return write(f)
 		}
-		if err := write(z, h); err != nil {
+		if err := write(z); err != nil {
 			z.Close()
 			return err
 		}

@@ -1,4 +1,4 @@
-package cli
+package store
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestInterruptedGenKeepsTheFile(t *testing.T) {
+func TestInterruptedWriteKeepsTheFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "history.jsonl.gz")
 	if err := os.WriteFile(path, []byte("old"), 0o644); err != nil {
@@ -17,7 +17,7 @@ func TestInterruptedGenKeepsTheFile(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	err := writeWhole(ctx, path, func(w io.Writer) error {
+	err := WriteText(ctx, path, func(w io.Writer) error {
 		io.WriteString(w, "first")
 		cancel()
 		_, err := io.WriteString(w, "second")
