@@ -17,12 +17,10 @@ import (
 	"github.com/torture-harness/torture/checker/excerpt"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/jsonl"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 )
-
-// minimalFolder is the folder of minimal histories, within that of --report or --store.
-const minimalFolder = "anomalies"
 
 var notInFileNames = regexp.MustCompile(`[^A-Za-z0-9-]+`)
 
@@ -43,7 +41,7 @@ func (a *app) saveMinimal(ctx context.Context, j fileJob, r checker.Result, dir 
 			continue
 		}
 		hash := sha256.Sum256(m.content)
-		path := filepath.Join(dir, minimalFolder, fmt.Sprintf("%.60s-%x.jsonl", notInFileNames.ReplaceAllString(anomaly.Kind, "_"), hash[:5]))
+		path := filepath.Join(dir, store.AnomaliesName, fmt.Sprintf("%.60s-%x.jsonl", notInFileNames.ReplaceAllString(anomaly.Kind, "_"), hash[:5]))
 		if err := createFile(path, m.content); err != nil {
 			if !warned {
 				a.warn("warning: minimal histories cannot be saved: %v. Name another folder with --report or --store", err)

@@ -178,7 +178,7 @@ func TestCheckIsTheSameOnAnyProcessors(t *testing.T) {
 			p := start(t, self(t), []string{"GOMAXPROCS=" + processors}, append(args, "--store", folder)...)
 			_ = p.Wait() // the verdict is invalid
 			got := p.out.String() + p.errs.String()
-			files, _ := filepath.Glob(filepath.Join(folder, minimalFolder, "*"))
+			files, _ := filepath.Glob(filepath.Join(folder, "anomalies", "*"))
 			if code := p.ProcessState.ExitCode(); code != exitInvalid || len(files) == 0 {
 				t.Fatalf("%v: exit %d, %d files\n%s", args, code, len(files), got)
 			}

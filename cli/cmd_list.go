@@ -123,7 +123,6 @@ func (a *app) runs(s selection) (all, chosen []store.Summary, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
 	}
-	all = slices.DeleteFunc(all, func(r store.Summary) bool { return r.Name == minimalFolder && !isRun(string(r.Dir)) })
 	chosen, err = s.choose(all, time.Now())
 	return all, chosen, err
 }

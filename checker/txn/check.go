@@ -105,6 +105,10 @@ func (c *check) judgeRegisters() {
 	if !c.cyclic() {
 		s.report(inferred())
 	}
+	// In a short history, such as an excerpt, it is cheap to look for the gravest name everywhere.
+	if c.cyclic() && len(c.txns) <= windowSize {
+		c.nameVisibility(nil)
+	}
 }
 
 func (c *check) invalid() bool {

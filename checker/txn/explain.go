@@ -22,14 +22,14 @@ func (p *proof) tellCycle(cycle []graph.Edge, tell func(graph.Edge) string) {
 	cycle = slices.Concat(cycle[max(first, 0):], cycle[:max(first, 0)])
 	p.cycle = cycle
 	var names, sentences []string
-	for _, e := range cycle {
+	last := len(cycle) - 1
+	for i, e := range cycle {
 		sentence := tell(e)
-		names, sentences = append(names, p.txn(e.From)), append(sentences, sentence)
+		if names, sentences = append(names, p.txn(e.From)), append(sentences, sentence); i == last {
+			sentence = "however, " + sentence + ": a contradiction"
+		}
 		p.step(sentence)
 	}
-	last := len(cycle) - 1
-	p.steps = slices.DeleteFunc(p.steps, func(s string) bool { return s == sentences[last] })
-	p.steps = append(p.steps, "however, "+sentences[last]+": a contradiction")
 	switch {
 	case p.tellStale(cycle):
 	case len(names) == 2:

@@ -62,8 +62,8 @@ func randomAppends(r *rand.Rand) []histories.Op {
 	return ops
 }
 
-// appendedTwice is the definition of applied-twice: a read returned an element twice that
-// had been appended, and no later read returned it once.
+// appendedTwice is the definition of applied-twice: the first read that returned an element twice
+// ended after its append began, and no later read returned it once.
 func appendedTwice(h histories.History) bool {
 	count := func(c histories.Call, e string) (n int) {
 		if v := string(c.Complete.Value); c.Complete.Type == histories.OK && strings.Contains(v, `"r"`) {
@@ -81,7 +81,8 @@ func appendedTwice(h histories.History) bool {
 		}
 		e := strings.Trim(string(w.Invoke.Value), `[]"apendx,`)
 		for _, r := range h.Calls() {
-			if count(r, e) > 1 && w.Invoke.Index < r.Complete.Index && !slices.ContainsFunc(h.Calls(), func(later histories.Call) bool {
+			first := !slices.ContainsFunc(h.Calls(), func(o histories.Call) bool { return o.Complete.Index < r.Complete.Index && count(o, e) > 1 })
+			if count(r, e) > 1 && first && w.Invoke.Index < r.Complete.Index && !slices.ContainsFunc(h.Calls(), func(later histories.Call) bool {
 				return later.Invoke.Index > r.Complete.Index && count(later, e) == 1
 			}) {
 				return true

@@ -21,6 +21,10 @@ type Summary struct {
 	Error    string   `json:"error,omitempty"`   // why other fields are missing
 }
 
+// AnomaliesName is the folder of a store in which torture check saves minimal histories. List
+// leaves it out.
+const AnomaliesName = "anomalies"
+
 // List returns a summary of each run in the folder store, sorted by name. For a directory
 // that is damaged or not a run, the summary has an Error.
 func List(store string) ([]Summary, error) { return Limits{}.List(store) }
@@ -35,6 +39,9 @@ func (l Limits) List(store string) ([]Summary, error) {
 	for _, e := range entries {
 		d := Dir(filepath.Join(store, e.Name()))
 		if info, err := os.Stat(string(d)); err != nil || !info.IsDir() {
+			continue
+		}
+		if _, err := os.Lstat(d.Path(ManifestName)); e.Name() == AnomaliesName && errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		s := Summary{Name: e.Name(), Dir: d}
