@@ -48,7 +48,8 @@ const leaf = "internal/jsontext"
 
 var rules = []rule{
 	{dir: leaf, why: "it is the one package of ours that node imports"},
-	{dir: "node/nodetest", may: []string{"node"}, why: "tests of any node use it, a stranger's too"},
+	{dir: "internal/fingerprint", why: "it hashes any value"},
+	{dir: "node/nodetest", may: []string{"node", "internal/fingerprint"}, why: "tests of any node use it, a stranger's too"},
 	{dir: "node", why: "worlds, hosts and targets all import it: it is the contract between them"},
 	{dir: "histories/store", may: []string{"histories"}, why: "a run on disk is what it is whatever made it", world: true},
 	{dir: "histories/edn", may: []string{"histories"}, not: []string{"histories/store"}, why: "a codec makes ops of a text, wherever that lies"},
@@ -70,9 +71,10 @@ var rules = []rule{
 	{dir: "systems", may: []string{"systems", "system", "targets", "checker", "generators", "nemesis", "node", "histories", "run"}, why: "a real system has a declaration and a client, and leaves containers to others", world: true},
 	{dir: "targets", may: []string{"targets", "system", "checker", "generators", "nemesis", "node", "histories"}, not: []string{"histories/store", "system/compose", "system/program"}, why: "a target declares, and leaves running to others"},
 	{dir: "run/conduct", may: []string{"…"}, not: []string{"docker", "host", "cli", "run/hunt"}, why: "it does trials in whatever places it is given", world: true},
+	{dir: "run/explore", may: []string{"…"}, not: []string{"docker", "host", "report", "cli", "run/conduct", "run/hunt"}, why: "it finds runs, and leaves it to others to keep them", world: true},
 	{dir: "run/hunt", may: []string{"…"}, not: []string{"docker", "host", "cli"}, why: "it is for whoever has a target, and no command line", world: true},
 	{dir: "run/matrix", may: []string{"…"}, not: []string{"docker", "host", "report", "cli"}, why: "it is for whoever has targets, and no command line", world: true},
-	{dir: "run", may: []string{"…"}, not: []string{"docker", "host", "report", "cli", "run/conduct", "run/hunt"}, why: "the loop sees containers as a run.World only"},
+	{dir: "run", may: []string{"…"}, not: []string{"docker", "host", "report", "cli", "run/conduct", "run/hunt", "run/explore"}, why: "the loop sees containers as a run.World only"},
 	{dir: "cli", may: []string{"…"}, not: []string{"systems", "targets/all", "targets/raft", "targets/primary", "targets/total"}, why: "it is the command for whatever targets it is given", world: true},
 	{dir: "cmd", may: []string{"cli", "targets", "systems"}, why: "it is the command line with targets, and nothing else", world: true},
 	{dir: root, may: []string{"…"}, not: []string{"cli", "cmd", "docker", "host"}, why: "it is for the tests and programs of others, which need no command line", world: true},
