@@ -57,8 +57,8 @@ type Declaration struct {
 // or from the first line of a golden history, which is a test file with a history and its
 // correct verdict.
 type Constructor struct {
-	options []string // names of the options
-	of      func(opts []byte) (Checker, error)
+	bound reflect.Type // the struct with the options; nil: there are none
+	of    func(opts []byte) (Checker, error)
 }
 
 // Plain returns a Constructor of a checker without options.
@@ -74,12 +74,7 @@ func Bind[O any](of func(O) Checker) Constructor {
 
 // BindChecked is Bind for a function that can reject the options.
 func BindChecked[O any](of func(O) (Checker, error)) Constructor {
-	var c Constructor
-	for _, field := range reflect.VisibleFields(reflect.TypeFor[O]()) {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
-			c.options = append(c.options, name)
-		}
-	}
+	c := Constructor{bound: reflect.TypeFor[O]()}
 	c.of = func(opts []byte) (Checker, error) {
 		var o O
 		if err := json.Unmarshal(opts, &o); err != nil {
@@ -90,12 +85,26 @@ func BindChecked[O any](of func(O) (Checker, error)) Constructor {
 	return c
 }
 
+// options returns the names of the options. Each check makes a declaration, so Bind leaves this
+// work to the few callers that need it.
+func (c Constructor) options() (names []string) {
+	if c.bound == nil {
+		return nil
+	}
+	for _, field := range reflect.VisibleFields(c.bound) {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Make creates the checker with the given options. If an option is unknown, the error
 // lists the valid ones.
 func (d Declaration) Make(opts map[string]json.RawMessage) (Checker, error) {
 	for _, o := range sortedKeys(opts) {
-		if !slices.Contains(d.New.options, o) {
-			return nil, fmt.Errorf("checker %s has no option %q: it has %s", d.Name, o, cmp.Or(strings.Join(d.New.options, ", "), "none"))
+		if !slices.Contains(d.New.options(), o) {
+			return nil, fmt.Errorf("checker %s has no option %q: it has %s", d.Name, o, cmp.Or(strings.Join(d.New.options(), ", "), "none"))
 		}
 		if !json.Valid(opts[o]) {
 			return nil, fmt.Errorf("checker %s: option %s: %q is not JSON", d.Name, o, opts[o])
@@ -128,16 +137,16 @@ func (d Declaration) Validate() error {
 	if d.Doc == "" {
 		wrong("has no Doc")
 	}
-	for _, o := range d.New.options {
+	for _, o := range d.New.options() {
 		if d.Options[o] == "" {
 			wrong("does not describe its option %s", o)
 		}
 	}
-	if len(d.New.options) > 0 && d.Example == "" {
+	if len(d.New.options()) > 0 && d.Example == "" {
 		wrong("has options, but no Example")
 	}
 	for _, o := range sortedKeys(d.Options) {
-		if !slices.Contains(d.New.options, o) {
+		if !slices.Contains(d.New.options(), o) {
 			wrong("describes the option %s, which it does not have", o)
 		}
 	}

@@ -62,7 +62,7 @@ func (r Registry) Help() string {
 			continue
 		}
 		fmt.Fprintf(&b, "  %s: %s\n", d.Name, d.Doc)
-		for _, o := range d.New.options {
+		for _, o := range d.New.options() {
 			fmt.Fprintf(&b, "      %-12s %s\n", o, d.Options[o])
 		}
 		fmt.Fprintf(&b, "      e.g. %s\n", strings.TrimRight("--checker "+d.Name+" "+d.Example, " "))

@@ -33,6 +33,15 @@ type Builder struct {
 // enough.
 func (b *Builder) Grow(ops int) { b.c.grow(ops) }
 
+// Reset empties the Builder, but keeps its memory for the next history. That pays for millions of
+// short histories. A History that it has returned before must not be used any more.
+func (b *Builder) Reset() {
+	b.c.reset()
+	clear(b.keys.slots)
+	clear(b.open.slots)
+	b.arena, b.lists, b.open.rest, b.keys.texts = arena{}, lists{}, nil, b.keys.texts[:min(1, len(b.keys.texts))]
+}
+
 // Malformed is the error for an op that cannot be added to a history.
 type Malformed struct {
 	Op        Op  // the op that was not added

@@ -44,6 +44,16 @@ func (c *columns) grow(rows int) {
 	c.value = withRoom(c.value, rows)
 }
 
+// reset removes all rows. It keeps the strings, and the memory that a short history needs.
+func (c *columns) reset() {
+	rows := len(c.meta)
+	*c = columns{
+		meta: c.meta[:0], f: c.f[:0], proc: c.proc[:0], time: c.time[:0], pair: c.pair[:0], value: c.value[:0],
+		node: c.node.emptied(rows), key: c.key.emptied(rows), err: c.err.emptied(rows), lamport: c.lamport.emptied(rows), ext: c.ext.emptied(rows),
+		strings: c.strings, chunks: c.chunks[:min(1, len(c.chunks))],
+	}
+}
+
 // withRoom returns s with a capacity of at least n. Unlike slices.Grow, it does not touch the
 // new room, so that what stays unused takes no physical memory.
 func withRoom[T any](s []T, n int) []T {
@@ -138,4 +148,13 @@ func (s *sparse[T]) at(row int) (v T) {
 		return s.pages[k][row%page]
 	}
 	return v
+}
+
+// emptied returns an empty column with the first page of s, which has this many rows.
+func (s *sparse[T]) emptied(rows int) sparse[T] {
+	if len(s.pages) == 0 || s.pages[0] == nil {
+		return sparse[T]{}
+	}
+	clear(s.pages[0][:min(rows, page)])
+	return sparse[T]{s.pages[:1]}
 }
