@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,7 +21,8 @@ import (
 func newSelftestCommand(a *app) *cobra.Command {
 	var first uint64
 	var workers, within int
-	var clientsOnly bool
+	var clientsOnly, exploring bool
+	var limit time.Duration
 	cmd := &cobra.Command{
 		Use:   "selftest [TARGET…]",
 		Short: "Plant every known bug, and verify that each is found",
@@ -35,11 +37,16 @@ Other systems, such as etcd or Redis, record nothing about themselves.
 --clients-only measures what a valid run of such a system is worth. It judges
 only the operations of clients, and whether every node answers after the faults.
 Clients do not notice some bugs. These are listed as hidden, with the reason,
-and do not count.` + "\n" + exitStatus,
+and do not count.
+
+--explore finds the bugs by trying all executions of a small cluster, as torture
+explore does. Some bugs need longer executions than a search reaches. These are
+listed as beyond, with the reason, and do not make selftest invalid.` + "\n" + exitStatus,
 		Example: `  torture selftest
   torture selftest --within 100
   torture selftest raft --first 1000
-  torture selftest raft --clients-only`,
+  torture selftest raft --clients-only
+  torture selftest --explore`,
 		ValidArgs: a.targets.Names(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if workers > workersMax {
@@ -59,14 +66,20 @@ and do not count.` + "\n" + exitStatus,
 					chosen = append(chosen, t)
 				}
 			}
+			if err := checkExploring(cmd, exploring, limit); err != nil {
+				return err
+			}
+			ctx, stop := a.process.NotifyContext(cmd.Context())
+			defer stop()
+			if exploring {
+				return a.selftestByExploring(ctx, chosen, limit, max(workers, 1))
+			}
 			verify, unclear := hunt.Verify, 0
 			if clientsOnly {
 				verify = hunt.VerifyClients
 				chosen, unclear = seenByClients(chosen)
 			}
 			chosen, rare := withoutRareBugs(chosen, within)
-			ctx, stop := a.process.NotifyContext(cmd.Context())
-			defer stop()
 			next := func(t targets.Target, b targets.Bug) { terminal.Redraw(a.stderr, t.Name+" "+b.Name) }
 			test, err := verify(ctx, chosen, first, huntWorkers(workers), next)
 			terminal.Redraw(a.stderr, "")
@@ -91,6 +104,8 @@ and do not count.` + "\n" + exitStatus,
 	cmd.Flags().Uint64Var(&first, "first", 0, "first seed")
 	cmd.Flags().IntVar(&within, "within", 0, "leave out bugs that may need more than this number of seeds; 0: none")
 	cmd.Flags().BoolVar(&clientsOnly, "clients-only", false, "judge only what clients saw, as for a system that records nothing about itself")
+	cmd.Flags().BoolVar(&exploring, "explore", false, "try all executions of a small cluster, instead of seeds")
+	cmd.Flags().DurationVar(&limit, "for", time.Minute, "with --explore: time limit for each bug")
 	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), "number of worker processes, each of which simulates one run at a time")
 	return cmd
 }

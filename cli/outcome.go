@@ -70,6 +70,9 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 		if reported {
 			in.Error = ""
 		}
+		for _, line := range o.Transcript {
+			fmt.Fprintln(a.stdout, report.Plain(line, 2000))
+		}
 		if err := report.Text(a.stdout, in); err != nil {
 			return failed(err)
 		}

@@ -113,7 +113,8 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
   torture run --compose FILE --client PROGRAM
                                      your own system, in any language
   torture hunt raft --seeds 1000     many simulated runs on all cores
-  torture check runs/…               judge a recorded run again
+  torture explore total              every order of events in a small cluster
+  torture check runs/…               judge a recorded run again, or a history file
   torture replay runs/…              repeat a recorded run
   torture shrink runs/…              reduce a failing run to what matters
 ` + exitStatus,
@@ -130,7 +131,7 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")
 	root.AddCommand(
-		newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newConvertCommand(a), newGenCommand(a), newReplayCommand(a), newShrinkCommand(a),
+		newRunCommand(a), newHuntCommand(a), newExploreCommand(a), newCheckCommand(a), newConvertCommand(a), newGenCommand(a), newReplayCommand(a), newShrinkCommand(a),
 		newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a), newTargetsCommand(a), newListCommand(a), newPruneCommand(a), newDoctorCommand(a), newCleanCommand(a),
 		newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a),
 		newNodeCommand(a), newAgentCommand(a), newHuntWorkerCommand(a),

@@ -65,7 +65,9 @@ func (in Input) facts() [][2]string {
 		}
 	}
 	add("world", m.World)
-	if m.World != "" {
+	if m.Explored != nil { // no generator ran, so these defaults had no effect
+		m.Clients, m.Rate, m.TimeLimit, m.Interval, m.Budget = 0, 0, 0, 0, ""
+	} else if m.World != "" {
 		facts = append(facts, [2]string{"seed", fmt.Sprint(m.Seed)})
 	}
 	add("bug", m.Bug)

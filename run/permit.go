@@ -14,6 +14,9 @@ import (
 // Where a permit requires a kind of fault, it covers only anomalies after the first such
 // fault.
 func permitted(t targets.Target, flags map[string]string, c checker.Checker) checker.Checker {
+	if len(t.Permits) == 0 {
+		return c
+	}
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		since := map[string]int{} // of an anomaly, the op from which on it is permitted
 		for _, p := range t.Permits {
@@ -39,8 +42,10 @@ func firstOf(h histories.History, kinds []nemesis.Kind) int {
 		return 0
 	}
 	for i := range h.Len() {
-		by := func(k nemesis.Kind) bool { return h.Process(i) == k.Process() }
-		if h.F(i) == histories.Inject && slices.ContainsFunc(kinds, by) {
+		begins := func(k nemesis.Kind) bool {
+			return h.F(i) == histories.Inject && h.Process(i) == k.Process() || beginsExplored(h, i, k)
+		}
+		if f := h.F(i); (f == histories.Inject || f == histories.CrashRecord) && slices.ContainsFunc(kinds, begins) {
 			return i
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/sim"
@@ -36,6 +37,9 @@ type Place struct {
 	Resolve func(ctx context.Context, tr *Trial, say func(string)) (system.System, error)
 	// Launch starts the trial's cluster.
 	Launch func(context.Context, *Trial, Setting) (World, error)
+	// Play takes the place of Launch and Loop in a world that needs no generator, since the
+	// manifest has all its steps. It passes each op to record. It is nil for other worlds.
+	Play func(ctx context.Context, tr *Trial, record func(histories.Op) error) error
 }
 
 // Setting is what a world needs from its caller.

@@ -264,6 +264,9 @@ func (tr *Trial) Replays() bool {
 // happened for the verdict to mean anything. further are parts that look at more than the
 // history.
 func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
+	if tr.Manifest.Explored != nil {
+		return tr.exploredChecker()
+	}
 	promises := checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		params := tr.params
 		params.Options.Flags = tr.Manifest.Judged(h)
@@ -317,6 +320,9 @@ func (tr *Trial) Node(name string) node.Node {
 	role, _ := tr.Target.Role(tr.Cast[i].Role)
 	return role.New(tr.params.Options)
 }
+
+// Params returns the parameters for the functions of the trial's target.
+func (tr *Trial) Params() targets.Params { return tr.params }
 
 // Options returns the options that all nodes of the trial get.
 func (tr *Trial) Options() node.Options { return tr.params.Options }

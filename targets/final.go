@@ -17,9 +17,9 @@ type FinalOp struct {
 	Refusal string
 }
 
-// answered reports whether the completion ev answers f. It does if the operation
+// AnsweredBy reports whether the completion ev answers f. It does if the operation
 // succeeded, or if it failed with the error f.Refusal.
-func (f FinalOp) answered(ev gen.Op) bool {
+func (f FinalOp) AnsweredBy(ev gen.Op) bool {
 	return ev.Type == histories.OK || ev.Type == histories.Fail && f.Refusal != "" && ev.Error == f.Refusal
 }
 
@@ -37,7 +37,7 @@ func (w Workload) FinalPhase(p Params) gen.Generator {
 		for _, f := range w.Final(p, node) {
 			op := f.Op
 			op.Node, op.Final = node, true
-			each = append(each, gen.Until(f.answered, gen.Delay(100*time.Millisecond, gen.Repeat(gen.Of(op)))))
+			each = append(each, gen.Until(f.AnsweredBy, gen.Delay(100*time.Millisecond, gen.Repeat(gen.Of(op)))))
 		}
 		all = append(all, gen.Seq(each...))
 	}

@@ -88,6 +88,8 @@ type Target struct {
 	// Compared are sets of flags with which torture matrix compares the target, besides those
 	// that Promises, Permits and Serves tell apart.
 	Compared []map[string]string
+	// Exploration is for torture explore, which tries all orders of events in a small cluster.
+	Exploration Exploration
 
 	Uses     []Use
 	Measures []Measure
@@ -152,6 +154,8 @@ type Workload struct {
 	Requests []system.Request
 	// Ops returns the operations of the clients until the run ends. It does not limit their rate.
 	Ops func(Params) gen.Generator
+	// Menu has the operations from which an exploration chooses; nil: the workload cannot be explored.
+	Menu Menu
 	// Final returns the operations that a node must answer at the end of the run, after
 	// all faults, in this order. A node is excused only if it is down or has left the
 	// cluster. If Final is nil, the recovery of nodes is not checked.
@@ -217,6 +221,7 @@ type Bug struct {
 	Anomalies []string          `json:"anomalies"`         // anomalies that reveal the defect: one of them is enough
 	Within    int               `json:"within"`            // number of simulated runs, with successive seeds, in which it must be found
 	Clients   *Symptom          `json:"clients,omitempty"` // how clients notice it; nil: not declared
+	Explored  Scope             `json:"explored,omitzero"` // bounds within which an exploration finds it
 }
 
 // Symptom is what clients notice of a planted bug, if nodes record nothing.

@@ -27,18 +27,18 @@ const (
 // perKey operations, a fresh register replaces the old one, since a long history of one register
 // can be costly to judge. 0 means never.
 func Registers(perKey int) Workload {
-	return registers("register", "reads and writes a few registers; each value is written once", func(k gen.KeyDist) gen.Generator { return gen.Register(k, perKey) })
+	return registers("register", "reads and writes a few registers; each value is written once", registerMenu, func(k gen.KeyDist) gen.Generator { return gen.Register(k, perKey) })
 }
 
 // CAS returns the workload cas: reads, writes and compare-and-set, with few values that
 // repeat. After perKey operations, a fresh register replaces the old one. 0 means never.
 func CAS(perKey int) Workload {
-	return registers("cas", "reads, writes and compare-and-set of a few registers; values repeat", func(k gen.KeyDist) gen.Generator { return repeating(few, gen.CAS(k, perKey)) }, casRequest)
+	return registers("cas", "reads, writes and compare-and-set of a few registers; values repeat", casMenu, func(k gen.KeyDist) gen.Generator { return repeating(few, gen.CAS(k, perKey)) }, casRequest)
 }
 
 // registers returns a workload of linearizable registers, with the given name and operations.
 // more are its requests besides read and write.
-func registers(name, doc string, ops func(gen.KeyDist) gen.Generator, more ...system.Request) Workload {
+func registers(name, doc string, menu Menu, ops func(gen.KeyDist) gen.Generator, more ...system.Request) Workload {
 	var reads []gen.Op
 	for k := range objects {
 		reads = append(reads, gen.Op{F: "read", Key: json.RawMessage(fmt.Sprintf(`"k%d"`, k))})
@@ -46,6 +46,7 @@ func registers(name, doc string, ops func(gen.KeyDist) gen.Generator, more ...sy
 	return Workload{
 		Name: name, Doc: doc, Requests: append([]system.Request{readRequest, writeRequest}, more...),
 		Ops:   func(p Params) gen.Generator { return ops(p.KeyDist(gen.Uniform(objects))) },
+		Menu:  menu,
 		Final: Asked(reads...),
 	}.judged(func() checker.Checker {
 		return linear.Linearizable(linear.Register(linear.RegisterOptions{Mismatch: "mismatch"}), linear.Options{})
@@ -58,6 +59,7 @@ func Set(reads float64) Workload {
 	return Workload{
 		Name: "set", Doc: "adds numbers to one set, and sometimes reads all of it", Requests: setRequests,
 		Ops:   func(Params) gen.Generator { return gen.Sets(reads) },
+		Menu:  WriteOrRead("add"),
 		Final: Asked(gen.Op{F: "read"}),
 	}.judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Linearizable: true}) })
 }
@@ -69,6 +71,7 @@ func Appends(own gen.KeyDist, perKey int) Workload {
 	return Workload{
 		Name: "append", Doc: "transactions that append to lists and read them", Requests: []system.Request{txnRequest},
 		Ops:   func(p Params) gen.Generator { return gen.Appends(p.KeyDist(own), perKey) },
+		Menu:  appendMenu,
 		Final: Asked(gen.Op{F: "txn", Value: json.RawMessage(`[["r",0,null],["r",1,null],["r",2,null],["r",3,null],["r",4,null]]`)}),
 	}.judged(func() checker.Checker { return txn.Appends(txn.AppendsOptions{EachList: true}) })
 }
@@ -97,6 +100,7 @@ func (w Workload) Numbered() Workload {
 		return op
 	}
 	ops, final := w.Ops, w.Final
+	w.Menu = w.Menu.Map(func(_ Params, op gen.Op) gen.Op { return number(op) })
 	w.Ops = func(p Params) gen.Generator { return gen.Map(number, ops(p)) }
 	w.Final = func(p Params, node string) []FinalOp {
 		all := final(p, node)
@@ -170,6 +174,7 @@ func Bank(o BankOptions) Workload {
 				gen.Weighted{Weight: 1, Generator: gen.Repeat(gen.Of(gen.Op{F: "read"}))},
 			)
 		},
+		Menu:  bankMenu(o.Opening),
 		Final: Asked(gen.Op{F: "read"}),
 	}.judged(func() checker.Checker { return txn.Bank(txn.BankOptions{Accounts: names, Total: &total}) })
 }

@@ -19,21 +19,23 @@ import (
 //	nodes/<id>/disk.tar.zst     data directories of a node of a foreign system
 //	system.json, client/        declaration of a foreign system, and files of its client program
 //	schedule.jsonl              the faults and operations that the run repeated, if it was a replay
+//	transcript.txt              the events of an explored run
 //	torture.log                 torture's own log of the run
 //	result.json, report.html    the verdict and the report, written after each check
 type Dir string
 
 // Names of files in a run's directory.
 const (
-	ManifestName = "run.json"
-	HistoryName  = "history.jsonl"
-	ResultName   = "result.json"
-	ScheduleName = "schedule.jsonl"
-	ReportName   = "report.html"
-	LogName      = "torture.log"
-	SystemName   = "system.json"
-	ClientName   = "client"
-	nodesName    = "nodes"
+	ManifestName   = "run.json"
+	HistoryName    = "history.jsonl"
+	ResultName     = "result.json"
+	ScheduleName   = "schedule.jsonl"
+	TranscriptName = "transcript.txt"
+	ReportName     = "report.html"
+	LogName        = "torture.log"
+	SystemName     = "system.json"
+	ClientName     = "client"
+	nodesName      = "nodes"
 )
 
 // Names of files in the folder of a node, within a run's directory.

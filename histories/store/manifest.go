@@ -20,7 +20,7 @@ type Manifest struct {
 	Workload string            `json:"workload"`
 	Bug      string            `json:"bug,omitempty"`
 	Flags    map[string]string `json:"flags,omitempty"` // flags of the system under test, such as reads=index
-	World    string            `json:"world"`           // where the nodes run: sim (simulator) or docker (containers)
+	World    string            `json:"world"`           // where the nodes run: sim (simulator), docker (containers) or explore (see Explored)
 	Seed     uint64            `json:"seed"`
 	Nodes    int               `json:"nodes"`
 	Clients  int               `json:"clients"`
@@ -55,6 +55,8 @@ type Manifest struct {
 	End        time.Duration `json:"end,omitempty"`        // minimum duration of a replay, ns
 	Reigns     []Reign       `json:"reigns,omitempty"`     // leaders over time in the run that is replayed: a fault that struck a leader there strikes one in the replay, too
 	Done       []Done        `json:"done,omitempty"`       // when injections and cures were complete in the run that is replayed, so that the replay can wait for them
+
+	Explored *Explored `json:"explored,omitempty"` // the steps of a run in the world explore
 
 	Args     []string  `json:"args,omitempty"`     // the command line
 	Revision string    `json:"revision,omitempty"` // revision of torture's source, with "+dirty" if it was changed

@@ -120,6 +120,9 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 		log.Info("how the run ended is not noted", zap.Error(err)) // nor will its result be
 	}
 	o, err := c.Judge(ctx, tr, dir, runErr)
+	if o != nil && runErr == nil {
+		err = errors.Join(err, o.transcribe(tr))
+	}
 	if o != nil && same != nil && o.State != store.Interrupted {
 		o.Repeats = same.result()
 	}
@@ -144,6 +147,9 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 			err = errors.Join(err, closed)
 		}
 	}()
+	if tr.Place.Play != nil {
+		return playExplored(ctx, tr, r, same)
+	}
 	world, err := tr.Place.Launch(ctx, tr, run.Setting{Dir: string(r.Dir), Log: log, Say: c.say, Program: c.program()})
 	if left(err) {
 		return fmt.Errorf("%w; %w", err, c.remains(r.Dir))

@@ -33,6 +33,8 @@ type Outcome struct {
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
 	// for an invalid run: sentences about one of its anomalies
 	Explanation []string `json:"explanation,omitempty"`
+	// for an explored run that was just performed: its events
+	Transcript []string `json:"transcript,omitempty"`
 	// For a user's system: common defects that had a chance to show, and those that need other flags.
 	Finds  []string `json:"finds,omitempty"`
 	Misses []string `json:"misses,omitempty"`

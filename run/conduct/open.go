@@ -7,12 +7,17 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/explore"
 	"github.com/torture-harness/torture/targets"
 )
 
-// Trial is run.NewTrial with the conductor's worlds.
+// Trial is run.NewTrial with the conductor's worlds, and that of explored runs.
 func (c *Conductor) Trial(t targets.Target, m store.Manifest, script []histories.Op) (*run.Trial, error) {
-	tr, err := run.NewTrial(t, m, script, c.Places...)
+	places := c.Places
+	if m.Explored != nil {
+		places = []run.Place{explore.Place()}
+	}
+	tr, err := run.NewTrial(t, m, script, places...)
 	if tr != nil {
 		tr.Sabotage = c.Sabotage
 	}

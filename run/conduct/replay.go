@@ -34,6 +34,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 		if err != nil {
 			return nil, err
 		}
+		if err := replayable(tr, world); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
 		m, script = tr.Manifest, tr.Script
 		exact := tr.Place.Exact && (world == "" || world == m.World)
 		if exact {

@@ -25,6 +25,9 @@ func (u Unfit) Error() string { return string(u) }
 // The error is ErrInterrupted if ctx ended before any part was found, or an Unfit. All
 // other errors are failures of torture.
 func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.History, dir string, limit time.Duration, show func(*run.Shrunk)) (*Outcome, error) {
+	if tr.Manifest.Explored != nil {
+		return nil, Unfit(dir + " is an explored run, and has the fewest events already")
+	}
 	r := tr.Checker().Check(ctx, h)
 	if ctx.Err() != nil {
 		c.say("interrupted before any smaller failing run was found")

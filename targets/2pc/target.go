@@ -56,6 +56,10 @@ var Target = targets.Target{
 	Permits: []targets.Permit{
 		{Anomaly: "blocked", Doc: "A participant that has voted yes keeps its locks until the coordinator tells it the outcome, even if that is down for long."},
 	},
+	Exploration: targets.Exploration{
+		Unordered: []string{"begin", "wait", "locked", "vote", "decide", "apply", "role", "crash", "restart"},
+	},
+
 	Bugs:     bugs,
 	Uses:     uses,
 	Measures: measures,
@@ -138,6 +142,12 @@ func coordinated(w targets.Workload) targets.Workload {
 		}
 		return ops(p)
 	}
+	w.Menu = w.Menu.At("coordinator").Map(func(p targets.Params, op gen.Op) gen.Op {
+		if sharded(p.Options) {
+			return spread(op)
+		}
+		return op
+	})
 	w.MinOps = targets.MinOps{Sim: 20} // a transaction needs all its participants, so few succeed during faults
 	w.Final = func(p targets.Params, node string) []targets.FinalOp {
 		all := []targets.FinalOp{{Op: gen.Op{F: "final"}}}

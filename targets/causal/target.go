@@ -59,5 +59,7 @@ var Target = targets.Target{
 		Doc: "A node stores which messages it has named before it stores the message that names them. After a crash in between, its next message does not name them.",
 	}},
 
+	Exploration: targets.Exploration{Unordered: group.Unordered},
+
 	Uses: uses, Measures: measures,
 }

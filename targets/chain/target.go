@@ -55,6 +55,11 @@ var Target = targets.Target{
 		{Anomaly: "overlapping-leases", When: leased, Under: []nemesis.Kind{nemesis.Clock}, Doc: "If clocks drift apart by more than a lease allows, a node may leave the chain before its lease ends."},
 	},
 	Compared: []map[string]string{{"reads": "craq"}},
+	Exploration: targets.Exploration{
+		Unordered:   []string{"role"},
+		CommonClock: []map[string]string{{}},
+	},
+
 	Bugs:     bugs,
 	Uses:     uses,
 	Measures: measures,
@@ -87,6 +92,7 @@ func promises(workload, guarantee string) []targets.Promise {
 // expects the configuration node to reject operations.
 func chained(w targets.Workload) targets.Workload {
 	final := w.Final
+	w.Menu = w.Menu.At("replica")
 	w.Final = func(p targets.Params, node string) []targets.FinalOp {
 		all := final(p, node)
 		if p.Cast.Is(node, "configuration") {

@@ -61,6 +61,10 @@ var Target = targets.Target{
 		Doc: "If a node must repeat its request to open a connection, it adds the first message. A receiver that restarts then delivers this message twice, as with TCP Fast Open.",
 	}},
 
+	Exploration: targets.Exploration{
+		Unordered: append([]string{"disconnect"}, group.Unordered...),
+	},
+
 	Uses: uses, Measures: measures,
 }
 

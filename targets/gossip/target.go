@@ -49,6 +49,7 @@ var Target = targets.Target{
 		Ops: func(p targets.Params) gen.Generator {
 			return gen.Map(deletes, gen.Register(p.KeyDist(gen.Exponential(keys, keys/3.)), 0))
 		},
+		Menu:  menu,
 		Final: final,
 		Checker: func(p targets.Params) checker.Checker {
 			rounds := 2*math.Log2(float64(len(p.Cast.Of("replica")))) + 10
@@ -106,6 +107,10 @@ var Target = targets.Target{
 		Doc: "A replica removes a tombstone and stores its timestamp in two separate steps. After a crash in between, it accepts a write that is older than the delete. Replicas that still have the tombstone do not.",
 	}},
 
+	Exploration: targets.Exploration{
+		Unordered: []string{"update", "tombstone", "collected", "role", "restart"},
+	},
+
 	Uses:     uses,
 	Measures: measures,
 }
@@ -127,6 +132,12 @@ func deletes(op gen.Op) gen.Op {
 		op.F, op.Value = "delete", nil
 	}
 	return op
+}
+
+// menu returns the operations of an exploration: a write, a delete and a read of one key.
+func menu(_ targets.Params, _ string, unique int) []gen.Op {
+	key := histories.Encode("k0")
+	return []gen.Op{{F: "write", Key: key, Value: histories.Encode(unique)}, {F: "delete", Key: key}, {F: "read", Key: key}}
 }
 
 // final returns the operations that end a run on the given node. They read all keys. On a

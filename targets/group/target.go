@@ -7,6 +7,10 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
+// Unordered are the records that the checker of broadcasts compares only with ops of the same node.
+// It also compares bcast with held, but a bcast shares its step with an invocation or a held.
+var Unordered = []string{"bcast", "deliver", "role", "crash", "restart"}
+
 // Workload returns the workload broadcast. The function options returns the guarantees that
 // the checker judges. The node that a client asks must deliver the message before it answers.
 func Workload(options func(targets.Params) broadcast.Options) targets.Workload {
@@ -19,6 +23,7 @@ func Workload(options func(targets.Params) broadcast.Options) targets.Workload {
 		Name:    "broadcast",
 		Doc:     "broadcasts of numbers, and sometimes a read of all messages that a node has delivered",
 		Ops:     func(targets.Params) gen.Generator { return gen.Broadcasts(0.05) },
+		Menu:    targets.WriteOrRead("broadcast"),
 		Final:   targets.Asked(gen.Op{F: "read"}),
 		Checker: judge,
 		Clients: judge,

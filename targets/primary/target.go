@@ -53,6 +53,10 @@ var Target = targets.Target{
 		{Anomaly: "stale-read", When: map[string]string{"reads": "replica"}, Doc: "A replica may lack writes that the primary has acknowledged."},
 		{Anomaly: "stale-at-failover", When: map[string]string{"reads": "primary", "failover": "monitor"}, Doc: "A replaced primary serves old values until it hears from its successor."},
 	}, failoverPermits("none"), failoverPermits("one")),
+	Exploration: targets.Exploration{
+		Unordered: []string{"append", "apply", "held", "crash", "restart"},
+	},
+
 	Bugs: bugs,
 	Uses: uses, Measures: measures,
 }
@@ -96,6 +100,7 @@ func failoverPermits(sync string) []targets.Permit {
 //     elements until the end of the run.
 func replicated(w targets.Workload) targets.Workload {
 	reads, one := w.Final, w.Checker
+	w.Menu = w.Menu.At("primary", "replica")
 	w.Final = func(p targets.Params, node string) (all []targets.FinalOp) {
 		if p.Cast.Is(node, "monitor") {
 			return []targets.FinalOp{{Op: gen.Op{F: "primary"}}}

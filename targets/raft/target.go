@@ -74,6 +74,19 @@ var Target = targets.Target{
 		When:    map[string]string{"reads": "lease"},
 		Under:   []nemesis.Kind{nemesis.Clock},
 	}},
+	Exploration: targets.Exploration{
+		Unordered:   []string{"role", "vote", "voted", "append", "apply", "snapshot", "crash", "restart"},
+		CommonClock: []map[string]string{{"reads": "lease"}},
+		FixedDraws:  []string{"tick", "entropy"},
+		Opaque: map[string]string{
+			"func()":                     "the library's tick function, which captures only the node's own state",
+			"raft.stepFunc":              "the library's step function of a follower, candidate or leader",
+			"raft.inMemStorageCallStats": "counters for the library's tests",
+			"impl.MessageState":          "protobuf's way from a message to its type",
+			"sync.Mutex":                 "no other goroutine takes the lock of the library's storage",
+		},
+	},
+
 	Bugs: bugs,
 	Uses: uses, Measures: measures,
 }

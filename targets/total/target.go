@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/group"
 	consensus "github.com/torture-harness/torture/targets/raft"
 )
 
@@ -44,6 +45,7 @@ var Target = targets.Target{
 		Name: "broadcast",
 		Doc:  "broadcasts of numbers, and sometimes a read of all messages that a node has delivered",
 		Ops:  func(targets.Params) gen.Generator { return gen.Broadcasts(0.05) },
+		Menu: targets.WriteOrRead("broadcast"),
 		Final: func(targets.Params, string) []targets.FinalOp {
 			return []targets.FinalOp{{Op: gen.Op{F: "read"}}}
 		},
@@ -87,6 +89,12 @@ var Target = targets.Target{
 		Name: "ack-before-write", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition}, Anomalies: []string{"total-order", "id-reused", "order-gap"}, Within: 200,
 		Doc: "A node acknowledges the sequencer's log before it is on disk. If it restarts, a new sequencer may not learn of messages that were delivered.",
 	}},
+
+	Exploration: targets.Exploration{
+		Unordered:  group.Unordered,
+		FixedDraws: append([]string{"patience"}, consensus.Target.Exploration.FixedDraws...),
+		Opaque:     consensus.Target.Exploration.Opaque,
+	},
 
 	Uses: uses, Measures: measures,
 	Compared: []map[string]string{{"order": "raft"}},

@@ -1,0 +1,167 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/explore"
+	"github.com/torture-harness/torture/targets"
+)
+
+func newExploreCommand(a *app) *cobra.Command {
+	return a.perTarget(a.targets, &cobra.Command{
+		Use:   "explore TARGET",
+		Short: "Try every order of events in a small cluster",
+		Long: `Explore tries all executions of a small cluster: every order of deliveries and
+timers, every loss, duplicate and partition, and crashes between any two
+effects. From each state it also heals the cluster and sends the final
+operations. The target's checkers judge each history. There are three results:
+
+  valid    no violation, and no state is left within the bounds
+  unknown  no violation so far, up to some number of events
+  invalid  a violation with the fewest events, as a transcript and a run
+
+A planted bug may bring its own bounds and flags, with which it is found. The
+first line of the output shows those in use.` + "\n" + exitStatus,
+		Example: `  torture explore total
+  torture explore raft --bug vote-not-persisted
+  torture explore primary --forbid stale-read
+  torture explore 2pc --nodes 5 --for 5m`,
+	}, a.newExploreTarget)
+}
+
+// exploreFlags holds the flags of the command explore.
+type exploreFlags struct {
+	explore.Options
+	gigabytes float64
+	own       trialFlags // only for the flags of the target
+}
+
+func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
+	f := &exploreFlags{}
+	cmd := &cobra.Command{
+		Use:     t.Name,
+		Short:   t.Doc,
+		Long:    targetHelp(t),
+		Example: targetExamples("explore", t, "--ops 3 --faults 0", "--bug BUG"),
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.explore(cmd, t, f.options(cmd, t)) },
+	}
+	fs, usual := cmd.Flags(), explore.Defaults(t, "", nil)
+	fs.StringVar(&f.Workload, "workload", "", "what clients do: "+strings.Join(t.ExplorableWorkloads(), ", ")+" (default: the workload of --bug, else the first)")
+	fs.StringVar(&f.Bug, "bug", "", "plant a bug: "+cmp.Or(strings.Join(t.BugNames(), ", "), "none is known"))
+	fs.IntVar(&f.Nodes, "nodes", usual.Nodes, fmt.Sprintf("number of nodes, at most %d", explore.NodesMax))
+	fs.IntVar(&f.Ops, "ops", usual.Ops, "largest number of operations, besides the final ones")
+	fs.IntVar(&f.Faults, "faults", usual.Faults, "largest number of crashes; faults of the network have no limit")
+	fs.DurationVar(&f.Horizon, "horizon", 0, "for nodes that read clocks: try each tick up to this time, and none after it (default: time has no end, and leaps over quiet ticks)")
+	fs.StringSliceVar(&f.Forbidden, "forbid", nil, "anomalies that count as violations although the target permits them, such as stale-read")
+	fs.DurationVar(&f.For, "for", usual.For, "time limit of the search; 0: none")
+	fs.IntVar(&f.Depth, "depth", 0, "end after executions of this many events; unlike --for, this gives the same output each time (default: none)")
+	fs.Float64Var(&f.gigabytes, "memory", float64(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
+	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
+	complete(cmd, "bug", t.BugNames()...)
+	complete(cmd, "workload", t.ExplorableWorkloads()...)
+	a.addJobFlags(cmd, &t)
+	f.own.addTargetFlags(cmd, t, a.storeFlag)
+	return cmd
+}
+
+// options returns the options of the search. The bug and the target's flags decide the bounds that
+// the user has not given.
+func (f *exploreFlags) options(cmd *cobra.Command, t targets.Target) explore.Options {
+	flags := map[string]string{}
+	for _, flag := range f.own.targetFlags {
+		if flag.Changed {
+			flags[flag.Name] = flag.Value.String()
+		}
+	}
+	o, usual := f.Options, explore.Defaults(t, f.Bug, flags)
+	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes*(1<<30))
+	if !cmd.Flags().Changed("nodes") {
+		o.Nodes = usual.Nodes
+	}
+	if !cmd.Flags().Changed("ops") {
+		o.Ops = usual.Ops
+	}
+	if !cmd.Flags().Changed("faults") {
+		o.Faults = usual.Faults
+	}
+	return o
+}
+
+// exploration is the result of the command explore, as --json prints it.
+type exploration struct {
+	*explore.Result
+	Run    string `json:"run,omitempty"` // directory of the run with the violation
+	Repeat string `json:"repeat,omitempty"`
+}
+
+func (a *app) explore(cmd *cobra.Command, t targets.Target, o explore.Options) error {
+	if err := o.Check(t); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, when(changedFlags(t, o)), o.Bounds)
+	if terminal.Is(a.stderr) {
+		o.Progress = func(p explore.Progress) { terminal.Redraw(a.stderr, p.Line()) }
+	}
+	ctx, stop := a.process.NotifyContext(cmd.Context())
+	defer stop()
+	r, err := explore.Run(ctx, t, o)
+	terminal.Redraw(a.stderr, "")
+	if err != nil {
+		return failed(err)
+	}
+	e := exploration{Result: r}
+	var kept *conduct.Outcome
+	if r.Trial != nil { // if the run cannot be stored, the transcript is still worth printing
+		if kept, err = a.conduct(context.WithoutCancel(ctx), r.Trial, nil); kept != nil {
+			e.Run, e.Repeat = kept.Run, withProgram(kept, a.torture()).Repeat
+		}
+	}
+	if a.job.addExploration(e, kept); a.json {
+		printJSON(a.stdout, e)
+	} else {
+		e.print(a.stdout)
+	}
+	if errors.As(err, new(failure)) {
+		return err
+	}
+	return errorOf(r.Verdict)
+}
+
+// changedFlags returns the settings of a search that differ from the target's defaults.
+func changedFlags(t targets.Target, o explore.Options) map[string]string {
+	changed := map[string]string{}
+	for name, value := range t.FlagsOf(o.Bug, o.Flags) {
+		if value != t.Defaults()[name] {
+			changed[name] = value
+		}
+	}
+	if o.Bug != "" {
+		changed["bug"] = o.Bug
+	}
+	if o.Workload != t.WorkloadOf("", "") {
+		changed["workload"] = o.Workload
+	}
+	return changed
+}
+
+func (e exploration) print(w io.Writer) {
+	for _, line := range e.Lines() {
+		fmt.Fprintln(w, report.Plain(line, 2000))
+	}
+	if e.Verdict == checker.Invalid && e.Run != "" {
+		fmt.Fprintf(w, "run: %s\nrepeat: %s\n", e.Run, e.Repeat)
+	}
+}

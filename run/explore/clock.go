@@ -1,0 +1,171 @@
+package explore
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// A node that reads its clock, or counts ticks, has a clock in its machine. The clock advances
+// only when a timer fires. With a common clock, the timers of all nodes fire in the order in
+// which they are due. Otherwise each node's time passes by itself.
+//
+// An election takes ten ticks, and a search with an event for each tick would never see one. So
+// time leaps over quiet ticks, unless Options.Horizon is set. It stops at the first tick that
+// sends a new message, and at the first that does more than send.
+
+const (
+	leapMax = 32 // most ticks of one node in a leap
+	never   = time.Duration(math.MaxInt64)
+)
+
+// A leap has the future of a machine to which only time happens.
+type leap struct {
+	ticks    []tick        // the quiet timers that fire first
+	end      time.Duration // when the next timer after them is due
+	loud     bool          // this timer is an event; otherwise ticks was only cut short
+	advances map[time.Duration]advance
+}
+
+type tick struct {
+	timer string
+	at    time.Duration
+	sends []*inbox // nil if the tick before has sent the same
+}
+
+// An advance is the result of the ticks up to some time.
+type advance struct {
+	to    *machine
+	ticks []tick
+}
+
+func (s *search) leapOf(m *machine) *leap {
+	if m.leap != nil {
+		return m.leap
+	}
+	l := &leap{end: never}
+	m.leap = l
+	t, set := m.next()
+	if !set {
+		return l
+	}
+	if s.Horizon > 0 {
+		l.end, l.loud = t.due, t.due <= s.Horizon
+		return l
+	}
+	s.gap("time leapt over ticks that only repeat messages")
+	var last []*inbox
+	for p := s.process(m); set; t, set = p.next() {
+		if l.end = t.due; len(l.ticks) == leapMax {
+			return l
+		}
+		var out output
+		before := p.host
+		effects := p.do(&step{node: m.node, kind: timer, timer: t.name, at: t.due}, &out)
+		if l.loud = !p.up || p.dice.used > 0 || !quiet(effects, &before); l.loud {
+			return l
+		}
+		next := tick{timer: t.name, at: t.due}
+		if sends := s.bundle(out.sends); !slices.Equal(sends, last) {
+			next.sends, last = sends, sends
+		}
+		l.ticks = append(l.ticks, next)
+	}
+	l.end = never
+	return l
+}
+
+// advance returns the result of letting the clock of m run until a time, which must not be
+// later than the end of its leap.
+func (s *search) advance(m *machine, until time.Duration) advance {
+	l := s.leapOf(m)
+	if a, known := l.advances[until]; known {
+		return a
+	}
+	a := advance{ticks: l.ticks}
+	if i := slices.IndexFunc(l.ticks, func(t tick) bool { return t.at > until }); i >= 0 {
+		a.ticks = l.ticks[:i]
+	}
+	if len(a.ticks) == 0 {
+		later := m.host
+		later.clock = until
+		a.to = s.intern(&later, m.memory, m.past)
+	} else {
+		p, past := s.process(m), m.past
+		for _, t := range a.ticks {
+			past = past.then(nil, t.step(m.node))
+			p.do(&past.step, nil)
+		}
+		p.clock = until
+		a.to = s.machineOf(p, past)
+	}
+	if l.advances == nil {
+		l.advances = map[time.Duration]advance{}
+	}
+	l.advances[until] = a
+	return a
+}
+
+func (t tick) step(node int) step { return step{node: node, kind: timer, timer: t.timer, at: t.at} }
+
+// passTime yields the events in which time passes for some nodes, which share a clock.
+func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event)) {
+	end, news, loud := never, never, nodeSet(0)
+	for n := range s.each(nodes) {
+		l := s.leapOf(s.machines[from.machines[n]])
+		if l.end < end {
+			end, loud = l.end, 0
+		}
+		if l.end == end && l.loud {
+			loud |= 1 << n
+		}
+		if i := slices.IndexFunc(l.ticks, func(t tick) bool { return !s.sent(from, t.sends) }); i >= 0 {
+			news = min(news, l.ticks[i].at)
+		}
+	}
+	if news < end || news == end && loud == 0 && news != never {
+		t, changed := s.advanced(from, nodes, news)
+		s.echo(&t, changed)
+		yield(&t, event{waits: nodes, until: news})
+	}
+	if loud == 0 {
+		return
+	}
+	t, changed := s.advanced(from, nodes, end)
+	for n := range s.each(loud) {
+		m := s.machines[t.machines[n]]
+		due, _ := m.next()
+		for _, o := range s.outcomes(m, input{timer, uint32(slices.Index(m.timers, due))}) {
+			// A quiet timer is loud only because it draws. With a common clock it must still fire,
+			// or time would stand still.
+			if idle := o.quiet && s.sent(from, o.sends); !idle || s.common || s.Horizon > 0 {
+				s.apply(&t, changed, event{o, nodes, end}, yield)
+			}
+		}
+	}
+}
+
+// advanced returns the state in which the clocks of some nodes have run until a time, and the
+// nodes whose machine or inbox is new.
+func (s *search) advanced(from *state, nodes nodeSet, until time.Duration) (t state, changed nodeSet) {
+	t, changed = *from, nodes
+	for n := range s.each(nodes) {
+		a := s.advance(s.machines[from.machines[n]], until)
+		t.machines[n] = a.to.id
+		for _, tick := range a.ticks {
+			changed |= s.send(&t, tick.sends)
+		}
+	}
+	return t, changed
+}
+
+// each yields the indices of the nodes in a set.
+func (s *search) each(nodes nodeSet) func(yield func(int) bool) {
+	return func(yield func(int) bool) {
+		for n := range s.ids {
+			if nodes&(1<<n) != 0 && !yield(n) {
+				return
+			}
+		}
+	}
+}

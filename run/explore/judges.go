@@ -1,0 +1,234 @@
+package explore
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+// A job asks for the verdict on the history of a state.
+type job struct {
+	number   int64 // in the order of submission
+	state    state
+	path     []*outcome // outcomes that lead to the state, except last
+	last     *outcome   // it may be nil
+	heal     []*machine // the state's machines if the cluster heals before the verdict, else nil
+	progress Progress   // of the search at the submission
+}
+
+// judges run the target's checker on several goroutines. Their findings do not depend on the
+// order in which they work: of several violations, the one that was submitted first counts.
+type judges struct {
+	world   *world
+	wanted  []string
+	observe func(job, histories.History, checker.Result) (ignore bool)
+
+	own       *judge // of the goroutine of the search
+	batches   chan []job
+	workers   sync.WaitGroup
+	batch     []job // not passed to a worker yet
+	weight    int   // of batch
+	submitted int64
+	first     atomic.Int64 // number of the job in found
+
+	mu        sync.Mutex
+	found     *finding // the first violation or error
+	undecided *finding // the first history without a verdict
+	valid     atomic.Bool
+	endings   map[[NodesMax]uint32]*ending // by the ids of the machines
+	endingsBy map[uint64]*ending           // by hash
+	passed    map[uint64]struct{}          // hashes of healed histories without a finding
+}
+
+// A judge has what one goroutine needs to judge histories.
+type judge struct {
+	recorder   recorder
+	all        checker.Checker
+	guarantees checker.Checker // the part of all that matters before the healing, if nodes keep their contract
+}
+
+func newJudge(w *world) *judge {
+	return &judge{all: w.Checker(), guarantees: checker.Safe(w.Workload.Name, w.Guarantees())}
+}
+
+// check returns the history of a job with an ending, which may be nil, and the verdict. The
+// history is valid until the next call.
+func (j *judge) check(one *job, ending []entry) (histories.History, checker.Result, error) {
+	r, c := &j.recorder, j.all
+	r.begin()
+	for _, o := range one.path {
+		r.add(o.entries)
+	}
+	if one.last != nil {
+		if r.add(one.last.entries); !slices.ContainsFunc(one.last.entries, entry.breach) {
+			c = j.guarantees
+		}
+	}
+	r.add(ending)
+	h, err := r.history()
+	return h, c.Check(context.Background(), h), err
+}
+
+type finding struct {
+	job
+	result checker.Result
+	err    error
+}
+
+// An ending has the entries with which a cluster heals.
+type ending struct {
+	entries []entry
+	hash    uint64
+}
+
+const (
+	batchWeight  = 256    // a history weighs 1
+	endingWeight = 16     // of a history for which the cluster heals
+	endingsMax   = 20_000 // different endings after which the judges forget them all, to bound memory
+)
+
+// newJudges starts the goroutines of the judges. The caller must call finish.
+func newJudges(w *world, o Options) *judges {
+	j := &judges{world: w, own: newJudge(w), wanted: o.Wanted, observe: o.observe, batches: make(chan []job, 4*(o.Workers-1))}
+	j.first.Store(math.MaxInt64)
+	j.forget()
+	for range o.Workers - 1 { // the goroutine of the search is a worker, too
+		j.workers.Go(func() {
+			one := newJudge(w)
+			for batch := range j.batches {
+				j.work(one, batch)
+			}
+		})
+	}
+	return j
+}
+
+// ended reports whether the judges have a finding that ends the search.
+func (j *judges) ended() bool { return j.first.Load() != math.MaxInt64 }
+
+// submit queues a job. If the queue is full, the caller does a batch of jobs itself.
+func (j *judges) submit(one job) {
+	one.number, j.submitted = j.submitted, j.submitted+1
+	j.batch = append(j.batch, one)
+	if j.weight += 1 + endingWeight*bit(one.heal != nil); j.weight < batchWeight {
+		return
+	}
+	select {
+	case j.batches <- j.batch:
+		j.batch = make([]job, 0, len(j.batch))
+	default:
+		j.work(j.own, j.batch)
+		j.batch = j.batch[:0]
+	}
+	j.weight = 0
+}
+
+// finish returns when all jobs are done.
+func (j *judges) finish() {
+	close(j.batches)
+	j.work(j.own, j.batch)
+	for batch := range j.batches {
+		j.work(j.own, batch)
+	}
+	j.workers.Wait()
+}
+
+func (j *judges) work(by *judge, batch []job) {
+	for i := range batch {
+		if batch[i].number < j.first.Load() {
+			j.do(by, &batch[i])
+		}
+	}
+}
+
+func (j *judges) do(by *judge, one *job) {
+	end := &ending{}
+	if one.heal != nil {
+		if end = j.endingOf(one); j.hasPassed(one.state.hash ^ end.hash) {
+			return
+		}
+	}
+	h, result, err := by.check(one, end.entries)
+	if j.observe != nil && j.observe(*one, h, result) {
+		result = checker.Result{Verdict: checker.Valid}
+	}
+	switch {
+	case err != nil, result.Verdict == checker.Invalid && wants(j.wanted, result):
+		j.note(&j.found, &finding{*one, result, err})
+	case result.Verdict == checker.Unknown:
+		j.note(&j.undecided, &finding{job: *one, result: result})
+	default:
+		if result.Verdict == checker.Valid {
+			j.valid.Store(true)
+		}
+		if one.heal != nil {
+			j.mu.Lock()
+			defer j.mu.Unlock()
+			j.passed[one.state.hash^end.hash] = struct{}{}
+		}
+	}
+}
+
+// wants reports whether r has an anomaly of one of the kinds. Without kinds, any counts.
+func wants(kinds []string, r checker.Result) bool {
+	return len(kinds) == 0 || slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) })
+}
+
+// note stores f in a field of j, unless that has an earlier finding.
+func (j *judges) note(field **finding, f *finding) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if *field == nil || f.number < (*field).number {
+		*field = f
+	}
+	if j.found != nil {
+		j.first.Store(j.found.number)
+	}
+}
+
+func (j *judges) hasPassed(hash uint64) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	_, passed := j.passed[hash]
+	return passed
+}
+
+// endingOf returns the ending of a job's state. It depends only on the machines.
+func (j *judges) endingOf(one *job) *ending {
+	j.mu.Lock()
+	known := j.endings[one.state.machines]
+	j.mu.Unlock()
+	if known != nil {
+		return known
+	}
+	var nodes []*process
+	for _, m := range one.heal {
+		nodes = append(nodes, m.revive(0))
+	}
+	end := &ending{entries: heal(j.world, nodes)}
+	var b []byte
+	for i := range end.entries {
+		b = end.entries[i].encode(b, true)
+	}
+	end.hash = hashOf(b)
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if len(j.endingsBy) >= endingsMax {
+		j.forget()
+	}
+	if j.endingsBy[end.hash] == nil {
+		j.endingsBy[end.hash] = end
+	}
+	j.endings[one.state.machines] = j.endingsBy[end.hash]
+	return end
+}
+
+func (j *judges) forget() {
+	j.endings, j.endingsBy, j.passed = map[[NodesMax]uint32]*ending{}, map[uint64]*ending{}, map[uint64]struct{}{}
+}

@@ -1,0 +1,124 @@
+package explore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Bounds limit the executions that a search covers.
+type Bounds struct {
+	Nodes  int `json:"nodes"`
+	Ops    int `json:"ops"`    // operations of clients, besides the final ones
+	Faults int `json:"faults"` // crashes; faults of the network have no limit
+	// Horizon is the time after which no timer of a node with a clock fires. Each tick until then
+	// is an event. With 0, time has no end, and leaps over quiet ticks.
+	Horizon time.Duration `json:"horizon,omitempty"`
+}
+
+// Options describe a search. Defaults returns those with which to begin.
+type Options struct {
+	Bounds
+	Workload, Bug string
+	Flags         map[string]string
+
+	Forbidden []string // kinds of anomalies that count as violations although the target permits them
+	Wanted    []string // the only kinds of anomalies that end the search; nil: all
+
+	Depth    int           // number of events after which the search ends; 0: no limit
+	For      time.Duration // real time after which it ends; 0: no limit
+	Memory   int64         // bytes of memory, roughly, beyond which it ends; 0: no limit
+	Workers  int           // number of goroutines; it does not change the result
+	Progress func(Progress)
+
+	// Only tests set these.
+	without reduction
+	observe func(job, histories.History, checker.Result) (ignore bool)
+}
+
+// Limits of Bounds. The values of a node's calls would repeat beyond OpsMax.
+const (
+	OpsMax    = 9
+	FaultsMax = 9
+)
+
+// Defaults returns the options for a target with a planted bug, or with "" for a correct one.
+// flags are those that the user has set. The defaults are 3 nodes or the smallest cluster,
+// 2 operations, 1 crash and 1 minute. A bug may declare others in its field Explored.
+func Defaults(t targets.Target, bug string, flags map[string]string) Options {
+	b, _ := t.Bug(bug)
+	o := Options{
+		Bounds:   Bounds{Ops: cmp.Or(b.Explored.Ops, 2), Faults: 1},
+		Workload: t.WorkloadOf(b.Explored.Workload, bug), Bug: bug, Flags: map[string]string{},
+		For: time.Minute, Memory: 8 << 30, Workers: runtime.GOMAXPROCS(0),
+	}
+	maps.Copy(o.Flags, b.Explored.Flags)
+	maps.Copy(o.Flags, flags)
+	least, _ := t.With(t.FlagsOf(bug, o.Flags)).Sizes()
+	if _, most := t.With(t.FlagsOf(bug, o.Flags)).Sizes(); most > 0 {
+		o.Nodes = most
+	} else {
+		o.Nodes = max(cmp.Or(b.Explored.Nodes, 3), least)
+	}
+	if b.Explored.NoCrashes || !survives(t, o.Workload, t.FlagsOf(bug, o.Flags), nemesis.Kill) {
+		o.Faults = 0
+	}
+	return o
+}
+
+// survives reports whether the guarantees of t hold under a kind of fault. So do those of a
+// target that declares none.
+func survives(t targets.Target, workload string, flags map[string]string, k nemesis.Kind) bool {
+	return len(t.Guarantees(workload, flags, nil)) == 0 || len(t.Promised(workload, flags, []nemesis.Kind{k})) > 0
+}
+
+// Check returns an error if t cannot be explored with o.
+func (o Options) Check(t targets.Target) error {
+	_, err := o.trial(t)
+	return err
+}
+
+// trial returns the trial of a search, or all that is wrong with o.
+func (o Options) trial(t targets.Target) (*run.Trial, error) {
+	if err := t.Explorable(""); err != nil {
+		return nil, err
+	}
+	var errs []error
+	within := func(name string, got, low, high int) {
+		if got < low || got > high {
+			errs = append(errs, fmt.Errorf("%s %d: want %d to %d", name, got, low, high))
+		}
+	}
+	within("nodes", o.Nodes, 1, NodesMax)
+	within("ops", o.Ops, 0, OpsMax)
+	within("faults", o.Faults, 0, FaultsMax)
+	within("workers", o.Workers, 1, 1024)
+	if o.Depth < 0 || o.For < 0 || o.Horizon < 0 || o.Memory < 0 {
+		errs = append(errs, errors.New("depth, horizon, time and memory must not be negative"))
+	}
+	for _, kind := range o.Forbidden {
+		if !slices.ContainsFunc(targets.Catalogue{t}.Checkers(), func(d checker.Declaration) bool { return slices.Contains(d.Kinds, kind) }) {
+			errs = append(errs, fmt.Errorf("cannot forbid %q: no checker reports an anomaly of this name. torture targets show %s lists the permitted ones", kind, t.Name))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	m := store.Manifest{World: Place().Name, Workload: o.Workload, Bug: o.Bug, Flags: o.Flags, Nodes: o.Nodes, Explored: &store.Explored{Forbidden: o.Forbidden}}
+	tr, err := run.NewTrial(t, m, nil, Place())
+	if err != nil {
+		return nil, err
+	}
+	return tr, t.Explorable(tr.Workload.Name)
+}

@@ -1,0 +1,61 @@
+package run
+
+import (
+	"context"
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// Asynchrony is the kind of the one fault in an explored run. While it is in force, messages may
+// be lost, delayed, reordered and duplicated, and nodes may crash. No nemesis injects it.
+const Asynchrony nemesis.Kind = "asynchrony"
+
+// asynchronous are the faults of the network for which Asynchrony stands.
+var asynchronous = []nemesis.Kind{nemesis.Partition, nemesis.Loss, nemesis.Delay, nemesis.Reorder, nemesis.Duplicate}
+
+// exploredChecker returns the checker of an explored run. It leaves out the checkers of rates and
+// amounts, such as availability and stats, which mean nothing for a few operations.
+func (tr *Trial) exploredChecker() checker.Checker {
+	return checker.All(tr.Target.Name+"/"+tr.Workload.Name, tr.Guarantees(), health.Panics(), health.Contract(), tr.recovery())
+}
+
+// Guarantees returns the part of an explored run's checker that judges the workload's guarantees,
+// less the target's permits.
+func (tr *Trial) Guarantees() checker.Checker {
+	c := permitted(tr.Target, tr.Manifest.Flags, tr.Workload.Checker(tr.params))
+	if e := tr.Manifest.Explored; e != nil && len(e.Forbidden) > 0 {
+		return forbidding(c, e.Forbidden)
+	}
+	return c
+}
+
+// forbidding returns c with permitted anomalies of some kinds as violations.
+func forbidding(c checker.Checker, kinds []string) checker.Checker {
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		r := c.Check(ctx, h)
+		r.Permitted = slices.DeleteFunc(r.Permitted, func(a checker.Anomaly) bool {
+			if slices.Contains(kinds, a.Kind) {
+				r.Verdict, r.Why, r.Anomalies = checker.Invalid, "", append(r.Anomalies, a)
+			}
+			return slices.Contains(kinds, a.Kind)
+		})
+		return r
+	})
+}
+
+// beginsExplored reports whether op i of an explored history begins a fault of kind k. Such a
+// history has no injection of its own for a crash or a lost message.
+func beginsExplored(h histories.History, i int, k nemesis.Kind) bool {
+	if h.Process(0) != Asynchrony.Process() {
+		return false
+	}
+	if h.F(i) != histories.CrashRecord {
+		return i == 0 && slices.Contains(asynchronous, k)
+	}
+	crash, _ := histories.Decode[histories.Crash](h.At(i))
+	return crash.Kind == string(k)
+}
