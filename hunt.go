@@ -1,7 +1,7 @@
 // Package torture tests your own system from a Go test. Hunt simulates the nodes of a
 // target, that is, of your system with its guarantees. It searches for a run that
-// violates them. Drive calls a client function of yours, which may use any system. The
-// command line is package cli.
+// violates them. Explore tries all executions of a small cluster instead. Drive calls a
+// client function of yours, which may use any system. The command line is package cli.
 package torture
 
 import (
@@ -66,12 +66,9 @@ func Hunt(t testing.TB, target targets.Target, o Options) {
 	h.Workers = hunt.Workers{Count: min(runtime.GOMAXPROCS(0), h.Seeds), Start: start}
 	shrink := time.Minute
 	h.SeedLimit = 5 * time.Minute // for a slow machine, and the race detector
-	if d, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
-		if end, ok := d.Deadline(); ok {
-			left := time.Until(end)
-			h.Limit, shrink = left*3/4, min(shrink, left/8)
-			h.SeedLimit = max(time.Minute, h.Limit/2) // less, or one that hangs is not noticed
-		}
+	if left, ok := timeLeft(t); ok {
+		h.Limit, shrink = left*3/4, min(shrink, left/8)
+		h.SeedLimit = max(time.Minute, h.Limit/2) // less, or one that hangs is not noticed
 	}
 	folder, err := filepath.Abs(cmp.Or(o.Store, "runs"))
 	if err != nil {
@@ -91,6 +88,16 @@ func Hunt(t testing.TB, target targets.Target, o Options) {
 	default:
 		t.Errorf("%s is %s: %s", target.Name, tally.Verdict, tally)
 	}
+}
+
+// timeLeft returns the time until the deadline of a test, and whether it has one.
+func timeLeft(t testing.TB) (time.Duration, bool) {
+	d, ok := t.(interface{ Deadline() (time.Time, bool) })
+	if !ok {
+		return 0, false
+	}
+	end, ok := d.Deadline()
+	return time.Until(end), ok
 }
 
 // hunt returns the search that o describes.

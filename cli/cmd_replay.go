@@ -51,8 +51,10 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 			if err != nil {
 				return err
 			}
-			if _, _, err := a.choosePlace(cmd.Context(), replay.Trial.Place.Name); err != nil {
-				return err
+			if place := replay.Trial.Place; !place.Exact { // others need nothing of the machine
+				if _, _, err := a.choosePlace(cmd.Context(), place.Name); err != nil {
+					return err
+				}
 			}
 			a.announceSystem(replay.Trial.System)
 			ctx, stop := a.process.NotifyContext(cmd.Context())

@@ -87,6 +87,7 @@ type targetView struct {
 	Serves         []targets.Service `json:"serves,omitempty"`
 	Bugs           []targets.Bug     `json:"bugs"`
 	Uses           []useView         `json:"uses,omitempty"`
+	Exploration    explorationView   `json:"exploration"`
 	Measures       []measureView     `json:"measures,omitempty"`
 }
 
@@ -125,6 +126,7 @@ func viewTarget(t targets.Target) targetView {
 		Promises: append([]targets.Promise{}, t.Promises...), Permits: t.Permits, Serves: t.Serves, Bugs: append([]targets.Bug{}, t.Bugs...),
 		Faults: append([]string{}, texts(t.Faults)...), BriefRestart: t.BriefRestart, Admin: t.Admin, Configurations: t.Configurations(),
 	}
+	v.Exploration = viewExploration(t)
 	for _, u := range t.Uses {
 		v.Uses = append(v.Uses, useView{u, t.Found(u.Measure)})
 	}
@@ -205,6 +207,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		rows = append(rows, [2]string{b.Name, fmt.Sprintf("%s Found by %s.", b.Doc, strings.Join(b.Anomalies, ", "))})
 	}
 	section("BUGS (--bug)")
+	a.showExploration(out, t)
 	for _, f := range t.Findings {
 		rows = append(rows, [2]string{t.Name + "/" + f.Name, f.Doc})
 	}

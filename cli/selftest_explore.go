@@ -68,7 +68,7 @@ func printExploredSelftest(out io.Writer, s *explore.Selftest, program string) {
 		case !p.Tried:
 			fmt.Fprintf(w, "%s\t%s\tinterrupted\t\t\t\n", p.Target, p.Bug)
 		default:
-			fmt.Fprintf(w, "%s\t%s\tno\t%d\t%d\t%s\n", p.Target, p.Bug, p.Events, p.States, p.Error)
+			fmt.Fprintf(w, "%s\t%s\tno\t%d\t%d\t%s\n", p.Target, p.Bug, p.Events, p.States, p.Error+others(p.Kinds))
 		}
 	}
 	w.Flush()
@@ -86,4 +86,12 @@ func printExploredSelftest(out io.Writer, s *explore.Selftest, program string) {
 		fmt.Fprintf(out, "; %d not tried, as declared beyond a search", beyond)
 	}
 	fmt.Fprintln(out)
+}
+
+// others returns the anomalies that a search has found in place of a bug's own, or "".
+func others(kinds []string) string {
+	if len(kinds) == 0 {
+		return ""
+	}
+	return "others: " + strings.Join(kinds, " ")
 }

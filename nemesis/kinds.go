@@ -177,6 +177,11 @@ func ParseKind(s string) (Kind, error) {
 	return "", fmt.Errorf("fault %q is unknown: want one of %v", s, Kinds)
 }
 
+// Asynchrony is the kind of the one fault in an explored run. While it is in force, messages may
+// be lost, delayed, reordered and duplicated, and nodes may crash. No nemesis injects it, so
+// Kinds lacks it.
+const Asynchrony Kind = "asynchrony"
+
 // Process returns the process that injects and cures faults of kind k in a history,
 // such as nemesis/kill.
 func (k Kind) Process() histories.Process { return histories.Named("nemesis/" + string(k)) }

@@ -10,11 +10,7 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// Asynchrony is the kind of the one fault in an explored run. While it is in force, messages may
-// be lost, delayed, reordered and duplicated, and nodes may crash. No nemesis injects it.
-const Asynchrony nemesis.Kind = "asynchrony"
-
-// asynchronous are the faults of the network for which Asynchrony stands.
+// asynchronous are the faults of the network for which nemesis.Asynchrony stands.
 var asynchronous = []nemesis.Kind{nemesis.Partition, nemesis.Loss, nemesis.Delay, nemesis.Reorder, nemesis.Duplicate}
 
 // exploredChecker returns the checker of an explored run. It leaves out the checkers of rates and
@@ -50,7 +46,7 @@ func forbidding(c checker.Checker, kinds []string) checker.Checker {
 // beginsExplored reports whether op i of an explored history begins a fault of kind k. Such a
 // history has no injection of its own for a crash or a lost message.
 func beginsExplored(h histories.History, i int, k nemesis.Kind) bool {
-	if h.Process(0) != Asynchrony.Process() {
+	if h.Process(0) != nemesis.Asynchrony.Process() {
 		return false
 	}
 	if h.F(i) != histories.CrashRecord {

@@ -38,7 +38,8 @@ func (e Exploration) Clocked(flags map[string]string) bool {
 
 // A Menu returns the operations that a client may request of a node in an exploration. Each
 // entry multiplies the states, so a few operations on one key are best. unique is a number
-// that no other request of the run has, for values that are written once.
+// that no other request of the run has, for values that are written once. Target.Route does not
+// apply: for a node that clients do not ask, the menu must be empty. See Menu.At.
 type Menu func(p Params, node string, unique int) []gen.Op
 
 // At returns m without operations for nodes of other roles than the given ones.
@@ -70,12 +71,12 @@ func (m Menu) Map(f func(Params, gen.Op) gen.Op) Menu {
 // Scope has the bounds within which an exploration finds a planted bug. They replace the
 // defaults of torture explore.
 type Scope struct {
-	Nodes     int               `json:"nodes,omitempty"`      // 0: the default
-	Ops       int               `json:"ops,omitempty"`        // 0: the default
-	NoCrashes bool              `json:"no-crashes,omitempty"` // the bug needs none, and a search without them goes deeper
-	Workload  string            `json:"workload,omitempty"`   // "": that of the bug
-	Flags     map[string]string `json:"flags,omitempty"`      // they replace those of the bug
-	Beyond    string            `json:"beyond,omitempty"`     // why a minute of exploring does not find the bug; "": it does
+	Nodes    int               `json:"nodes,omitempty"`    // 0: the default
+	Ops      *int              `json:"ops,omitempty"`      // nil: the default
+	Faults   *int              `json:"faults,omitempty"`   // nil: the default; a search without crashes goes deeper
+	Workload string            `json:"workload,omitempty"` // "": that of the bug
+	Flags    map[string]string `json:"flags,omitempty"`    // they replace those of the bug
+	Beyond   string            `json:"beyond,omitempty"`   // why a minute of exploring does not find the bug; "": it does
 }
 
 // Explorable returns nil if a workload of t can be explored, and otherwise an error with

@@ -36,6 +36,7 @@ func casMenu(Params, string, int) []gen.Op {
 func appendMenu(_ Params, _ string, unique int) []gen.Op {
 	return []gen.Op{
 		{F: "txn", Value: fmt.Appendf(nil, `[["append",0,%d],["append",1,%[1]d],["r",0,null]]`, unique)},
+		{F: "txn", Value: fmt.Appendf(nil, `[["append",0,%d]]`, unique)},
 		{F: "txn", Value: json.RawMessage(`[["r",0,null],["r",1,null]]`)},
 	}
 }

@@ -76,7 +76,7 @@ type commitOrder struct {
 	components  graph.Components
 	constraints []constraint
 	violated    map[int32]bool // reads that contradict a known order
-	work        int            // what is left of the budget
+	work        int            // steps that the search may still take
 }
 
 // violations adds the violations of an axiom to out, and reports whether there are any. If

@@ -7,3 +7,7 @@ import (
 )
 
 func TestCounter(t *testing.T) { torture.Hunt(t, target, torture.Options{}) }
+
+func TestAllExecutions(t *testing.T) {
+	torture.Explore(t, target, torture.ExploreOptions{Nodes: 2, Exhaustive: true})
+}

@@ -29,6 +29,9 @@ var target = targets.Target{
 				gen.Weighted{Weight: 9, Generator: gen.Repeat(gen.Once("add", 1))},
 				gen.Weighted{Weight: 1, Generator: gen.Repeat(gen.Once("read", nil))})
 		},
+		Menu: func(targets.Params, string, int) []gen.Op {
+			return []gen.Op{{F: "add", Value: histories.Encode(1)}, {F: "read"}}
+		},
 		Final:   targets.Asked(gen.Op{F: "read"}),
 		Checker: func(targets.Params) checker.Checker { return checker.Func(check) },
 	}},

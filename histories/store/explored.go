@@ -42,6 +42,7 @@ type Step struct {
 
 // StepCrash is a crash during a Step.
 type StepCrash struct {
-	After int `json:"after"`          // number of effects that took place
-	Lost  int `json:"lost,omitempty"` // number of unsynced batches that a power loss undid; 0: only the process died
+	After int  `json:"after"`           // number of effects that took place
+	Power bool `json:"power,omitempty"` // the node lost power; otherwise only its process died
+	Lost  int  `json:"lost,omitempty"`  // number of unsynced batches that the power loss undid
 }

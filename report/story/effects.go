@@ -80,6 +80,8 @@ func (s *scene) effect(f nemesis.Fault, i int) string {
 		return messages("to") + " were delayed by about " + brief(time.Duration(p.Delay))
 	case nemesis.Bandwidth:
 		return fmt.Sprintf("%s were limited to %d bytes/s", messages("from"), p.Rate)
+	case nemesis.Asynchrony:
+		return "messages could be lost, late or repeated"
 	case nemesis.Maintenance:
 		return "an administrator requested the operation “" + strings.TrimSuffix(clip(p.F, 30)+" "+strings.Trim(value(p.Value), `"`), " null") + "”"
 	}

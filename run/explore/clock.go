@@ -12,7 +12,8 @@ import (
 //
 // An election takes ten ticks, and a search with an event for each tick would never see one. So
 // time leaps over quiet ticks, unless Options.Horizon is set. It stops at the first tick that
-// sends a new message, and at the first that does more than send.
+// sends a new message, and at the first that does more than send. If no tick does more, it also
+// stops at the last that sends a new message.
 
 const (
 	leapMax = 32 // most ticks of one node in a leap
@@ -110,7 +111,7 @@ func (t tick) step(node int) step { return step{node: node, kind: timer, timer: 
 
 // passTime yields the events in which time passes for some nodes, which share a clock.
 func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event)) {
-	end, news, loud := never, never, nodeSet(0)
+	end, loud := never, nodeSet(0)
 	for n := range s.each(nodes) {
 		l := s.leapOf(s.machines[from.machines[n]])
 		if l.end < end {
@@ -119,14 +120,18 @@ func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event))
 		if l.end == end && l.loud {
 			loud |= 1 << n
 		}
-		if i := slices.IndexFunc(l.ticks, func(t tick) bool { return !s.sent(from, t.sends) }); i >= 0 {
-			news = min(news, l.ticks[i].at)
-		}
 	}
-	if news < end || news == end && loud == 0 && news != never {
-		t, changed := s.advanced(from, nodes, news)
+	stop := func(at time.Duration) {
+		t, changed := s.advanced(from, nodes, at)
 		s.echo(&t, changed)
-		yield(&t, event{waits: nodes, until: news})
+		yield(&t, event{waits: nodes, until: at})
+	}
+	first, last := s.news(from, nodes, end)
+	if first != never {
+		stop(first)
+	}
+	if first < last && loud == 0 {
+		stop(last)
 	}
 	if loud == 0 {
 		return
@@ -143,6 +148,20 @@ func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event))
 			}
 		}
 	}
+}
+
+// news returns the times of the first and the last tick before end that send a message which the
+// network of t lacks. Without one, first is never.
+func (s *search) news(t *state, nodes nodeSet, end time.Duration) (first, last time.Duration) {
+	first = never
+	for n := range s.each(nodes) {
+		for _, tick := range s.leapOf(s.machines[t.machines[n]]).ticks {
+			if tick.at < end && (tick.at < first || tick.at > last) && !s.sent(t, tick.sends) {
+				first, last = min(first, tick.at), max(last, tick.at)
+			}
+		}
+	}
+	return first, last
 }
 
 // advanced returns the state in which the clocks of some nodes have run until a time, and the

@@ -10,10 +10,10 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime/metrics"
 	"slices"
 	"strings"
 	"time"
@@ -32,24 +32,26 @@ type Progress struct {
 	HealedDepth int `json:"healed-depth"` // it has from all executions of up to this many events
 }
 
-// Result is the result of a search. Unless time or memory has ended the search, it is the same
+// Result has the verdict of a search. Unless time or memory has ended the search, it is the same
 // in each run.
 type Result struct {
 	// Verdict is Valid only if the search has covered all executions within the bounds. It is
 	// Unknown if there are more, and Vacuous if no history had anything to judge.
-	Verdict  checker.Verdict   `json:"verdict"`
-	Why      string            `json:"why,omitempty"` // reason of an Unknown or Vacuous verdict
-	Target   string            `json:"target"`
-	Workload string            `json:"workload"`
-	Bug      string            `json:"bug,omitempty"`
-	Flags    map[string]string `json:"flags,omitempty"`
-	Bounds   Bounds            `json:"bounds"`
+	Verdict   checker.Verdict   `json:"verdict"`
+	Why       string            `json:"why,omitempty"`       // reason of an Unknown or Vacuous verdict
+	Undecided bool              `json:"undecided,omitempty"` // the verdict is Unknown because that of a history is
+	Target    string            `json:"target"`
+	Workload  string            `json:"workload"`
+	Bug       string            `json:"bug,omitempty"`
+	Flags     map[string]string `json:"flags,omitempty"`
+	Bounds    Bounds            `json:"bounds"`
 	// Assumptions say how the search has treated time and chance.
 	Assumptions []string `json:"assumptions,omitempty"`
 	Progress
 
 	// The following fields describe a violation.
 	Events     int               `json:"events,omitempty"` // number of events, without the healing
+	Sought     string            `json:"sought,omitempty"` // the kind of Options.Until that it has; other violations may be shorter
 	Anomalies  []checker.Anomaly `json:"anomalies,omitempty"`
 	Transcript []string          `json:"transcript,omitempty"`
 	Trial      *run.Trial        `json:"-"` // a run that repeats the violation
@@ -85,7 +87,7 @@ func Run(ctx context.Context, t targets.Target, o Options) (*Result, error) {
 		r, err := explore(ctx, newWorld(tr), o)
 		done <- reply{r, err}
 	}()
-	watch := watchdog{memory: o.Memory}
+	watch := watchdog{memory: o.Memory, patience: cmp.Or(o.patience, stuckAfter)}
 	for beat := time.NewTicker(watchEvery); ; {
 		select {
 		case a := <-done:
@@ -129,17 +131,20 @@ func (s *search) result(ctx context.Context, complete bool) (*Result, error) {
 	case j.found != nil:
 		r.Assumptions = nil // they depend on how far the search has run ahead of the judges
 		return r, s.confirm(r, j.found)
+	case j.other != nil: // it is a violation all the same
+		r.Assumptions = nil
+		return r, s.confirm(r, j.other)
+	case j.undecided != nil:
+		r.Why, r.Undecided = "a history has no verdict: "+j.undecided.result.Why, true
 	case !complete && (cause == errTime || cause == errMemory):
 		r.Why = cause.Error()
 	case !complete && cause != nil:
 		r.Why = "the search was interrupted"
 	case !complete:
-		r.Why = "there are longer executions"
-	case j.undecided != nil:
-		r.Why = "all states were visited, but a history has no verdict: " + j.undecided.result.Why
+		r.Why = "the limit of events is reached"
 	case len(s.gaps) > 0:
-		r.Why = "all states were visited, but " + strings.Join(s.gaps, "; ")
-	case !j.valid.Load():
+		r.Why = "no state is left, but " + strings.Join(s.gaps, ", and ")
+	case !j.valid && !s.neverHeal:
 		r.Verdict, r.Why = checker.Vacuous, "no history within these bounds has anything to judge"
 	default:
 		r.Verdict = checker.Valid
@@ -175,7 +180,7 @@ func (s *search) assumptions() (all []string) {
 func (s *search) confirm(r *Result, f *finding) error {
 	m := s.Manifest
 	explored := *m.Explored
-	explored.Steps, explored.Healed = s.stepsTo(&f.state), f.heal != nil
+	explored.Steps, explored.Healed = s.stepsTo(&f.state), f.heal
 	m.Explored = &explored
 	tr, err := run.NewTrial(s.Target, m, nil, Place())
 	if err != nil {
@@ -193,34 +198,10 @@ func (s *search) confirm(r *Result, f *finding) error {
 	for _, st := range explored.Steps {
 		r.Events = max(r.Events, st.Event)
 	}
+	if i := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(s.Until, a.Kind) }); i >= 0 {
+		r.Sought = result.Anomalies[i].Kind
+	}
 	r.Verdict, r.Progress, r.Trial = checker.Invalid, f.progress, tr
 	r.Anomalies, r.Transcript = slices.Clone(result.Anomalies), Transcript(tr, result)
 	return nil
-}
-
-const (
-	watchEvery = 100 * time.Millisecond
-	stuckAfter = 20 * time.Second // time after which a handler counts as one that never returns
-)
-
-// A watchdog notices a search that uses too much memory, and a handler that does not return.
-type watchdog struct {
-	memory  int64
-	handler uint64 // handling.count at the last look
-	looks   int    // number of looks since it has changed
-}
-
-func (w *watchdog) look(cancel context.CancelCauseFunc) error {
-	heap := []metrics.Sample{{Name: "/gc/heap/goal:bytes"}}
-	if metrics.Read(heap); w.memory > 0 && heap[0].Value.Uint64() > uint64(w.memory) {
-		cancel(errMemory)
-	}
-	if now := handling.count.Load(); now != w.handler || now%2 == 0 {
-		w.handler, w.looks = now, 0
-	}
-	if w.looks++; time.Duration(w.looks)*watchEvery < stuckAfter {
-		return nil
-	}
-	p := handling.process.Load()
-	return fmt.Errorf("a handler of %s has not returned for %v. torture hunt shows where a handler loops", p.world.ids[p.node], stuckAfter)
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run"
 )
 
 // An entry is an op that a step adds to the history. The op has no index yet, and that of a
@@ -37,11 +36,11 @@ var (
 )
 
 func faultEntries(f string) []entry {
-	const id = string(run.Asynchrony) + "-1"
-	op := histories.Op{Process: run.Asynchrony.Process(), Type: histories.Invoke, F: f}
-	op.Value = histories.Encode(histories.FaultHead{ID: id, Kind: string(run.Asynchrony)})
+	const id = string(nemesis.Asynchrony) + "-1"
+	op := histories.Op{Process: nemesis.Asynchrony.Process(), Type: histories.Invoke, F: f}
+	op.Value = histories.Encode(histories.FaultHead{ID: id, Kind: string(nemesis.Asynchrony)})
 	done := op
-	done.Type, done.Value = histories.OK, histories.Encode(nemesis.Evidence{ID: id, Kind: run.Asynchrony, Verified: true})
+	done.Type, done.Value = histories.OK, histories.Encode(nemesis.Evidence{ID: id, Kind: nemesis.Asynchrony, Verified: true})
 	return []entry{{op: op, node: nowhere}, {op: done, node: nowhere}}
 }
 

@@ -173,14 +173,13 @@ func unanswered(op *gen.Op, why string) histories.Op {
 	return histories.Op{Type: histories.Info, Value: op.Value, Error: why}
 }
 
-// crash ends the process. lost is the number of unsynced batches that a power loss undoes;
-// with 0, only the process dies.
-func (h *host) crash(lost int, out *output) {
-	if lost == 0 {
+// crash ends the process. A power loss also undoes some of the unsynced batches.
+func (h *host) crash(c *store.StepCrash, out *output) {
+	if !c.Power {
 		h.die(string(nemesis.Kill), out)
 		return
 	}
-	h.disk.lose(lost)
+	h.disk.lose(min(c.Lost, len(h.disk.unsynced())))
 	h.die(string(nemesis.Power), out)
 }
 

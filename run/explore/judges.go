@@ -15,10 +15,11 @@ import (
 type job struct {
 	number   int64 // in the order of submission
 	state    state
-	path     []*outcome // outcomes that lead to the state, except last
-	last     *outcome   // it may be nil
-	heal     []*machine // the state's machines if the cluster heals before the verdict, else nil
-	progress Progress   // of the search at the submission
+	path     []*outcome         // outcomes that lead to the state, except last
+	last     *outcome           // it may be nil
+	machines [NodesMax]*machine // of the state
+	heal     bool               // the cluster heals before the verdict
+	progress Progress           // of the search at the submission
 }
 
 // judges run the target's checker on several goroutines. Their findings do not depend on the
@@ -37,9 +38,10 @@ type judges struct {
 	first     atomic.Int64 // number of the job in found
 
 	mu        sync.Mutex
-	found     *finding // the first violation or error
-	undecided *finding // the first history without a verdict
-	valid     atomic.Bool
+	found     *finding                     // the first violation or error
+	other     *finding                     // the first violation that is not wanted
+	undecided *finding                     // the first healed history without a verdict
+	valid     bool                         // a healed history was valid
 	endings   map[[NodesMax]uint32]*ending // by the ids of the machines
 	endingsBy map[uint64]*ending           // by hash
 	passed    map[uint64]struct{}          // hashes of healed histories without a finding
@@ -65,7 +67,7 @@ func (j *judge) check(one *job, ending []entry) (histories.History, checker.Resu
 		r.add(o.entries)
 	}
 	if one.last != nil {
-		if r.add(one.last.entries); !slices.ContainsFunc(one.last.entries, entry.breach) {
+		if r.add(one.last.entries); ending == nil && !slices.ContainsFunc(one.last.entries, entry.breach) {
 			c = j.guarantees
 		}
 	}
@@ -94,7 +96,7 @@ const (
 
 // newJudges starts the goroutines of the judges. The caller must call finish.
 func newJudges(w *world, o Options) *judges {
-	j := &judges{world: w, own: newJudge(w), wanted: o.Wanted, observe: o.observe, batches: make(chan []job, 4*(o.Workers-1))}
+	j := &judges{world: w, own: newJudge(w), wanted: o.Until, observe: o.observe, batches: make(chan []job, 4*(o.Workers-1))}
 	j.first.Store(math.MaxInt64)
 	j.forget()
 	for range o.Workers - 1 { // the goroutine of the search is a worker, too
@@ -115,7 +117,7 @@ func (j *judges) ended() bool { return j.first.Load() != math.MaxInt64 }
 func (j *judges) submit(one job) {
 	one.number, j.submitted = j.submitted, j.submitted+1
 	j.batch = append(j.batch, one)
-	if j.weight += 1 + endingWeight*bit(one.heal != nil); j.weight < batchWeight {
+	if j.weight += 1 + endingWeight*bit(one.heal); j.weight < batchWeight {
 		return
 	}
 	select {
@@ -148,7 +150,7 @@ func (j *judges) work(by *judge, batch []job) {
 
 func (j *judges) do(by *judge, one *job) {
 	end := &ending{}
-	if one.heal != nil {
+	if one.heal {
 		if end = j.endingOf(one); j.hasPassed(one.state.hash ^ end.hash) {
 			return
 		}
@@ -157,21 +159,37 @@ func (j *judges) do(by *judge, one *job) {
 	if j.observe != nil && j.observe(*one, h, result) {
 		result = checker.Result{Verdict: checker.Valid}
 	}
-	switch {
-	case err != nil, result.Verdict == checker.Invalid && wants(j.wanted, result):
-		j.note(&j.found, &finding{*one, result, err})
+	found := func() *finding { return &finding{*one, result, err} }
+	switch invalid := result.Verdict == checker.Invalid; {
+	case err != nil:
+		j.note(&j.found, found())
+	case invalid && wants(j.wanted, result):
+		if j.lasts(by, one) {
+			j.note(&j.found, found())
+		}
+	case invalid:
+		if j.precedes(&j.other, one) && j.lasts(by, one) {
+			j.note(&j.other, found())
+		}
+	case !one.heal: // without an anomaly, only the verdict after the healing counts
 	case result.Verdict == checker.Unknown:
-		j.note(&j.undecided, &finding{job: *one, result: result})
+		j.note(&j.undecided, found())
 	default:
-		if result.Verdict == checker.Valid {
-			j.valid.Store(true)
-		}
-		if one.heal != nil {
-			j.mu.Lock()
-			defer j.mu.Unlock()
-			j.passed[one.state.hash^end.hash] = struct{}{}
-		}
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		j.passed[one.state.hash^end.hash] = struct{}{}
+		j.valid = j.valid || result.Verdict == checker.Valid
 	}
+}
+
+// lasts reports whether the invalid history of a job is still invalid once the cluster has healed. A
+// checker may expect a whole run, and miss in its first part what only the end brings.
+func (j *judges) lasts(by *judge, one *job) bool {
+	if one.heal {
+		return true
+	}
+	_, result, _ := by.check(one, j.endingOf(one).entries)
+	return result.Verdict == checker.Invalid || result.Verdict == checker.Unknown
 }
 
 // wants reports whether r has an anomaly of one of the kinds. Without kinds, any counts.
@@ -191,6 +209,13 @@ func (j *judges) note(field **finding, f *finding) {
 	}
 }
 
+// precedes reports whether a job was submitted before the finding in a field of j.
+func (j *judges) precedes(field **finding, one *job) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return *field == nil || one.number < (*field).number
+}
+
 func (j *judges) hasPassed(hash uint64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -207,7 +232,7 @@ func (j *judges) endingOf(one *job) *ending {
 		return known
 	}
 	var nodes []*process
-	for _, m := range one.heal {
+	for _, m := range one.machines[:len(j.world.ids)] {
 		nodes = append(nodes, m.revive(0))
 	}
 	end := &ending{entries: heal(j.world, nodes)}

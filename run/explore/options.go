@@ -7,6 +7,7 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -22,6 +23,8 @@ type Bounds struct {
 	Nodes  int `json:"nodes"`
 	Ops    int `json:"ops"`    // operations of clients, besides the final ones
 	Faults int `json:"faults"` // crashes; faults of the network have no limit
+	// Aim has the nodes and declared roles that may crash, such as "coordinator" or "n1,n3"; "": all.
+	Aim string `json:"aim,omitempty"`
 	// Horizon is the time after which no timer of a node with a clock fires. Each tick until then
 	// is an event. With 0, time has no end, and leaps over quiet ticks.
 	Horizon time.Duration `json:"horizon,omitempty"`
@@ -34,7 +37,7 @@ type Options struct {
 	Flags         map[string]string
 
 	Forbidden []string // kinds of anomalies that count as violations although the target permits them
-	Wanted    []string // the only kinds of anomalies that end the search; nil: all
+	Until     []string // kinds of anomalies that end the search; another is reported only if none of them shows; nil: all
 
 	Depth    int           // number of events after which the search ends; 0: no limit
 	For      time.Duration // real time after which it ends; 0: no limit
@@ -43,8 +46,10 @@ type Options struct {
 	Progress func(Progress)
 
 	// Only tests set these.
-	without reduction
-	observe func(job, histories.History, checker.Result) (ignore bool)
+	without   reduction
+	neverHeal bool
+	patience  time.Duration // replaces stuckAfter
+	observe   func(job, histories.History, checker.Result) (ignore bool)
 }
 
 // Limits of Bounds. The values of a node's calls would repeat beyond OpsMax.
@@ -58,21 +63,19 @@ const (
 // 2 operations, 1 crash and 1 minute. A bug may declare others in its field Explored.
 func Defaults(t targets.Target, bug string, flags map[string]string) Options {
 	b, _ := t.Bug(bug)
+	scope := b.Explored
 	o := Options{
-		Bounds:   Bounds{Ops: cmp.Or(b.Explored.Ops, 2), Faults: 1},
-		Workload: t.WorkloadOf(b.Explored.Workload, bug), Bug: bug, Flags: map[string]string{},
+		Workload: t.WorkloadOf(scope.Workload, bug), Bug: bug, Flags: map[string]string{},
 		For: time.Minute, Memory: 8 << 30, Workers: runtime.GOMAXPROCS(0),
 	}
-	maps.Copy(o.Flags, b.Explored.Flags)
+	maps.Copy(o.Flags, scope.Flags)
 	maps.Copy(o.Flags, flags)
-	least, _ := t.With(t.FlagsOf(bug, o.Flags)).Sizes()
-	if _, most := t.With(t.FlagsOf(bug, o.Flags)).Sizes(); most > 0 {
-		o.Nodes = most
-	} else {
-		o.Nodes = max(cmp.Or(b.Explored.Nodes, 3), least)
-	}
-	if b.Explored.NoCrashes || !survives(t, o.Workload, t.FlagsOf(bug, o.Flags), nemesis.Kill) {
-		o.Faults = 0
+	all := t.FlagsOf(bug, o.Flags)
+	least, most := t.With(all).Sizes()
+	o.Bounds = Bounds{
+		Nodes:  cmp.Or(most, max(cmp.Or(scope.Nodes, 3), least)),
+		Ops:    *cmp.Or(scope.Ops, new(2)),
+		Faults: *cmp.Or(scope.Faults, new(bit(survives(t, o.Workload, all, nemesis.Kill)))),
 	}
 	return o
 }
@@ -107,9 +110,9 @@ func (o Options) trial(t targets.Target) (*run.Trial, error) {
 	if o.Depth < 0 || o.For < 0 || o.Horizon < 0 || o.Memory < 0 {
 		errs = append(errs, errors.New("depth, horizon, time and memory must not be negative"))
 	}
-	for _, kind := range o.Forbidden {
+	for _, kind := range slices.Concat(o.Forbidden, o.Until) {
 		if !slices.ContainsFunc(targets.Catalogue{t}.Checkers(), func(d checker.Declaration) bool { return slices.Contains(d.Kinds, kind) }) {
-			errs = append(errs, fmt.Errorf("cannot forbid %q: no checker reports an anomaly of this name. torture targets show %s lists the permitted ones", kind, t.Name))
+			errs = append(errs, fmt.Errorf("no checker reports the anomaly %q. torture targets show %s lists those of its permits and bugs", kind, t.Name))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -120,5 +123,16 @@ func (o Options) trial(t targets.Target) (*run.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
+	for name := range strings.SplitSeq(o.Aim, ",") {
+		if o.Aim != "" && !slices.Contains(tr.Nodes, name) && !slices.Contains(tr.Cast.Roles(), name) {
+			return nil, fmt.Errorf("aim %q: want nodes or declared roles, such as %s or %s", name, tr.Nodes[0], tr.Cast[0].Role)
+		}
+	}
 	return tr, t.Explorable(tr.Workload.Name)
+}
+
+// aims reports whether a node may crash.
+func (b Bounds) aims(p targets.Part) bool {
+	names := strings.Split(b.Aim, ",")
+	return b.Aim == "" || slices.Contains(names, p.Node) || slices.Contains(names, p.Role)
 }

@@ -102,7 +102,7 @@ func (s *search) try(m *machine, st step, all []*outcome) ([]*outcome, dice) {
 	p := s.process(m)
 	effects := p.handle(&st, &out)
 	calm := p.up && quiet(effects, &p.host)
-	mayCrash := p.up && p.life <= s.Faults
+	mayCrash := p.up && p.life <= s.Faults && s.mortal[p.node]
 	for i := range effects {
 		if mayCrash && s.crashMatters(&effects[i]) {
 			all = s.crashes(m, p.host, st, i, out, all)
@@ -131,10 +131,16 @@ func (s *search) crashMatters(e *node.Effect) bool {
 // crashes adds the outcomes in which the node crashes after some effects of st. h and out
 // are the result of these effects.
 func (s *search) crashes(m *machine, h host, st step, after int, out output, all []*outcome) []*outcome {
-	for lost := range 1 + len(h.disk.unsynced())*bit(s.power) {
+	ways := []store.StepCrash{{After: after}}
+	if unsynced := len(h.disk.unsynced()); s.power && unsynced > 0 { // otherwise the node cannot tell a power loss from a kill
+		for kept := range unsynced + 1 {
+			ways = append(ways, store.StepCrash{After: after, Power: true, Lost: unsynced - kept})
+		}
+	}
+	for _, way := range ways {
 		down, seen := h, output{out.sends, slices.Clone(out.entries)}
-		down.crash(lost, &seen)
-		st.crash = &store.StepCrash{After: after, Lost: lost}
+		st.crash = &way
+		down.crash(&way, &seen)
 		all = s.add(all, &outcome{step: st, to: s.intern(&down, digest{}, nil)}, seen)
 	}
 	return all

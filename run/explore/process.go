@@ -35,7 +35,7 @@ func (p *process) do(s *step, out *output) (effects []node.Effect) {
 		p.perform(&effects[i], out)
 	}
 	if s.crash != nil && p.up {
-		p.crash(min(s.crash.Lost, len(p.disk.unsynced())), out)
+		p.crash(s.crash, out)
 	}
 	return effects
 }

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ type search struct {
 	*world
 	Options
 	timed  [NodesMax]bool // the node has a clock
+	mortal [NodesMax]bool // it may crash
 	common bool           // all nodes have the same clock
 	power  bool           // a crash can be a power loss
 
@@ -76,7 +78,7 @@ func newSearch(w *world, o Options, timed [NodesMax]bool) *search {
 		traces: map[uint64]struct{}{},
 	}
 	for n := range w.ids {
-		s.timed[n] = s.timed[n] || s.common
+		s.timed[n], s.mortal[n] = s.timed[n] || s.common, o.aims(w.Cast[n])
 	}
 	return s
 }
@@ -117,13 +119,18 @@ func (s *search) run(ctx context.Context) (complete bool) {
 		}
 		s.level, s.unhealed = end, append(s.unhealed, nil)
 		s.enter(later)
-		for later = nil; from < end; from++ {
-			if !going() {
-				return false
+		for crashes := range s.Faults + 1 { // of equally short violations, one with the fewest crashes comes first
+			for i := from; i < end; i++ {
+				if !going() {
+					return false
+				}
+				if int(s.visited.at(i).crashes) == crashes {
+					s.expand(i)
+					s.report()
+				}
 			}
-			s.expand(from)
-			s.report()
 		}
+		from, later = end, nil
 		if s.visited.len > end {
 			s.progress.Depth = depth
 		}
@@ -156,8 +163,9 @@ func (s *search) arrive(t *state) (news bool) {
 	if !first {
 		return false
 	}
-	level := &s.unhealed[len(s.unhealed)-1]
-	*level = append(*level, s.visited.len-1)
+	if level := &s.unhealed[len(s.unhealed)-1]; !s.neverHeal {
+		*level = append(*level, s.visited.len-1)
+	}
 	had := len(s.traces)
 	s.traces[t.hash] = struct{}{}
 	s.progress.Histories = len(s.traces)
@@ -165,6 +173,9 @@ func (s *search) arrive(t *state) (news bool) {
 }
 
 func (s *search) submit(j job) {
+	for n := range s.ids {
+		j.machines[n] = s.machines[j.state.machines[n]]
+	}
 	j.progress = s.progress
 	s.judges.submit(j)
 }
@@ -173,16 +184,13 @@ func (s *search) submit(j job) {
 // false if the search ends before.
 func (s *search) healUpTo(level int, going func() bool) bool {
 	for l := range max(0, level+1) {
+		slices.SortStableFunc(s.unhealed[l], func(a, b uint32) int { return cmp.Compare(s.visited.at(a).crashes, s.visited.at(b).crashes) })
 		for _, i := range s.unhealed[l] {
 			if !going() {
 				return false
 			}
-			j := job{state: *s.visited.at(i), path: s.pathTo(i)}
-			for n := range s.ids {
-				j.heal = append(j.heal, s.machines[j.state.machines[n]])
-			}
 			s.progress.Healed++
-			s.submit(j)
+			s.submit(job{state: *s.visited.at(i), path: s.pathTo(i), heal: true})
 			s.report()
 		}
 		if s.unhealed[l] != nil {
@@ -236,7 +244,7 @@ func (s *search) successors(from *state, yield func(*state, event)) {
 		if s.timed[n] && !s.common {
 			s.passTime(from, 1<<n, yield)
 		}
-		if int(from.crashes) < s.Faults {
+		if int(from.crashes) < s.Faults && s.mortal[n] {
 			all(s.outcomes(m, input{kind: crash}))
 		}
 	}

@@ -49,8 +49,11 @@ func Verify(ctx context.Context, all targets.Catalogue, limit time.Duration, wor
 		}
 		for _, b := range t.Bugs {
 			o := Defaults(t, b.Name, nil)
-			o.For, o.Workers, o.Wanted = limit, workers, b.Anomalies
+			o.For, o.Workers, o.Until = limit, workers, b.Anomalies
 			p := Power{Target: t.Name, Bug: b.Name, Beyond: b.Explored.Beyond, Bounds: o.Bounds}
+			if err := t.Explorable(o.Workload); err != nil && p.Beyond == "" {
+				p.Beyond = err.Error()
+			}
 			if p.Beyond == "" && ctx.Err() == nil {
 				if next != nil {
 					next(t, b)
@@ -70,8 +73,8 @@ func (p *Power) explore(ctx context.Context, t targets.Target, o Options) {
 		p.Tried, p.Error = true, err.Error()
 		return
 	}
-	p.Found, p.States, p.Events = r.Verdict == checker.Invalid, r.States, r.Depth
-	if p.Tried = p.Found || ctx.Err() == nil; !p.Found {
+	p.Found, p.States, p.Events = r.Verdict == checker.Invalid && wants(o.Until, checker.Result{Anomalies: r.Anomalies}), r.States, r.Depth
+	if p.Tried = p.Found || ctx.Err() == nil; r.Trial == nil {
 		return
 	}
 	e := r.Trial.Manifest.Explored

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,6 +12,9 @@ import (
 // String returns the bounds as "3 nodes, 2 operations, 1 crash".
 func (b Bounds) String() string {
 	s := fmt.Sprintf("%s, %s, %s", count(b.Nodes, "node"), count(b.Ops, "operation"), count(b.Faults, "crash"))
+	if b.Aim != "" {
+		s += " of " + b.Aim
+	}
 	if b.Horizon > 0 {
 		s += ", timers up to " + b.Horizon.String()
 	}
@@ -26,7 +30,11 @@ func (p Progress) Line() string {
 func (r *Result) Lines() []string {
 	verdict := strings.ToUpper(r.Verdict.String())
 	if r.Verdict == checker.Invalid {
-		lines := append([]string{fmt.Sprintf("%s: a violation after %s, and there is no shorter one", verdict, count(r.Events, "event"))}, r.Transcript...)
+		first := fmt.Sprintf("%s: a shortest %s has %s", verdict, cmp.Or(r.Sought, "violation"), count(r.Events, "event"))
+		if r.Trial.Manifest.Explored.Healed {
+			first += ", and shows when the cluster heals"
+		}
+		lines := append([]string{first}, r.Transcript...)
 		for i, a := range r.Anomalies {
 			if i == 0 || a.Kind != r.Anomalies[i-1].Kind {
 				lines = append(lines, a.Kind+": "+a.Why)
@@ -39,6 +47,9 @@ func (r *Result) Lines() []string {
 	if r.Verdict == checker.Valid {
 		first = fmt.Sprintf("%s: no violation in %s. No others exist with %s", verdict, r.Line(), r.Bounds)
 		healed = fmt.Sprintf("all %s that differ in more than messages", count(r.Healed, "state"))
+	}
+	if r.Verdict == checker.Vacuous {
+		first = fmt.Sprintf("%s: no state is left after %s, but %s", verdict, r.Line(), r.Why)
 	}
 	lines := []string{first, "  judged   " + count(r.Histories, "history"), "  healed   " + healed}
 	for _, a := range r.Assumptions {

@@ -40,8 +40,7 @@ func Transcript(tr *run.Trial, result checker.Result) []string {
 		end, scenes = scenes[n-1].to, scenes[n:]
 	}
 	if tr.Manifest.Explored.Healed {
-		t.line("then", "all messages in flight are lost, the cluster heals, and clients send their final operations")
-		t.citedOps(end, h.Len())
+		t.healing(end)
 	}
 	return t.lines
 }
@@ -79,6 +78,21 @@ func (t *transcript) event(scenes []scene) {
 		for _, s := range scenes {
 			t.line(label, "%s", t.cause(s))
 			t.results(s)
+		}
+	}
+}
+
+// healing adds the lines of the ending, which begins with op from.
+func (t *transcript) healing(from int) {
+	t.line("then", "messages in flight are lost, and the cluster heals")
+	for i := from; i < t.h.Len(); i++ {
+		switch {
+		case t.h.F(i) == histories.RestartRecord:
+			t.line("", "  %s restarts after %v%s", t.h.Process(i), outage, t.cite(i))
+		case t.cited[i] && t.h.Final(i):
+			t.line("", "  finally, %s", t.op(i))
+		case t.cited[i]:
+			t.line("", "  %s", t.op(i))
 		}
 	}
 }
@@ -121,21 +135,28 @@ func (t *transcript) cause(s scene) string {
 	case receive:
 		return fmt.Sprintf("%s receives from %s: %s", s.Node, s.From, s.Message)
 	}
-	return t.op(s.from) // a crash between two steps
+	return t.op(s.from) + losses(s) // a crash between two steps
+}
+
+// losses returns the end of the sentence about the crash in a step.
+func losses(s scene) string {
+	if s.Crash == nil || s.Crash.Lost == 0 {
+		return ""
+	}
+	return ", which undoes " + count(s.Crash.Lost, "write")
 }
 
 // results adds a line for what a node has done in a step, and a line for each op that matters.
 func (t *transcript) results(s scene) {
-	if s.Kind == kindNames[crash] {
-		return
-	}
 	if did := t.effects(s.effects); did != "" {
 		t.line("", "  %s %s", s.Node, did)
 	}
 	for i := s.from; i < s.to; i++ {
 		switch f, client := t.h.F(i), t.h.Process(i).Client(); {
-		case client && t.h.Type(i) == histories.Invoke, f == histories.RestartRecord: // the cause has it
-		case t.cited[i], client && t.h.Type(i) != histories.Info, f == histories.CrashRecord, f == histories.RoleRecord:
+		case client && t.h.Type(i) == histories.Invoke, f == histories.RestartRecord, s.Kind == kindNames[crash] && i == s.from: // the cause has it
+		case f == histories.CrashRecord:
+			t.line("", "  %s%s", t.op(i), losses(s))
+		case t.cited[i], client && t.h.Type(i) != histories.Info, f == histories.RoleRecord && s.Kind != kindNames[start]:
 			t.line("", "  %s", t.op(i))
 		}
 	}
@@ -206,12 +227,12 @@ func sentence(op histories.Op) string {
 		return fmt.Sprintf("%s restarts", op.Process)
 	case op.F == histories.CrashRecord:
 		if c, _ := histories.Decode[histories.Crash](op); c.Kind == "power" {
-			return fmt.Sprintf("%s loses power, and with it unsynced writes", op.Process)
+			return fmt.Sprintf("%s loses power", op.Process)
 		}
 		return fmt.Sprintf("%s crashes", op.Process)
 	case op.F == histories.RoleRecord:
 		r, _ := histories.Decode[histories.Role](op)
 		return strings.TrimSuffix(fmt.Sprintf("%s is %s in term %d", op.Process, r.Role, r.Term), " in term 0")
 	}
-	return fmt.Sprintf("%s records %s %s", op.Process, op.F, op.Value)
+	return strings.TrimSpace(fmt.Sprintf("%s records %s %s", op.Process, op.F, op.Value))
 }

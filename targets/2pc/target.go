@@ -57,6 +57,10 @@ var Target = targets.Target{
 		{Anomaly: "blocked", Doc: "A participant that has voted yes keeps its locks until the coordinator tells it the outcome, even if that is down for long."},
 	},
 	Exploration: targets.Exploration{
+		Limits: []string{
+			"Each late copy of a request to execute gets a new ticket, so no search is exhaustive.",
+			"Whether transactions are refused without need is judged only over many of them, and not here.",
+		},
 		Unordered: []string{"begin", "wait", "locked", "vote", "decide", "apply", "role", "crash", "restart"},
 	},
 
@@ -98,7 +102,8 @@ func promises(workload, guarantee string) []targets.Promise {
 
 var bugs = []targets.Bug{{
 	Name: "forget-prepared", Workload: "append", Under: []nemesis.Kind{nemesis.Kill}, Anomalies: []string{"AC5-undecided"}, Within: 10, Clients: &targets.Symptom{Within: 50},
-	Doc: "A restarted participant has forgotten the transactions that it had voted for. It acknowledges their commits without their changes.",
+	Doc:      "A restarted participant has forgotten the transactions that it had voted for. It acknowledges their commits without their changes.",
+	Explored: targets.Scope{Ops: new(1)},
 }, {
 	Name: "decide-before-log", Workload: "append", Under: []nemesis.Kind{nemesis.Power}, Anomalies: []string{"answer-before-decision", "AC1-disagreement"}, Within: 5, Clients: &targets.Symptom{Within: 100},
 	Doc: "The coordinator tells clients and participants of a commit before it is durable. After a power loss it presumes an abort.",
@@ -107,16 +112,19 @@ var bugs = []targets.Bug{{
 	Doc: "The coordinator takes a missing vote for a yes.",
 }, {
 	Name: "abort-after-yes", Workload: "append", Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition}, Anomalies: []string{"AC1-disagreement"}, Within: 20, Clients: &targets.Symptom{Within: 10},
-	Doc: "A participant that has voted yes aborts the transaction if it hears nothing for a while.",
+	Doc:      "A participant that has voted yes aborts the transaction if it hears nothing for a while.",
+	Explored: targets.Scope{Ops: new(1), Faults: new(0)},
 }, {
 	Name: "release-locks-at-prepare", Workload: "append", Anomalies: []string{"early-release", "G-single-item", "lost-update"}, Within: 5, Clients: &targets.Symptom{Within: 5},
 	Doc: "A participant releases its locks when it votes, before it knows the decision.",
 }, {
 	Name: "partial-commit", Workload: "append", Under: []nemesis.Kind{nemesis.Kill}, Anomalies: []string{"partial-commit"}, Within: 10, Clients: &targets.Symptom{Within: 50},
-	Doc: "A participant that restarts between its vote and the decision still has the locks of the transaction, but not its changes.",
+	Doc:      "A participant that restarts between its vote and the decision still has the locks of the transaction, but not its changes.",
+	Explored: targets.Scope{Ops: new(1)},
 }, {
 	Name: "finished-stays-prepared", Workload: "append", Under: []nemesis.Kind{nemesis.Power}, Anomalies: []string{"AC2-reversed"}, Within: 100, Clients: &targets.Symptom{Hidden: "The transaction has already taken effect when the participant aborts it, and this is not undone."},
-	Doc: "A participant removes a finished transaction from its list of prepared ones in a separate step. After a power loss it is prepared again, and aborted.",
+	Doc:      "A participant removes a finished transaction from its list of prepared ones in a separate step. After a power loss it is prepared again, and aborted.",
+	Explored: targets.Scope{Ops: new(1)},
 }, {
 	Name: "older-waits", Workload: "append", Anomalies: []string{"deadlock"}, Within: 10,
 	Doc: "An older transaction waits for a younger one that has its lock, instead of aborting it. Both may then wait for each other.",
@@ -129,7 +137,8 @@ var bugs = []targets.Bug{{
 }, {
 	// Found by 1 of 1,500 seeds.
 	Name: "ignores-tickets", Workload: "append", Under: []nemesis.Kind{nemesis.Duplicate, nemesis.Reorder, nemesis.Delay, nemesis.Kill}, Anomalies: []string{"applied-twice", "AC2-reversed"}, Within: 3000, Clients: &targets.Symptom{Within: 3000},
-	Doc: "A participant does not notice that a request to prepare is about an earlier execution of the transaction. It votes again on a finished transaction. The transaction takes effect twice, or the participant aborts it, since the coordinator has forgotten it.",
+	Doc:      "A participant does not notice that a request to prepare is about an earlier execution of the transaction. It votes again on a finished transaction. The transaction takes effect twice, or the participant aborts it, since the coordinator has forgotten it.",
+	Explored: targets.Scope{Ops: new(1), Faults: new(0)},
 }}
 
 // coordinated adapts workload w to this target. It adds the checker of atomic commitment, and

@@ -65,7 +65,9 @@ var Target = targets.Target{
 	Permits: []targets.Permit{
 		{Anomaly: "refused-after-recovery", Doc: "An open breaker rejects calls until its cooldown ends, although the dependency works again."},
 	},
-	Bugs: bugs,
+	Bugs:        bugs,
+	Exploration: targets.Exploration{Refused: "its guarantees are about windows of many calls and their times, which a few operations do not show"},
+
 	Uses: uses, Measures: measures,
 }
 

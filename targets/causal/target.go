@@ -51,12 +51,14 @@ var Target = targets.Target{
 		Doc: "The vector clock of a message lacks the entry of its sender. Nodes then do not notice that an earlier message of this sender is missing.",
 	}, {
 		Name: "compare-any", Workload: "broadcast", Under: []nemesis.Kind{nemesis.Delay, nemesis.Loss}, Anomalies: []string{"causal-order"}, Within: 20, Clients: &targets.Symptom{Within: 20},
-		Doc: "A node delivers a message once it has one of those that caused it, instead of all.",
+		Doc:      "A node delivers a message once it has one of those that caused it, instead of all.",
+		Explored: targets.Scope{Ops: new(3), Faults: new(0)},
 	}, {
 		// Found by 4 of 500 seeds. A node must die between two writes, and a message that it had
 		// delivered before must still be missing at another node after the restart.
 		Name: "clock-written-apart", Workload: "broadcast", Under: []nemesis.Kind{nemesis.Kill, nemesis.Loss}, Anomalies: []string{"causal-order"}, Within: 3000, Clients: &targets.Symptom{Within: 3000},
-		Doc: "A node stores which messages it has named before it stores the message that names them. After a crash in between, its next message does not name them.",
+		Doc:      "A node stores which messages it has named before it stores the message that names them. After a crash in between, its next message does not name them.",
+		Explored: targets.Scope{Ops: new(3)},
 	}},
 
 	Exploration: targets.Exploration{Unordered: group.Unordered},

@@ -56,6 +56,7 @@ var Target = targets.Target{
 	},
 	Compared: []map[string]string{{"reads": "craq"}},
 	Exploration: targets.Exploration{
+		Limits:      []string{"Each copy of a forwarded read waits by itself, so no search with operations is exhaustive."},
 		Unordered:   []string{"role"},
 		CommonClock: []map[string]string{{}},
 	},
@@ -131,7 +132,8 @@ var bugs = []targets.Bug{{
 	Doc: "A node answers reads without verifying that it is still in the chain.",
 }, {
 	Name: "drop-inflight-on-splice", Workload: "register", Under: []nemesis.Kind{nemesis.Kill}, Anomalies: []string{"lost-inflight"}, Within: 10, Clients: &targets.Symptom{Within: 20},
-	Doc: "Updates in flight to a failed node never reach the next one. Once the chain has changed, nodes no longer notice missing updates.",
+	Doc:      "Updates in flight to a failed node never reach the next one. Once the chain has changed, nodes no longer notice missing updates.",
+	Explored: targets.Scope{Nodes: 4, Ops: new(1), Faults: new(0)},
 }, {
 	Name: "apply-out-of-order", Workload: "register", Under: []nemesis.Kind{nemesis.Reorder}, Anomalies: []string{"gap", "update-propagation"}, Within: 5, Clients: &targets.Symptom{Within: 10},
 	Doc: "A node applies updates in order of arrival, and skips late ones.",
@@ -149,15 +151,18 @@ var bugs = []targets.Bug{{
 	Doc: "A node that has left the chain keeps updates that no other node may have, and rejoins with them.",
 }, {
 	Name: "complete-too-soon", Workload: "register", Under: []nemesis.Kind{nemesis.Kill, nemesis.Delay}, Anomalies: []string{"stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 20},
-	Doc: "A new tail answers reads before it has the updates that were committed since it copied the log.",
+	Doc:      "A new tail answers reads before it has the updates that were committed since it copied the log.",
+	Explored: targets.Scope{Faults: new(0)},
 }, {
 	Name: "short-grace", Workload: "register", Flags: leased, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 1000, Clients: &targets.Symptom{Flags: map[string]string{"reads": "craq"}, Within: 500},
-	Doc: "A restarted configuration node does not wait until old leases have expired. It removes an isolated node that still answers reads.",
+	Doc:      "A restarted configuration node does not wait until old leases have expired. It removes an isolated node that still answers reads.",
+	Explored: targets.Scope{Ops: new(0)},
 }, {
 	Name: "evicts-at-once", Workload: "register", Flags: leased, Under: []nemesis.Kind{nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 100},
-	Doc: "The configuration node removes a node as soon as a neighbour reports it, even if the node still holds a lease.",
+	Doc:      "The configuration node removes a node as soon as a neighbour reports it, even if the node still holds a lease.",
+	Explored: targets.Scope{Ops: new(0), Faults: new(0)},
 }, {
 	Name: "replaces-at-once", Workload: "register", Flags: map[string]string{"leases": "true", "reads": "craq"}, Under: []nemesis.Kind{nemesis.Maintenance, nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 100},

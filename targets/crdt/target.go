@@ -100,6 +100,8 @@ var Target = targets.Target{
 		Doc: "A restarted replica treats updates that it had not synced as durable, and sends them to its peers. After a power loss, other updates get the same names.",
 	}},
 
+	Exploration: targets.Exploration{Refused: "its data types have no menus of operations"},
+
 	Uses: uses, Measures: measures,
 }
 

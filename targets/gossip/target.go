@@ -84,7 +84,8 @@ var Target = targets.Target{
 		Doc: "A replaced version takes the place of the one that had replaced it.",
 	}, {
 		Name: "no-transitive-gossip", Workload: "register", Anomalies: []string{"divergence"}, Within: 5,
-		Doc: "A replica forwards only versions that it accepted from clients, but tells its peers that they now have everything.",
+		Doc:      "A replica forwards only versions that it accepted from clients, but tells its peers that they now have everything.",
+		Explored: targets.Scope{Nodes: 4, Ops: new(1), Faults: new(0)},
 	}, {
 		Name: "early-tombstone-gc", Workload: "register", Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition}, Anomalies: []string{"resurrected-delete"}, Within: 20,
 		Doc: "A replica removes a tombstone once all peers that it has heard from have it. After a restart it has heard from none.",
@@ -99,7 +100,8 @@ var Target = targets.Target{
 		Doc: "A replica acknowledges writes, and reports them to its peers, before they are durable. A power loss undoes them.",
 	}, {
 		Name: "clock-unmoved-by-reads", Workload: "register", Flags: map[string]string{"resolve": "lww"}, Anomalies: []string{"lost-to-seen"}, Within: 20,
-		Doc: "The coordinator's clock ignores the timestamps that it reads. A write may then be older than the one that it replaces.",
+		Doc:      "The coordinator's clock ignores the timestamps that it reads. A write may then be older than the one that it replaces.",
+		Explored: targets.Scope{Ops: new(4), Faults: new(0)},
 	}, {
 		// Found by 9 of 5,000 seeds.
 		Name: "floor-written-apart", Workload: "register", Flags: map[string]string{"resolve": "lww"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Power},
@@ -108,6 +110,9 @@ var Target = targets.Target{
 	}},
 
 	Exploration: targets.Exploration{
+		Limits: []string{
+			"With --resolve lww or lww-wall, nodes read the time of day, so a search is exhaustive only up to a --horizon.",
+		},
 		Unordered: []string{"update", "tombstone", "collected", "role", "restart"},
 	},
 

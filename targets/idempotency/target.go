@@ -63,9 +63,10 @@ var Target = targets.Target{
 		{Workload: "transfers", Guarantee: "requests with the same key take effect once and get the same reply, until the key expires; a key is refused for another transfer", When: atomic, Under: targets.Misfortunes},
 		{Workload: "service", Guarantee: "each transfer takes effect at most once, however often callers repeat it; callers obey the rules of retries and circuit breakers", When: service, Under: targets.Misfortunes},
 	},
-	Permits: permits(),
-	Bugs:    bugs,
-	Uses:    uses, Measures: measures,
+	Permits:     permits(),
+	Bugs:        bugs,
+	Exploration: targets.Exploration{Refused: "its clients repeat a request until they know the outcome, and a menu has only independent operations"},
+	Uses:        uses, Measures: measures,
 }
 
 var (

@@ -54,6 +54,7 @@ var Target = targets.Target{
 		{Anomaly: "stale-at-failover", When: map[string]string{"reads": "primary", "failover": "monitor"}, Doc: "A replaced primary serves old values until it hears from its successor."},
 	}, failoverPermits("none"), failoverPermits("one")),
 	Exploration: targets.Exploration{
+		Limits:    []string{"With --failover monitor, the monitor counts ticks, so a search is exhaustive only up to a --horizon."},
 		Unordered: []string{"append", "apply", "held", "crash", "restart"},
 	},
 
@@ -204,7 +205,8 @@ var bugs = []targets.Bug{{
 }, {
 	Name: "promote-laggard", Workload: "register", Flags: map[string]string{"failover": "monitor", "sync": "quorum"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
 	Anomalies: []string{"lost-acknowledged-write"}, Within: 50, Clients: &targets.Symptom{Workload: "set", Within: 20},
-	Doc: "The monitor promotes the first node that accepts a new term, even if its log lacks acknowledged writes.",
+	Doc:      "The monitor promotes the first node that accepts a new term, even if its log lacks acknowledged writes.",
+	Explored: targets.Scope{Nodes: 4, Ops: new(1), Faults: new(0)},
 }, {
 	Name: "no-truncate", Workload: "register", Flags: map[string]string{"failover": "monitor"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
 	Anomalies: []string{"no-truncate", "no-convergence"}, Within: 20, Clients: &targets.Symptom{Workload: "set", Flags: map[string]string{"sync": "quorum"}, Within: 20},

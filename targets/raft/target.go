@@ -77,7 +77,11 @@ var Target = targets.Target{
 	Exploration: targets.Exploration{
 		Unordered:   []string{"role", "vote", "voted", "append", "apply", "snapshot", "crash", "restart"},
 		CommonClock: []map[string]string{{"reads": "lease"}},
-		FixedDraws:  []string{"tick", "entropy"},
+		Limits: []string{
+			"Terms grow without end, so no search is exhaustive.",
+			"Election timeouts are fixed. With --reads lease, the same nodes therefore always time out first.",
+		},
+		FixedDraws: []string{"tick", "entropy"},
 		Opaque: map[string]string{
 			"func()":                     "the library's tick function, which captures only the node's own state",
 			"raft.stepFunc":              "the library's step function of a follower, candidate or leader",
@@ -129,18 +133,21 @@ var bugs = []targets.Bug{{
 }, {
 	Name: "snapshot-drops-keys", Workload: "register", Flags: map[string]string{"snapshot-every": "20"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
 	Anomalies: []string{"state-machine-safety", "nonlinearizable", "stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 20},
-	Doc: "A snapshot lacks every second register. A node that starts from it lacks them too.",
+	Doc:      "A snapshot lacks every second register. A node that starts from it lacks them too.",
+	Explored: targets.Scope{Ops: new(1), Workload: "append", Flags: map[string]string{"snapshot-every": "3"}},
 }, {
 	Name: "retry-applies-twice", Workload: "append", Under: []nemesis.Kind{nemesis.Partition, nemesis.Loss}, Anomalies: []string{"applied-twice", "duplicate-elements"}, Within: 10, Clients: &targets.Symptom{Within: 20},
 	Doc: "A command that a retry has put into the log twice is applied twice.",
 }, {
 	Name: "read-index-skips-quorum", Workload: "register", Flags: map[string]string{"reads": "index"}, Under: []nemesis.Kind{nemesis.Partition},
 	Anomalies: []string{"stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 50},
-	Doc: "The leader gives out a read index without asking a quorum. An isolated leader then serves old values.",
+	Doc:      "The leader gives out a read index without asking a quorum. An isolated leader then serves old values.",
+	Explored: targets.Scope{Faults: new(0)},
 }, {
 	Name: "lease-by-ticks", Workload: "register", Flags: map[string]string{"reads": "lease"}, Under: []nemesis.Kind{nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 100},
-	Doc: "Reads rely on the library's own lease, which can last longer than an election. An isolated leader then serves old values.",
+	Doc:      "Reads rely on the library's own lease, which can last longer than an election. An isolated leader then serves old values.",
+	Explored: targets.Scope{Ops: new(0), Faults: new(0)},
 }, {
 	Name: "lease-outlives-transfer", Workload: "register", Flags: map[string]string{"reads": "lease"}, Under: []nemesis.Kind{nemesis.Maintenance, nemesis.Delay},
 	Anomalies: []string{"overlapping-leases", "stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 200},

@@ -67,7 +67,9 @@ var Target = targets.Target{
 		{Anomaly: "duplicate-effect", When: map[string]string{"idempotent": "false"}, Doc: "An attempt without an answer may have taken effect, and the next one takes effect again."},
 		{Anomaly: "thundering-herd", When: map[string]string{"jitter": "none"}, Doc: "Calls that fail together are repeated together."},
 	},
-	Bugs: bugs,
+	Bugs:        bugs,
+	Exploration: targets.Exploration{Refused: "its guarantees are rates and delays of many requests, which a few operations do not show"},
+
 	Uses: uses, Measures: measures,
 }
 

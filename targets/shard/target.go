@@ -65,6 +65,7 @@ func adminValue(r *rand.Rand, _ []string, victim string) any {
 func target(kind string, t targets.Target) targets.Target {
 	t.Name, t.Messages, t.Members, t.Primary, t.Bugs = "shard-"+kind, Messages, Members, "configuration", bugs(kind)
 	t.Uses, t.Measures = uses[kind], measures[kind]
+	t.Exploration.Refused = "its guarantees are about shards that move, which takes an administrator and at least 5 nodes"
 	t.Nodes = []targets.Role{
 		{Name: "configuration", Doc: "keeps the map of shards and owners, and changes it", Count: 1, New: New(kind, "configuration")},
 		{Name: "router", Doc: "forwards clients' operations to owners", Count: 2, New: New(kind, "router")},

@@ -75,13 +75,16 @@ var Target = targets.Target{
 		Doc: "The sequencer stores assigned numbers too late. After a crash it assigns the last of them to other messages.",
 	}, {
 		Name: "two-sequencers", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Partition}, Anomalies: []string{"total-order", "id-reused", "order-gap"}, Within: 100,
-		Doc: "A node that has agreed to a new sequencer still stores the numbers of the old one.",
+		Doc:      "A node that has agreed to a new sequencer still stores the numbers of the old one.",
+		Explored: targets.Scope{Faults: new(0)},
 	}, {
 		Name: "longest-log", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Partition, nemesis.Kill}, Anomalies: []string{"total-order", "id-reused", "order-gap"}, Within: 3000,
-		Doc: "A new sequencer continues with the longest log, instead of the one of the latest epoch. It then replaces messages that other nodes have delivered.",
+		Doc:      "A new sequencer continues with the longest log, instead of the one of the latest epoch. It then replaces messages that other nodes have delivered.",
+		Explored: targets.Scope{Ops: new(3), Faults: new(0)},
 	}, {
 		Name: "resends-delivered", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Kill, nemesis.Loss}, Anomalies: []string{"applied-twice", "duplicate-delivery"}, Within: 100,
-		Doc: "A new sequencer knows only messages that were delivered since its takeover. If a node sends an earlier one again, it gets a second number.",
+		Doc:      "A new sequencer knows only messages that were delivered since its takeover. If a node sends an earlier one again, it gets a second number.",
+		Explored: targets.Scope{Ops: new(1), Faults: new(0)},
 	}, {
 		Name: "epoch-before-log", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Partition, nemesis.Kill}, Anomalies: []string{"total-order", "id-reused", "order-gap"}, Within: 3000,
 		Doc: "A node stores the epoch of a new sequencer before it has the log of this epoch. Until then, its old log looks like the latest.",
@@ -91,6 +94,7 @@ var Target = targets.Target{
 	}},
 
 	Exploration: targets.Exploration{
+		Limits:     []string{"With --order sequencer or raft, epochs grow without end and timeouts are fixed, so no search is exhaustive."},
 		Unordered:  group.Unordered,
 		FixedDraws: append([]string{"patience"}, consensus.Target.Exploration.FixedDraws...),
 		Opaque:     consensus.Target.Exploration.Opaque,
