@@ -87,7 +87,7 @@ func (s *search) advance(m *machine, until time.Duration) advance {
 	if i := slices.IndexFunc(l.ticks, func(t tick) bool { return t.at > until }); i >= 0 {
 		a.ticks = l.ticks[:i]
 	}
-	if len(a.ticks) == 0 {
+	if a.ticks = thinned(a.ticks); len(a.ticks) == 0 {
 		later := m.host
 		later.clock = until
 		a.to = s.intern(&later, m.memory, m.past)
@@ -105,6 +105,22 @@ func (s *search) advance(m *machine, until time.Duration) advance {
 	}
 	l.advances[until] = a
 	return a
+}
+
+// thinned returns the ticks of a leap with only the first and the last messages that they send. The
+// others are lost. Heartbeats that differ only in their time would else multiply the states.
+func thinned(ticks []tick) []tick {
+	ticks = slices.Clone(ticks)
+	var senders []int
+	for i, t := range ticks {
+		if t.sends != nil {
+			senders = append(senders, i)
+		}
+	}
+	for k := 1; k < len(senders)-1; k++ {
+		ticks[senders[k]].sends = nil
+	}
+	return ticks
 }
 
 func (t tick) step(node int) step { return step{node: node, kind: timer, timer: t.timer, at: t.at} }
