@@ -22,7 +22,7 @@ type ExploreOptions struct {
 	Ops    int // operations of clients, besides the final ones; 0: 2; None: only the final ones
 	Faults int // crashes; 0: 1; None: no node crashes. Faults of the network have no limit
 	// Horizon is for nodes that read their clocks: each tick up to this time is tried, and none after
-	// it. With 0, time leaps over quiet ticks, and the search cannot be exhaustive.
+	// it. With 0, time leaps over quiet ticks. Either way, a search with clocks is not exhaustive.
 	Horizon time.Duration
 
 	For   time.Duration // time limit; 0: 1 minute, or 5 seconds with -short

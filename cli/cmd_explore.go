@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -44,7 +45,7 @@ first line of the output shows those in use.` + "\n" + exitStatus,
 // exploreFlags holds the flags of the command explore.
 type exploreFlags struct {
 	explore.Options
-	gigabytes float64
+	gigabytes uint16
 	own       trialFlags // only for the flags of the target
 }
 
@@ -67,10 +68,10 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	fs.StringVar(&f.Aim, "aim", "", "nodes or declared roles that may crash, such as n1,n3 (default: all)")
 	fs.DurationVar(&f.Horizon, "horizon", 0, "for nodes that read clocks: try each tick up to this time, and none after it (default: time has no end, and leaps over quiet ticks)")
 	fs.StringSliceVar(&f.Forbidden, "forbid", nil, "anomalies that count as violations although the target permits them, such as stale-read")
-	fs.StringSliceVar(&f.Until, "until", nil, "go on after other violations, until one of these anomalies shows")
+	fs.StringSliceVar(&f.Until, "until", nil, "go on after other violations, until one of these anomalies shows; it implies --forbid")
 	fs.DurationVar(&f.For, "for", usual.For, "time limit of the search; 0: none")
 	fs.IntVar(&f.Depth, "depth", 0, "end after executions of this many events; unlike --for, this gives the same output each time (default: none)")
-	fs.Float64Var(&f.gigabytes, "memory", float64(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
+	fs.Uint16Var(&f.gigabytes, "memory", uint16(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
 	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
 	complete(cmd, "bug", t.BugNames()...)
 	complete(cmd, "workload", t.ExplorableWorkloads()...)
@@ -89,7 +90,8 @@ func (f *exploreFlags) options(cmd *cobra.Command, t targets.Target) explore.Opt
 		}
 	}
 	o, usual := f.Options, explore.Defaults(t, f.Bug, flags)
-	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes*(1<<30))
+	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes)<<30
+	o.Forbidden = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Forbidden, o.Until))))
 	if !cmd.Flags().Changed("nodes") {
 		o.Nodes = usual.Nodes
 	}

@@ -82,6 +82,9 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 		if o.Repeats != nil && o.State != store.Failed { // else that is the error
 			fmt.Fprintln(a.stdout, "note: "+o.Repeats.Note())
 		}
+		if e := o.Manifest.Explored; e != nil && len(e.Forbidden) > 0 {
+			fmt.Fprintln(a.stdout, report.Plain("note: the exploration has forbidden "+join(e.Forbidden)+", even where the target permits it", 2000))
+		}
 		if kinds := a.uncoveredFaults(o.Manifest); len(kinds) > 0 {
 			fmt.Fprintf(a.stdout, "note: the guarantees of %s do not cover %s, but were checked all the same: see %s targets show %s\n", o.Manifest.Target, join(kinds), a.torture(), o.Manifest.Target)
 		}

@@ -22,19 +22,22 @@ import (
 //   - whether two pointers or maps are the same or only have equal contents
 //   - whether a slice or map is nil or empty, since their JSON differs
 //
-// These do not count: the order of maps, capacities, and whether slices share an array.
+// The order of maps does not count. Unless Strict is set, neither do capacities, or whether slices
+// share an array.
 type Hasher struct {
 	// Opaque has the parts that do not count. A key is a type, such as *raft.RawNode, or the
 	// path of a field, such as store.entries[]. There, [] stands for all elements.
 	Opaque map[string]string
-	// Code makes opaque functions count by the address of their code. Fingerprints then
-	// differ between programs. Captured variables never count.
-	Code bool
+	// Strict is for callers that replace a value by another with the same fingerprint. Memory that
+	// slices and pointers share then counts, with its capacity. So does the address of an opaque
+	// function's code, which differs between programs. Captured variables never count.
+	Strict bool
 
 	encoders map[site]encoder
 	out      []byte
 	numbers  map[location]int // of each pointer and map, in the order of their first appearance
 	open     []location       // slices whose elements are being encoded, to detect cycles
+	spans    []span           // with Strict: the memory of each pointer and slice
 	err      error
 }
 
@@ -65,14 +68,15 @@ const (
 	isKnown // the value was encoded before; for a pointer or map, its number follows
 )
 
-// Sum returns the fingerprint of v. Unless Code is set, it is the same in each run of any
+// Sum returns the fingerprint of v. Unless Strict is set, it is the same in each run of any
 // program. Sum fails if a part of v is neither plain data nor opaque.
 func (h *Hasher) Sum(v any) ([sha256.Size]byte, error) {
 	if h.encoders == nil {
 		h.encoders, h.numbers = map[site]encoder{}, map[location]int{}
 	}
-	h.out, h.err = h.out[:0], nil
+	h.out, h.spans, h.err = h.out[:0], h.spans[:0], nil
 	h.encoder(reflect.TypeFor[any](), "", "")(unsafe.Pointer(&v))
+	h.overlaps()
 	clear(h.numbers)
 	return sha256.Sum256(h.out), h.err
 }
@@ -82,7 +86,7 @@ func (h *Hasher) encoder(t reflect.Type, path, name string) encoder {
 	_, byPath := h.Opaque[path]
 	_, byType := h.Opaque[t.String()]
 	switch opaque := byPath || byType; {
-	case opaque && h.Code && t.Kind() == reflect.Func:
+	case opaque && h.Strict && t.Kind() == reflect.Func:
 		return func(p unsafe.Pointer) { h.number(uint64(reflect.NewAt(t, p).Elem().Pointer())) }
 	case opaque:
 		return func(unsafe.Pointer) {}
@@ -131,9 +135,10 @@ func (h *Hasher) compile(t reflect.Type, path, name string) encoder {
 	case reflect.Struct:
 		return h.fields(t, path)
 	case reflect.Pointer:
-		target := h.encoder(t.Elem(), path, name)
+		target, size := h.encoder(t.Elem(), path, name), t.Elem().Size()
 		return func(p unsafe.Pointer) {
 			if to := *(*unsafe.Pointer)(p); h.first(location{at: to, of: t}) {
+				h.cover(to, size)
 				target(to)
 			}
 		}
@@ -200,7 +205,7 @@ func (h *Hasher) slice(t reflect.Type, path, name string) encoder {
 	return func(p unsafe.Pointer) {
 		s := *(*[]byte)(p) // all slices have the same header
 		l := location{unsafe.Pointer(unsafe.SliceData(s)), t, len(s)}
-		switch {
+		switch h.cover(l.at, size*uintptr(cap(s))); {
 		case s == nil:
 			h.number(isNil)
 		case raw:

@@ -14,7 +14,7 @@ import (
 // Trial is run.NewTrial with the conductor's worlds, and that of explored runs.
 func (c *Conductor) Trial(t targets.Target, m store.Manifest, script []histories.Op) (*run.Trial, error) {
 	places := c.Places
-	if m.Explored != nil {
+	if m.Explored != nil || m.World == explore.Place().Name {
 		places = []run.Place{explore.Place()}
 	}
 	tr, err := run.NewTrial(t, m, script, places...)

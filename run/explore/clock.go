@@ -1,23 +1,29 @@
 package explore
 
 import (
+	"cmp"
 	"math"
+	"math/bits"
 	"slices"
 	"time"
 )
 
-// A node that reads its clock, or counts ticks, has a clock in its machine. The clock advances
-// only when a timer fires. With a common clock, the timers of all nodes fire in the order in
-// which they are due. Otherwise each node's time passes by itself.
+// A node that reads its clock, or counts ticks, has a clock in its machine. With a common clock, the
+// timers of all nodes fire in the order in which they are due. Otherwise each node's time passes by
+// itself. The search tries only some of the infinitely many times, so it is not exhaustive.
 //
 // An election takes ten ticks, and a search with an event for each tick would never see one. So
-// time leaps over quiet ticks, unless Options.Horizon is set. It stops at the first tick that
-// sends a new message, and at the first that does more than send. If no tick does more, it also
-// stops at the last that sends a new message.
+// time leaps over quiet ticks, unless Options.Horizon is set. A leap stops at these times:
+//
+//   - the first tick that sends a new message
+//   - the first timer that is not quiet
+//   - without such a timer: the last tick that sends a new message, or that changes the node
+//   - without any timer: an hour later, for a node that compares its clock with a deadline
 
 const (
-	leapMax = 32 // most ticks of one node in a leap
-	never   = time.Duration(math.MaxInt64)
+	leapMax  = 32        // most ticks of one node in a leap
+	idleLeap = time.Hour // time that passes in a leap without timers; there are at most two
+	never    = time.Duration(math.MaxInt64)
 )
 
 // A leap has the future of a machine to which only time happens.
@@ -25,6 +31,7 @@ type leap struct {
 	ticks    []tick        // the quiet timers that fire first
 	end      time.Duration // when the next timer after them is due
 	loud     bool          // this timer is an event; otherwise ticks was only cut short
+	changes  bool          // ticks was cut short, and has changed the memory of the node
 	advances map[time.Duration]advance
 }
 
@@ -54,16 +61,17 @@ func (s *search) leapOf(m *machine) *leap {
 		l.end, l.loud = t.due, t.due <= s.Horizon
 		return l
 	}
-	s.gap("time leapt over ticks that only repeat messages")
+	s.gap("time leapt over quiet ticks, which --horizon tries one by one")
 	var last []*inbox
-	for p := s.process(m); set; t, set = p.next() {
+	for p := s.process(m); ; t, _ = p.next() { // a quiet tick sets its timer again
 		if l.end = t.due; len(l.ticks) == leapMax {
+			l.changes = s.fingerprint(p) != m.memory
 			return l
 		}
 		var out output
-		before := p.host
-		effects := p.do(&step{node: m.node, kind: timer, timer: t.name, at: t.due}, &out)
-		if l.loud = !p.up || p.dice.used > 0 || !quiet(effects, &before); l.loud {
+		before, st := p.host, step{node: m.node, kind: timer, timer: t.name, at: t.due}
+		effects := p.do(&st, &out)
+		if l.loud = !p.up || p.dice.used > 0 || !quiet(&st, effects, &before); l.loud {
 			return l
 		}
 		next := tick{timer: t.name, at: t.due}
@@ -72,8 +80,6 @@ func (s *search) leapOf(m *machine) *leap {
 		}
 		l.ticks = append(l.ticks, next)
 	}
-	l.end = never
-	return l
 }
 
 // advance returns the result of letting the clock of m run until a time, which must not be
@@ -127,7 +133,7 @@ func (t tick) step(node int) step { return step{node: node, kind: timer, timer: 
 
 // passTime yields the events in which time passes for some nodes, which share a clock.
 func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event)) {
-	end, loud := never, nodeSet(0)
+	end, loud, changes := never, nodeSet(0), false
 	for n := range s.each(nodes) {
 		l := s.leapOf(s.machines[from.machines[n]])
 		if l.end < end {
@@ -136,6 +142,7 @@ func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event))
 		if l.end == end && l.loud {
 			loud |= 1 << n
 		}
+		changes = changes || l.changes
 	}
 	stop := func(at time.Duration) {
 		t, changed := s.advanced(from, nodes, at)
@@ -146,12 +153,30 @@ func (s *search) passTime(from *state, nodes nodeSet, yield func(*state, event))
 	if first != never {
 		stop(first)
 	}
-	if first < last && loud == 0 {
+	switch now := s.machines[from.machines[bits.TrailingZeros8(uint8(nodes))]].clock; {
+	case loud != 0:
+		s.fire(from, nodes, loud, end, yield)
+	case first < last:
 		stop(last)
+	case first == never && changes:
+		stop(max(now, end-time.Millisecond))
+	case end == never && now < cmp.Or(s.Horizon, 2*idleLeap) && s.up(from, nodes):
+		stop(cmp.Or(s.Horizon, now+idleLeap))
 	}
-	if loud == 0 {
-		return
+}
+
+// up reports whether one of some nodes is up.
+func (s *search) up(t *state, nodes nodeSet) bool {
+	for n := range s.each(nodes) {
+		if s.machines[t.machines[n]].up {
+			return true
+		}
 	}
+	return false
+}
+
+// fire yields the events in which time passes for some nodes until end, when the timer of a loud one fires.
+func (s *search) fire(from *state, nodes, loud nodeSet, end time.Duration, yield func(*state, event)) {
 	t, changed := s.advanced(from, nodes, end)
 	for n := range s.each(loud) {
 		m := s.machines[t.machines[n]]

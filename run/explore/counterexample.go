@@ -81,7 +81,7 @@ func (s *search) movesOf(from *state, e event) (moves []move) {
 	}
 	slices.SortStableFunc(moves, func(a, b move) int { return int(a.at - b.at) })
 	for n := range s.each(e.waits) {
-		if s.common {
+		if s.common || e.outcome == nil {
 			moves = append(moves, move{step: step{node: n, kind: wait, at: e.until}})
 		}
 	}

@@ -94,7 +94,7 @@ func Run(ctx context.Context, t targets.Target, o Options) (*Result, error) {
 			beat.Stop()
 			return a.result, a.err
 		case <-beat.C:
-			if err := watch.look(cancel); err != nil {
+			if err := watch.look(ctx, cancel); err != nil {
 				beat.Stop()
 				return nil, err
 			}
@@ -111,7 +111,7 @@ func explore(ctx context.Context, w *world, o Options) (*Result, error) {
 		complete := s.run(ctx)
 		s.judges.finish()
 		var again errTimed
-		if !errors.As(s.err, &again) {
+		if s.judges.found != nil || !errors.As(s.err, &again) {
 			return s.result(ctx, complete)
 		}
 		for n, role := range w.roles {
@@ -124,7 +124,7 @@ func (s *search) result(ctx context.Context, complete bool) (*Result, error) {
 	m, j := s.Manifest, s.judges
 	r := &Result{Target: m.Target, Workload: m.Workload, Bug: m.Bug, Flags: m.Flags, Bounds: s.Bounds, Progress: s.progress, Assumptions: s.assumptions()}
 	switch cause := context.Cause(ctx); {
-	case s.err != nil:
+	case s.err != nil && j.found == nil: // with faster judges, the search would not have got that far
 		return nil, s.err
 	case j.found != nil && j.found.err != nil:
 		return nil, fmt.Errorf("the nodes have made a malformed history: %w", j.found.err)
@@ -162,9 +162,9 @@ func (s *search) assumptions() (all []string) {
 	}
 	switch {
 	case s.common:
-		all = append(all, "all nodes share an exact clock, which advances only when a timer fires")
+		all = append(all, "all nodes share an exact clock")
 	case len(timed) > 0:
-		all = append(all, "each of "+strings.Join(timed, ", ")+" has its own clock, which advances only when its timers fire")
+		all = append(all, "each of "+strings.Join(timed, ", ")+" has its own clock")
 	}
 	if s.drawn {
 		all = append(all, fmt.Sprintf("each random draw takes %d values, spread over its range", faces))

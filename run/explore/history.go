@@ -52,6 +52,7 @@ func worldEntry(f string, value any) entry {
 // the first of them that is idle.
 type recorder struct {
 	builder histories.Builder
+	spacing time.Duration // least time between two ops
 	ops     int
 	now     histories.Time // the latest time that an entry had
 	clients []client
@@ -64,6 +65,15 @@ type client struct {
 	call    int // the open call, or 0
 	invoked histories.Op
 	retired bool // a call had an unknown outcome, and may still take effect
+}
+
+// newRecorder returns a recorder for the histories of w. Reports show milliseconds, but with a common
+// clock, checkers compare times, and the order of ops must add next to nothing.
+func newRecorder(w *world) *recorder {
+	if w.Target.Exploration.Clocked(w.Manifest.Flags) {
+		return &recorder{spacing: time.Microsecond}
+	}
+	return &recorder{spacing: time.Millisecond}
 }
 
 // begin starts a new history. The one before must not be used any more.
@@ -86,7 +96,7 @@ func (r *recorder) add(entries []entry) {
 
 // put appends op. Times ascend strictly, so that reports can tell the ops apart.
 func (r *recorder) put(op histories.Op) {
-	op.Time = r.now.Add(time.Duration(r.ops) * time.Microsecond)
+	op.Time = r.now.Add(time.Duration(r.ops) * r.spacing)
 	if err := r.builder.Add(op); err != nil && r.err == nil {
 		r.err = err
 	}

@@ -53,6 +53,7 @@ type host struct {
 	open     []call
 	requests uint64 // number of requests in this life
 	calls    int    // number of requests in all lives
+	steps    int    // number of steps; it is no part of the state
 	entropy  uint64 // number of steps that have read crypto/rand
 }
 
@@ -60,6 +61,7 @@ type host struct {
 type alarm struct {
 	name string
 	due  time.Duration
+	step int // host.steps when it was set
 }
 
 // A call is a request that the node has not answered.
@@ -88,7 +90,7 @@ func (h *host) next() (first alarm, ok bool) {
 
 // begin does the part of a step that precedes the node's handler.
 func (h *host) begin(s *step, out *output) {
-	h.clock = s.at
+	h.clock, h.steps = s.at, h.steps+1
 	switch s.kind {
 	case start:
 		if h.life, h.up, h.requests = h.life+1, true, 0; h.life > 1 {
@@ -117,7 +119,7 @@ func (h *host) perform(e *node.Effect, out *output) {
 		h.answer(e, out)
 	case node.SetTimer:
 		if h.cancel(e.Name); e.After >= 0 {
-			h.timers = append(slices.Clip(h.timers), alarm{e.Name, h.clock + e.After})
+			h.set(alarm{e.Name, h.clock + e.After, h.steps})
 		}
 	case node.Write:
 		h.disk.write(e.Changes)
@@ -128,6 +130,15 @@ func (h *host) perform(e *node.Effect, out *output) {
 	case node.Role:
 		h.record(out, histories.RoleRecord, histories.Encode(histories.Role{Role: e.Name, Term: e.Term}))
 	}
+}
+
+// set adds a timer. Those of one step are set at the same moment, so the shorter ones come first.
+func (h *host) set(t alarm) {
+	i := len(h.timers)
+	for i > 0 && h.timers[i-1].step == t.step && h.timers[i-1].due > t.due {
+		i--
+	}
+	h.timers = slices.Concat(h.timers[:i], []alarm{t}, h.timers[i:])
 }
 
 func (h *host) cancel(name string) {

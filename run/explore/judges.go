@@ -49,19 +49,19 @@ type judges struct {
 
 // A judge has what one goroutine needs to judge histories.
 type judge struct {
-	recorder   recorder
+	recorder   *recorder
 	all        checker.Checker
 	guarantees checker.Checker // the part of all that matters before the healing, if nodes keep their contract
 }
 
 func newJudge(w *world) *judge {
-	return &judge{all: w.Checker(), guarantees: checker.Safe(w.Workload.Name, w.Guarantees())}
+	return &judge{recorder: newRecorder(w), all: w.Checker(), guarantees: checker.Safe(w.Workload.Name, w.Guarantees())}
 }
 
 // check returns the history of a job with an ending, which may be nil, and the verdict. The
 // history is valid until the next call.
 func (j *judge) check(one *job, ending []entry) (histories.History, checker.Result, error) {
-	r, c := &j.recorder, j.all
+	r, c := j.recorder, j.all
 	r.begin()
 	for _, o := range one.path {
 		r.add(o.entries)

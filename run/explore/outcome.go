@@ -27,7 +27,7 @@ type outcome struct {
 	sends   []*inbox // one for each receiver
 	entries []entry
 	marks   []mark // one for each entry
-	quiet   bool   // the step only sends messages and sets timers
+	quiet   bool   // see the function quiet
 	pure    bool   // it only sends messages, and leaves the machine unchanged
 }
 
@@ -55,7 +55,7 @@ func (s *search) outcomes(m *machine, in input) []*outcome {
 		survived += bit(o.step.crash == nil)
 	}
 	if survived >= faces {
-		s.gap("a random draw has more than %d results, and only these were tried", faces-1)
+		s.gap("the random draws of a step have %d results or more, and may have others", faces)
 	}
 	if m.outcomes == nil {
 		m.outcomes = map[input][]*outcome{}
@@ -101,7 +101,7 @@ func (s *search) try(m *machine, st step, all []*outcome) ([]*outcome, dice) {
 	}
 	p := s.process(m)
 	effects := p.handle(&st, &out)
-	calm := p.up && quiet(effects, &p.host)
+	calm := p.up && quiet(&st, effects, &p.host)
 	mayCrash := p.up && p.life <= s.Faults && s.mortal[p.node]
 	for i := range effects {
 		if mayCrash && s.crashMatters(&effects[i]) {
@@ -160,11 +160,19 @@ func (s *search) add(all []*outcome, o *outcome, out output) []*outcome {
 	return append(all, o)
 }
 
-// quiet reports whether the effects only send messages and set timers, if h performs them.
-func quiet(effects []node.Effect, h *host) bool {
-	return !slices.ContainsFunc(effects, func(e node.Effect) bool {
-		return e.Kind != node.Send && e.Kind != node.SetTimer && (e.Kind != node.Sync || len(h.disk.unsynced()) > 0)
-	})
+// quiet reports whether st is a tick that only sends messages and sets timers, its own among them.
+// h is the host before the effects.
+func quiet(st *step, effects []node.Effect, h *host) bool {
+	periodic := false
+	for _, e := range effects {
+		switch {
+		case e.Kind == node.SetTimer && e.Name == st.timer:
+			periodic = e.After >= 0
+		case e.Kind != node.Send && e.Kind != node.SetTimer && (e.Kind != node.Sync || len(h.disk.unsynced()) > 0):
+			return false
+		}
+	}
+	return st.kind == timer && periodic
 }
 
 // errTimed ends a search that has taken a node for one whose behaviour does not depend on
@@ -177,6 +185,9 @@ func (e errTimed) Error() string { return fmt.Sprintf("node %d depends on time",
 // node counts as one that measures time by its ticks.
 const ticksMax = 6
 
+// skew is the time between two steps of a probed node. It is longer than any timer, and not round.
+const skew = 400*24*time.Hour + 1234567891
+
 // dependsOnTime reports whether the step st, which has led from m to the machine to, shows
 // that the node reads its clock or counts ticks. It repeats the node's life with other readings
 // of the clock.
@@ -185,7 +196,7 @@ func (s *search) dependsOnTime(m *machine, st *step, effects []node.Effect, to *
 	for p := to.past; p != nil && p.step.kind == timer; p = p.before {
 		ticks++
 	}
-	p := m.revive(time.Hour + 123456789)
+	p := m.revive(skew)
 	skewed := p.do(st, nil)
 	return ticks > ticksMax || !p.up || s.fingerprint(p) != to.memory || len(effects)+len(skewed) > 0 && !reflect.DeepEqual(effects, skewed)
 }

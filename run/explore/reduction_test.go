@@ -139,7 +139,7 @@ type enumeration struct {
 // extend adds the histories of all executions that begin with steps, and have up to depth more.
 func (e *enumeration) extend(steps []step, depth int) {
 	nodes, out, effects := e.perform(steps)
-	var r recorder
+	r := newRecorder(e.world)
 	r.begin()
 	r.add(out.entries)
 	h, _ := r.history()

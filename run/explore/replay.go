@@ -34,7 +34,7 @@ type replay struct {
 	world    *world
 	nodes    []*process
 	sent     map[link][]*message // the different messages with each text, in the order of sending
-	recorder recorder
+	recorder *recorder
 	scenes   []scene
 }
 
@@ -51,7 +51,7 @@ type scene struct {
 }
 
 func newReplay(w *world) *replay {
-	r := &replay{world: w, sent: map[link][]*message{}}
+	r := &replay{world: w, sent: map[link][]*message{}, recorder: newRecorder(w)}
 	r.recorder.begin()
 	for n := range w.ids {
 		r.nodes = append(r.nodes, &process{host: host{world: w, node: n}})

@@ -72,13 +72,16 @@ func newSearch(w *world, o Options, timed [NodesMax]bool) *search {
 	s := &search{
 		world: w, Options: o, timed: timed, common: w.Target.Exploration.Clocked(m.Flags),
 		power:        survives(w.Target, m.Workload, m.Flags, nemesis.Power),
-		hasher:       fingerprint.Hasher{Opaque: w.Target.Exploration.Opaque, Code: true},
+		hasher:       fingerprint.Hasher{Opaque: w.Target.Exploration.Opaque, Strict: true},
 		machineByKey: map[digest]*machine{}, outcomeByID: []*outcome{{}}, openings: map[*outcome][]step{}, menus: map[[2]int][]gen.Op{},
 		messageIDs: map[string]uint32{}, inboxByKey: map[string]*inbox{}, unions: map[uint64]uint32{}, sites: map[uint64]*site{},
 		traces: map[uint64]struct{}{},
 	}
 	for n := range w.ids {
 		s.timed[n], s.mortal[n] = s.timed[n] || s.common, o.aims(w.Cast[n])
+		if s.timed[n] {
+			s.gap("time passed only from one timer to the next")
+		}
 	}
 	return s
 }
@@ -173,6 +176,9 @@ func (s *search) arrive(t *state) (news bool) {
 }
 
 func (s *search) submit(j job) {
+	if s.err != nil {
+		return
+	}
 	for n := range s.ids {
 		j.machines[n] = s.machines[j.state.machines[n]]
 	}

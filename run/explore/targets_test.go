@@ -94,8 +94,8 @@ func TestExhaustive(t *testing.T) {
 		{"total", Bounds{Nodes: 3, Ops: 1, Faults: 1}, ""},
 		{"causal", Bounds{Nodes: 3, Ops: 2}, ""},
 		{"gossip", Bounds{Nodes: 3, Ops: 1}, ""},
-		{"chain", Bounds{Nodes: 3, Horizon: 100 * time.Millisecond}, "no history within these bounds has anything to judge"},
-		{"fifo by=tcp", Bounds{Nodes: 2, Ops: 1, Horizon: 200 * time.Millisecond}, ""},
+		{"chain", Bounds{Nodes: 3, Horizon: 100 * time.Millisecond}, "time passed only"},
+		{"fifo by=tcp", Bounds{Nodes: 2, Ops: 1, Horizon: 200 * time.Millisecond}, "no state is left, but time passed only from one timer to the next"},
 		{"fifo by=tcp", Bounds{Nodes: 2, Ops: 1}, "time leapt"},
 		{"raft", Bounds{Nodes: 3, Horizon: 200 * time.Millisecond}, "random timeouts got one value"},
 	} {

@@ -46,7 +46,7 @@ func (r *Result) Lines() []string {
 	healed := fmt.Sprintf("%s, up to %s", count(r.Healed, "state"), count(r.HealedDepth, "event"))
 	if r.Verdict == checker.Valid {
 		first = fmt.Sprintf("%s: no violation in %s. No others exist with %s", verdict, r.Line(), r.Bounds)
-		healed = fmt.Sprintf("all %s that differ in more than messages", count(r.Healed, "state"))
+		healed = count(r.Healed, "state") + "; the others differ from these only in messages"
 	}
 	if r.Verdict == checker.Vacuous {
 		first = fmt.Sprintf("%s: no state is left after %s, but %s", verdict, r.Line(), r.Why)

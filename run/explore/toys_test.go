@@ -123,6 +123,45 @@ func TestToys(t *testing.T) {
 			timer: func(t *toy, env *node.Env, name string) { t.N++; badIf(env, name == "long" && t.N == 1) },
 		}, Bounds{Nodes: 1}, "VALID",
 	}, {
+		"nor one that was set in the same step",
+		handlers{
+			start: func(_ *toy, env *node.Env) { env.After(time.Minute, "long"); env.After(time.Second, "short") },
+			timer: func(t *toy, env *node.Env, name string) { t.N++; badIf(env, name == "long" && t.N == 1) },
+		}, Bounds{Nodes: 1}, "VALID",
+	}, {
+		"time passes for a node without timers",
+		handlers{request: func(_ *toy, env *node.Env, _ node.Request) { badIf(env, env.Now > time.Minute) }},
+		Bounds{Nodes: 1, Ops: 1}, "1.  time passes until the clock of n1 shows 1h0m0s",
+	}, {
+		"a search with a clock is not exhaustive",
+		handlers{request: func(_ *toy, env *node.Env, _ node.Request) { badIf(env, env.Now > 24*time.Hour) }},
+		Bounds{Nodes: 1, Ops: 1}, "UNKNOWN",
+	}, {
+		"a timer that changes only memory fires",
+		handlers{
+			start:   func(t *toy, env *node.Env) { t.N = int(env.Now); env.After(time.Second, "expire") },
+			timer:   func(t *toy, _ *node.Env, _ string) { t.N = -1 },
+			request: func(t *toy, env *node.Env, _ node.Request) { badIf(env, t.N == -1) },
+		}, Bounds{Nodes: 1, Ops: 1}, "INVALID: a shortest violation has 2 events",
+	}, {
+		"so does a tick",
+		handlers{
+			start: func(_ *toy, env *node.Env) { env.After(time.Second, "tick") },
+			timer: func(t *toy, env *node.Env, _ string) {
+				t.N = bit(env.Now > 5*time.Second)
+				env.After(time.Second, "tick")
+			},
+			request: func(t *toy, env *node.Env, _ node.Request) { badIf(env, t.N == 1) },
+		}, Bounds{Nodes: 1, Ops: 1}, "INVALID: a shortest violation has 2 events",
+	}, {
+		"a violation counts although the node turns out to read its clock later",
+		handlers{request: func(t *toy, env *node.Env, _ node.Request) {
+			if t.N++; t.N == 3 {
+				t.N = int(env.Now)
+			}
+			badIf(env, t.N == 1)
+		}}, Bounds{Nodes: 1, Ops: 3}, "INVALID: a shortest violation has 1 event",
+	}, {
 		"a timer may fire before a shorter one that was set later",
 		handlers{
 			start:   func(_ *toy, env *node.Env) { env.After(time.Minute, "long") },
@@ -143,7 +182,7 @@ func TestToys(t *testing.T) {
 		handlers{
 			start: func(_ *toy, env *node.Env) { env.After(time.Second, "tick") },
 			timer: func(t *toy, env *node.Env, _ string) { t.N++; env.After(time.Second, "tick") },
-		}, Bounds{Nodes: 1, Horizon: 30 * time.Second}, "VALID: no violation in 31 states",
+		}, Bounds{Nodes: 1, Horizon: 30 * time.Second}, "no violation so far, in 31 states",
 	}, {
 		"draws of one step are combined",
 		handlers{request: func(_ *toy, env *node.Env, _ node.Request) {
@@ -157,7 +196,7 @@ func TestToys(t *testing.T) {
 	}, {
 		"a draw with many results is not",
 		handlers{request: func(t *toy, env *node.Env, _ node.Request) { t.N = env.Rand("a").IntN(100) }},
-		Bounds{Nodes: 1, Ops: 1}, "no state is left, but a random draw has more than 7 results",
+		Bounds{Nodes: 1, Ops: 1}, "no state is left, but the random draws of a step have 8 results or more",
 	}, {
 		"nor are many draws",
 		handlers{request: func(_ *toy, env *node.Env, _ node.Request) { env.Rand("a").Perm(9) }},
@@ -273,7 +312,7 @@ func TestCommonClock(t *testing.T) {
 		t.Errorf("without it: got %s, want that the lease of n2 ends first", r.Verdict)
 	}
 	target.Exploration.CommonClock = []map[string]string{{}}
-	if r := mustRun(t, target, o); r.Verdict != checker.Valid {
+	if r := mustRun(t, target, o); !strings.HasPrefix(r.Why, "no state is left") {
 		t.Errorf("with it: got\n%s", strings.Join(r.Lines(), "\n"))
 	}
 }

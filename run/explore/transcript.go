@@ -69,8 +69,10 @@ func (t *transcript) event(scenes []scene) {
 	case first.Seed != 0:
 		t.line(label, "the cluster runs without faults for %v: %s", last.At.Round(latency), t.leader(first.from, last.to))
 		t.citedOps(first.from, last.to)
+	case last.Kind == kindNames[wait] && !t.world.Target.Exploration.Clocked(t.world.Manifest.Flags):
+		t.line(label, "%s", t.ownTime(scenes))
 	case last.Kind == kindNames[wait]:
-		t.line(label, "time passes until %v, and timers fire", last.At.Round(latency))
+		t.line(label, "time passes until %v%s", last.At.Round(latency), map[bool]string{true: ", and timers only send messages"}[first.Kind == kindNames[timer]])
 	case last.Kind == kindNames[timer]:
 		t.line(label, "%s", t.timers(scenes))
 		t.results(last)
@@ -105,6 +107,18 @@ func (t *transcript) leader(from, to int) (text string) {
 		}
 	}
 	return text
+}
+
+// ownTime describes an event in which time passes for one node, whose timers are quiet.
+func (t *transcript) ownTime(scenes []scene) string {
+	last, ticks := scenes[len(scenes)-1], scenes[:len(scenes)-1]
+	if len(ticks) == 0 {
+		return fmt.Sprintf("time passes until the clock of %s shows %v", last.Node, last.At.Round(latency))
+	}
+	if did := t.effects(ticks[len(ticks)-1].effects); did != "" {
+		return fmt.Sprintf("%s; it %s", t.timers(ticks), did)
+	}
+	return t.timers(ticks)
 }
 
 // timers describes an event that ends with a timer.

@@ -20,13 +20,17 @@ type watchdog struct {
 	looks    int    // number of looks since it has changed
 }
 
-func (w *watchdog) look(cancel context.CancelCauseFunc) error {
+// look cancels a search that uses too much memory. It returns an error if a handler is stuck.
+func (w *watchdog) look(ctx context.Context, cancel context.CancelCauseFunc) error {
 	heap := []metrics.Sample{{Name: "/gc/heap/goal:bytes"}}
 	if metrics.Read(heap); w.memory > 0 && heap[0].Value.Uint64() > uint64(w.memory) {
 		cancel(errMemory)
 	}
 	if now := handling.count.Load(); now != w.handler || now%2 == 0 {
 		w.handler, w.looks = now, 0
+	}
+	if ctx.Err() != nil { // the user is waiting for the result
+		w.patience = min(w.patience, stuckAfter/10)
 	}
 	if w.looks++; time.Duration(w.looks)*watchEvery < w.patience {
 		return nil

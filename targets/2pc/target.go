@@ -58,7 +58,7 @@ var Target = targets.Target{
 	},
 	Exploration: targets.Exploration{
 		Limits: []string{
-			"Each late copy of a request to execute gets a new ticket, so no search is exhaustive.",
+			"Nodes read their clocks, and each late copy of a request to execute gets a new ticket, so no search is exhaustive.",
 			"Whether transactions are refused without need is judged only over many of them, and not here.",
 		},
 		Unordered: []string{"begin", "wait", "locked", "vote", "decide", "apply", "role", "crash", "restart"},
@@ -130,10 +130,12 @@ var bugs = []targets.Bug{{
 	Doc: "An older transaction waits for a younger one that has its lock, instead of aborting it. Both may then wait for each other.",
 }, {
 	Name: "refuses-all", Workload: "append", Under: []nemesis.Kind{nemesis.Kill}, Anomalies: []string{"unavailable"}, Within: 20,
-	Doc: "While a participant is down, coordinators refuse all transactions, also those that do not need it.",
+	Doc:      "While a participant is down, coordinators refuse all transactions, also those that do not need it.",
+	Explored: targets.Scope{Beyond: "a refusal counts only as one of five, in a partition that the history shows"},
 }, {
 	Name: "moves-locked-keys", Workload: "append", Flags: moving, Under: []nemesis.Kind{nemesis.Maintenance}, Anomalies: []string{"lost-append", "G-single-item", "G-single-item-realtime", "lost-update"}, Within: 50, Clients: &targets.Symptom{Within: 50},
-	Doc: "A participant hands over keys that a transaction has locked. The new owner does not get the changes of that transaction.",
+	Doc:      "A participant hands over keys that a transaction has locked. The new owner does not get the changes of that transaction.",
+	Explored: targets.Scope{Beyond: "it needs an administrator who moves keys"},
 }, {
 	// Found by 1 of 1,500 seeds.
 	Name: "ignores-tickets", Workload: "append", Under: []nemesis.Kind{nemesis.Duplicate, nemesis.Reorder, nemesis.Delay, nemesis.Kill}, Anomalies: []string{"applied-twice", "AC2-reversed"}, Within: 3000, Clients: &targets.Symptom{Within: 3000},

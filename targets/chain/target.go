@@ -56,7 +56,7 @@ var Target = targets.Target{
 	},
 	Compared: []map[string]string{{"reads": "craq"}},
 	Exploration: targets.Exploration{
-		Limits:      []string{"Each copy of a forwarded read waits by itself, so no search with operations is exhaustive."},
+		Limits:      []string{"Nodes read their clocks, so no search is exhaustive."},
 		Unordered:   []string{"role"},
 		CommonClock: []map[string]string{{}},
 	},
@@ -152,7 +152,7 @@ var bugs = []targets.Bug{{
 }, {
 	Name: "complete-too-soon", Workload: "register", Under: []nemesis.Kind{nemesis.Kill, nemesis.Delay}, Anomalies: []string{"stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 20},
 	Doc:      "A new tail answers reads before it has the updates that were committed since it copied the log.",
-	Explored: targets.Scope{Faults: new(0)},
+	Explored: targets.Scope{Beyond: "a node must leave the chain, copy the log and join again"},
 }, {
 	Name: "short-grace", Workload: "register", Flags: leased, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 1000, Clients: &targets.Symptom{Flags: map[string]string{"reads": "craq"}, Within: 500},
@@ -166,5 +166,6 @@ var bugs = []targets.Bug{{
 }, {
 	Name: "replaces-at-once", Workload: "register", Flags: map[string]string{"leases": "true", "reads": "craq"}, Under: []nemesis.Kind{nemesis.Maintenance, nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 100},
-	Doc: "An administrator replaces a node that still holds a lease. Until the node learns of it, it answers reads without the latest writes.",
+	Doc:      "An administrator replaces a node that still holds a lease. Until the node learns of it, it answers reads without the latest writes.",
+	Explored: targets.Scope{Beyond: "it needs an administrator who replaces a node"},
 }}

@@ -62,7 +62,7 @@ var Target = targets.Target{
 	}},
 
 	Exploration: targets.Exploration{
-		Limits:    []string{"With --by tcp, nodes read their clocks, so a search is exhaustive only up to a --horizon."},
+		Limits:    []string{"With --by tcp, nodes read their clocks, so no search is exhaustive."},
 		Unordered: append([]string{"disconnect"}, group.Unordered...),
 	},
 

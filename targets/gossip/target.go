@@ -88,7 +88,8 @@ var Target = targets.Target{
 		Explored: targets.Scope{Nodes: 4, Ops: new(1), Faults: new(0)},
 	}, {
 		Name: "early-tombstone-gc", Workload: "register", Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition}, Anomalies: []string{"resurrected-delete"}, Within: 20,
-		Doc: "A replica removes a tombstone once all peers that it has heard from have it. After a restart it has heard from none.",
+		Doc:      "A replica removes a tombstone once all peers that it has heard from have it. After a restart it has heard from none.",
+		Explored: targets.Scope{Faults: new(0)},
 	}, {
 		Name: "lww-tie-by-arrival", Workload: "register", Flags: map[string]string{"resolve": "lww"}, Anomalies: []string{"strong-convergence", "divergence"}, Within: 20,
 		Doc: "Of two writes with the same timestamp, each replica keeps the one that arrived first. Replicas then differ.",
@@ -111,7 +112,7 @@ var Target = targets.Target{
 
 	Exploration: targets.Exploration{
 		Limits: []string{
-			"With --resolve lww or lww-wall, nodes read the time of day, so a search is exhaustive only up to a --horizon.",
+			"With --resolve lww or lww-wall, nodes read the time of day, so no search is exhaustive.",
 		},
 		Unordered: []string{"update", "tombstone", "collected", "role", "restart"},
 	},

@@ -54,7 +54,7 @@ var Target = targets.Target{
 		{Anomaly: "stale-at-failover", When: map[string]string{"reads": "primary", "failover": "monitor"}, Doc: "A replaced primary serves old values until it hears from its successor."},
 	}, failoverPermits("none"), failoverPermits("one")),
 	Exploration: targets.Exploration{
-		Limits:    []string{"With --failover monitor, the monitor counts ticks, so a search is exhaustive only up to a --horizon."},
+		Limits:    []string{"With --failover monitor, the monitor counts ticks, so no search is exhaustive."},
 		Unordered: []string{"append", "apply", "held", "crash", "restart"},
 	},
 
@@ -215,5 +215,6 @@ var bugs = []targets.Bug{{
 	Name: "shows-too-early", Workload: "register", Flags: map[string]string{"failover": "monitor", "sync": "quorum"}, Under: []nemesis.Kind{nemesis.Kill},
 	Anomalies: []string{"non-monotonic-read"}, Within: 1000, Clients: &targets.Symptom{Hidden: "Replicas may serve old values. That one has gone back shows only in the log index of its answers."},
 	// Found by 43 of 5,000 seeds.
-	Doc: "A restarted replica assumes that clients had not seen its last 16 entries, since so many can be unacknowledged. If it then hears from a new primary, or receives a delayed message, it serves an older state than before.",
+	Doc:      "A restarted replica assumes that clients had not seen its last 16 entries, since so many can be unacknowledged. If it then hears from a new primary, or receives a delayed message, it serves an older state than before.",
+	Explored: targets.Scope{Beyond: "it needs two writes, a read, a restart and a read among four nodes"},
 }}

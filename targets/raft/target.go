@@ -151,7 +151,8 @@ var bugs = []targets.Bug{{
 }, {
 	Name: "lease-outlives-transfer", Workload: "register", Flags: map[string]string{"reads": "lease"}, Under: []nemesis.Kind{nemesis.Maintenance, nemesis.Delay},
 	Anomalies: []string{"overlapping-leases", "stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 200},
-	Doc: "A leader keeps its lease after it transfers the leadership. It serves old values until it hears from its successor.",
+	Doc:      "A leader keeps its lease after it transfers the leadership. It serves old values until it hears from its successor.",
+	Explored: targets.Scope{Beyond: "it needs an administrator who transfers the leadership"},
 }, {
 	Name: "fractured-read", Workload: "append", Anomalies: []string{"fractured-read"}, Within: 10, Clients: &targets.Symptom{Within: 10},
 	Doc: "A read-only transaction reads one list at a time, and the node applies entries in between. It can return only some of another transaction's appends.",

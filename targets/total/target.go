@@ -80,7 +80,7 @@ var Target = targets.Target{
 	}, {
 		Name: "longest-log", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Partition, nemesis.Kill}, Anomalies: []string{"total-order", "id-reused", "order-gap"}, Within: 3000,
 		Doc:      "A new sequencer continues with the longest log, instead of the one of the latest epoch. It then replaces messages that other nodes have delivered.",
-		Explored: targets.Scope{Ops: new(3), Faults: new(0)},
+		Explored: targets.Scope{Beyond: "it needs three sequencers with different logs"},
 	}, {
 		Name: "resends-delivered", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Kill, nemesis.Loss}, Anomalies: []string{"applied-twice", "duplicate-delivery"}, Within: 100,
 		Doc:      "A new sequencer knows only messages that were delivered since its takeover. If a node sends an earlier one again, it gets a second number.",
@@ -90,7 +90,8 @@ var Target = targets.Target{
 		Doc: "A node stores the epoch of a new sequencer before it has the log of this epoch. Until then, its old log looks like the latest.",
 	}, {
 		Name: "ack-before-write", Workload: "broadcast", Flags: replaced, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition}, Anomalies: []string{"total-order", "id-reused", "order-gap"}, Within: 200,
-		Doc: "A node acknowledges the sequencer's log before it is on disk. If it restarts, a new sequencer may not learn of messages that were delivered.",
+		Doc:      "A node acknowledges the sequencer's log before it is on disk. If it restarts, a new sequencer may not learn of messages that were delivered.",
+		Explored: targets.Scope{Beyond: "it needs a crash, a takeover and a second message at the same place"},
 	}},
 
 	Exploration: targets.Exploration{
