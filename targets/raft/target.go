@@ -142,7 +142,7 @@ var bugs = []targets.Bug{{
 	Name: "read-index-skips-quorum", Workload: "register", Flags: map[string]string{"reads": "index"}, Under: []nemesis.Kind{nemesis.Partition},
 	Anomalies: []string{"stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 50},
 	Doc:      "The leader gives out a read index without asking a quorum. An isolated leader then serves old values.",
-	Explored: targets.Scope{Faults: new(0)},
+	Explored: targets.Scope{Beyond: "it needs a second election and a commit before the read"},
 }, {
 	Name: "lease-by-ticks", Workload: "register", Flags: map[string]string{"reads": "lease"}, Under: []nemesis.Kind{nemesis.Partition},
 	Anomalies: []string{"overlapping-leases", "stale-read"}, Within: 50, Clients: &targets.Symptom{Within: 100},
