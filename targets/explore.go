@@ -21,7 +21,8 @@ type Exploration struct {
 	// then share one exact clock. An empty setting stands for all flags.
 	CommonClock []map[string]string
 	// FixedDraws names random decisions, as in node.Env.Rand, that only spread timers. They
-	// get one value instead of several. A search that meets one is not exhaustive.
+	// get one value instead of several. The name entropy stands for crypto/rand. A search that
+	// meets one is not exhaustive.
 	FixedDraws []string
 	// Opaque has the parts of nodes that do not count as state, each with the reason. A key is a
 	// type, such as sync.Mutex, or the path of a field. An opaque function counts by its code.

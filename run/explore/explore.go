@@ -3,7 +3,7 @@
 // model checker whose model is the nodes' own code. The target's checker judges the histories.
 //
 // A state of the cluster has a machine and an inbox for each node, and the trace of its history.
-// All three are interned, so a state is a few numbers, and most events are lookups. The search is
+// Each is a number, so a state is small, and most events are lookups. The search is
 // breadth first. So the first violation has the fewest events.
 //
 // docs/explore.md describes the bounds and the limits.

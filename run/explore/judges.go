@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"context"
 	"math"
 	"slices"
 	"sync"
@@ -47,35 +46,7 @@ type judges struct {
 	passed    map[uint64]struct{}          // hashes of healed histories without a finding
 }
 
-// A judge has what one goroutine needs to judge histories.
-type judge struct {
-	recorder   *recorder
-	all        checker.Checker
-	guarantees checker.Checker // the part of all that matters before the healing, if nodes keep their contract
-}
-
-func newJudge(w *world) *judge {
-	return &judge{recorder: newRecorder(w), all: w.Checker(), guarantees: checker.Safe(w.Workload.Name, w.Guarantees())}
-}
-
-// check returns the history of a job with an ending, which may be nil, and the verdict. The
-// history is valid until the next call.
-func (j *judge) check(one *job, ending []entry) (histories.History, checker.Result, error) {
-	r, c := j.recorder, j.all
-	r.begin()
-	for _, o := range one.path {
-		r.add(o.entries)
-	}
-	if one.last != nil {
-		if r.add(one.last.entries); ending == nil && !slices.ContainsFunc(one.last.entries, entry.breach) {
-			c = j.guarantees
-		}
-	}
-	r.add(ending)
-	h, err := r.history()
-	return h, c.Check(context.Background(), h), err
-}
-
+// A finding is a job with its verdict, or with the error of a malformed history.
 type finding struct {
 	job
 	result checker.Result
@@ -148,6 +119,7 @@ func (j *judges) work(by *judge, batch []job) {
 	}
 }
 
+// do judges one job, and notes the finding.
 func (j *judges) do(by *judge, one *job) {
 	end := &ending{}
 	if one.heal {

@@ -48,7 +48,7 @@ type dice struct {
 	fixed   []string // names of the draws that always show face 0
 	stream  rand.PCG // for everything that the search does not enumerate
 	used    int      // number of draws, except fixed ones
-	pinned  string   // name of a fixed draw that the node has made, or ""
+	pinned  bool     // the node has made a fixed draw
 	entropy bool     // the node has read the stream as crypto/rand
 }
 
@@ -58,7 +58,7 @@ func (d *dice) rand(name string) *rand.Rand {
 		return rand.New(&d.stream)
 	}
 	if slices.Contains(d.fixed, name) {
-		d.pinned = name
+		d.pinned = true
 		return rand.New(loaded{})
 	}
 	return rand.New(d)
@@ -78,7 +78,7 @@ func (d *dice) Uint64() uint64 {
 // Read replaces crypto/rand.Reader.
 func (d *dice) Read(p []byte) (int, error) {
 	if d.seed == 0 && slices.Contains(d.fixed, entropyDraw) {
-		d.pinned = entropyDraw
+		d.pinned = true
 		clear(p)
 		return len(p), nil
 	}

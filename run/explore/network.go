@@ -1,6 +1,9 @@
 package explore
 
-import "slices"
+import (
+	"iter"
+	"slices"
+)
 
 // The network only grows. A message that was sent may arrive at any later time, any number
 // of times, or never. So loss, delay, reordering, duplication and partitions need no events
@@ -76,9 +79,6 @@ func (s *search) bundleIDs(ids *[NodesMax][]uint32) (all []*inbox) {
 	return all
 }
 
-// A nodeSet has a bit for each node.
-type nodeSet uint8
-
 // send adds messages to the network of t, and returns the nodes whose inboxes have grown.
 func (s *search) send(t *state, sends []*inbox) (grown nodeSet) {
 	for _, more := range sends {
@@ -137,7 +137,7 @@ func (s *search) site(t *state, n int) *site {
 
 // inputs yields the messages and timers that m can handle next. The timers of a node with a
 // clock are left out, since time must pass for them.
-func (s *search) inputs(m *machine, b *inbox) func(yield func(input) bool) {
+func (s *search) inputs(m *machine, b *inbox) iter.Seq[input] {
 	return func(yield func(input) bool) {
 		if !m.up {
 			return

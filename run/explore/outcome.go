@@ -1,10 +1,7 @@
 package explore
 
 import (
-	"fmt"
-	"reflect"
 	"slices"
-	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -70,7 +67,7 @@ func (s *search) noteDraws(d dice) {
 		s.gap("nodes read crypto/rand, and got one value each time")
 	case d.used > drawsMax:
 		s.gap("a step makes more than %d random draws, and the later ones got one value", drawsMax)
-	case d.pinned != "":
+	case d.pinned:
 		s.gap("random timeouts got one value")
 	}
 	s.drawn = s.drawn || d.used > 0
@@ -101,7 +98,7 @@ func (s *search) try(m *machine, st step, all []*outcome) ([]*outcome, dice) {
 	}
 	p := s.process(m)
 	effects := p.handle(&st, &out)
-	calm := p.up && quiet(&st, effects, &p.host)
+	ticks := p.up && quiet(&st, effects, &p.host)
 	mayCrash := p.up && p.life <= s.Faults && s.mortal[p.node]
 	for i := range effects {
 		if mayCrash && s.crashMatters(&effects[i]) {
@@ -114,7 +111,7 @@ func (s *search) try(m *machine, st step, all []*outcome) ([]*outcome, dice) {
 		s.stop(errTimed{m.node})
 	}
 	pure := to == m && len(out.entries) == 0
-	all = s.add(all, &outcome{step: st, to: to, quiet: calm, pure: pure}, out)
+	all = s.add(all, &outcome{step: st, to: to, quiet: ticks, pure: pure}, out)
 	if mayCrash && (!pure || s.without&fewerCrashes != 0) { // otherwise a crash after the step is the same
 		all = s.crashes(m, p.host, st, len(effects), out, all)
 	}
@@ -158,45 +155,4 @@ func (s *search) add(all []*outcome, o *outcome, out output) []*outcome {
 	o.id = uint32(len(s.outcomeByID))
 	s.outcomeByID = append(s.outcomeByID, o)
 	return append(all, o)
-}
-
-// quiet reports whether st is a tick that only sends messages and sets timers, its own among them.
-// h is the host before the effects.
-func quiet(st *step, effects []node.Effect, h *host) bool {
-	periodic := false
-	for _, e := range effects {
-		switch {
-		case e.Kind == node.SetTimer && e.Name == st.timer:
-			periodic = e.After >= 0
-		case e.Kind != node.Send && e.Kind != node.SetTimer && (e.Kind != node.Sync || len(h.disk.unsynced()) > 0):
-			return false
-		}
-	}
-	return st.kind == timer && periodic
-}
-
-// errTimed ends a search that has taken a node for one whose behaviour does not depend on
-// time. The search begins again, with a clock for this node.
-type errTimed struct{ node int }
-
-func (e errTimed) Error() string { return fmt.Sprintf("node %d depends on time", e.node+1) }
-
-// ticksMax is the number of successive timers that may change a node's state, before the
-// node counts as one that measures time by its ticks.
-const ticksMax = 6
-
-// skew is the time between two steps of a probed node. It is longer than any timer, and not round.
-const skew = 400*24*time.Hour + 1234567891
-
-// dependsOnTime reports whether the step st, which has led from m to the machine to, shows
-// that the node reads its clock or counts ticks. It repeats the node's life with other readings
-// of the clock.
-func (s *search) dependsOnTime(m *machine, st *step, effects []node.Effect, to *machine) bool {
-	ticks := 0
-	for p := to.past; p != nil && p.step.kind == timer; p = p.before {
-		ticks++
-	}
-	p := m.revive(skew)
-	skewed := p.do(st, nil)
-	return ticks > ticksMax || !p.up || s.fingerprint(p) != to.memory || len(effects)+len(skewed) > 0 && !reflect.DeepEqual(effects, skewed)
 }
