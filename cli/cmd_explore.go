@@ -116,6 +116,9 @@ func (a *app) explore(cmd *cobra.Command, t targets.Target, o explore.Options) e
 		return err
 	}
 	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, when(changedFlags(t, o)), o.Bounds)
+	if b, _ := t.Bug(o.Bug); b.Explored.Beyond != "" {
+		a.warn("note: a search hardly finds this bug, since %s. %s hunt finds it", b.Explored.Beyond, a.torture())
+	}
 	if terminal.Is(a.stderr) {
 		o.Progress = func(p explore.Progress) { terminal.Redraw(a.stderr, p.Line()) }
 	}
