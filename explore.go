@@ -18,9 +18,10 @@ import (
 // ExploreOptions bound the search of Explore. The zero value stands for 3 nodes, 2 operations and
 // 1 crash, for up to a minute.
 type ExploreOptions struct {
-	Nodes  int // 0: 3, or the smallest cluster of the target
-	Ops    int // operations of clients, besides the final ones; 0: 2; None: only the final ones
-	Faults int // crashes; 0: 1; None: no node crashes. Faults of the network have no limit
+	Nodes  int    // 0: 3, or the smallest cluster of the target
+	Ops    int    // operations of clients, besides the final ones; 0: 2; None: only the final ones
+	Faults int    // crashes; 0: 1; None: no node crashes. Faults of the network have no limit
+	Aim    string // nodes or declared roles that may crash, such as "n1,n3"; "": all
 	// Horizon is for nodes that read their clocks: each tick up to this time is tried, and none after
 	// it. With 0, time leaps over quiet ticks. Either way, a search with clocks is not exhaustive.
 	Horizon time.Duration
@@ -74,7 +75,7 @@ func (o ExploreOptions) search(t testing.TB, target targets.Target) explore.Opti
 		}
 		return cmp.Or(given, usual)
 	}
-	s.Bounds = explore.Bounds{Nodes: cmp.Or(o.Nodes, s.Nodes), Ops: bound(o.Ops, s.Ops), Faults: bound(o.Faults, s.Faults), Horizon: o.Horizon}
+	s.Bounds = explore.Bounds{Nodes: cmp.Or(o.Nodes, s.Nodes), Ops: bound(o.Ops, s.Ops), Faults: bound(o.Faults, s.Faults), Aim: o.Aim, Horizon: o.Horizon}
 	if testing.Short() {
 		s.For = 5 * time.Second
 	}

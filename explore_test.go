@@ -31,6 +31,7 @@ func TestExplore(t *testing.T) {
 		want  string
 	}{
 		{torture.ExploreOptions{Ops: 1, Faults: torture.None, Exhaustive: true}, false, "total is VALID: .* 3 nodes, 1 operation, 0 crashes"},
+		{torture.ExploreOptions{Ops: torture.None, Aim: "sequencer"}, false, "0 operations, 1 crash of sequencer"},
 		{torture.ExploreOptions{Depth: 1}, false, "total is UNKNOWN: no violation so far"},
 		{torture.ExploreOptions{Depth: 1, Exhaustive: true}, true, "total is UNKNOWN: no violation so far"},
 		{torture.ExploreOptions{Bug: "local-first"}, true, `(?s)INVALID.*2\.  a client asks n2.*total-order: .*run: `},

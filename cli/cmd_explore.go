@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/terminal"
@@ -46,20 +47,21 @@ first line of the output shows those in use.` + "\n" + exitStatus,
 type exploreFlags struct {
 	explore.Options
 	gigabytes uint16
-	own       trialFlags // only for the flags of the target
+	given     map[string]*bool // by the usual name of each flag: the user has set it
+	own       trialFlags       // only for the flags of the target
 }
 
 func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
-	f := &exploreFlags{}
+	f := &exploreFlags{given: map[string]*bool{}}
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
 		Long:    targetHelp(t),
 		Example: targetExamples("explore", t, "--ops 3 --faults 0", "--bug BUG"),
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.explore(cmd, t, f.options(cmd, t)) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.explore(cmd.Context(), t, f.options(t)) },
 	}
-	fs, usual := cmd.Flags(), explore.Defaults(t, "", nil)
+	fs, usual := pflag.NewFlagSet("", pflag.ContinueOnError), explore.Defaults(t, "", nil)
 	fs.StringVar(&f.Workload, "workload", "", "what clients do: "+strings.Join(t.ExplorableWorkloads(), ", ")+" (default: the workload of --bug, else the first)")
 	fs.StringVar(&f.Bug, "bug", "", "plant a bug: "+cmp.Or(strings.Join(t.BugNames(), ", "), "none is known"))
 	fs.IntVar(&f.Nodes, "nodes", usual.Nodes, fmt.Sprintf("number of nodes, at most %d", explore.NodesMax))
@@ -73,6 +75,14 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	fs.IntVar(&f.Depth, "depth", 0, "end after executions of this many events; unlike --for, this gives the same output each time (default: none)")
 	fs.Uint16Var(&f.gigabytes, "memory", uint16(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
 	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
+	fs.VisitAll(func(flag *pflag.Flag) {
+		added := *flag
+		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return own.Name == flag.Name }) {
+			added.Name = "explore-" + flag.Name // a flag of the target has the same name in all commands
+		}
+		cmd.Flags().AddFlag(&added)
+		f.given[flag.Name] = &added.Changed
+	})
 	complete(cmd, "bug", t.BugNames()...)
 	complete(cmd, "workload", t.ExplorableWorkloads()...)
 	a.addJobFlags(cmd, &t)
@@ -82,7 +92,7 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 
 // options returns the options of the search. The bug and the target's flags decide the bounds that
 // the user has not given.
-func (f *exploreFlags) options(cmd *cobra.Command, t targets.Target) explore.Options {
+func (f *exploreFlags) options(t targets.Target) explore.Options {
 	flags := map[string]string{}
 	for _, flag := range f.own.targetFlags {
 		if flag.Changed {
@@ -92,13 +102,13 @@ func (f *exploreFlags) options(cmd *cobra.Command, t targets.Target) explore.Opt
 	o, usual := f.Options, explore.Defaults(t, f.Bug, flags)
 	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes)<<30
 	o.Forbidden = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Forbidden, o.Until))))
-	if !cmd.Flags().Changed("nodes") {
+	if !*f.given["nodes"] {
 		o.Nodes = usual.Nodes
 	}
-	if !cmd.Flags().Changed("ops") {
+	if !*f.given["ops"] {
 		o.Ops = usual.Ops
 	}
-	if !cmd.Flags().Changed("faults") {
+	if !*f.given["faults"] {
 		o.Faults = usual.Faults
 	}
 	return o
@@ -111,7 +121,7 @@ type exploration struct {
 	Repeat string `json:"repeat,omitempty"`
 }
 
-func (a *app) explore(cmd *cobra.Command, t targets.Target, o explore.Options) error {
+func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) error {
 	if err := o.Check(t); err != nil {
 		return err
 	}
@@ -122,7 +132,7 @@ func (a *app) explore(cmd *cobra.Command, t targets.Target, o explore.Options) e
 	if terminal.Is(a.stderr) {
 		o.Progress = func(p explore.Progress) { terminal.Redraw(a.stderr, p.Line()) }
 	}
-	ctx, stop := a.process.NotifyContext(cmd.Context())
+	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
 	r, err := explore.Run(ctx, t, o)
 	terminal.Redraw(a.stderr, "")

@@ -112,7 +112,7 @@ func (o Options) trial(t targets.Target) (*run.Trial, error) {
 	}
 	for _, kind := range slices.Concat(o.Forbidden, o.Until) {
 		if !slices.ContainsFunc(targets.Catalogue{t}.Checkers(), func(d checker.Declaration) bool { return slices.Contains(d.Kinds, kind) }) {
-			errs = append(errs, fmt.Errorf("no checker reports the anomaly %q. torture targets show %s lists those of its permits and bugs", kind, t.Name))
+			errs = append(errs, fmt.Errorf("no checker reports the anomaly %q. Correct the name: the permits and bugs of %s have examples", kind, t.Name))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -63,7 +63,7 @@ func newReplay(w *world) *replay {
 func play(tr *run.Trial) (*replay, histories.History, error) {
 	e := tr.Manifest.Explored
 	if e == nil {
-		return nil, histories.History{}, errors.New(`a run in the world explore needs the field "explored". Only torture explore makes such runs`)
+		return nil, histories.History{}, errors.New(`a run in the world explore needs the field "explored". Only an exploration makes such runs`)
 	}
 	r := newReplay(newWorld(tr))
 	for i, st := range e.Steps {

@@ -36,5 +36,5 @@ func (w *watchdog) look(ctx context.Context, cancel context.CancelCauseFunc) err
 		return nil
 	}
 	p := handling.process.Load()
-	return fmt.Errorf("a handler of %s has not returned for %v. torture hunt shows where a handler loops", p.world.ids[p.node], w.patience)
+	return fmt.Errorf("a handler of %s has not returned for %v. A hunt shows where a handler loops", p.world.ids[p.node], w.patience)
 }
