@@ -11,8 +11,19 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 )
 
+// cutsMax is the number of cut links that are observed at each node. The rules of a node take
+// effect together, so more links would add no evidence.
+const cutsMax = 4
+
+// peersOf returns the other nodes, beginning with the one after m. So different nodes choose
+// different peers first.
+func (w *World) peersOf(m *member) []*member {
+	i := slices.Index(w.members, m)
+	return slices.Concat(w.members[i+1:], w.members[:i])
+}
+
 // cutObservations returns the observations for f, a partition: one for each link that f
-// cuts. Controls are added for links that must still work. These are a link without any
+// cuts, up to cutsMax at each receiver. Controls are added for links that must still work. These are a link without any
 // partition and, while f is in force, the other directions of links that f cuts one way.
 func (w *World) cutObservations(ctx context.Context, f nemesis.Fault, inForce bool) (all []observation) {
 	open := func(ls leases, from, to *member) ([]nemesis.Check, []string) {
@@ -22,10 +33,8 @@ func (w *World) cutObservations(ctx context.Context, f nemesis.Fault, inForce bo
 		return []nemesis.Check{w.checkLink(ctx, ls, from, to, false)}, nil
 	}
 	for _, to := range w.members {
-		for _, from := range w.members {
-			if !f.ActsOn(from.name, to.name) {
-				continue
-			}
+		unheard := slices.DeleteFunc(w.peersOf(to), func(from *member) bool { return !f.ActsOn(from.name, to.name) })
+		for _, from := range unheard[:min(len(unheard), cutsMax)] {
 			all = append(all, observation{to.name, func(ls leases) ([]nemesis.Check, []string) {
 				if in := ls.hiddenOnLink(f, from.name, to.name, inForce); len(in) > 0 {
 					return nil, in
@@ -61,7 +70,7 @@ func (w *World) cutObservations(ctx context.Context, f nemesis.Fault, inForce bo
 // cut.
 func (w *World) checkLink(ctx context.Context, ls leases, from, to *member, cut bool) nemesis.Check {
 	y := ls.way(from.name, to.name)
-	p := agent.Probe{To: []string{to.name}, Count: max(5, y.attempts()), Every: 2 * time.Millisecond, Size: 64, Dial: true, Wait: y.answerTimeout()}
+	p := agent.Probe{To: []string{to.name}, Count: max(5, y.attempts()), Size: 64, Dial: true, Wait: y.answerTimeout()}
 	var got string
 	var probed, reached, tried bool
 	for range max(attempts, y.attempts()) {
@@ -116,12 +125,12 @@ func (m *member) probe(ctx context.Context, p agent.Probe) (agent.Link, error) {
 }
 
 // trafficObservations returns the observations for f, a fault that loses, delays,
-// duplicates or reorders messages, or limits bandwidth. There is one for each link that f
-// affects. All links that share a bandwidth limit have one in common.
+// duplicates or reorders messages, or limits bandwidth. There is one for each victim, which
+// measures one of its links: the same rule acts on all of them.
 func (w *World) trafficObservations(ctx context.Context, f nemesis.Fault, inForce bool) (all []observation) {
 	for _, victim := range w.members {
 		var links [][2]*member
-		for _, peer := range w.members {
+		for _, peer := range w.peersOf(victim) {
 			from, to := peer, victim
 			if f.Kind == nemesis.Bandwidth {
 				from, to = victim, peer
@@ -130,15 +139,9 @@ func (w *World) trafficObservations(ctx context.Context, f nemesis.Fault, inForc
 				links = append(links, [2]*member{from, to})
 			}
 		}
-		if f.Kind == nemesis.Bandwidth && len(links) > 0 {
+		if len(links) > 0 {
 			all = append(all, observation{victim.name, func(ls leases) ([]nemesis.Check, []string) {
 				return w.checkTraffic(ctx, ls, f, links, inForce)
-			}})
-			continue
-		}
-		for i := range links {
-			all = append(all, observation{victim.name, func(ls leases) ([]nemesis.Check, []string) {
-				return w.checkTraffic(ctx, ls, f, links[i:i+1], inForce)
 			}})
 		}
 	}
@@ -255,6 +258,7 @@ const (
 	eventsWanted = 20
 	probesMin    = 40   // fewest packets in a measurement
 	probesMax    = 4000 // most packets in a measurement
+	burstMax     = 64   // most packets that are sent without a pause
 	packetMax    = 1400 // largest packet in bytes
 )
 
@@ -290,8 +294,9 @@ func (g measurement) probe(to string) agent.Probe {
 		d := max(with-without, 1e-6)
 		wanted := max(eventsWanted/d, 60*without*(1-without)/(d*d))
 		p.Count = int(min(max(math.Ceil(wanted), probesMin), probesMax))
-		if f.Delay > 0 { // so that later messages overtake those held back
-			p.Every = min(p.Every, time.Duration(f.Delay)/4)
+		p.Burst, p.Every = burstMax, 125*time.Microsecond
+		if f.Delay > 0 { // packets of one burst must not wait for each other as long as f holds them
+			p.Burst = min(max(int(time.Duration(f.Delay)/(4*p.Every)), 2), burstMax)
 		}
 	case nemesis.Bandwidth:
 		// Send at once as much as the limit allows in a third of a second.

@@ -162,5 +162,5 @@ func (a *agent) setHello(h Hello) error {
 		return err
 	}
 	a.hello = h
-	return nil
+	return pinNeighbours(h)
 }

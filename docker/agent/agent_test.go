@@ -277,28 +277,19 @@ func TestPacer(t *testing.T) {
 
 // After a change of rules, packets that wait for a rate limit stay ahead of new ones,
 // unless all were released.
-func TestNextPacer(t *testing.T) {
-	wake, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer unix.Close(wake)
-	q := &queue{wake: wake}
+func TestSetPacer(t *testing.T) {
 	second := int64(time.Second)
 	for _, cured := range []bool{false, true} {
-		pace := &pacer{limits: []rateLimit{{rate: 1000}}}
-		pace.releaseTime(0, 1000, [4]byte{})
-		if cured {
-			q.releaseAll()
-		}
-		q.setPacer(pacer{limits: []rateLimit{{peer: [4]byte{10, 0, 0, 1}, rate: 1}, {rate: 1000}}})
+		q := &queue{pace: &pacer{limits: []rateLimit{{rate: 1000}}}}
+		q.pace.releaseTime(0, 1000, [4]byte{})
 		want := 2 * second
 		if cured {
+			q.releaseAll()
 			want = second
 		}
-		pace, flush := q.nextPacer(pace)
-		if at, _ := pace.releaseTime(0, 1000, [4]byte{10, 0, 0, 2}); at != want || flush != cured {
-			t.Errorf("cured %v: the packet is released at %v, want %v; flush %v", cured, time.Duration(at), time.Duration(want), flush)
+		q.setPacer(pacer{limits: []rateLimit{{peer: [4]byte{10, 0, 0, 1}, rate: 1}, {rate: 1000}}})
+		if at, _ := q.pace.releaseTime(0, 1000, [4]byte{10, 0, 0, 2}); at != want {
+			t.Errorf("cured %v: the packet is released at %v, want %v", cured, time.Duration(at), time.Duration(want))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // sampleEvery is the interval at which measureLoad counts the runnable threads.
-const sampleEvery = 25 * time.Millisecond
+const sampleEvery = 100 * time.Millisecond
 
 // measureLoad returns the average number of runnable threads of the machine during d. It
 // reads /proc/loadavg, which counts the threads of the whole machine even in a container.

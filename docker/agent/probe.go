@@ -157,7 +157,7 @@ func measure(ctx context.Context, to netip.AddrPort, w Probe, l *Link) error {
 	payload := make([]byte, max(w.Size-packetHead, probeHead))
 	start := time.Now()
 	for i := range w.Count {
-		if w.Every > 0 {
+		if w.Every > 0 && i%max(w.Burst, 1) == 0 {
 			time.Sleep(time.Until(start.Add(time.Duration(i) * w.Every)))
 		}
 		if ctx.Err() != nil {

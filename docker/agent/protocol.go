@@ -80,6 +80,9 @@ type Mount struct {
 type Hello struct {
 	Node  string            `json:"node"`
 	Peers map[string]string `json:"peers"` // IPv4 addresses of all other nodes by name
+	// Hardware has the MAC addresses of all nodes by name. If it is set, the node needs no ARP
+	// to reach its peers.
+	Hardware map[string]string `json:"hardware,omitempty"`
 	// HTTP is the TCP port for clients and control requests. Peer is the TCP port for
 	// messages between nodes. The agents send probes to the UDP port Peer+1, and rules
 	// for messages apply to probes too.
@@ -170,9 +173,12 @@ func Backlog(rate int64) time.Duration {
 type Probe struct {
 	To    []string      `json:"to"`
 	Count int           `json:"count"` // packets to each peer
-	Every time.Duration `json:"every"` // time between two packets to a peer, ns
+	Every time.Duration `json:"every"` // average time between two packets to a peer, ns
 	Size  int           `json:"size"`  // bytes of a packet, including its IP and UDP headers
 	Wait  time.Duration `json:"wait"`  // how long to wait for missing answers after the last packet, ns
+	// Burst is the number of packets that are sent without a pause; 0 means 1. A pause costs
+	// more processor time than a packet.
+	Burst int `json:"burst,omitempty"`
 	// Dial also opens a TCP connection to the port at which the peer receives messages.
 	Dial bool `json:"dial,omitempty"`
 }

@@ -8,8 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"math/rand/v2"
-	"runtime"
+	"os"
 	"sync"
 	"time"
 
@@ -23,13 +24,15 @@ import (
 // count against the limit of TCP's small queues, and throughput would collapse. Bandwidth
 // limits need a queue at the output, because TCP's small queues are made for them.
 type queue struct {
-	num  uint16
-	fd   int // netlink socket
-	wake int // eventfd
+	num   uint16
+	fd    int // netlink socket
+	timer int // timerfd; timers of the Go runtime would be late by more than many delays last
 
 	mu    sync.Mutex
-	next  *pacer // pacer for all packets from now on; nil: no change
-	flush bool   // release all held packets
+	pace  *pacer
+	held  packetHeap
+	seq   uint64 // number of packets so far
+	alarm int64  // time to which the timer was last set
 }
 
 // Constants of linux/netfilter/nfnetlink_queue.h.
@@ -70,17 +73,33 @@ func openQueue(num uint16) (*queue, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := &queue{num: num, fd: fd}
+	q := &queue{num: num, fd: fd, pace: &pacer{}}
 	if err := q.configure(); err != nil {
 		unix.Close(fd)
 		return nil, fmt.Errorf("queue %d: %w", num, err)
 	}
-	if q.wake, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
+	if q.timer, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC); err != nil {
 		unix.Close(fd)
 		return nil, err
 	}
-	go q.run()
+	go readForever(q.fd, q.hold)
+	go readForever(q.timer, func([]byte) { q.hold(nil) })
 	return q, nil
+}
+
+// readForever calls handle with each message of the descriptor fd. It waits in the runtime's
+// poller, which needs no thread of its own.
+func readForever(fd int, handle func([]byte)) {
+	_ = unix.SetNonblock(fd, true) // fails only for a closed descriptor
+	f := os.NewFile(uintptr(fd), "queue")
+	buf := make([]byte, 64<<10)
+	for {
+		if n, err := f.Read(buf); err == nil {
+			handle(buf[:n])
+		} else if errors.Is(err, unix.EBADF) {
+			return
+		}
+	}
 }
 
 func (q *queue) configure() error {
@@ -131,93 +150,51 @@ func (q *queue) sendConfig(attrs []byte) error {
 	return nil
 }
 
-// setPacer makes p the pacer of packets that arrive from now on.
+// setPacer makes p the pacer of packets that arrive from now on. New packets wait behind
+// those that are held for a rate limit. Otherwise every change of rules would double the
+// bandwidth for a while, and packets would overtake others.
 func (q *queue) setPacer(p pacer) {
 	p.rand = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	q.mu.Lock()
-	q.next = &p
-	q.mu.Unlock()
-	q.signal()
+	defer q.mu.Unlock()
+	p.continueFrom(q.pace)
+	q.pace = &p
 }
 
 // releaseAll releases all held packets now, and holds no more until the next setPacer.
 func (q *queue) releaseAll() {
 	q.mu.Lock()
-	q.next, q.flush = &pacer{}, true
-	q.mu.Unlock()
-	q.signal()
+	defer q.mu.Unlock()
+	q.pace = &pacer{}
+	q.releaseUntil(math.MaxInt64)
 }
 
-func (q *queue) signal() {
-	one := binary.NativeEndian.AppendUint64(nil, 1)
-	_, _ = unix.Write(q.wake, one) // fails only after 2^64 signals
-}
-
-// nextPacer returns the pacer that replaces pace, and whether to release all held
-// packets. If they stay held, new packets wait behind them for a rate limit. Otherwise
-// every change of rules would double the bandwidth for a while, and packets would
-// overtake others.
-func (q *queue) nextPacer(pace *pacer) (next *pacer, flush bool) {
+// hold takes the packets in a message of the kernel, which may be empty. Then it releases all
+// packets that are due, and sets the timer for the next one.
+func (q *queue) hold(message []byte) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if flush = q.flush; q.next != nil {
-		if !flush {
-			q.next.continueFrom(pace)
+	now := monotonic()
+	for p := range packets(message) {
+		at, ok := q.pace.releaseTime(now, p.size, p.peer(q.num))
+		if !ok {
+			q.sendVerdict(p.id, drop)
+			continue
 		}
-		pace = q.next
+		q.seq++
+		heap.Push(&q.held, heldPacket{at, q.seq, p.id})
 	}
-	q.next, q.flush = nil, false
-	return pace, flush
+	q.releaseUntil(now)
+	if len(q.held) > 0 && q.held[0].at != q.alarm {
+		q.alarm = q.held[0].at
+		_ = unix.TimerfdSettime(q.timer, unix.TFD_TIMER_ABSTIME, &unix.ItimerSpec{Value: unix.NsecToTimespec(q.alarm)}, nil) // the arguments are valid
+	}
 }
 
-// run handles the queue on an operating system thread of its own. Timers of the Go
-// runtime would be late by more than many delays last.
-func (q *queue) run() {
-	runtime.LockOSThread()
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-	var (
-		wait = packetHeap{}
-		pace = &pacer{}
-		seq  uint64
-		buf  = make([]byte, 64<<10)
-		fds  = []unix.PollFd{{Fd: int32(q.fd), Events: unix.POLLIN}, {Fd: int32(q.wake), Events: unix.POLLIN}}
-	)
-	for {
-		var timeout *unix.Timespec
-		if len(wait) > 0 {
-			ts := unix.NsecToTimespec(max(wait[0].at-monotonic(), 0))
-			timeout = &ts
-		}
-		_, _ = unix.Ppoll(fds, timeout, nil) // if it was interrupted, the loop tries again
-		if fds[1].Revents != 0 {
-			_, _ = unix.Read(q.wake, buf[:8])
-			flush := false
-			if pace, flush = q.nextPacer(pace); flush {
-				for len(wait) > 0 {
-					q.sendVerdict(heap.Pop(&wait).(heldPacket).id, pass)
-				}
-			}
-		}
-		if fds[0].Revents != 0 {
-			n, _, err := unix.Recvfrom(q.fd, buf, unix.MSG_DONTWAIT)
-			if err == nil {
-				now := monotonic()
-				for p := range packets(buf[:n]) {
-					at, ok := pace.releaseTime(now, p.size, p.peer(q.num))
-					if !ok {
-						q.sendVerdict(p.id, drop)
-						continue
-					}
-					seq++
-					heap.Push(&wait, heldPacket{at, seq, p.id})
-				}
-			} else if err == unix.EBADF {
-				return
-			}
-		}
-		for now := monotonic(); len(wait) > 0 && wait[0].at <= now; {
-			q.sendVerdict(heap.Pop(&wait).(heldPacket).id, pass)
-		}
+// releaseUntil releases the packets that are due at the time t. The caller holds q.mu.
+func (q *queue) releaseUntil(t int64) {
+	for len(q.held) > 0 && q.held[0].at <= t {
+		q.sendVerdict(heap.Pop(&q.held).(heldPacket).id, pass)
 	}
 }
 

@@ -4,6 +4,7 @@ package agent
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net/netip"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"github.com/google/nftables/xt"
+	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 )
 
@@ -152,8 +154,17 @@ type ruleset struct {
 	table *nftables.Table
 }
 
+// netlinkBuffer is the size of the buffers for one transaction, in bytes. The whole transaction
+// must fit into the send buffer, and the kernel's echo of each rule into the receive buffer. The
+// default size suffices for 17 nodes, and this one for the largest cluster.
+const netlinkBuffer = 16 << 20
+
+func enlargeNetlink(c *netlink.Conn) error {
+	return errors.Join(c.SetReadBuffer(netlinkBuffer), c.SetWriteBuffer(netlinkBuffer))
+}
+
 func begin(name string) (ruleset, error) {
-	conn, err := nftables.New()
+	conn, err := nftables.New(nftables.WithSockOptions(enlargeNetlink))
 	if err != nil {
 		return ruleset{}, err
 	}

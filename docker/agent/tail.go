@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	// tailEvery is the interval at which a followed file is checked for new lines.
-	tailEvery = 10 * time.Millisecond
+	// tailEvery is the shortest time between two reads of a followed file. Each response wakes
+	// the engine and the harness too, so the lines of a busy node are sent in batches.
+	tailEvery = 100 * time.Millisecond
 	// tailMax limits the lines in one response, in bytes. A longer line is sent as a
 	// whole.
 	tailMax = 256 << 10
@@ -44,19 +45,22 @@ func (t *tail) serve(ctx context.Context, name string, want Tail) (int64, error)
 	return want.Offset, nil
 }
 
+// follow sends the lines of a file from byte at on, until ctx ends.
 func (t *tail) follow(ctx context.Context, name string, at int64) {
-	tick := time.NewTicker(tailEvery)
-	defer tick.Stop()
+	watch := watchFile(ctx, name)
 	for {
-		// After an error, the next tick tries again. If the error persists, the harness
+		watch.arm()
+		// After an error, the next round tries again. If the error persists, the harness
 		// gets it from its last request, which does not follow the file.
-		if n, err := t.read(name, at); err == nil {
-			at = n
-		}
+		next, err := t.read(name, at)
+		at = next
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(tailEvery):
+		}
+		if err == nil {
+			watch.wait()
 		}
 	}
 }
@@ -72,7 +76,11 @@ func (t *tail) read(name string, at int64) (int64, error) {
 		return at, err
 	}
 	defer f.Close()
-	buf := make([]byte, tailMax)
+	info, err := f.Stat()
+	if err != nil || info.Size() <= at {
+		return at, err
+	}
+	buf := make([]byte, min(info.Size()-at+1, tailMax)) // one more byte shows the end of the file
 	for {
 		n, err := f.ReadAt(buf, at)
 		if err != nil && err != io.EOF {
@@ -84,7 +92,9 @@ func (t *tail) read(name string, at int64) (int64, error) {
 			if err := t.send(Records{Offset: at, Lines: string(buf[:whole])}); err != nil {
 				return at, err
 			}
-			at += int64(whole)
+			if at += int64(whole); n < len(buf) {
+				return at, nil
+			}
 		case n == len(buf):
 			buf = make([]byte, 2*len(buf))
 		default:
