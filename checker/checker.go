@@ -71,6 +71,8 @@ type Anomaly struct {
 	// Steps explain a cycle or another chain of reasoning, one sentence for each dependency.
 	// They name operations as Why does.
 	Steps []string `json:"steps,omitempty"`
+	// Log has the last lines of the node's log, if the anomaly is a crash in a container.
+	Log []string `json:"log,omitempty"`
 	// Excerpt is a short history that has this anomaly by itself. A checker sets it if the
 	// calls of Ops, cut out unchanged, would not show the anomaly, or would show others too.
 	Excerpt []histories.Op `json:"-"`

@@ -18,13 +18,19 @@ import (
 // other anomalies, its verdict becomes Unknown instead of Invalid, with that reason. A
 // Vacuous verdict stays Vacuous, with that reason.
 func Excuse(c Checker, late func(histories.History) string) Checker {
+	return ExcuseSome(c, late, func(histories.History, Anomaly) bool { return true })
+}
+
+// ExcuseSome is like Excuse, but removes an anomaly only if explains reports that the slow
+// nodes can be its cause.
+func ExcuseSome(c Checker, late func(histories.History) string, explains func(histories.History, Anomaly) bool) Checker {
 	return Func(func(ctx context.Context, h histories.History) Result {
 		r := c.Check(ctx, h)
 		why := late(h)
 		if why == "" {
 			return r
 		}
-		e := excuse{why: why, kinds: map[string][]string{}}
+		e := excuse{why: why, kinds: map[string][]string{}, explains: func(a Anomaly) bool { return explains(h, a) }}
 		e.read("", r)
 		if !slices.ContainsFunc(r.Anomalies, e.covers) {
 			return r
@@ -35,7 +41,7 @@ func Excuse(c Checker, late func(histories.History) string) Checker {
 		maps.DeleteFunc(r.Truncated, func(kind string, _ int) bool {
 			return !slices.ContainsFunc(kept, func(a Anomaly) bool { return a.Kind == kind })
 		})
-		open := append(e.apply("", &r), "what lateness explains: "+strings.Join(e.covered(), ", "))
+		open := append(e.apply("", &r), strings.Join(e.covered(), ", ")+": slow nodes on a busy machine can cause this")
 		r.Checked = slices.DeleteFunc(r.Checked, func(s string) bool { return slices.Contains(open, s) })
 		r.Unchecked = union(r.Unchecked, open)
 		if r.Verdict == Unknown || r.Verdict == Vacuous { // the reason comes first, and only once
@@ -49,9 +55,10 @@ func Excuse(c Checker, late func(histories.History) string) Checker {
 // excuse holds the reason why nodes were slow, and the anomalies of one Result that it
 // explains.
 type excuse struct {
-	why   string              // reason why nodes were slow
-	kinds map[string][]string // Declaration.Timely of each part's checker, by the part's path
-	all   []Anomaly           // all anomalies of the Result, explained or not
+	why      string              // reason why nodes were slow
+	kinds    map[string][]string // Declaration.Timely of each part's checker, by the part's path
+	all      []Anomaly           // all anomalies of the Result, explained or not
+	explains func(Anomaly) bool
 }
 
 // read collects the kinds of anomalies that report slow nodes, for the Result r and,
@@ -69,7 +76,9 @@ func (e *excuse) read(path string, r Result) {
 func below(path string, part Result) string { return strings.TrimPrefix(path+"/"+part.Checker, "/") }
 
 // covers reports whether slow nodes explain the anomaly.
-func (e *excuse) covers(a Anomaly) bool { return slices.Contains(e.kinds[a.Part], family(a.Kind)) }
+func (e *excuse) covers(a Anomaly) bool {
+	return slices.Contains(e.kinds[a.Part], family(a.Kind)) && e.explains(a)
+}
 
 // covered returns the kinds of the anomalies that slow nodes explain, without
 // duplicates.

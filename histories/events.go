@@ -65,6 +65,9 @@ type Player struct {
 	Declared string // role for the whole run, such as voter; "" if the system under test declares none
 	Plays    string // role that the node announced last, such as leader; "" while it is down
 	Term     uint64 // term in which the node took its current role
+	// Failed means that the node is not expected to serve again. Its process has ended by itself,
+	// or has not answered long after a cure. Only containers set it.
+	Failed bool
 }
 
 // Crash says how a node's process ended.

@@ -14,6 +14,10 @@ type Load struct {
 	For        time.Duration `json:"for"` // length of the period, ns
 }
 
+// Overloaded reports whether so many threads competed for the processors that nodes responded
+// late.
+func (l Load) Overloaded() bool { return l.For > 0 && l.Ready >= overload*float64(l.Processors) }
+
 // Overloaded returns for how long the nodes' machine was overloaded during h, and its
 // average load in that time. Nodes on an overloaded machine respond late, even if their
 // algorithm is correct.
@@ -24,7 +28,7 @@ func Overloaded(h History) Load {
 		if h.Process(i) != World || h.F(i) != LoadRecord {
 			continue
 		}
-		if l, err := Decode[Load](h.At(i)); err == nil && l.For > 0 && l.Ready >= overload*float64(l.Processors) {
+		if l, err := Decode[Load](h.At(i)); err == nil && l.Overloaded() {
 			sum.For, sum.Processors = sum.For+l.For, l.Processors
 			work += l.Ready * l.For.Seconds()
 		}

@@ -39,9 +39,12 @@ const (
 func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 	l := s.states[i]
 	r := s.rand(ctx, i, l.n, drawFollowUp)
+	if s.overtime == inOvertime {
+		return
+	}
 	var able []int
 	for j, other := range s.states {
-		if other.phase == idle && other.victim == "" && slices.Contains(followUps[l.kind], other.kind) {
+		if other.phase == idle && !other.spare && other.victim == "" && slices.Contains(followUps[l.kind], other.kind) {
 			able = append(able, j)
 		}
 	}

@@ -50,14 +50,18 @@ type Plan struct {
 	// TimeLimit. The budget of a small cluster otherwise has them strike the same node, which
 	// then cannot misbehave while it is cut off. It suits runs that are too costly to repeat often.
 	Separate bool
+	// Pace makes the faults follow a cluster that runs in real time. With nil, they do not.
+	Pace *Pace
 }
 
 // Processes returns the processes that inject and cure the plan's faults, one for each
-// kind.
+// kind. With a Pace, the kinds that halt processes have a second one, for slow cures.
 func (p Plan) Processes() []histories.Process {
 	var ps []histories.Process
 	for _, k := range p.sorted() {
-		ps = append(ps, k.Process())
+		if ps = append(ps, k.Process()); p.Pace != nil && k.haltsProcess() {
+			ps = append(ps, k.secondProcess())
+		}
 	}
 	return ps
 }
@@ -150,12 +154,17 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
-	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate}
+	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, pace: p.Pace, kinds: p.sorted()}
 	s := &schedule{rules: rules}
-	for _, k := range p.sorted() {
+	for _, k := range rules.kinds {
 		rules.terms = append(rules.terms, p.terms(k, rules.budget))
 		rules.brief = append(rules.brief, p.Aim.briefTerms(k))
 		s.states = append(s.states, kindState{kind: k, process: k.Process()})
+	}
+	for _, k := range rules.kinds {
+		if p.Pace != nil && k.haltsProcess() {
+			s.states = append(s.states, kindState{kind: k, process: k.secondProcess(), spare: true})
+		}
 	}
 	return s
 }

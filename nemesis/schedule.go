@@ -26,9 +26,15 @@ type schedule struct {
 	rules     *rules
 	begun     bool           // the first injections are planned
 	end       histories.Time // time limit for injections, if the plan has one
-	states    []kindState    // state of each kind, in the order of Kinds; copied before a change
+	states    []kindState    // state of each of rules.kinds, followed by the spare states; copied before a change
 	succeeded []int          // client operations under faults of each kind, up to rules.minOps; copied before a change
 	failed    *failedAttempt // the last attempt to inject, if it failed; a cache that later schedules share
+
+	// The other fields stay zero unless the plan has a Pace.
+	turn     turn
+	recovery recovery
+	progress progress
+	overtime overtime
 }
 
 // failedAttempt records that no fault could be injected. Without this cache, every event
@@ -52,6 +58,8 @@ type rules struct {
 	containers bool
 	minOps     int
 	separate   bool
+	pace       *Pace
+	kinds      []Kind
 	terms      [][]term // for each kind: the aims from which it draws its victims
 	brief      [][]term // the same for its brief restarts
 }
@@ -72,6 +80,12 @@ type kindState struct {
 	mild     bool           // the current fault is mild, see Plan.MinOps
 	brief    bool           // the current fault is a brief restart
 	tries    int            // attempts to cure the current fault
+
+	seen      bool           // some fault of the kind was seen in force
+	observed  histories.Time // time from which on the current fault has lasted long enough to be observed
+	firstCure histories.Time // time of the first attempt to cure the current fault
+	slow      bool           // the cure of the current fault is slow, see setSlowAside
+	spare     bool           // the state injects nothing, and only takes over slow cures of its kind
 }
 
 type phase uint8
@@ -97,15 +111,17 @@ const (
 	drawBrief         // part of the seed; it decides which faults are brief restarts
 	drawVictims       // part of the seed for the victims of a brief restart
 	drawBriefDuration // part of the seed for the duration of a brief restart
+	drawHasty         // part of the seed; it decides which faults do not wait for the cluster to serve
 )
 
 func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	s = s.begin(ctx)
+	s, change := s.begin(ctx).advance(ctx)
 	over := s.expired(ctx.Time)
-	if over && s.allCured() {
+	if over && s.allCured(ctx) {
 		return nil, nil, 0
 	}
 	op, rest, wake := s.cure(ctx, over)
+	wake = gen.Sooner(wake, change)
 	if op == nil && !over {
 		var at histories.Time
 		op, rest, at = s.inject(ctx)
@@ -133,6 +149,9 @@ func (s *schedule) begin(ctx gen.Context) *schedule {
 		r := s.rand(ctx, i, 0, drawIdle)
 		next.states[i].due = s.rules.start.Add(time.Duration(r.Float64() * float64(s.rules.interval)))
 	}
+	if s.rules.pace != nil && s.rules.cycle() > 0 {
+		next.turn = s.rules.turn(ctx, 0)
+	}
 	return &next
 }
 
@@ -152,12 +171,15 @@ func (s *schedule) with(i int, l kindState) *schedule {
 func (s *schedule) expired(now histories.Time) bool { return s.rules.limit > 0 && now >= s.end }
 
 // allCured reports whether no fault is left to cure, apart from those given up.
-func (s *schedule) allCured() bool {
-	return !slices.ContainsFunc(s.states, func(l kindState) bool { return l.phase != idle && !l.givenUp() })
+func (s *schedule) allCured(ctx gen.Context) bool {
+	return !slices.ContainsFunc(s.states, func(l kindState) bool { return l.phase != idle && !l.givenUp(ctx) })
 }
 
-// givenUp reports whether too many attempts to cure the current fault have failed.
-func (l kindState) givenUp() bool { return l.phase == inForce && l.tries >= curesMax }
+// givenUp reports whether too many attempts to cure the current fault have failed. One
+// is enough if a node has failed for good.
+func (l kindState) givenUp(ctx gen.Context) bool {
+	return l.phase == inForce && (l.tries >= curesMax || l.tries > 0 && anyFailed(ctx))
+}
 
 // rand returns the random generator for one draw of the n-th fault of kind i, such as
 // that of its duration. The numbers do not depend on the other kinds of the plan.
@@ -169,20 +191,22 @@ func (s *schedule) rand(ctx gen.Context, i int, n, draw uint64) *rand.Rand {
 // faultDuration draws how long the current fault of kind i stays in force.
 func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 	l := s.states[i]
-	shortest, longest := minDuration(l.fault, s.rules.containers), time.Duration(longestFault*float64(s.rules.interval))
+	shortest, scale := minDuration(l.fault, s.rules.containers), s.scaleOf(l.kind)
 	switch {
+	case s.turn.excludes(l.kind):
+		return shortest
 	case l.mild:
-		return max(shortest, longest/2)
+		return max(shortest, longestFault*s.rules.interval/2)
 	case l.brief:
 		return s.briefDuration(s.rand(ctx, i, l.n, drawBriefDuration), l.fault)
 	}
 	return stratifiedDuration(s.rand(ctx, i, l.n-l.n%strata, drawFaults), s.rand(ctx, i, l.n, drawDuration), l.n,
-		shortest, s.rules.interval, longest)
+		shortest, scale, longestFault*scale)
 }
 
 // idleTime draws the duration of the pause before the n-th fault of kind i.
 func (s *schedule) idleTime(ctx gen.Context, i int, n uint64) time.Duration {
-	interval := float64(s.rules.interval)
+	interval := float64(cmp.Or(s.turn.scale/2, s.rules.interval)) // a kind also pauses between its turns
 	return stratifiedDuration(s.rand(ctx, i, n-n%strata, drawIdles), s.rand(ctx, i, n, drawIdle), n,
 		time.Duration(shortestIdle*interval), 0, time.Duration(longestIdle*interval))
 }
@@ -200,7 +224,7 @@ func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Genera
 	}
 	for i, l := range s.states {
 		switch {
-		case l.phase != inForce || over && l.givenUp():
+		case l.phase != inForce || over && l.givenUp(ctx):
 		case at(i) > ctx.Time:
 			wake = gen.Sooner(wake, at(i))
 		default:
@@ -211,9 +235,12 @@ func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Genera
 	for _, i := range due {
 		l := s.states[i]
 		if op := ctx.FillFor(CureOp(l.fault), l.process); op != nil {
-			l.phase, l.tries = curing, l.tries+1
+			if l.phase, l.tries = curing, l.tries+1; l.tries == 1 {
+				l.firstCure = ctx.Time
+			}
 			next := s.with(i, l)
 			if !over && l.tries == 1 {
+				next = next.awaitService(l.kind, ctx.Time)
 				next.planFollowUp(ctx, i)
 			}
 			return op, next, 0
@@ -230,10 +257,13 @@ func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Genera
 func (s *schedule) inject(ctx gen.Context) (op *gen.Op, rest gen.Generator, wake histories.Time) {
 	var due []int
 	for i, l := range s.states {
-		switch {
-		case l.phase != idle:
-		case l.due > ctx.Time:
-			wake = gen.Sooner(wake, l.due)
+		if l.phase != idle {
+			continue
+		}
+		switch at, ok := s.earliest(ctx, i); {
+		case !ok:
+		case at > ctx.Time:
+			wake = gen.Sooner(wake, at)
 		default:
 			due = append(due, i)
 		}
@@ -259,17 +289,20 @@ func (s *schedule) inject(ctx gen.Context) (op *gen.Op, rest gen.Generator, wake
 // has the kinds of faults whose time has come, as indices in s.states. If no injection is
 // possible, noVictims has those for which no victims were found.
 func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generator, noVictims []int) {
-	sc := s.cluster(ctx)
+	state := s.cluster(ctx)
 	inject := func(i int, f Fault, brief bool) (*gen.Op, gen.Generator, []int) {
 		l := s.states[i]
 		f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
 		l.verified, l.brief, l.mild = false, brief, l.victim == "" && s.lacksOps(ctx, i)
 		l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
-		return ctx.FillFor(InjectOp(f), l.process), s.with(i, l), nil
+		next := s.with(i, l)
+		next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()
+		return ctx.FillFor(InjectOp(f), l.process), next, nil
 	}
 	queue := false
 	for _, i := range due {
 		l := s.states[i]
+		sc := s.clusterFor(l.kind, state)
 		if s.separated(ctx, l.kind, sc) {
 			queue = true
 			continue
@@ -288,7 +321,7 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		f, out := choose(s.rand(ctx, i, l.n, drawFault), l.kind, s.terms(ctx, i), sc)
 		switch {
 		case out == blocked && l.kind.Disabling():
-			queue = true
+			queue = l.kind.keepsState() || !s.anySlow() // a crash that waits for a slow cure lets others pass
 		case out != chosen:
 			noVictims = append(noVictims, i)
 		default:
@@ -301,7 +334,7 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 // separated reports whether a fault of kind k must wait because of Plan.Separate.
 func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
 	return s.rules.separate && ctx.Time < s.rules.start.Add(s.rules.limit/3*2) && slices.ContainsFunc(sc.inForce, func(f Fault) bool {
-		return k == Partition && f.Kind.halting() || k.halting() && f.Kind == Partition
+		return k == Partition && f.Kind.halting() && !s.isSlow(f) || k.halting() && f.Kind == Partition
 	})
 }
 
@@ -328,10 +361,14 @@ func (s *schedule) terms(ctx gen.Context, i int) []term {
 }
 
 // lacksOps reports whether half of the time limit has passed, but fewer client
-// operations than Plan.MinOps have succeeded under faults of kind i.
+// operations than Plan.MinOps have succeeded under faults of kind i. In overtime,
+// every kind counts as such.
 func (s *schedule) lacksOps(ctx gen.Context, i int) bool {
+	if s.overtime == inOvertime {
+		return true
+	}
 	half := s.rules.start.Add(s.rules.limit / 2)
-	return s.rules.limit > 0 && ctx.Time >= half && s.succeeded[i] < s.rules.minOps
+	return s.rules.limit > 0 && ctx.Time >= half && !s.states[i].spare && s.succeeded[i] < s.rules.minOps
 }
 
 // countSuccess returns s after the success of a client operation. The operation counts
@@ -339,7 +376,8 @@ func (s *schedule) lacksOps(ctx gen.Context, i int) bool {
 func (s *schedule) countSuccess() *schedule {
 	next := s
 	for i, l := range s.states {
-		if l.phase != inForce || !l.verified || s.succeeded[i] >= s.rules.minOps {
+		uncounted := s.rules.pace != nil && l.tries > 0 // by the checker, which must agree with Pace.Overtime
+		if l.phase != inForce || !l.verified || uncounted || s.succeeded[i] >= s.rules.minOps {
 			continue
 		}
 		if next == s {
@@ -370,7 +408,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	s = s.begin(ctx)
 	if ev.Process.Client() {
 		if ev.Type == histories.OK {
-			return s.countSuccess()
+			return s.countSuccess().noteSuccess(ev)
 		}
 		return s
 	}
@@ -384,21 +422,33 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	l := s.states[i]
 	switch {
 	case l.phase == injecting && ev.F == histories.Inject && ev.Type != histories.Fail:
-		l.verified = histories.Verified(ev.Value)
+		if l.verified = histories.Verified(ev.Value); l.verified {
+			l.seen, s = true, s.noteVerified(l.fault)
+		}
 		l.phase, l.due = inForce, ev.Time.Add(s.faultDuration(ctx, i))
+		l.observed = ev.Time.Add(minDuration(l.fault, s.rules.containers))
 	case l.phase == curing && ev.F == histories.Cure && ev.Type != histories.OK:
 		l.phase, l.due = inForce, ev.Time.Add(retryAfter)
-	case l.phase == injecting && ev.F == histories.Inject, l.phase == curing && ev.F == histories.Cure:
-		l.phase, l.fault = idle, Fault{}
-		if l.brief {
-			l.brief, l.briefs, l.briefAt = false, l.briefs+1, l.n+1
-			l.due = ev.Time.Add(time.Duration(shortestIdle * float64(s.rules.interval)))
-		} else {
-			l.n++
-			l.due = ev.Time.Add(s.idleTime(ctx, i, l.n))
-		}
+	case l.phase == curing && ev.F == histories.Cure:
+		l, s = s.over(ctx, i, ev.Time), s.awaitService(l.kind, ev.Time)
+	case l.phase == injecting && ev.F == histories.Inject:
+		l = s.over(ctx, i, ev.Time)
 	default:
 		return s
 	}
 	return s.with(i, l)
+}
+
+// over returns the state of kind i after its current fault has ended at the time now.
+func (s *schedule) over(ctx gen.Context, i int, now histories.Time) kindState {
+	l := s.states[i]
+	l.phase, l.fault, l.slow = idle, Fault{}, false
+	if l.brief {
+		l.brief, l.briefs, l.briefAt = false, l.briefs+1, l.n+1
+		l.due = now.Add(time.Duration(shortestIdle * float64(s.rules.interval)))
+	} else {
+		l.n++
+		l.due = now.Add(s.idleTime(ctx, i, l.n))
+	}
+	return l
 }

@@ -28,11 +28,8 @@ func Script(ops []histories.Op, until histories.Time) gen.Generator {
 		return nil
 	}
 	s := &script{until: until}
-	for _, k := range Kinds {
-		own := slices.DeleteFunc(slices.Clone(parts), func(p entry) bool { return p.fault.Kind != k })
-		if len(own) > 0 {
-			s.queues = append(s.queues, queue{process: k.Process(), parts: own})
-		}
+	for _, p := range processesOf(parts) {
+		s.queues = append(s.queues, queue{process: p, parts: slices.DeleteFunc(slices.Clone(parts), func(e entry) bool { return e.process != p })})
 	}
 	return s
 }
@@ -54,14 +51,22 @@ func CheckScript(ops []histories.Op, nodes []string) error {
 }
 
 // ScriptProcesses returns the processes that a script needs: one for each kind of fault
-// in ops, in alphabetical order.
+// in ops, in alphabetical order. A kind has a second one if ops injected a fault with it.
 func ScriptProcesses(ops []histories.Op) []histories.Process {
 	parts, _ := readScript(ops)
-	var p Plan
-	for _, part := range parts {
-		p.Kinds = append(p.Kinds, part.fault.Kind)
+	return processesOf(parts)
+}
+
+func processesOf(parts []entry) (all []histories.Process) {
+	for _, k := range Kinds {
+		if slices.ContainsFunc(parts, func(e entry) bool { return e.fault.Kind == k && e.process == k.Process() }) {
+			all = append(all, k.Process())
+		}
+		if slices.ContainsFunc(parts, func(e entry) bool { return e.fault.Kind == k && e.process != k.Process() }) {
+			all = append(all, k.secondProcess())
+		}
 	}
-	return p.Processes()
+	return all
 }
 
 // An entry is an injection or a cure in a script. In a cure, the fault has only an ID
@@ -69,7 +74,8 @@ func ScriptProcesses(ops []histories.Op) []histories.Process {
 type entry struct {
 	op       histories.Op
 	fault    Fault
-	position int // index in the script, in the order of time
+	position int               // index in the script, in the order of time
+	process  histories.Process // that repeats it
 }
 
 // readScript returns the injections and cures among ops in the order of their times,
@@ -94,7 +100,7 @@ func readScript(ops []histories.Op) ([]entry, error) {
 	}
 	slices.SortStableFunc(parts, func(a, b entry) int { return cmp.Compare(a.op.Time, b.op.Time) })
 	unread := len(errs) > 0 // the missing injection may be among the entries that could not be read
-	injected := map[string]Kind{}
+	injected, second := map[string]Kind{}, map[string]bool{}
 	for i, p := range parts {
 		parts[i].position = i
 		kind, known := injected[p.fault.ID]
@@ -109,6 +115,10 @@ func readScript(ops []histories.Op) ([]entry, error) {
 		}
 		if p.op.F == histories.Inject {
 			injected[p.fault.ID] = p.fault.Kind
+			second[p.fault.ID] = p.fault.Kind.haltsProcess() && p.op.Process == p.fault.Kind.secondProcess()
+		}
+		if parts[i].process = p.fault.Kind.Process(); second[p.fault.ID] {
+			parts[i].process = p.fault.Kind.secondProcess()
 		}
 	}
 	return parts, errors.Join(errs...)

@@ -18,6 +18,8 @@ type world struct {
 	testing.TB
 	seed      uint64
 	nodes     []string
+	clients   int
+	failed    func(now histories.Time, node string) bool // nil: no node fails for good
 	nemeses   []histories.Process
 	primary   string
 	primaries func(histories.Time) []string
@@ -47,7 +49,7 @@ func newWorld(t testing.TB, seed uint64, p Plan) *world {
 // given time.
 func (w *world) run(g gen.Generator, until time.Duration) []histories.Op {
 	r := rand.New(rand.NewPCG(w.seed, 1))
-	ctx := gen.NewContext(w.seed, w.nodes, 0, w.nemeses, nil)
+	ctx := gen.NewContext(w.seed, w.nodes, w.clients, w.nemeses, nil)
 	var history, flying []histories.Op
 	var inForce []Fault
 	cures := map[string]bool{}
@@ -57,7 +59,7 @@ func (w *world) run(g gen.Generator, until time.Duration) []histories.Op {
 		}
 		var players []histories.Player
 		for _, n := range w.nodes {
-			p := histories.Player{Node: n}
+			p := histories.Player{Node: n, Failed: w.failed != nil && w.failed(ctx.Time, n)}
 			if slices.Contains(w.primaries(ctx.Time), n) {
 				p.Plays = w.primary
 			}

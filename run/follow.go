@@ -17,6 +17,7 @@ func RecordedFaults(m store.Manifest, h histories.History, primary string) (stor
 	if len(script) == 0 {
 		return m, nil
 	}
+	m.TimeLimit, m.TimeLimitMax = m.TimeLimit+m.Extension(h), 0
 	m.Reigns, m.Schedule = reigns(h, primary), true
 	return m, script
 }

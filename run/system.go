@@ -35,7 +35,7 @@ func (tr *Trial) declare() error {
 	case w.Final == nil || len(w.Final(tr.params, serving[0])) == 0:
 		return fmt.Errorf("the workload %s of %s has no final operation for %s: set Final", w.Name, t.Name, serving[0])
 	}
-	tr.System = &s
+	tr.System, tr.faults.Pace.Serving = &s, serving
 	tr.Workload.Final = func(p targets.Params, node string) []targets.FinalOp {
 		if !slices.Contains(serving, node) {
 			return nil

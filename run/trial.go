@@ -105,7 +105,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	errs = append(errs, err)
 	aim, err := nemesis.ParseAim(m.Aim, cluster)
 	errs = append(errs, err)
-	tr.faults = nemesis.Plan{Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit, Containers: !place.Exact, MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil}
+	tr.faults = nemesis.Plan{Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit, Containers: !place.Exact, MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil, Pace: tr.pace()}
 	if script == nil && errors.Join(errs...) == nil {
 		errs = append(errs, tr.faults.Validate())
 	}
@@ -155,7 +155,12 @@ func (tr *Trial) complete() store.Manifest {
 	defaults(&m.Recovery, 10*time.Second)
 	defaults(&m.Timeout, wait)
 	defaults(&m.Interval, p.Interval)
-	defaults(&m.TimeLimit, p.TimeLimit(m.Nemesis))
+	if m.TimeLimit == 0 {
+		m.TimeLimit = p.TimeLimit(m.Nemesis)
+		if !p.Exact && tr.Script == nil && len(m.Nemesis) > 0 {
+			m.TimeLimitMax = extensionMax * m.TimeLimit
+		}
+	}
 	if m.Quiet == NoQuiet {
 		m.Quiet = 0
 	}
@@ -207,7 +212,7 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 	if slices.ContainsFunc(nemesis.Kinds, func(k nemesis.Kind) bool { return k.Petitions() && slices.Contains(p.Nemeses, k.Process()) }) {
 		p.Nemeses = append(p.Nemeses, nemesis.Administrator)
 	}
-	limit := histories.Time(m.TimeLimit)
+	limit := histories.Time(max(m.TimeLimit, m.TimeLimitMax))
 	if tr.Replays() {
 		if tr.Place.Exact { // the seed leads to the same leaders
 			p.Generator = gen.Any(gen.Replay(tr.Script), lasting{histories.Time(m.End)})
@@ -216,36 +221,7 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		}
 		limit = max(limit, histories.Time(m.End))
 	} else {
-		faults := gen.Generator(nil)
-		switch {
-		case tr.Script != nil:
-			faults = gen.Nemesis(nemesis.Script(tr.Script, start.Add(m.TimeLimit)))
-			if tr.System != nil {
-				faults = followLeaders(faults, tr.Script, m.Reigns, tr.Target.Primary)
-			}
-		case len(tr.kinds) > 0:
-			drawn := tr.faults
-			drawn.Start = start
-			faults = drawn.Generator() // it watches clients' operations
-		}
-		work := tr.Workload.Ops(tr.params)
-		if m.ReadShare != nil {
-			work = gen.Reads(*m.ReadShare, work)
-		}
-		switch {
-		case len(m.Load) > 0:
-			work = gen.Load(start, m.Load, work)
-		case m.Rate < store.RateMax:
-			work = gen.Rate(m.Rate, work)
-		}
-		work = gen.TimeLimit(m.TimeLimit-m.Quiet, work)
-		phases := []gen.Generator{gen.Any(gen.Clients(work), faults)}
-		if final := tr.Workload.FinalPhase(tr.params); final != nil {
-			phases = append(phases,
-				gen.Sleep(m.Recovery),
-				gen.Clients(gen.TimeLimit(m.Recovery+20*m.Timeout, final)))
-		}
-		p.Generator = gen.Phases(phases...)
+		p.Generator = gen.Phases(append([]gen.Generator{tr.mainPhase(start)}, tr.finalPhases()...)...)
 	}
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start
@@ -298,7 +274,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	if tr.Place.Exact {
 		return all
 	}
-	return checker.Excuse(all, health.Late)
+	return checker.ExcuseSome(all, health.Late, health.LateFor)
 }
 
 // recovery returns the checker of whether every node answers after the last fault.

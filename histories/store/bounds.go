@@ -44,6 +44,7 @@ func (m Manifest) Validate() error {
 		within(&b, "read-share", *m.ReadShare, 0, 1)
 	}
 	within(&b, "time-limit", m.TimeLimit, 0, DurationMax)
+	within(&b, "time-limit-max", m.TimeLimitMax, 0, DurationMax)
 	within(&b, "quiet", m.Quiet, 0, DurationMax)
 	within(&b, "timeout", m.Timeout, 0, DurationMax)
 	within(&b, "recovery", m.Recovery, 0, DurationMax)

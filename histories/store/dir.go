@@ -18,6 +18,7 @@ import (
 //	nodes/<id>/client.log       stderr of the client programs at a node of a foreign system
 //	nodes/<id>/disk.tar.zst     data directories of a node of a foreign system
 //	system.json, client/        declaration of a foreign system, and files of its client program
+//	files/                      the files that its nodes mount, each once
 //	schedule.jsonl              the faults and operations that the run repeated, if it was a replay
 //	transcript.txt              the events of an explored run
 //	torture.log                 torture's own log of the run
@@ -66,7 +67,7 @@ func (d Dir) Save(name string, v any) error {
 }
 
 // Load decodes the JSON in the file called name into v. The file may have RecordMax bytes,
-// since a declaration contains the files of all nodes.
+// since the declarations of earlier revisions contain the files of all nodes.
 func (d Dir) Load(name string, v any) error {
 	b, err := d.readDocument(name, RecordMax)
 	if err != nil {

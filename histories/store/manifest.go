@@ -35,6 +35,10 @@ type Manifest struct {
 	Timeout   time.Duration `json:"timeout"`         // time after which a client gives up an operation, ns
 	Recovery  time.Duration `json:"recovery"`        // time from the cure of the last fault to the clients' final operations, ns
 
+	// TimeLimitMax is the duration up to which the main phase goes on while too few operations
+	// have succeeded under some kinds of faults, in ns. 0: it ends at TimeLimit.
+	TimeLimitMax time.Duration `json:"time-limit-max,omitempty"`
+
 	ServiceTime time.Duration `json:"service-time,omitempty"` // time that a simulated node takes for each message, request and timer, ns
 	SyncTime    time.Duration `json:"sync-time,omitempty"`    // time that a simulated node takes for each sync of its disk, ns
 	CPUs        float64       `json:"cpus,omitempty"`         // maximum number of processors that a node in a container uses; 0: no limit
@@ -93,6 +97,17 @@ type Conditions struct {
 	Skew   time.Duration `json:"skew,omitempty"`  // maximum error of a node's time of day, ns
 	Drift  float64       `json:"drift"`           // maximum error of a clock's speed: 0.0001 is 100 ppm
 	Late   time.Duration `json:"late,omitempty"`  // latest time at which a node starts, in ns since the run began
+}
+
+// Extension returns for how long the main phase of m's run went on after TimeLimit, to a tenth of
+// a second. h is the history of the run.
+func (m Manifest) Extension(h histories.History) time.Duration {
+	for i := h.Len() - 1; i >= 0 && m.TimeLimitMax > 0 && !m.Schedule; i-- {
+		if h.Process(i).Client() && h.Type(i) == histories.Invoke && !h.Final(i) {
+			return max(0, h.Time(i).Duration()+m.Quiet-m.TimeLimit).Truncate(100 * time.Millisecond)
+		}
+	}
+	return 0
 }
 
 // nodeNames returns the names of the run's nodes: n1, n2, …

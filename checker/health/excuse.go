@@ -1,0 +1,90 @@
+package health
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+// lateMargin is how long before an anomaly's first op late nodes can still be its cause. They may
+// have a backlog to work off.
+const lateMargin = 10 * time.Second
+
+// LateFor reports whether late nodes can be the cause of a, an anomaly in h of a kind that reports
+// slow nodes. They can only if the machine was overloaded, or the harness stood still, at the time
+// of the anomaly. They never explain a fault that was not injected, or one under which no operation
+// succeeded at all.
+func LateFor(h histories.History, a checker.Anomaly) bool {
+	family, kind, _ := strings.Cut(a.Kind, ":")
+	faults := slices.DeleteFunc(h.Intervals(), func(v histories.Interval) bool { return v.Kind != kind })
+	verified := func(v histories.Interval) bool { return v.Verified }
+	switch {
+	case family == "no-operations":
+		return false
+	case family == "fault-not-verified": // if some were verified, they have dropped no packets
+		return !slices.ContainsFunc(faults, verified) && slices.ContainsFunc(faults, func(v histories.Interval) bool { return lateBetween(h, v.Inject, v.Cure, 0) })
+	case family == "fault-not-cured":
+		return !slices.ContainsFunc(faults, func(v histories.Interval) bool {
+			return v.Over >= 0 && !v.CuredWell && !lateBetween(h, v.Cure, v.Over, 0)
+		})
+	case family == "few-operations" && kind != "":
+		return slices.ContainsFunc(faults, func(v histories.Interval) bool {
+			return v.Verified && succeededBetween(h, v.InForce, v.Cure) && lateBetween(h, v.InForce, v.Cure, 0)
+		})
+	case family == "final-never-ok":
+		return lateBetween(h, checker.EndingOf(h).From, -1, lateMargin)
+	case len(a.Ops) > 0:
+		return lateBetween(h, slices.Min(a.Ops), slices.Max(a.Ops), lateMargin)
+	}
+	return true
+}
+
+// lateBetween reports whether nodes were late at some time between the ops from and to, or within
+// margin before. A negative to stands for the last op.
+func lateBetween(h histories.History, from, to int, margin time.Duration) bool {
+	if to < 0 {
+		to = h.Len() - 1
+	}
+	begin, end := h.Time(from).Add(-margin), h.Time(to)
+	for i := from; i > 0 && h.Time(i-1) >= begin; i-- {
+		from = i - 1
+	}
+	for i := from; i < h.Len(); i++ { // a record covers the time before it
+		if d := lateTime(h, i); d > 0 && h.Time(i).Add(-d) <= end {
+			return true
+		}
+	}
+	return false
+}
+
+// lateTime returns the length of the overload or stall that op i records, or 0.
+func lateTime(h histories.History, i int) time.Duration {
+	if h.Process(i) != histories.World {
+		return 0
+	}
+	switch h.F(i) {
+	case histories.LoadRecord:
+		if l, err := histories.Decode[histories.Load](h.At(i)); err == nil && l.Overloaded() {
+			return l.For
+		}
+	case histories.StallRecord:
+		if s, err := histories.Decode[histories.Stall](h.At(i)); err == nil {
+			return s.For
+		}
+	}
+	return 0
+}
+
+// succeededBetween reports whether a client's operation succeeded between the ops from and to. A
+// negative to stands for the end of h.
+func succeededBetween(h histories.History, from, to int) bool {
+	for i := from; i < h.Len() && i != to; i++ {
+		if h.Process(i).Client() && h.Type(i) == histories.OK {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,50 @@
+package health
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+func TestLateFor(t *testing.T) {
+	overload := []histories.Op{{Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: histories.Encode(histories.Load{Ready: 40, Processors: 2, For: time.Second / 2})}}
+	call := func(op histories.Op, outcome histories.Type) []histories.Op {
+		done := op
+		op.Type, done.Type = histories.Invoke, outcome
+		return []histories.Op{op, done}
+	}
+	fault := func(f string, verified bool) []histories.Op {
+		value := json.RawMessage(fmt.Sprintf(`{"id":"f","kind":"pause","verified":%v}`, verified))
+		return call(histories.Op{Process: histories.Named("nemesis/pause"), F: f, Value: value}, histories.OK)
+	}
+	read := call(histories.Op{F: "read"}, histories.OK)
+	inject, unseen, cure, uncured := fault(histories.Inject, true), fault(histories.Inject, false), fault(histories.Cure, true), fault(histories.Cure, false)
+	pause := slices.Repeat(read, 10) // 20 seconds
+	for name, c := range map[string]struct {
+		ops  [][]histories.Op
+		kind string
+		at   []int
+		want bool
+	}{
+		"no fault was injected":          {[][]histories.Op{overload, read}, "fault-not-verified:pause", nil, false},
+		"unseen under load":              {[][]histories.Op{unseen, overload, cure}, "fault-not-verified:pause", nil, true},
+		"unseen at another time":         {[][]histories.Op{unseen, cure, read, overload}, "fault-not-verified:pause", nil, false},
+		"seen, but it dropped nothing":   {[][]histories.Op{inject, overload, cure}, "fault-not-verified:pause", nil, false},
+		"uncured under load":             {[][]histories.Op{inject, uncured[:1], overload, uncured[1:]}, "fault-not-cured:pause", nil, true},
+		"uncured at another time":        {[][]histories.Op{overload, inject, uncured}, "fault-not-cured:pause", nil, false},
+		"few operations under load":      {[][]histories.Op{inject, read, overload, cure}, "few-operations:pause", nil, true},
+		"few operations at another time": {[][]histories.Op{overload, inject, read, cure}, "few-operations:pause", nil, false},
+		"no operation at all":            {[][]histories.Op{read, inject, overload, cure, read}, "few-operations:pause", nil, false},
+		"a backlog of the overload":      {[][]histories.Op{overload, pause}, "no-recovery", []int{5, 20}, true},
+		"long after the overload":        {[][]histories.Op{overload, pause}, "no-recovery", []int{15, 20}, false},
+	} {
+		if got := LateFor(inTurn(t, slices.Concat(c.ops...)...), checker.Anomaly{Kind: c.kind, Ops: c.at}); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

@@ -1,0 +1,156 @@
+package nemesis
+
+import (
+	"slices"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+)
+
+// overtime is the stage of a paced schedule with respect to its time limit, see Pace.Overtime.
+type overtime uint8
+
+const (
+	beforeOvertime overtime = iota
+	// inOvertime: the kinds that lack operations inject mild faults, one fault at a time.
+	inOvertime
+	afterOvertime // the end of the schedule is final
+)
+
+// progress counts what clients have achieved in a paced schedule.
+type progress struct {
+	oks     int      // successful operations
+	served  []string // nodes at which one succeeded; only with Pace.Serving
+	outages []outage // only with Pace.Serving
+}
+
+// An outage is a verified fault that halted nodes.
+type outage struct {
+	fault Fault
+	oks   int // successful operations before it
+}
+
+// workEnd returns the time at which clients stop.
+func (s *schedule) workEnd() histories.Time { return s.end.Add(-s.rules.pace.Quiet) }
+
+// noteSuccess returns s after the successful completion ev of a client's operation.
+func (s *schedule) noteSuccess(ev gen.Op) *schedule {
+	if s.rules.pace == nil {
+		return s
+	}
+	next := *s
+	next.recovery = s.recovery.served(ev.Time, s.rules.interval)
+	if next.progress.oks++; slices.Contains(s.rules.pace.Serving, ev.Node) && !slices.Contains(s.progress.served, ev.Node) {
+		next.progress.served = append(slices.Clip(s.progress.served), ev.Node)
+	}
+	return &next
+}
+
+// noteVerified returns s after the fault f was seen in force.
+func (s *schedule) noteVerified(f Fault) *schedule {
+	if s.rules.pace == nil || s.rules.pace.Serving == nil || !f.Kind.haltsProcess() {
+		return s
+	}
+	next := *s
+	next.progress.outages = append(slices.Clip(s.progress.outages), outage{f, s.progress.oks})
+	return &next
+}
+
+// lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded. It
+// counts as the checker stats does. If there are none, but fewer than Pace.Enough have succeeded
+// in all, it returns all kinds.
+func (s *schedule) lacking() (kinds []Kind) {
+	for i, k := range s.rules.kinds {
+		servedAfter := func(o outage) bool {
+			haltedAll := len(without(s.progress.served, o.fault.Targets)) == 0
+			return o.fault.Kind == k && haltedAll && s.progress.oks-o.oks >= s.rules.minOps
+		}
+		if s.succeeded[i] < s.rules.minOps && !slices.ContainsFunc(s.progress.outages, servedAfter) {
+			kinds = append(kinds, k)
+		}
+	}
+	if len(kinds) == 0 && s.rules.cycle() > 0 && s.progress.oks < s.rules.pace.Enough {
+		return s.rules.kinds
+	}
+	return kinds
+}
+
+// hopeless reports whether the run lacks more than operations under some kinds, so that more
+// time would not lead to a verdict.
+func (s *schedule) hopeless(ctx gen.Context) bool {
+	if s.progress.oks == 0 || anyFailed(ctx) {
+		return true
+	}
+	calm := clusterState{Cluster: s.rules.cluster, playing: ctx.Playing, budget: s.rules.budget}
+	for i, k := range s.rules.kinds {
+		switch l := s.states[i]; {
+		case l.seen:
+		case l.n > 0:
+			return true // its faults have no visible effect
+		case l.phase == idle:
+			if _, out := choose(s.rand(ctx, i, l.n, drawFault), k, s.rules.terms[i], calm); out == impossible {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// extend begins the overtime when clients would stop, if some kinds lack operations. It ends the
+// overtime as soon as none does.
+func (s *schedule) extend(ctx gen.Context) *schedule {
+	pace := s.rules.pace
+	if pace.Overtime == 0 || s.overtime == afterOvertime || s.overtime == beforeOvertime && ctx.Time < s.workEnd() {
+		return s
+	}
+	kinds := s.lacking()
+	switch goesOn := len(kinds) > 0 && !s.hopeless(ctx); {
+	case !goesOn && s.overtime == beforeOvertime:
+		next := *s
+		next.overtime = afterOvertime
+		return &next
+	case s.overtime == beforeOvertime:
+		s = s.withTurn(ctx, turn{kinds: kinds})
+		s.overtime, s.end = inOvertime, s.end.Add(pace.Overtime)
+	case !goesOn || ctx.Time >= s.workEnd():
+		s = s.withTurn(ctx, turn{})
+		s.overtime, s.end = afterOvertime, min(s.end, ctx.Time.Add(pace.Quiet))
+	case !slices.Equal(kinds, s.turn.kinds):
+		s = s.withTurn(ctx, turn{kinds: kinds})
+	}
+	return s
+}
+
+// With returns a generator that injects and cures the plan's faults while work runs. The plan
+// must have kinds, a Pace and a time limit. work ends Pace.Quiet before the faults do, even if
+// the plan goes on after its time limit.
+func (p Plan) With(work gen.Generator) gen.Generator {
+	return &accompanied{p.Generator().(*schedule), work}
+}
+
+// accompanied is the generator that Plan.With returns.
+type accompanied struct {
+	faults *schedule
+	work   gen.Generator // nil after its end
+}
+
+func (a *accompanied) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	op, rest, wake := a.faults.Op(ctx.At(1))
+	if rest == nil {
+		return nil, nil, 0
+	}
+	next := &accompanied{rest.(*schedule), a.work}
+	if ctx.Time >= next.faults.workEnd() {
+		next.work = nil
+	}
+	if op != nil {
+		return op, next, 0
+	}
+	op, work, at := gen.Ask(next.work, ctx.At(0))
+	next.work = work
+	return op, next, gen.Sooner(wake, at)
+}
+
+func (a *accompanied) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	return &accompanied{a.faults.Update(ctx.At(1), ev).(*schedule), gen.Tell(a.work, ctx.At(0), ev)}
+}
