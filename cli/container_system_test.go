@@ -127,8 +127,27 @@ func TestContainerStranger(t *testing.T) {
 			if c.defect == "local-reads" {
 				s.stored(t, dir)
 			}
+			if c.defect == "stale-lock" {
+				if result := read(t, dir, store.ResultName); !strings.Contains(result, `/data/lock exists"`) {
+					t.Errorf("the result does not quote the log: %s", result)
+				}
+				do(t, "check", dir).want(t, exitInvalid, "the node's log ends with:", "/data/lock exists”")
+			}
 		})
 	}
+	s.part(t, "wrong leader probe", func(t *testing.T) {
+		file := write(t, "compose.yaml", fmt.Sprintf(`services:
+  store:
+    image: %s
+    deploy: {replicas: 3}
+    x-torture: {leader: {send: '{"do":"ping"}', want: Pong}}
+`, s.image))
+		d, dir := s.run(t, "--compose", file, "--nemesis", "partition", "--aim", "leader", "--time-limit", "3s")
+		d.want(t, exitVacuous, "no partition fault was injected, since no node ever passed the probe leader", "another probe leader")
+		if strings.Contains(d.String(), "anomal") || strings.Contains(d.String(), "--interval (now") || !strings.Contains(read(t, dir, store.LogName), `lacks \"Pong\"`) {
+			t.Errorf("misleading advice, or the log lacks the answer: %s", d)
+		}
+	})
 	s.failures(t)
 }
 

@@ -37,10 +37,11 @@ func (c containerFlags) place() run.Place {
 		},
 		Resolve: resolveSystem,
 		Launch: func(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error) {
+			patterns, _ := tr.Target.LogPatterns() // NewTrial has compiled them before
 			return docker.New(ctx, docker.Config{
 				RunID: tr.Manifest.ID, Dir: s.Dir, Nodes: tr.Nodes, Roles: tr.Cast.Roles(), Target: tr.Target.Name, Options: tr.Options(), Timeout: tr.Manifest.Timeout,
 				Primary: tr.Target.Primary, Members: tr.Target.Members, CPUs: tr.Manifest.CPUs, Far: tr.Far(), Foreign: foreignOf(tr, s.Dir),
-				Binary: c.binary, Publish: c.publish, Sabotage: c.sabotage, Log: s.Log, Say: s.Say, Program: s.Program,
+				Binary: c.binary, Publish: c.publish, Sabotage: c.sabotage, Log: s.Log, Say: s.Say, Program: s.Program, LogPatterns: patterns,
 			})
 		},
 	}

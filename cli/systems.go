@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runlog"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/program"
@@ -60,8 +61,9 @@ func foreignOf(tr *run.Trial, dir string) *docker.Foreign {
 		Writeback: system.Writeback(m.Writeback), Seed: m.Seed,
 	}
 	if p := tr.System.Client; p != nil {
+		logs := runlog.New(store.Dir(dir), nil)
 		f.Connect = program.Connect(*p, tr.Workload.Requests, func(node string) (io.WriteCloser, error) {
-			return store.Dir(dir).NodeFile(node, store.ClientLogName)
+			return logs.Open(node, store.ClientLogName)
 		})
 	}
 	return f

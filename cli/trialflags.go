@@ -45,7 +45,7 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	fs.Float64Var(&f.m.Rate, "rate", 100, "operations per second of all clients together; 1e6: each client continues as soon as it has an answer")
 	fs.StringVar(&f.m.Keys, "keys", "", "distribution of the keys: "+strings.Join(gen.Distributions, ", ")+"; uniform:1000 also sets their number (default: the workload's own)")
 	fs.Float64Var(&f.reads, "read-share", 0, "share of read-only operations, from 0 to 1 (default: the workload's own)")
-	fs.DurationVar(&f.m.TimeLimit, "time-limit", 0, "duration of client load and faults (default 1m in containers; in the simulator 20s, and for each kind of fault 2s more, or 5s if it keeps nodes from answering)")
+	fs.DurationVar(&f.m.TimeLimit, "time-limit", 0, "duration of client load and faults (default 1m in containers, and up to 3m while too few operations have succeeded; in the simulator 20s, and for each kind of fault 2s more, or 5s if it keeps nodes from answering)")
 	fs.DurationVar(&f.m.Timeout, "timeout", 0, "time after which a client gives up an operation (default 1s in the simulator, 5s in containers)")
 	fs.DurationVar(&f.m.Recovery, "recovery", 0, "time from the last cure to the final operations (default 10s)")
 	fs.DurationVar(&f.m.Quiet, "quiet", 0, "time without client load at the end of --time-limit, while faults go on (default 0; a hunt draws it)")

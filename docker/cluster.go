@@ -35,14 +35,16 @@ func uncancelled(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // createNetwork creates the run's own bridge network. It is not an internal network,
 // since those cannot publish ports. Instead, masquerading is off, so that containers
-// cannot reach other networks.
+// cannot reach other networks. IPv6 is off even if the engine enables it by default, since
+// the agents' rules do not apply to it.
 func (w *World) createNetwork(ctx context.Context) error {
 	ctx, cancel := uncancelled(ctx)
 	defer cancel()
 	_, err := w.cli.NetworkCreate(ctx, w.name(), network.CreateOptions{
-		Driver:  "bridge",
-		Labels:  labels(w.cfg.RunID),
-		Options: map[string]string{"com.docker.network.bridge.enable_ip_masquerade": "false"},
+		Driver:     "bridge",
+		EnableIPv6: new(false),
+		Labels:     labels(w.cfg.RunID),
+		Options:    map[string]string{"com.docker.network.bridge.enable_ip_masquerade": "false"},
 	})
 	if w.noteUnconfirmed(w.name(), err); err != nil {
 		return fmt.Errorf("create docker network %s: %w. To list the networks that earlier runs left, run %s clean", w.name(), err, w.cfg.Program)
@@ -71,6 +73,9 @@ func (m *member) startAgent(ctx context.Context) error {
 		host.CapAdd = nil
 	}
 	var env []string
+	if len(host.Devices) == 0 { // only the file systems of volatile disks need several threads
+		env = append(env, "GOMAXPROCS=1")
+	}
 	if w.cfg.Sabotage == Liar {
 		env = append(env, agent.Sabotage+"="+agent.SabotageAck)
 	}
@@ -141,7 +146,7 @@ func (m *member) findAddresses(ctx context.Context, port nat.Port) error {
 	if e == nil || e.IPAddress == "" || len(published) == 0 {
 		return m.errorf("the fault agent has no address or no published port: its container ended with exit code %d", c.State.ExitCode)
 	}
-	m.ip = e.IPAddress
+	m.ip, m.mac = e.IPAddress, e.MacAddress
 	m.addresses = m.w.addressesOf(m.ip, m.guest.traits().port, published)
 	return nil
 }
@@ -168,7 +173,7 @@ func (m *member) createNode(ctx context.Context, config *container.Config, host 
 		host.CPUPeriod = period.Microseconds()
 		host.CPUQuota = max(time.Millisecond.Microseconds(), int64(w.cfg.CPUs*float64(period.Microseconds())))
 	}
-	// The run's directory has the complete output. This copy is for the command docker logs.
+	// The run's directory has the node's log. This copy is for the command docker logs.
 	host.LogConfig = container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "16m", "max-file": "1"}}
 	creating, done := uncancelled(ctx)
 	defer done()
@@ -183,8 +188,11 @@ func (m *member) createNode(ctx context.Context, config *container.Config, host 
 // sendHello tells the agent its node and the peers' addresses.
 // It is called at the start, and whenever a broken connection was restored.
 func (m *member) sendHello(ctx context.Context) error {
-	h := agent.Hello{Node: m.name, Peers: map[string]string{}, HTTP: m.guest.traits().port}
+	h := agent.Hello{Node: m.name, Peers: map[string]string{}, Hardware: map[string]string{}, HTTP: m.guest.traits().port}
 	for _, p := range m.w.members {
+		if p.mac != "" {
+			h.Hardware[p.name] = p.mac
+		}
 		if p != m {
 			h.Peers[p.name] = p.ip
 		}

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -25,7 +26,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/internal/runlog"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/node"
@@ -73,6 +76,8 @@ type Config struct {
 	// Program is the command with which the user starts torture, quoted for a shell.
 	// Error messages suggest commands that begin with it. "" means torture.
 	Program string
+	// LogPatterns match lines of the nodes' logs that must be kept when a log exceeds its limit.
+	LogPatterns []*regexp.Regexp
 	// Sabotage prevents faults from working as requested, to test that torture notices.
 	Sabotage Sabotage
 }
@@ -89,6 +94,7 @@ type World struct {
 	began    atomic.Int64 // time from base until the cluster was up, ns
 	clock    *wire.Clock
 	out      *outbox
+	nodeLogs *runlog.Logs
 	http     *http.Client
 	members  []*member
 	byName   map[string]*member
@@ -199,7 +205,7 @@ func newWorld(cfg Config) (*World, error) {
 	if w.cli, err = connect(w.watchEngineDials); err != nil {
 		return nil, err
 	}
-	w.out = newOutbox(w.clock, w.Now)
+	w.out, w.nodeLogs = newOutbox(w.clock, w.Now), runlog.New(store.Dir(cfg.Dir), cfg.LogPatterns)
 	w.ctx, w.cancel = context.WithCancel(context.Background())
 	w.logsContext, w.closeLogs = context.WithCancel(context.Background())
 	calls := &http.Transport{Proxy: nil, DialContext: new(net.Dialer).DialContext, MaxIdleConnsPerHost: 1024, DisableCompression: true}

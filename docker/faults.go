@@ -120,6 +120,9 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 	case ledger.TakesDown(f.Kind) || f.Kind == nemesis.Pause || f.Kind == nemesis.Clock:
 		return e, inParallel(w.faults.Struck(f), func(name string) error {
 			m := w.byName[name]
+			if inject && f.Kind != nemesis.Clock {
+				m.forgetRecovery()
+			}
 			err := m.settle(ctx)
 			if err == nil && !inject && m.now() == running {
 				m.awaitRecovery(ctx)

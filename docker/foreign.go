@@ -43,6 +43,7 @@ type foreign struct {
 	mounts  string        // directory of the engine's machine in which the agent mounts volatile disks; "": none
 	lost    atomic.Int64  // unsynced bytes that the last power loss discarded
 	probing sync.Mutex    // held during a probe for the leader, so that no older answer replaces a newer one
+	refused bool          // the log has a wrong answer to that probe; guarded by probing
 	pool    clientPool
 }
 

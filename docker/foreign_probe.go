@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
+	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/probe"
@@ -98,6 +99,9 @@ func (m *foreign) refreshRole(ctx context.Context) {
 		seen.Role = w.cfg.Primary
 	} else if !errors.As(err, new(probe.Refusal)) {
 		return
+	} else if !m.refused {
+		m.refused = true
+		w.log.Info("a node did not pass the probe leader", zap.String("node", m.name), zap.Error(err))
 	}
 	m.mu.Lock() // so that the record cannot follow that of the process's end
 	known := w.Roles()[slices.Index(w.cfg.Nodes, m.name)].Plays

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runlog"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -106,20 +106,12 @@ func (m *foreign) startError(what string) error {
 // quote returns the path and the last lines of a file of the node, after a line break. It returns
 // "" if the file is empty.
 func (m *member) quote(name string) string {
-	const bytesMax, linesMax = 4000, 10
 	dir := store.Dir(m.w.cfg.Dir)
-	f, err := dir.OpenNode(m.name, name)
-	if err != nil {
+	lines := runlog.Tail(dir, m.name, name)
+	if len(lines) == 0 {
 		return ""
 	}
-	defer f.Close()
-	_, _ = f.Seek(-bytesMax, io.SeekEnd) // a shorter file is read from its start
-	text, _ := io.ReadAll(io.LimitReader(f, bytesMax))
-	if len(text) == 0 {
-		return ""
-	}
-	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return fmt.Sprintf("\n%s ends with:\n  %s", dir.NodePath(m.name, name), strings.Join(lines[max(0, len(lines)-linesMax):], "\n  "))
+	return fmt.Sprintf("\n%s ends with:\n  %s", dir.NodePath(m.name, name), strings.Join(lines, "\n  "))
 }
 
 // foreigners returns the foreign guests, which are all guests or none.

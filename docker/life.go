@@ -105,6 +105,7 @@ func (m *member) recordExit(life, code int) {
 	m.state = down
 	if planned == "" && kind != histories.CrashSupervised {
 		m.state = broken
+		m.w.setFailed(m.name, true)
 	}
 	m.w.setRole(m.name, histories.Role{})
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)

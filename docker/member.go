@@ -36,6 +36,7 @@ type member struct {
 	process   histories.Process
 	agentID   string
 	nodeID    string
+	mac       string   // hardware address in the cluster's network
 	ip        string   // address in the cluster's network
 	addresses []string // candidates for address, the best first
 	address   string   // host:port at which clients reach the node
@@ -62,6 +63,7 @@ type member struct {
 	life      int           // number of the node's current process, from 1
 	exitCause string        // kind of the crash that torture is about to cause; "": none
 	exited    chan struct{} // closed when the end of the current process is recorded
+	awaited   time.Time     // since when a cure waits for the node to answer; zero: none does
 }
 
 func newMember(w *World, name string) *member {
@@ -155,8 +157,9 @@ func (m *member) followLog(ctx context.Context) (forget func(), err error) {
 	if err != nil {
 		return func() {}, err
 	}
-	f, err := m.open(store.NodeLogName)
+	f, err := m.w.nodeLogs.Open(m.name, store.NodeLogName)
 	if err != nil {
+		m.w.fail(m.errorf("%w", err))
 		conn.Close()
 		return func() {}, err
 	}
@@ -172,7 +175,7 @@ func (m *member) followLog(ctx context.Context) (forget func(), err error) {
 }
 
 // open opens a file in the node's directory for appending. If that fails, the run ends
-// with an error, since records or output of the node would be lost.
+// with an error, since records or data of the node would be lost.
 func (m *member) open(name string) (*os.File, error) {
 	f, err := store.Dir(m.w.cfg.Dir).NodeFile(m.name, name)
 	if err != nil {

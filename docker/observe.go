@@ -19,17 +19,6 @@ const (
 	attempts = 3
 )
 
-// recovery is how long a node may take to answer again after a cure. Tests change it.
-var recovery = 10 * time.Second
-
-// awaitRecovery waits until the node answers, but no longer than its guest may take. The evidence
-// shows whether the node answers.
-func (m *member) awaitRecovery(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, m.guest.traits().recovery)
-	defer cancel()
-	_ = m.healthy(ctx)
-}
-
 // An observation tests whether a fault affects a node. Without a node it is a control,
 // which tests that the fault affects nothing else.
 type observation struct {

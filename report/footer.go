@@ -58,6 +58,9 @@ func (t text) footer() {
 		did += fmt.Sprintf("; %.0f/s instead of %v/s", rate, t.in.Manifest.Rate)
 	}
 	t.row("clients", did)
+	if t.in.Extended != "" {
+		t.row("longer", plain(t.in.Extended))
+	}
 	if c.world || c.nodes {
 		for _, trouble := range troubles(h) {
 			t.row(trouble[0], trouble[1])

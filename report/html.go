@@ -59,6 +59,7 @@ func HTML(w io.Writer, in Input) error {
 // view is the data for page.html.
 type view struct {
 	Title, Verdict string
+	Vacuous        bool // Anomalies are the reasons for that verdict
 	Input          Input
 	Facts          [][2]string
 	Why            []string
@@ -111,7 +112,7 @@ type anomalyView struct {
 	Kind, Key, Why, File string
 	Ops                  []opView
 	More                 int
-	Steps, Notes         []string
+	Steps, Notes, Log    []string
 	Minimal              *Minimal
 	MinimalLink          string // path of the minimal history, from the page's folder
 }
@@ -133,7 +134,7 @@ func newView(in Input) view {
 	every := faults(h)
 	fs := every[:min(len(every), faultsMax)]
 	v := view{
-		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Input: in, Facts: in.facts(),
+		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Vacuous: in.Result.Verdict == checker.Vacuous, Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: in.Result.Checked, Not: in.Result.Unchecked, Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		Latency: latencies(h, cs, fs), Rate: rates(h, cs, fs),
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
@@ -141,6 +142,9 @@ func newView(in Input) view {
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(asset("page.js")),
 	}
 	v.Facts = append(v.Facts, troubles(h)...)
+	if in.Extended != "" {
+		v.Facts = append(v.Facts, [2]string{"longer", in.Extended})
+	}
 	shown := asEvidence(in, in.Result.Anomalies)[:min(len(in.Result.Anomalies), anomaliesMax)]
 	v.More = total(in.Result) - len(shown)
 	for _, a := range shown {
@@ -170,6 +174,9 @@ func newAnomaly(in Input, a checker.Anomaly) anomalyView {
 	v := anomalyView{Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(a.Why, 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
+	}
+	for _, line := range a.Log {
+		v.Log = append(v.Log, logLine(line))
 	}
 	if v.Minimal != nil && v.Minimal.File != "" {
 		if path, err := filepath.Rel(in.Dir, v.Minimal.File); err == nil {

@@ -34,6 +34,7 @@ type Input struct {
 	Error    string   // why torture itself failed, or ""
 	Command  string   // command that repeats the run
 	Advice   []string // how to get a verdict after a vacuous run
+	Extended string   // why and for how long the run went on after its time limit, or ""
 	Colour   bool     // Text uses colours
 
 	// Of a file only:
@@ -121,9 +122,9 @@ func (in Input) facts() [][2]string {
 }
 
 // troubles returns the circumstances that may explain failed or slow operations, each with
-// its name: stalls of the harness, an overloaded machine, and outages of nodes.
+// its name: stalls of the harness, an overloaded machine, and outages and exits of nodes.
 func troubles(h histories.History) (all [][2]string) {
-	for _, t := range [][2]string{{"stalls", stalls(h)}, {"load", load(h)}, {"outages", plain(away(h))}} {
+	for _, t := range [][2]string{{"stalls", stalls(h)}, {"load", load(h)}, {"outages", plain(away(h))}, {"exits", plain(exits(h))}} {
 		if t[1] != "" {
 			all = append(all, t)
 		}
@@ -149,6 +150,28 @@ func load(h histories.History) string {
 	}
 	return fmt.Sprintf("%.0f threads competed for %d processors for %s of %s: nodes responded late",
 		l.Ready, l.Processors, brief(l.For), brief(time.Duration(h.Time(h.Len()-1))))
+}
+
+// exits returns a sentence about the nodes that ended by themselves and were restarted by their own
+// policy, or "".
+func exits(h histories.History) string {
+	times := map[string]int{}
+	for i := range h.Len() {
+		if h.Process(i).Client() || h.F(i) != histories.CrashRecord {
+			continue
+		}
+		if c, err := histories.Decode[histories.Crash](h.At(i)); err == nil && c.Kind == histories.CrashSupervised {
+			times[h.Process(i).String()]++
+		}
+	}
+	var parts []string
+	for _, node := range slices.SortedFunc(maps.Keys(times), natural) {
+		parts = append(parts, fmt.Sprintf("%s ×%d", node, times[node]))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return clip(strings.Join(parts, ", "), textValue) + " without a fault, each followed by a restart: the nodes' logs may say why"
 }
 
 // away returns a sentence about the nodes that were unavailable for some time, or "".

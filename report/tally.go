@@ -225,7 +225,7 @@ func Slow(m store.Manifest, h histories.History) (rate float64, slow bool) {
 	if final < 0 {
 		final = len(cs)
 	}
-	span := min(m.TimeLimit-m.Quiet, time.Duration(h.Time(h.Len()-1)))
+	span := min(m.TimeLimit+m.Extension(h)-m.Quiet, time.Duration(h.Time(h.Len()-1)))
 	rate = float64(final) / span.Seconds()
 	return rate, rate <= 0.9*m.Rate
 }

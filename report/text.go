@@ -186,10 +186,11 @@ func firstOfEachKind(all []checker.Anomaly) (first []checker.Anomaly) {
 // one.
 func (t text) anomalies(lines int) {
 	r := t.in.Result
-	if r.Verdict != checker.Vacuous {
-		r = withoutStats(r)
+	if r.Verdict == checker.Vacuous {
+		t.gaps(lines)
+		return
 	}
-	if len(r.Anomalies) == 0 {
+	if r = withoutStats(r); len(r.Anomalies) == 0 {
 		return
 	}
 	if n := total(r); n > 1 {
@@ -207,7 +208,7 @@ func (t text) anomalies(lines int) {
 	apart := true // an empty line separates anomalies, except similar ones that have no ops
 	for i, a := range oneOfEachKindFirst(asEvidence(t.in, r.Anomalies)) {
 		shown := min(len(a.Ops), opsShown)
-		need := 3 + shown + min(strings.Count(a.Why, "\n"), whyLines) + min(len(a.Steps), opsShown)
+		need := 3 + shown + min(strings.Count(a.Why, "\n"), whyLines) + min(len(a.Steps), opsShown) + len(a.Log)
 		if apart = apart || shown > 0; !apart {
 			need -= 2
 		}
@@ -228,6 +229,23 @@ func (t text) anomalies(lines int) {
 	}
 	if more := total(r) - len(r.Anomalies); more > 0 {
 		fmt.Fprintf(t, "\n%s\n", t.paint(dim, fmt.Sprintf("… and %d more", more)))
+	}
+}
+
+// gaps writes why too little happened in a vacuous run, in about the given number of lines. The
+// result lists these reasons as its anomalies, but none is a fault of the system.
+func (t text) gaps(lines int) {
+	r := t.in.Result
+	if len(r.Anomalies) == 0 {
+		return
+	}
+	fmt.Fprintf(t, "\n%s\n", t.paint(bold, "too little happened for a verdict"))
+	shown := oneOfEachKindFirst(r.Anomalies)[:min(len(r.Anomalies), lines)]
+	for _, a := range shown {
+		t.hanging("  ", plain(clip(a.Kind+": "+a.Why, 600)))
+	}
+	if more := total(r) - len(shown); more > 0 {
+		fmt.Fprintf(t, "  … and %s\n", plural(more, "more reason"))
 	}
 }
 
@@ -348,7 +366,16 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 		fmt.Fprintf(t, "  %s\n", t.paint(dim, fmt.Sprintf("… and %s", plural(more, "more op"))))
 	}
 	t.timeouts(a)
+	if len(a.Log) > 0 {
+		fmt.Fprintf(t, "  %s\n", t.paint(dim, "the node's log ends with:"))
+	}
+	for _, line := range a.Log {
+		fmt.Fprintf(t, "    %s\n", logLine(line))
+	}
 }
+
+// logLine returns a line of a node's log in a form that is safe for a terminal.
+func logLine(line string) string { return plain(strings.ReplaceAll(line, "\t", "  ")) }
 
 var typeColours = map[histories.Type]string{histories.OK: "32", histories.Fail: "31", histories.Info: "33"}
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/histories"
 )
@@ -29,7 +30,10 @@ func unrecovered(s *scene) []string {
 	return []string{capital(told), "It had served no request on that object before"}
 }
 
-// ended tells how the process of a node ended by itself, and what it was last asked.
+// restartNear is the time within which a restart is mentioned before a crash that the log explains.
+const restartNear = 5 * time.Second
+
+// ended tells how the process of a node ended by itself, and what it last logged or was last asked.
 func ended(s *scene) []string {
 	if len(s.ops) != 1 || s.onlyClients() {
 		return nil
@@ -39,16 +43,27 @@ func ended(s *scene) []string {
 		how = "panicked with “" + clip(text, 200) + "”"
 	}
 	told := []string{fmt.Sprintf("The process of %s %s %s", s.mention(n, s.roleAt(n, s.last-1)), how, s.at(s.last))}
+	var lastWords []string
+	for _, line := range s.Log {
+		if line == strings.TrimLeft(line, " \t") && s.Kind != "node-panic" { // frames of a stack are indented
+			lastWords = []string{"The last message in its log is “" + clip(line, 200) + "”"}
+		}
+	}
 	for i := s.last - 1; i >= 0; i-- {
 		switch {
 		case s.node(i) != n:
 		case s.h.F(i) == histories.RestartRecord:
-			return append(told, "It had restarted "+s.at(i))
+			return slices.Concat(told, []string{"It had restarted " + s.at(i)}, lastWords)
 		case s.h.Process(i).Client() && s.h.Type(i) == histories.Invoke:
-			return append(told, fmt.Sprintf("The last request sent to it was %s %s", s.request(i), s.at(i)))
+			if lastWords == nil { // the log says more than a request that may be unrelated
+				return append(told, fmt.Sprintf("The last request sent to it was %s %s", s.request(i), s.at(i)))
+			}
+			if s.h.Time(s.last)-s.h.Time(i) > histories.Time(restartNear) {
+				return append(told, lastWords...)
+			}
 		}
 	}
-	return told
+	return append(told, lastWords...)
 }
 
 // logged quotes a line of a node's log. The line has no time in the history, so it has no role either.

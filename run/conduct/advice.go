@@ -6,20 +6,25 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/run"
 )
 
 // advice returns changes to the flags of a run that got no verdict because too little
 // happened. It follows from the anomalies of health.Stats. late is the reason why nodes
 // may have been late (see health.Late), or "". keepsUp is false if clients issued fewer
-// requests than the flag rate asks for, so that a higher one would change nothing.
-func advice(tr *run.Trial, r checker.Result, late string, keepsUp bool) []string {
+// requests than the flag rate asks for, so that a higher one would change nothing. extended
+// is true if the run went on after its time limit.
+func advice(tr *run.Trial, r checker.Result, late string, keepsUp, extended bool) []string {
 	m := tr.Manifest
+	var more, unseen []string
 	if late != "" && strings.Contains(r.Why, late) {
-		return []string{"a machine with less other work", fmt.Sprintf("fewer --nodes (now %d)", m.Nodes), fmt.Sprintf("a lower --rate (now %g/s)", m.Rate)}
+		more = []string{"a machine with less other work", fmt.Sprintf("fewer --nodes (now %d)", m.Nodes), fmt.Sprintf("a lower --rate (now %g/s)", m.Rate)}
 	}
 	if r.Verdict != checker.Vacuous {
-		return nil
+		return more
 	}
 	has := func(family string) bool {
 		return slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
@@ -27,8 +32,10 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp bool) []string
 			return name == family
 		})
 	}
-	var more, unseen []string
 	longer := fmt.Sprintf("a longer --time-limit (now %v)", m.TimeLimit)
+	if extended {
+		longer = fmt.Sprintf("a longer --time-limit (now up to %v)", m.TimeLimitMax)
+	}
 	if has("few-operations") || has("no-operations") {
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
 			return strings.HasPrefix(a.Kind, "few-operations:") && strings.HasPrefix(a.Why, "0 operations")
@@ -53,7 +60,11 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp bool) []string
 	for _, a := range r.Anomalies {
 		family, kind, _ := strings.Cut(a.Kind, ":")
 		switch {
-		case family == "fault-not-verified" && strings.HasSuffix(a.Why, "fault was injected") && !m.Schedule:
+		case strings.HasSuffix(a.Why, noLeader):
+			more = append(more, "another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
+		case family == "fault-not-cured" && tr.System != nil && ledger.TakesDown(nemesis.Kind(kind)):
+			more = append(more, "the nodes' logs, which may show why a node did not answer after its restart", "a longer boot time, if it restarts slowly")
+		case neverInjected(a) && !m.Schedule:
 			more = append(more, longer, fmt.Sprintf("a shorter --interval (now %v)", m.Interval))
 			if len(m.Nemesis) > 1 {
 				more = append(more, fmt.Sprintf("fewer kinds of faults in --nemesis (now %d): they take turns", len(m.Nemesis)))

@@ -169,12 +169,14 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		note, stop = c.Watch(tr)
 	}
 	defer stop()
+	announce := c.announceExtension(tr.Manifest)
 
 	stuck, err := c.Loop(ctx, tr.Plan(world.Now()), world, func(op histories.Op) error {
 		if op.F != histories.LoadRecord { // which comes whatever the run does
 			dog.pat()
 		}
 		note(op)
+		announce(op)
 		if same != nil {
 			same.note(op)
 		}

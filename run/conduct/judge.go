@@ -31,6 +31,8 @@ type Outcome struct {
 	Repeat  string      `json:"repeat"`
 	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
+	// for a run that went on after its time limit: a sentence that says for how long, and why
+	Extended string `json:"extended,omitempty"`
 	// for an invalid run: sentences about one of its anomalies
 	Explanation []string `json:"explanation,omitempty"`
 	// for an explored run that was just performed: its events
@@ -81,6 +83,11 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
+	quoteLogs(o.Run, h, o.Result.Anomalies)
+	if o.State == store.Complete && leaderless(tr, h) {
+		blameProbe(&o.Result, o.Manifest.Aim)
+	}
+	o.Extended = extension(ctx, tr, h)
 	if o.State == store.Failed && strings.Contains(o.Error, system.ErrBroken.Error()) {
 		o.Result = checker.Result{Checker: o.Result.Checker, Why: "the answers of a broken client prove nothing about the system"}
 	}
@@ -91,7 +98,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 		o.Result.Why = strings.TrimSuffix(o.Cut()+"; "+o.Result.Why, "; ")
 	}
 	_, slow := report.Slow(o.Manifest, h)
-	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, health.Late(h), !slow)
+	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, health.Late(h), !slow, o.Extended != "")
 	o.Explanation = report.Explanation(o.Input())
 	o.Finds, o.Misses = sensitivity(tr, h)
 	var b bytes.Buffer
@@ -115,7 +122,7 @@ func (o *Outcome) save(page []byte) error {
 
 // Input returns the data of the reports.
 func (o *Outcome) Input() report.Input {
-	in := report.Input{Manifest: o.Manifest, History: o.History, Result: o.Result, Dir: o.Run, Command: o.Repeat, Advice: o.Advice, Unsaved: o.Unsaved}
+	in := report.Input{Manifest: o.Manifest, History: o.History, Result: o.Result, Dir: o.Run, Command: o.Repeat, Advice: o.Advice, Extended: o.Extended, Unsaved: o.Unsaved}
 	if o.State == store.Failed {
 		in.Error = o.Error
 	}

@@ -45,10 +45,27 @@ func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 			note(false, "defects of a cut-off leader", "if there is one: declare the probe leader, and pass --aim leader")
 		}
 	}
-	note(c.crash, "nodes that cannot restart after a crash", "--nemesis kill")
+	if exitedByItself(h) {
+		note(false, "nodes that cannot restart after a crash", "remove restart from the compose file, which hides their exits")
+	} else {
+		note(c.crash, "nodes that cannot restart after a crash", "--nemesis kill")
+	}
 	note(c.allDown, "state kept only in memory", "--nemesis kill --aim all --budget all")
 	note(c.allPowerless, "writes acknowledged before fsync", "--nemesis power --aim all --budget all")
 	return finds, misses
+}
+
+// exitedByItself reports whether some node ended without a fault, and was restarted by its own policy.
+func exitedByItself(h histories.History) bool {
+	for i := range h.Len() {
+		if h.Process(i).Client() || h.F(i) != histories.CrashRecord {
+			continue
+		}
+		if c, _ := histories.Decode[histories.Crash](h.At(i)); c.Kind == histories.CrashSupervised {
+			return true
+		}
+	}
+	return false
 }
 
 // chances are situations of a history in which a common defect shows.

@@ -35,7 +35,7 @@ func saveSystem(dir store.Dir, s *system.System) error {
 	if s == nil {
 		return nil
 	}
-	if err := dir.Save(store.SystemName, s); err != nil || s.Client == nil {
+	if err := saveDeclaration(dir, *s); err != nil || s.Client == nil {
 		return err
 	}
 	for _, word := range strings.Fields(s.Client.Command) {
@@ -65,8 +65,8 @@ func (c *Conductor) target(dir string, m store.Manifest) (targets.Target, error)
 	if !m.System {
 		return c.Targets.Named(m.Target)
 	}
-	var s system.System
-	if err := store.Dir(dir).Load(store.SystemName, &s); err != nil {
+	s, err := loadDeclaration(store.Dir(dir))
+	if err != nil {
 		return targets.Target{}, fmt.Errorf("read the declaration of the system: %w", err)
 	}
 	if p := s.Client; p != nil && !isDir(p.Dir) {

@@ -1,0 +1,77 @@
+package docker
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// recovery is how long a node may take to answer again after a cure. Tests change it.
+var recovery = 10 * time.Second
+
+// awaitRecovery waits until the node answers after a cure. It returns early if another fault halts
+// the node. The evidence shows whether the node answers.
+//
+// The wait has one limit for all attempts to cure: one and a half times the time that the guest may
+// take. After that the node counts as failed, until it answers.
+func (m *member) awaitRecovery(ctx context.Context) {
+	m.mu.Lock()
+	if m.awaited.IsZero() {
+		m.awaited = time.Now()
+	}
+	giveUp := m.awaited.Add(m.guest.traits().recovery * 3 / 2)
+	m.mu.Unlock()
+
+	limited, cancel := context.WithTimeout(ctx, max(time.Until(giveUp), callTimeout))
+	defer cancel()
+	go func() {
+		defer cancel()
+		m.awaitHalt(limited)
+	}()
+	err := m.healthy(limited)
+
+	halted, _ := m.halted()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err == nil || halted {
+		m.awaited = time.Time{}
+	}
+	m.w.setFailed(m.name, m.state == broken || !m.awaited.IsZero() && time.Now().After(giveUp))
+}
+
+// forgetRecovery gives the node its whole time to answer after the next cure. The caller is about to
+// halt it.
+func (m *member) forgetRecovery() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.awaited = time.Time{}
+}
+
+// halted reports whether the active faults keep the node down or paused. changed is closed at
+// their next change.
+func (m *member) halted() (_ bool, changed <-chan struct{}) {
+	ls, _, changed := m.w.held()
+	want := ls.intent(m.name)
+	return want.down || want.paused, changed
+}
+
+// awaitHalt waits until a fault keeps the node down or paused, or until ctx ends.
+func (m *member) awaitHalt(ctx context.Context) {
+	for halted, changed := m.halted(); !halted; halted, changed = m.halted() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// setFailed stores whether a node is not expected to serve again.
+func (w *World) setFailed(name string, failed bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if i := slices.Index(w.cfg.Nodes, name); w.players[i].Failed != failed {
+		w.players = slices.Clone(w.players) // generators may still use the old slice
+		w.players[i].Failed = failed
+	}
+}

@@ -1,0 +1,52 @@
+package docker
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// A node that does not answer within its time counts as failed, until it answers.
+func TestNodeFailsToRecover(t *testing.T) {
+	var ready atomic.Bool
+	w := fakeWorld(t, nil, func(node string, _ agent.Request) agent.Response {
+		return agent.Response{Answer: &agent.Answer{Status: 200, Body: histories.Encode(wire.State{ID: "n1", Ready: ready.Load()})}}
+	})
+	m := w.byName["n1"]
+	m.awaited = time.Now().Add(-time.Hour) // by earlier attempts to cure
+	if m.awaitRecovery(t.Context()); !w.Roles()[0].Failed {
+		t.Error("a node that is silent for an hour has not failed")
+	}
+	ready.Store(true)
+	if m.awaitRecovery(t.Context()); w.Roles()[0].Failed || !m.awaited.IsZero() {
+		t.Error("a node that answers has failed")
+	}
+}
+
+// A cure does not wait for a node that the next fault has halted.
+func TestFollowUpEndsTheWait(t *testing.T) {
+	defer func(d time.Duration) { recovery = d }(recovery)
+	recovery = time.Hour
+	asked := make(chan struct{}, 1)
+	w := fakeWorld(t, nil, func(string, agent.Request) agent.Response {
+		select {
+		case asked <- struct{}{}:
+		default:
+		}
+		return agent.Response{Error: "connection refused"}
+	})
+	go func() {
+		<-asked
+		if _, err := w.begin(nemesis.InjectOp(on(nemesis.Pause, "p", "n1"))); err != nil {
+			t.Error(err)
+		}
+	}()
+	if w.byName["n1"].awaitRecovery(t.Context()); w.Roles()[0].Failed {
+		t.Error("a paused node has failed")
+	}
+}

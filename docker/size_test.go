@@ -1,0 +1,70 @@
+package docker
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"testing"
+
+	"github.com/docker/docker/api/types/network"
+
+	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// The kernel accepts the rules that isolate a node of the largest cluster.
+func TestRulesOfLargestCluster(t *testing.T) {
+	needsEngine(t)
+	d := start(t, config(t, 1))
+	m := d.w.members[0]
+	h := agent.Hello{Node: m.name, Peers: map[string]string{}, Hardware: map[string]string{m.name: m.mac}, HTTP: httpPort, Peer: peerPort, Foreign: true}
+	var rules agent.Rules
+	for i := 2; i <= store.NodesMax; i++ {
+		peer := fmt.Sprintf("n%d", i)
+		h.Peers[peer], h.Hardware[peer] = fmt.Sprintf("192.0.2.%d", i), fmt.Sprintf("02:00:00:00:00:%02x", i) // no packet goes there
+		rules.Deaf, rules.Duplicate = append(rules.Deaf, peer), append(rules.Duplicate, agent.Duplicate{To: peer, Probability: 0.5})
+	}
+	for _, r := range []agent.Request{{Hello: &h}, {Rules: &rules}, {Dropped: true}} {
+		answer, err := m.link.ask(t.Context(), r)
+		if err != nil || r.Dropped && len(answer.Dropped) != len(h.Peers) {
+			t.Fatalf("%d counters, %v", len(answer.Dropped), err)
+		}
+	}
+}
+
+// Every node of a large partition is observed, on a few links each.
+func TestObservationsOfLargeCluster(t *testing.T) {
+	w := &World{}
+	var nodes []string
+	for i := range 25 {
+		nodes = append(nodes, fmt.Sprintf("n%d", i+1))
+		w.members = append(w.members, &member{name: nodes[i]})
+	}
+	for kind, want := range map[nemesis.Kind]int{nemesis.Partition: cutsMax, nemesis.Loss: 1} {
+		f := fault("f", kind, nemesis.Params{Drop: nemesis.Groups(nemesis.Bisect(nodes))}, nodes...)
+		at := map[string]int{}
+		for _, o := range w.observations(t.Context(), f, true) {
+			at[o.node]++
+		}
+		for _, n := range nodes {
+			if at[n] != want {
+				t.Errorf("%s: %d observations at %s, want %d", kind, at[n], n, want)
+			}
+		}
+	}
+}
+
+// An engine may enable IPv6 by default, over which peers would cross a partition.
+func TestNetworkHasNoIPv6(t *testing.T) {
+	var asked network.CreateRequest
+	w := fakeWorld(t, func(w http.ResponseWriter, r *http.Request) {
+		if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
+			t.Error(err)
+		}
+		fmt.Fprint(w, `{"Id":"x"}`)
+	}, nil)
+	if err := w.createNetwork(t.Context()); err != nil || asked.EnableIPv6 == nil || *asked.EnableIPv6 {
+		t.Errorf("EnableIPv6 is %v: %v", asked.EnableIPv6, err)
+	}
+}

@@ -1,0 +1,114 @@
+package conduct
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runlog"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
+)
+
+// quoteLogs adds the end of a node's log to each anomaly that reports the node's last crash. The
+// log of a node that has restarted since ends with other events, unless the node keeps crashing.
+func quoteLogs(dir string, h histories.History, anomalies []checker.Anomaly) {
+	for i, a := range anomalies {
+		if a.Kind != "unplanned-crash" && a.Kind != "node-panic" || len(a.Ops) == 0 {
+			continue
+		}
+		node, keepsCrashing := h.Process(a.Ops[0]), len(a.Ops) > 1
+		restarted := false
+		for j := a.Ops[0]; j < h.Len(); j++ {
+			restarted = restarted || h.Process(j) == node && h.F(j) == histories.RestartRecord
+		}
+		if keepsCrashing || !restarted {
+			anomalies[i].Log = runlog.Tail(store.Dir(dir), node.String(), store.NodeLogName)
+		}
+	}
+}
+
+// noLeader is the finding that the probe for the leader never succeeded.
+const noLeader = "no node ever passed the probe leader"
+
+// leaderless reports whether the trial's system has a probe for the leader that no node passed in h.
+func leaderless(tr *run.Trial, h histories.History) bool {
+	if tr.System == nil || !slices.ContainsFunc(tr.System.Nodes, func(n system.Node) bool { return n.Leader != nil }) {
+		return false
+	}
+	for i := range h.Len() {
+		if h.F(i) == histories.SeenRoleRecord && !h.Process(i).Client() { // a node's first record says that it leads
+			return false
+		}
+	}
+	return true
+}
+
+// blameProbe adds to r that no node ever passed the probe for the leader. If aim needs a leader,
+// that is the reason for each kind of fault that was never injected.
+func blameProbe(r *checker.Result, aim string) {
+	r.Unchecked = append(r.Unchecked, "faults at the leader: "+noLeader)
+	if !strings.Contains(aim, "leader") && !strings.Contains(aim, "primaries") {
+		return
+	}
+	for i, a := range r.Anomalies {
+		if neverInjected(a) {
+			r.Anomalies[i].Why += ", since " + noLeader
+			r.Why = strings.Replace(r.Why, a.Why, r.Anomalies[i].Why, 1)
+		}
+	}
+}
+
+// neverInjected reports whether a says that no fault of some kind was injected.
+func neverInjected(a checker.Anomaly) bool {
+	return strings.HasPrefix(a.Kind, "fault-not-verified:") && strings.HasSuffix(a.Why, "fault was injected")
+}
+
+// extension returns a sentence about the time for which the run went on after its time limit, or ""
+// if it did not.
+func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
+	m := tr.Manifest
+	by := m.Extension(h)
+	if by == 0 {
+		return ""
+	}
+	var before histories.Builder
+	for _, op := range h.All() {
+		if op.Time.Duration() > m.TimeLimit-m.Quiet || before.Add(op) != nil {
+			break
+		}
+	}
+	enough := health.StatsOptions{Faults: m.Nemesis, MinOps: tr.Workload.MinOps.OrDefault().Containers}
+	if tr.System != nil {
+		enough.Serving = tr.System.Serving()
+	}
+	var kinds []string
+	for _, a := range health.Stats(enough).Check(ctx, before.History()).Anomalies {
+		if family, kind, ok := strings.Cut(a.Kind, ":"); ok && (family == "few-operations" || family == "fault-not-verified") {
+			kinds = append(kinds, kind)
+		}
+	}
+	under := ""
+	if len(kinds) > 0 {
+		under = " under " + strings.Join(kinds, ", ")
+	}
+	return fmt.Sprintf("the run went on for %v after its %v, since too few operations had succeeded%s", by, m.TimeLimit, under)
+}
+
+// announceExtension returns a function that is given each op of the run m. It tells the user once
+// if the run goes on after its time limit.
+func (c *Conductor) announceExtension(m store.Manifest) func(histories.Op) {
+	due := m.TimeLimitMax > 0 && !m.Schedule
+	return func(op histories.Op) {
+		if due && op.Process.Client() && op.Type == histories.Invoke && !op.Final && op.Time.Duration() > m.TimeLimit-m.Quiet+time.Second {
+			due = false
+			c.say(fmt.Sprintf("too few operations have succeeded so far: the run goes on with mild faults, until %v at the latest. --time-limit sets a fixed end", m.TimeLimitMax))
+		}
+	}
+}
