@@ -162,5 +162,8 @@ func (a *agent) setHello(h Hello) error {
 		return err
 	}
 	a.hello = h
-	return pinNeighbours(h)
+	if err := pinNeighbours(h); err != nil && len(h.Peers) >= learnableNodes {
+		return fmt.Errorf("a cluster of more than %d nodes needs permanent ARP entries: %w", learnableNodes, err)
+	}
+	return nil
 }

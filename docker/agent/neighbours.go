@@ -12,11 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pinNeighbours adds a permanent ARP entry for each peer in h.Hardware.
-//
-// All network namespaces of a machine share one limit for learned entries, by default 1,024. A
-// cluster of 33 nodes exceeds it, and then loses packets without a fault. Permanent entries do
-// not count.
+// learnableNodes is the size of the largest cluster that works without permanent ARP entries. All
+// network namespaces of a machine share one limit for learned entries, by default 1,024. A larger
+// cluster exceeds it, and then loses packets without a fault.
+const learnableNodes = 32
+
+// pinNeighbours adds a permanent ARP entry for each peer in h.Hardware. Such entries do not count
+// against the kernel's limit.
 func pinNeighbours(h Hello) error {
 	if len(h.Hardware) == 0 {
 		return nil
