@@ -130,11 +130,14 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")
+	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newHuntWorkerCommand(a))
+	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
+		return root
+	}
 	root.AddCommand(
 		newRunCommand(a), newHuntCommand(a), newExploreCommand(a), newCheckCommand(a), newConvertCommand(a), newGenCommand(a), newReplayCommand(a), newShrinkCommand(a),
 		newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a), newTargetsCommand(a), newListCommand(a), newPruneCommand(a), newDoctorCommand(a), newCleanCommand(a),
 		newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a),
-		newNodeCommand(a), newAgentCommand(a), newHuntWorkerCommand(a),
 	)
 	root.SuggestionsMinimumDistance = 2
 	root.InitDefaultVersionFlag()

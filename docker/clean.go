@@ -299,17 +299,20 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// removeEach calls remove for all items at once. It appends the names of the removed
+// removeEach calls remove for all items, several at once. It appends the names of the removed
 // items to gone, and returns the errors of the others.
 func removeEach[T any](items []T, gone *[]string, remove func(T) (name string, err error)) error {
 	var mu sync.Mutex
+	jobs := newThrottle()
 	return inParallel(items, func(item T) error {
-		name, err := remove(item)
-		if err == nil {
-			mu.Lock()
-			defer mu.Unlock()
-			*gone = append(*gone, name)
-		}
-		return err
+		return jobs.do(func() error {
+			name, err := remove(item)
+			if err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				*gone = append(*gone, name)
+			}
+			return err
+		})
 	})
 }

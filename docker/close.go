@@ -34,10 +34,12 @@ func (w *World) Close() error {
 		begun := time.Now()
 		w.cancel()
 		w.http.CloseIdleConnections() // frees file descriptors for the requests below
-		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout+largeClusterTime(len(w.members)))
 		defer cancel()
 		go w.cancelOnSilence(ctx, cancel)
-		saved := inParallel(w.members, func(m *member) error { return m.finish(ctx) })
+		saved := inParallel(w.members, func(m *member) error {
+			return w.jobs.do(func() error { return m.finish(ctx) })
+		})
 		err := w.removeAll(ctx)
 		w.working.Wait()
 		broken := w.closeClients()

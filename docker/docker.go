@@ -95,6 +95,7 @@ type World struct {
 	clock    *wire.Clock
 	out      *outbox
 	nodeLogs *runlog.Logs
+	jobs     throttle // for the start and the removal of the cluster
 	http     *http.Client
 	members  []*member
 	byName   map[string]*member
@@ -198,7 +199,7 @@ func newWorld(cfg Config) (*World, error) {
 	}
 	cfg.Program = cmp.Or(cfg.Program, "torture")
 	w := &World{
-		cfg: cfg, log: cfg.Log, upTimeout: upTimeout, clock: &wire.Clock{}, base: time.Now(), droppedBefore: map[string]int64{},
+		cfg: cfg, log: cfg.Log, jobs: newThrottle(), upTimeout: upTimeout + largeClusterTime(len(cfg.Nodes)), clock: &wire.Clock{}, base: time.Now(), droppedBefore: map[string]int64{},
 		byName: map[string]*member{}, faults: ledger.New(cfg.Nodes, cfg.Members != "", cfg.Sabotage), changed: make(chan struct{}), failed: make(chan struct{}),
 	}
 	var err error
@@ -231,6 +232,12 @@ func newWorld(cfg Config) (*World, error) {
 // upTimeout limits the time in which the Docker engine must start a cluster, including
 // its image. Normally this takes some seconds.
 const upTimeout = 2 * time.Minute
+
+// largeClusterTime returns the further time in which the engine must start or remove a cluster with
+// more nodes than it handles at once.
+func largeClusterTime(nodes int) time.Duration {
+	return time.Duration(max(0, nodes-engineJobsMax)) * 3 * time.Second
+}
 
 // prepareAndStart creates the image, the lifeline and the network, and then calls start.
 // All this must be done within w.upTimeout. If torture must be built first, the build
@@ -265,7 +272,9 @@ func (w *World) prepare(ctx context.Context, files []file) error {
 // startNodes starts all nodes, and waits until they answer.
 func (w *World) startNodes(ctx context.Context) error {
 	begun := time.Now()
-	if err := inParallel(w.members, func(m *member) error { return m.startAgent(ctx) }); err != nil {
+	if err := inParallel(w.members, func(m *member) error {
+		return w.jobs.do(func() error { return m.startAgent(ctx) })
+	}); err != nil {
 		return err
 	}
 	if err := w.chooseAddresses(ctx); err != nil {

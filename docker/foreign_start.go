@@ -23,7 +23,7 @@ func (m *foreign) launch(ctx context.Context) (err error) {
 			m.w.fail(err)
 		}
 	}()
-	if err := m.create(ctx); err != nil {
+	if err := m.w.jobs.do(func() error { return m.create(ctx) }); err != nil {
 		return err
 	}
 	for _, d := range m.node.After {
@@ -31,7 +31,7 @@ func (m *foreign) launch(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := m.start(ctx); err != nil {
+	if err := m.w.jobs.do(func() error { return m.start(ctx) }); err != nil {
 		return err
 	}
 	close(m.started)

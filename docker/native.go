@@ -51,18 +51,20 @@ func (m native) greet(ctx context.Context, h agent.Hello) error {
 }
 
 func (m native) launch(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	host := confined()
-	host.Mounts = []mount.Mount{m.volume()}
-	config := &container.Config{Image: m.w.image, Cmd: m.w.nodeCommand(m.name), User: fmt.Sprintf("%d:%d", nodeUser, nodeUser)}
-	if err := m.createNode(ctx, config, host); err != nil {
-		return err
-	}
-	if err := m.start(ctx); err != nil {
-		return err
-	}
-	return m.healthy(ctx)
+	return m.w.jobs.do(func() error {
+		ctx, cancel := context.WithTimeout(ctx, startTimeout)
+		defer cancel()
+		host := confined()
+		host.Mounts = []mount.Mount{m.volume()}
+		config := &container.Config{Image: m.w.image, Cmd: m.w.nodeCommand(m.name), User: fmt.Sprintf("%d:%d", nodeUser, nodeUser)}
+		if err := m.createNode(ctx, config, host); err != nil {
+			return err
+		}
+		if err := m.start(ctx); err != nil {
+			return err
+		}
+		return m.healthy(ctx)
+	})
 }
 
 // alive returns an error unless the node reports within timeout that it is ready.

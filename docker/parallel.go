@@ -21,3 +21,19 @@ func inParallelN(n int, f func(int) error) error {
 	all.Wait()
 	return errors.Join(errs...)
 }
+
+// engineJobsMax is the number of containers that the engine is asked to create, start or remove at
+// once. With many more, its answers take longer than engineTimeout.
+const engineJobsMax = 8
+
+// A throttle lets engineJobsMax functions run at once.
+type throttle chan struct{}
+
+func newThrottle() throttle { return make(throttle, engineJobsMax) }
+
+// do waits for its turn, and returns the error of f.
+func (t throttle) do(f func() error) error {
+	t <- struct{}{}
+	defer func() { <-t }()
+	return f()
+}
