@@ -18,6 +18,7 @@ import (
 type progress struct {
 	a     *app
 	limit time.Duration
+	most  time.Duration // replaces limit if clients go on after it; 0: they do not
 	done  chan struct{}
 	wait  sync.WaitGroup
 
@@ -30,7 +31,7 @@ type progress struct {
 // watch shows the progress of the run tr until stop is called. The caller passes each
 // recorded op to note.
 func (a *app) watch(tr *run.Trial) (note func(histories.Op), stop func()) {
-	p := &progress{a: a, limit: tr.Manifest.TimeLimit, done: make(chan struct{})}
+	p := &progress{a: a, limit: tr.Manifest.TimeLimit, most: tr.Manifest.TimeLimitMax, done: make(chan struct{})}
 	if terminal.Is(a.stderr) && !a.json {
 		p.wait.Go(p.draw)
 	}
@@ -43,6 +44,9 @@ func (p *progress) note(op histories.Op) {
 	p.now = op.Time
 	if op.Process.Client() {
 		p.counts[op.Type]++
+		if op.Type == histories.Invoke && !op.Final && op.Time.Duration() > p.limit+time.Second {
+			p.limit = max(p.limit, p.most)
+		}
 		return
 	}
 	if !op.Process.Nemesis() || op.Type == histories.Invoke {

@@ -130,6 +130,15 @@ func patience(inForce bool) time.Duration {
 	return callTimeout
 }
 
+// answers returns an error unless the node answers. inForce means that it should be silent.
+func (m *member) answers(ctx context.Context, inForce bool) error {
+	err := m.guest.alive(ctx, patience(inForce))
+	if err == nil && !inForce {
+		m.recovered()
+	}
+	return err
+}
+
 // checkDown tests whether f has ended the node's process, so that the node does not
 // answer. If inForce is false, the node must run and answer.
 func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (checks []nemesis.Check) {
@@ -140,7 +149,7 @@ func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
-	answer := m.guest.alive(ctx, patience(inForce))
+	answer := m.answers(ctx, inForce)
 	got := c.State.Status
 	if !c.State.Running {
 		got += fmt.Sprintf(" with code %d", c.State.ExitCode)
@@ -179,7 +188,7 @@ func (m *member) checkPaused(ctx context.Context, inForce bool) []nemesis.Check 
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
-	answer := m.guest.alive(ctx, patience(inForce))
+	answer := m.answers(ctx, inForce)
 	got := c.State.Status + ", does not answer"
 	if answer == nil {
 		got = c.State.Status + ", answers"

@@ -28,19 +28,26 @@ func (m *member) awaitRecovery(ctx context.Context) {
 		defer cancel()
 		m.awaitHalt(limited)
 	}()
-	err := m.healthy(limited)
-
-	halted, _ := m.halted()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if err == nil || halted {
-		m.awaited = time.Time{}
+	if m.healthy(limited) == nil {
+		m.recovered()
+		return
 	}
-	m.w.setFailed(m.name, m.state == broken || !m.awaited.IsZero() && time.Now().After(giveUp))
+	if halted, _ := m.halted(); halted {
+		m.forgetRecovery()
+	} else if time.Now().After(giveUp) {
+		m.w.setFailed(m.name, true)
+	}
 }
 
-// forgetRecovery gives the node its whole time to answer after the next cure. The caller is about to
-// halt it.
+// recovered notes that the node has answered after a cure.
+func (m *member) recovered() {
+	m.mu.Lock() // so that the end of the process cannot come in between
+	defer m.mu.Unlock()
+	m.awaited = time.Time{}
+	m.w.setFailed(m.name, m.state == broken)
+}
+
+// forgetRecovery gives the node its whole time to answer after the next cure.
 func (m *member) forgetRecovery() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

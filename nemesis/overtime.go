@@ -75,6 +75,16 @@ func (s *schedule) lacking() (kinds []Kind) {
 	return kinds
 }
 
+// unseenMax is the number of faults without a visible effect after which a kind is not tried in
+// overtime, unless one of its faults was seen.
+const unseenMax = 2
+
+// hiddenByOthers reports whether other faults kept the completed injection ev from being observed.
+func hiddenByOthers(ev gen.Op) bool {
+	e, _ := histories.Decode[Evidence](ev)
+	return len(e.Checks) == 0 && len(e.Holders) > 0
+}
+
 // hopeless reports whether the run lacks more than operations under some kinds, so that more
 // time would not lead to a verdict.
 func (s *schedule) hopeless(ctx gen.Context) bool {
@@ -84,9 +94,11 @@ func (s *schedule) hopeless(ctx gen.Context) bool {
 	calm := clusterState{Cluster: s.rules.cluster, playing: ctx.Playing, budget: s.rules.budget}
 	for i, k := range s.rules.kinds {
 		switch l := s.states[i]; {
+		case l.phase != idle && l.tries >= curesMax:
+			return true // its fault does not end
 		case l.seen:
-		case l.n > 0:
-			return true // its faults have no visible effect
+		case l.unseen >= unseenMax:
+			return true
 		case l.phase == idle:
 			if _, out := choose(s.rand(ctx, i, l.n, drawFault), k, s.rules.terms[i], calm); out == impossible {
 				return true

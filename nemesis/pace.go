@@ -70,17 +70,17 @@ func (s *schedule) awaitService(k Kind, now histories.Time) *schedule {
 }
 
 // served returns the recovery after a successful operation at the time now. Clients then get
-// as long again as they have waited, but at most most. So a slow cluster does some work between
-// two faults.
-func (r recovery) served(now histories.Time, most time.Duration) recovery {
+// as long again as they have waited, up to limit. So a slow cluster does some work between two
+// faults.
+func (r recovery) served(now histories.Time, limit time.Duration) recovery {
 	if r.since == 0 {
 		return recovery{until: r.until}
 	}
-	return recovery{until: now.Add(min((now - r.since).Duration(), most))}
+	return recovery{until: now.Add(min((now - r.since).Duration(), limit))}
 }
 
 // waitsForService reports whether the next fault of kind i waits until the cluster serves.
-// Follow-ups and a few other faults do not, but never two in a row.
+// Follow-ups and a few other faults do not wait. After such a fault, the next one always does.
 func (s *schedule) waitsForService(ctx gen.Context, i int) bool {
 	l := s.states[i]
 	if !l.kind.Disabling() || ctx.Time >= s.recovery.until {

@@ -19,7 +19,7 @@ type pacedRun struct {
 	serves func(now histories.Time) bool
 	// cureTime returns how long the cure of a fault takes.
 	cureTime func(Fault) time.Duration
-	hidden   Kind // its faults are never seen in force
+	unseen   Kind // its faults are never seen in force
 }
 
 func pacedPlan(nodes int, kinds ...Kind) Plan {
@@ -62,7 +62,7 @@ func (r *pacedRun) under(k Kind) bool {
 // verifying adds the evidence to the completed injections that its generator learns of.
 type verifying struct {
 	gen.Generator
-	hidden Kind
+	unseen Kind
 }
 
 func (v verifying) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -70,14 +70,14 @@ func (v verifying) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	if rest == nil {
 		return op, nil, at
 	}
-	return op, &verifying{rest, v.hidden}, at
+	return op, &verifying{rest, v.unseen}, at
 }
 
 func (v verifying) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if ev.F == histories.Inject && ev.Type == histories.OK {
-		ev.Value = histories.Encode(Evidence{Verified: must(histories.Decode[Fault](ev)).Kind != v.hidden})
+		ev.Value = histories.Encode(Evidence{Verified: must(histories.Decode[Fault](ev)).Kind != v.unseen})
 	}
-	return &verifying{v.Generator.Update(ctx, ev), v.hidden}
+	return &verifying{v.Generator.Update(ctx, ev), v.unseen}
 }
 
 // A lease is a fault from its injection to the start and the end of its cure.
@@ -90,7 +90,7 @@ type lease struct {
 // play returns the faults of the run, and the time of the client's last operation.
 func (r *pacedRun) play() (all []lease, lastOp time.Duration) {
 	work := gen.Clients(gen.Repeat(gen.Of(gen.Op{F: "read"})))
-	for _, op := range r.run(&verifying{r.plan.With(work), r.hidden}, time.Hour) {
+	for _, op := range r.run(&verifying{r.plan.With(work), r.unseen}, time.Hour) {
 		f, _ := histories.Decode[Fault](op)
 		i := slices.IndexFunc(all, func(l lease) bool { return l.ID == f.ID })
 		switch at, invoke := op.Time.Duration(), op.Type == histories.Invoke; {
@@ -270,7 +270,18 @@ func TestOvertime(t *testing.T) {
 		"it never does":        {func(r *pacedRun) { starve(r, time.Hour) }, most - time.Second, most},
 		"clients pause":        {func(r *pacedRun) { starve(r, time.Hour); r.plan.Pace.Quiet = 10 * time.Second }, most - 11*time.Second, most - 10*time.Second},
 		"the user set a limit": {func(r *pacedRun) { starve(r, time.Hour); r.plan.Pace.Overtime = 0 }, limit - time.Second, limit},
-		"a kind has no effect": {func(r *pacedRun) { starve(r, time.Hour); r.hidden = Loss }, limit - time.Second, limit},
+		"a kind has no effect": {func(r *pacedRun) { starve(r, time.Hour); r.unseen = Loss }, limit - time.Second, limit},
+		"a fault does not end": {func(r *pacedRun) {
+			starve(r, time.Hour)
+			outcome := r.outcome
+			r.outcome = func(random *rand.Rand, op histories.Op) histories.Type {
+				if op.F == histories.Cure && op.Process == Loss.Process() {
+					return histories.Info
+				}
+				return outcome(random, op)
+			}
+		}, limit - time.Second, limit},
+		"too little in all": {func(r *pacedRun) { r.plan.Kinds, r.plan.Pace.Enough = dozen, 1400; r.nemeses = r.plan.Processes() }, 69 * time.Second, 71 * time.Second},
 		"a node has failed": {func(r *pacedRun) {
 			starve(r, time.Hour)
 			r.failed = func(now histories.Time, node string) bool { return node == "n2" && now.Duration() > limit/2 }
@@ -290,7 +301,7 @@ func TestOvertime(t *testing.T) {
 				t.Errorf("clients work until %v, want %v to %v", last, c.from, c.to)
 			}
 			for _, l := range all {
-				if l.from > limit && l.from < last && (l.Kind != Pause || kindsAt(all, l.from) > 1) {
+				if l.from > limit && l.from < last && (l.Kind != Pause && r.plan.Pace.Enough == 0 || kindsAt(all, l.from) > 1) {
 					t.Errorf("%s at %v: want only pauses after the limit, one at a time", l.ID, l.from)
 				}
 			}

@@ -82,6 +82,7 @@ type kindState struct {
 	tries    int            // attempts to cure the current fault
 
 	seen      bool           // some fault of the kind was seen in force
+	unseen    int            // faults before that which had no visible effect, although no other fault hid them
 	observed  histories.Time // time from which on the current fault has lasted long enough to be observed
 	firstCure histories.Time // time of the first attempt to cure the current fault
 	slow      bool           // the cure of the current fault is slow, see setSlowAside
@@ -206,7 +207,8 @@ func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 
 // idleTime draws the duration of the pause before the n-th fault of kind i.
 func (s *schedule) idleTime(ctx gen.Context, i int, n uint64) time.Duration {
-	interval := float64(cmp.Or(s.turn.scale/2, s.rules.interval)) // a kind also pauses between its turns
+	// Pauses within a group's turn are shorter, since the kind also pauses between its turns.
+	interval := float64(cmp.Or(s.turn.scale/2, s.rules.interval))
 	return stratifiedDuration(s.rand(ctx, i, n-n%strata, drawIdles), s.rand(ctx, i, n, drawIdle), n,
 		time.Duration(shortestIdle*interval), 0, time.Duration(longestIdle*interval))
 }
@@ -376,7 +378,8 @@ func (s *schedule) lacksOps(ctx gen.Context, i int) bool {
 func (s *schedule) countSuccess() *schedule {
 	next := s
 	for i, l := range s.states {
-		uncounted := s.rules.pace != nil && l.tries > 0 // by the checker, which must agree with Pace.Overtime
+		// The checker counts no operations after the first cure, and overtime must agree with it.
+		uncounted := s.rules.pace != nil && l.tries > 0
 		if l.phase != inForce || !l.verified || uncounted || s.succeeded[i] >= s.rules.minOps {
 			continue
 		}
@@ -424,6 +427,8 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	case l.phase == injecting && ev.F == histories.Inject && ev.Type != histories.Fail:
 		if l.verified = histories.Verified(ev.Value); l.verified {
 			l.seen, s = true, s.noteVerified(l.fault)
+		} else if !l.seen && !hiddenByOthers(ev) {
+			l.unseen++
 		}
 		l.phase, l.due = inForce, ev.Time.Add(s.faultDuration(ctx, i))
 		l.observed = ev.Time.Add(minDuration(l.fault, s.rules.containers))
@@ -433,6 +438,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		l, s = s.over(ctx, i, ev.Time), s.awaitService(l.kind, ev.Time)
 	case l.phase == injecting && ev.F == histories.Inject:
 		l = s.over(ctx, i, ev.Time)
+		l.unseen++
 	default:
 		return s
 	}

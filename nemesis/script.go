@@ -75,7 +75,7 @@ type entry struct {
 	op       histories.Op
 	fault    Fault
 	position int               // index in the script, in the order of time
-	process  histories.Process // that repeats it
+	process  histories.Process // process that executes the entry
 }
 
 // readScript returns the injections and cures among ops in the order of their times,

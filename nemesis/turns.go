@@ -16,7 +16,7 @@ import (
 //  2. All kinds have one turn together.
 //  3. The kinds are dealt anew, and each group has a turn.
 const (
-	groupMax       = 5  // most kinds in a group
+	groupMax       = 5  // most kinds in a group, on average
 	cycleIntervals = 20 // approximate length of a cycle, as a multiple of Plan.Interval
 	togetherShare  = 4  // the turn of all kinds takes 1/togetherShare of a cycle
 )
@@ -36,7 +36,7 @@ func (t turn) excludes(k Kind) bool { return t.kinds != nil && !slices.Contains(
 
 // scaleOf returns the typical duration of a fault of kind k in the current turn. Kinds outside the
 // budget are in force most of the time if there are no turns. Their faults are shorter in a turn,
-// so that a run has nearly as many.
+// so that a run has nearly as many as it would without turns.
 func (s *schedule) scaleOf(k Kind) time.Duration {
 	switch {
 	case s.turn.scale == 0:
@@ -81,8 +81,8 @@ func (r *rules) turn(ctx gen.Context, n int) turn {
 	return turn{n: n, until: until, kinds: r.deal(ctx, round, groups)[group], scale: min(r.interval, length/longestFault)}
 }
 
-// deal divides the kinds into groups of about the same size, at random. One group has no kind that
-// keeps nodes from answering, so that even a system that needs all its nodes gets work done.
+// deal divides the kinds into groups of about the same size, at random. If possible, one group has no
+// kind that keeps nodes from answering. So even a system that needs all its nodes gets work done.
 func (r *rules) deal(ctx gen.Context, round, groups int) [][]Kind {
 	random := ctx.At(turnsPlace).At(uint64(round)).Rand()
 	var disabling, others []Kind

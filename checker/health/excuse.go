@@ -13,6 +13,10 @@ import (
 // have a backlog to work off.
 const lateMargin = 10 * time.Second
 
+// passing are the kinds of anomalies that are over with their last op. Other kinds may cite only the
+// start of something that is still missing at the end of the run.
+var passing = []string{"unavailable", "delay-too-long", "AC4-needless-abort"}
+
 // LateFor reports whether late nodes can be the cause of a, an anomaly in h of a kind that reports
 // slow nodes. They can only if the machine was overloaded, or the harness stood still, at the time
 // of the anomaly. They never explain a fault that was not injected, or one under which no operation
@@ -24,7 +28,8 @@ func LateFor(h histories.History, a checker.Anomaly) bool {
 	switch {
 	case family == "no-operations":
 		return false
-	case family == "fault-not-verified": // if some were verified, they have dropped no packets
+	case family == "fault-not-verified":
+		// With verified faults, the anomaly means that partitions dropped no packets. Load cannot cause that.
 		return !slices.ContainsFunc(faults, verified) && slices.ContainsFunc(faults, func(v histories.Interval) bool { return lateBetween(h, v.Inject, v.Cure, 0) })
 	case family == "fault-not-cured":
 		return !slices.ContainsFunc(faults, func(v histories.Interval) bool {
@@ -36,8 +41,10 @@ func LateFor(h histories.History, a checker.Anomaly) bool {
 		})
 	case family == "final-never-ok":
 		return lateBetween(h, checker.EndingOf(h).From, -1, lateMargin)
-	case len(a.Ops) > 0:
+	case len(a.Ops) > 0 && slices.Contains(passing, family):
 		return lateBetween(h, slices.Min(a.Ops), slices.Max(a.Ops), lateMargin)
+	case len(a.Ops) > 0:
+		return lateBetween(h, slices.Min(a.Ops), -1, lateMargin)
 	}
 	return true
 }

@@ -41,6 +41,8 @@ func TestLateFor(t *testing.T) {
 		"few operations at another time": {[][]histories.Op{overload, inject, read, cure}, "few-operations:pause", nil, false},
 		"no operation at all":            {[][]histories.Op{read, inject, overload, cure, read}, "few-operations:pause", nil, false},
 		"a backlog of the overload":      {[][]histories.Op{overload, pause}, "no-recovery", []int{5, 20}, true},
+		"still missing under load":       {[][]histories.Op{pause, overload}, "no-progress", []int{2}, true},
+		"over before the overload":       {[][]histories.Op{pause, overload}, "unavailable", []int{2, 4}, false},
 		"long after the overload":        {[][]histories.Op{overload, pause}, "no-recovery", []int{15, 20}, false},
 	} {
 		if got := LateFor(inTurn(t, slices.Concat(c.ops...)...), checker.Anomaly{Kind: c.kind, Ops: c.at}); got != c.want {

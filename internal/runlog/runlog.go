@@ -80,10 +80,9 @@ type log struct {
 	writers int
 	file    *os.File
 	size    int
-	head    int      // end of the head; 0: the log is whole
-	tail    int      // start of the tail
-	omitted int64    // bytes that were cut out
-	kept    [][]byte // lines among them that show a defect
+	head    int // end of the head; 0: the log is whole
+	tail    int // start of the tail
+	gap     gap
 }
 
 func (l *log) open() (err error) {
@@ -129,46 +128,59 @@ func (l *log) cut() error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if l.head == 0 {
-		l.head = lineStart(text, quarter, quarter/2)
-		l.tail = l.head
+	head, tail := l.head, l.tail
+	if head == 0 {
+		head = lineStart(text, quarter, quarter/2)
+		tail = head
 	}
 	from := lineStart(text, len(text)-quarter, quarter/2)
-	l.omit(text[l.tail:from])
-
-	short := slices.Clone(text[:l.head])
-	if text[l.head-1] != '\n' {
-		short = append(short, '\n')
-	}
-	short = fmt.Appendf(short, "[torture omitted %d bytes here, since a log has at most %d MiB]\n", l.omitted, Limit>>20)
-	for _, line := range l.kept {
-		short = fmt.Appendf(short, "%s\n", line)
-	}
-	if len(l.kept) > 0 {
-		short = fmt.Appendf(short, "[torture kept the %d lines above from the omitted part]\n", len(l.kept))
-	}
-	l.tail, short = len(short), append(short, text[from:]...)
+	gap := l.gap.with(text[tail:from], l.all.keep)
+	start := slices.Concat(text[:head], gap.note(text[head-1] != '\n'))
 
 	name, err := filepath.Rel(string(dir), dir.NodePath(l.node, l.name))
 	if err = errors.Join(err, l.file.Close()); err == nil { // Windows replaces no open file
-		err = dir.SaveFile(name, short)
+		err = dir.SaveFile(name, append(start, text[from:]...))
 	}
-	l.size = len(short)
+	if err == nil {
+		l.head, l.tail, l.gap, l.size = head, len(start), gap, len(start)+len(text)-from
+	}
 	return errors.Join(err, l.open())
 }
 
-// omit notes that text is cut out of the log.
-func (l *log) omit(text []byte) {
-	l.omitted += int64(len(text))
+// A gap is the part of a log that was cut out.
+type gap struct {
+	size int64
+	kept [][]byte // its lines that show a defect
+}
+
+// with returns g after text was cut out too.
+func (g gap) with(text []byte, keep []*regexp.Regexp) gap {
+	g.size += int64(len(text))
 	for line := range bytes.Lines(text) {
-		for _, p := range l.all.keep {
-			if at := p.FindIndex(line); at != nil && len(l.kept) < keptMax {
+		for _, p := range keep {
+			if at := p.FindIndex(line); at != nil && len(g.kept) < keptMax {
 				line = line[max(0, at[0]-keptLineMax):min(len(line), at[0]+keptLineMax)]
-				l.kept = append(l.kept, bytes.Clone(bytes.TrimRight(line, "\r\n")))
+				g.kept = append(g.kept, bytes.Clone(bytes.TrimRight(line, "\r\n")))
 				break
 			}
 		}
 	}
+	return g
+}
+
+// note returns the lines that stand for g in the log. inLine means that g begins within a line.
+func (g gap) note(inLine bool) (text []byte) {
+	if inLine {
+		text = append(text, '\n')
+	}
+	text = fmt.Appendf(text, "[torture omitted %d bytes here, since a log has at most %d MiB]\n", g.size, Limit>>20)
+	for _, line := range g.kept {
+		text = fmt.Appendf(text, "%s\n", line)
+	}
+	if len(g.kept) > 0 {
+		text = fmt.Appendf(text, "[torture kept the %d lines above from the omitted part]\n", len(g.kept))
+	}
+	return text
 }
 
 // lineStart returns the start of the line that contains the byte at. If that is more than within
