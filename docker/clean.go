@@ -201,11 +201,12 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 		}
 		return inUse(c.Labels)
 	})
-	// Nodes are removed first, since they use the network of their agents.
+	// Nodes are removed first, since they use the network of their agents. The agents follow one
+	// at a time: if several leave the network at once, some engines miscount its endpoints.
 	isNode := func(c container.Summary) bool { return c.Labels[labelRole] == roleNode }
 	others := slices.DeleteFunc(slices.Clone(containers), isNode)
 	nodes := slices.DeleteFunc(containers, func(c container.Summary) bool { return !isNode(c) })
-	for _, some := range [][]container.Summary{nodes, others} {
+	for _, some := range slices.AppendSeq([][]container.Summary{nodes}, slices.Chunk(others, 1)) {
 		note(removeEach(some, &r.Containers, func(c container.Summary) (string, error) {
 			return strings.TrimPrefix(append(c.Names, c.ID)[0], "/"), do(func() error { return removeContainer(ctx, cli, c.ID) })
 		}))
