@@ -49,6 +49,7 @@ const leaf = "internal/jsontext"
 var rules = []rule{
 	{dir: leaf, why: "it is the one package of ours that node imports"},
 	{dir: "internal/fingerprint", why: "it hashes any value"},
+	{dir: "internal/kinds", why: "it is a table, which checkers, explanations and documents all read"},
 	{dir: "node/nodetest", may: []string{"node", "internal/fingerprint"}, why: "tests of any node use it, a stranger's too"},
 	{dir: "node", why: "worlds, hosts and targets all import it: it is the contract between them"},
 	{dir: "histories/store", may: []string{"histories"}, why: "a run on disk is what it is whatever made it", world: true},

@@ -1,0 +1,39 @@
+package kinds
+
+var panics = []Kind{
+	kind("node-panic", "a node must not panic, whatever the faults"),
+	kind("unplanned-crash", "a node's process may only end when a fault ends it"),
+}
+
+var contract = []Kind{
+	kind("livelock", "a node's handlers must return, and its timers must not fire again and again without a pause"),
+	kind("answered-twice", "a node must answer a request at most once"),
+	kind("answered-unasked", "a node may only answer requests that it has received"),
+	kind("answered-amiss", "an answer must belong to the operation that its client invoked"),
+}
+
+var recovery = []Kind{
+	kind("no-recovery", "once the faults are over, every node must serve requests again within the recovery time"),
+}
+
+var availability = []Kind{
+	unavailable.note("A node refuses at least half of the requests that it must serve while others are out of service. Or it never answers single ones while all is well."),
+}
+
+var storm = []Kind{
+	kind("message-storm", "nodes must not send more messages than their operations and the passing time account for").note("Any ten seconds count."),
+}
+
+var logs = []Kind{
+	kind("log-pattern", "no node may log a line that is declared as a sign of a defect"),
+}
+
+// stats has the rules for a run that shows enough. A run that breaks them is vacuous.
+var stats = []Kind{
+	kind("no-operations", "a run needs operations of clients to show anything"),
+	kind("never-ok", "each kind of operation must succeed at least once in a run"),
+	kind("final-never-ok", "each kind of operation that clients try in the final phase must succeed there at least once"),
+	kind("fault-not-verified", "each kind of fault in a run must be observed in force at least once"),
+	kind("fault-not-cured", "each fault that the harness undoes must be observed to end"),
+	kind("few-operations", "enough operations must succeed in a run, and during each kind of fault").note("That number is `min-ops`."),
+}

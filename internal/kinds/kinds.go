@@ -1,0 +1,95 @@
+// Package kinds declares every kind of anomaly that this module's checkers report, with the rule
+// that it breaks. The checkers take their lists of kinds from here, explanations the rules, and
+// the documents their tables of anomalies.
+//
+// A kind that one checker reports is declared in the list of that checker. A kind that several
+// report is a variable in shared.go, which their lists use.
+package kinds
+
+import (
+	"slices"
+	"strings"
+)
+
+// Kind is a kind of anomaly, as one checker reports it.
+type Kind struct {
+	// Name is the value of Anomaly.Kind. Stored runs have it, so it never changes.
+	Name string
+	// Rule is the guarantee that the anomaly breaks: one sentence, without a capital or a period.
+	Rule string
+	// Note has further sentences for the documents, such as when the checker permits the anomaly.
+	Note string
+
+	reworded bool // Rule holds for this checker alone
+}
+
+// kind declares a kind of anomaly.
+func kind(name, rule string) Kind { return Kind{Name: name, Rule: rule} }
+
+// note returns k with the note of one checker.
+func (k Kind) note(text string) Kind {
+	k.Note = text
+	return k
+}
+
+// reword returns k for a checker to which the general rule does not apply, with that checker's rule.
+func (k Kind) reword(rule string) Kind {
+	k.Rule, k.reworded = rule, true
+	return k
+}
+
+// byChecker has the kinds of each checker, most severe first.
+var byChecker = map[string][]Kind{
+	"list-append": listAppend, "append": listAppend, "rw-register": rwRegister, "weak-isolation": weakIsolation, "monotonic-keys": monotonicKeys,
+
+	"linearizable": linearizable, "versioned-register": versionedRegister, "session": session, "staleness": staleness,
+	"lock": lock, "lock-holders": lockHolders, "leader-election": leaderElection,
+
+	"set": set, "set-full": setFull, "counter": counter, "queue": queue, "total-queue": totalQueue, "unique-ids": uniqueIDs,
+	"bank": bank, "g2": g2, "long-fork": longForks, "causal-reverse": causalReverse, "monotonic": monotonic,
+	"sequential-subkeys": sequentialSubkeys, "dirty-reads": dirtyReads, "kafka": kafka,
+
+	"raft": raft, "primary-replica": primaryReplica, "chain": chain, "broadcast": broadcast, "gossip": gossip, "crdt": crdt,
+	"atomic-commit": atomicCommit, "partitioning": partitioning, "movement": movement,
+	"breaker": breaker, "retry": retry, "idempotency": idempotency,
+
+	"panics": panics, "contract": contract, "recovery": recovery, "availability": availability, "storm": storm, "stats": stats, "logs": logs,
+}
+
+// general has the rule of each kind, without those that are reworded for one checker.
+var general = func() map[string]string {
+	rules := map[string]string{}
+	for _, list := range byChecker { // the order makes no difference, as each kind is declared once
+		for _, k := range list {
+			if !k.reworded {
+				rules[k.Name] = k.Rule
+			}
+		}
+	}
+	return rules
+}()
+
+// Of returns the kinds that a checker reports, most severe first. It returns nil for a checker of
+// another module. The caller must not change the slice.
+func Of(checker string) []Kind { return byChecker[checker] }
+
+// Names returns the names of Of(checker) in a new slice, for Declaration.Kinds.
+func Names(checker string) []string {
+	names := make([]string, len(Of(checker)))
+	for i, k := range Of(checker) {
+		names[i] = k.Name
+	}
+	return names
+}
+
+// Rule returns the rule that an anomaly of the named kind breaks, or "" if the kind is unknown.
+// The name may have a suffix after a colon, as never-ok:cas has. If the checker is unknown or
+// lacks the kind, the result is the general rule of that name.
+func Rule(checker, name string) string {
+	name, _, _ = strings.Cut(name, ":")
+	list := Of(checker)
+	if i := slices.IndexFunc(list, func(k Kind) bool { return k.Name == name }); i >= 0 {
+		return list[i].Rule
+	}
+	return general[name]
+}

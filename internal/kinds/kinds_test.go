@@ -1,0 +1,52 @@
+package kinds
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A rule follows a colon in an explanation and fills a cell of a table.
+func TestRulesAreOneSentence(t *testing.T) {
+	sentence := regexp.MustCompile(`^[a-z][^.|\n]*[a-z)]$`)
+	for checker, list := range byChecker {
+		for _, k := range list {
+			if !sentence.MatchString(k.Rule) || len(strings.Fields(k.Rule)) > 25 {
+				t.Errorf("%s of %s: want one sentence of at most 25 words, without a capital or a period: %q", k.Name, checker, k.Rule)
+			}
+			if k.Note != "" && (!strings.HasSuffix(k.Note, ".") || strings.ContainsAny(k.Note, "|\n")) {
+				t.Errorf("%s of %s: want whole sentences on one line as the note: %q", k.Name, checker, k.Note)
+			}
+		}
+	}
+}
+
+func TestEachKindHasOneGeneralRule(t *testing.T) {
+	for checker, list := range byChecker {
+		for _, k := range list {
+			switch {
+			case general[k.Name] == "":
+				t.Errorf("all checkers reword %s: give its declaration the rule of one of them", k.Name)
+			case !k.reworded && k.Rule != general[k.Name]:
+				t.Errorf("%s of %s is declared twice: move it to shared.go, and use reword where the rule differs", k.Name, checker)
+			}
+		}
+	}
+}
+
+func TestRule(t *testing.T) {
+	const ofSets = "a set holds each element once"
+	for _, c := range []struct{ checker, kind, want string }{
+		{"set-full", "duplicated", ofSets},
+		{"unique-ids", "duplicated", "no two successful calls may return the same id"},
+		{"", "duplicated", ofSets},
+		{"mine", "duplicated", ofSets},
+		{"stats", "never-ok:cas", "each kind of operation must succeed at least once in a run"},
+		{"mine", "odd", ""},
+		{"raft", "odd", ""},
+	} {
+		if got := Rule(c.checker, c.kind); got != c.want {
+			t.Errorf("Rule(%q, %q) = %q, want %q", c.checker, c.kind, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package kinds
+
+var linearizable = []Kind{
+	appliedTwice.note("Reported beside one of the others, if the history is linearizable once one write of a register may take effect twice."),
+	kind("nonlinearizable", "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers").note("Any violation but a `stale-read`, or one for which the budget did not suffice to tell."),
+	staleRead.note("The history is linearizable once reads before the final phase may return older values."),
+}
+
+var versionedRegister = []Kind{
+	twoVersions,
+	reissuedVersion,
+	contestedVersion,
+	olderVersion,
+	staleRead.note("A read returned an older version than one that was known before it began."),
+}
+
+var session = []Kind{
+	twoVersions,
+	reissuedVersion,
+	contestedVersion,
+	readYourWrites,
+	monotonicReads,
+	kind("monotonic-writes", "a write must take effect after the earlier writes of its session"),
+	writesFollowReads,
+}
+
+var staleness = []Kind{
+	olderVersion,
+	kind("k-stale", "a read must return one of the k newest values that were known when it began"),
+	kind("delta-stale", "a read must not miss a write that has been known for longer than the permitted time").note("That time is `max-delta`."),
+}
+
+// Kinds with the same note for all registers with versions.
+var (
+	twoVersions      = appliedTwice.note("One write created two versions.")
+	reissuedVersion  = idReused.note("Answers disagree on the value of a version, because it was issued twice.")
+	contestedVersion = versionConflict.note("Two writes have the same version, or answers disagree on its value.")
+	olderVersion     = versionOrder.note("A write created an older version than one that was known before it began.")
+)
+
+var lock = []Kind{
+	kind("mutual-exclusion", "a lock must not have more holders at a time than it has permits").note("Only certain holds count."),
+	kind("stale-token-accepted", "a resource must refuse a write with a smaller fencing token than one that it accepted before the write began"),
+	kind("token-reused", "each grant of a lock must have a fencing token of its own"),
+	kind("token-not-monotonic", "an acquire must return a greater fencing token than every acquire that ended before it began"),
+	kind("double-acquire", "the holder of a mutex that is not reentrant must not acquire it again"),
+	kind("release-not-held", "a release may succeed only if its process can have held the lock"),
+}
+
+var lockHolders = []Kind{
+	kind("two-holders", "a lock has one holder, so a former holder must not write once another client has acquired it"),
+	kind("token-order", "each grant of a lock must have a greater token than all earlier ones"),
+}
+
+var leaderElection = []Kind{
+	twoLeadersInTerm.note("Two ops name different leaders for a term."),
+	kind("deposed-leader-acked", "a leader must not acknowledge an operation that began after another had succeeded in a later term"),
+	kind("term-went-back", "a node must not announce a leader for an earlier term than it has announced before, even across restarts").
+		note("This concerns the leader that a node names; `term-regressed` of `raft` concerns the term in which the node itself acts."),
+}

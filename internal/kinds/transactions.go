@@ -1,0 +1,109 @@
+package kinds
+
+import "slices"
+
+// Parts of the rules that cycles of dependencies break.
+const (
+	serial       = "transactions must appear to run one at a time, in a single order"
+	prefix       = "each transaction must see a prefix of a single order of all transactions"
+	growing      = "operations must fit a single order in which the number of each key only grows"
+	withProcess  = ", which keeps the order of each client"
+	withRealtime = ", which keeps the order of real time"
+)
+
+var listAppend = slices.Concat([]Kind{
+	appliedTwice.note("A read has an element twice, and no later read has it once."),
+	garbageRead,
+	kind("duplicate-elements", "an element that was appended once must be in the list once"),
+	g1a,
+	kind("dirty-update", "a committed append must not follow an append of a failed transaction"),
+	kind("incompatible-order", "a list only grows at its end, so of two reads one must be the beginning of the other"),
+	futureRead,
+	internal,
+	nonRepeatableRead,
+	kind("lost-append", "an acknowledged append must stay in its list").note("The reads of the final phase lack it."),
+	partialRead,
+	overwrittenUpdate,
+	kind("G-cursor", "no other append may come between a transaction's read of a list and its append to it"),
+	kind("timestamp-inversion", "a list must have its elements in the order of their commit timestamps"),
+}, cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime))
+
+var rwRegister = slices.Concat([]Kind{
+	garbageRead.reword("a register may only hold values that a client wrote"),
+	kind("cyclic-versions", "the values of a register must have one order").note("The [sources of that order](#the-order-of-a-registers-values) contradict each other."),
+	g1a,
+	futureRead,
+	internal.reword("a transaction must see its own earlier reads and writes"),
+	nonRepeatableRead,
+	partialRead,
+	overwrittenUpdate,
+}, cycles(
+	g0Process.reword("the writes of one client must take effect in the order in which it made them"),
+	g0Realtime.reword("a write that was acknowledged before another began must take effect first"),
+	gSingleProcess.reword("a client must see what it has written or read before"),
+	gSingleRealtime.reword("a read must reflect every write that was acknowledged or read before it began"),
+))
+
+// Kinds with the same note for lists and registers.
+var (
+	partialRead       = g1b.note("A read shows only some of a transaction's writes to a key.")
+	overwrittenUpdate = lostUpdate.note("Both read the same version of a key, and wrote the key.")
+)
+
+// cycles returns the kinds that lists and registers have after their own. The parameters are those
+// whose rules differ between the two.
+func cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime Kind) []Kind {
+	return []Kind{
+		g0.note("A cycle of only ww."),
+		g1c.note("A cycle of ww and wr."),
+		kind("fractured-read", "a transaction must see all writes of another, or none"),
+		nonMonotonicRead.reword("a transaction that has seen a write of another must see all of that one's writes from then on").
+			note("A fractured read that missed the write after it had seen the other."),
+		kind("causality-violation", "a transaction that sees a write must see all that its writer had seen").note("A transaction missed a write that precedes it through reads."),
+		kind("G-single-item", "a transaction must see all writes of the transactions on which it depends").note("A cycle with one rw: read skew, or a stale read."),
+		longFork.note("A `prefix-cycle` with several rw."),
+		kind("prefix-cycle", prefix).note("A cycle in which each rw directly follows a wr."),
+		kind("G-nonadjacent-item", serial).note("A cycle with several rw, none directly after another."),
+		kind("G2-item", serial).note("A cycle with two rw in a row: write skew."),
+
+		g0Process,
+		g1cProcess,
+		gSingleProcess,
+		kind("fractured-read-process", "a transaction must see all writes of its client's earlier transactions"),
+		kind("causality-violation-process", "a transaction must see every write that precedes it through reads and the order of each client"),
+		kind("long-fork-process", longFork.Rule+withProcess),
+		kind("prefix-cycle-process", prefix+withProcess),
+		kind("G-nonadjacent-item-process", serial+withProcess),
+		kind("G2-item-process", serial+withProcess),
+
+		g0Realtime,
+		g1cRealtime,
+		gSingleRealtime,
+		kind("G-nonadjacent-item-realtime", serial+withRealtime),
+		kind("G2-item-realtime", serial+withRealtime),
+
+		kind("G-SIa", "a transaction must neither see nor overwrite a write that was committed after its start timestamp"),
+		kind("G-SIb", "a transaction must see every write that was committed up to its start timestamp"),
+	}
+}
+
+// weakIsolation has the patterns of Plume (Liu et al., OOPSLA 2024), and then a kind for each level.
+var weakIsolation = []Kind{
+	kind("ThinAirRead", "a read may only return a value that a transaction wrote"),
+	kind("AbortedRead", g1a.Rule),
+	kind("FutureRead", futureRead.Rule),
+	kind("NotMyOwnWrite", "a transaction that has written a key must read its own write, not that of another"),
+	kind("NotMyLastWrite", "a transaction that has written a key several times must read the last of these writes"),
+	kind("IntermediateRead", "a read must not return a value that its writer replaced in the same transaction"),
+	kind("NonRepeatableRead", nonRepeatableRead.Rule).note("Not reported for `RC`."),
+	kind("CyclicCO", "transactions must not precede each other in a circle, through reads and the order of each client"),
+	kind("RC-violation", "a transaction that has read a write of another must not read older values than that one wrote from then on"),
+	kind("RA-violation", "a transaction must see all writes of those from which it reads, and of its client's earlier ones"),
+	kind("CC-violation", "a transaction must see the writes of all that precede it through reads and the order of each client"),
+}
+
+var monotonicKeys = []Kind{
+	kind("cycle", growing).note("Operations disagree on the order of two keys."),
+	kind("cycle-process", growing+", and which keeps the order of each client").note("Needs `order=process` or `order=realtime`."),
+	kind("cycle-realtime", growing+", and which keeps the order of real time").note("Needs `order=realtime`."),
+}
