@@ -95,7 +95,7 @@ type loan struct {
 }
 
 var loans = []loan{
-	{"github.com/docker/docker", []string{"client", "api", "pkg/stdcopy"}, "docker", "its successor has another path, and what is reported of its engine is not about torture: see docker/engine.go"},
+	{"github.com/docker/docker", []string{"client", "api", "pkg/stdcopy"}, "docker", "its successor has another path, and what is reported of its engine is not about torture: see docker/internal/engine/engine.go"},
 }
 
 // breaks reports whether the package at path may not import imp.

@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/client"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -150,7 +151,7 @@ func TestAgentDies(t *testing.T) {
 // If the Docker engine stops during a run, the error names the engine.
 func TestEngineGone(t *testing.T) {
 	cfg := config(t, 1)
-	cli, err := connect()
+	cli, err := engine.Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +173,7 @@ func TestEngineGone(t *testing.T) {
 	}
 	// Once the engine is back, its objects can be removed.
 	os.Setenv("DOCKER_HOST", before)
-	if _, err := remove(t.Context(), cli, cfg.RunID, true); err != nil {
+	if _, err := engine.Remove(t.Context(), cli, cfg.RunID); err != nil {
 		t.Error(err)
 	}
 	leftovers(t, cfg.RunID)
@@ -290,7 +291,7 @@ func TestHarnessKilled(t *testing.T) {
 		return !underWay && things == 8
 	})
 
-	cli, err := connect()
+	cli, err := engine.Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -304,7 +305,7 @@ func TestHarnessKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer cli.ContainerRemove(context.Background(), stranger.ID, container.RemoveOptions{Force: true})
-	r, err := remove(t.Context(), cli, cfg.RunID, true)
+	r, err := engine.Remove(t.Context(), cli, cfg.RunID)
 	if err != nil || len(r.Containers) != 5 || len(r.Networks) != 1 || len(r.Volumes) != 2 {
 		t.Errorf("removed %+v, %v; want 5 containers, a network, 2 volumes", r, err)
 	}

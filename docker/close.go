@@ -11,6 +11,9 @@ import (
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/client"
 	"go.uber.org/zap"
+
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/parallel"
 )
 
 const (
@@ -37,8 +40,8 @@ func (w *World) Close() error {
 		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout+largeClusterTime(len(w.members)))
 		defer cancel()
 		go w.cancelOnSilence(ctx, cancel)
-		saved := inParallel(w.members, func(m *member) error {
-			return w.jobs.do(func() error { return m.finish(ctx) })
+		saved := parallel.Each(w.members, func(m *member) error {
+			return w.jobs.Do(func() error { return m.finish(ctx) })
 		})
 		err := w.removeAll(ctx)
 		w.working.Wait()
@@ -73,7 +76,7 @@ func retry(ctx context.Context, ask func() error) (err error) {
 // giveUp after silentMax queries in a row without an answer.
 func (w *World) cancelOnSilence(ctx context.Context, giveUp func()) {
 	for open := 0; ctx.Err() == nil; {
-		if open++; checkEngine(ctx, w.cli) == nil {
+		if open++; engine.Check(ctx, w.cli) == nil {
 			open = 0
 		}
 		if open == silentMax {
@@ -102,7 +105,7 @@ func (w *World) removeAll(ctx context.Context) error {
 	patience, cancel := context.WithTimeout(ctx, unconfirmedTimeout)
 	defer cancel()
 	for failures := 0; ; {
-		gone, err := remove(ctx, w.cli, w.cfg.RunID, true)
+		gone, err := engine.Remove(ctx, w.cli, w.cfg.RunID)
 		w.unconfirmed = slices.DeleteFunc(w.unconfirmed, func(name string) bool {
 			return slices.Contains(gone.Containers, name) || slices.Contains(gone.Networks, name)
 		})
@@ -116,7 +119,7 @@ func (w *World) removeAll(ctx context.Context) error {
 			return nil
 		default:
 			select {
-			case <-time.After(quiet / 2):
+			case <-time.After(engine.Quiet / 2):
 			case <-patience.Done():
 				return fmt.Errorf("the docker engine has not answered the request to create %s, and may still carry it out", strings.Join(w.unconfirmed, ", "))
 			}

@@ -15,14 +15,15 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
 // uncancelled returns a context for a request that creates an object on the Docker
 // engine. Cancelling ctx does not cancel such a request: the engine might still carry it
 // out, and nobody would remove the object. The deadline is that of ctx, but at most
-// engineTimeout from now. If ctx has already ended, so has the result.
+// engine.Timeout from now. If ctx has already ended, so has the result.
 func uncancelled(ctx context.Context) (context.Context, context.CancelFunc) {
-	until := time.Now().Add(engineTimeout)
+	until := time.Now().Add(engine.Timeout)
 	if limit, ok := ctx.Deadline(); ok && limit.Before(until) {
 		until = limit
 	}
@@ -43,7 +44,7 @@ func (w *World) createNetwork(ctx context.Context) error {
 	_, err := w.cli.NetworkCreate(ctx, w.name(), network.CreateOptions{
 		Driver:     "bridge",
 		EnableIPv6: new(false),
-		Labels:     labels(w.cfg.RunID),
+		Labels:     engine.Labels(w.cfg.RunID),
 		Options:    map[string]string{"com.docker.network.bridge.enable_ip_masquerade": "false"},
 	})
 	if w.noteUnconfirmed(w.name(), err); err != nil {
@@ -85,11 +86,11 @@ func (m *member) startAgent(ctx context.Context) error {
 		Image: w.image, Cmd: agentCommand(), Env: env, Hostname: t.names[0], User: "0:0",
 		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 		ExposedPorts: nat.PortSet{port: {}},
-		Labels:       w.labels(roleAgent),
+		Labels:       w.labels(engine.RoleAgent),
 	}, host, &network.NetworkingConfig{
 		EndpointsConfig: map[string]*network.EndpointSettings{w.name(): {Aliases: t.names}},
-	}, nil, w.name(m.name, roleAgent))
-	if w.noteUnconfirmed(w.name(m.name, roleAgent), err); err != nil {
+	}, nil, w.name(m.name, engine.RoleAgent))
+	if w.noteUnconfirmed(w.name(m.name, engine.RoleAgent), err); err != nil {
 		return m.errorf("create the fault agent: %w", err)
 	}
 	m.agentID = created.ID
@@ -137,7 +138,7 @@ func (m *member) watchAgent(waiting <-chan container.WaitResponse, failed <-chan
 // findAddresses sets the addresses at which torture may reach the agent. They are also
 // those of the node, since the node uses the agent's network namespace.
 func (m *member) findAddresses(ctx context.Context, port nat.Port) error {
-	c, err := inspectContainer(ctx, m.w.cli, m.agentID)
+	c, err := engine.InspectContainer(ctx, m.w.cli, m.agentID)
 	if err != nil {
 		return m.errorf("inspect the fault agent: %w", err)
 	}
@@ -154,7 +155,7 @@ func (m *member) findAddresses(ctx context.Context, port nat.Port) error {
 // startNode tells the agent the peers' addresses, and starts the node's container. It
 // returns when the node answers.
 func (m *member) startNode(ctx context.Context) error {
-	greeting, cancel := context.WithTimeout(ctx, engineTimeout)
+	greeting, cancel := context.WithTimeout(ctx, engine.Timeout)
 	defer cancel()
 	if err := m.sendHello(greeting); err != nil {
 		return m.errorf("connect to the fault agent: %w", err)
@@ -166,7 +167,7 @@ func (m *member) startNode(ctx context.Context) error {
 // that all guests have.
 func (m *member) createNode(ctx context.Context, config *container.Config, host *container.HostConfig) error {
 	w := m.w
-	config.AttachStdout, config.AttachStderr, config.Labels = true, true, w.labels(roleNode)
+	config.AttachStdout, config.AttachStderr, config.Labels = true, true, w.labels(engine.RoleNode)
 	host.NetworkMode = container.NetworkMode("container:" + m.agentID)
 	if w.cfg.CPUs > 0 { // in short periods, so that a node never pauses for long
 		const period = 10 * time.Millisecond
@@ -202,7 +203,7 @@ func (m *member) sendHello(ctx context.Context) error {
 
 // resumeAgent calls sendHello after a broken connection to the agent was restored.
 func (m *member) resumeAgent() {
-	ctx, cancel := context.WithTimeout(m.w.ctx, engineTimeout)
+	ctx, cancel := context.WithTimeout(m.w.ctx, engine.Timeout)
 	defer cancel()
 	if err := m.sendHello(ctx); err != nil {
 		m.agentLost(err)
@@ -240,8 +241,8 @@ func discardsLimit(warning string) bool {
 
 // labels returns the labels of a container of the run with this role.
 func (w *World) labels(role string) map[string]string {
-	l := labels(w.cfg.RunID)
-	l[labelRole] = role
+	l := engine.Labels(w.cfg.RunID)
+	l[engine.LabelRole] = role
 	return l
 }
 
@@ -261,7 +262,7 @@ func (w *World) adviseDoctor(err error) error {
 // by one, so diagnose queries it for about a second.
 func (w *World) diagnose(err error) error {
 	for range 5 {
-		if checkEngine(context.Background(), w.cli) != nil {
+		if engine.Check(context.Background(), w.cli) != nil {
 			return w.adviseDoctor(fmt.Errorf("the docker engine at %s is gone: %w", w.info.Host, err))
 		}
 		time.Sleep(200 * time.Millisecond)

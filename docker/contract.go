@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
@@ -31,7 +32,7 @@ func (w *World) nodeCommand(name string) []string {
 	}
 	return []string{
 		"node", "--target", w.cfg.Target, "--id", name, "--peers", strings.Join(peers, ","),
-		"--data", dataDir, "--http", fmt.Sprintf(":%d", httpPort), "--peer", fmt.Sprintf(":%d", peerPort),
+		"--data", engine.DataDir, "--http", fmt.Sprintf(":%d", httpPort), "--peer", fmt.Sprintf(":%d", peerPort),
 		"--options", string(histories.Encode(w.cfg.Options)),
 	}
 }

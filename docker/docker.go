@@ -25,6 +25,8 @@ import (
 	"github.com/docker/docker/client"
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/host/wire"
@@ -95,7 +97,7 @@ type World struct {
 	clock    *wire.Clock
 	out      *outbox
 	nodeLogs *runlog.Logs
-	jobs     throttle // for the start and the removal of the cluster
+	jobs     engine.Throttle // for the start and the removal of the cluster
 	http     *http.Client
 	members  []*member
 	byName   map[string]*member
@@ -157,7 +159,7 @@ func New(ctx context.Context, cfg Config) (*World, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w.info, err = inspect(ctx, w.cli); err != nil {
+	if w.info, err = engine.Inspect(ctx, w.cli); err != nil {
 		return nil, errors.Join(err, w.cli.Close())
 	}
 	if err := w.chooseBindings(ctx); err != nil {
@@ -176,7 +178,7 @@ func New(ctx context.Context, cfg Config) (*World, error) {
 		return nil, err
 	}
 	w.began.Store(int64(time.Since(w.base)))
-	go w.watch(watchEvery, engineAnswerTimeout)
+	go w.watch(watchEvery, engine.AnswerTimeout)
 	go w.recordLoad(loadEvery)
 	for _, m := range w.foreigners() {
 		if m.node.Leader != nil {
@@ -199,11 +201,11 @@ func newWorld(cfg Config) (*World, error) {
 	}
 	cfg.Program = cmp.Or(cfg.Program, "torture")
 	w := &World{
-		cfg: cfg, log: cfg.Log, jobs: newThrottle(), upTimeout: upTimeout + largeClusterTime(len(cfg.Nodes)), clock: &wire.Clock{}, base: time.Now(), droppedBefore: map[string]int64{},
+		cfg: cfg, log: cfg.Log, jobs: engine.NewThrottle(), upTimeout: engine.StartTimeout + largeClusterTime(len(cfg.Nodes)), clock: &wire.Clock{}, base: time.Now(), droppedBefore: map[string]int64{},
 		byName: map[string]*member{}, faults: ledger.New(cfg.Nodes, cfg.Members != "", cfg.Sabotage), changed: make(chan struct{}), failed: make(chan struct{}),
 	}
 	var err error
-	if w.cli, err = connect(w.watchEngineDials); err != nil {
+	if w.cli, err = engine.Connect(w.watchEngineDials); err != nil {
 		return nil, err
 	}
 	w.out, w.nodeLogs = newOutbox(w.clock, w.Now), runlog.New(store.Dir(cfg.Dir), cfg.LogPatterns)
@@ -229,21 +231,17 @@ func newWorld(cfg Config) (*World, error) {
 	return w, nil
 }
 
-// upTimeout limits the time in which the Docker engine must start a cluster, including
-// its image. Normally this takes some seconds.
-const upTimeout = 2 * time.Minute
-
 // largeClusterTime returns the further time in which the engine must start or remove a cluster with
 // more nodes than it handles at once.
 func largeClusterTime(nodes int) time.Duration {
-	return time.Duration(max(0, nodes-engineJobsMax)) * 3 * time.Second
+	return time.Duration(max(0, nodes-engine.JobsMax)) * 3 * time.Second
 }
 
 // prepareAndStart creates the image, the lifeline and the network, and then calls start.
 // All this must be done within w.upTimeout. If torture must be built first, the build
 // does not count.
 func (w *World) prepareAndStart(ctx context.Context, start func(context.Context) error) error {
-	files, err := thisProgram().files(ctx, w.cfg.Binary, w.info.Arch, w.cfg.Say)
+	files, err := engine.Files(ctx, w.cfg.Binary, w.info.Arch, w.cfg.Say)
 	if err != nil {
 		return err
 	}
@@ -262,7 +260,7 @@ func (w *World) prepareAndStart(ctx context.Context, start func(context.Context)
 // prepare creates the image, the lifeline and the network, in this order. The lifeline
 // marks the run as in progress, so torture clean never mistakes the network for a
 // leftover.
-func (w *World) prepare(ctx context.Context, files []file) error {
+func (w *World) prepare(ctx context.Context, files []engine.File) error {
 	if err := w.openLifeline(ctx, files); err != nil {
 		return err
 	}
@@ -272,19 +270,19 @@ func (w *World) prepare(ctx context.Context, files []file) error {
 // startNodes starts all nodes, and waits until they answer.
 func (w *World) startNodes(ctx context.Context) error {
 	begun := time.Now()
-	if err := inParallel(w.members, func(m *member) error {
-		return w.jobs.do(func() error { return m.startAgent(ctx) })
+	if err := parallel.Each(w.members, func(m *member) error {
+		return w.jobs.Do(func() error { return m.startAgent(ctx) })
 	}); err != nil {
 		return err
 	}
 	if err := w.chooseAddresses(ctx); err != nil {
 		return err
 	}
-	if err := inParallel(w.members, func(m *member) error { return m.startNode(ctx) }); err != nil {
+	if err := parallel.Each(w.members, func(m *member) error { return m.startNode(ctx) }); err != nil {
 		return err
 	}
 	if len(w.cfg.Far) > 0 {
-		if err := inParallel(w.members, func(m *member) error { return m.obey(ctx) }); err != nil {
+		if err := parallel.Each(w.members, func(m *member) error { return m.obey(ctx) }); err != nil {
 			return err
 		}
 	}

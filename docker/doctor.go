@@ -11,6 +11,7 @@ import (
 	"github.com/docker/docker/client"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -72,7 +73,7 @@ func doctor(ctx context.Context, cfg Config) (found []Capability, err error) {
 
 // tryVolatile returns an error unless an agent can mount a disk that loses unsynced writes.
 func tryVolatile(ctx context.Context, cfg Config) error {
-	n := system.Node{Name: "n1", Port: httpPort, Data: []string{dataDir}}
+	n := system.Node{Name: "n1", Port: httpPort, Data: []string{engine.DataDir}}
 	cfg.Say, cfg.Foreign = nil, &Foreign{System: system.System{Nodes: []system.Node{n}}, Writeback: system.WritebackNone}
 	return withAgent(ctx, cfg, func(ctx context.Context, m *member) error {
 		if err := m.sendHello(ctx); err != nil {
@@ -90,7 +91,7 @@ func withAgent(ctx context.Context, cfg Config, try func(context.Context, *membe
 	if err != nil {
 		return err
 	}
-	if w.info, err = inspect(ctx, w.cli); err != nil {
+	if w.info, err = engine.Inspect(ctx, w.cli); err != nil {
 		return errors.Join(err, w.cli.Close())
 	}
 	if err := w.chooseBindings(ctx); err != nil {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
+
+	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
 // harness builds internal/harness, and returns the path of the executable in the run's
@@ -56,7 +58,7 @@ func TestNetworkElsewhere(t *testing.T) {
 // network. When it loses that connection, the error does not blame the nodes.
 func TestContainerElsewhere(t *testing.T) {
 	cfg := config(t, 2)
-	cli, err := connect()
+	cli, err := engine.Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,11 +68,11 @@ func TestContainerElsewhere(t *testing.T) {
 		t.Skip("needs an engine on this machine, whose socket can be mounted")
 	}
 	path := harness(t, cfg)
-	files, err := withLibraries(t.Context(), cfg.Binary, runtime.GOARCH)
+	files, err := engine.Files(t.Context(), cfg.Binary, runtime.GOARCH, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	image, err := ensureImage(t.Context(), cli, files, zap.NewNop())
+	image, err := engine.EnsureImage(t.Context(), cli, files, zap.NewNop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,14 +86,14 @@ func TestContainerElsewhere(t *testing.T) {
 	}
 	defer leftovers(t, cfg.RunID)
 	defer func() {
-		if err := removeContainer(context.Background(), cli, created.ID); err != nil {
+		if err := engine.RemoveContainer(context.Background(), cli, created.ID); err != nil {
 			t.Error(err)
 		}
-		if _, err := remove(context.Background(), cli, cfg.RunID, true); err != nil {
+		if _, err := engine.Remove(context.Background(), cli, cfg.RunID); err != nil {
 			t.Error(err)
 		}
 	}()
-	said, err := attach(t.Context(), cli, created.ID, false)
+	said, err := engine.Attach(t.Context(), cli, created.ID, false)
 	if err != nil {
 		t.Fatal(err)
 	}

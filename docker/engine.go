@@ -2,166 +2,57 @@ package docker
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"time"
 
-	"github.com/docker/docker/api/types"
-	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/filters"
-	"github.com/docker/docker/client"
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/system"
 )
-
-// The client of the engine is github.com/docker/docker, a fixed choice of the project.
-// That module is deprecated in favour of github.com/moby/moby/client and
-// github.com/moby/moby/api. It supports versions of the API up to 1.51, and Docker Engine
-// 29 requires 1.44 or later.
-//
-// Scanners report GO-2026-4883 and GO-2026-4887 for every version of the module. Both are
-// vulnerabilities of the engine, which version 29.3.1 fixes. One is in the comparison of a
-// plugin's privileges at its installation, the other in the data for authorization plugins.
-// torture contains only the client and the types of the API, not the engine. A test of this
-// repository's imports ensures that.
-
-// Labels of the objects that torture creates on an engine.
-const (
-	label     = "torture"      // label of all these objects; its value is "1"
-	labelRun  = "torture.run"  // label with the run's id
-	labelRole = "torture.role" // label with the container's role: roleNode, roleAgent or roleLifeline
-
-	roleNode  = "node"
-	roleAgent = "agent"
-)
-
-// engineTimeout limits one request to the Docker engine. Normally a request takes a
-// fraction of a second.
-const engineTimeout = 15 * time.Second
 
 // Info describes a Docker engine.
-type Info struct {
-	Host    string // address of the engine, such as unix:///var/run/docker.sock
-	Context string // the docker command's context with this address; "default" if none was chosen
-	Version string
-	API     string // version of the engine's API that is used
-	OS      string // operating system of the machine that runs the containers
-	Arch    string // architecture of that machine, in Go's spelling
-	Kernel  string // kernel version of that machine
-}
+type Info = engine.Info
 
-// String returns the Docker engine's version, address, context and API version.
-func (i Info) String() string {
-	return fmt.Sprintf("Docker Engine %s at %s (context %s), API %s", i.Version, i.Host, i.Context, i.API)
-}
+// A Report lists objects that torture created on a Docker engine, by name and sorted.
+// Clean returns the removed objects, and Left the leftovers of earlier runs.
+type Report = engine.Report
 
 // Available describes the engine that the docker command would use, according to
 // DOCKER_HOST or its current context. It returns an error if the engine does not answer,
 // or cannot run Linux containers.
 func Available(ctx context.Context) (Info, error) {
-	cli, err := connect()
-	if err != nil {
-		return Info{}, err
-	}
-	defer cli.Close()
-	return inspect(ctx, cli)
+	return engine.Available(ctx)
 }
 
-// connect returns a client for the engine that the docker command would use. It does not
-// contact the engine yet. more are further options for the client.
-func connect(more ...client.Opt) (*client.Client, error) {
-	e, err := currentEndpoint()
-	if err != nil {
-		return nil, err
-	}
-	cli, err := client.NewClientWithOpts(append([]client.Opt{e.configure, client.WithAPIVersionNegotiation(), limitAnswerTime}, more...)...)
-	if err != nil {
-		return nil, fmt.Errorf("invalid settings for the docker engine%s: %w (see DOCKER_HOST)", e.of(), err)
-	}
-	return cli, nil
+// Prepare creates the image for a cluster's containers, unless the Docker engine has it.
+// Like Available, it returns a description of the engine. The description is complete
+// even if only the image could not be created. binary has the meaning of Config.Binary.
+// If torture must be built first, Prepare calls say with a message, and only ctx limits
+// the time of the build.
+func Prepare(ctx context.Context, binary string, say func(string)) (Info, error) {
+	return engine.Prepare(ctx, binary, say)
 }
 
-// limitAnswerTime is an option for a client. A request then fails if its answer does not
-// begin within engineTimeout.
-func limitAnswerTime(cli *client.Client) error {
-	if t, ok := cli.HTTPClient().Transport.(*http.Transport); ok {
-		t.ResponseHeaderTimeout = engineTimeout
-	}
-	return nil
+// Resolve finds, pulls or builds the images of s. It returns s with their IDs, and with the
+// ports, volumes and stop signals that they declare. Only ctx limits its time; say gets the
+// progress.
+func Resolve(ctx context.Context, s system.System, say func(string)) (system.System, error) {
+	return engine.Resolve(ctx, s, say)
 }
 
-// attach connects to the output of a container and, if in is true, to its input. Unlike
-// the client's ContainerAttach, it returns when ctx ends.
-func attach(ctx context.Context, cli *client.Client, id string, in bool) (types.HijackedResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
-	defer cancel()
-	type result struct {
-		conn types.HijackedResponse
-		err  error
-	}
-	came := make(chan result)
-	go func() {
-		conn, err := cli.ContainerAttach(ctx, id, container.AttachOptions{Stream: true, Stdin: in, Stdout: true, Stderr: true})
-		select {
-		case came <- result{conn, err}:
-		case <-ctx.Done():
-			if err == nil {
-				conn.Close()
-			}
-		}
-	}()
-	select {
-	case r := <-came:
-		return r.conn, r.err
-	case <-ctx.Done():
-		return types.HijackedResponse{}, ctx.Err()
-	}
+// Clean removes the containers, networks and volumes of the runs with the given ids.
+// Without ids, it removes those of all runs, even of runs in progress, and torture's
+// images too, the built ones included. Only objects with torture's label are removed. If
+// an object cannot be removed, Clean still removes the others, and then returns an error.
+func Clean(ctx context.Context, runs ...string) (Report, error) {
+	return engine.Clean(ctx, runs...)
 }
 
-// inspectContainer returns the Docker engine's description of a container. Its State and
-// NetworkSettings are never nil.
-func inspectContainer(ctx context.Context, cli *client.Client, id string) (container.InspectResponse, error) {
-	c, err := cli.ContainerInspect(ctx, id)
-	if err == nil && (c.ContainerJSONBase == nil || c.State == nil || c.NetworkSettings == nil) {
-		err = fmt.Errorf("the docker engine at %s did not report the state of container %.12s", cli.DaemonHost(), id)
-	}
-	return c, err
+// CleanImages removes the images that were built from recipes. If a container uses one,
+// CleanImages still removes the others, and then returns an error.
+func CleanImages(ctx context.Context) (Report, error) {
+	return engine.CleanImages(ctx)
 }
 
-// checkEngine returns an error unless the Docker engine answers a query within
-// engineAnswerTimeout. The query lists containers, since an engine that hangs may still
-// answer a ping.
-func checkEngine(ctx context.Context, cli *client.Client) error {
-	ctx, cancel := context.WithTimeout(ctx, engineAnswerTimeout)
-	defer cancel()
-	_, err := cli.ContainerList(ctx, container.ListOptions{Limit: 1})
-	return err
+// Left lists the leftovers of earlier runs, torture's images, and the runs in progress.
+// It removes nothing.
+func Left(ctx context.Context) (Report, error) {
+	return engine.Left(ctx)
 }
-
-func inspect(ctx context.Context, cli *client.Client) (Info, error) {
-	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
-	defer cancel()
-	e := endpoint{context: currentContext()}
-	v, err := cli.ServerVersion(ctx)
-	if err != nil {
-		return Info{}, fmt.Errorf("no docker engine answers at %s%s: %w (see DOCKER_HOST)", cli.DaemonHost(), e.of(), err)
-	}
-	i := Info{Host: cli.DaemonHost(), Context: e.context, Version: v.Version, API: cli.ClientVersion(), OS: v.Os, Arch: v.Arch, Kernel: v.KernelVersion}
-	if i.OS != "linux" {
-		return i, fmt.Errorf("the docker engine at %s runs %q containers: nodes need linux (see DOCKER_HOST)", i.Host, i.OS)
-	}
-	return i, nil
-}
-
-// runFilter selects the objects of a run, or of all runs if run is "". It always checks
-// the label with the run's id: a user's container that is made from torture's image
-// inherits the other label.
-func runFilter(run string) filters.Args {
-	if run == "" {
-		return filters.NewArgs(filters.Arg("label", label+"=1"), filters.Arg("label", labelRun))
-	}
-	return filters.NewArgs(filters.Arg("label", label+"=1"), filters.Arg("label", labelRun+"="+run))
-}
-
-// imageFilter selects torture's images, which have no label with a run's id.
-func imageFilter() filters.Args { return filters.NewArgs(filters.Arg("label", label+"=1")) }
-
-func labels(run string) map[string]string { return map[string]string{label: "1", labelRun: run} }

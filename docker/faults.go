@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
@@ -118,7 +119,7 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 		e.Checks = w.awaitAccepted(ctx, f, inject)
 		return e, nil
 	case ledger.TakesDown(f.Kind) || f.Kind == nemesis.Pause || f.Kind == nemesis.Clock:
-		return e, inParallel(w.faults.Struck(f), func(name string) error {
+		return e, parallel.Each(w.faults.Struck(f), func(name string) error {
 			m := w.byName[name]
 			if inject && f.Kind != nemesis.Clock {
 				m.forgetRecovery()
@@ -135,7 +136,7 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 	if inject {
 		uncounted = w.markDropped(ctx, f)
 	}
-	return e, errors.Join(uncounted, inParallel(w.members, func(m *member) error { return m.obey(ctx) }))
+	return e, errors.Join(uncounted, parallel.Each(w.members, func(m *member) error { return m.obey(ctx) }))
 }
 
 // Heal ends all active faults at once. It returns an error if a node does not answer
@@ -146,7 +147,7 @@ func (w *World) Heal(ctx context.Context) error {
 	w.change()
 	w.mu.Unlock()
 	defer w.enacted()
-	return inParallel(w.members, func(m *member) error {
+	return parallel.Each(w.members, func(m *member) error {
 		if err := m.obey(ctx); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/system"
@@ -75,7 +76,7 @@ func (s *clientPool) close() error {
 		s.spare = append(s.spare, c)
 	}
 	errs := make([]error, len(s.spare))
-	_ = inParallelN(len(errs), func(i int) error {
+	_ = parallel.N(len(errs), func(i int) error {
 		errs[i] = closeClient(s.spare[i])
 		return nil
 	})

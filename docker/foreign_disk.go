@@ -18,6 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/system"
 )
@@ -29,7 +30,7 @@ const disksDir = "/disks"
 // would make the speed of runs vary tenfold.
 func (m *foreign) memoryVolume(options string) *mount.VolumeOptions {
 	return &mount.VolumeOptions{
-		Labels:       labels(m.w.cfg.RunID),
+		Labels:       engine.Labels(m.w.cfg.RunID),
 		DriverConfig: &mount.Driver{Name: "local", Options: map[string]string{"type": "tmpfs", "device": "tmpfs", "o": options}},
 	}
 }
@@ -71,14 +72,14 @@ func (m *foreign) prepareDisks(ctx context.Context) ([]mount.Mount, error) {
 		return nil, nil
 	}
 	w, config, name := m.w, m.config(), m.w.name(m.name, "disks")
-	config.Labels = labels(w.cfg.RunID)
+	config.Labels = engine.Labels(w.cfg.RunID)
 	creating, done := uncancelled(ctx)
 	defer done()
 	created, err := w.cli.ContainerCreate(creating, config, &container.HostConfig{NetworkMode: "none", Mounts: m.volumes(), Tmpfs: m.scratch()}, nil, nil, name)
 	if w.noteUnconfirmed(name, err); err != nil {
 		return nil, m.errorf("create: %w", err)
 	}
-	if err := errors.Join(m.copyFiles(ctx, created.ID, true), removeContainer(ctx, w.cli, created.ID)); err != nil {
+	if err := errors.Join(m.copyFiles(ctx, created.ID, true), engine.RemoveContainer(ctx, w.cli, created.ID)); err != nil {
 		return nil, err
 	}
 	if m.mounts == "" {

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/probe"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
@@ -38,7 +39,7 @@ func (m *foreign) ask(ctx context.Context, p system.Probe, timeout time.Duration
 
 // exec runs a command in the node's container, and returns an error unless it exits with 0.
 func (m *foreign) exec(ctx context.Context, command []string) error {
-	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
+	ctx, cancel := context.WithTimeout(ctx, engine.Timeout)
 	defer cancel()
 	created, err := m.w.cli.ContainerExecCreate(ctx, m.nodeID, container.ExecOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
 	if err != nil {

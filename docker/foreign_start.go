@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/runlog"
@@ -23,7 +24,7 @@ func (m *foreign) launch(ctx context.Context) (err error) {
 			m.w.fail(err)
 		}
 	}()
-	if err := m.w.jobs.do(func() error { return m.create(ctx) }); err != nil {
+	if err := m.w.jobs.Do(func() error { return m.create(ctx) }); err != nil {
 		return err
 	}
 	for _, d := range m.node.After {
@@ -31,7 +32,7 @@ func (m *foreign) launch(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := m.w.jobs.do(func() error { return m.start(ctx) }); err != nil {
+	if err := m.w.jobs.Do(func() error { return m.start(ctx) }); err != nil {
 		return err
 	}
 	close(m.started)
@@ -136,10 +137,10 @@ func (w *World) startClients(ctx context.Context) error {
 	if err := w.awaitFirst(ctx, serving); err != nil {
 		return err
 	}
-	if err := inParallel(w.foreigners(), func(m *foreign) error { return m.syncDisks(ctx) }); err != nil {
+	if err := parallel.Each(w.foreigners(), func(m *foreign) error { return m.syncDisks(ctx) }); err != nil {
 		return err
 	}
-	return inParallelN(len(serving), func(i int) error {
+	return parallel.N(len(serving), func(i int) error {
 		for p := i; p < w.cfg.Foreign.Clients; p += len(serving) {
 			c, err := serving[i].connect(ctx)
 			if err != nil {

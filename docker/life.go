@@ -9,6 +9,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -37,7 +38,7 @@ func (m *member) start(ctx context.Context) (err error) {
 	before := m.w.clock.Stamp() // before all events of the new process
 	waiting, failed := m.w.cli.ContainerWait(alive, m.nodeID, container.WaitConditionNextExit)
 	// Not cancelled with ctx: torture would not know whether the process has started.
-	begin, cancel := context.WithTimeout(m.w.ctx, engineTimeout)
+	begin, cancel := context.WithTimeout(m.w.ctx, engine.Timeout)
 	defer cancel()
 	if err := waitError(failed); err != nil {
 		return m.errorf("monitor the node's process: %w", err)
@@ -85,7 +86,7 @@ func (m *member) watchExit(life int, waiting <-chan container.WaitResponse, fail
 // saves the process's own records, which get smaller Lamport times. If the process was
 // ended from outside, or for lack of memory, the run ends with an error.
 func (m *member) recordExit(life, code int) {
-	ctx, cancel := context.WithTimeout(m.w.ctx, engineTimeout)
+	ctx, cancel := context.WithTimeout(m.w.ctx, engine.Timeout)
 	defer cancel()
 	last, err := m.guest.drain(ctx)
 	if err != nil && m.w.ctx.Err() == nil {
@@ -96,7 +97,7 @@ func (m *member) recordExit(life, code int) {
 	m.mu.Unlock()
 	kind := m.guest.crashKind(life, code, planned)
 	if kind != planned {
-		if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
+		if c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
 			kind = histories.CrashOOM
 		}
 		m.w.log.Warn("a node ended by itself", zap.String("node", m.name), zap.Int("life", life), zap.Int("code", code), zap.String("kind", kind))
@@ -154,7 +155,7 @@ func (m *member) kill(ctx context.Context, cause string) error {
 // is needed after a failed request, since the state may differ from the one that torture
 // assumed. If the process has ended, refreshState waits until that is recorded.
 func (m *member) refreshState(ctx context.Context) error {
-	c, err := inspectContainer(ctx, m.w.cli, m.nodeID)
+	c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
 // errLost is the error of a request if the connection to the agent broke before the
@@ -44,7 +45,7 @@ type link struct {
 // attach connects to the agent's container. The first call must come before the container
 // starts, so that no output is lost.
 func (l *link) attach(ctx context.Context) error {
-	conn, err := attach(ctx, l.cli, l.id, true)
+	conn, err := engine.Attach(ctx, l.cli, l.id, true)
 	if err != nil {
 		return err
 	}
@@ -105,9 +106,9 @@ func (l *link) listen(conn types.HijackedResponse) {
 		return
 	}
 	// The agent may still run: then only the connection is broken.
-	ctx, cancel := context.WithTimeout(context.Background(), engineTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), engine.Timeout)
 	defer cancel()
-	switch c, err := inspectContainer(ctx, l.cli, l.id); {
+	switch c, err := engine.InspectContainer(ctx, l.cli, l.id); {
 	case cerrdefs.IsNotFound(err), err == nil && !c.State.Running:
 		return // watchAgent reports that
 	case err != nil:

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/host/wire"
@@ -128,7 +129,7 @@ func (m *member) healthy(ctx context.Context) error {
 		}
 		if m.now() == running && time.Now().After(look) {
 			look = time.Now().Add(watchEvery)
-			if c, err := inspectContainer(ctx, m.w.cli, m.nodeID); err != nil || c.State.Running || life != m.currentLife() {
+			if c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID); err != nil || c.State.Running || life != m.currentLife() {
 				idle, life = 0, m.currentLife()
 			} else if idle++; idle == 2 {
 				err := m.w.adviseDoctor(m.errorf("the docker engine at %s confirmed the start of the node's container, but the container is %s", m.w.info.Host, c.State.Status))
@@ -153,7 +154,7 @@ func (m *member) healthy(ctx context.Context) error {
 // followLog writes the output of the node's next process to nodes/NODE/log. If that
 // process does not start, the caller must call forget.
 func (m *member) followLog(ctx context.Context) (forget func(), err error) {
-	conn, err := attach(ctx, m.w.cli, m.nodeID, false)
+	conn, err := engine.Attach(ctx, m.w.cli, m.nodeID, false)
 	if err != nil {
 		return func() {}, err
 	}
@@ -190,7 +191,7 @@ func (m *member) finish(ctx context.Context) error {
 	var errs []error
 	if m.nodeID != "" {
 		m.expectExit("close")
-		errs = append(errs, retry(ctx, func() error { return removeContainer(ctx, m.w.cli, m.nodeID) }))
+		errs = append(errs, retry(ctx, func() error { return engine.RemoveContainer(ctx, m.w.cli, m.nodeID) }))
 	}
 	if m.link != nil {
 		m.link.close()

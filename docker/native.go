@@ -11,6 +11,7 @@ import (
 	"github.com/docker/docker/api/types/mount"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
@@ -30,20 +31,20 @@ func (m native) traits() traits {
 // the first container that names it.
 func (m native) volume() mount.Mount {
 	return mount.Mount{
-		Type: mount.TypeVolume, Source: m.w.name(m.name), Target: dataDir,
-		VolumeOptions: &mount.VolumeOptions{Labels: labels(m.w.cfg.RunID)},
+		Type: mount.TypeVolume, Source: m.w.name(m.name), Target: engine.DataDir,
+		VolumeOptions: &mount.VolumeOptions{Labels: engine.Labels(m.w.cfg.RunID)},
 	}
 }
 
 func (m native) equipAgent(_ context.Context, host *container.HostConfig) error {
 	host.Mounts = append(host.Mounts, m.volume())
-	host.GroupAdd = []string{fmt.Sprint(nodeUser)} // so that the agent may write to the volume
+	host.GroupAdd = []string{fmt.Sprint(engine.NodeUser)} // so that the agent may write to the volume
 	return nil
 }
 
 // greet also requests the node's records.
 func (m native) greet(ctx context.Context, h agent.Hello) error {
-	h.Peer, h.Data = peerPort, dataDir
+	h.Peer, h.Data = peerPort, engine.DataDir
 	if _, err := m.link.ask(ctx, agent.Request{Hello: &h}); err != nil {
 		return err
 	}
@@ -51,12 +52,12 @@ func (m native) greet(ctx context.Context, h agent.Hello) error {
 }
 
 func (m native) launch(ctx context.Context) error {
-	return m.w.jobs.do(func() error {
+	return m.w.jobs.Do(func() error {
 		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()
 		host := confined()
 		host.Mounts = []mount.Mount{m.volume()}
-		config := &container.Config{Image: m.w.image, Cmd: m.w.nodeCommand(m.name), User: fmt.Sprintf("%d:%d", nodeUser, nodeUser)}
+		config := &container.Config{Image: m.w.image, Cmd: m.w.nodeCommand(m.name), User: fmt.Sprintf("%d:%d", engine.NodeUser, engine.NodeUser)}
 		if err := m.createNode(ctx, config, host); err != nil {
 			return err
 		}

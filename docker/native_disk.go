@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/host/wire"
 )
@@ -25,12 +26,12 @@ var diskMax int64 = 256 << 20
 // up to diskMax bytes. First it saves the records that had not arrived yet. It does not
 // need the agent, which may be dead.
 func (m native) saveDisk(ctx context.Context) error {
-	records := m.eachFile(ctx, dataDir+"/"+wire.RecordsFile, m.saveRecords)
+	records := m.eachFile(ctx, engine.DataDir+"/"+wire.RecordsFile, m.saveRecords)
 	if cerrdefs.IsNotFound(records) {
 		records = nil // the node never ran
 	}
 	room := diskMax
-	err := m.eachFile(ctx, dataDir+"/.", func(name string, r io.Reader) error {
+	err := m.eachFile(ctx, engine.DataDir+"/.", func(name string, r io.Reader) error {
 		if name == wire.RecordsFile || name == store.NodeLogName {
 			return nil
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -34,7 +36,7 @@ func (w *World) observe(ctx context.Context, f nemesis.Fault, inForce bool, e *n
 	all := w.observations(ctx, f, inForce)
 	checks := make([][]nemesis.Check, len(all))
 	holders := make([][]string, len(all))
-	_ = inParallelN(len(all), func(i int) error {
+	_ = parallel.N(len(all), func(i int) error {
 		checks[i], holders[i] = w.checkUntilStable(ctx, f, inForce, all[i])
 		return nil
 	})
@@ -145,7 +147,7 @@ func (m *member) checkDown(ctx context.Context, f nemesis.Fault, inForce bool) (
 	if !inForce {
 		m.awaitRecovery(ctx)
 	}
-	c, err := inspectContainer(ctx, m.w.cli, m.nodeID)
+	c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID)
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}
@@ -184,7 +186,7 @@ func (m *member) checkPaused(ctx context.Context, inForce bool) []nemesis.Check 
 	if !inForce {
 		m.awaitRecovery(ctx)
 	}
-	c, err := inspectContainer(ctx, m.w.cli, m.nodeID)
+	c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID)
 	if err != nil {
 		return []nemesis.Check{{Node: m.name, Want: "the engine answers", Got: err.Error()}}
 	}

@@ -20,6 +20,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/parallel"
 )
 
 // The address of an engine does not show whether torture can reach its containers: a Unix
@@ -71,15 +73,15 @@ func bindings(ctx context.Context, daemon, chosen string, own ownContainer) ([]b
 			return []binding{{chosen, []string{chosen}}}, nil
 		}
 	}
-	engine := loopback
+	machine := loopback
 	if u, err := url.Parse(daemon); err == nil && u.Hostname() != "" {
-		if engine, err = lookup(u.Hostname()); err != nil {
+		if machine, err = lookup(u.Hostname()); err != nil {
 			return nil, err
 		}
 	}
-	all := []binding{{cmp.Or(chosen, engine), []string{engine}}}
+	all := []binding{{cmp.Or(chosen, machine), []string{machine}}}
 	switch {
-	case engine != loopback || own.gateway == "":
+	case machine != loopback || own.gateway == "":
 	case own.desktop: // it publishes ports at addresses of the host, and the gateway is not one of them
 		all[0].hosts = append(all[0].hosts, "host.docker.internal")
 	case chosen != "":
@@ -123,7 +125,7 @@ func (w *World) ownContainer(ctx context.Context) (none ownContainer, err error)
 // chooseBindings chooses the addresses at which the nodes' ports are published. If other
 // machines or containers may reach these addresses, it tells the user by Config.Say.
 func (w *World) chooseBindings(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
+	ctx, cancel := context.WithTimeout(ctx, engine.Timeout)
 	defer cancel()
 	own, err := w.ownContainer(ctx)
 	if err != nil {
@@ -188,7 +190,7 @@ func (w *World) addressesOf(ip string, port uint16, published []nat.PortBinding)
 // their place.
 func (w *World) chooseAddresses(ctx context.Context) error {
 	failures := make([]string, len(w.members))
-	err := inParallelN(len(w.members), func(i int) (err error) {
+	err := parallel.N(len(w.members), func(i int) (err error) {
 		failures[i], err = w.members[i].chooseAddress(ctx)
 		return err
 	})
@@ -218,7 +220,7 @@ func (m *member) chooseAddress(ctx context.Context) (failure string, err error) 
 	}()
 	errs := make([]error, len(m.addresses))
 	for range attempts {
-		_ = inParallelN(len(m.addresses), func(i int) error {
+		_ = parallel.N(len(m.addresses), func(i int) error {
 			errs[i] = callForWord(ctx, m.addresses[i], word)
 			return nil
 		})

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestStarved(t *testing.T) {
 	for name, connect := range map[string]func(*World){
 		"to a node":     func(w *World) { w.byName["n1"].invoke(t.Context(), histories.Op{F: "read"}) },
-		"to the engine": func(w *World) { _ = checkEngine(t.Context(), w.cli) },
+		"to the engine": func(w *World) { _ = engine.Check(t.Context(), w.cli) },
 	} {
 		w := fakeWorld(t, nil, nil)
 		w.cfg.Timeout = time.Minute

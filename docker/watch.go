@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
+
+	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
 // Disturbed is the error of a run in which somebody else changed a container, for example
@@ -22,9 +24,6 @@ const (
 	// watchEvery is the interval at which torture queries the Docker engine for the run's
 	// containers.
 	watchEvery = 2 * time.Second
-	// engineAnswerTimeout limits the time for one answer of the Docker engine, which
-	// normally takes milliseconds.
-	engineAnswerTimeout = 4 * time.Second
 	// unansweredMax is the number of unanswered queries in a row after which the Docker
 	// engine counts as gone.
 	unansweredMax = 3
@@ -75,7 +74,7 @@ func (w *World) disturbances(patience time.Duration) (map[string]string, error) 
 	for _, m := range w.members {
 		lives[m] = m.currentLife()
 	}
-	found, err := w.cli.ContainerList(ctx, container.ListOptions{All: true, Filters: runFilter(w.cfg.RunID)})
+	found, err := w.cli.ContainerList(ctx, container.ListOptions{All: true, Filters: engine.RunFilter(w.cfg.RunID)})
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap/zaptest"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
@@ -111,7 +112,7 @@ func start(t testing.TB, cfg Config) *driver {
 func leftovers(t testing.TB, runID string) {
 	t.Helper()
 	for _, what := range []string{"container ls -a", "network ls", "volume ls"} {
-		args := append(strings.Fields(what), "-q", "--filter", "label="+labelRun+"="+runID)
+		args := append(strings.Fields(what), "-q", "--filter", "label="+engine.LabelRun+"="+runID)
 		out, err := exec.Command("docker", args...).CombinedOutput()
 		if errors.Is(err, exec.ErrNotFound) {
 			return
@@ -274,7 +275,7 @@ func TestOthersAreLeftAlone(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	found, err := d.w.cli.ContainerList(t.Context(), container.ListOptions{All: true, Filters: runFilter("")})
+	found, err := d.w.cli.ContainerList(t.Context(), container.ListOptions{All: true, Filters: engine.RunFilter("")})
 	if err != nil {
 		t.Fatal(err)
 	}

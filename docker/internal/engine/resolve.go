@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"cmp"
@@ -16,16 +16,14 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// Resolve finds, pulls or builds the images of s. It returns s with their IDs, and with the
-// ports, volumes and stop signals that they declare. Only ctx limits its time; say gets the
-// progress.
+// Resolve implements docker.Resolve, which documents it.
 func Resolve(ctx context.Context, s system.System, say func(string)) (system.System, error) {
-	cli, err := connect()
+	cli, err := Connect()
 	if err != nil {
 		return s, err
 	}
 	defer cli.Close()
-	info, err := inspect(ctx, cli)
+	info, err := Inspect(ctx, cli)
 	if err != nil {
 		return s, err
 	}

@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"errors"
@@ -86,5 +86,20 @@ func TestOwnPath(t *testing.T) {
 	cmd.Env = append(os.Environ(), "TORTURE_TEST_GONE="+gone)
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "PASS: TestOwnPath") {
 		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// Outside the module, the source is found by the path from which the process was built.
+func TestSourceTreeOutsideModule(t *testing.T) {
+	if _, file, _, _ := runtime.Caller(0); !filepath.IsAbs(file) {
+		t.Skip("-trimpath has removed the path of the source")
+	}
+	t.Chdir(t.TempDir())
+	dir, err := tortureCommand.sourceTree(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "cmd", "torture")); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"archive/tar"
@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/image"
@@ -18,50 +19,51 @@ import (
 
 const (
 	repository = "torture"
-	// nodeUser is the user and group id of the node's process, which has no privileges.
-	nodeUser = 1000
-	dataDir  = "/data"
+	// NodeUser is the user and group id of the node's process, which has no privileges.
+	NodeUser = 1000
+	// DataDir is the directory of the image in which a node may write.
+	DataDir = "/data"
 )
+
+// StartTimeout limits the time in which the Docker engine must start a cluster, including
+// its image. Normally this takes some seconds.
+const StartTimeout = 2 * time.Minute
 
 // imageChanges are the Dockerfile instructions with which the engine turns the imported
 // file system into an image.
 var imageChanges = []string{`ENTRYPOINT ["/` + programName + `"]`, "ENV LD_LIBRARY_PATH=/" + libraryDir, "LABEL " + label + "=1"}
 
-// Prepare creates the image for a cluster's containers, unless the Docker engine has it.
-// Like Available, it returns a description of the engine. The description is complete
-// even if only the image could not be created. binary has the meaning of Config.Binary.
-// If torture must be built first, Prepare calls say with a message, and only ctx limits
-// the time of the build.
+// Prepare implements docker.Prepare, which documents it.
 func Prepare(ctx context.Context, binary string, say func(string)) (Info, error) {
-	cli, err := connect()
+	cli, err := Connect()
 	if err != nil {
 		return Info{}, err
 	}
 	defer cli.Close()
-	info, err := inspect(ctx, cli)
+	info, err := Inspect(ctx, cli)
 	if err != nil {
 		return info, err
 	}
 	if say == nil {
 		say = func(string) {}
 	}
-	files, err := thisProgram().files(ctx, binary, info.Arch, say)
+	files, err := Files(ctx, binary, info.Arch, say)
 	if err != nil {
 		return info, fmt.Errorf("the docker engine at %s cannot be used: %w", info.Host, err)
 	}
-	limited, cancel := context.WithTimeout(ctx, upTimeout)
+	limited, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
-	if _, err = ensureImage(limited, cli, files, zap.NewNop()); err != nil {
+	if _, err = EnsureImage(limited, cli, files, zap.NewNop()); err != nil {
 		return info, fmt.Errorf("the docker engine at %s cannot import an image: %w (see DOCKER_HOST)", info.Host, err)
 	}
 	return info, nil
 }
 
-// ensureImage creates an image with the given files, unless the Docker engine has it, and
+// EnsureImage creates an image with the given files, unless the Docker engine has it, and
 // returns its name. The name contains a hash of the files. Since the files are imported
 // as a tar archive, no builder and no registry are needed. A new image replaces older
 // ones.
-func ensureImage(ctx context.Context, cli *client.Client, files []file, log *zap.Logger) (string, error) {
+func EnsureImage(ctx context.Context, cli *client.Client, files []File, log *zap.Logger) (string, error) {
 	layer, err := layer(files)
 	if err != nil {
 		return "", err
@@ -88,24 +90,24 @@ func ensureImage(ctx context.Context, cli *client.Client, files []file, log *zap
 
 // layer returns the file system of the image as a tar archive: the files, and a data
 // directory for the node.
-func layer(files []file) ([]byte, error) {
+func layer(files []File) ([]byte, error) {
 	size := 0
 	for _, f := range files {
-		size += len(f.content) + 4<<10
+		size += len(f.Content) + 4<<10
 	}
 	buf := bytes.NewBuffer(make([]byte, 0, size))
 	w := tar.NewWriter(buf)
 	// A new volume gets the owner and the mode of the directory at which it is mounted.
 	// The agent may write to it as a member of the group.
-	if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: "data/", Mode: 0o775, Uid: nodeUser, Gid: nodeUser}); err != nil {
+	if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: "data/", Mode: 0o775, Uid: NodeUser, Gid: NodeUser}); err != nil {
 		return nil, err
 	}
 	made := map[string]bool{".": true}
 	for _, f := range files {
-		if err := errors.Join(addFolder(w, path.Dir(f.name), made), w.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: f.name, Mode: 0o755, Size: int64(len(f.content))})); err != nil {
+		if err := errors.Join(addFolder(w, path.Dir(f.Name), made), w.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: f.Name, Mode: 0o755, Size: int64(len(f.Content))})); err != nil {
 			return nil, err
 		}
-		if _, err := w.Write(f.content); err != nil {
+		if _, err := w.Write(f.Content); err != nil {
 			return nil, err
 		}
 	}
@@ -152,7 +154,7 @@ func replaceImages(ctx context.Context, cli *client.Client, newest string) error
 			continue
 		}
 		if _, err := cli.ImageRemove(ctx, i.id, image.RemoveOptions{PruneChildren: true}); !cerrdefs.IsConflict(err) {
-			errs = append(errs, ignoreNotFound(err))
+			errs = append(errs, IgnoreNotFound(err))
 		}
 	}
 	return errors.Join(errs...)
@@ -168,7 +170,7 @@ func madeImages(ctx context.Context, cli *client.Client) (made []madeImage, err 
 	errs := []error{err}
 	for _, i := range labelled {
 		c, err := cli.ImageInspect(ctx, i.ID)
-		if errs = append(errs, ignoreNotFound(err)); err == nil && (c.Comment == madeComment || c.Comment == formerComment) {
+		if errs = append(errs, IgnoreNotFound(err)); err == nil && (c.Comment == madeComment || c.Comment == formerComment) {
 			made = append(made, madeImage{i.ID, append(i.RepoTags, i.ID)[0]})
 		}
 	}
@@ -178,8 +180,6 @@ func madeImages(ctx context.Context, cli *client.Client) (made []madeImage, err 
 // Comments of torture's images. Former versions set no comment, so that the engine added
 // its own, formerComment.
 const (
-	// Comments of torture's images. Former versions set no comment, so that the Docker
-	// engine added its own, formerComment.
 	madeComment   = "made by torture"
 	formerComment = "Imported from -"
 )

@@ -6,51 +6,15 @@ import (
 	"encoding/base64"
 	"io"
 	"net/http"
-	"reflect"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/internal/short"
 )
-
-// The report lists all removed objects, and the error all others.
-func TestCleanPartly(t *testing.T) {
-	w := fakeWorld(t, func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/n-stuck"):
-			http.Error(w, `{"message":"it is stuck: it has active endpoints"}`, http.StatusForbidden)
-		case r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "-stuck"):
-			http.Error(w, `{"message":"it is stuck"}`, http.StatusInternalServerError)
-		case r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "-gone"):
-			http.Error(w, `{"message":"it is gone"}`, http.StatusNotFound)
-		case r.Method == http.MethodDelete && strings.Contains(r.URL.Path, "/images/"):
-			io.WriteString(w, `[]`)
-		case strings.HasSuffix(r.URL.Path, "/containers/json"):
-			io.WriteString(w, `[{"Id":"c-stuck","Names":["/stuck"]},{"Id":"c-gone","Names":["/gone"]},{"Id":"c","Names":["/removed"]}]`)
-		case strings.HasSuffix(r.URL.Path, "/networks"):
-			io.WriteString(w, `[{"Id":"n-stuck","Name":"stuck"},{"Id":"n","Name":"removed"}]`)
-		case strings.HasSuffix(r.URL.Path, "/volumes"):
-			io.WriteString(w, `{"Volumes":[{"Name":"v-stuck"},{"Name":"v"}]}`)
-		case strings.HasSuffix(r.URL.Path, "/images/json"):
-			io.WriteString(w, `[{"Id":"i-stuck","RepoTags":["stuck"]},{"Id":"i","RepoTags":["removed"]},{"Id":"theirs","RepoTags":["built-upon"]}]`)
-		case strings.HasSuffix(r.URL.Path, "/images/theirs/json"):
-			io.WriteString(w, `{}`)
-		case strings.Contains(r.URL.Path, "/images/"):
-			io.WriteString(w, `{"Comment":"Imported from -"}`)
-		}
-	}, nil)
-	got, err := remove(t.Context(), w.cli, "", true)
-	if err == nil || strings.Count(err.Error(), "it is stuck") != 4 || !strings.Contains(err.Error(), "restart the docker engine") {
-		t.Errorf("error %v, want the four stuck objects, and a remedy for the network", err)
-	}
-	want := Report{Containers: []string{"gone", "removed"}, Networks: []string{"removed"}, Volumes: []string{"v"}, Images: []string{"removed"}}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("removed %+v, want %+v", got, want)
-	}
-}
 
 // If the Docker engine did not confirm the creation of an object, removeAll waits for the
 // object. If the object does not appear, the error names it.
@@ -80,7 +44,7 @@ func TestUnconfirmedObject(t *testing.T) {
 		}
 		ctx, cancel = context.Background(), func() {}
 		if !comes {
-			ctx, cancel = context.WithTimeout(ctx, 3*quiet)
+			ctx, cancel = context.WithTimeout(ctx, 3*engine.Quiet)
 		}
 		defer cancel()
 		if err := w.removeAll(ctx); comes != (err == nil) || comes != (removed.Load() == 1) || !comes && !strings.Contains(err.Error(), "torture-fake") {

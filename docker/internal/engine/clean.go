@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/client"
 
 	"github.com/torture-harness/torture/docker/images"
+	"github.com/torture-harness/torture/docker/internal/parallel"
 )
 
 // A Report lists objects that torture created on a Docker engine, by name and sorted.
@@ -44,22 +45,19 @@ func (r Report) String() string {
 	return fmt.Sprintf("%d containers, %d networks, %d volumes, %d images", len(r.Containers), len(r.Networks), len(r.Volumes), len(r.Images)+len(r.Built))
 }
 
-// Clean removes the containers, networks and volumes of the runs with the given ids.
-// Without ids, it removes those of all runs, even of runs in progress, and torture's
-// images too, the built ones included. Only objects with torture's label are removed. If
-// an object cannot be removed, Clean still removes the others, and then returns an error.
+// Clean implements docker.Clean, which documents it.
 func Clean(ctx context.Context, runs ...string) (Report, error) {
-	cli, err := connect()
+	cli, err := Connect()
 	if err != nil {
 		return Report{}, err
 	}
 	defer cli.Close()
-	if _, err := inspect(ctx, cli); err != nil {
+	if _, err := Inspect(ctx, cli); err != nil {
 		return Report{}, err
 	}
 	if len(runs) == 0 {
 		r, sweepErr := sweep(ctx, cli, "")
-		if sweepErr != nil && checkEngine(ctx, cli) != nil {
+		if sweepErr != nil && Check(ctx, cli) != nil {
 			return r, sweepErr
 		}
 		r.Built, err = removeBuilt(ctx, cli)
@@ -75,15 +73,14 @@ func Clean(ctx context.Context, runs ...string) (Report, error) {
 	return all, errors.Join(errs...)
 }
 
-// CleanImages removes the images that were built from recipes. If a container uses one,
-// CleanImages still removes the others, and then returns an error.
+// CleanImages implements docker.CleanImages, which documents it.
 func CleanImages(ctx context.Context) (Report, error) {
-	cli, err := connect()
+	cli, err := Connect()
 	if err != nil {
 		return Report{}, err
 	}
 	defer cli.Close()
-	if _, err := inspect(ctx, cli); err != nil {
+	if _, err := Inspect(ctx, cli); err != nil {
 		return Report{}, err
 	}
 	gone, err := removeBuilt(ctx, cli)
@@ -102,15 +99,14 @@ func removeBuilt(ctx context.Context, cli *client.Client) (gone []images.Built, 
 	return gone, errors.Join(errs...)
 }
 
-// Left lists the leftovers of earlier runs, torture's images, and the runs in progress.
-// It removes nothing.
+// Left implements docker.Left, which documents it.
 func Left(ctx context.Context) (Report, error) {
-	cli, err := connect()
+	cli, err := Connect()
 	if err != nil {
 		return Report{}, err
 	}
 	defer cli.Close()
-	if _, err := inspect(ctx, cli); err != nil {
+	if _, err := Inspect(ctx, cli); err != nil {
 		return Report{}, err
 	}
 	r, err := remove(ctx, cli, "", false)
@@ -120,9 +116,9 @@ func Left(ctx context.Context) (Report, error) {
 	return r, err
 }
 
-// quiet is how long no new object must appear on the Docker engine before a removal is
+// Quiet is how long no new object must appear on the Docker engine before a removal is
 // complete.
-const quiet = time.Second
+const Quiet = time.Second
 
 // sweepsMax limits how often sweep lists the objects and removes them.
 const sweepsMax = 20
@@ -139,13 +135,13 @@ func sweep(ctx context.Context, cli *client.Client, run string) (all Report, err
 		if calm++; err != nil || !r.Empty() {
 			calm = 0
 		}
-		if err != nil && checkEngine(ctx, cli) != nil {
+		if err != nil && Check(ctx, cli) != nil {
 			return all.unique(), err
 		}
 		select {
 		case <-ctx.Done():
 			return all.unique(), errors.Join(err, fmt.Errorf("docker: clean: %w", ctx.Err()))
-		case <-time.After(quiet / 2):
+		case <-time.After(Quiet / 2):
 		}
 	}
 	return all.unique(), err
@@ -173,11 +169,16 @@ func (r Report) Empty() bool {
 	return len(r.Containers)+len(r.Networks)+len(r.Volumes)+len(r.Images) == 0
 }
 
+// Remove removes the objects of a run once, and returns their names.
+func Remove(ctx context.Context, cli *client.Client, run string) (Report, error) {
+	return remove(ctx, cli, run, true)
+}
+
 // remove removes the objects of a run. If run is "", it removes those of all runs, and
 // torture's images. If really is false, it removes nothing and lists the leftovers, as
 // Left does.
 func remove(ctx context.Context, cli *client.Client, run string, really bool) (r Report, err error) {
-	mine := runFilter(run)
+	mine := RunFilter(run)
 	var errs []error
 	note := func(err error) { errs = append(errs, err) }
 	do := func(removal func() error) error {
@@ -193,7 +194,7 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 	if !really {
 		r.UnderWay, r.Unclear = underWay(containers)
 	}
-	inUse := func(labels map[string]string) bool { return slices.Contains(r.UnderWay, labels[labelRun]) }
+	inUse := func(labels map[string]string) bool { return slices.Contains(r.UnderWay, labels[LabelRun]) }
 	imagesInUse := map[string]bool{}
 	containers = slices.DeleteFunc(containers, func(c container.Summary) bool {
 		if inUse(c.Labels) {
@@ -203,12 +204,12 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 	})
 	// Nodes are removed first, since they use the network of their agents. The agents follow one
 	// at a time: if several leave the network at once, some engines miscount its endpoints.
-	isNode := func(c container.Summary) bool { return c.Labels[labelRole] == roleNode }
+	isNode := func(c container.Summary) bool { return c.Labels[LabelRole] == RoleNode }
 	others := slices.DeleteFunc(slices.Clone(containers), isNode)
 	nodes := slices.DeleteFunc(containers, func(c container.Summary) bool { return !isNode(c) })
 	for _, some := range slices.AppendSeq([][]container.Summary{nodes}, slices.Chunk(others, 1)) {
 		note(removeEach(some, &r.Containers, func(c container.Summary) (string, error) {
-			return strings.TrimPrefix(append(c.Names, c.ID)[0], "/"), do(func() error { return removeContainer(ctx, cli, c.ID) })
+			return strings.TrimPrefix(append(c.Names, c.ID)[0], "/"), do(func() error { return RemoveContainer(ctx, cli, c.ID) })
 		}))
 	}
 
@@ -223,7 +224,7 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 	note(err)
 	volumes.Volumes = slices.DeleteFunc(volumes.Volumes, func(v *volume.Volume) bool { return inUse(v.Labels) })
 	note(removeEach(volumes.Volumes, &r.Volumes, func(v *volume.Volume) (string, error) {
-		return v.Name, do(func() error { return ignoreNotFound(cli.VolumeRemove(ctx, v.Name, true)) })
+		return v.Name, do(func() error { return IgnoreNotFound(cli.VolumeRemove(ctx, v.Name, true)) })
 	}))
 
 	if run == "" {
@@ -233,7 +234,7 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 		note(removeEach(made, &r.Images, func(i madeImage) (string, error) {
 			return i.name, do(func() error {
 				_, err := cli.ImageRemove(ctx, i.id, image.RemoveOptions{Force: true, PruneChildren: true})
-				return ignoreNotFound(err)
+				return IgnoreNotFound(err)
 			})
 		}))
 	}
@@ -248,12 +249,12 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 func underWay(containers []container.Summary) (sure, unclear []string) {
 	lifelines := map[string]bool{} // by run: whether its lifeline is running
 	for _, c := range containers {
-		if c.Labels[labelRole] == roleLifeline {
-			lifelines[c.Labels[labelRun]] = c.State == container.StateRunning
+		if c.Labels[LabelRole] == RoleLifeline {
+			lifelines[c.Labels[LabelRun]] = c.State == container.StateRunning
 		}
 	}
 	for _, c := range containers {
-		run := c.Labels[labelRun]
+		run := c.Labels[LabelRun]
 		if runs, known := lifelines[run]; runs {
 			sure = append(sure, run)
 		} else if !known && c.State == container.StateRunning {
@@ -265,9 +266,9 @@ func underWay(containers []container.Summary) (sure, unclear []string) {
 	return slices.Compact(sure), slices.Compact(unclear)
 }
 
-// removeContainer kills and removes a container. If the Docker engine is removing it
-// already, removeContainer waits for that.
-func removeContainer(ctx context.Context, cli *client.Client, id string) error {
+// RemoveContainer kills and removes a container. If the Docker engine is removing it
+// already, RemoveContainer waits for that.
+func RemoveContainer(ctx context.Context, cli *client.Client, id string) error {
 	err := cli.ContainerRemove(ctx, id, container.RemoveOptions{Force: true, RemoveVolumes: true})
 	if cerrdefs.IsConflict(err) {
 		waiting, failed := cli.ContainerWait(ctx, id, container.WaitConditionRemoved)
@@ -277,23 +278,23 @@ func removeContainer(ctx context.Context, cli *client.Client, id string) error {
 		case err = <-failed:
 		}
 	}
-	return ignoreNotFound(err)
+	return IgnoreNotFound(err)
 }
 
 // removeNetwork removes a network. Some engines refuse this for a network without
 // containers, after several containers have left it at once. Then the error explains how
 // to remove the network.
 func removeNetwork(ctx context.Context, cli *client.Client, id string) error {
-	err := ignoreNotFound(cli.NetworkRemove(ctx, id))
+	err := IgnoreNotFound(cli.NetworkRemove(ctx, id))
 	if err != nil && strings.Contains(err.Error(), "has active endpoints") {
 		return fmt.Errorf("%w. If the network has no containers, restart the docker engine and try again", err)
 	}
 	return err
 }
 
-// ignoreNotFound returns nil if err means that an object does not exist, and err
+// IgnoreNotFound returns nil if err means that an object does not exist, and err
 // otherwise.
-func ignoreNotFound(err error) error {
+func IgnoreNotFound(err error) error {
 	if cerrdefs.IsNotFound(err) {
 		return nil
 	}
@@ -304,9 +305,9 @@ func ignoreNotFound(err error) error {
 // items to gone, and returns the errors of the others.
 func removeEach[T any](items []T, gone *[]string, remove func(T) (name string, err error)) error {
 	var mu sync.Mutex
-	jobs := newThrottle()
-	return inParallel(items, func(item T) error {
-		return jobs.do(func() error {
+	jobs := NewThrottle()
+	return parallel.Each(items, func(item T) error {
+		return jobs.Do(func() error {
 			name, err := remove(item)
 			if err == nil {
 				mu.Lock()

@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"bytes"
@@ -40,6 +40,13 @@ func thisProgram() program {
 	return program{info.Path, info.Main.Path}
 }
 
+// Files returns the files of an image in which the running program, or the executable at
+// path given, runs on an engine of architecture arch. If the program must be built first,
+// Files calls say with a message.
+func Files(ctx context.Context, given, arch string, say func(string)) ([]File, error) {
+	return thisProgram().files(ctx, given, arch, say)
+}
+
 // files returns the files of an image for an engine of architecture arch: an executable
 // and, if it is linked dynamically, its loader and shared libraries. The executable is
 //
@@ -49,7 +56,7 @@ func thisProgram() program {
 //
 // A build can take minutes. Before it begins, files calls say with a message. Only ctx
 // limits its time.
-func (p program) files(ctx context.Context, given, arch string, say func(string)) ([]file, error) {
+func (p program) files(ctx context.Context, given, arch string, say func(string)) ([]File, error) {
 	if given != "" {
 		files, err := withLibraries(ctx, given, arch)
 		if err != nil {
@@ -60,7 +67,7 @@ func (p program) files(ctx context.Context, given, arch string, say func(string)
 	self, err := ownPath()
 	if err == nil {
 		if err = p.checkBuild(self); err == nil {
-			var files []file
+			var files []File
 			if files, err = withLibraries(ctx, self, arch); err == nil {
 				return files, nil
 			}
@@ -151,10 +158,10 @@ var builds sync.Map
 
 // build returns a static build of p for linux/arch. It calls say before it runs the go
 // command.
-func (p program) build(ctx context.Context, arch string, say func(string)) ([]file, error) {
+func (p program) build(ctx context.Context, arch string, say func(string)) ([]File, error) {
 	key := [2]string{p.command, arch}
 	if files, ok := builds.Load(key); ok {
-		return files.([]file), nil
+		return files.([]File), nil
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		return nil, err
@@ -197,7 +204,7 @@ func (p program) sourceTree(ctx context.Context) (string, error) {
 	}
 	// The path of this file at compile time, which -trimpath removes.
 	if _, file, _, ok := runtime.Caller(0); p == tortureCommand && ok && filepath.IsAbs(file) {
-		dir := filepath.Dir(filepath.Dir(file))
+		dir := filepath.Join(filepath.Dir(file), "..", "..", "..") // from docker/internal/engine
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return dir, nil
 		}

@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"bytes"
@@ -18,17 +18,17 @@ const (
 	libraryDir  = "lib"     // folder of its shared libraries in the image; LD_LIBRARY_PATH contains it
 )
 
-// A file is a file of the image.
-type file struct {
-	name    string // path in the image, without the leading slash
-	content []byte
+// A File is a file of the image.
+type File struct {
+	Name    string // path in the image, without the leading slash
+	Content []byte
 }
 
 // withLibraries returns the executable at path, which must be for linux/arch. If it is
 // linked dynamically, its loader and shared libraries are included. Libraries that a
 // program loads with dlopen are not. The C library does that to look up names of hosts
 // and users, which nodes and agents never do.
-func withLibraries(ctx context.Context, path, arch string) ([]file, error) {
+func withLibraries(ctx context.Context, path, arch string) ([]File, error) {
 	ld, err := loader(path, arch)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func withLibraries(ctx context.Context, path, arch string) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := []file{{programName, content}}
+	files := []File{{programName, content}}
 	if ld == "" {
 		return files, nil
 	}
@@ -45,14 +45,14 @@ func withLibraries(ctx context.Context, path, arch string) ([]file, error) {
 		return nil, fmt.Errorf("%s is linked dynamically, but its loader is not on this machine: %w", path, err)
 	}
 	libraries, err := libraries(ctx, path, ld)
-	return append(append(files, file{inImage(ld), content}), libraries...), err
+	return append(append(files, File{inImage(ld), content}), libraries...), err
 }
 
 // libraries returns the shared libraries that the executable at path needs, directly or
 // indirectly. It asks the executable's own loader, at ld, which does not run the
 // executable. The rules of the search differ between C libraries: they involve run paths,
 // a cache, configuration files and variants for processors.
-func libraries(ctx context.Context, path, ld string) ([]file, error) {
+func libraries(ctx context.Context, path, ld string) ([]File, error) {
 	cmd := exec.CommandContext(ctx, ld, "--list", path)
 	cmd.Env = []string{"LD_LIBRARY_PATH=" + os.Getenv("LD_LIBRARY_PATH")} // without LD_PRELOAD
 	out, err := cmd.Output()
@@ -64,7 +64,7 @@ func libraries(ctx context.Context, path, ld string) ([]file, error) {
 		return nil, fmt.Errorf("%s needs shared libraries that its loader does not find: %w. Install them, or add their folder to LD_LIBRARY_PATH", path, err)
 	}
 	found := listed(string(out))
-	var files []file
+	var files []File
 	for open := []string{path}; len(open) > 0; open = open[1:] {
 		names, err := needed(open[0])
 		if err != nil {
@@ -79,7 +79,7 @@ func libraries(ctx context.Context, path, ld string) ([]file, error) {
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, file{inImage(name), content})
+			files = append(files, File{inImage(name), content})
 			open = append(open, at)
 		}
 	}

@@ -1,4 +1,4 @@
-package docker
+package engine
 
 import (
 	"os"
@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/short"
 )
 
@@ -55,7 +54,7 @@ func TestLibraries(t *testing.T) {
 	}
 	var names []string
 	for _, f := range files {
-		names = append(names, f.name)
+		names = append(names, f.Name)
 	}
 	if len(names) < 3 || names[0] != "torture" || names[1] != strings.TrimPrefix(ld, "/") {
 		t.Errorf("files %v: want the program and its loader first", names)
@@ -94,25 +93,5 @@ func TestListed(t *testing.T) {
 				t.Errorf("%s: %s is at %q, want %q", what, name, found[name], at)
 			}
 		}
-	}
-}
-
-// Nodes and agents also run from an executable with shared libraries.
-func TestLinkedDynamically(t *testing.T) {
-	cfg := config(t, 1)
-	if _, err := exec.LookPath("cc"); err != nil {
-		t.Skip("needs a C compiler")
-	}
-	cfg.Binary = filepath.Join(t.TempDir(), "testnode")
-	build := exec.Command("go", "build", "-o", cfg.Binary, "./internal/testnode")
-	build.Env = append(os.Environ(), "CGO_ENABLED=1")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	if ld, err := loader(cfg.Binary, runtime.GOARCH); err != nil || ld == "" {
-		t.Fatalf("loader %q, %v: want a program with shared libraries", ld, err)
-	}
-	if op := start(t, cfg).do("n1", "write", 1); op.Type != histories.OK {
-		t.Errorf("write: %+v", op)
 	}
 }
