@@ -77,7 +77,7 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
 	fs.VisitAll(func(flag *pflag.Flag) {
 		added := *flag
-		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return own.Name == flag.Name }) {
+		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return spelled(own).Name == flag.Name }) {
 			added.Name = "explore-" + flag.Name // a flag of the target has the same name in all commands
 		}
 		cmd.Flags().AddFlag(&added)
@@ -86,20 +86,14 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	complete(cmd, "bug", t.BugNames()...)
 	complete(cmd, "workload", t.ExplorableWorkloads()...)
 	a.addJobFlags(cmd, &t)
-	f.own.addTargetFlags(cmd, t, a.storeFlag)
+	a.addTargetFlags(cmd, t, &f.own)
 	return cmd
 }
 
 // options returns the options of the search. The bug and the target's flags decide the bounds that
 // the user has not given.
 func (f *exploreFlags) options(t targets.Target) explore.Options {
-	flags := map[string]string{}
-	for _, flag := range f.own.targetFlags {
-		if flag.Changed {
-			flags[flag.Name] = flag.Value.String()
-		}
-	}
-	o, usual := f.Options, explore.Defaults(t, f.Bug, flags)
+	o, usual := f.Options, explore.Defaults(t, f.Bug, f.own.givenFlags(t))
 	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes)<<30
 	o.Forbidden = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Forbidden, o.Until))))
 	if !*f.given["nodes"] {
@@ -125,7 +119,7 @@ func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) 
 	if err := o.Check(t); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, when(changedFlags(t, o)), o.Bounds)
+	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, when(t.Spelled(changedFlags(t, o))), o.Bounds)
 	if b, _ := t.Bug(o.Bug); b.Explored.Beyond != "" {
 		a.warn("note: a search hardly finds this bug, since %s. %s hunt finds it", b.Explored.Beyond, a.torture())
 	}

@@ -138,7 +138,7 @@ func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 	cmd.Flags().BoolVar(&h.KeepGoing, "keep-going", false, "continue after a broken guarantee, and keep every failing run")
 	cmd.Flags().BoolVar(&noShrink, "no-shrink", false, "do not shrink the failing run")
 	cmd.Flags().BoolVar(&h.Steady, "steady", false, "use the defaults for every setting that is not given, instead of drawing it from the seed")
-	flags.addTargetFlags(cmd, t, a.storeFlag)
+	a.addTargetFlags(cmd, t, flags)
 	return cmd
 }
 

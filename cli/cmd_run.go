@@ -80,7 +80,7 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 		flags.addSystemFlags(cmd)
 		flags.world = a.containers.place().Name
 	}
-	flags.addTargetFlags(cmd, t, a.storeFlag)
+	a.addTargetFlags(cmd, t, flags.trialFlags)
 	return flags
 }
 

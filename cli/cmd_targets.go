@@ -178,7 +178,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		if len(r.Plays) > 0 {
 			about += "; plays " + join(r.Plays)
 		}
-		about += when(r.When)
+		about += when(t.Spelled(r.When))
 		rows = append(rows, [2]string{r.Name, about})
 	}
 	section("ROLES (--aim)")
@@ -188,16 +188,16 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	section("WORKLOADS (--workload)")
 	fmt.Fprintln(out, "  So many operations must succeed in the whole run, and while each kind of fault is in force.")
 	for _, p := range t.Promises {
-		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(when(p.When)+" "+under(p.Under, t.Faults)))})
+		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(when(t.Spelled(p.When))+" "+under(p.Under, t.Faults)))})
 	}
 	section("PROMISES")
 	for _, s := range t.Serves {
-		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(when(s.When))})
+		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(when(t.Spelled(s.When)))})
 	}
 	section("SERVED WHILE OTHER NODES ARE OUT OF SERVICE")
 	for _, p := range t.Permits {
 		doc := p.Doc
-		if only := strings.TrimLeft(when(p.When)+after(p.Under), " ,"); only != "" {
+		if only := strings.TrimLeft(when(t.Spelled(p.When))+after(p.Under), " ,"); only != "" {
 			doc += " Only " + only + "."
 		}
 		rows = append(rows, [2]string{p.Anomaly, doc})
@@ -213,6 +213,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	}
 	section("FINDINGS (" + a.torture() + " reproduce)")
 	for _, f := range t.Flags {
+		f = spelled(f)
 		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s)", f.Doc, f.Takes(), f.Default)})
 	}
 	section("FLAGS")

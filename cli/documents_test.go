@@ -187,7 +187,7 @@ func TestPagesAreWhole(t *testing.T) {
 	}
 	for _, target := range all.Targets() {
 		for _, f := range target.Flags {
-			lacks("targets.md", "`--"+f.Name+"`")
+			lacks("targets.md", "`--"+spelled(f).Name+"`")
 		}
 		for _, b := range target.Bugs {
 			found := "`" + strings.Join(b.Anomalies, "`, `") + "`"

@@ -70,13 +70,14 @@ func classOf(fs *pflag.FlagSet, t targets.Target) string {
 		}
 		return ""
 	}
-	names := []string{"bug", "world"}
+	names, values := []string{"bug", "world"}, map[string]string{"bug": text("bug"), "world": text("world")}
 	for _, f := range t.Flags {
-		names = append(names, f.Name)
+		names, values[spelled(f).Name] = append(names, f.Name), text(spelled(f).Name)
 	}
+	values = t.Stored(values) // a renamed flag does not rename the class
 	var given []string
 	for _, name := range names {
-		if value := text(name); value != "" && value != auto {
+		if value := values[name]; value != "" && value != auto {
 			given = append(given, name+"="+strings.ReplaceAll(value, ".", "_")) // a dot would end Jenkins' package
 		}
 	}

@@ -48,7 +48,7 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	fs.DurationVar(&f.m.TimeLimit, "time-limit", 0, "duration of client load and faults (default 1m in containers, and up to 3m while too few operations have succeeded; in the simulator 20s, and for each kind of fault 2s more, or 5s if it keeps nodes from answering)")
 	fs.DurationVar(&f.m.Timeout, "timeout", 0, "time after which a client gives up an operation (default 1s in the simulator, 5s in containers)")
 	fs.DurationVar(&f.m.Recovery, "recovery", 0, "time from the last cure to the final operations (default 10s)")
-	fs.DurationVar(&f.m.Quiet, "quiet", 0, "time without client load at the end of --time-limit, while faults go on (default 0; a hunt draws it)")
+	fs.DurationVar(&f.m.Quiet, "quiet-time", 0, "time without client load at the end of --time-limit, while faults go on (default 0; a hunt draws it)")
 	fs.DurationVar(&f.m.ServiceTime, "service-time", 0, "in the simulator: time that a node needs for each message, request and timer, one after the other (default 0)")
 	fs.DurationVar(&f.m.SyncTime, "sync-time", 0, "in the simulator: time that a node needs for each sync of its disk (default 0)")
 	fs.Float64Var(&f.m.CPUs, "cpus", 0, "in containers: CPU limit of each node, such as 0.1 (default: none)")
@@ -57,6 +57,7 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	fs.DurationVar(&f.m.Interval, "interval", 0, "typical fault duration: a fault lasts up to 4× this, the pause before the next up to 1.5× (default 3s in containers, 1.5s in the simulator)")
 	fs.StringVar(&f.m.Aim, "aim", "", "victims of faults: one, minority, majority, all, primaries, !primaries, a role ("+strings.Join(t.RoleNames(), ", ")+"), nodes such as n1,n3, or the shape of a partition; for one kind of fault: kill=primaries (default: drawn for each fault)")
 	renamed(fs, "targets", "aim")
+	renamed(fs, "quiet", "quiet-time")
 	fs.StringVar(&f.m.Budget, "budget", "minority", "nodes that may be out of service at once, except for brief restarts: none, minority, all or a number; with a limit for a role: \"2; "+t.Nodes[0].Name+"=none\"; a hunt draws it, up to a minority")
 	completeList(cmd, "nemesis", append([]string{"all", "none"}, texts(t.Faults)...)...)
 	complete(cmd, "latency", run.Latencies...)
@@ -68,75 +69,15 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	return f
 }
 
-// addTargetFlags adds the flags that only t has to cmd, whose other flags must already be there.
-// store is the flag for the folder of the runs, which all commands have.
-func (f *trialFlags) addTargetFlags(cmd *cobra.Command, t targets.Target, store *pflag.Flag) {
-	fs := cmd.Flags()
-	for _, flag := range t.Flags {
-		own := &pflag.Flag{Name: flag.Name, Usage: flag.Doc + ": " + flag.Takes(), Value: &targetFlag{flag, flag.Default}, DefValue: flag.Default}
-		if flag.Type == "bool" {
-			own.NoOptDefVal = "true"
-		}
-		f.targetFlags = append(f.targetFlags, own)
-		other := fs.Lookup(flag.Name)
-		if flag.Name == store.Name {
-			other = &pflag.Flag{Name: store.Name, Usage: store.Usage, Value: store.Value, DefValue: store.DefValue}
-			fs.AddFlag(other)
-		}
-		if other != nil && flag.Type == "enum" {
-			other.Usage += fmt.Sprintf("; or %s (for a path of the same name, write ./%s)", own.Usage, flag.Values[len(flag.Values)-1])
-			other.Value = sharedFlag{other.Value, own}
-			continue
-		}
-		fs.AddFlag(own)
-		complete(cmd, flag.Name, flag.Values...)
-	}
-	f.all = append(f.all, f.targetFlags...)
-	slices.SortFunc(f.all, func(a, b *pflag.Flag) int { return cmp.Compare(a.Name, b.Name) })
-}
-
-// sharedFlag is a flag of a command, for a path, that has the same name as an enum of the target. A
-// value of the enum is for the target, and any other one for the command. It implements pflag.Value.
-type sharedFlag struct {
-	pflag.Value             // the command's
-	own         *pflag.Flag // the target's
-}
-
-func (f sharedFlag) Set(s string) error {
-	if f.own.Value.Set(s) == nil {
-		f.own.Changed = true
-		return nil
-	}
-	return f.Value.Set(s)
-}
-
 // extraNodes names the flags that add nodes to the default cluster, as ", and 1 more
 // with --failover monitor".
 func extraNodes(t targets.Target) (s string) {
 	for _, r := range t.Nodes {
 		if !targets.Holds(r.When, t.Defaults()) {
-			s += fmt.Sprintf(", and %d more%s", r.Count, when(r.When))
+			s += fmt.Sprintf(", and %d more%s", r.Count, when(t.Spelled(r.When)))
 		}
 	}
 	return s
-}
-
-// targetFlag is a flag that only one target has. It implements pflag.Value.
-type targetFlag struct {
-	targets.Flag
-	value string
-}
-
-func (f *targetFlag) String() string { return f.value }
-func (f *targetFlag) Type() string   { return strings.Replace(f.Flag.Type, "enum", "string", 1) }
-
-// Set parses and checks s. An invalid s leaves the value unchanged.
-func (f *targetFlag) Set(s string) (err error) {
-	s, err = f.Parse(s)
-	if err == nil {
-		f.value = s
-	}
-	return err
 }
 
 // commandLine returns the flags that the user gave, quoted for a shell, each after a
@@ -168,7 +109,7 @@ func (f *trialFlags) manifest(cmd *cobra.Command, t targets.Target, place run.Pl
 		return m, err
 	}
 	m.Target, m.World = t.Name, place.Name
-	m.Flags = map[string]string{}
+	m.Flags = f.givenFlags(t)
 	open := func(name string) bool { return !cmd.Flags().Changed(name) }
 	if m.Services != nil {
 		m.Nodes = len(m.Services)
@@ -178,16 +119,11 @@ func (f *trialFlags) manifest(cmd *cobra.Command, t targets.Target, place run.Pl
 	if open("rate") {
 		m.Rate = 0
 	}
-	if !open("quiet") && m.Quiet == 0 {
+	if !open("quiet-time") && m.Quiet == 0 {
 		m.Quiet = run.NoQuiet
 	}
 	if open("budget") {
 		m.Budget = ""
-	}
-	for _, flag := range f.targetFlags {
-		if flag.Changed {
-			m.Flags[flag.Name] = flag.Value.String()
-		}
 	}
 	able := place.Faults(t)
 	if f.nemesis == "all" {
@@ -232,14 +168,14 @@ func requirePositive(cmd *cobra.Command, names ...string) error {
 }
 
 // checkBounds returns an error for each setting of m that is too small or too large. The
-// error names the flag, which is called like the field.
+// error names the flag, which is called like the field, except for --quiet-time.
 func checkBounds(m store.Manifest) error {
 	err := m.Validate()
 	if several, ok := err.(interface{ Unwrap() []error }); ok {
 		var errs []error
 		for _, err := range several.Unwrap() {
 			if b, ok := err.(*store.BoundError); ok {
-				err = fmt.Errorf("--%s %v: want %s", b.Field, b.Got, b.Want)
+				err = fmt.Errorf("--%s %v: want %s", strings.Replace(b.Field, "quiet", "quiet-time", 1), b.Got, b.Want)
 			}
 			errs = append(errs, err)
 		}

@@ -2,11 +2,16 @@ package cli
 
 import (
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
+	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/all"
 	"github.com/torture-harness/torture/targets/unruly"
 )
 
@@ -42,4 +47,89 @@ func TestSharedFlags(t *testing.T) {
 			}
 		})
 	}
+}
+
+// No flag of a target or system of this module has the name of a flag that a command has for
+// all targets. Flag.Rename mends a released one.
+func TestShippedFlagsHaveOwnNames(t *testing.T) {
+	shipped := slices.Concat(all.Targets(), systems.Systems())
+	bare := slices.Clone(shipped)
+	for i := range bare {
+		bare[i].Flags = nil
+	}
+	a := &app{targets: bare}
+	a.separateSystems()
+	compared := 0
+	for _, command := range newRootCommand(a).Commands() {
+		for _, sub := range command.Commands() {
+			target, err := shipped.Named(sub.Name())
+			if err != nil {
+				continue
+			}
+			sub.InitDefaultHelpFlag()
+			for _, f := range target.Flags {
+				f = spelled(f)
+				if compared++; sub.Flag(f.Name) != nil || slices.Contains(f.Values, "seed") {
+					t.Errorf("%s: --%s is also a flag of the command, or has the value seed", sub.CommandPath(), f.Name)
+				}
+			}
+		}
+	}
+	if compared < 100 {
+		t.Errorf("only %d flags were compared", compared)
+	}
+}
+
+// Both spellings of a renamed flag give the same run, whose run.json has the former one. Messages
+// have the new one.
+func TestRenamedFlags(t *testing.T) {
+	for _, test := range []struct{ target, former, present string }{
+		{"idempotency", "--store seed", "--replies memory"},
+		{"retry", "--schedule seed", "--backoff fixed-steps"},
+	} {
+		var recorded []string
+		for _, flag := range []string{test.former, test.present} {
+			runs := t.TempDir()
+			common := test.target + " --nemesis none --time-limit 300ms --store " + runs + " " + flag
+			do(t, strings.Fields("run "+common+" --world sim --swarm --seed 3 --rate 1")...).want(t, exitVacuous)
+			if _, value, _ := strings.Cut(test.present, " "); !strings.Contains(read(t, onlyRun(t, runs), store.ReportName), value) {
+				t.Errorf("%s %s: the report does not say %s", test.target, flag, value)
+			}
+			opened, err := store.Open(onlyRun(t, runs))
+			if err != nil {
+				t.Fatal(err)
+			}
+			name, value, _ := strings.Cut(strings.TrimPrefix(test.former, "--"), " ")
+			if got := opened.Manifest.Flags; got[name] != value {
+				t.Errorf("%s %s: run.json has the flags %v", test.target, flag, got)
+			}
+			recorded = append(recorded, read(t, onlyRun(t, runs), store.HistoryName))
+			do(t, strings.Fields("hunt "+common+" --seeds 1 --workers 1 --rate 1")...).want(t, exitVacuous, "torture run "+test.target, " "+test.present+" ")
+		}
+		if recorded[0] != recorded[1] {
+			t.Errorf("%s: %s and %s give different histories", test.target, test.former, test.present)
+		}
+	}
+}
+
+// A misspelt mode does not become the folder of the runs, and every folder can still be named.
+func TestMisspeltMode(t *testing.T) {
+	t.Chdir(t.TempDir())
+	run := func(flags string) done {
+		return do(t, strings.Fields("run idempotency --world sim --nemesis none --time-limit 100ms --rate 1 --seed 1 "+flags)...)
+	}
+	for word, meant := range map[string]string{"atomc": "atomic", "ATOMIC": "atomic", "sede": "memory", "memory": "memory", "non": "none"} {
+		run("--store "+word).want(t, exitUsage, "did you mean --replies "+meant+"?", "--store ./"+word)
+	}
+	do(t, "hunt", "idempotency", "--store", "atomc").want(t, exitUsage, "--replies atomic")
+	do(t, "run", "retry", "--schedule", "exponentail").want(t, exitUsage, "--backoff exponential")
+	do(t, "hunt", "retry", "--schedule", "sed").want(t, exitUsage, "its name is now --backoff: want one of exponential, fixed-steps")
+	if left, err := os.ReadDir("."); err != nil || len(left) > 0 {
+		t.Errorf("refused commands have left %v, %v", left, err)
+	}
+	for folder, flags := range map[string]string{"s": "--store s", "atomc": "--store ./atomc", "seeds": "--store seeds --replies none"} {
+		run(flags).want(t, exitVacuous)
+		onlyRun(t, folder)
+	}
+	run("--store atomc").want(t, exitVacuous, "note: --store atomc names a path")
 }

@@ -27,7 +27,7 @@ import (
 // flag is drawn only if the target still guarantees something under the drawn faults.
 func Draw(t targets.Target, m store.Manifest) store.Manifest {
 	d := drawing{seed: m.Seed, target: t}
-	m.Swarm = true
+	m.Swarm, m.Flags = true, t.Stored(m.Flags)
 	if m.Bug == "" {
 		m.Workload = d.workload(m)
 		m.Flags = d.cast(m)

@@ -88,7 +88,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		wrong("--cpus works only in containers. In the simulator, use --service-time")
 	}
 	if m.Quiet > 0 && m.Quiet >= m.TimeLimit {
-		wrong("--quiet %v leaves clients no time to work: want less than --time-limit (%v)", m.Quiet, m.TimeLimit)
+		wrong("--quiet-time %v leaves clients no time to work: want less than --time-limit (%v)", m.Quiet, m.TimeLimit)
 	}
 	if m.Latency != "" && !slices.Contains(Latencies, m.Latency) {
 		wrong("latency %q: want one of %s", m.Latency, strings.Join(Latencies, ", "))

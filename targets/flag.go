@@ -20,6 +20,8 @@ type Flag struct {
 	Values []string `json:"values"`
 	Min    string   `json:"min,omitempty"` // least value that an int or duration flag accepts
 	Max    string   `json:"max,omitempty"` // greatest value that an int or duration flag accepts
+	// Renamed is the flag as users write it, if Rename has given it another name; else nil.
+	Renamed *Flag `json:"renamed,omitempty"`
 
 	min, max int64
 }

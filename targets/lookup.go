@@ -101,11 +101,12 @@ func (t Target) Configurations() []string {
 // FlagsOf returns a value for every flag. It is the user's value from the map given, or
 // else the one that reveals the deliberate defect named bug, or else the default. Valid
 // values get their canonical form, such as 1m0s for 60s. Invalid ones stay as they are.
+// A renamed flag may be given in either spelling, and is returned in the stored one.
 func (t Target) FlagsOf(bug string, given map[string]string) map[string]string {
 	flags := t.Defaults()
 	b, _ := t.Bug(bug)
 	maps.Copy(flags, b.Flags)
-	maps.Copy(flags, given)
+	maps.Copy(flags, t.Stored(given))
 	for _, f := range t.Flags {
 		if v, err := f.Parse(flags[f.Name]); err == nil {
 			flags[f.Name] = v
@@ -142,10 +143,9 @@ func (t Target) Promised(workload string, flags map[string]string, kinds []nemes
 func (t Target) CheckFlags(flags map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		i := slices.IndexFunc(t.Flags, func(f Flag) bool { return f.Name == name })
-		if i < 0 {
+		if f, ok := t.flag(name); !ok {
 			errs = append(errs, fmt.Errorf("target %s has no flag --%s", t.Name, name))
-		} else if _, err := t.Flags[i].Parse(flags[name]); err != nil {
+		} else if _, err := f.Parse(flags[name]); err != nil {
 			errs = append(errs, fmt.Errorf("--%s %s: %w", name, flags[name], err))
 		}
 	}

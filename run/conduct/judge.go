@@ -44,7 +44,8 @@ type Outcome struct {
 	History histories.History `json:"-"` // the recorded history
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
 
-	unmerged error // why records from the nodes' files are missing in history.jsonl
+	spelled  map[string]string // the target's flags as users write them; nil if the outcome was read from JSON
+	unmerged error             // why records from the nodes' files are missing in history.jsonl
 }
 
 // Judge checks the run in dir, and writes its verdict and report there. cut is the error
@@ -52,7 +53,7 @@ type Outcome struct {
 // leaves the files as they were.
 func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + Quoted(dir)}
-	o.Error = reason(cut)
+	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
 	page, err := promptly(ctx, func() ([]byte, error) { return o.weigh(ctx, tr, c.Limits) })
 	if err != nil {
 		return nil, err
@@ -123,6 +124,9 @@ func (o *Outcome) save(page []byte) error {
 // Input returns the data of the reports.
 func (o *Outcome) Input() report.Input {
 	in := report.Input{Manifest: o.Manifest, History: o.History, Result: o.Result, Dir: o.Run, Command: o.Repeat, Advice: o.Advice, Extended: o.Extended, Unsaved: o.Unsaved}
+	if o.spelled != nil {
+		in.Manifest.Flags = o.spelled
+	}
 	if o.State == store.Failed {
 		in.Error = o.Error
 	}

@@ -99,12 +99,16 @@ func (v variant) says() string {
 // name returns the variant as on the command line: "chain --reads craq".
 func (v variant) name() string {
 	s := v.Name
-	for _, name := range slices.Sorted(maps.Keys(v.flags)) {
+	flags := v.Spelled(v.flags)
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		between := " "
-		if i := slices.IndexFunc(v.Target.Flags, func(f targets.Flag) bool { return f.Name == name }); v.Target.Flags[i].Type == "bool" {
+		isSwitch := func(f targets.Flag) bool {
+			return f.Type == "bool" && (f.Name == name || f.Renamed != nil && f.Renamed.Name == name)
+		}
+		if slices.ContainsFunc(v.Target.Flags, isSwitch) {
 			between = "="
 		}
-		s += " --" + name + between + v.flags[name]
+		s += " --" + name + between + flags[name]
 	}
 	return s
 }

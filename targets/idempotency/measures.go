@@ -79,9 +79,9 @@ var keys = targets.Column{Name: "keys in the store", Of: func(s targets.Sample) 
 
 // silent returns a run in which servers are cut off from their clients again and again. A client
 // without an answer repeats its request at another server.
-func silent(store string) targets.Setup {
+func silent(replies string) targets.Setup {
 	return targets.Setup{
-		Rate: 100, Clients: 300, For: 40 * time.Second, Reads: new(0.0), Flags: map[string]string{"store": store, "retention": "1h"},
+		Rate: 100, Clients: 300, For: 40 * time.Second, Reads: new(0.0), Flags: map[string]string{"replies": replies, "retention": "1h"},
 		Faults: []nemesis.Kind{nemesis.Client}, Interval: time.Second,
 	}
 }
@@ -151,10 +151,10 @@ var attempts = targets.Column{Name: "attempts per request", Of: func(s targets.S
 var measures = []targets.Measure{{
 	Name:    "cost",
 	Claim:   "An idempotency key costs a further write, and space for the reply.",
-	Against: "--store",
-	Runs: targets.Each(func(store string) targets.Setup {
-		return targets.Setup{Rate: 50, Flags: map[string]string{"store": store}, Reads: new(0.0), For: 20 * time.Second}
-	}, "none", "seed", "atomic"),
+	Against: "--replies",
+	Runs: targets.Each(func(replies string) targets.Setup {
+		return targets.Setup{Rate: 50, Flags: map[string]string{"replies": replies}, Reads: new(0.0), For: 20 * time.Second}
+	}, "none", "memory", "atomic"),
 	Columns: []targets.Column{targets.Took("transfer", 0.5), targets.MessagesPer("transfer"), size},
 	Shows: func(t targets.Table) targets.Finding {
 		took, bytes := t.Of(targets.Took("transfer", 0.5)), t.Of(size)
@@ -166,8 +166,8 @@ var measures = []targets.Measure{{
 }, {
 	Name:    "twice",
 	Claim:   "Replies must be stored together with the transfer: a server that remembers them in memory pays twice.",
-	Against: "--store",
-	Runs:    targets.Each(silent, "none", "seed", "atomic"),
+	Against: "--replies",
+	Runs:    targets.Each(silent, "none", "memory", "atomic"),
 	Columns: []targets.Column{twice, targets.Answered("transfer")},
 	Shows: func(t targets.Table) targets.Finding {
 		again := t.Of(twice)
@@ -193,8 +193,8 @@ var measures = []targets.Measure{{
 		Rate: 50, Clients: 300, For: 40 * time.Second, Reads: new(0.0),
 		Strikes: []targets.Strike{{To: 40 * time.Second, Fault: nemesis.Fault{Kind: nemesis.Loss, Targets: everyone, Params: nemesis.Params{Probability: 0.1}}}},
 	}, map[string]string{"breaker": "false", "tokens": "0", "retention": "1h"},
-		layer{"one attempt, no keys", map[string]string{"attempts": "1", "store": "none"}},
-		layer{"retries, no keys", map[string]string{"store": "none"}},
+		layer{"one attempt, no keys", map[string]string{"attempts": "1", "replies": "none"}},
+		layer{"retries, no keys", map[string]string{"replies": "none"}},
 		layer{"retries and keys", nil},
 	),
 	Columns: []targets.Column{targets.Answered("transfer"), attempts, twice},

@@ -26,15 +26,15 @@ func accountNames() (names []string) {
 }
 
 // server executes clients' requests at the store. It knows nothing about finished ones, unless
-// it follows the rule store=seed.
+// it keeps their replies in memory (--replies memory).
 type server struct {
 	bug      string
-	store    string        // value of the flag store
+	store    string        // value of --replies, as it is stored: atomic, inMemory or none
 	repeats  bool          // errors are stored like results, and repeated
 	work     time.Duration // time that a request takes, beside that for the store
 	slowdown time.Duration // additional time for each other request under way
 	attempts map[string]*attempt
-	cache    map[string]reply   // replies by key, with store=seed
+	cache    map[string]reply   // replies by key, with --replies memory
 	latest   string             // key of the latest request, for the bug shared-key
 	asked    [2]map[string]bool // attempts of callers, in this interval of forgetAfter and the last one
 	since    time.Duration      // time at which this interval began

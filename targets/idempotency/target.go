@@ -26,7 +26,8 @@ var Target = targets.Target{
 
 	Messages: Messages,
 	Flags: []targets.Flag{
-		targets.Enum("store", "where replies are: atomic stores them together with the transfer; seed keeps them in the server's memory, and looks there first; none has no keys", "atomic", "seed", "none"),
+		targets.Enum("store", "where replies are: atomic stores them together with the transfer; memory keeps them in the server's memory, and looks there first; none has no keys", "atomic", inMemory, "none").
+			Rename("replies", "atomic", "memory", "none"),
 		targets.Enum("errors", "what a repeated request gets after an error: complete executes it again, repeat gives the same error", "complete", "repeat"),
 		targets.Duration("retention", "time after which the store forgets a key", 4*time.Second, 2*time.Second, 30*24*time.Hour, 2*time.Second, 24*time.Hour),
 		targets.Bool("callers", "have callers, which the workload service needs", true),
@@ -69,6 +70,9 @@ var Target = targets.Target{
 	Uses:        uses, Measures: measures,
 }
 
+// inMemory is the value of the flag store for --replies memory, as released runs have recorded it.
+const inMemory = "seed"
+
 var (
 	atomic  = map[string]string{"store": "atomic"}
 	called  = map[string]string{"callers": "true"}
@@ -86,7 +90,7 @@ func permits() []targets.Permit {
 	}
 	all = append(all, targets.Permit{Anomaly: "refused-after-recovery", When: called, Doc: "An open breaker rejects requests until its cooldown ends, although the service works again."})
 	for _, p := range []struct{ store, why string }{
-		{"seed", "A server looks up the key before it executes the transfer, and stores the reply afterwards. Other servers, and a restarted one, do not know it."},
+		{inMemory, "A server looks up the key before it executes the transfer, and stores the reply afterwards. Other servers, and a restarted one, do not know it."},
 		{"none", "Nobody recognizes a repeated request."},
 	} {
 		for _, kind := range []string{"duplicate-effect", "different-reply", "payload-mismatch-accepted"} {

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/torture-harness/torture/targets"
+)
+
+// addTargetFlags adds the flags that only t has to cmd, whose other flags must already be there.
+func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target, f *trialFlags) {
+	fs := cmd.Flags()
+	for _, stored := range t.Flags {
+		flag := spelled(stored)
+		own := &pflag.Flag{Name: flag.Name, Usage: flag.Doc + ": " + flag.Takes(), Value: &targetFlag{flag, flag.Default}, DefValue: flag.Default}
+		if flag.Type == "bool" {
+			own.NoOptDefVal = "true"
+		}
+		f.targetFlags = append(f.targetFlags, own)
+		if stored.Renamed != nil {
+			a.acceptFormerName(cmd, t, stored, own)
+		}
+		if other := a.commandFlag(cmd, flag.Name); other != nil && flag.Type == "enum" {
+			other.Usage += fmt.Sprintf("; or %s (for a path of the same name, write ./%s)", own.Usage, flag.Values[len(flag.Values)-1])
+			other.Value = sharedFlag{other.Value, func(s string) error { return setFlag(own, s) }}
+			continue
+		}
+		fs.AddFlag(own)
+		complete(cmd, flag.Name, flag.Values...)
+	}
+	f.all = append(f.all, f.targetFlags...)
+	slices.SortFunc(f.all, func(a, b *pflag.Flag) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// spelled returns a target's flag with the name and the values that users write.
+func spelled(f targets.Flag) targets.Flag { return *cmp.Or(f.Renamed, &f) }
+
+// givenFlags returns the target's own flags that the user has set, as run.json stores them.
+func (f *trialFlags) givenFlags(t targets.Target) map[string]string {
+	given := map[string]string{}
+	for _, flag := range f.targetFlags {
+		if flag.Changed {
+			given[flag.Name] = flag.Value.String()
+		}
+	}
+	return t.Stored(given)
+}
+
+// commandFlag returns the flag of cmd with this name, or nil. All commands share the flag
+// --store. For it, cmd gets a copy, which the caller may change.
+func (a *app) commandFlag(cmd *cobra.Command, name string) *pflag.Flag {
+	if name == a.storeFlag.Name && cmd.Flags().Lookup(name) == nil {
+		cmd.Flags().AddFlag(new(*a.storeFlag))
+	}
+	return cmd.Flags().Lookup(name)
+}
+
+// setFlag sets f as if the user had given it.
+func setFlag(f *pflag.Flag, value string) error {
+	if err := f.Value.Set(value); err != nil {
+		return err
+	}
+	f.Changed = true
+	return nil
+}
+
+// sharedFlag is a flag of a command, for a path, that has the same name as an enum of the target. A
+// value of the enum is for the target, and any other one for the command. It implements pflag.Value.
+type sharedFlag struct {
+	pflag.Value                    // the command's
+	setEnum     func(string) error // sets the target's; it fails for a value that the enum lacks
+}
+
+func (f sharedFlag) Set(s string) error {
+	if f.setEnum(s) == nil {
+		return nil
+	}
+	return f.Value.Set(s)
+}
+
+// targetFlag is a flag that only one target has. It implements pflag.Value.
+type targetFlag struct {
+	targets.Flag
+	value string
+}
+
+func (f *targetFlag) String() string { return f.value }
+func (f *targetFlag) Type() string   { return strings.Replace(f.Flag.Type, "enum", "string", 1) }
+
+// Set parses and checks s. An invalid s leaves the value unchanged.
+func (f *targetFlag) Set(s string) (err error) {
+	s, err = f.Parse(s)
+	if err == nil {
+		f.value = s
+	}
+	return err
+}
