@@ -76,6 +76,7 @@ var rules = []rule{
 	{dir: "run/hunt", may: []string{"…"}, not: []string{"docker", "host", "cli"}, why: "it is for whoever has a target, and no command line", world: true},
 	{dir: "run/matrix", may: []string{"…"}, not: []string{"docker", "host", "report", "cli"}, why: "it is for whoever has targets, and no command line", world: true},
 	{dir: "run", may: []string{"…"}, not: []string{"docker", "host", "report", "cli", "run/conduct", "run/hunt", "run/explore"}, why: "the loop sees containers as a run.World only"},
+	{dir: "cli/internal", may: []string{"…"}, not: []string{"docker", "host", "systems", "targets/all", "cli/process", "cli/terminal"}, why: "it works for a command, and knows neither worlds nor the terminal", world: true},
 	{dir: "cli", may: []string{"…"}, not: []string{"systems", "targets/all", "targets/raft", "targets/primary", "targets/total"}, why: "it is the command for whatever targets it is given", world: true},
 	{dir: "cmd", may: []string{"cli", "targets", "systems"}, why: "it is the command line with targets, and nothing else", world: true},
 	{dir: root, may: []string{"…"}, not: []string{"cli", "cmd", "docker", "host"}, why: "it is for the tests and programs of others, which need no command line", world: true},

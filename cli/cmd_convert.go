@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 )
@@ -72,7 +73,7 @@ restores both when it reads such a file, so IN and OUT get the same verdict.`,
 // store. Path "-" is standard input.
 func (a *app) historyOf(cmd *cobra.Command, path string, independent bool) (histories.History, error) {
 	if info, err := os.Stat(path); path != "-" && err == nil && info.IsDir() {
-		if isRun(path) {
+		if filecheck.IsRun(path) {
 			opened, err := a.limits.Open(path)
 			if err != nil {
 				return histories.History{}, err
@@ -82,12 +83,12 @@ func (a *app) historyOf(cmd *cobra.Command, path string, independent bool) (hist
 			}
 			return opened.History, nil
 		}
-		found, err := historyIn(path)
+		found, err := filecheck.HistoryIn(path)
 		if err != nil {
 			return histories.History{}, err
 		}
 		path = found
 	}
-	h, _, err := a.readFile(path, cmd.InOrStdin(), histories.ReadOptions{Independent: independent, Compact: true})
+	h, _, err := a.fileJudge().Read(path, cmd.InOrStdin(), histories.ReadOptions{Independent: independent, Compact: true})
 	return h, err
 }

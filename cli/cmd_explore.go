@@ -140,10 +140,12 @@ func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) 
 			e.Run, e.Repeat = kept.Run, withProgram(kept, a.torture()).Repeat
 		}
 	}
-	if a.job.addExploration(e, kept); a.json {
+	var text strings.Builder
+	e.print(&text)
+	if a.job.AddExploration(r, text.String(), withProgram(kept, a.torture())); a.json {
 		printJSON(a.stdout, e)
 	} else {
-		e.print(a.stdout)
+		fmt.Fprint(a.stdout, text.String())
 	}
 	if errors.As(err, new(failure)) {
 		return err

@@ -115,15 +115,16 @@ func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 				}
 			}
 			last := a.shrinkFound(ctx, tally, keeper.First, !noShrink)
+			tally.Run, tally.Shrunk = withProgram(tally.Run, a.torture()), withProgram(tally.Shrunk, a.torture())
 			if a.json {
-				tally.Run, tally.Shrunk = withProgram(tally.Run, a.torture()), withProgram(tally.Shrunk, a.torture())
 				printJSON(a.stdout, tally)
 			} else if last != nil {
 				if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
 					printError(a.stderr, "torture: ", said)
 				}
 			}
-			return huntError(a.job.addHunt(&h, tally))
+			a.job.AddHunt(&h, tally)
+			return huntError(tally)
 		},
 	}
 	flags = addTrialFlags(cmd, t)

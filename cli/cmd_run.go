@@ -138,7 +138,7 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 		count(tr.Manifest.Nodes, "node"), count(tr.Manifest.Clients, "client"), cmp.Or(join(m.Nemesis), "none"))
 	ctx, stop := a.process.NotifyContext(cmd.Context())
 	defer stop()
-	return a.printOutcomeOr(a.job.addRun(a.conduct(ctx, tr, nil)))
+	return a.printOutcomeOr(a.addRun(a.conduct(ctx, tr, nil)))
 }
 
 // readFaults reads the schedule at path, and notes its kinds of faults in m. size is the

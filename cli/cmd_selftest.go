@@ -86,10 +86,12 @@ listed as beyond, with the reason, and do not make selftest invalid.` + "\n" + e
 			if err != nil {
 				return failed(err)
 			}
-			if a.json {
+			var text strings.Builder
+			a.printSelftest(&text, test)
+			if a.job.AddSelftest(test, text.String()); a.json {
 				printJSON(a.stdout, test)
 			} else {
-				a.printSelftest(a.stdout, test)
+				fmt.Fprint(a.stdout, text.String())
 				if rare > 0 {
 					fmt.Fprintf(a.stdout, "%s left out by --within: more than %s may be necessary\n", count(rare, "bug"), count(within, "seed"))
 				}
@@ -97,7 +99,7 @@ listed as beyond, with the reason, and do not make selftest invalid.` + "\n" + e
 					fmt.Fprintf(a.stdout, "%s left out: no declaration says how clients notice such a defect\n", count(unclear, "bug"))
 				}
 			}
-			return selftestError(a.job.addSelftest(test))
+			return selftestError(test)
 		},
 	}
 	a.addJobFlags(cmd, nil)

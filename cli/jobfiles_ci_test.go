@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -127,7 +128,7 @@ func TestWorkflowCommands(t *testing.T) {
 							t.Errorf("%s, job %s: uploads %q, and not %q", path, name, uploaded, want)
 						}
 					}
-					if first := found.Flag("first").Value.String(); first != "17000000" || found.Flag("summary").Value.String() != "$"+envSummary {
+					if first := found.Flag("first").Value.String(); first != "17000000" || found.Flag("summary").Value.String() != "$"+jobfiles.EnvSummary {
 						t.Errorf("%s, job %s: torture %s: want other seeds each night, and a summary", path, name, strings.Join(args, " "))
 					}
 				}

@@ -4,7 +4,6 @@ package cli
 
 import (
 	"encoding/xml"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,11 +13,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/short"
-	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -228,26 +225,8 @@ func TestJobFilesOfCheck(t *testing.T) {
 	}
 }
 
-// selftest reports a test case for each planted bug.
+// A selftest without a planted bug is vacuous.
 func TestJobFilesOfSelftest(t *testing.T) {
-	j := jobFiles{junit: "x", job: report.Job{Class: "selftest"}}
-	j.addSelftest(&hunt.Selftest{Verdict: checker.Invalid, State: store.Interrupted, Bugs: []hunt.Power{
-		{Target: "raft", Bug: "a", Tried: true, Found: true, Seeds: 3},
-		{Target: "raft", Bug: "b", Tried: true, Seeds: 50, Kinds: []string{"stale-read"}},
-		{Target: "total", Bug: "c"},
-		{Target: "total", Bug: "d", Tried: true, Error: "seed 4: out of order"},
-	}})
-	var got []string
-	for _, c := range j.job.Cases {
-		got = append(got, fmt.Sprintf("%s/%s %d %s", c.Class, c.Name, c.Status, c.Why))
-	}
-	want := []string{
-		"selftest.raft/a 0 ", "selftest.raft/b 1 not found within 50 seeds; other anomalies: stale-read",
-		"selftest.total/c 3 interrupted before it was found", "selftest.total/d 2 seed 4: out of order",
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
-	}
 	file := filepath.Join(t.TempDir(), "junit.xml")
 	do(t, "selftest", "total", "--within", "1", "--junit", file).want(t, exitVacuous)
 	if _, got := junit(t, file); !slices.Equal(got, []string{"selftest/verdict error vacuous"}) {
@@ -299,7 +278,7 @@ func TestSummaryFiles(t *testing.T) {
 		do(t, "check", history, "--checker", "linearizable", "--store", t.TempDir(), "--summary", summary).want(t, exitInvalid)
 	}
 	collected := write(t, "collected.md", "| of another |\n")
-	t.Setenv(envSummary, collected)
+	t.Setenv(jobfiles.EnvSummary, collected)
 	link := filepath.Join(t.TempDir(), "link.md")
 	if err := os.Symlink(collected, link); err != nil {
 		t.Fatal(err)
@@ -316,49 +295,4 @@ func TestSummaryFiles(t *testing.T) {
 		t.Errorf("got\n%s", s)
 	}
 	check("") // as where the variable is not set
-}
-
-// replaceFile keeps symbolic links and pipes.
-func TestReplaceFile(t *testing.T) {
-	dir := t.TempDir()
-	file, link := filepath.Join(dir, "file"), filepath.Join(dir, "link")
-	if err := os.Symlink("file", link); err != nil {
-		t.Fatal(err)
-	}
-	for _, content := range []string{"one", "two"} {
-		if err := os.WriteFile(file, []byte("before"), 0o666); err != nil {
-			t.Fatal(err)
-		}
-		if err := replaceFile(link, []byte(content)); err != nil {
-			t.Fatal(err)
-		}
-		if got := read(t, file); got != content {
-			t.Errorf("got %q, want %q", got, content)
-		}
-	}
-	if info, err := os.Lstat(link); err != nil || info.Mode()&os.ModeSymlink == 0 {
-		t.Errorf("the link is %v, %v", info, err)
-	}
-	pipe := filepath.Join(dir, "pipe")
-	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := trySummary(pipe); err != nil { // nobody reads yet: to open the pipe would wait
-		t.Fatal(err)
-	}
-	reader, err := os.OpenFile(pipe, os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer reader.Close()
-	if err := replaceFile(pipe, []byte("x")); err != nil {
-		t.Fatal(err)
-	}
-	if info, err := os.Lstat(pipe); err != nil || info.Mode().Type() != os.ModeNamedPipe {
-		t.Fatalf("the pipe is %v, %v", info, err)
-	}
-	got := make([]byte, 1)
-	if _, err := reader.Read(got); err != nil || string(got) != "x" {
-		t.Errorf("read %q, %v", got, err)
-	}
 }

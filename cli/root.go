@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
@@ -44,7 +45,7 @@ type app struct {
 	hangLimit      time.Duration // time after which a run without progress is aborted; 0: the default of package conduct
 	handlerLimit   time.Duration // real time that a simulated node may spend in one handler; 0: the default of package conduct
 	containers     containerFlags
-	job            jobFiles          // files for CI systems
+	job            jobfiles.Files    // files for CI systems
 	sabotage       sim.Sabotage      // makes simulated faults fail silently, to test that torture notices; "" outside of tests
 	targets        targets.Catalogue // targets of this program that the simulator can run
 	systems        targets.Catalogue // its real systems

@@ -38,10 +38,12 @@ func (a *app) selftestByExploring(ctx context.Context, chosen targets.Catalogue,
 	next := func(t targets.Target, b targets.Bug) { terminal.Redraw(a.stderr, t.Name+" "+b.Name) }
 	s := explore.Verify(ctx, chosen, limit, workers, next)
 	terminal.Redraw(a.stderr, "")
-	if a.job.addExploredSelftest(s); a.json {
+	var text strings.Builder
+	printExploredSelftest(&text, s, a.torture())
+	if a.job.AddExploredSelftest(s, text.String()); a.json {
 		printJSON(a.stdout, s)
 	} else {
-		printExploredSelftest(a.stdout, s, a.torture())
+		fmt.Fprint(a.stdout, text.String())
 	}
 	for _, p := range s.Bugs {
 		if p.Error != "" {

@@ -83,7 +83,7 @@ func (a *app) acceptOwnSystem(cmd *cobra.Command) {
 		for _, n := range s.Nodes {
 			f.m.Services = append(f.m.Services, n.Role)
 		}
-		a.job.job.Class = s.Name
+		a.job.SetClass(s.Name)
 		return a.runTarget(cmd, targets.OfSystem(s), f)
 	}
 	f = a.addRunFlags(cmd, ownSystem())

@@ -16,6 +16,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -239,12 +240,7 @@ func targetExamples(command string, t targets.Target, flags ...string) string {
 }
 
 // count returns a number with its noun: "1 node", "2 nodes".
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+var count = plural.Count
 
 // newSeed returns a random seed.
 func newSeed() uint64 { return uint64(rand.Uint32()) }

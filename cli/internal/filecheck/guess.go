@@ -1,4 +1,4 @@
-package cli
+package filecheck
 
 import (
 	"encoding/json"
@@ -15,8 +15,8 @@ import (
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// guess says which checker was chosen for a file without --checker.
-type guess struct {
+// Guess says which checker was chosen for a file without --checker.
+type Guess struct {
 	Workload string   `json:"workload"`
 	Flags    string   `json:"flags"`            // flags that stand for the guess
 	Others   []string `json:"others,omitempty"` // flags of other checkers that fit the operations
@@ -26,28 +26,28 @@ type guess struct {
 const headBytes = 256 << 10
 
 // readAndGuess reads a file, and chooses the checker by its operations.
-func (a *app) readAndGuess(path string, stdin io.Reader, f fileCheck) (fileJob, error) {
-	j, independent, err := a.readTuples(path, stdin, f)
+func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, error) {
+	j, independent, err := judge.readTuples(path, stdin, f)
 	if err != nil {
 		return j, err
 	}
 	name, runDir, ofRun := path, "", ""
 	if path == "-" {
 		name = "standard input"
-	} else if dir := filepath.Dir(path); isRun(dir) && strings.TrimSuffix(filepath.Base(path), ".zst") == store.HistoryName {
-		runDir, ofRun = dir, a.torture()+" check "+conduct.Quoted(dir)
+	} else if dir := filepath.Dir(path); IsRun(dir) && strings.TrimSuffix(filepath.Base(path), ".zst") == store.HistoryName {
+		runDir, ofRun = dir, judge.Program+" check "+conduct.Quoted(dir)
 	}
-	w, err := a.choose(j.history, f.options)
+	w, err := judge.choose(j.history, f.Options)
 	if err != nil {
-		if runDir != "" && len(f.options) == 0 && a.takeRunCheckers(&j, runDir) {
-			j.guess = &guess{Workload: "the workload that run.json names", Flags: ofRun}
+		if runDir != "" && len(f.Options) == 0 && judge.takeRunCheckers(&j, runDir) {
+			j.guess = &Guess{Workload: "the workload that run.json names", Flags: ofRun}
 			return j, nil
 		}
 		return j, fmt.Errorf("%s: %w. Pass --checker, for example: %s check %s --checker linearizable. Checkers: %s",
-			name, err, a.torture(), conduct.Quoted(path), join(a.catalogue().Checkers().Names()))
+			name, err, judge.Program, conduct.Quoted(path), strings.Join(judge.Checkers.Names(), ", "))
 	}
 	j.choice = w.Fits[0]
-	j.guess = &guess{Workload: w.Name, Flags: flagsOf(j.choice)}
+	j.guess = &Guess{Workload: w.Name, Flags: flagsOf(j.choice)}
 	if independent {
 		j.guess.Flags += " --independent"
 	}
@@ -57,10 +57,10 @@ func (a *app) readAndGuess(path string, stdin io.Reader, f fileCheck) (fileJob, 
 	if runDir != "" {
 		j.guess.Others = append(j.guess.Others, ofRun+", for the guarantees of the run's own target")
 	}
-	if w.Records && !a.catalogue().Checkers().LooksAtRecords(j.choice.Checker) {
+	if w.Records && !judge.Checkers.LooksAtRecords(j.choice.Checker) {
 		j.skipped = append(j.skipped, "the records of nodes, which checkers such as raft judge")
 	}
-	if j.checker, err = a.makeChecker(j.choice); err != nil {
+	if j.checker, err = judge.makeChecker(j.choice); err != nil {
 		return j, fmt.Errorf("%s: guessed %s: %w. To choose another checker, pass --checker", name, w.Name, err)
 	}
 	return j, nil
@@ -68,20 +68,20 @@ func (a *app) readAndGuess(path string, stdin io.Reader, f fileCheck) (fileJob, 
 
 // readTuples reads a file for any checker. Unless the user gave --independent, it recognises
 // Jepsen's [key value] tuples. independent reports whether the values were split.
-func (a *app) readTuples(path string, stdin io.Reader, f fileCheck) (j fileJob, independent bool, err error) {
-	o := f.read
-	if f.reportDir == "" {
-		o.Fields = a.catalogue().Checkers().Fields()
+func (judge *Judge) readTuples(path string, stdin io.Reader, f Options) (j job, independent bool, err error) {
+	o := f.Read
+	if f.ReportDir == "" {
+		o.Fields = judge.Checkers.Fields()
 	}
-	early := !f.independentSet && a.beginsWithTuples(path, o)
+	early := !f.IndependentSet && judge.beginsWithTuples(path, o)
 	o.Independent = o.Independent || early
-	j.history, j.info, err = a.readFile(path, stdin, o)
+	j.history, j.info, err = judge.Read(path, stdin, o)
 	switch {
 	case uninvoked(err):
 		err = fmt.Errorf("%w. The workload is then guessed, unless --checker names it", err)
 	case err != nil && early:
 		err = fmt.Errorf("%w. The file was read with --independent, since it begins with [key value] pairs; --independent=false turns that off", err)
-	case err == nil && j.info.Tuples && !f.independentSet:
+	case err == nil && j.info.Tuples && !f.IndependentSet:
 		j.history, err = splitTuples(j.history)
 		o.Independent = true
 	}
@@ -90,20 +90,19 @@ func (a *app) readTuples(path string, stdin io.Reader, f fileCheck) (j fileJob, 
 
 // takeRunCheckers gives j the history and the checkers of the run in dir, and reports whether
 // that is possible. It is not for a run that was cut short, whose history is never valid.
-func (a *app) takeRunCheckers(j *fileJob, dir string) bool {
-	c := a.conductor()
-	tr, opened, err := c.Open(dir)
-	if err != nil || c.CutShort(dir, opened.History.Len()) != nil {
+func (judge *Judge) takeRunCheckers(j *job, dir string) bool {
+	h, c, ok := judge.OpenRun(dir)
+	if !ok {
 		return false
 	}
-	j.history, j.info, j.checker = opened.History, store.ReadInfo{}, tr.Checker()
+	j.history, j.info, j.checker = h, store.ReadInfo{}, c
 	j.skipped = append(j.skipped, "the logs of nodes")
 	return true
 }
 
 // choose returns the workload of h, with the checkers that this program has. The first of
 // them is the best that has the user's options, and includes them.
-func (a *app) choose(h histories.History, options []string) (all.Workload, error) {
+func (judge *Judge) choose(h histories.History, options []string) (all.Workload, error) {
 	w, err := all.Guess(h)
 	model, _ := optionOf(options, "model")
 	if slices.Contains(objectModels(), model) { // that is a choice, whatever the operations suggest
@@ -114,13 +113,13 @@ func (a *app) choose(h histories.History, options []string) (all.Workload, error
 	if err != nil {
 		return w, err
 	}
-	known := a.catalogue().Checkers().Names()
+	known := judge.Checkers.Names()
 	w.Fits = slices.DeleteFunc(w.Fits, func(c all.Choice) bool { return !slices.Contains(known, c.Checker) })
 	if len(w.Fits) == 0 {
 		return w, fmt.Errorf("this program has no checker for %s", w.Name)
 	}
 	best := slices.IndexFunc(w.Fits, func(c all.Choice) bool {
-		_, err := a.makeChecker(all.Choice{Checker: c.Checker, Options: withOptions(c.Options, options)})
+		_, err := judge.makeChecker(all.Choice{Checker: c.Checker, Options: withOptions(c.Options, options)})
 		return err == nil
 	})
 	if best < 0 && model != "" && !strings.HasPrefix(w.Name, "transactions") {
@@ -139,7 +138,7 @@ func flagsOf(c all.Choice) string {
 	flags := "--checker " + conduct.Quoted(c.Checker)
 	for _, o := range c.Options {
 		name, value, _ := strings.Cut(o, "=")
-		if name == "model" || name == "lattice" {
+		if slices.Contains(ShortOptions, name) {
 			flags += " --" + name + " " + conduct.Quoted(value)
 		} else {
 			flags += " --option " + conduct.Quoted(o)
@@ -151,7 +150,7 @@ func flagsOf(c all.Choice) string {
 // beginsWithTuples reports whether the values at the beginning of a file are Jepsen's [key
 // value] tuples. It is false for a pipe, which cannot be read twice, and for a large
 // compressed file.
-func (a *app) beginsWithTuples(path string, o histories.ReadOptions) bool {
+func (judge *Judge) beginsWithTuples(path string, o histories.ReadOptions) bool {
 	if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || info.Size() <= headBytes {
 		return false
 	}
@@ -160,7 +159,7 @@ func (a *app) beginsWithTuples(path string, o histories.ReadOptions) bool {
 		return false
 	}
 	defer file.Close()
-	_, info, err := a.limits.Read(io.LimitReader(file, headBytes), path, o)
+	_, info, err := judge.Limits.Read(io.LimitReader(file, headBytes), path, o)
 	return err == nil && info.Tuples
 }
 

@@ -1,4 +1,4 @@
-package cli
+package filecheck
 
 import (
 	"bytes"
@@ -29,13 +29,13 @@ var notInFileNames = regexp.MustCompile(`[^A-Za-z0-9-]+`)
 //
 // A file's name is the anomaly's kind and a hash of the content. So a second check prints the
 // same names, and checks of different histories can share the folder.
-func (a *app) saveMinimal(ctx context.Context, j fileJob, r checker.Result, dir string) []report.Minimal {
+func (judge *Judge) saveMinimal(ctx context.Context, j job, r checker.Result, dir string) []report.Minimal {
 	cutter := excerpt.New(j.checker, j.history, r)
 	saved := make([]report.Minimal, len(r.Anomalies))
 	warned := false
 	for _, i := range firstsFirst(r.Anomalies) {
 		anomaly := r.Anomalies[i]
-		m, err := a.cutMinimal(ctx, cutter, anomaly)
+		m, err := judge.cutMinimal(ctx, cutter, anomaly)
 		if err != nil {
 			saved[i].Why = err.Error()
 			continue
@@ -44,12 +44,12 @@ func (a *app) saveMinimal(ctx context.Context, j fileJob, r checker.Result, dir 
 		path := filepath.Join(dir, store.AnomaliesName, fmt.Sprintf("%.60s-%x.jsonl", notInFileNames.ReplaceAllString(anomaly.Kind, "_"), hash[:5]))
 		if err := createFile(path, m.content); err != nil {
 			if !warned {
-				a.warn("warning: minimal histories cannot be saved: %v. Name another folder with --report or --store", err)
+				judge.Warn("warning: minimal histories cannot be saved: %v. Name another folder with --report or --store", err)
 			}
 			saved[i].Why, warned = "it could not be written to "+filepath.Dir(path), true
 			continue
 		}
-		saved[i] = report.Minimal{File: path, Ops: m.ops, Command: a.torture() + " check " + conduct.Quoted(path) + " " + flagsOf(j.choice) + m.flags}
+		saved[i] = report.Minimal{File: path, Ops: m.ops, Command: judge.Program + " check " + conduct.Quoted(path) + " " + flagsOf(j.choice) + m.flags}
 	}
 	return saved
 }
@@ -77,7 +77,7 @@ type minimalFile struct {
 
 // cutMinimal returns the minimal history of an anomaly. It reads the content as check would,
 // and fails unless that reproduces the anomaly.
-func (a *app) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly checker.Anomaly) (m minimalFile, err error) {
+func (judge *Judge) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly checker.Anomaly) (m minimalFile, err error) {
 	h, err := cutter.Cut(ctx, anomaly)
 	if err != nil {
 		return m, err
@@ -91,7 +91,7 @@ func (a *app) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly ch
 	for c := range h.Spans() {
 		o.Compact = o.Compact || c.Begin == c.End
 	}
-	back, info, err := a.limits.Read(bytes.NewReader(m.content), "the minimal history", o)
+	back, info, err := judge.Limits.Read(bytes.NewReader(m.content), "the minimal history", o)
 	if err != nil {
 		return m, err
 	}
@@ -105,7 +105,7 @@ func (a *app) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly ch
 		m.flags += " --independent=false"
 	}
 	if info.Backwards.Ops > 0 {
-		m.flags += " --order " + orderFile
+		m.flags += " --order " + OrderFile
 	}
 	return m, nil
 }

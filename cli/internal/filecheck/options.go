@@ -1,49 +1,53 @@
-package cli
+package filecheck
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/checker/txn"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/targets"
 )
 
-// addShortOptions adds the options to f for which the flags --model and --lattice are short.
-func (a *app) addShortOptions(cmd *cobra.Command, f *fileCheck) error {
-	if _, err := parseOptions(f.options); err != nil {
+// ShortOptions are the options of checkers that have a flag of the same name.
+var ShortOptions = []string{"model", "lattice"}
+
+// AddShortOptions adds the options to f for which flags such as --model are short. short has
+// the values of those flags that the user gave, by name. It returns an error for a malformed or
+// contradictory option, and for an unknown model.
+func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
+	if _, err := parseOptions(f.Options); err != nil {
 		return err
 	}
-	for _, name := range []string{"model", "lattice"} {
-		flag := cmd.Flag(name)
-		if !flag.Changed {
+	for _, name := range ShortOptions {
+		value, given := short[name]
+		if !given {
 			continue
 		}
-		value := flag.Value.String()
 		if value == "" {
 			return fmt.Errorf("--%s is empty: name one, or leave out the flag", name)
 		}
-		if other, ok := optionOf(f.options, name); ok && other != value {
+		if other, ok := optionOf(f.Options, name); ok && other != value {
 			return fmt.Errorf("--%s %s and --option %[1]s=%[3]s contradict each other: pass one of them", name, value, other)
 		}
-		if with := a.checkersWith(name); slices.Contains(a.catalogue().Checkers().Names(), f.checker) && !slices.Contains(with, f.checker) {
-			return fmt.Errorf("--%s: the checker %s has no such option. These have it: %s", name, f.checker, join(with))
+		if with := judge.checkersWith(name); slices.Contains(judge.Checkers.Names(), f.Checker) && !slices.Contains(with, f.Checker) {
+			return fmt.Errorf("--%s: the checker %s has no such option. These have it: %s", name, f.Checker, strings.Join(with, ", "))
 		}
-		f.options = withOptions(f.options, []string{name + "=" + value})
+		f.Options = withOptions(f.Options, []string{name + "=" + value})
 	}
-	if model, ok := optionOf(f.options, "model"); ok {
-		return a.knownModel(f.checker, model)
+	if model, ok := optionOf(f.Options, "model"); ok {
+		return judge.knownModel(f.Checker, model)
 	}
 	return nil
 }
 
 // checkersWith returns the names of the checkers that have an option, sorted.
-func (a *app) checkersWith(option string) (names []string) {
-	for _, d := range a.catalogue().Checkers() {
+func (judge *Judge) checkersWith(option string) (names []string) {
+	for _, d := range judge.Checkers {
 		if d.Options[option] != "" {
 			names = append(names, d.Name)
 		}
@@ -54,28 +58,28 @@ func (a *app) checkersWith(option string) (names []string) {
 
 // knownModel returns an error if no checker has the model, or if it belongs to another checker
 // than the named one. Other mistakes are left to the checker.
-func (a *app) knownModel(name, model string) error {
+func (judge *Judge) knownModel(name, model string) error {
 	accepts := func(name string) bool {
-		_, err := a.makeChecker(all.Choice{Checker: name, Options: []string{"model=" + model}})
+		_, err := judge.makeChecker(all.Choice{Checker: name, Options: []string{"model=" + model}})
 		return err == nil
 	}
-	with := a.checkersWith("model")
+	with := judge.checkersWith("model")
 	owners := slices.DeleteFunc(slices.Clone(with), func(name string) bool { return !accepts(name) })
 	switch {
 	case len(owners) == 0 && name == "":
 		meant := ""
-		if best := targets.Closest(model, modelsOf("")); best != "" {
+		if best := targets.Closest(model, ModelsOf("")); best != "" {
 			meant = " Did you mean " + best + "?"
 		}
-		return fmt.Errorf("model %q is unknown.%s Models of transactions: %s. Models of linearizable: %s", model, meant, join(txn.Models()), join(objectModels()))
+		return fmt.Errorf("model %q is unknown.%s Models of transactions: %s. Models of linearizable: %s", model, meant, strings.Join(txn.Models(), ", "), strings.Join(objectModels(), ", "))
 	case len(owners) > 0 && slices.Contains(with, name) && !slices.Contains(owners, name):
 		return fmt.Errorf("model %s belongs to --checker %s, not to %s", model, strings.Join(owners, " or "), name)
 	}
 	return nil
 }
 
-// modelsOf returns the models of the named checker, or all models if the name is empty.
-func modelsOf(name string) []string {
+// ModelsOf returns the models of the named checker, or all models if the name is empty.
+func ModelsOf(name string) []string {
 	switch name {
 	case "":
 		return append(txn.Models(), objectModels()...)
@@ -114,4 +118,21 @@ func withOptions(base, more []string) []string {
 		_, replaced := optionOf(more, name)
 		return replaced
 	}), more...)
+}
+
+// parseOptions parses the values of --option, name=value. A value that is not valid
+// JSON becomes a JSON string.
+func parseOptions(options []string) (map[string]json.RawMessage, error) {
+	opts := map[string]json.RawMessage{}
+	for _, o := range options {
+		name, value, ok := strings.Cut(o, "=")
+		if !ok || name == "" {
+			return nil, fmt.Errorf("--option %s: want name=value", o)
+		}
+		opts[name] = json.RawMessage(value)
+		if !json.Valid([]byte(value)) {
+			opts[name] = histories.Encode(value)
+		}
+	}
+	return opts, nil
 }

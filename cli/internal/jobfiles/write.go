@@ -1,4 +1,4 @@
-package cli
+package jobfiles
 
 import (
 	"errors"
@@ -34,7 +34,7 @@ func replaceFile(path string, content []byte) error {
 // shared reports whether path is the file that $GITHUB_STEP_SUMMARY names, to which other
 // commands append too.
 func shared(path string) bool {
-	named := os.Getenv(envSummary)
+	named := os.Getenv(EnvSummary)
 	if named == "" {
 		return false
 	}

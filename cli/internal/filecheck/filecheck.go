@@ -1,0 +1,159 @@
+// Package filecheck judges a history in a file, for the command torture check. It reads the
+// file, guesses the checker unless the user names one, and saves a minimal history of each
+// anomaly. Its messages name the flags of that command. It prints nothing itself.
+package filecheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/report"
+)
+
+// Judge reads and judges files. All its fields must be set.
+type Judge struct {
+	Checkers checker.Registry
+	Limits   store.Limits
+	Program  string // words with which printed commands begin, such as "./torture"
+	Store    string // folder for minimal histories, unless there is a report
+	// Warn receives a message about each oddity of a file, such as an incomplete last line.
+	Warn func(format string, args ...any)
+	// OpenRun returns the history and the checkers of torture's run in dir. ok is false if the
+	// run cannot be opened, or was cut short.
+	OpenRun func(dir string) (h histories.History, c checker.Checker, ok bool)
+}
+
+// Options say how to judge one file.
+type Options struct {
+	Checker        string   // "": guess it
+	Options        []string // of the checker, each as name=value
+	Read           histories.ReadOptions
+	IndependentSet bool   // --independent was given, as true or false
+	Order          string // in which order to judge the ops: OrderFile, OrderTime or OrderBoth
+	ReportDir      string // folder for the report; "": no report
+}
+
+// Values of --order, for a file whose times contradict the order of its lines.
+const (
+	OrderBoth = "both"
+	OrderFile = "file"
+	OrderTime = "time"
+)
+
+// Check judges the history in the file at path, or in stdin if path is "-". It saves a minimal
+// history of each anomaly. An error means that the file or the options are wrong.
+func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f Options) (Outcome, error) {
+	read := judge.readForChecker
+	if f.Checker == "" {
+		read = judge.readAndGuess
+	}
+	j, err := read(path, stdin, f)
+	if err != nil {
+		return Outcome{}, err
+	}
+	var r checker.Result
+	switch {
+	case f.Order == OrderTime:
+		if j.history, err = histories.ByTime(j.history); err != nil {
+			return Outcome{}, fmt.Errorf("%s: %w", path, err)
+		}
+		r = j.checker.Check(ctx, j.history)
+	case f.Order == OrderBoth && j.info.Backwards.Ops > 0:
+		r = judge.checkBothOrders(ctx, path, j.checker, j.history, j.info.Backwards)
+	default:
+		r = j.checker.Check(ctx, j.history)
+	}
+	if j.info.Torn > 0 {
+		j.skipped = append(j.skipped, "ops after the last complete one: the file ends in the middle of an op")
+	}
+	r.Unchecked = slices.Concat(r.Unchecked, j.skipped)
+	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir}
+	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
+		in.Minimal = judge.saveMinimal(ctx, j, r, cmp.Or(f.ReportDir, judge.Store))
+	}
+	return newOutcome(in, j.guess), nil
+}
+
+// job is the history of a file, with the checker that is to judge it.
+type job struct {
+	history histories.History
+	info    store.ReadInfo
+	checker checker.Checker
+	choice  all.Choice // name and options of the checker; empty for the checkers of a run
+	guess   *Guess     // nil if the user chose the checker
+	skipped []string   // parts of the file that the checker does not see
+}
+
+// readForChecker reads a file for the checker that --checker names.
+func (judge *Judge) readForChecker(path string, stdin io.Reader, f Options) (j job, err error) {
+	j.choice = all.Choice{Checker: f.Checker, Options: f.Options}
+	if j.checker, err = judge.makeChecker(j.choice); err != nil {
+		return j, err
+	}
+	o, known := f.Read, judge.Checkers
+	if f.ReportDir == "" { // a report needs all records of the nodes, the checker only some
+		o.Fields, o.Bare = known.Fields(), !known.LooksAtRecords(f.Checker)
+	}
+	if j.history, j.info, err = judge.Read(path, stdin, o); err != nil {
+		return j, err
+	}
+	if j.info.Tuples && !f.IndependentSet {
+		return j, fmt.Errorf("%s: all values are [key value] pairs. Pass --independent if each key is an object of its own, else --independent=false", path)
+	}
+	return j, nil
+}
+
+// makeChecker creates a checker by its name and options.
+func (judge *Judge) makeChecker(c all.Choice) (checker.Checker, error) {
+	opts, err := parseOptions(c.Options)
+	if err != nil {
+		return nil, err
+	}
+	return judge.Checkers.ByName(c.Checker, opts)
+}
+
+// checkBothOrders judges a history whose times contradict the order of its lines.
+// Either can be wrong: some recorders write an operation only when it ends, and clocks
+// of several machines differ. If both orders give the same verdict, that is the
+// result. Otherwise the result is unknown.
+func (judge *Judge) checkBothOrders(ctx context.Context, path string, c checker.Checker, h histories.History, back histories.Backwards) checker.Result {
+	r := c.Check(ctx, h)
+	warn := func(what string) {
+		judge.Warn("%s: the times of %s contradict the order of the file, by up to %v, first in line %d; %s",
+			path, plural.Count(back.Ops, "op"), back.By, back.Line, what)
+	}
+	timed, err := histories.ByTime(h)
+	if err != nil {
+		warn("the order of the file was judged, since the order of the times is no history (" + err.Error() + ")")
+		return r
+	}
+	other := c.Check(ctx, timed)
+	if other.Verdict == r.Verdict {
+		warn("the verdict is the same in both orders")
+		return r
+	}
+	warn("the verdict depends on the order")
+	return checker.Result{Checker: r.Checker, Why: fmt.Sprintf("the times contradict the order of the file. In the order of the file the verdict is %s, in the order of the times %s. Choose the right order with --order file or --order time",
+		verdictWithReason(r), verdictWithReason(other))}
+}
+
+// verdictWithReason returns the verdict of r, followed by its first reason in
+// parentheses if it has one.
+func verdictWithReason(r checker.Result) string {
+	why := r.Why
+	if len(r.Anomalies) > 0 {
+		why = r.Anomalies[0].Why
+	}
+	if why == "" {
+		return r.Verdict.String()
+	}
+	return fmt.Sprintf("%s (%s)", r.Verdict, why)
+}

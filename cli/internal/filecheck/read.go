@@ -1,0 +1,97 @@
+package filecheck
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
+)
+
+// Read reads a history from the file at path, or from stdin if path is "-". It
+// passes a warning to Warn for each oddity of the file, such as an incomplete last line.
+func (judge *Judge) Read(path string, stdin io.Reader, o histories.ReadOptions) (h histories.History, info store.ReadInfo, err error) {
+	if path == "-" {
+		path = "standard input"
+		h, info, err = judge.Limits.Read(stdin, path, o)
+	} else {
+		h, info, err = judge.Limits.ReadFile(path, o)
+	}
+	if uninvoked(err) && !o.Compact {
+		err = fmt.Errorf("%w. If the file has only completions, without invocations, pass --compact", err)
+	}
+	if err != nil {
+		return h, info, err
+	}
+	say := func(format string, args ...any) {
+		judge.Warn("%s: "+format, append([]any{path}, args...)...)
+	}
+	if info.Torn > 0 {
+		say("the last line is incomplete and was ignored")
+	}
+	if info.NotUTF8 > 0 {
+		say("line %d is not valid UTF-8, so different strings may count as equal. Convert the file, for example with iconv -f WINDOWS-1252 -t UTF-8", info.NotUTF8)
+	}
+	if info.IndexBack > 0 {
+		say("the index decreases in line %d, so it seems to number the ops of each process separately. The order of the file is used instead", info.IndexBack)
+	}
+	if info.Timed > 0 {
+		say("%s with a call time and a return time: each is read as an invocation and a completion. Op numbers below count invocations and completions in the order of time, from 0", plural.Count(info.Timed, "record"))
+	}
+	if info.Endless > 0 {
+		say("%s with the largest possible number as end time, which stands for an operation without an end: the outcome counts as unknown", plural.Count(info.Endless, "op"))
+	}
+	if info.Renumbered > 0 {
+		say("the index of %s differs from the position in the file. Op numbers below are positions, from 0", plural.Count(info.Renumbered, "op"))
+	}
+	if info.Seconds {
+		say("some times have fractions, so all times are read as seconds")
+	}
+	return h, info, nil
+}
+
+// uninvoked reports whether err is about a completion without an invocation.
+func uninvoked(err error) bool {
+	var bad *histories.Malformed
+	return errors.As(err, &bad) && bad.Other.Type == 0 && bad.Op.Type != histories.Invoke
+}
+
+// HistoryIn returns the path of the history in dir, which must be the directory of a
+// single run in Jepsen's store. If dir contains several runs, the error names one of them.
+func HistoryIn(dir string) (path string, err error) {
+	if path := jepsenHistory(dir); path != "" {
+		return path, nil
+	}
+	for _, name := range []string{"latest", "current"} {
+		if inner := filepath.Join(dir, name); jepsenHistory(inner) != "" {
+			return "", fmt.Errorf("%s contains several Jepsen runs: pass one of them, such as %s", dir, inner)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(dir, "test.jepsen")); err == nil {
+		return "", fmt.Errorf("%s is a Jepsen run without its history.edn, and torture does not read test.jepsen. Have Jepsen write history.edn", dir)
+	}
+	return "", fmt.Errorf("%s is not the directory of a run: it has neither run.json (torture) nor history.edn (Jepsen)", dir)
+}
+
+// jepsenHistory returns the path of history.edn in dir, compressed or not, or "" if
+// there is none.
+func jepsenHistory(dir string) string {
+	for _, name := range []string{"history.edn", "history.edn.gz", "history.edn.zst"} {
+		path := filepath.Join(dir, name)
+		if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() {
+			return path
+		}
+	}
+	return ""
+}
+
+// IsRun reports whether dir has a run.json, as each run of torture does.
+func IsRun(dir string) bool {
+	_, err := os.Stat(store.Dir(dir).Path(store.ManifestName))
+	return !errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/targets"
+)
+
+// addJobFlags adds the flags --junit and --summary to cmd, and makes cmd write these
+// files when it ends. t is the target of the command, or nil if it has none. If a file
+// cannot be written, cmd fails before it starts its work.
+func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
+	cmd.Flags().StringVar(&a.job.JUnit, "junit", "", "write the result to this file as JUnit XML: a test case for each guarantee or planted bug")
+	cmd.Flags().StringVar(&a.job.Summary, "summary", "", "write the result to this file as Markdown; appended if $"+jobfiles.EnvSummary+" names the file")
+	work := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !a.job.Enabled() {
+			return work(cmd, args)
+		}
+		if err := a.job.Check(); err != nil {
+			return err
+		}
+		if err := a.job.Begin(a.jobCommand(cmd, t)); err != nil {
+			return failed(err)
+		}
+		return a.endJob(work(cmd, args))
+	}
+}
+
+// jobCommand describes cmd for the files of a CI system. t is its target, or nil.
+func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command {
+	c := jobfiles.Command{
+		Name:  "torture" + strings.TrimPrefix(cmd.CommandPath(), cmd.Root().DisplayName()),
+		Class: cmd.Name(), Program: a.torture(), Args: a.args, Checks: cmd.Name() == "check",
+	}
+	if t != nil {
+		c.Class = classOf(cmd.Flags(), *t)
+	}
+	for _, name := range []string{"world", "seed"} {
+		if f := cmd.Flags().Lookup(name); f != nil && (!f.Changed || f.Value.String() == auto) {
+			c.Chooses = append(c.Chooses, name)
+		}
+	}
+	return c
+}
+
+// classOf returns the JUnit class of the test cases of a target, such as
+// "raft.register[reads=lease]". It consists of the target, the workload, and those of
+// --bug, --world and the target's own flags that the user gave. Settings drawn from a
+// seed are left out, so that the class is the same every night.
+func classOf(fs *pflag.FlagSet, t targets.Target) string {
+	text := func(name string) string {
+		if f := fs.Lookup(name); f != nil && f.Changed {
+			return f.Value.String()
+		}
+		return ""
+	}
+	names, values := []string{"bug", "world"}, map[string]string{"bug": text("bug"), "world": text("world")}
+	for _, f := range t.Flags {
+		names, values[spelled(f).Name] = append(names, f.Name), text(spelled(f).Name)
+	}
+	values = t.Stored(values) // a renamed flag does not rename the class
+	var given []string
+	for _, name := range names {
+		if value := values[name]; value != "" && value != auto {
+			given = append(given, name+"="+strings.ReplaceAll(value, ".", "_")) // a dot would end Jenkins' package
+		}
+	}
+	class := t.Name + "." + t.WorkloadOf(text("workload"), text("bug"))
+	if len(given) > 0 {
+		class += "[" + strings.Join(given, ",") + "]"
+	}
+	return class
+}
+
+// endJob writes the files of a command that ended with err, and returns err. If a file cannot
+// be written, it returns a failure, which outranks a verdict.
+func (a *app) endJob(err error) error {
+	verdict := verdictError(checker.Valid)
+	var broken error // why the command has no verdict
+	if err != nil && (errors.As(err, new(failure)) || !errors.As(err, &verdict)) {
+		broken = errors.Join(err, remedy(err))
+	}
+	unwritten := failed(a.job.End(checker.Verdict(verdict), broken))
+	switch {
+	case unwritten == nil:
+		return err
+	case broken == nil:
+		return unwritten // the verdict has been printed
+	}
+	return errors.Join(err, unwritten)
+}
+
+// addRun adds the outcome o, which may be nil, to the files of a CI system. It returns its
+// arguments, so that a command can pass its result through.
+func (a *app) addRun(o *conduct.Outcome, err error) (*conduct.Outcome, error) {
+	if o != nil {
+		a.job.AddRun(withProgram(o, a.torture()))
+	}
+	return o, err
+}
