@@ -2,11 +2,13 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"debug/buildinfo"
 	"debug/elf"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -21,14 +23,18 @@ import (
 	"sync"
 )
 
-// A program is the command that the containers run: the import path of its main package,
-// and its module. Normally it is the command of the running process, since a build of the
-// same command has the same targets.
-type program struct{ command, module string }
+// A program is the command that the containers run. Normally it is the command of the
+// running process, since a build of the same command has the same targets.
+type program struct {
+	command   string // import path of the main package
+	module    string // path of its module; "" if it was built from single files
+	version   string // version of the module, as the go command has recorded it
+	published bool   // the go command downloaded the module, as for go install COMMAND@VERSION
+}
 
 // tortureCommand is the program for containers if the running process is not a command
 // but a test.
-var tortureCommand = program{"github.com/torture-harness/torture/cmd/torture", "github.com/torture-harness/torture"}
+var tortureCommand = program{command: "github.com/torture-harness/torture/cmd/torture", module: "github.com/torture-harness/torture"}
 
 // thisProgram returns the program of the running process, or tortureCommand if the
 // process is a test.
@@ -37,7 +43,7 @@ func thisProgram() program {
 	if !ok || info.Path == "" || strings.HasSuffix(info.Path, ".test") {
 		return tortureCommand
 	}
-	return program{info.Path, info.Main.Path}
+	return program{command: info.Path, module: info.Main.Path, version: info.Main.Version, published: info.Main.Sum != ""}
 }
 
 // Files returns the files of an image in which the running program, or the executable at
@@ -52,6 +58,7 @@ func Files(ctx context.Context, given, arch string, say func(string)) ([]File, e
 //
 //   - the file at path given, if that is not "";
 //   - else the running executable, if it is a build of p for linux/arch;
+//   - else the build for linux/arch that a release has bundled with the running executable;
 //   - else a new static build of p, from the source of its module.
 //
 // A build can take minutes. Before it begins, files calls say with a message. Only ctx
@@ -64,20 +71,50 @@ func (p program) files(ctx context.Context, given, arch string, say func(string)
 		}
 		return files, nil
 	}
-	self, err := ownPath()
+	files, err := p.installed(ctx, arch)
 	if err == nil {
-		if err = p.checkBuild(self); err == nil {
-			var files []File
-			if files, err = withLibraries(ctx, self, arch); err == nil {
-				return files, nil
-			}
-		}
+		return files, nil
 	}
 	files, buildErr := p.build(ctx, arch, say)
 	if buildErr != nil {
 		return nil, fmt.Errorf("found no %s executable for linux/%s containers: %w. Building one failed: %w. Build one with %s, and pass its path with --binary", p.name(), arch, err, buildErr, p.buildCommand(arch))
 	}
 	return files, nil
+}
+
+// installed returns the files of the running executable if it can run on linux/arch, and
+// else those of the executable that is bundled with it.
+func (p program) installed(ctx context.Context, arch string) ([]File, error) {
+	self, err := ownPath()
+	if err != nil {
+		return nil, err
+	}
+	if err := p.checkBuild(self); err != nil {
+		return nil, err
+	}
+	files, ownErr := withLibraries(ctx, self, arch)
+	if ownErr == nil {
+		return files, nil
+	}
+	if files, err = p.bundled(ctx, self, arch); err != nil {
+		return nil, fmt.Errorf("%w, and no bundled executable can be used: %w", ownErr, err)
+	}
+	return files, nil
+}
+
+// bundled returns the files of the executable for linux/arch that belongs to the executable
+// at path self. For PREFIX/bin/torture it is PREFIX/libexec/torture/torture-linux-ARCH, as
+// in a release for macOS. self may be a symbolic link from another folder.
+func (p program) bundled(ctx context.Context, self, arch string) ([]File, error) {
+	self, err := filepath.EvalSymlinks(self)
+	if err != nil {
+		return nil, err
+	}
+	bundled := filepath.Join(filepath.Dir(self), "..", "libexec", p.name(), p.name()+"-linux-"+arch)
+	if err := p.checkBuild(bundled); err != nil {
+		return nil, err
+	}
+	return withLibraries(ctx, bundled, arch)
 }
 
 // buildCommand returns a shell command that builds p statically for linux/arch. Error
@@ -108,7 +145,8 @@ func ownPath() (string, error) {
 // name returns the name of the command for messages, such as torture.
 func (p program) name() string { return path.Base(p.command) }
 
-// checkBuild returns an error unless the executable at path is a build of p.
+// checkBuild returns an error unless the executable at path is a build of p. The
+// versions must be equal, since the protocol between the harness and its nodes can change.
 func (p program) checkBuild(path string) error {
 	info, err := buildinfo.ReadFile(path)
 	if err != nil {
@@ -116,6 +154,9 @@ func (p program) checkBuild(path string) error {
 	}
 	if info.Path != p.command {
 		return fmt.Errorf("%s was built from package %s: want a build of package %s", path, info.Path, p.command)
+	}
+	if info.Main.Version != p.version {
+		return fmt.Errorf("%s has version %s: want %s", path, info.Main.Version, p.version)
 	}
 	return nil
 }
@@ -180,6 +221,9 @@ func (p program) build(ctx context.Context, arch string, say func(string)) ([]Fi
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", built, p.command)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
+	if p.published {
+		cmd.Env = append(cmd.Env, "GOWORK=off") // a workspace around the module cache does not list the module
+	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("go build in %s: %w: %s", source, err, bytes.TrimSpace(out))
 	}
@@ -190,12 +234,22 @@ func (p program) build(ctx context.Context, arch string, say func(string)) ([]Fi
 	return files, err
 }
 
-// sourceTree returns the directory with the source of p's module. It asks the go command,
-// which finds modules from the working directory. For tortureCommand, it can also be the
-// directory from which the running process was built.
+// sourceTree returns the directory with the source of p's module. It is the first of these:
+//
+//   - for a published module, p's version in the module cache;
+//   - the directory that the go command finds from the working directory;
+//   - for torture itself, the directory from which the running process was built.
 func (p program) sourceTree(ctx context.Context) (string, error) {
 	if p.module == "" {
 		return "", errors.New("this program was built from single files, so it cannot be built again for containers. Build it from its package, such as with go build ./cmd/NAME")
+	}
+	missing := errors.New("the working directory is not in the source tree of " + p.module)
+	if p.published {
+		dir, err := p.download(ctx)
+		if err == nil {
+			return dir, nil
+		}
+		missing = fmt.Errorf("%w, and %w", err, missing)
 	}
 	cmd := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", p.module)
 	out, err := cmd.Output()
@@ -203,13 +257,29 @@ func (p program) sourceTree(ctx context.Context) (string, error) {
 		return dir, nil
 	}
 	// The path of this file at compile time, which -trimpath removes.
-	if _, file, _, ok := runtime.Caller(0); p == tortureCommand && ok && filepath.IsAbs(file) {
+	if _, file, _, ok := runtime.Caller(0); p.command == tortureCommand.command && ok && filepath.IsAbs(file) {
 		dir := filepath.Join(filepath.Dir(file), "..", "..", "..") // from docker/internal/engine
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return dir, nil
 		}
 	}
-	return "", errors.New("the working directory is not in the source tree of " + p.module)
+	return "", missing
+}
+
+// download returns the directory of p's version in the module cache. The go command
+// downloads the module again if the cache has lost it.
+func (p program) download(ctx context.Context) (string, error) {
+	cmd := exec.CommandContext(ctx, "go", "mod", "download", "-json", p.module+"@"+p.version)
+	cmd.Dir = os.TempDir() // in a module of the user, the command could change go.sum
+	out, err := cmd.Output()
+	var module struct{ Dir, Error string }
+	if err = cmp.Or(err, json.Unmarshal(out, &module)); module.Error != "" {
+		err = errors.New(module.Error)
+	}
+	if err != nil {
+		return "", fmt.Errorf("go mod download failed: %w", err)
+	}
+	return module.Dir, nil
 }
 
 func hash(parts ...[]byte) string {
