@@ -212,7 +212,7 @@ func TestPagesAreWhole(t *testing.T) {
 
 // TestFlagsExist requires that every flag in the documents exists.
 func TestFlagsExist(t *testing.T) {
-	known := map[string]bool{"help": true, "rewrite": true, "rounds": true} // the last two are of tests
+	known := map[string]bool{"help": true, "rewrite": true, "rounds": true, "rm": true} // of help, tests and docker run
 	var add func(c *cobra.Command)
 	add = func(c *cobra.Command) {
 		for _, flags := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags()} {

@@ -134,7 +134,7 @@ func TestWorkflowCommands(t *testing.T) {
 				}
 			}
 		}
-		if hunts == 0 && !strings.HasSuffix(path, "/ci.yml") {
+		if hunts == 0 && !slices.Contains([]string{"ci.yml", "release.yml"}, filepath.Base(path)) {
 			t.Errorf("%s has no hunt", path)
 		}
 	}

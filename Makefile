@@ -1,0 +1,54 @@
+# The usual tasks. `make` lists them, and .ci/run runs all that must pass.
+
+# Executables for containers are static. With one setting for all tasks, each package is
+# compiled once.
+export CGO_ENABLED = 0
+
+# The analyses that go test would run are part of lint.
+TEST = test -vet=off
+CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 15m
+
+.PHONY: help build run test lint selftest containers containers-docker containers-cli release release-check
+.NOTPARALLEL:
+
+help: ## list these tasks
+	@awk -F ':.*## ' '/^[a-z]/ && NF == 2 { printf "make %-14s %s\n", $$1, $$2 }' Makefile
+
+build: ## build ./torture
+	go build -o torture ./cmd/torture
+
+run: build ## build, and test raft: in containers if a Docker Engine answers, else in the simulator
+	./torture run raft
+
+test: ## all tests that need no containers
+	go $(TEST) ./...
+	go -C examples $(TEST) ./...
+
+lint: ## gofmt, go vet and staticcheck
+	@files=$$(gofmt -l .) && [ -z "$$files" ] || { printf 'not formatted (gofmt -w):\n%s\n' "$$files"; exit 1; }
+	go vet ./...
+	go tool staticcheck ./...
+	go -C examples vet ./...
+
+selftest: ## find every planted bug but the rare ones, by simulating and by exploring
+	go run ./cmd/torture selftest --within 300
+	go run ./cmd/torture selftest --explore --for 10m
+	go -C examples run ./counter selftest
+	go -C examples run ./counter selftest --explore
+
+containers: containers-docker containers-cli ## the tests that need a Docker Engine
+
+# These tests mostly wait, and judge no run.
+containers-docker:
+	$(CONTAINER_TEST) ./docker ./docker/images
+
+# These need an idle machine, since a run on a busy one gets no verdict.
+containers-cli:
+	$(CONTAINER_TEST) -run Container ./cli
+	go -C examples run ./counter run counter --world docker --seed 1 --nemesis partition --time-limit 15s
+
+release: ## build archives, packages and images of HEAD in dist/; PLATFORMS=linux/amd64 builds fewer
+	packaging/build $(PLATFORMS)
+
+release-check: ## install and run the files in dist/ as a user would; CHECKS='package image' selects some
+	packaging/check $(CHECKS)
