@@ -10,6 +10,8 @@ jobs:
     timeout-minutes: 40
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # for the subjects of commits
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"

@@ -35,7 +35,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
-      - run: CGO_ENABLED=0 go build ./cmd/torture
+      - run: make build
       # Each night other seeds: the run's number decides which.
       - run: >-
           ./torture hunt ${{ matrix.target }} ${{ matrix.flags }} --for 20m --seeds 1000000 --first ${{ github.run_number }}000000
@@ -60,7 +60,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
-      - run: CGO_ENABLED=0 go build ./cmd/torture
+      - run: make build
       - run: ./torture run ${{ matrix.target }} --world docker --time-limit 10m --junit junit.xml --summary "$GITHUB_STEP_SUMMARY"
       # There, too, a planted bug is found: the one that shows soonest.
       - run: |
@@ -85,14 +85,19 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     env:
-      TORTURE_DEBIAN_MIRROR: http://deb.debian.org/debian
+      TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
     steps:
+      # The images of these systems are built from Debian's packages, and the runner has Ubuntu's.
+      - if: vars.DEBIAN_MIRROR == ''
+        run: |
+          echo "::error::Set the repository's variable DEBIAN_MIRROR to the URL of a Debian mirror."
+          exit 1
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
       - run: sudo apt-get install -y debian-archive-keyring
-      - run: CGO_ENABLED=0 go build ./cmd/torture
+      - run: make build
       - run: TORTURE_DOCKER=1 TORTURE_DEBIAN=1 go test ./docker/images
       # Each system at its strongest setting, and each finding with its control.
       - run: |
@@ -162,10 +167,22 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
-      - run: CGO_ENABLED=0 go build ./cmd/torture
+      - run: make build
       - run: ./torture selftest --junit junit.xml --summary "$GITHUB_STEP_SUMMARY"
       - if: always()
         uses: actions/upload-artifact@v7
         with:
           name: selftest
           path: junit.xml
+  # A snapshot for all platforms, so that a tag brings no surprise.
+  release:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26.x"
+      - run: make release release-check
