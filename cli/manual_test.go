@@ -55,7 +55,7 @@ func toMarkdown(cmd *cobra.Command, done map[*pflag.Flag]bool) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if !done[f] {
 			_, usage := pflag.UnquoteUsage(f)
-			f.Usage, done[f] = escaped(usage), true
+			f.Usage, done[f] = "\n> "+escaped(usage), true // a quotation is indented below the flag
 		}
 	})
 	for _, sub := range cmd.Commands() {
