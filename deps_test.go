@@ -49,6 +49,7 @@ const leaf = "internal/jsontext"
 var rules = []rule{
 	{dir: leaf, why: "it is the one package of ours that node imports"},
 	{dir: "internal/fingerprint", why: "it hashes any value"},
+	{dir: "internal/fact", why: "it is the vocabulary between checkers and explanations"},
 	{dir: "internal/kinds", why: "it is a table, which checkers, explanations and documents all read"},
 	{dir: "node/nodetest", may: []string{"node", "internal/fingerprint"}, why: "tests of any node use it, a stranger's too"},
 	{dir: "node", why: "worlds, hosts and targets all import it: it is the contract between them"},
@@ -60,8 +61,8 @@ var rules = []rule{
 	{dir: "generators", may: []string{"histories"}, why: "a generator plans operations, and knows neither worlds nor checkers"},
 	{dir: "checker/all", may: []string{"checker", "histories"}, not: []string{"histories/store"}, why: "it lists the checkers, and guesses which fits a history"},
 	{dir: "checker/pattern", alone: true, may: []string{"checker"}, why: "it is a list"},
-	{dir: "checker", alone: true, may: []string{"histories", "checker/internal", "node"}, not: []string{"histories/store"}, why: "it is what checkers are made of, and knows none of them"},
-	{dir: "checker", may: []string{"histories", "checker", "node"}, not: append(subjects, "histories/store"), why: "a history is judged by what it says, not by what made it or where it lies; of node it knows when values are equal. Subjects know nothing of each other: what they share is in checker/internal"},
+	{dir: "checker", alone: true, may: []string{"histories", "checker/internal", "internal/fact", "node"}, not: []string{"histories/store"}, why: "it is what checkers are made of, and knows none of them"},
+	{dir: "checker", may: []string{"histories", "checker", "internal/fact", "node"}, not: append(subjects, "histories/store"), why: "a history is judged by what it says, not by what made it or where it lies; of node it knows when values are equal. Subjects know nothing of each other: what they share is in checker/internal"},
 	{dir: "nemesis/ledger", may: []string{"histories", "nemesis"}, not: []string{"histories/store"}, why: "both worlds share it, and each acts and observes in its own way"},
 	{dir: "nemesis", may: []string{"generators", "histories"}, why: "it describes faults; worlds carry them out"},
 	{dir: "sim", may: []string{"node", "nemesis", "histories"}, why: "a world knows nothing of the loop that drives it, nor of the targets in it"},

@@ -8,6 +8,7 @@ package checker
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
@@ -71,6 +72,10 @@ type Anomaly struct {
 	// Steps explain a cycle or another chain of reasoning, one sentence for each dependency.
 	// They name operations as Why does.
 	Steps []string `json:"steps,omitempty"`
+	// Facts are values that Why states in words, as JSON by name: for example, the element
+	// that a set has lost. Programs read them instead of Why, whose wording may change.
+	// docs/runs.md lists the facts that explanations use. Findings.With adds one.
+	Facts map[string]json.RawMessage `json:"facts,omitempty"`
 	// Log has the last lines of the node's log, if the anomaly is a crash in a container.
 	Log []string `json:"log,omitempty"`
 	// Excerpt is a short history that has this anomaly by itself. A checker sets it if the
@@ -110,6 +115,7 @@ type Result struct {
 	otherwise    Verdict
 	whyOtherwise string   // reason of the verdict otherwise
 	judged       []string // copy of Checked in an Invalid part, because All moves Checked to the composed Result
+	excused      bool     // Excuse has removed an anomaly
 	timely       []string // kinds of anomalies that report slow nodes: Declaration.Timely of the checker
 }
 

@@ -35,7 +35,7 @@ func ExcuseSome(c Checker, late func(histories.History) string, explains func(hi
 		if !slices.ContainsFunc(r.Anomalies, e.covers) {
 			return r
 		}
-		e.all = r.Anomalies
+		e.all, r.excused = r.Anomalies, true
 		r.Anomalies = slices.DeleteFunc(slices.Clone(e.all), e.covers)
 		kept := slices.Concat(r.Anomalies, r.Permitted)
 		maps.DeleteFunc(r.Truncated, func(kind string, _ int) bool {
@@ -50,6 +50,12 @@ func ExcuseSome(c Checker, late func(histories.History) string, explains func(hi
 		}
 		return r
 	})
+}
+
+// Excused reports whether Excuse or ExcuseSome has removed an anomaly from r or from one of
+// its parts. A Result that was decoded from JSON does not record this.
+func (r Result) Excused() bool {
+	return r.excused || slices.ContainsFunc(r.Parts, Result.Excused)
 }
 
 // excuse holds the reason why nodes were slow, and the anomalies of one Result that it

@@ -3,10 +3,12 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // Findings collects what a checker finds in one history, and creates the Result.
@@ -30,8 +32,15 @@ type Findings struct {
 	emptied   bool                 // Emptyf was called, so that the verdict is at best Vacuous
 	undecided string               // argument of Undecided: the reason of an Unknown verdict
 	vacuous   string               // argument of Vacuous: the reason of a Vacuous verdict
+	stated    []statedFact         // arguments of With, for the next anomaly
 
 	checked, unchecked []string
+}
+
+// statedFact is a fact that is not encoded yet.
+type statedFact struct {
+	name  string
+	value any
 }
 
 // Find returns empty Findings for the checker that d declares. Adding an anomaly panics
@@ -51,6 +60,17 @@ func (f *Findings) Skipped(what string) { f.unchecked = append(f.unchecked, what
 // Permit declares that the guarantees allow anomalies of these kinds. It must be called
 // before the first anomaly is added.
 func (f *Findings) Permit(kinds ...string) { f.permits = append(f.permits, kinds...) }
+
+// With states a fact about the next anomaly that Add, Addf or Emptyf adds, and returns f:
+//
+//	f.With("nodes", []string{leader}).Addf("stale-read", ops, …)
+//
+// The value goes to Anomaly.Facts as encoding/json encodes it, and is left out if that fails.
+// Only anomalies that the Result may keep are encoded.
+func (f *Findings) With(name string, value any) *Findings {
+	f.stated = append(f.stated, statedFact{name, value})
+	return f
+}
 
 // Add adds an anomaly. The verdict is then Invalid, unless the kind is permitted.
 func (f *Findings) Add(a Anomaly) {
@@ -149,6 +169,7 @@ func (f *Findings) notef(kind string, ops []int, format string, args ...any) {
 	a := Anomaly{Kind: kind, Ops: ops, Key: f.Key}
 	if !f.keeps(a) {
 		f.count[kind]++
+		f.stated = f.stated[:0]
 		return
 	}
 	a.Why = scan.Object(f.Key) + fmt.Sprintf(format, args...)
@@ -162,9 +183,16 @@ func (f *Findings) note(a Anomaly) {
 		panic(fmt.Sprintf("checker %s reports %s, which is not on its list of kinds", f.by.Name, a.Kind))
 	}
 	f.count[a.Kind]++
+	stated := f.stated
+	f.stated = stated[:0]
 	if !f.keeps(a) {
 		return
 	}
+	facts := fact.Builder{Map: maps.Clone(a.Facts)}
+	for _, s := range stated {
+		facts.Add(s.name, s.value)
+	}
+	a.Facts = facts.Map
 	cases := append(f.cases[a.Kind], a)
 	slices.SortStableFunc(cases, compareEnds)
 	f.cases[a.Kind] = cases[:min(len(cases), CasesMax)]

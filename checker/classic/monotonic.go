@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // MonotonicOptions says among which rows values must increase with timestamps.
@@ -223,7 +225,7 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 			for _, r := range added[:n+1] {
 				ops = append(ops, r.at)
 			}
-			m.Reportf("lost", sorted(ops), m.only(there...), "op %d added a row with the value %d, but op %d did not return it", added[n].at, value, op)
+			m.Reportf("lost", sorted(ops), m.only(there...).With(fact.Missing.Is(fact.Text(strconv.FormatInt(value, 10)))), "op %d added a row with the value %d, but op %d did not return it", added[n].at, value, op)
 		}
 		if len(added) > 0 || a.possible[value] {
 			continue
@@ -236,7 +238,7 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 				id.time = string(r.time)
 			}
 			if failed, revived := a.failed[id]; revived {
-				m.Reportf("revived", []int{failed, op}, m.only(r), "op %d read the value %d, but its add failed (op %d)", op, value, failed)
+				m.Reportf("revived", []int{failed, op}, m.only(r).With(fact.Revived.Is(fact.Text(strconv.FormatInt(value, 10)))), "op %d read the value %d, but its add failed (op %d)", op, value, failed)
 				break
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // TotalQueueOptions says how often a queue may deliver an element.
@@ -170,9 +171,9 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 	if len(q.unknown) == 0 {
 		for _, s := range short {
 			if n := len(s.out); n == 0 {
-				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name), "op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
+				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name).With(fact.AtEnd.Holds()), "op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
 			} else {
-				t.Reportf("lost", sorted(s.due[:n+1], s.out, drain), t.Only(s.name), "op %d enqueued %s again, but it came out only %s, %s", s.due[n], s.name, times(n), end)
+				t.Reportf("lost", sorted(s.due[:n+1], s.out, drain), t.Only(s.name).With(fact.AtEnd.Holds()), "op %d enqueued %s again, but it came out only %s, %s", s.due[n], s.name, times(n), end)
 			}
 		}
 		return len(short) > 0
@@ -186,7 +187,7 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 		n := min(len(s.due)-len(s.out), len(q.unknown)+1-count)
 		ops, names, isShort[s.name] = append(append(ops, s.due[:len(s.out)+n]...), s.out...), append(names, s.name), true
 		if count += n; count > len(q.unknown) {
-			t.Reportf("lost", sorted(ops, q.unknown, drain), t.Keep(func(_ int, e []byte) bool { return isShort[string(e)] }),
+			t.Reportf("lost", sorted(ops, q.unknown, drain), t.Keep(func(_ int, e []byte) bool { return isShort[string(e)] }).With(fact.AtEnd.Holds()),
 				"%d enqueued elements (%s) never came out, %s; dequeues of unknown outcome, such as op %d, explain at most %d", count, some(names), end, q.unknown[0], len(q.unknown))
 			return true
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // Service declares requests that nodes must serve, and the other nodes that they need for
@@ -322,6 +323,10 @@ func (a *availability) report(p pool) {
 	case p.away != "":
 		while = p.away + " was out of contact"
 	}
-	a.Addf("unavailable", []int{r.first, r.last}, "op %d to op %d: %s refused %d of %d %s operations (%.0f %%: %s) while %s. The cluster must serve %s",
+	var away []string
+	if p.away != others {
+		away = strings.Split(p.away, ", ")
+	}
+	a.With(fact.Nodes.Are(away...)).Addf("unavailable", []int{r.first, r.last}, "op %d to op %d: %s refused %d of %d %s operations (%.0f %%: %s) while %s. The cluster must serve %s",
 		r.first, r.last, a.nodes[p.node], r.refused, r.all, p.f, 100*float64(r.refused)/float64(r.all), strings.Join(slices.Sorted(maps.Keys(r.errors)), ", "), while, a.o.Services[p.service].Doc)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // LogPatterns match log lines that show a defect of a node, such as a panic or a data
@@ -40,7 +41,10 @@ func MatchLogs(node string, r io.Reader, patterns []*regexp.Regexp) (found []che
 			}
 			if matched++; len(found) < checker.CasesMax {
 				shown := bytes.ToValidUTF8(bytes.TrimSpace(line[:min(len(line), 300)]), []byte("?"))
-				found = append(found, checker.Anomaly{Kind: "log-pattern", Key: node, Why: fmt.Sprintf("%s, line %d of its log: %s", node, n, shown)})
+				var facts fact.Builder
+				facts.Add(fact.Nodes.Are(node))
+				facts.Add(fact.Logged.Is(fact.LogLine{Number: n, Text: string(shown)}))
+				found = append(found, checker.Anomaly{Kind: "log-pattern", Key: node, Why: fmt.Sprintf("%s, line %d of its log: %s", node, n, shown), Facts: facts.Map})
 			}
 			break
 		}

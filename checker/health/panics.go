@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/node"
 )
@@ -37,7 +38,8 @@ func Panics() checker.Checker {
 			switch op := h.At(i); op.F {
 			case histories.PanicRecord:
 				reported[op.Process] = true
-				f.Addf("node-panic", []int{i}, "op %d: %s panicked: %s", i, op.Process, panicText(op))
+				text := panicText(op)
+				f.With(fact.Panic.Is(text)).Addf("node-panic", []int{i}, "op %d: %s panicked: %s", i, op.Process, text)
 			case histories.RestartRecord:
 				delete(reported, op.Process)
 			case histories.CrashRecord:

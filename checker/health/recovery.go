@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // RecoveryOptions says which nodes must answer after the last fault, how soon, and which
@@ -233,6 +234,8 @@ func (r *recovery) unrecovered(q finalOp, a *attempts) {
 		which := "all faults"
 		if len(r.removed) > 0 {
 			which = "all faults except membership changes"
+		} else {
+			r.With(fact.Healed.Holds())
 		}
 		ops = append(ops, r.healed)
 		calm = fmt.Sprintf("%s had ended %v before (op %d)", which, time.Duration(r.h.Time(a.first)-r.h.Time(r.healed)).Round(time.Millisecond), r.healed)

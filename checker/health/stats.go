@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // StatsOptions says how much must have happened in a run for a verdict.
@@ -241,11 +242,11 @@ func (s *stats) faults(h histories.History) {
 		table[kind] = map[string]int{"injected": injected, "verified": verified, "cured": cured, "operations": during}
 		switch {
 		case injected == 0:
-			s.Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
+			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
 		case verified == 0:
-			s.Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force", injected, kind)
+			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force", injected, kind)
 		case during < s.o.MinOps:
-			s.Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults: want %d or more", during, kind, s.o.MinOps)
+			s.With(fact.Succeeded.Is(during)).Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults: want %d or more", during, kind, s.o.MinOps)
 		}
 	}
 	if len(table) > 0 {

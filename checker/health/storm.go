@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -200,6 +201,6 @@ func (s *storm) report(w window) {
 		}
 	}
 	first, last := s.sent[w.first], s.sent[w.last]
-	s.Addf("message-storm", []int{first.op, last.op}, "op %d to op %d: nodes sent %d messages in %v, with %d operations in progress: want %.0f at most; %s sent the most, %d",
+	s.With(fact.Nodes.Are(busiest)).Addf("message-storm", []int{first.op, last.op}, "op %d to op %d: nodes sent %d messages in %v, with %d operations in progress: want %.0f at most; %s sent the most, %d",
 		first.op, last.op, w.messages, time.Duration(last.at-first.at).Round(time.Millisecond), w.operations, s.most(w), busiest, by[busiest])
 }

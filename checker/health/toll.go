@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // toll reports what faults have cost a foreign system, as far as their evidence says. Partitions
@@ -35,7 +36,7 @@ func (s *stats) toll(h histories.History) {
 		return
 	}
 	if s.Stats["dropped-packets"] = dropped; dropped == 0 {
-		s.Emptyf("fault-not-verified:partition", "none of %d partitions dropped a packet of the system: its nodes sent each other nothing", partitions)
+		s.With(fact.NoTraffic.Holds()).Emptyf("fault-not-verified:partition", "none of %d partitions dropped a packet of the system: its nodes sent each other nothing", partitions)
 		return
 	}
 	s.Looked(fmt.Sprintf("partitions dropped %d packets of the system", dropped))

@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // anomaly returns the anomaly that a witness proves. failed is a failed call that tried to write
@@ -16,7 +16,8 @@ import (
 //
 // Ops has the support too, unless that is long or edited. Then the Excerpt has it.
 func (m Model[S, C]) anomaly(h histories.History, kind, key string, part []span[C], w *witness, failed *histories.Span) checker.Anomaly {
-	a := checker.Anomaly{Kind: kind, Key: scan.Name(key), Why: w.why, Steps: w.steps}
+	w.facts.Add(fact.NoLinearization.Holds())
+	a := checker.Anomaly{Kind: kind, Key: scan.Name(key), Why: w.why, Steps: w.steps, Facts: w.facts.Map}
 	listed := slices.Concat(w.support, w.spans)
 	if w.plain != nil || len(w.support) > 0 && len(listed) > witnessMax {
 		listed, a.Excerpt = w.spans, m.excerpt(h, part, w)
@@ -28,12 +29,7 @@ func (m Model[S, C]) anomaly(h histories.History, kind, key string, part []span[
 		if !slices.Contains(a.Ops, failed.End) {
 			a.Ops = slices.Insert(a.Ops, 0, failed.End)
 		}
-		// A suggestion may follow the reason.
-		reason, suggestion, _ := strings.Cut(a.Why, suggestionBegins)
-		a.Why = fmt.Sprintf("%s: op %d (process %s) tried to, but failed", reason, failed.End, h.Process(failed.End))
-		if suggestion != "" {
-			a.Why += suggestionBegins + suggestion
-		}
+		a.Why += fmt.Sprintf(": op %d (process %s) tried to, but failed", failed.End, h.Process(failed.End))
 	}
 	a.Why = scan.Object(key) + a.Why
 	return a

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // decideRegister decides in n log n time whether the reads, writes and cas on a register are
@@ -143,8 +145,10 @@ func (c *chainer) link() bool {
 		}
 		from := c.source(i)
 		if other := c.next[from+1]; other != origin {
-			return c.fail(fmt.Sprintf("%s and %s, but only one of them can have found %s", c.describe(other), c.describe(i), c.part[i].call.old),
-				from, other, i)
+			old := c.part[i].call.old
+			c.fail(fmt.Sprintf("%s and %s, but only one of them can have found %s", c.describe(other), c.describe(i), old), from, other, i)
+			c.found.facts.Add(fact.Contested.Is(fact.Text(old)))
+			return false
 		}
 		c.next[from+1] = i
 	}

@@ -1,6 +1,10 @@
 package linear
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/torture-harness/torture/internal/fact"
+)
 
 // fail records in c.found why the calls are not linearizable: a sentence, and the calls
 // that prove it. If the outcome of a call is unknown, fail adds other calls that prove
@@ -29,6 +33,7 @@ func (c *chainer) unwritten(i int32) bool {
 	}
 	c.fail(why, i)
 	c.found.missing = v
+	c.found.facts.Add(fact.Unwritten.Is(fact.Text(v)))
 	return false
 }
 

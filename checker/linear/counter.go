@@ -6,10 +6,10 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -30,15 +30,12 @@ func counterByName(o Options, r RegisterOptions) (checker.Checker, error) {
 	return withExcerpts(Linearizable(m, o), lowerReads(m.Init)), nil
 }
 
-// tooLow is in each sentence about a read that missed adds.
-const tooLow = "the counter was at least"
-
 // lowerReads returns a function for withExcerpts. If the proof that a read missed adds lists
 // only one of them, the function lowers the reads as if there were no others.
 func lowerReads(init int64) func(histories.History, checker.Anomaly, []histories.Op) bool {
 	return func(h histories.History, a checker.Anomaly, ops []histories.Op) (edited bool) {
 		others := slices.DeleteFunc(slices.Clone(a.Ops), func(i int) bool { return h.F(i) == "read" })
-		if len(others) != 1 || !strings.Contains(a.Why, tooLow) {
+		if _, tooLow := fact.CounterMin.In(a.Facts); len(others) != 1 || !tooLow {
 			return false
 		}
 		low, _ := jsontext.Integer([]byte(jsontext.Text(h.At(a.Ops[0]).Value)))
@@ -158,7 +155,8 @@ func readTooLow(part []span[ObjectCall], g gauge, s sweep, why string, init int6
 			break
 		}
 	}
-	why += fmt.Sprintf("%s %d before that read began: ", tooLow, init+seen+int64(between))
+	least := init + seen + int64(between)
+	why += fmt.Sprintf("the counter was at least %d before that read began: ", least)
 	switch {
 	case earlier == noCall:
 		why += counted(between, "add") + " of 1 had completed"
@@ -171,10 +169,12 @@ func readTooLow(part []span[ObjectCall], g gauge, s sweep, why string, init int6
 	for _, i := range slices.Backward(adds[:min(int64(between), max(0, read.level+1-seen))]) {
 		calls = append(calls, int(i))
 	}
-	if len(calls) <= proofCallsMax {
-		return violation(why, append([]int{s.stuck, earlier}, calls...)...)
+	var support []int
+	if n := len(calls); n > proofCallsMax {
+		support, calls = calls[:n-1], calls[n-1:]
 	}
-	d := violation(why, s.stuck, earlier, calls[len(calls)-1])
-	d.found.support = calls[:len(calls)-1]
+	d := violation(why, append([]int{s.stuck, earlier}, calls...)...)
+	d.found.support = support
+	d.found.facts.Add(fact.CounterMin.Is(least))
 	return d
 }

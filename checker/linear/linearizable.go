@@ -207,8 +207,6 @@ func (o Options) advice(keys []string, calls int) string {
 	return s
 }
 
-const suggestionBegins = "; with the initial value "
-
 // suggestInit returns a suggestion for calls that are not linearizable: an initial value
 // with which they are. It returns "" if it finds none.
 func (m Model[S, C]) suggestInit(ctx context.Context, part []span[C], budget int) string {
@@ -226,7 +224,7 @@ func (m Model[S, C]) suggestInit(ctx context.Context, part []span[C], budget int
 	if !other.decide(part, sideMeter(ctx, budget, len(part))).valid() {
 		return ""
 	}
-	return fmt.Sprintf(suggestionBegins+"%s the history is linearizable: if that is right, pass --option init='%s'", init, init)
+	return fmt.Sprintf("; with the initial value %s the history is linearizable: if that is right, pass --option init='%s'", init, init)
 }
 
 // drawingName returns the name of the drawing of object i, which is not yet in files.

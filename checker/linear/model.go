@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // Model is a sequential specification of an object: the results that its operations may
@@ -167,7 +168,8 @@ type witness struct {
 	spans []int    // calls that prove it, as indices of all calls on the object
 	why   string   // one sentence about these calls
 	steps []string // one sentence for each step of the proof; optional
-	stale bool     // the calls are linearizable if reads may return older values; set by judge
+	facts fact.Builder
+	stale bool // the calls are linearizable if reads may return older values; set by judge
 
 	// missing is the value that one of spans found although nobody wrote it, or "".
 	missing string

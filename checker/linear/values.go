@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // written appends the values that a call of a part may have written.
@@ -37,7 +38,9 @@ func (m Model[S, C]) unwritten(part []span[C]) *witness {
 		all = m.values.finds(all[:0], part[i].call)
 		for _, v := range all {
 			if int(known.number(v)) == n {
-				return &witness{spans: []int{i}, missing: v, why: fmt.Sprintf("%s, but nobody wrote %s", m.describeSpan(part[i]), v)}
+				w := &witness{spans: []int{i}, missing: v, why: fmt.Sprintf("%s, but nobody wrote %s", m.describeSpan(part[i]), v)}
+				w.facts.Add(fact.Unwritten.Is(fact.Text(v)))
+				return w
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -140,6 +141,7 @@ func (e *election) claim(g *group, key, i int) error {
 	}
 	if first, known := e.leaders[grantID{key, term}]; known {
 		if first.node != node {
+			e.With(fact.Nodes.Are(first.node, node))
 			e.reportf("two-leaders-in-term", key, first.op, i, "term %d has two leaders: %s in op %d, and %s in op %d", term, first.node, first.op, node, i)
 		}
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/checker/internal/graph"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // tellCycle explains a cycle. tell returns the sentence for an edge, and may add the steps that
@@ -58,7 +59,9 @@ func (p *proof) tellStale(cycle []graph.Edge) bool {
 			return false
 		}
 		verb = "read"
+		p.facts.Add(fact.AlreadyRead.Holds())
 	}
+	p.facts.Add(fact.Missing.Is(p.appended(write)))
 	p.sayf("%s did not read %s, although %s had %s it before %[1]s began", p.op(read), p.value(write), p.txn(before.From), verb)
 	return true
 }

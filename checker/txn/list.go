@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -185,6 +186,7 @@ func (k *keyScan) checkElement(read int32, i int, e int32, again bool) {
 	case e >= 0:
 		l.told[e] = true
 		k.found("G1a", func(p *proof) {
+			p.facts.Add(fact.Revived.Is(p.appended(e)))
 			p.sayf("%s read %s, but its append failed (%s)", p.op(read), p.value(e), p.op(e))
 		}, e, read)
 	default:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // checkListTxn checks the micro-operations of one transaction on a list against each other.
@@ -205,6 +206,7 @@ func (k *keyScan) checkFinalReads() {
 		if i < len(finals) {
 			read := finals[i]
 			k.found("lost-append", func(p *proof) {
+				p.facts.Add(fact.Missing.Is(p.appended(w)))
 				p.sayf("%s appended %s, but no later final read shows it, for example %s", p.op(w), p.value(w), p.op(read))
 			}, w, read)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/graph"
 	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // proof is the explanation of an anomaly while it is written. Its methods return words, and
@@ -16,6 +17,7 @@ type proof struct {
 	*check
 	why   string
 	steps []string
+	facts fact.Builder
 	cycle []graph.Edge
 	ops   []int // named in the sentences
 
@@ -72,6 +74,12 @@ func (p *proof) value(m int32) string {
 	var elements []string
 	eachElement(parsed.Value, func(text []byte, _ int) { elements = append(elements, string(text)) })
 	return bracket(elements)
+}
+
+// appended returns the element of an append, for a fact.
+func (p *proof) appended(m int32) fact.Text {
+	parsed := p.parsed(m)
+	return fact.Text(valueOf(&parsed))
 }
 
 // list returns the elements of some appends.
@@ -151,7 +159,7 @@ func (p *proof) witness(earlier, later int32) int32 {
 
 // anomaly returns the finished explanation.
 func (p *proof) anomaly(kind string) checker.Anomaly {
-	a := checker.Anomaly{Kind: kind, Why: p.why, Steps: p.steps, Ops: slices.Sorted(slices.Values(p.ops))}
+	a := checker.Anomaly{Kind: kind, Why: p.why, Steps: p.steps, Facts: p.facts.Map, Ops: slices.Sorted(slices.Values(p.ops))}
 	key := p.mops[p.used[0]].key
 	if !slices.ContainsFunc(p.used, func(m int32) bool { return p.mops[m].key != key }) {
 		a.Key, a.Why = scan.Name(p.keys[key]), scan.Object(p.keys[key])+a.Why

@@ -5,11 +5,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 const callsMax = 4 // calls in one sentence
@@ -133,50 +134,48 @@ func (s *scene) after(i, j int) string {
 	return ", although it was asked " + brief(gap) + " after that earlier answer"
 }
 
-// sequence tells the calls on one object that fit no order. Only the checker linearizable names
-// processes; the reasons of the others say more than their calls do.
+// sequence tells the calls on one object that fit no order. Other anomalies of the same kinds rest
+// on more than their calls, such as versions, so the checker's sentence says more about them.
 func sequence(s *scene) []string {
-	if !s.onlyClients() || len(s.ops) < 2 || len(s.ops) > callsMax || !process.MatchString(s.Why) {
+	if !s.onlyClients() || len(s.ops) < 2 || len(s.ops) > callsMax || !fact.NoLinearization.In(s.Facts) {
 		return nil
 	}
 	earlier := s.ops[:len(s.ops)-1]
 	previous := earlier[len(earlier)-1]
 	first, second := capital(s.calls(earlier)), "Then "+s.call(s.last)
-	if _, conflict, ok := strings.Cut(s.Why, ", but only one of them"); ok {
-		second += ", but only one of the two cas" + conflict
+	if old, ok := fact.Contested.In(s.Facts); ok {
+		second += ", but only one of the two cas can have found " + value(json.RawMessage(old))
 	} else if v := s.found(s.last); (s.reads(s.last) || v != nil) && value(v) != value(s.left(previous)) {
 		second += s.after(previous, s.last)
 	}
 	return []string{first, second}
 }
 
-// element finds the element that a reason of the checkers for sets and lists misses.
-var element = regexp.MustCompile(`op \d+ (?:added|appended|lacks|and all later reads lack|did not read) (.+?), (?:but|known|although) `)
-
 // missing tells which node acknowledged or showed an element, and which answered a read without it.
 func missing(s *scene) []string {
-	m := element.FindStringSubmatch(s.Why)
-	if m == nil || !s.onlyClients() || len(s.ops) != 2 || s.h.Type(s.ops[0]) != histories.OK {
+	element, ok := fact.Missing.In(s.Facts)
+	if !ok || !s.onlyClients() || len(s.ops) != 2 || s.h.Type(s.ops[0]) != histories.OK {
 		return nil
 	}
-	known, e, final := s.ops[0], clip(m[1], 70), ""
-	if key := nameFirst.FindStringSubmatch(s.Why); key != nil && s.h.F(s.last) == "txn" {
-		e += " in key " + key[1]
+	known, e, final := s.ops[0], value(json.RawMessage(element)), ""
+	if s.Key != "" && s.h.F(s.last) == "txn" {
+		e += " in key " + clip(s.Key, 70)
 	}
-	first := fmt.Sprintf("%s acknowledged %s %s", s.actor(known), s.request(known), s.at(known))
-	if s.reads(known) || strings.Contains(s.Why, "had read it") {
-		first = strings.Replace(first, " acknowledged ", " returned "+e+" to ", 1)
+	verb := "acknowledged"
+	if s.reads(known) || fact.AlreadyRead.In(s.Facts) {
+		verb = "returned " + e + " to"
 	}
+	first := fmt.Sprintf("%s %s %s %s", s.actor(known), verb, s.request(known), s.at(known))
 	if s.h.Final(s.last) {
 		final = "the final "
 	}
 	return []string{capital(first), fmt.Sprintf("Then %s answered %s%s without %s %s%s",
-		s.actor(s.last), final, s.request(s.last), e, s.at(s.last), s.after(known, s.last)) + s.keepers(m[1])}
+		s.actor(s.last), final, s.request(s.last), e, s.at(s.last), s.after(known, s.last)) + s.keepers(element)}
 }
 
 // keepers returns a clause about the other nodes whose last final read of the set has the
 // element e, or "".
-func (s *scene) keepers(e string) string {
+func (s *scene) keepers(e fact.Text) string {
 	var nodes []string
 	asked := map[string]bool{"": true, s.node(s.last): true}
 	for i := s.h.Len() - 1; i >= 0; i-- {
@@ -184,7 +183,7 @@ func (s *scene) keepers(e string) string {
 			continue
 		}
 		asked[s.node(i)] = true
-		if slices.ContainsFunc(parts(s.h.Value(i)), func(v json.RawMessage) bool { return string(v) == e }) {
+		if slices.ContainsFunc(parts(s.h.Value(i)), func(v json.RawMessage) bool { return jsontext.Text(v) == string(e) }) {
 			nodes = append(nodes, s.node(i))
 		}
 	}

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // sighting is a call that found the value of a write which was reported as failed.
@@ -16,11 +16,6 @@ type sighting struct {
 	write, read int
 	value       string
 }
-
-var (
-	failedElement = regexp.MustCompile(`op \d+ read (.+?), but its (?:add|append) failed`)
-	nobodyWrote   = regexp.MustCompile(`(?:which|but) nobody wrote`)
-)
 
 // left returns the value that the call of op i leaves in a register if it succeeds, or nil.
 func (c *cluster) left(i int) json.RawMessage {
@@ -52,10 +47,14 @@ func (s *scene) failedWrite() (_ *sighting, sole bool) {
 	if !s.onlyClients() {
 		return nil, false
 	}
-	if m := failedElement.FindStringSubmatch(s.Why); m != nil && len(s.Ops) == 2 && len(s.ops) == 2 {
-		return &sighting{s.Ops[0], s.Ops[1], clip(m[1], 70)}, true
+	if element, ok := fact.Revived.In(s.Facts); ok && len(s.ops) == 2 {
+		write, read := s.ops[0], s.ops[1]
+		if s.h.Type(read) == histories.Fail { // the failure was reported after the read
+			write, read = read, write
+		}
+		return &sighting{write, read, value(json.RawMessage(element))}, true
 	}
-	sole = nobodyWrote.MatchString(s.Why)
+	_, sole = fact.Unwritten.In(s.Facts)
 	for _, read := range slices.Backward(s.ops[max(0, len(s.ops)-callsMax):]) {
 		v := s.found(read)
 		if null(v) {

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // tracedMax is the length of the longest history in which the nodes' records are followed.
@@ -90,10 +92,9 @@ func (s *scene) fields(name string) (all []string) {
 	return sorted(all)
 }
 
-// ids returns the ids that the anomaly's reason names, and those in a field of its ops.
+// ids returns the ids that the checker states, and those in a field of the anomaly's ops.
 func (s *scene) ids(field string) []string {
-	named := slices.DeleteFunc(word.FindAllString(s.Why, -1), func(w string) bool { return !nodeID.MatchString(w) })
-	return sorted(append(named, s.fields(field)...))
+	return sorted(append(fact.IDs.In(s.Facts), s.fields(field)...))
 }
 
 // name returns the reader's name for an id.

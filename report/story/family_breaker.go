@@ -2,8 +2,9 @@ package story
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // breakerRecord is a change of a circuit breaker's state, its decision on a call, or a result.
@@ -12,17 +13,15 @@ type breakerRecord struct {
 	OK, Ignored      bool
 }
 
-var openedEarly = regexp.MustCompile(`but (\d+) of (\d+) results in its window are failures: want (\d+) results, and a share above (\S+) for (\S+)`)
-
-var windowSize = regexp.MustCompile(`of (\d+) results in \w+ window`)
-
 func breakerViolation(s *scene) string {
-	m := openedEarly.FindStringSubmatch(s.Why)
-	if m == nil {
+	window, counted := fact.Window.In(s.Facts)
+	least, early := fact.OpensAt.In(s.Facts)
+	if !counted || !early {
 		return ""
 	}
-	return fmt.Sprintf("%s opened its circuit breaker %s, when its window of recent calls had %s results, %s of them failures; "+
-		"opening needs at least %s results there, with a share of failures above %s for %s", s.actor(s.last), s.at(s.last), m[2], m[1], m[3], m[4], m[5])
+	return fmt.Sprintf("%s opened its circuit breaker %s, when its window of recent calls had %d results, %d of them failures; "+
+		"opening needs at least %d results there, with a share of failures above %v for %v",
+		s.actor(s.last), s.at(s.last), window.Results, window.Failures, least.Volume, least.Share, least.Sustain)
 }
 
 // breakerTrace follows the breaker of one node.
@@ -61,8 +60,8 @@ func breakerLeadUp(s *scene) []Sentence {
 	}
 	b.countResults()
 	var remarks []string
-	if m := windowSize.FindStringSubmatch(s.Why); m != nil && decode[int]([]byte(m[1])) < b.counted {
-		remarks = append(remarks, fmt.Sprintf("by then only the last %s of the %d results were recent enough to count", m[1], b.counted))
+	if window, ok := fact.Window.In(s.Facts); ok && window.Results < b.counted {
+		remarks = append(remarks, fmt.Sprintf("by then only the last %d of the %d results were recent enough to count", window.Results, b.counted))
 	}
 	return b.sentence("for the breaker", remarks...)
 }

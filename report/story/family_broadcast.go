@@ -1,14 +1,12 @@
 package story
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // message is the record of a broadcast or a delivery.
@@ -26,20 +24,18 @@ func messageName(s *scene, id string) string {
 	return "message " + clip(id, 40)
 }
 
-var overtakenMessage = regexp.MustCompile(`(?:after delivering|after its own|without) message (\d+)(?: of (\w+))?`)
-
 // overtaken returns the broadcasts of the message that was delivered too early, and of the one that
 // had to come first.
 func (s *scene) overtaken() (early, due int, ok bool) {
-	m := overtakenMessage.FindStringSubmatch(s.Why)
-	if m == nil || s.record(s.last) != "deliver" {
+	m, ok := fact.Overtaken.In(s.Facts)
+	if !ok || s.record(s.last) != "deliver" {
 		return 0, 0, false
 	}
 	id, sent := s.field(s.last, "id"), map[string][]int{}
 	for i, r := range records[message](s, s.last, "bcast") {
 		if r.ID == id {
-			before := sent[cmp.Or(m[2], s.node(i))]
-			if n, _ := strconv.Atoi(m[1]); n >= 1 && n <= len(before) {
+			before := sent[m.Sender]
+			if n := m.Number; n >= 1 && n <= len(before) {
 				return i, before[n-1], !s.delivered(s.field(before[n-1], "id"))
 			}
 		}

@@ -2,45 +2,46 @@ package story
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-)
 
-var lackingNode = regexp.MustCompile(`^(\S+) did not have \S+ yet`)
+	"github.com/torture-harness/torture/internal/fact"
+)
 
 func chainViolation(s *scene) string {
 	first, by := s.ops[0], s.field(s.last, "by")
 	read := func() string {
 		return fmt.Sprintf("%s served %s %s", s.names([]string{by}, s.last), s.request(s.last), s.at(s.last))
 	}
-	_, left, leased := strings.Cut(s.Why, "was valid for another ")
-	switch lacking := lackingNode.FindStringSubmatch(s.Why); {
+	left, leased := fact.LeaseLeft.In(s.Facts)
+	lacking, _ := fact.Lacking.In(s.Facts)
+	switch {
 	case s.Kind == "applied-twice":
 		return s.storedTwice()
-	case lacking != nil && s.h.Process(s.last).Client() && len(s.positions()) == 0:
-		return fmt.Sprintf("%s, although no node of the chain had stored it on disk yet, not even %s", s.call(s.last), s.names(lacking[1:], s.last))
-	case lacking != nil && s.h.Process(s.last).Client():
-		return fmt.Sprintf("%s, although %s had not stored it yet", s.call(s.last), s.names(lacking[1:], s.last))
+	case lacking != "" && s.h.Process(s.last).Client() && len(s.positions()) == 0:
+		return fmt.Sprintf("%s, although no node of the chain had stored it on disk yet, not even %s", s.call(s.last), s.names([]string{lacking}, s.last))
+	case lacking != "" && s.h.Process(s.last).Client():
+		return fmt.Sprintf("%s, although %s had not stored it yet", s.call(s.last), s.names([]string{lacking}, s.last))
 	case leased && s.record(first) == "lease" && s.record(s.last) == "chain":
 		return fmt.Sprintf("%s removed %s from the chain %s without waiting for its lease, which was valid for another %s",
-			s.actor(s.last), s.actor(first), s.at(s.last), s.gloss(left, ""))
+			s.actor(s.last), s.actor(first), s.at(s.last), rounded(left))
 	case s.Kind == "update-propagation" && s.field(s.last, "op") == "skipped":
 		return fmt.Sprintf("%s skipped log entry %s %s, which its predecessor in the chain did not have yet", s.actor(s.last), s.field(s.last, "seq"), s.at(s.last))
 	case by == "" || !s.reads(s.last):
 	case s.Kind == "answer-not-at-tail":
 		return read() + ", although it was not the tail"
-	case s.Kind == "dirty-answer" && strings.Contains(s.Why, "no tail had yet"):
+	case fact.Uncommitted.In(s.Facts):
 		return read() + " from a log that included entry " + s.field(s.last, "seq") + ", which had not reached the tail yet"
-	case s.Kind == "stale-epoch-answer" && strings.Contains(s.Why, "a later epoch had begun before"):
+	case s.Kind == "stale-epoch-answer":
 		return read() + " by the chain of epoch " + s.field(s.last, "epoch") + ", although that chain had been replaced before the request"
-	case s.Kind == "stale-read" && strings.Contains(s.Why, "acknowledged a later update"):
+	case fact.BehindAck.In(s.Facts):
 		return fmt.Sprintf("%s from a log that ended at entry %s and lacked %s, which had been acknowledged before the request", read(), s.field(s.last, "seq"), s.request(first))
 	}
 	return ""
 }
 
-// storedTwice tells the first node that had the anomaly's request at two places in its log.
+// storedTwice returns a sentence about the first node that stored the anomaly's request at two
+// positions of its log, or "" if no node did.
 func (s *scene) storedTwice() string {
 	ids, positions, earlier := s.ids("op"), s.fields("seq"), map[string]int{}
 	for i, e := range records[entry](s, s.last, "append") {

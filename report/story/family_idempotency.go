@@ -3,10 +3,10 @@ package story
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // transfer is a request with an idempotency key, or a record about one.
@@ -14,12 +14,6 @@ type transfer struct {
 	Key, From, To string
 	Amount        int
 }
-
-var keyInReason = regexp.MustCompile(`\bk\d+\b`)
-
-var overdueKey = regexp.MustCompile(`it had run for (\S+) since .* the key for (\S+) only`)
-
-var sufficientFunds = regexp.MustCompile(`although (\S+) had (\d+) or more all the time`)
 
 // refusals says what is wrong with a refusal, for each kind of anomaly.
 var refusals = map[string]string{
@@ -29,15 +23,16 @@ var refusals = map[string]string{
 }
 
 func (s *scene) idempotencyKey() string {
-	return cmp.Or(keyInReason.FindString(s.Why), decode[transfer](s.h.Value(s.begin(s.last))).Key)
+	key, _ := fact.IdempotencyKey.In(s.Facts)
+	return cmp.Or(key, decode[transfer](s.h.Value(s.begin(s.last))).Key)
 }
 
 func idempotencyViolation(s *scene) string {
 	key := clip(s.idempotencyKey(), 40)
-	switch overdue := overdueKey.FindStringSubmatch(s.Why); {
-	case overdue != nil:
+	switch age, overdue := fact.Overdue.In(s.Facts); {
+	case overdue:
 		return fmt.Sprintf("%s applied the request with the idempotency key %s %s, and had recorded no expiry of that key after running for another %s, although keys must expire after %s",
-			s.actor(s.ops[0]), key, s.at(s.ops[0]), s.gloss(overdue[1], ""), overdue[2])
+			s.actor(s.ops[0]), key, s.at(s.ops[0]), rounded(age.Kept), age.Retention)
 	case s.Kind == "duplicate-effect" && len(s.ops) == 2:
 		return s.twoEffects(key)
 	case !s.onlyClients():
@@ -46,8 +41,8 @@ func idempotencyViolation(s *scene) string {
 			s.actor(s.last), s.at(s.last), key)
 	case s.h.Type(s.last) == histories.Fail && refusals[s.Kind] != "":
 		told := fmt.Sprintf("%s refused the request with the idempotency key %s %s%s, %s", s.actor(s.last), key, s.at(s.last), s.quotedError(s.last), refusals[s.Kind])
-		if m := sufficientFunds.FindStringSubmatch(s.Why); m != nil {
-			told += fmt.Sprintf(", although account %s had %s or more throughout the new request", m[1], m[2])
+		if funds, ok := fact.Funds.In(s.Facts); ok {
+			told += fmt.Sprintf(", although account %s had %d or more throughout the new request", clip(funds.Account, 40), funds.Amount)
 		}
 		return told
 	case s.Kind == "payload-mismatch-accepted":

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // entry is a record about a replicated log, or about who may write it.
@@ -46,29 +46,29 @@ func entryName(s *scene, id string) string {
 	return "request " + clip(id, 40)
 }
 
-var (
-	tooFewCopies = regexp.MustCompile(`acknowledged when (.+) besides the primary had it on disk, want (\d+)`)
-	forkedLog    = regexp.MustCompile(`after (\S+)\. The primary has it after (\S+)`)
-)
-
 func logViolation(s *scene) string {
 	first := s.ops[0]
 	before, e := decode[entry](s.h.Value(first)), decode[entry](s.h.Value(s.last))
-	copies, fork := tooFewCopies.FindStringSubmatch(s.Why), forkedLog.FindStringSubmatch(s.Why)
+	copies, tooFew := fact.Copies.In(s.Facts)
+	fork, forked := fact.Fork.In(s.Facts)
 	switch {
 	case s.Kind == "replica-gap" && len(s.ops) == 2 && s.record(first) == "apply" && s.record(s.last) == "apply":
 		return fmt.Sprintf("%s applied %s as log entry %d %s, skipping entry %d", s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last), before.Idx+1)
-	case s.Kind == "under-replicated" && s.h.Process(s.last).Client() && copies != nil:
-		return fmt.Sprintf("%s, when %s besides the primary had it on disk; the required number of such replicas is %s", s.call(s.last), copies[1], copies[2])
-	case s.Kind == "applied-unknown" && strings.Contains(s.Why, "No primary had appended an entry there"):
+	case s.Kind == "under-replicated" && s.h.Process(s.last).Client() && tooFew:
+		holders := "no node"
+		if len(copies.Nodes) > 0 {
+			holders = "only " + list(copies.Nodes)
+		}
+		return fmt.Sprintf("%s, when %s besides the primary had it on disk; the required number of such replicas is %d", s.call(s.last), holders, copies.Required)
+	case s.Kind == "applied-unknown" && s.record(s.last) == "apply":
 		return fmt.Sprintf("%s had not yet stored %s in its own log when %s, which gets its entries from the primary, already applied it as entry %d %s",
 			cmp.Or(s.leaderAt(s.last), "The primary"), s.name(e.Op), s.actor(s.last), e.Idx, s.at(s.last))
 	case s.Kind == "state-machine-safety" && s.record(first) == "snapshot" && s.record(s.last) == "snapshot" && before.Hash != e.Hash:
 		return s.oddSnapshot(first, s.last)
-	case s.Kind == "divergence" && s.record(s.last) == "apply" && fork != nil:
+	case s.Kind == "divergence" && s.record(s.last) == "apply" && forked:
 		return fmt.Sprintf("%s applied %s as log entry %d %s, but had kept %s as the entry before it, where the primary has %s",
-			s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last), s.name(fork[1]), s.name(fork[2]))
-	case s.Kind == "lost-acknowledged-write" && strings.Contains(s.Why, "is in no final log") && s.proves(s.Ops[0]) && s.h.Process(s.Ops[0]).Client():
+			s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last), s.name(fork.Replica), s.name(fork.Primary))
+	case s.Kind == "lost-acknowledged-write" && fact.InNoLog.In(s.Facts) && s.proves(s.Ops[0]) && s.h.Process(s.Ops[0]).Client():
 		return s.call(s.Ops[0]) + ", but it is in no node's log at the end" + s.promotedWithout(s.Ops[0])
 	case s.Kind == "durability-lost" && s.record(first) == "vote" && s.record(s.last) == "voted" && e.For == "":
 		return fmt.Sprintf("%s voted for %s in term %d %s, but after a crash its disk had no such vote", s.node(first), clip(before.For, 40), before.Term, s.at(first))

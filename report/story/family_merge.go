@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // pair is a dot [replica, number] or a timestamp [milliseconds, node].
@@ -98,7 +100,7 @@ func mergeViolation(s *scene) string {
 	case s.Kind == "non-monotonic-visibility" && s.record(i) == "state" && len(s.ids("")) == 1:
 		return fmt.Sprintf("%s forgot that it had ever seen %s: its list of seen updates had it %s, but not %s",
 			holder(), s.name(s.ids("")[0]), s.at(i), s.at(s.last))
-	case s.Kind == "dropped-sibling" && !null(old.Dot[0]) && strings.Contains(s.Why, "knows no version that replaces it"):
+	case s.Kind == "dropped-sibling" && !null(old.Dot[0]):
 		return fmt.Sprintf("%s counted %s as seen %s, but did not hold it, although it knew no update that replaces it", holder(), s.name(old.Dot.id()), s.at(s.last))
 	case null(old.Dot[0]) || null(young.Dot[0]):
 	case s.Kind == "dot-reused":
@@ -122,8 +124,6 @@ type mergeTrace struct {
 	backward bool // a timestamp was less than the one before it
 }
 
-var twoElements = regexp.MustCompile(`read (\d+) before (\d+)`)
-
 func mergeLeadUp(s *scene) []Sentence {
 	t := mergeTrace{timeline: timeline{scene: s}, updates: s.versionNames(), stamps: map[string]string{}}
 	if s.Kind == "dot-reused" {
@@ -132,12 +132,13 @@ func mergeLeadUp(s *scene) []Sentence {
 		}
 		return t.sentence("")
 	}
-	last, misordered := s.update(s.last), twoElements.FindStringSubmatch(s.Why)
+	last := s.update(s.last)
+	elements, misordered := fact.Misordered.In(s.Facts)
 	key, received := cmp.Or(s.Key, bare(last.Key)), decode[map[string]int](s.h.Ext(s.last, "vv"))
 	for i, v := range records[version](s, s.end(), "update", "state", "collected") {
 		switch record := s.record(i); {
 		case bare(v.Key) != key:
-		case misordered != nil && !slices.Contains(misordered[1:], bare(decode[insertion](v.Value).ID)):
+		case misordered && !slices.Contains(elements[:], fact.Text(jsontext.Text(decode[insertion](v.Value).ID))):
 		case record == "update":
 			if received == nil || v.within(received) || s.Kind != "wrong-value" {
 				t.accepted(i, v)

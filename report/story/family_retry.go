@@ -3,8 +3,9 @@ package story
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // attempt is a record of a caller that retries, or of the effect of its call.
@@ -47,7 +48,7 @@ func retryViolation(s *scene) string {
 	sent := func() string {
 		return fmt.Sprintf("%s sent %s of call %s %s", s.actor(s.last), a, clip(a.Call, 40), s.at(s.last))
 	}
-	_, budget, spent := strings.Cut(s.Why, "takes a token for a retry, ")
+	budget, spent := fact.RetryBudget.In(s.Facts)
 	switch {
 	case a.Call == "":
 	case s.Kind == "retried-non-retryable":
@@ -55,7 +56,7 @@ func retryViolation(s *scene) string {
 	case s.Kind == "attempt-after-give-up":
 		return sent() + ", although it had given up that call " + s.at(first)
 	case spent:
-		return fmt.Sprintf("%s scheduled a retry of call %s %s, which takes a token, %s", s.actor(s.last), clip(a.Call, 40), s.at(s.last), budget)
+		return fmt.Sprintf("%s scheduled a retry of call %s %s, which takes a token, but the caller's budget of %d has none left", s.actor(s.last), clip(a.Call, 40), s.at(s.last), budget)
 	case s.Kind == "duplicate-effect" && s.record(first) == "effect" && s.node(first) == s.node(s.last):
 		twice := fmt.Sprintf("call %s twice, %s and %s", clip(a.Call, 40), s.at(first), s.at(s.last))
 		for i, r := range records[attempt](s, s.last, "attempt") {

@@ -5,9 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // shardMap is the record of a map from shards to their owners.
@@ -63,7 +66,7 @@ func shardViolation(s *scene) string {
 	case s.Kind == "two-owners" && s.record(first) == "own" && s.record(s.last) == "own":
 		return s.twoOwners(first, s.last)
 	case s.record(s.last) == "map":
-		if _, flaw, ok := strings.Cut(s.Why, ": the map assigns "); ok {
+		if flaw := s.mapFlaw(); flaw != "" {
 			return fmt.Sprintf("%s published a shard map %s that assigns %s", s.actor(s.last), s.at(s.last), flaw)
 		}
 	case s.Kind == "scan-missing" && s.onlyClients() && s.acknowledges(first) && first < s.begin(s.last):
@@ -79,6 +82,21 @@ func shardViolation(s *scene) string {
 		return server(s.last) + ", although " + server(first) + ", before that read began"
 	}
 	return ""
+}
+
+// mapFlaw returns the object of "the map assigns" for an overlap or a hole in a shard map, or "".
+func (s *scene) mapFlaw() string {
+	if at, ok := fact.Overlap.In(s.Facts); ok {
+		return fmt.Sprintf("position %d to both %s", at, list(fact.Shards.In(s.Facts)))
+	}
+	switch hole, ok := fact.Hole.In(s.Facts); {
+	case !ok:
+		return ""
+	case hole[1] == math.MaxUint64:
+		return fmt.Sprintf("no shard to positions from %d on", hole[0])
+	default:
+		return fmt.Sprintf("no shard to positions %d to %d", hole[0], hole[1])
+	}
 }
 
 // holders returns the nodes that had taken the shard of a position by op until, and not released it.
@@ -150,7 +168,7 @@ func shardLeadUp(s *scene) []Sentence {
 	if err != nil || !s.h.Process(keyed).Client() {
 		shards := s.fields("shard")
 		if len(shards) == 0 {
-			shards = slices.DeleteFunc(word.FindAllString(s.Why, -1), func(w string) bool { return w[0] <= '9' && !strings.Contains(s.Why, "shard "+w) })
+			shards = fact.Shards.In(s.Facts)
 		}
 		t.addOwners(func(_ shardMap, shard string) bool { return slices.Contains(shards, shard) })
 		t.addAnswers()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // unrecovered tells which final requests a node did not serve, and when it last served one.
@@ -18,7 +19,7 @@ func unrecovered(s *scene) []string {
 	first, last := s.begin(asked[0]), asked[len(asked)-1]
 	last = max(last, s.h.Pair(last))
 	told := fmt.Sprintf("%s served no final %s between %s and %s%s", s.actor(last), s.request(last), s.time(first), s.time(last), s.quotedError(last))
-	if healed := s.ops[0]; healed < first && strings.Contains(s.Why, "all faults had ended") {
+	if healed := s.ops[0]; healed < first && fact.Healed.In(s.Facts) {
 		told += ", although all faults had ended " + s.at(healed)
 	}
 	for i := first - 1; i >= 0; i-- {
@@ -39,7 +40,7 @@ func ended(s *scene) []string {
 		return nil
 	}
 	n, how := s.node(s.last), "ended by itself ("+clip(decode[histories.Crash](s.h.Value(s.last)).Kind, 40)+")"
-	if _, text, ok := strings.Cut(s.Why, " panicked: "); ok {
+	if text, ok := fact.Panic.In(s.Facts); ok {
 		how = "panicked with “" + clip(text, 200) + "”"
 	}
 	told := []string{fmt.Sprintf("The process of %s %s %s", s.mention(n, s.roleAt(n, s.last-1)), how, s.at(s.last))}
@@ -68,10 +69,10 @@ func ended(s *scene) []string {
 
 // logged quotes a line of a node's log. The line has no time in the history, so it has no role either.
 func logged(s *scene) []string {
-	where, line, ok := strings.Cut(strings.TrimPrefix(s.Why, s.Key+", "), " of its log: ")
+	line, ok := fact.Logged.In(s.Facts)
 	if !ok || s.Key == "" {
 		return nil
 	}
 	s.nodes = []string{s.Key}
-	return []string{fmt.Sprintf("%s wrote “%s” in %s of its log", s.mention(s.Key, role{}), clip(line, 200), where)}
+	return []string{fmt.Sprintf("%s wrote “%s” in line %d of its log", s.mention(s.Key, role{}), clip(line.Text, 200), line.Number)}
 }

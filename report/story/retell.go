@@ -13,19 +13,16 @@ import (
 )
 
 var (
-	aboutTheEnd = regexp.MustCompile(`at the end|\bnever\b|final log|ended with different`)
-	process     = regexp.MustCompile(` \(process [^)]*\)`)
-	twoOps      = regexp.MustCompile(`\(ops (\d+) and (\d+)\)`)
-	andOp       = regexp.MustCompile(`\b(in op \d+ and) (op \d+)`)
-	epochOp     = regexp.MustCompile(`(epoch \d+|the tail is \w+) \(op \d+\)`)
-	position    = regexp.MustCompile(` at (\d+)\b`)
-	versionOp   = regexp.MustCompile(`(\bn\d+\.\d+) \((op \d+)\)`)
-	opRange     = regexp.MustCompile(`^op (\d+) to op (\d+): `)
-	opFirst     = regexp.MustCompile(`^op (\d+): `)
-	nameFirst   = regexp.MustCompile(`^(\S+)( of \S+)?: `)
-	nodeID      = regexp.MustCompile(`^n\d+(\.(term)?\d+)+$`)
-	longTime    = regexp.MustCompile(`^\d+\.\d{4,}m?s$`)
-	quotation   = regexp.MustCompile(`"[^"]*"`)
+	process   = regexp.MustCompile(` \(process [^)]*\)`)
+	twoOps    = regexp.MustCompile(`\(ops (\d+) and (\d+)\)`)
+	andOp     = regexp.MustCompile(`\b(in op \d+ and) (op \d+)`)
+	epochOp   = regexp.MustCompile(`(epoch \d+|the tail is \w+) \(op \d+\)`)
+	position  = regexp.MustCompile(` at (\d+)\b`)
+	versionOp = regexp.MustCompile(`(\bn\d+\.\d+) \((op \d+)\)`)
+	opRange   = regexp.MustCompile(`^op (\d+) to op (\d+): `)
+	opFirst   = regexp.MustCompile(`^op (\d+): `)
+	nameFirst = regexp.MustCompile(`^(\S+)( of \S+)?: `)
+	quotation = regexp.MustCompile(`"[^"]*"`)
 	// token matches a reference to an op with the words around it, or a word.
 	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b|\))?|` + word.String())
 )
@@ -69,9 +66,12 @@ func (s *scene) shield(why string) (string, *strings.Replacer) {
 	return why, strings.NewReplacer(pairs...)
 }
 
+// quoted returns the checker's sentence, as far as an explanation quotes it.
+func (s *scene) quoted() string { return clip(s.Why, 600) }
+
 // reason returns Why as one clause that can be read without the history.
 func (s *scene) reason() string {
-	why, _, _ := strings.Cut(strings.TrimSpace(s.Why), "\n")
+	why, _, _ := strings.Cut(strings.TrimSpace(s.quoted()), "\n")
 	if why == "" {
 		return "the checker gave no reason"
 	}
@@ -110,7 +110,7 @@ var sentenceEnd = regexp.MustCompile(`\. \w`)
 // gloss returns the word w, with what a reader needs to know about it.
 func (s *scene) gloss(w, before string) string {
 	switch {
-	case s.known[w] && (strings.Contains(s.Why, "("+w) || strings.Contains(s.Why, "the tail is "+w)):
+	case s.known[w] && (strings.Contains(s.quoted(), "("+w) || strings.Contains(s.quoted(), "the tail is "+w)):
 		return s.mention(w, role{})
 	case s.known[w]:
 		return s.mention(w, s.steadyRole(w))
@@ -118,7 +118,7 @@ func (s *scene) gloss(w, before string) string {
 		return strings.TrimPrefix(s.name(w), before+" ")
 	case longTime.MatchString(w):
 		if d, err := time.ParseDuration(w); err == nil && d > time.Millisecond {
-			return d.Round(100 * time.Microsecond).String()
+			return rounded(d)
 		}
 	}
 	return w
@@ -176,7 +176,7 @@ func (s *scene) reference(m []string) string {
 func (s *scene) where(i int) string {
 	n := s.node(i)
 	switch {
-	case n == "" || slices.Contains(word.FindAllString(s.Why, -1), n):
+	case n == "" || slices.Contains(word.FindAllString(s.quoted(), -1), n):
 		return ""
 	case s.h.Process(i).Client():
 		return " via " + s.actor(i)

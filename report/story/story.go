@@ -3,6 +3,9 @@
 //
 // An explanation states only what the history shows. It puts faults next to an anomaly in time,
 // and never calls one its cause. It quotes the system under test, so callers must escape it.
+//
+// An explanation rests on an anomaly's kind, ops and facts, and on the history. If these do not
+// suffice for a sentence, it quotes the checker's own. Only retell.go reads that sentence.
 package story
 
 import (
@@ -12,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 const (
@@ -99,7 +103,7 @@ func HasRule(a checker.Anomaly) bool {
 
 // evident returns the op at which an anomaly shows, or histories.Never if that takes the whole run.
 func evident(a checker.Anomaly) int {
-	if len(a.Ops) == 0 || aboutTheEnd.MatchString(a.Why) {
+	if len(a.Ops) == 0 || fact.AtEnd.In(a.Facts) {
 		return histories.Never
 	}
 	return slices.Max(a.Ops)
@@ -166,7 +170,6 @@ type scene struct {
 
 func newScene(c *cluster, a checker.Anomaly) *scene {
 	s := &scene{cluster: c, Anomaly: a, last: c.h.Len() - 1, family: c.familyOf(a.Part), labels: map[string]string{}}
-	s.Why = clip(s.Why, 600)
 	for _, i := range a.Ops[:min(len(a.Ops), opsMax)] {
 		if i >= 0 && i < c.h.Len() {
 			s.ops = append(s.ops, i)
@@ -177,12 +180,12 @@ func newScene(c *cluster, a checker.Anomaly) *scene {
 	if s.ops = slices.Compact(s.ops); len(s.ops) > 0 {
 		s.first, s.last = s.begin(s.ops[0]), s.ops[len(s.ops)-1]
 	}
-	for _, w := range word.FindAllString(s.Why, -1) {
-		if c.known[w] {
-			s.nodes = append(s.nodes, w)
+	for _, n := range fact.Nodes.In(a.Facts) {
+		if c.known[n] {
+			s.nodes = append(s.nodes, n)
 		}
 	}
-	s.unending = aboutTheEnd.MatchString(s.Why) && len(s.ops) > 0 && !c.h.Final(s.last)
+	s.unending = fact.AtEnd.In(a.Facts) && len(s.ops) > 0 && !c.h.Final(s.last)
 	return s
 }
 

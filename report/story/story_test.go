@@ -98,7 +98,10 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 	r := Run{History: parse(t, d.Input), Foreign: d.HasArg("foreign")}
 	d.MaybeScanArgs(t, "services", &r.Services)
 	if d.Cmd == "anomaly" { // of a checker that the list does not have
-		a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0"}
+		a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0", Facts: map[string]json.RawMessage{
+			"nodes":  json.RawMessage(`["n2"]`),
+			"logged": json.RawMessage(`{"number":7,"text":"FATAL in op 0"}`),
+		}}
 		d.ScanArgs(t, "kind", &a.Kind)
 		d.MaybeScanArgs(t, "ops", &a.Ops)
 		return lines(Explain(r, []checker.Anomaly{a}))

@@ -12,6 +12,12 @@ import (
 // word matches a name, such as n1, k2, or the id n1.2.7.
 var word = regexp.MustCompile(`\w+(?:[./-]\w+)*`)
 
+// nodeID matches an id that begins with the name of the node that gave it, such as n1.2.7.
+var nodeID = regexp.MustCompile(`^n\d+(\.(term)?\d+)+$`)
+
+// longTime matches a duration with more than three decimals.
+var longTime = regexp.MustCompile(`^\d+\.\d{4,}m?s$`)
+
 // timed reports whether the history has times that tell its ops apart.
 func (c *cluster) timed() bool {
 	return c.h.Len() > 0 && time.Duration(c.h.Time(c.h.Len()-1)) >= 10*time.Microsecond
@@ -48,6 +54,15 @@ func brief(d time.Duration) string {
 		unit *= 10
 	}
 	return d.Round(unit).String()
+}
+
+// rounded returns d to a tenth of a millisecond, if it is longer than a millisecond and has more
+// than three decimals in its unit.
+func rounded(d time.Duration) string {
+	if d > time.Millisecond && longTime.MatchString(d.String()) {
+		d = d.Round(100 * time.Microsecond)
+	}
+	return d.String()
 }
 
 func clip(s string, n int) string {

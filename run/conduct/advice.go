@@ -7,20 +7,21 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/run"
 )
 
 // advice returns changes to the flags of a run that got no verdict because too little
-// happened. It follows from the anomalies of health.Stats. late is the reason why nodes
-// may have been late (see health.Late), or "". keepsUp is false if clients issued fewer
-// requests than the flag rate asks for, so that a higher one would change nothing. extended
-// is true if the run went on after its time limit.
-func advice(tr *run.Trial, r checker.Result, late string, keepsUp, extended bool) []string {
+// happened, or because its machine was overloaded. It follows from the kinds and facts of the
+// anomalies of health.Stats. keepsUp is false if clients issued fewer requests than the flag
+// rate asks for, so that a higher one would change nothing. extended is true if the run went
+// on after its time limit.
+func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 	m := tr.Manifest
 	var more, unseen []string
-	if late != "" && strings.Contains(r.Why, late) {
+	if r.Excused() && r.Verdict != checker.Invalid {
 		more = []string{"a machine with less other work", fmt.Sprintf("fewer --nodes (now %d)", m.Nodes), fmt.Sprintf("a lower --rate (now %g/s)", m.Rate)}
 	}
 	if r.Verdict != checker.Vacuous {
@@ -38,7 +39,8 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp, extended bool
 	}
 	if has("few-operations") || has("no-operations") {
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
-			return strings.HasPrefix(a.Kind, "few-operations:") && strings.HasPrefix(a.Why, "0 operations")
+			succeeded, counted := fact.Succeeded.In(a.Facts)
+			return counted && succeeded == 0
 		})
 		if none && m.Services != nil {
 			more = append(more, "--aim at nodes that the system can do without, or --aim all --budget all: then operations after a restart count")
@@ -60,7 +62,7 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp, extended bool
 	for _, a := range r.Anomalies {
 		family, kind, _ := strings.Cut(a.Kind, ":")
 		switch {
-		case strings.HasSuffix(a.Why, noLeader):
+		case fact.NoLeader.In(a.Facts):
 			more = append(more, "another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
 		case family == "fault-not-cured" && tr.System != nil && ledger.TakesDown(nemesis.Kind(kind)):
 			more = append(more, "the nodes' logs, which may show why a node did not answer after its restart", "a longer boot time, if it restarts slowly")
@@ -69,7 +71,7 @@ func advice(tr *run.Trial, r checker.Result, late string, keepsUp, extended bool
 			if len(m.Nemesis) > 1 {
 				more = append(more, fmt.Sprintf("fewer kinds of faults in --nemesis (now %d): they take turns", len(m.Nemesis)))
 			}
-		case family == "fault-not-verified" && strings.Contains(a.Why, "packet of the system"):
+		case fact.NoTraffic.In(a.Facts):
 			more = append(more, "the nodes' logs, which may show why they do not talk to each other")
 		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
 			more = append(more, "init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/runlog"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -59,15 +60,26 @@ func blameProbe(r *checker.Result, aim string) {
 	}
 	for i, a := range r.Anomalies {
 		if neverInjected(a) {
-			r.Anomalies[i].Why += ", since " + noLeader
-			r.Why = strings.Replace(r.Why, a.Why, r.Anomalies[i].Why, 1)
+			facts := fact.Builder{Map: a.Facts}
+			facts.Add(fact.NoLeader.Holds())
+			r.Anomalies[i].Facts = facts.Map
+			appendClause(r, i, ", since "+noLeader)
 		}
 	}
 }
 
+// appendClause appends a clause to the sentence of the anomaly i, and to the copy of that
+// sentence among the reasons of r.
+func appendClause(r *checker.Result, i int, clause string) {
+	a := &r.Anomalies[i]
+	r.Why = strings.Replace(r.Why, a.Why, a.Why+clause, 1)
+	a.Why += clause
+}
+
 // neverInjected reports whether a says that no fault of some kind was injected.
 func neverInjected(a checker.Anomaly) bool {
-	return strings.HasPrefix(a.Kind, "fault-not-verified:") && strings.HasSuffix(a.Why, "fault was injected")
+	injected, counted := fact.Injected.In(a.Facts)
+	return counted && injected == 0
 }
 
 // extension returns a sentence about the time for which the run went on after its time limit, or ""

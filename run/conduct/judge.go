@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
@@ -99,7 +98,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 		o.Result.Why = strings.TrimSuffix(o.Cut()+"; "+o.Result.Why, "; ")
 	}
 	_, slow := report.Slow(o.Manifest, h)
-	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, health.Late(h), !slow, o.Extended != "")
+	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, !slow, o.Extended != "")
 	o.Explanation = report.Explanation(o.Input())
 	o.Finds, o.Misses = sensitivity(tr, h)
 	var b bytes.Buffer

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -25,6 +26,17 @@ type Findings struct {
 // Detail completes an anomaly, which has its Kind, Ops, Key and Why. It is called by
 // Findings.Result, and only for the anomalies that the Result has.
 type Detail func(a *checker.Anomaly)
+
+// With returns a Detail that does what d does, and also states a fact about the anomaly:
+// see checker.Findings.With.
+func (d Detail) With(name string, value any) Detail {
+	return func(a *checker.Anomaly) {
+		d(a)
+		facts := fact.Builder{Map: a.Facts}
+		facts.Add(name, value)
+		a.Facts = facts.Map
+	}
+}
 
 // kind has the anomalies of one kind.
 type kind struct {

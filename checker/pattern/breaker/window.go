@@ -1,6 +1,10 @@
 package breaker
 
-import "time"
+import (
+	"time"
+
+	"github.com/torture-harness/torture/internal/fact"
+)
 
 // A window has the results that count for a closed breaker.
 type window struct {
@@ -58,4 +62,9 @@ func (w *window) judge(now time.Duration) {
 func (w *window) trips(now, slack time.Duration) bool {
 	w.advance(now)
 	return w.bad && now-w.since >= w.Sustain+slack
+}
+
+// counted returns the numbers of results and of failures in the window.
+func (w *window) counted() fact.Results {
+	return fact.Results{Results: len(w.results) - w.first, Failures: w.failures}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -371,7 +372,7 @@ func (c *check) checkEpoch(i int, n int32, epoch uint64) {
 	}
 	if records.Before(m.known, i) > epoch {
 		by := records.Passed(m.known, epoch)
-		c.Addf("epoch-regressed", []int{by, i}, "%s went back to epoch %d in op %d, after it had recorded a later one in op %d", c.nodes.Names[n], epoch, i, by)
+		c.With(fact.Nodes.Are(c.nodes.Names[n])).Addf("epoch-regressed", []int{by, i}, "%s went back to epoch %d in op %d, after it had recorded a later one in op %d", c.nodes.Names[n], epoch, i, by)
 	}
 	m.known = records.Further(m.known, i, epoch)
 }
@@ -516,6 +517,6 @@ func (c *check) reportAhead(i int, e chainEpoch, predecessor, n int32, seq uint6
 	}
 	ops = append(ops, i)
 	slices.Sort(ops)
-	c.Addf("update-propagation", slices.Compact(ops), "%s %s, but %s, its predecessor in epoch %d (op %d), %s",
+	c.With(fact.Nodes.Are(c.nodes.Names[n], c.nodes.Names[predecessor])).Addf("update-propagation", slices.Compact(ops), "%s %s, but %s, its predecessor in epoch %d (op %d), %s",
 		c.nodes.Names[n], has, c.nodes.Names[predecessor], e.epoch, e.record, lacks)
 }

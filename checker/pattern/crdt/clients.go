@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // judgeClients reports the anomalies that show in the operations alone. For these,
@@ -17,7 +18,7 @@ func (x *object) judgeClients(f *checker.Findings) {
 		case first == nil:
 			first = r
 		case !first.sameResult(r):
-			f.Addf("divergence", []int{first.end, r.end}, "%s and %s differ at the end: op %d read %.80s, and op %d read %.80s",
+			f.With(fact.AtEnd.Holds()).Addf("divergence", []int{first.end, r.end}, "%s and %s differ at the end: op %d read %.80s, and op %d read %.80s",
 				first.node, r.node, first.end, first.raw, r.end, r.raw)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // A witness is an answer that shows which updates its node knew. All vectors have, by replica,
@@ -64,7 +65,7 @@ func (x *object) checkVisibility(f *checker.Findings) {
 			}
 			for replica, m := range newest {
 				if n := causal.Entry(w.claims, replica); m != nil && n < m.knew[replica] {
-					f.Addf("non-monotonic-visibility", []int{m.end, w.end}, "%s forgot updates of %s: op %d knew %d of them, and op %d, later, only %d",
+					f.With(fact.Nodes.Are(x.replicas.Texts[replica])).Addf("non-monotonic-visibility", []int{m.end, w.end}, "%s forgot updates of %s: op %d knew %d of them, and op %d, later, only %d",
 						w.of.node, x.replicas.Texts[replica], m.end, m.knew[replica], w.end, n)
 					return
 				}

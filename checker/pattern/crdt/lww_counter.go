@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // An lwwCounter is a counter whose total is a last-write-wins register. An add writes the total
@@ -106,12 +107,12 @@ func (c *lwwCounter) reportLost(f *checker.Findings, r *read, last *update) {
 			later := winners[sort.Search(len(winners), func(i int) bool { return winners[i].ts.Compare(u.ts) > 0 }):]
 			i := slices.IndexFunc(later, func(w *update) bool { return !u.saw(w) && !w.saw(u) })
 			if i < 0 {
-				f.Addf("lost-add", []int{u.end, r.end}, "%s read a total without the %d of op %d at the end (op %d), but no concurrent update had replaced it",
+				f.With(fact.AtEnd.Holds()).Addf("lost-add", []int{u.end, r.end}, "%s read a total without the %d of op %d at the end (op %d), but no concurrent update had replaced it",
 					r.node, u.amount, u.end, r.end)
 				continue
 			}
 			c.reported[u] = true
-			f.Addf("lost-to-concurrent", []int{u.end, later[i].end, r.end}, "%s read a total without the %d of op %d at the end (op %d): the concurrent op %d has a greater timestamp",
+			f.With(fact.AtEnd.Holds()).Addf("lost-to-concurrent", []int{u.end, later[i].end, r.end}, "%s read a total without the %d of op %d at the end (op %d): the concurrent op %d has a greater timestamp",
 				r.node, u.amount, u.end, r.end, later[i].end)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // A pair is two elements that a read returned one directly after the other.
@@ -108,12 +109,18 @@ func (s *sequence) reportCycle(f *checker.Findings, cycle []int32, shown map[pai
 	}
 	var ops []int
 	var why []string
+	var wrong []int32 // the two elements that each of the ops has in order
 	for i := start; i < start+len(cycle); {
 		first, op := cycle[i%len(cycle)], by(i)
 		for i++; i < start+len(cycle) && by(i) == op; i++ {
 		}
-		ops = append(ops, op)
+		ops, wrong = append(ops, op), append(wrong, first, cycle[i%len(cycle)])
 		why = append(why, fmt.Sprintf("op %d read %s before %s", op, s.ids.Texts[first], s.ids.Texts[cycle[i%len(cycle)]]))
 	}
-	f.Addf("order-disagreement", records.Compact(ops), "reads disagree on the order: %s", strings.Join(why, ", "))
+	f.With(s.misordered(wrong[0], wrong[1])).Addf("order-disagreement", records.Compact(ops), "reads disagree on the order: %s", strings.Join(why, ", "))
+}
+
+// misordered returns the fact that a read has the element first before second.
+func (s *sequence) misordered(first, second int32) (string, any) {
+	return fact.Misordered.Is([2]fact.Text{fact.Text(s.ids.Texts[first]), fact.Text(s.ids.Texts[second])})
 }

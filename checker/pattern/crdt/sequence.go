@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -166,7 +167,7 @@ func (s *sequence) compare(f *checker.Findings, r *read, incomplete bool) {
 			continue
 		}
 		if last >= 0 && e.position < s.elements[last].position {
-			f.Addf("wrong-value", []int{r.end}, "%s read %s before %s in op %d, but by their timestamps %[3]s comes first",
+			f.With(s.misordered(last, id)).Addf("wrong-value", []int{r.end}, "%s read %s before %s in op %d, but by their timestamps %[3]s comes first",
 				r.node, s.ids.Texts[last], s.ids.Texts[id], r.end)
 			return
 		}
@@ -242,7 +243,7 @@ func (s *sequence) judge(f *checker.Findings, x *object) {
 				f.Addf("unexpected", []int{r.end}, "%s read %s in op %d, but no client had inserted it", r.node, s.ids.Texts[id], r.end)
 			}
 			if d := deleted[id]; r.final && d != nil && d.doneAt() < x.end.From {
-				f.Addf("resurrected", []int{d.end, r.end}, "%s still read %s at the end (op %d), but op %d had deleted it", r.node, s.ids.Texts[id], r.end, d.end)
+				f.With(fact.AtEnd.Holds()).Addf("resurrected", []int{d.end, r.end}, "%s still read %s at the end (op %d), but op %d had deleted it", r.node, s.ids.Texts[id], r.end, d.end)
 			}
 		}
 		if r.final {
@@ -267,7 +268,7 @@ func (s *sequence) checkLost(f *checker.Findings, x *object, r *read, deleted []
 		has := s.seen.Has(id)
 		arrived[id] = has || u.doneAt() < x.end.From && (after < 0 || arrived[after])
 		if arrived[id] && !has && deleted[id] == nil {
-			f.Addf("lost-add", []int{u.end, r.end}, "%s did not read %s at the end (op %d), but op %d had inserted it", r.node, s.ids.Texts[id], r.end, u.end)
+			f.With(fact.AtEnd.Holds()).Addf("lost-add", []int{u.end, r.end}, "%s did not read %s at the end (op %d), but op %d had inserted it", r.node, s.ids.Texts[id], r.end, u.end)
 		}
 	}
 }
@@ -278,7 +279,7 @@ func (s *sequence) checkPlacement(f *checker.Findings, r *read) {
 	for _, id := range slices.Backward(r.ids) {
 		if after := s.elements[id].after; after >= 0 && s.seen.Has(after) {
 			u := s.elements[id].insert
-			f.Addf("misplaced", records.Compact([]int{u.begin, r.end}), "%s read %s before %s in op %d, but op %d inserted %[2]s after %[3]s",
+			f.With(s.misordered(id, after)).Addf("misplaced", records.Compact([]int{u.begin, r.end}), "%s read %s before %s in op %d, but op %d inserted %[2]s after %[3]s",
 				r.node, s.ids.Texts[id], s.ids.Texts[after], r.end, u.begin)
 			return
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // judgeVectors reports the anomalies that show only if answers say which updates a read
@@ -107,7 +108,7 @@ func (x *object) checkDelivery(f *checker.Findings, logs []log) {
 		}
 		for replica, u := range last {
 			if u != nil && r.shows(replica) < u.dot.N {
-				f.Addf("undelivered", []int{u.end, r.end}, "%s never received update %d of %s: op %d acknowledged it, and op %d does not include it at the end",
+				f.With(fact.AtEnd.Holds()).Addf("undelivered", []int{u.end, r.end}, "%s never received update %d of %s: op %d acknowledged it, and op %d does not include it at the end",
 					r.node, u.dot.N, x.replicas.Texts[replica], u.end, r.end)
 				break
 			}

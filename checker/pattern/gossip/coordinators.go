@@ -47,7 +47,7 @@ func (g *gossip) checkCoordinators(k *key) {
 		for replica, log := range k.logs {
 			for _, v := range log.between(causal.Entry(had.prefix, replica), causal.Entry(w.version.seen, replica)) {
 				if by, is := writtenBy[v]; v.acked >= 0 && !v.dotReused && !had.has(v.Dot) && !(is && by == w.coordinator) {
-					g.once("lost-to-concurrent", v.Dot, []int{v.acked, w.op}, "%s replaced %s in op %d without having read it, but op %d had acknowledged it", g.replicas.Texts[w.coordinator], v, w.op, v.acked)
+					g.once("lost-to-concurrent", v.Dot, g.replicas.Texts[w.coordinator], []int{v.acked, w.op}, "%s replaced %s in op %d without having read it, but op %d had acknowledged it", g.replicas.Texts[w.coordinator], v, w.op, v.acked)
 				}
 			}
 		}

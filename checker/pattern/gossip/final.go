@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // A finalVector is the answer of a replica to the client operation named final. It says
@@ -51,7 +53,7 @@ func (g *gossip) finish(k *key) {
 		if w, is := first[v.withoutDots]; !is {
 			first[v.withoutDots] = v
 		} else if a, b := g.shown(w), g.shown(v); a != b {
-			g.Addf("divergence", []int{w.op, v.op}, "%s and %s differ at the end: [%.80s] in op %d, and [%.80s] in op %d", g.replicas.Texts[w.replica], g.replicas.Texts[v.replica], a, w.op, b, v.op)
+			g.With(fact.Nodes.Are(g.replicas.Texts[w.replica], g.replicas.Texts[v.replica])).With(fact.AtEnd.Holds()).Addf("divergence", []int{w.op, v.op}, "%s and %s differ at the end: [%.80s] in op %d, and [%.80s] in op %d", g.replicas.Texts[w.replica], g.replicas.Texts[v.replica], a, w.op, b, v.op)
 		}
 	}
 }
@@ -84,8 +86,17 @@ func (g *gossip) checkLost(k *key, v view) {
 	for _, log := range k.logs {
 		for _, w := range log.versions {
 			if w.acked >= 0 && w.acked < g.from && !w.dotReused && !v.versions.has(w.Dot) && !k.replica(v.replica).collected[w.Dot] {
-				g.once("lost-acknowledged-write", w.Dot, []int{w.acked, v.op}, "%s does not know %s at the end (op %d), but op %d had acknowledged it", g.replicas.Texts[v.replica], g.name(w.Dot), v.op, w.acked)
+				g.reportLost(v, w)
 			}
 		}
+	}
+}
+
+// reportLost reports that the final state or read v does not know the acknowledged version
+// w, unless the loss of w was reported before.
+func (g *gossip) reportLost(v view, w *version) {
+	const kind = "lost-acknowledged-write"
+	if who := g.replicas.Texts[v.replica]; g.firstReport(kind, w.Dot) {
+		g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(w.Dot))).With(fact.AtEnd.Holds()).Addf(kind, []int{w.acked, v.op}, "%s does not know %s at the end (op %d), but op %d had acknowledged it", who, g.name(w.Dot), v.op, w.acked)
 	}
 }

@@ -31,7 +31,7 @@ func (g *gossip) checkWritesFollowReads(k *key) {
 		}
 		for _, d := range r.live {
 			if !w.replaces(d) && d != w.Dot {
-				g.once("writes-follow-reads", w.Dot, []int{r.op, a.op}, "%s wrote %s in op %d as if the client had not seen %s, which op %d had returned to this client", g.replicas.Texts[a.coordinator], w, a.op, g.name(d), r.op)
+				g.once("writes-follow-reads", w.Dot, g.replicas.Texts[a.coordinator], []int{r.op, a.op}, "%s wrote %s in op %d as if the client had not seen %s, which op %d had returned to this client", g.replicas.Texts[a.coordinator], w, a.op, g.name(d), r.op)
 			}
 		}
 	}
@@ -50,7 +50,7 @@ func (g *gossip) checkAcceptedTwice(k *key) {
 			if o := first[v.value]; o == nil {
 				first[v.value] = v
 			} else {
-				g.once("applied-twice", v.Dot, slices.Sorted(slices.Values([]int{begun[0], o.op, v.op})), "%s accepted %.80s twice, as %s (op %d) and as %s (op %d), but a client wrote it once, in op %d", v.who, v.value, o, o.op, v, v.op, begun[0])
+				g.once("applied-twice", v.Dot, v.who, slices.Sorted(slices.Values([]int{begun[0], o.op, v.op})), "%s accepted %.80s twice, as %s (op %d) and as %s (op %d), but a client wrote it once, in op %d", v.who, v.value, o, o.op, v, v.op, begun[0])
 			}
 		}
 	}

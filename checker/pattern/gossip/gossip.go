@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -237,13 +238,22 @@ type reportKey struct {
 	dot  causal.Dot
 }
 
-// once reports an anomaly of version d, unless one of the same kind was reported for d
-// before. The argument ops has the indices of the ops that prove it.
-func (g *gossip) once(kind string, d causal.Dot, ops []int, format string, args ...any) {
-	if at := (reportKey{kind, d}); !g.reported[at] {
-		g.reported[at] = true
-		g.Addf(kind, ops, format, args...)
+// once reports an anomaly of version d at a replica, unless one of the same kind was reported
+// for d before. The argument ops has the indices of the ops that prove it.
+func (g *gossip) once(kind string, d causal.Dot, replica string, ops []int, format string, args ...any) {
+	if g.firstReport(kind, d) {
+		g.With(fact.Nodes.Are(replica)).With(fact.IDs.Are(g.name(d))).Addf(kind, ops, format, args...)
 	}
+}
+
+// firstReport reports whether it is called for the first time with this kind and version.
+func (g *gossip) firstReport(kind string, d causal.Dot) bool {
+	at := reportKey{kind, d}
+	if g.reported[at] {
+		return false
+	}
+	g.reported[at] = true
+	return true
 }
 
 // name returns the name of version d, such as n1.3 for the third update that n1 accepted.

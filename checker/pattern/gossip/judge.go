@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/causal"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // judge reports versions that the replica should not have in v, a recorded state or a
@@ -39,9 +40,9 @@ func (g *gossip) checkReplaced(k *key, v view, d causal.Dot, m knowledge, why st
 	switch {
 	case u == nil:
 	case u.deletes && (w == nil || !w.deletes):
-		g.once("resurrected-delete", d, []int{u.op, v.op}, "%s has %s in op %d, but op %d had deleted it%s", where, g.name(d), v.op, u.op, why)
+		g.once("resurrected-delete", d, where, []int{u.op, v.op}, "%s has %s in op %d, but op %d had deleted it%s", where, g.name(d), v.op, u.op, why)
 	case u.replaces(d):
-		g.once("unresolved-ancestor", d, []int{u.op, v.op}, "%s has %s in op %d, but op %d had replaced it%s", where, g.name(d), v.op, u.op, why)
+		g.once("unresolved-ancestor", d, where, []int{u.op, v.op}, "%s has %s in op %d, but op %d had replaced it%s", where, g.name(d), v.op, u.op, why)
 	}
 }
 
@@ -99,11 +100,11 @@ func (g *gossip) reportDropped(v view, w, last *version) {
 	who, kind, why := g.replicas.Texts[v.replica], "lost-to-concurrent", "a concurrent update with a greater timestamp"
 	switch {
 	case !g.lww:
-		g.once("dropped-sibling", w.Dot, []int{w.op, v.op}, "%s dropped %s (op %d), although it knows no version that replaces it; seen in op %d", who, w, w.op, v.op)
+		g.once("dropped-sibling", w.Dot, who, []int{w.op, v.op}, "%s dropped %s (op %d), although it knows no version that replaces it; seen in op %d", who, w, w.op, v.op)
 		return
 	case w == last:
 		if w.acked >= 0 {
-			g.once("lost-acknowledged-write", w.Dot, []int{w.acked, v.op}, "%s dropped %s (op %d), the newest version that it knows; seen in op %d", who, w, w.acked, v.op)
+			g.once("lost-acknowledged-write", w.Dot, who, []int{w.acked, v.op}, "%s dropped %s (op %d), the newest version that it knows; seen in op %d", who, w, w.acked, v.op)
 		}
 		return
 	case w.replaces(last.Dot):
@@ -111,7 +112,7 @@ func (g *gossip) reportDropped(v view, w, last *version) {
 	case g.sawRequest(w, last):
 		kind, why = "lost-to-seen", "a repetition of an older update with a newer timestamp"
 	}
-	g.once(kind, w.Dot, []int{last.op, w.op, v.op}, "%s dropped %s (op %d) in favour of %s (op %d), %s; seen in op %d", who, w, w.op, last, last.op, why, v.op)
+	g.once(kind, w.Dot, who, []int{last.op, w.op, v.op}, "%s dropped %s (op %d) in favour of %s (op %d), %s; seen in op %d", who, w, w.op, last, last.op, why, v.op)
 }
 
 // sawRequest reports whether the writer of w had seen the effect of the forwarded request
@@ -159,6 +160,6 @@ func (g *gossip) checkConvergence(k *key, v view) {
 	if before, is := g.byVersions[string(known)]; !is {
 		g.byVersions[string(known)] = firstView{v.op, shown}
 	} else if before.shown != shown {
-		g.Addf("strong-convergence", []int{before.op, v.op}, "%s has [%.80s] in op %d, but the same updates gave [%.80s] in op %d", g.replicas.Texts[v.replica], shown, v.op, before.shown, before.op)
+		g.With(fact.Nodes.Are(g.replicas.Texts[v.replica])).Addf("strong-convergence", []int{before.op, v.op}, "%s has [%.80s] in op %d, but the same updates gave [%.80s] in op %d", g.replicas.Texts[v.replica], shown, v.op, before.shown, before.op)
 	}
 }

@@ -172,7 +172,7 @@ func (g *gossip) readMarked(i int, collected bool) error {
 		v := g.versions.of(d)
 		switch {
 		case collected && g.isValue(k, c, d):
-			g.once("collected-value", d, records.Compact([]int{v.op, i}), "%s garbage-collected %s in op %d, but op %d is no delete, and the replica knows nothing that replaces it", g.replicas.Texts[replica], v, i, v.op)
+			g.once("collected-value", d, g.replicas.Texts[replica], records.Compact([]int{v.op, i}), "%s garbage-collected %s in op %d, but op %d is no delete, and the replica knows nothing that replaces it", g.replicas.Texts[replica], v, i, v.op)
 		case collected:
 			c.collected[d] = true
 			if v != nil && v.key == k {
@@ -200,14 +200,14 @@ func (g *gossip) isValue(k *key, c *replicaState, d causal.Dot) bool {
 // c, which sums up the earlier records of the replica, and then adds v to c.
 func (g *gossip) judgeState(k *key, c *replicaState, v view) {
 	if d, lacks := g.forgotten(k, c.versions, v.versions, c.collected); lacks && v.hasContext {
-		g.once("non-monotonic-visibility", d, []int{c.last, v.op}, "%s forgot %s: op %d knew it, but op %d does not", g.replicas.Texts[v.replica], g.name(d), c.last, v.op)
+		g.once("non-monotonic-visibility", d, g.replicas.Texts[v.replica], []int{c.last, v.op}, "%s forgot %s: op %d knew it, but op %d does not", g.replicas.Texts[v.replica], g.name(d), c.last, v.op)
 	}
 	g.noteArrivals(k, c.knowledge, v)
 	sum := g.effectOf(k, v.versions)
 	c.knowledge = c.and(knowledge{v.versions, sum})
 	for _, d := range v.live {
 		if c.vanished[d] && !c.collected[d] {
-			g.once("resurrected-delete", d, []int{c.last, v.op}, "%s had deleted %s by op %d, but has it again in op %d", g.replicas.Texts[v.replica], g.name(d), c.last, v.op)
+			g.once("resurrected-delete", d, g.replicas.Texts[v.replica], []int{c.last, v.op}, "%s had deleted %s by op %d, but has it again in op %d", g.replicas.Texts[v.replica], g.name(d), c.last, v.op)
 		}
 	}
 	c.deleted = slices.DeleteFunc(c.deleted, func(d causal.Dot) bool {

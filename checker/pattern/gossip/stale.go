@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // checkStale reports reads that lack an update which another replica had acknowledged
@@ -27,7 +28,7 @@ func (g *gossip) checkStale(k *key) {
 			return
 		}
 		if w := g.missingVersion(k, a, sum, upTo); w != nil {
-			g.Addf("stale-read", []int{w.acked, a.op}, "%s returned %s in op %d without knowing %s, which op %d had acknowledged before", g.replicas.Texts[a.replica], g.value(a), a.op, w, w.acked)
+			g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).With(fact.IDs.Are(w.String())).Addf("stale-read", []int{w.acked, a.op}, "%s returned %s in op %d without knowing %s, which op %d had acknowledged before", g.replicas.Texts[a.replica], g.value(a), a.op, w, w.acked)
 		}
 	})
 }

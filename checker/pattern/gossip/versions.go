@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -225,7 +226,7 @@ func (g *gossip) addVersion(v *version, k *key, i int, field func(name string) j
 		return nil
 	}
 	before.dotReused, before.incomplete = true, true
-	g.Addf("dot-reused", []int{before.op, i}, "%s gave two updates the number %d: op %d and op %d", v.who, v.N, before.op, i)
+	g.With(fact.Nodes.Are(v.who)).Addf("dot-reused", []int{before.op, i}, "%s gave two updates the number %d: op %d and op %d", v.who, v.N, before.op, i)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // effects judges the recorded effects of the requests with a key.
@@ -16,7 +17,7 @@ func (c *history) effects(k *key) {
 			c.twice(k, k.done[i-1], now, "%s took effect twice, in op %d and in op %d")
 		}
 		if len(k.requests) == 0 || k.requests[0].Begin > now {
-			c.Addf("effect-from-nowhere", []int{now}, "%s took effect in op %d, but no client had requested it", name, now)
+			c.With(keyIs(k.name)).Addf("effect-from-nowhere", []int{now}, "%s took effect in op %d, but no client had requested it", name, now)
 		}
 	}
 	if len(k.done) > 0 {
@@ -27,7 +28,7 @@ func (c *history) effects(k *key) {
 	}
 	for _, r := range k.requests {
 		if r.Outcome == histories.OK && (len(k.done) == 0 || k.done[0] > r.End) {
-			c.Addf("lost-acknowledged-effect", []int{r.End}, "the client was told in op %d that %s had succeeded, but it had not taken effect", r.End, name)
+			c.With(keyIs(k.name)).Addf("lost-acknowledged-effect", []int{r.End}, "the client was told in op %d that %s had succeeded, but it had not taken effect", r.End, name)
 			return
 		}
 	}
@@ -41,7 +42,7 @@ func (c *history) twice(k *key, first, second int, format string) {
 		kind = "duplicate-after-retention"
 		format += ", after the service had forgotten the key"
 	}
-	c.Addf(kind, []int{first, second}, format, scan.Name(k.name), first, second)
+	c.With(keyIs(k.name)).Addf(kind, []int{first, second}, format, scan.Name(k.name), first, second)
 }
 
 // failed judges a key that has taken effect by op i: at least one request must not have failed.
@@ -50,7 +51,7 @@ func (c *history) failed(k *key, i int) {
 		return
 	}
 	r := k.requests[0]
-	c.Addf("failed-effect", []int{r.End, i}, "clients were told, first in op %d, that %s had failed, but op %d shows that it took effect", r.End, scan.Name(k.name), i)
+	c.With(keyIs(k.name)).Addf("failed-effect", []int{r.End, i}, "clients were told, first in op %d, that %s had failed, but op %d shows that it took effect", r.End, scan.Name(k.name), i)
 }
 
 // replies compares the successful requests with a key.
@@ -64,9 +65,9 @@ func (c *history) replies(k *key) {
 			ops := []int{last.End, r.End}
 			switch {
 			case last.payload != r.payload:
-				c.Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
+				c.With(keyIs(k.name)).Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
 			case last.reply != r.reply:
-				c.Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", scan.Name(k.name), last.reply, last.End, r.reply, r.End)
+				c.With(keyIs(k.name)).Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", scan.Name(k.name), last.reply, last.End, r.reply, r.End)
 			}
 		}
 		last = &r
@@ -89,7 +90,7 @@ func (c *history) errors(k *key) {
 			if stored {
 				now = "failed with another one"
 			}
-			c.Addf("error-not-repeated", []int{last.End, r.End}, "%s: the client got an error in op %d, but the request with the same key %s in op %d. The error was: %s", scan.Name(k.name), last.End, now, r.End, last.err)
+			c.With(keyIs(k.name)).Addf("error-not-repeated", []int{last.End, r.End}, "%s: the client got an error in op %d, but the request with the same key %s in op %d. The error was: %s", scan.Name(k.name), last.End, now, r.End, last.err)
 			return
 		}
 		last = &r
@@ -117,15 +118,15 @@ func (c *history) refusals(k *key) {
 		switch {
 		case r.err == c.o.Conflict:
 			if !slices.ContainsFunc(k.requests, func(o request) bool { return o.Begin < r.End && o.payload != r.payload }) {
-				c.Addf("false-conflict", []int{r.End}, "%s: the request was refused in op %d, as if the key had been used for another transfer", name, r.End)
+				c.With(keyIs(k.name)).Addf("false-conflict", []int{r.End}, "%s: the request was refused in op %d, as if the key had been used for another transfer", name, r.End)
 			}
 		case r.err == c.o.Progress && rival < 0:
-			c.Addf("false-progress", []int{r.End}, "%s: the request was refused in op %d, as if another one with the key were in progress", name, r.End)
+			c.With(keyIs(k.name)).Addf("false-progress", []int{r.End}, "%s: the request was refused in op %d, as if another one with the key were in progress", name, r.End)
 		case r.err == c.o.Progress:
 			c.stuck(k, i)
 		case !slices.Contains(c.o.Errors, r.err) && len(c.o.Errors) > 0 && rival >= 0:
 			other := k.requests[rival].Begin
-			c.Addf("unrelated-error", []int{other, r.End}, "%s: the request was refused in op %d with the error %q, while that of op %d was in progress", name, r.End, r.err, other)
+			c.With(keyIs(k.name)).Addf("unrelated-error", []int{other, r.End}, "%s: the request was refused in op %d with the error %q, while that of op %d was in progress", name, r.End, r.err, other)
 		}
 	}
 }
@@ -155,7 +156,7 @@ func (c *history) stuck(k *key, i int) {
 	if last < 0 || c.o.Takeover == 0 || c.h.Time(r.Begin) < c.h.Time(last).Add(3*c.o.Takeover) || !c.calm(last, r.Begin) {
 		return
 	}
-	c.Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", scan.Name(k.name), r.End, last)
+	c.With(keyIs(k.name)).Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", scan.Name(k.name), r.End, last)
 }
 
 // calm reports whether there was no fault between two ops, and no node crashed.
@@ -176,3 +177,6 @@ func (c *history) calm(from, to int) bool {
 	}
 	return !slices.ContainsFunc(c.rough, func(v histories.Interval) bool { return v.Inject < to && v.Over > from })
 }
+
+// keyIs returns the fact that an anomaly is about the idempotency key with this JSON text.
+func keyIs(key string) (string, any) { return fact.IdempotencyKey.Is(scan.Name(key)) }

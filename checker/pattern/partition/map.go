@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -215,24 +216,32 @@ func (m *shardMap) ownerOf(s servedOp) int32 {
 // flaws returns an anomaly for each hole and each overlap between the ranges that m
 // assigns to shards.
 func (s *shardMaps) flaws(m *shardMap) (all []checker.Anomaly) {
-	add := func(kind, format string, args ...any) {
-		all = append(all, checker.Anomaly{Kind: kind, Ops: []int{m.by}, Why: fmt.Sprintf("op %d: the map assigns ", m.by) + fmt.Sprintf(format, args...)})
+	add := func(kind string, facts fact.Builder, flaw string) {
+		all = append(all, checker.Anomaly{Kind: kind, Ops: []int{m.by}, Why: fmt.Sprintf("op %d: the map assigns %s", m.by, flaw), Facts: facts.Map})
+	}
+	hole := func(first, last uint64, positions string) {
+		var facts fact.Builder
+		facts.Add(fact.Hole.Is([2]uint64{first, last}))
+		add("map-hole", facts, "no shard to positions "+positions)
 	}
 	free, full := uint64(0), len(m.order) == 0 // the first position without an owner so far
 	var before int32                           // the shard that ends before free
 	for _, shard := range m.order {
 		e := m.extent[shard]
 		if full || e.first < free {
-			add("map-overlap", "position %d to both %s and %s", e.first, s.shards.Name(before), s.shards.Name(shard))
+			var facts fact.Builder
+			facts.Add(fact.Overlap.Is(e.first))
+			facts.Add(fact.Shards.Are(s.shards.Name(before), s.shards.Name(shard)))
+			add("map-overlap", facts, fmt.Sprintf("position %d to both %s and %s", e.first, s.shards.Name(before), s.shards.Name(shard)))
 		} else if e.first > free {
-			add("map-hole", "no shard to positions %d to %d", free, e.first-1)
+			hole(free, e.first-1, fmt.Sprintf("%d to %d", free, e.first-1))
 		}
 		if !full && e.last >= free {
 			before, free, full = shard, e.last+1, e.last == math.MaxUint64
 		}
 	}
 	if !full {
-		add("map-hole", "no shard to positions from %d on", free)
+		hole(free, math.MaxUint64, fmt.Sprintf("from %d on", free))
 	}
 	return all
 }

@@ -1,5 +1,7 @@
 package partition
 
+import "github.com/torture-harness/torture/internal/fact"
+
 // lostByMove reports, beside final keys that are wrong about key k, that the key has changed its
 // owner since op: the change there, an insertion or a deletion, did not reach the new owner. Only
 // final keys prove that, as a scan can be wrong for other reasons. They are known since op end.
@@ -23,6 +25,6 @@ func (p *check) lostByMove(k int32, op, end int) {
 		return
 	}
 	a, b := p.ownerships[before], p.ownerships[after]
-	p.Addf("lost-at-handover", []int{op, b.from, end}, "op %d: %s served key %s without the change of op %d, which %s had made. %[2]s owns the key since op %[6]d",
+	p.With(fact.Nodes.Are(p.nodes.Names[b.node], p.nodes.Names[a.node])).Addf("lost-at-handover", []int{op, b.from, end}, "op %d: %s served key %s without the change of op %d, which %s had made. %[2]s owns the key since op %[6]d",
 		end, p.nodes.Names[b.node], p.keys.Name(k), op, p.nodes.Names[a.node], b.from)
 }

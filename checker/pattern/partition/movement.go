@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -187,12 +188,13 @@ func (m *movement) foreignMoves(t *transfer) (moved, foreign float64) {
 	said := false
 	for k, v := range t.moves {
 		moved += v.share
-		why := ""
+		why, neighbour := "", ""
 		switch joined, left := slices.Contains(t.joined, v.to), slices.Contains(t.left, v.from); {
 		case joined && left, free && k == 0:
 		case joined || left:
 			if next := t.neighbour(v, joined); m.ring() && v.shard == "" && next != v.from && next != v.to {
-				why = fmt.Sprintf("The next node on the ring is %s", m.nodes.Names[next])
+				neighbour = m.nodes.Names[next]
+				why = "The next node on the ring is " + neighbour
 			}
 		default:
 			foreign += v.share
@@ -202,7 +204,7 @@ func (m *movement) foreignMoves(t *transfer) (moved, foreign float64) {
 		}
 		if why != "" && !said {
 			said = true
-			m.Addf("foreign-movement", []int{t.before.by, t.after.by}, "op %d: the map moved %v from %s to %s. %s",
+			m.With(fact.Nodes.Are(m.nodes.Names[v.from], m.nodes.Names[v.to], neighbour)).With(fact.Shards.Are(v.shard)).Addf("foreign-movement", []int{t.before.by, t.after.by}, "op %d: the map moved %v from %s to %s. %s",
 				t.after.by, v, m.nodes.Names[v.from], m.nodes.Names[v.to], why)
 		}
 	}

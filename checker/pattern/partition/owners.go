@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -215,17 +217,17 @@ func (p *check) serve(s servedOp, at, known []byte) error {
 	p.countServed(s.node)
 	who := p.nodes.Names[s.node]
 	if c, ok := p.ownershipOf(s); !ok {
-		p.Addf("serve-without-ownership", []int{s.op}, "op %d: %s served %s in epoch %d, but did not own it then", s.op, who, s.where(p), s.epoch)
+		p.With(fact.Nodes.Are(who)).Addf("serve-without-ownership", []int{s.op}, "op %d: %s served %s in epoch %d, but did not own it then", s.op, who, s.where(p), s.epoch)
 	} else if c.known && c.modulus == 0 && !s.located {
 		return fmt.Errorf("op %d: %s served %s, which is a range: want the position in the field at", s.op, who, s.where(p))
 	} else if s.located && !c.has(s.at) {
-		p.Addf("serve-without-ownership", []int{c.from, s.op}, "op %d: %s served position %d as part of shard %s, which has positions %v (op %d)", s.op, who, s.at, p.shards.Name(s.shard), c.extent, c.from)
+		p.With(fact.Nodes.Are(who)).Addf("serve-without-ownership", []int{c.from, s.op}, "op %d: %s served position %d as part of shard %s, which has positions %v (op %d)", s.op, who, s.at, p.shards.Name(s.shard), c.extent, c.from)
 	} else if m := p.of(s.epoch); m != nil && m.ownerOf(s) != s.node {
-		p.Addf("serve-without-ownership", []int{m.by, s.op}, "op %d: %s served %s. The map of epoch %d (op %d) assigns it to %s", s.op, who, s.where(p), s.epoch, m.by, p.ownerName(m, s))
+		p.With(fact.Nodes.Are(who, p.ownerName(m, s))).Addf("serve-without-ownership", []int{m.by, s.op}, "op %d: %s served %s. The map of epoch %d (op %d) assigns it to %s", s.op, who, s.where(p), s.epoch, m.by, cmp.Or(p.ownerName(m, s), "nobody"))
 	} else if c.to < s.since {
-		p.Addf("serve-after-handover", []int{c.to, s.op}, "op %d: %s served %s, but had released it in op %d", s.op, who, s.where(p), c.to)
+		p.With(fact.Nodes.Are(who)).Addf("serve-after-handover", []int{c.to, s.op}, "op %d: %s served %s, but had released it in op %d", s.op, who, s.where(p), c.to)
 	} else if n, ok := p.successor(s, c); ok {
-		p.Addf("serve-after-handover", []int{n.from, s.op}, "op %d: %s served %s in epoch %d. By then, %s owned it in epoch %d (op %d)",
+		p.With(fact.Nodes.Are(who)).Addf("serve-after-handover", []int{n.from, s.op}, "op %d: %s served %s in epoch %d. By then, %s owned it in epoch %d (op %d)",
 			s.op, who, s.where(p), s.epoch, p.nodes.Names[n.node], n.epoch, n.from)
 	}
 	newest, why := learned{s.op, -1}, "It knew"
@@ -240,19 +242,19 @@ func (p *check) serve(s servedOp, at, known []byte) error {
 	}
 	p.answers = learn(p.answers, s.node, s.op, max(s.epoch, newest.epoch))
 	if m := p.of(newest.epoch); m != nil && m.ownerOf(s) != s.node {
-		p.Addf("stale-map-accepted", records.Compact([]int{m.by, newest.op, s.op}), "op %d: %s served %s. %s the map of epoch %d (op %d), which assigns that to %s",
-			s.op, who, s.where(p), why, newest.epoch, m.by, p.ownerName(m, s))
+		p.With(fact.Nodes.Are(who, p.ownerName(m, s))).Addf("stale-map-accepted", records.Compact([]int{m.by, newest.op, s.op}), "op %d: %s served %s. %s the map of epoch %d (op %d), which assigns that to %s",
+			s.op, who, s.where(p), why, newest.epoch, m.by, cmp.Or(p.ownerName(m, s), "nobody"))
 	}
 	return nil
 }
 
 // ownerName returns the name of the node that owns the key of operation s according to
-// the shard map m. If there is none, it returns "nobody".
+// the shard map m. If there is none, it returns "".
 func (p *check) ownerName(m *shardMap, s servedOp) string {
 	if n := m.ownerOf(s); n != number.NotNode {
 		return p.nodes.Names[n]
 	}
-	return "nobody"
+	return ""
 }
 
 // ownershipOf returns the ownership by which the node of operation s was entitled to

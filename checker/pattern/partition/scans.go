@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -158,9 +159,13 @@ func (p *check) notAtomic(c histories.Span, r keyRange) {
 // deleted. The result is true if k was reported.
 func (p *check) unexpected(k int32, begin, end int, revived, found string) bool {
 	l := &p.keys.lives[k]
-	switch {
-	case l.maybeThere(begin, end):
+	if l.maybeThere(begin, end) {
 		return false
+	}
+	if p.h.F(end) == "final-keys" {
+		p.With(fact.AtEnd.Holds())
+	}
+	switch {
 	case l.inserted.lastUntil(end) == never:
 		p.Addf("scan-unexpected", []int{end}, "op %d: %s has key %s, which no client had inserted", end, found, p.keys.Name(k))
 	default:
@@ -199,7 +204,7 @@ func (p *check) checkFinalKeys() {
 		l := &p.keys.lives[k]
 		if _, there := first[int32(k)]; !there && l.alwaysThere(from, to) {
 			since := l.inserted.lastBefore(from).End
-			p.Addf("lost-key", []int{since, to}, "op %d: no shard has key %s at the end. It existed since op %d", to, p.keys.Name(int32(k)), since)
+			p.With(fact.AtEnd.Holds()).Addf("lost-key", []int{since, to}, "op %d: no shard has key %s at the end. It existed since op %d", to, p.keys.Name(int32(k)), since)
 			p.lostByMove(int32(k), since, to)
 		}
 	}

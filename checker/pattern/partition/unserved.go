@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 const (
@@ -40,7 +41,7 @@ func (p *check) checkUnserved() {
 		rows, text = routers, "the keys that %s was asked for belonged to the same owners throughout"
 	}
 	for _, r := range rows {
-		p.Addf("unavailable", []int{r.ends[0], r.ends[len(r.ends)-1]}, "op %d to op %d: %d %s operations in a row were refused (%s), although "+text+", and no fault kept the nodes apart",
+		p.With(fact.Nodes.Are(r.node)).Addf("unavailable", []int{r.ends[0], r.ends[len(r.ends)-1]}, "op %d to op %d: %d %s operations in a row were refused (%s), although "+text+", and no fault kept the nodes apart",
 			r.ends[0], r.ends[len(r.ends)-1], len(r.ends), r.f, p.errors(r.ends), r.node)
 	}
 }

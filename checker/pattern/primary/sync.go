@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -83,7 +84,7 @@ func (p *check) uncommitted(i int, log *replicaLog, at uint64) {
 		}
 	}
 	if len(with) <= p.o.Copies {
-		p.Addf("dirty-read", []int{i}, "op %d: %s served the log up to position %d, but its last entry (%s) was only on %s, want %d nodes",
+		p.With(fact.Nodes.Are(with...)).With(fact.IDs.Are(p.ops.Name(last.op))).Addf("dirty-read", []int{i}, "op %d: %s served the log up to position %d, but its last entry (%s) was only on %s, want %d nodes",
 			i, p.h.Node(i), at, p.ops.Name(last.op), strings.Join(with, " and "), p.o.Copies+1)
 	}
 }
@@ -111,7 +112,7 @@ func (p *check) underReplicated(i int, idx uint64) {
 		if len(with) > 0 {
 			who = "only " + strings.Join(with, " and ")
 		}
-		p.Addf("under-replicated", []int{i}, "op %d: log entry %d was acknowledged when %s besides the primary had it on disk, want %d", i, idx, who, p.o.Copies)
+		p.With(fact.Nodes.Are(with...)).With(fact.Copies.Is(fact.Replicas{Nodes: with, Required: p.o.Copies})).Addf("under-replicated", []int{i}, "op %d: log entry %d was acknowledged when %s besides the primary had it on disk, want %d", i, idx, who, p.o.Copies)
 	}
 }
 

@@ -1,6 +1,9 @@
 package raft
 
-import "github.com/torture-harness/torture/checker/internal/leases"
+import (
+	"github.com/torture-harness/torture/checker/internal/leases"
+	"github.com/torture-harness/torture/internal/fact"
+)
 
 // lease processes a lease record. It reports a lease that a node has although another node
 // was elected in the same or a later term.
@@ -23,7 +26,7 @@ func (r *check) endLeases(i int, n int32, term uint64) {
 		}
 		left, lease := r.leases.Replace(i, int32(k), term)
 		if left > 0 && leases.Comparable(r.h) {
-			r.Addf("overlapping-leases", []int{lease, i}, "op %d: %s was elected in term %d, but the lease of %s (op %d) was valid for another %v", i, r.name(n), term, r.name(int32(k)), lease, left)
+			r.With(fact.LeaseLeft.Is(left)).Addf("overlapping-leases", []int{lease, i}, "op %d: %s was elected in term %d, but the lease of %s (op %d) was valid for another %v", i, r.name(n), term, r.name(int32(k)), lease, left)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -66,7 +67,7 @@ func (r *check) stragglers(healed int, bound time.Duration) {
 			continue
 		}
 		if m := r.members[n]; m.maxApplied < committed {
-			r.Addf("no-progress", []int{by, healed}, "%s has executed the log only up to entry %d by the end. Entry %d was committed in op %d, before the last fault ended (op %d)", r.name(n), m.maxApplied, committed, by, healed)
+			r.With(fact.Nodes.Are(r.name(n))).Addf("no-progress", []int{by, healed}, "%s has executed the log only up to entry %d by the end. Entry %d was committed in op %d, before the last fault ended (op %d)", r.name(n), m.maxApplied, committed, by, healed)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // A call has the attempts of one call so far. Indices of ops are -1 if there is no such op.
@@ -115,7 +116,7 @@ func (r *retries) spend(by *caller, now record) {
 		return
 	}
 	if r.empty(by) {
-		r.Addf("over-budget", []int{now.op}, "%s: op %d takes a token for a retry, but the caller's budget of %d has none left", r.name(now), now.op, r.o.Tokens)
+		r.With(fact.RetryBudget.Is(r.o.Tokens)).Addf("over-budget", []int{now.op}, "%s: op %d takes a token for a retry, but the caller's budget of %d has none left", r.name(now), now.op, r.o.Tokens)
 		return
 	}
 	by.tokens += 10

@@ -1,0 +1,156 @@
+package fact
+
+import "time"
+
+// Facts that any checker can state.
+const (
+	// Nodes take part in the anomaly. A node that recorded one of the anomaly's ops, or
+	// received the request of one, takes part without being listed.
+	Nodes Names = "nodes"
+	// IDs name the log entries, messages, transactions or versions that the anomaly is
+	// about. An id in a field of one of the anomaly's ops need not be listed.
+	IDs Names = "ids"
+	// AtEnd means that the anomaly is about the end of the run, such as a message that was
+	// never delivered. Faults after its last op then matter too.
+	AtEnd Flag = "at-end"
+)
+
+// Facts about the operations of clients.
+const (
+	// Missing is the element that the later of two ops lacks, although the earlier one had
+	// added or read it.
+	Missing Value[Text] = "missing"
+	// AlreadyRead means that the earlier op had read the Missing element, and not added it.
+	AlreadyRead Flag = "already-read"
+	// Revived is the element that one of two ops read, although the other op, which added
+	// it, was reported as failed.
+	Revived Value[Text] = "revived"
+	// Unwritten is a value that a call found, although no call can have written it.
+	Unwritten Value[Text] = "unwritten"
+	// NoLinearization means that the ops are calls on one object that fit no sequential order.
+	NoLinearization Flag = "no-linearization"
+	// Contested is the value that two compare-and-set calls both replaced.
+	Contested Value[Text] = "contested"
+	// CounterMin is the least value that a counter had when a read of a smaller one began.
+	CounterMin Value[int64] = "counter-min"
+)
+
+// Facts about the health of nodes, and about runs in which too little happened.
+const (
+	// Healed means that all faults had ended at the anomaly's first op.
+	Healed Flag = "healed"
+	// Panic is the error of a node's panic, with the innermost functions of its stack.
+	Panic Value[string] = "panic"
+	// Logged is the line of a node's log that shows a defect.
+	Logged Value[LogLine] = "logged"
+	// Injected is the number of injected faults of one kind.
+	Injected Value[int] = "injected"
+	// Succeeded is the number of operations that succeeded during faults of one kind.
+	Succeeded Value[int] = "succeeded"
+	// NoTraffic means that partitions dropped no packet, since the nodes sent none.
+	NoTraffic Flag = "no-traffic"
+	// NoLeader means that faults were aimed at the leader, but no node passed the probe for it.
+	NoLeader Flag = "no-leader"
+)
+
+// LogLine is a line of a node's log.
+type LogLine struct {
+	Number int    `json:"number"` // from 1
+	Text   string `json:"text"`
+}
+
+// Facts about replicated logs.
+const (
+	// Lacking is the node of a chain that had not stored an update when it was acknowledged.
+	Lacking Value[string] = "lacking"
+	// LeaseLeft is the time for which a node's lease was still valid when the node was replaced.
+	LeaseLeft Value[time.Duration] = "lease-left-ns"
+	// Uncommitted means that a read returned an entry that had not reached the chain's tail.
+	Uncommitted Flag = "uncommitted"
+	// BehindAck means that a read was served from a log that ended before an acknowledged update.
+	BehindAck Flag = "behind-ack"
+	// InNoLog means that no node has an acknowledged write in its final log.
+	InNoLog Flag = "in-no-log"
+	// Copies describes a write that was acknowledged when too few replicas had it on disk.
+	Copies Value[Replicas] = "copies"
+	// Fork describes the entry before one that a replica applied, if the primary has another.
+	Fork Value[Entries] = "fork"
+)
+
+// Replicas lists the replicas that had an entry on disk, without the primary.
+type Replicas struct {
+	Nodes    []string `json:"nodes,omitempty"`
+	Required int      `json:"required"`
+}
+
+// Entries has the ids of two entries at the same position of the log.
+type Entries struct {
+	Replica string `json:"replica"`
+	Primary string `json:"primary"`
+}
+
+// Facts about the order of messages and elements.
+const (
+	// Overtaken is the message that had to be delivered before the one in the anomaly's last op.
+	Overtaken Value[Message] = "overtaken"
+	// Misordered has two elements of a sequence, in the wrong order in which a read returned them.
+	Misordered Value[[2]Text] = "misordered"
+)
+
+// Message identifies a broadcast by its place among those of its sender.
+type Message struct {
+	Sender string `json:"sender"`
+	Number int    `json:"number"` // from 1
+}
+
+// Facts about shards.
+const (
+	// Shards are the shards that the anomaly is about. A shard in a field of one of the
+	// anomaly's ops need not be listed.
+	Shards Names = "shards"
+	// Overlap is the first position that a map assigns to both Shards.
+	Overlap Value[uint64] = "overlap"
+	// Hole has the first and the last position of a range that a map assigns to no shard.
+	Hole Value[[2]uint64] = "hole"
+)
+
+// Facts about retries, circuit breakers and idempotency keys.
+const (
+	// RetryBudget is the size of the token bucket that was empty when a caller retried.
+	RetryBudget Value[int] = "retry-budget"
+	// Window describes the recent results on which a circuit breaker's decision rests.
+	Window Value[Results] = "window"
+	// OpensAt is the condition for opening, if a breaker opened before its Window met it.
+	OpensAt Value[Threshold] = "opens-at"
+	// IdempotencyKey is the key of the request that the anomaly is about.
+	IdempotencyKey Value[string] = "idempotency-key"
+	// Overdue describes an idempotency key that was kept for too long.
+	Overdue Value[Age] = "overdue"
+	// Funds is the least balance of the paying account during a request that was refused.
+	Funds Value[Balance] = "funds"
+)
+
+// Results counts the results of calls.
+type Results struct {
+	Results  int `json:"results"`
+	Failures int `json:"failures"`
+}
+
+// Threshold is the condition under which a circuit breaker opens.
+type Threshold struct {
+	Volume  int           `json:"volume"`     // least number of results
+	Share   float64       `json:"share"`      // share of failures that must be exceeded
+	Sustain time.Duration `json:"sustain-ns"` // time for which it must be exceeded
+}
+
+// Age compares the time for which a service kept a key with the time for which it should.
+type Age struct {
+	Kept      time.Duration `json:"kept-ns"`
+	Retention time.Duration `json:"retention-ns"`
+}
+
+// Balance is an amount in an account.
+type Balance struct {
+	Account string `json:"account"`
+	Amount  int64  `json:"amount"`
+}
