@@ -72,6 +72,8 @@ var rules = []rule{
 	{dir: "system", may: []string{"system", "histories", "nemesis", "node"}, why: "it reads declarations and runs clients, for any world", world: true},
 	{dir: "systems", may: []string{"systems", "system", "targets", "checker", "generators", "nemesis", "node", "histories", "run"}, why: "a real system has a declaration and a client, and leaves containers to others", world: true},
 	{dir: "targets", may: []string{"targets", "system", "checker", "generators", "nemesis", "node", "histories"}, not: []string{"histories/store", "system/compose", "system/program"}, why: "a target declares, and leaves running to others"},
+	{dir: "internal/realsystem", may: []string{"system", "targets", "generators", "nemesis", "histories", "internal/runlog"}, not: []string{"system/compose", "targets/all"}, why: "run imports it, so it knows neither the loop nor a world, and brings no large module", world: true},
+	{dir: "internal/containers", may: []string{"docker", "run", "system", "histories", "internal/realsystem"}, why: "it joins the world of containers to the loop, for any caller", world: true},
 	{dir: "run/conduct", may: []string{"…"}, not: []string{"docker", "host", "cli", "run/hunt"}, why: "it does trials in whatever places it is given", world: true},
 	{dir: "run/explore", may: []string{"…"}, not: []string{"docker", "host", "report", "cli", "run/conduct", "run/hunt"}, why: "it finds runs, and leaves it to others to keep them", world: true},
 	{dir: "run/hunt", may: []string{"…"}, not: []string{"docker", "host", "cli"}, why: "it is for whoever has a target, and no command line", world: true},

@@ -69,7 +69,7 @@ torture targets show TARGET lists the measures of a target.` + "\n" + exitStatus
 				fmt.Fprintf(a.stderr, "in %s, since %s\n", place.Title, why)
 			}
 			b.Place, b.Store, b.Args, b.Longer = place, a.store, a.args, "raise --run-limit"
-			if b.Workers = huntWorkers(b.Workers.Count); !place.Exact { // one run at a time, since containers share the machine
+			if b.Workers = huntWorkers(b.Workers.Count); !place.InProcess() { // one run at a time, since containers share the machine
 				b.Workers = hunt.Workers{Count: 1, Start: func() (hunt.Worker, error) { return hunt.Here(a.conductor()) }}
 			}
 			b.Each = func(done, all int) { terminal.Redraw(a.stderr, fmt.Sprintf("%d of %s", done, count(all, "run"))) }
@@ -96,7 +96,7 @@ torture targets show TARGET lists the measures of a target.` + "\n" + exitStatus
 	cmd.Flags().DurationVar(&b.Limit, "run-limit", 5*time.Minute, "real time that a run may take")
 	cmd.Flags().StringVar(pages["markdown"], "markdown", "", "write the tables to this file, as Markdown")
 	cmd.Flags().StringVar(pages["html"], "html", "", "write the tables and plots to this file, as HTML")
-	a.containers.addFlags(cmd)
+	a.addContainerFlags(cmd)
 	return cmd
 }
 

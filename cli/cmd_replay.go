@@ -51,7 +51,7 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 			if err != nil {
 				return err
 			}
-			if place := replay.Trial.Place; !place.Exact { // others need nothing of the machine
+			if place := replay.Trial.Place; place.Ready != nil {
 				if _, _, err := a.choosePlace(cmd.Context(), place.Name); err != nil {
 					return err
 				}
@@ -80,7 +80,7 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 			}
 			if times > 1 {
 				fmt.Fprintf(a.stderr, "%d of %d replays were invalid\n", hits, done)
-			} else if replay.Trial.System != nil && verdict == checker.Valid {
+			} else if !replay.Trial.Place.Repeatable() && verdict == checker.Valid {
 				a.warn("timing varies in containers, so one valid replay refutes no failure: pass --times 10")
 			}
 			if done < times && c.Stuck {
@@ -93,7 +93,7 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 		},
 	}
 	a.addLimitFlags(cmd)
-	a.containers.addFlags(cmd)
+	a.addContainerFlags(cmd)
 	cmd.Flags().StringVar(&world, "world", "", "where nodes run: sim or docker (default: the world of the run)")
 	complete(cmd, "world", a.worlds()...)
 	cmd.Flags().IntVar(&times, "times", 1, "number of replays")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -56,7 +57,7 @@ EXIT STATUS
 			if err := requirePositive(cmd, "times"); err != nil {
 				return err
 			}
-			if _, _, err := a.choosePlace(cmd.Context(), a.containers.place().Name); err != nil {
+			if _, _, err := a.choosePlace(cmd.Context(), containers.Name); err != nil {
 				return err
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())
@@ -74,7 +75,7 @@ EXIT STATUS
 			return errorOf(verdict)
 		},
 	}
-	a.containers.addFlags(cmd)
+	a.addContainerFlags(cmd)
 	cmd.Flags().IntVar(&times, "times", 0, "run the finding and its control exactly this often, to measure the frequency")
 	return cmd
 }
@@ -105,7 +106,7 @@ func (f finding) manifest(seed uint64, changed map[string]string) store.Manifest
 	flags := f.target.FlagsOf("", f.Flags)
 	maps.Copy(flags, changed)
 	return store.Manifest{
-		World: containerFlags{}.place().Name, Seed: seed, Workload: f.Workload, Flags: flags, Nemesis: texts(f.Under), Aim: f.Aim, Budget: f.Budget,
+		World: containers.Name, Seed: seed, Workload: f.Workload, Flags: flags, Nemesis: texts(f.Under), Aim: f.Aim, Budget: f.Budget,
 		Nodes: f.Nodes, Clients: f.Clients, Rate: f.Rate, Interval: f.Interval, TimeLimit: f.TimeLimit, Recovery: f.Recovery,
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
@@ -68,7 +70,7 @@ type runFlags struct {
 // addRunFlags adds the flags for a run of t to cmd, whose RunE must be set.
 func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	flags := &runFlags{trialFlags: addTrialFlags(cmd, t)}
-	a.containers.addFlags(cmd)
+	a.addContainerFlags(cmd)
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, &t)
 	cmd.Flags().StringVar(&flags.world, "world", auto, "where nodes run: sim, docker or auto: docker if an engine answers, else sim")
@@ -78,7 +80,7 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw every setting that is not given from the seed, as hunt does")
 	if t.System != nil {
 		flags.addSystemFlags(cmd)
-		flags.world = a.containers.place().Name
+		flags.world = containers.Name
 	}
 	a.addTargetFlags(cmd, t, flags.trialFlags)
 	return flags
@@ -86,10 +88,8 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 
 // runTarget runs t once, and prints the outcome.
 func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (err error) {
-	if t.System != nil {
-		if t, err = flags.system.amend(t); err != nil {
-			return err
-		}
+	if t, err = realsystem.Amended(t, flags.system.client, flags.system.image); err != nil {
+		return err
 	}
 	place, why, err := a.choosePlace(cmd.Context(), flags.world)
 	if err != nil {
@@ -105,7 +105,7 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 	}
 	var drawn store.Manifest // the settings before the seed draws the open ones
 	if flags.swarm {
-		if !place.Exact || flags.schedule != "" {
+		if !place.Repeatable() || flags.schedule != "" {
 			return errors.New("--swarm works only in the simulator and without a schedule. Pass --world sim, and no --schedule")
 		}
 		if _, err := a.conductor().Trial(t, m, nil); err != nil {

@@ -39,7 +39,7 @@ containers.` + "\n" + exitStatus,
 			if tr.System != nil {
 				return fmt.Errorf("%s is a run of a real system, and only simulated runs can be shrunk. Try fewer kinds of faults and a shorter --time-limit", args[0])
 			}
-			if !tr.Place.Exact {
+			if !tr.Place.Repeatable() {
 				return fmt.Errorf("%s is a run in %s, and only simulated runs can be shrunk. To find one: %s hunt %s", args[0], tr.Place.Title, a.torture(), tr.Target.Name)
 			}
 			if err := checkWritable(filepath.Dir(filepath.Clean(args[0]))); err != nil {

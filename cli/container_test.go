@@ -29,6 +29,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -265,7 +266,7 @@ func TestContainersSabotage(t *testing.T) {
 		t.Run(string(c.sabotage), func(t *testing.T) {
 			runs := t.TempDir()
 			var out, errs bytes.Buffer
-			a := &app{targets: all.Targets(), stdout: &out, stderr: &errs, containers: containerFlags{sabotage: c.sabotage}}
+			a := &app{targets: all.Targets(), stdout: &out, stderr: &errs, containers: containers.Options{Sabotage: c.sabotage}}
 			root := newRootCommand(a)
 			root.SetArgs([]string{"run", c.target, "--world", "docker", "--nodes", "3", "--time-limit", "5s", "--recovery", "2s", "--timeout", "500ms", "--interval", "1s",
 				"--nemesis", c.nemesis, "--aim", "one", "--seed", strconv.Itoa(i), "--binary", program, "--store", runs, "--json"})

@@ -26,6 +26,7 @@ import (
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
@@ -41,11 +42,11 @@ type app struct {
 	storeFlag      *pflag.Flag // flag that sets store
 	json           bool
 	verbose        bool
-	limits         store.Limits  // limits on the size of input files
-	hangLimit      time.Duration // time after which a run without progress is aborted; 0: the default of package conduct
-	handlerLimit   time.Duration // real time that a simulated node may spend in one handler; 0: the default of package conduct
-	containers     containerFlags
-	job            jobfiles.Files    // files for CI systems
+	limits         store.Limits   // limits on the size of input files
+	hangLimit      time.Duration  // time after which a run without progress is aborted; 0: the default of package conduct
+	handlerLimit   time.Duration  // real time that a simulated node may spend in one handler; 0: the default of package conduct
+	job            jobfiles.Files // files for CI systems
+	containers     containers.Options
 	sabotage       sim.Sabotage      // makes simulated faults fail silently, to test that torture notices; "" outside of tests
 	targets        targets.Catalogue // targets of this program that the simulator can run
 	systems        targets.Catalogue // its real systems

@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
 	"github.com/torture-harness/torture/targets"
@@ -48,21 +46,6 @@ func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
 	for _, name := range []string{"bug", "swarm", "service-time", "sync-time", "world"} {
 		fs.Lookup(name).Hidden = true
 	}
-}
-
-// amend returns t with the client program and the image that the user has named.
-func (f systemFlags) amend(t targets.Target) (targets.Target, error) {
-	dir, err := os.Getwd()
-	return t.Amended(func(s *system.System) {
-		if f.client != "" {
-			s.Client = &system.Program{Command: f.client, Dir: dir}
-		}
-		if f.image != "" {
-			for i := range s.Nodes {
-				s.Nodes[i].Image = system.Image{Ref: f.image}
-			}
-		}
-	}), err
 }
 
 // acceptOwnSystem lets cmd, the command run, take a compose file or an image in place of a target.
@@ -139,14 +122,6 @@ func (a *app) declareOwn(ctx context.Context, flags *runFlags, command []string)
 		}
 		return s, err
 	}
-	s.Name = path.Base(f.image)
-	if i := strings.IndexAny(s.Name, ":@"); i >= 0 {
-		s.Name = s.Name[:i]
-	}
-	for i := range min(flags.m.Nodes, store.NodesMax) {
-		s.Nodes = append(s.Nodes, system.Node{
-			Name: fmt.Sprintf("n%d", i+1), Role: "node", Command: command, Env: f.env, Data: f.data, Port: f.port, Alive: system.Probe{Path: f.alive},
-		})
-	}
-	return s, nil
+	each := system.Node{Command: command, Env: f.env, Data: f.data, Port: f.port, Alive: system.Probe{Path: f.alive}}
+	return realsystem.OfImage(f.image, flags.m.Nodes, each), nil
 }

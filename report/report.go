@@ -66,7 +66,7 @@ func (in Input) facts() [][2]string {
 		}
 	}
 	add("world", m.World)
-	if m.Explored != nil { // no generator ran, so these defaults had no effect
+	if !generated(m) {
 		m.Clients, m.Rate, m.TimeLimit, m.Interval, m.Budget = 0, 0, 0, 0, ""
 	} else if m.World != "" {
 		facts = append(facts, [2]string{"seed", fmt.Sprint(m.Seed)})
@@ -155,15 +155,7 @@ func load(h histories.History) string {
 // exits returns a sentence about the nodes that ended by themselves and were restarted by their own
 // policy, or "".
 func exits(h histories.History) string {
-	times := map[string]int{}
-	for i := range h.Len() {
-		if h.Process(i).Client() || h.F(i) != histories.CrashRecord {
-			continue
-		}
-		if c, err := histories.Decode[histories.Crash](h.At(i)); err == nil && c.Kind == histories.CrashSupervised {
-			times[h.Process(i).String()]++
-		}
-	}
+	times := tally.Exits(h)
 	var parts []string
 	for _, node := range slices.SortedFunc(maps.Keys(times), natural) {
 		parts = append(parts, fmt.Sprintf("%s ×%d", node, times[node]))

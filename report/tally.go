@@ -214,7 +214,7 @@ func faultCounts(fs []fault) (kinds []kindCount) {
 // whether that is more than 10 % below the rate of its manifest. Clients issue fewer
 // requests if nodes respond slowly. A run with a schedule has no rate.
 func Slow(m store.Manifest, h histories.History) (rate float64, slow bool) {
-	if m.Schedule || m.Explored != nil || m.Rate <= 0 || m.TimeLimit <= 0 {
+	if m.Schedule || !generated(m) || m.Rate <= 0 || m.TimeLimit <= 0 {
 		return 0, false
 	}
 	cs := slices.Collect(h.Spans())

@@ -19,7 +19,7 @@ var timedOut = regexp.MustCompile(`(?i)timed?[ _-]?out|deadline[ _-]?exceeded`)
 func Timeouts(in Input, a checker.Anomaly) (sentences []string) {
 	const most = 3
 	h := in.History
-	if in.Manifest.Target != "" && !in.Manifest.System || a.Kind == "unavailable" || a.Kind == "no-recovery" {
+	if !foreignClients(in.Manifest) || a.Kind == "unavailable" || a.Kind == "no-recovery" {
 		return nil // these two kinds are about failed requests, not about their effects
 	}
 	calls := callsOf(h, a)

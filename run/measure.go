@@ -12,14 +12,6 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// The cost of work in measured runs. In the simulator, throughput would otherwise be
-// unlimited.
-const (
-	measuredService = 100 * time.Microsecond
-	measuredSync    = time.Millisecond
-	measuredCPUs    = 0.1 // of a core for each container, so that a whole cluster fits one machine
-)
-
 // Measured returns the manifest of a benchmark's setup in a world, and the schedule of
 // its faults; nil if it has none. The argument t is the target that declares the benchmark.
 func Measured(t targets.Target, s targets.Setup, p Place) (store.Manifest, []histories.Op) {
@@ -31,11 +23,8 @@ func Measured(t targets.Target, s targets.Setup, p Place) (store.Manifest, []his
 	for _, phase := range s.Load {
 		m.Load = append(m.Load, store.Phase{For: phase.For, Rate: phase.Rate})
 	}
-	if p.Exact {
-		m.ServiceTime, m.SyncTime = measuredService, measuredSync
-	} else {
-		m.CPUs = measuredCPUs
-	}
+	cost := p.can().cost
+	m.ServiceTime, m.SyncTime, m.CPUs = cost.service, cost.sync, cost.cpus
 	for _, k := range s.Faults {
 		m.Nemesis = append(m.Nemesis, string(k))
 	}

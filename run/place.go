@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -20,8 +21,9 @@ import (
 type Place struct {
 	Name  string // in flags and run.json: "sim"
 	Title string // in sentences: "the simulator"
-	// Exact is set for the simulator: time is virtual, the whole world is inside this
-	// process, and runs with the same seed are identical to the byte.
+	// Exact declares the abilities of a simulation: time is virtual, the whole world is inside
+	// this process, and runs with the same seed are identical to the byte. Callers ask for the
+	// ability that they need, by Repeatable or InProcess.
 	Exact bool
 	Kinds []nemesis.Kind // of faults that this world supports
 
@@ -92,15 +94,12 @@ func simulated(kinds []string) time.Duration {
 
 // placeOf returns the place with a name; "" is the simulator.
 func placeOf(world string, places []Place) (Place, error) {
-	if world == "" || world == Simulator().Name {
-		return Simulator(), nil
-	}
-	names := Simulator().Name
-	for _, p := range places {
-		if p.Name == world {
+	var names []string
+	for _, p := range append([]Place{Simulator()}, places...) {
+		if world == "" || world == p.Name {
 			return p, nil
 		}
-		names += " or " + p.Name
+		names = append(names, p.Name)
 	}
-	return Place{}, fmt.Errorf("world %q is unknown: want %s", world, names)
+	return Place{}, fmt.Errorf("world %q is unknown: want %s", world, strings.Join(names, " or "))
 }

@@ -90,3 +90,27 @@ func replaysDeaths(t *testing.T, m store.Manifest) (idle int) {
 	}
 	return places - steps
 }
+
+// A run that moves to another world keeps only what that world supports.
+func TestMoved(t *testing.T) {
+	elsewhere := run.Place{Name: "elsewhere", TimeLimit: func([]string) time.Duration { return time.Minute }, Timeout: 7 * time.Second, Interval: time.Second}
+	kill := nemesis.Fault{ID: "kill-1", Kind: nemesis.Kill, Targets: []string{"n1"}}
+	kill.Params.At = map[string][]nemesis.Place{"n1": {{}}}
+	script := []histories.Op{nemesis.InjectOp(kill), nemesis.CureOp(kill)}
+	for _, to := range []run.Place{elsewhere, run.Simulator()} {
+		m, moved, err := run.Moved(store.Manifest{World: "third", Timeout: time.Hour, ServiceTime: time.Millisecond, CPUs: 1}, script, to.Name, elsewhere)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tr, err := run.NewTrial(total.Target, m, moved, elsewhere)
+		if err != nil || tr.Place.Name != to.Name || tr.Manifest.Timeout != to.Timeout {
+			t.Fatalf("%s: %+v, %v", to.Name, m, err)
+		}
+		if f, _ := nemesis.Decode(moved[0]); (f.Params.At != nil) != to.Exact {
+			t.Errorf("%s: crash points %v", to.Name, f.Params.At)
+		}
+	}
+	if _, _, err := run.Moved(store.Manifest{}, script, "nowhere", elsewhere); err == nil || !strings.Contains(err.Error(), "want sim or elsewhere") {
+		t.Errorf("an unknown world: %v", err)
+	}
+}

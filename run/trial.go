@@ -81,12 +81,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		errs = append(errs, err)
 		tr.kinds = append(tr.kinds, k)
 	}
-	if !place.Exact && m.ServiceTime+m.SyncTime > 0 {
-		wrong("--service-time and --sync-time work only in the simulator. Leave them out, or use --world sim")
-	}
-	if place.Exact && m.CPUs > 0 {
-		wrong("--cpus works only in containers. In the simulator, use --service-time")
-	}
+	errs = append(errs, place.unsupported(m, script)...)
 	if m.Quiet > 0 && m.Quiet >= m.TimeLimit {
 		wrong("--quiet-time %v leaves clients no time to work: want less than --time-limit (%v)", m.Quiet, m.TimeLimit)
 	}
@@ -105,16 +100,16 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	errs = append(errs, err)
 	aim, err := nemesis.ParseAim(m.Aim, cluster)
 	errs = append(errs, err)
-	tr.faults = nemesis.Plan{Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit, Containers: !place.Exact, MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil, Pace: tr.pace()}
+	tr.faults = tr.clock().pace(nemesis.Plan{
+		Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit,
+		MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil,
+	}, m)
 	if script == nil && errors.Join(errs...) == nil {
 		errs = append(errs, tr.faults.Validate())
 	}
 	errs = append(errs, nemesis.CheckScript(script, tr.Nodes), checkReigns(m.Reigns, tr.Nodes))
 	nemeses, replays := nemesis.ScriptProcesses(script), tr.Replays()
 	for _, op := range script {
-		if f, err := nemesis.Decode(op); !place.Exact && op.Process.Nemesis() && op.F == histories.Inject && err == nil && f.Params.At != nil {
-			wrong("op %d: fault %s: params.at sets a crash point, which only the simulator supports. Remove params.at, or use --world sim", op.Index, f.ID)
-		}
 		switch {
 		case op.Process.Client() && op.Node != "" && !slices.Contains(tr.Nodes, op.Node):
 			wrong("op %d: there is no node %q among %v", op.Index, op.Node, tr.Nodes)
@@ -131,7 +126,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		Recovery: m.Recovery,
 		Keys:     m.Keys,
 	}
-	if err := errors.Join(errs...); err != nil || t.System == nil {
+	if err := errors.Join(errs...); err != nil || !m.System {
 		return tr, err
 	}
 	return tr, tr.declare()
@@ -157,8 +152,8 @@ func (tr *Trial) complete() store.Manifest {
 	defaults(&m.Interval, p.Interval)
 	if m.TimeLimit == 0 {
 		m.TimeLimit = p.TimeLimit(m.Nemesis)
-		if !p.Exact && tr.Script == nil && len(m.Nemesis) > 0 {
-			m.TimeLimitMax = extensionMax * m.TimeLimit
+		if tr.Script == nil && len(m.Nemesis) > 0 {
+			m.TimeLimitMax = cmp.Or(tr.clock().timeLimitMax(m.TimeLimit), m.TimeLimitMax)
 		}
 	}
 	if m.Quiet == NoQuiet {
@@ -214,11 +209,7 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 	}
 	limit := histories.Time(max(m.TimeLimit, m.TimeLimitMax))
 	if tr.Replays() {
-		if tr.Place.Exact { // the seed leads to the same leaders
-			p.Generator = gen.Any(gen.Replay(tr.Script), lasting{histories.Time(m.End)})
-		} else {
-			p.Generator = newRecast(tr.Script, m, tr.Target.Primary)
-		}
+		p.Generator = tr.clock().replay(tr)
 		limit = max(limit, histories.Time(m.End))
 	} else {
 		p.Generator = gen.Phases(append([]gen.Generator{tr.mainPhase(start)}, tr.finalPhases()...)...)
@@ -248,47 +239,33 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 		params.Options.Flags = tr.Manifest.Judged(h)
 		return permitted(tr.Target, tr.Manifest.Flags, tr.Workload.Checker(params)).Check(ctx, h)
 	})
-	traffic := tr.Target.Traffic.OrDefault()
-	parts := []checker.Checker{
-		promises,
-		health.Panics(),
-		health.Contract(),
-		tr.recovery(),
-		health.Storm(health.StormOptions{Nodes: len(tr.Nodes), Operations: traffic.PerOperation, Seconds: traffic.PerSecond}),
-	}
-	enough := health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: tr.minOps()}
-	if tr.System != nil { // its nodes record neither replies nor messages
-		parts, enough.Serving = []checker.Checker{promises, health.Panics(), tr.recovery()}, tr.serving()
-	}
+	parts := append([]checker.Checker{promises}, tr.subject().health()...)
 	if services := tr.Target.Availability(tr.Cast); len(services.Services) > 0 {
 		services.Lossy = tr.Manifest.Conditions != nil && tr.Manifest.Conditions.Loss > 0
 		parts = append(parts, health.Availability(services))
 	}
-	if !tr.Place.Exact { // where time is real
-		parts = append(parts, health.Stalls())
-	}
+	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {
-		parts = append(parts, health.Stats(enough))
+		parts = append(parts, tr.Stats())
 	}
-	all := checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...)
-	if tr.Place.Exact {
-		return all
-	}
-	return checker.ExcuseSome(all, health.Late, health.LateFor)
+	return tr.clock().excuse(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...))
+}
+
+// Stats returns the part of the trial's checker that judges whether enough operations succeeded,
+// and whether each kind of fault was observed.
+func (tr *Trial) Stats() checker.Checker {
+	return health.Stats(tr.subject().enough(health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: tr.minOps()}))
 }
 
 // recovery returns the checker of whether every node answers after the last fault.
 func (tr *Trial) recovery() checker.Checker {
-	return health.Recovery(health.RecoveryOptions{Nodes: tr.serving(), Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)})
+	return health.Recovery(health.RecoveryOptions{Nodes: tr.subject().serving(), Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)})
 }
 
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.
-func (tr *Trial) minOps() int {
-	if tr.Place.Exact {
-		return tr.Workload.MinOps.OrDefault().Sim
-	}
-	return tr.Workload.MinOps.OrDefault().Containers
-}
+func (tr *Trial) minOps() int { return tr.clock().minOps(tr.Workload.MinOps.OrDefault()) }
+
+func (tr *Trial) clock() clock { return tr.Place.can().clock }
 
 // Node returns a new node for the name.
 func (tr *Trial) Node(name string) node.Node {
@@ -330,16 +307,3 @@ func (tr *Trial) Simulate(ctx context.Context) (histories.History, checker.Resul
 	}
 	return h, tr.Checker().Check(ctx, h), nil
 }
-
-// lasting is a generator without operations that keeps a replay going until end, for what
-// nodes do after the last operation.
-type lasting struct{ end histories.Time }
-
-func (l lasting) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	if ctx.Time >= l.end {
-		return nil, nil, 0
-	}
-	return nil, l, l.end
-}
-
-func (l lasting) Update(gen.Context, gen.Op) gen.Generator { return l }

@@ -49,3 +49,17 @@ func Aways(h histories.History) []Away {
 	slices.SortFunc(all, func(a, b Away) int { return cmp.Or(cmp.Compare(b.For, a.For), strings.Compare(a.Node, b.Node)) })
 	return all
 }
+
+// Exits returns, by node, how often it ended without a fault and was restarted by its own policy.
+func Exits(h histories.History) map[string]int {
+	times := map[string]int{}
+	for i := range h.Len() {
+		if h.Process(i).Client() || h.F(i) != histories.CrashRecord {
+			continue
+		}
+		if c, err := histories.Decode[histories.Crash](h.At(i)); err == nil && c.Kind == histories.CrashSupervised {
+			times[h.Process(i).String()]++
+		}
+	}
+	return times
+}

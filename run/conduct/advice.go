@@ -75,7 +75,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 			more = append(more, "the nodes' logs, which may show why they do not talk to each other")
 		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
 			more = append(more, "init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
-		case family == "fault-not-verified" && !tr.Place.Exact:
+		case family == "fault-not-verified" && !tr.Place.InProcess():
 			unseen = append(unseen, kind)
 			doctor = "torture doctor, which tells what can be done here, and "
 		case family == "fault-not-verified":

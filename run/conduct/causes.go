@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
@@ -96,12 +95,8 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 			break
 		}
 	}
-	enough := health.StatsOptions{Faults: m.Nemesis, MinOps: tr.Workload.MinOps.OrDefault().Containers}
-	if tr.System != nil {
-		enough.Serving = tr.System.Serving()
-	}
 	var kinds []string
-	for _, a := range health.Stats(enough).Check(ctx, before.History()).Anomalies {
+	for _, a := range tr.Stats().Check(ctx, before.History()).Anomalies {
 		if family, kind, ok := strings.Cut(a.Kind, ":"); ok && (family == "few-operations" || family == "fault-not-verified") {
 			kinds = append(kinds, kind)
 		}

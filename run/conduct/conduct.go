@@ -17,6 +17,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
@@ -81,7 +82,7 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 	if err != nil {
 		return nil, fmt.Errorf("--store %s: %w", c.Store, err)
 	}
-	if err := saveSystem(r.Dir, tr.System); err != nil {
+	if err := realsystem.Save(r.Dir, tr.System); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	if tr.Script != nil {
@@ -100,14 +101,16 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 
 	check := fmt.Sprintf("%s check %s judges the recorded history", c.program(), Quoted(dir))
 	defer c.leaves("")
-	if c.leaves(check); !tr.Place.Exact {
-		c.leaves(fmt.Sprintf("%s clean %s removes the leftovers on the engine, and %s", c.program(), Quoted(dir), check))
+	ifKilled := check
+	if !tr.Place.InProcess() {
+		ifKilled = fmt.Sprintf("%s clean %s removes the leftovers on the engine, and %s", c.program(), Quoted(dir), check)
 	}
+	c.leaves(ifKilled)
 	runErr := c.play(ctx, tr, r, same, log)
 	if runErr != nil {
 		log.Info("the run is cut short", zap.Error(runErr)) // the command says it to the user
 	}
-	if closed := tr.Place.Exact || runErr == nil || errors.Is(runErr, ErrInterrupted); closed {
+	if closed := runErr == nil || errors.Is(runErr, ErrInterrupted); closed {
 		c.leaves(check)
 	}
 	if errors.Is(runErr, ErrInterrupted) {
@@ -137,6 +140,19 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 		return o, err
 	}
 	return o, errors.Join(runErr, err)
+}
+
+// prepare gets the images of the trial's system, if it has one.
+func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
+	if tr.System == nil || tr.Place.Resolve == nil {
+		return nil
+	}
+	s, err := tr.Place.Resolve(ctx, tr, c.say)
+	if ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	tr.System = &s
+	return err
 }
 
 // play runs the loop in a new world until it or ctx ends, and removes the world.

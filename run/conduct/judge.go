@@ -64,7 +64,9 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 
 // weigh reads the run's directory, fills in the verdict, and returns report.html.
 func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits) (page []byte, err error) {
-	if !tr.Place.Exact {
+	// Only torture's own nodes keep records, and only outside this process in files of their own.
+	recordsApart := !tr.Place.InProcess() && !tr.Manifest.System
+	if recordsApart {
 		o.unmerged = limits.Merge(o.Run) // no reason not to judge: Open merges too
 	}
 	opened, err := limits.Open(o.Run)
@@ -73,9 +75,8 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	}
 	h := opened.History
 	o.History, o.Ops = h, h.Len()
-	// An interrupted run was taken down in order: of all nodes, all is there. The nodes of a
-	// system keep no records, so none can be missing.
-	if (o.State == store.Failed || o.State == store.Killed) && !tr.Place.Exact && tr.System == nil {
+	// The records of an interrupted run are complete, since its cluster was removed in order.
+	if recordsApart && (o.State == store.Failed || o.State == store.Killed) {
 		h = known(h, tr.Nodes)
 		o.Known = h.Len()
 	}

@@ -49,7 +49,7 @@ func nodeLogs(dir string, tr *run.Trial) checker.Checker {
 		})
 	}
 	nodes := len(tr.Nodes)
-	if tr.Place.Exact {
+	if tr.Place.InProcess() {
 		nodes = read
 	}
 	return health.Logs(read, nodes, found, more)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/explore"
@@ -33,7 +34,7 @@ func (c *Conductor) Open(dir string) (*run.Trial, *store.Opened, error) {
 	if n := opened.Torn; n > 0 {
 		c.say(report.Plain(fmt.Sprintf("%s: the last line of %s is incomplete and was ignored", dir, counted(n, "file")), 4000))
 	}
-	t, err := c.target(dir, opened.Manifest)
+	t, err := realsystem.Target(c.Targets, dir, opened.Manifest)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s/run.json: %w", dir, err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 )
@@ -29,6 +30,7 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	r := &Replay{conductor: c}
 	var m store.Manifest
 	var script []histories.Op
+	stays := func() bool { return world == "" || world == m.World }
 	if info.IsDir() {
 		tr, opened, err := c.Open(path)
 		if err != nil {
@@ -38,7 +40,7 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		m, script = tr.Manifest, tr.Script
-		exact := tr.Place.Exact && (world == "" || world == m.World)
+		exact := tr.Place.Repeatable() && stays()
 		if exact {
 			r.recorded = &Identity{Of: path, Build: m.Build, Want: opened.History, Whole: c.CutShort(path, opened.History.Len()) == nil}
 		}
@@ -63,27 +65,27 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 		}
 		m, script = *s.Run, s.Ops
 		m.Schedule = true
-		if m.World == run.Simulator().Name && (world == "" || world == m.World) {
-			r.recorded = c.recordedElsewhere(path, m)
-		}
 	}
-	if world != "" && world != m.World {
-		// Worlds differ in patience, and in what nodes cost; the new one has its own.
-		m.World, m.Timeout, m.ServiceTime, m.SyncTime, m.CPUs = world, 0, 0, 0, 0
-		if world != run.Simulator().Name {
-			script = run.WithoutPlaces(script)
+	moves := !stays()
+	if moves {
+		if m, script, err = run.Moved(m, script, world, c.Places...); err != nil {
+			return nil, err
 		}
 	}
 	dir := path
 	if !info.IsDir() {
 		dir = filepath.Dir(path)
 	}
-	t, err := c.target(dir, m)
+	t, err := realsystem.Target(c.Targets, dir, m)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+	recorded := m
 	m.ID = ""
 	r.Trial, err = c.Trial(t, m, script)
+	if err == nil && !info.IsDir() && !moves && r.Trial.Place.Repeatable() {
+		r.recorded = c.recordedElsewhere(path, recorded)
+	}
 	return r, err
 }
 

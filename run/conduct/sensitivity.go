@@ -7,6 +7,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/run"
@@ -45,7 +46,7 @@ func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 			note(false, "defects of a cut-off leader", "if there is one: declare the probe leader, and pass --aim leader")
 		}
 	}
-	if exitedByItself(h) {
+	if len(tally.Exits(h)) > 0 {
 		note(false, "nodes that cannot restart after a crash", "remove restart from the compose file, which hides their exits")
 	} else {
 		note(c.crash, "nodes that cannot restart after a crash", "--nemesis kill")
@@ -53,19 +54,6 @@ func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 	note(c.allDown, "state kept only in memory", "--nemesis kill --aim all --budget all")
 	note(c.allPowerless, "writes acknowledged before fsync", "--nemesis power --aim all --budget all")
 	return finds, misses
-}
-
-// exitedByItself reports whether some node ended without a fault, and was restarted by its own policy.
-func exitedByItself(h histories.History) bool {
-	for i := range h.Len() {
-		if h.Process(i).Client() || h.F(i) != histories.CrashRecord {
-			continue
-		}
-		if c, _ := histories.Decode[histories.Crash](h.At(i)); c.Kind == histories.CrashSupervised {
-			return true
-		}
-	}
-	return false
 }
 
 // chances are situations of a history in which a common defect shows.

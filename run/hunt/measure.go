@@ -102,7 +102,7 @@ func (b Bench) measureOnce(ctx context.Context, simulate Simulate, t Task, i int
 	request := Request{Measure: t.Measure.Name, MeasureOf: t.Target.Name, Args: b.Args}
 	request.Manifest, request.Script = run.Measured(t.Target, setup, b.Place)
 	request.Manifest.Latency = cmp.Or(setup.Latency, b.Latency)
-	if request.Manifest.Seed = seed; !b.Place.Exact {
+	if request.Manifest.Seed = seed; !b.Place.InProcess() { // the nodes need a directory for their files
 		request.Store = b.Store
 	}
 	res, err := simulate(ctx, request)

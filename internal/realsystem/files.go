@@ -1,4 +1,4 @@
-package conduct
+package realsystem
 
 import (
 	"crypto/sha256"

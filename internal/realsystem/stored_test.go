@@ -1,4 +1,4 @@
-package conduct
+package realsystem
 
 import (
 	"os"
@@ -15,11 +15,11 @@ func TestClientOutlivesItsDirectory(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(source, "client.py"), []byte("pass"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := saveSystem(dir, &system.System{Client: &system.Program{Command: "python3 './client.py'", Dir: source}}); err != nil {
+	if err := Save(dir, &system.System{Client: &system.Program{Command: "python3 './client.py'", Dir: source}}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{source, dir.Path(store.ClientName)} {
-		target, err := new(Conductor).target(string(dir), store.Manifest{System: true, Services: []string{"db"}})
+		target, err := Target(nil, string(dir), store.Manifest{System: true, Services: []string{"db"}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,14 +1,12 @@
-package conduct
+package realsystem
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -16,22 +14,9 @@ import (
 // clientFileMax is the size of the largest file of a client program that a run keeps.
 const clientFileMax = 1 << 20
 
-// prepare gets the images of the trial's system, if it has one.
-func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
-	if tr.System == nil || tr.Place.Resolve == nil {
-		return nil
-	}
-	s, err := tr.Place.Resolve(ctx, tr, c.say)
-	if ctx.Err() != nil {
-		return ErrInterrupted
-	}
-	tr.System = &s
-	return err
-}
-
-// saveSystem writes the declaration of a system to the run's directory. It also copies the files
-// that the client's command names, as in "python3 client.py".
-func saveSystem(dir store.Dir, s *system.System) error {
+// Save writes the declaration of a system to the run's directory. It also copies the files
+// that the client's command names, as in "python3 client.py". It does nothing if s is nil.
+func Save(dir store.Dir, s *system.System) error {
 	if s == nil {
 		return nil
 	}
@@ -59,11 +44,11 @@ func saveSystem(dir store.Dir, s *system.System) error {
 	return nil
 }
 
-// target returns the target of the run in dir, whose manifest is m. A system has the declaration
+// Target returns the target of the run in dir, whose manifest is m. A system has the declaration
 // that the run has used. If the directory of its client program is gone, the run's copy replaces it.
-func (c *Conductor) target(dir string, m store.Manifest) (targets.Target, error) {
+func Target(known targets.Catalogue, dir string, m store.Manifest) (targets.Target, error) {
 	if !m.System {
-		return c.Targets.Named(m.Target)
+		return known.Named(m.Target)
 	}
 	s, err := loadDeclaration(store.Dir(dir))
 	if err != nil {
@@ -79,7 +64,7 @@ func (c *Conductor) target(dir string, m store.Manifest) (targets.Target, error)
 	if m.Services != nil {
 		return targets.OfSystem(s), nil
 	}
-	t, err := c.Targets.Named(m.Target)
+	t, err := known.Named(m.Target)
 	t.System = func(targets.Params) system.System { return s }
 	return t, err
 }

@@ -1,0 +1,45 @@
+package realsystem
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"strings"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// OfImage returns a system of n nodes with the settings of each. It is named after image, which
+// Amended must still give to the nodes.
+func OfImage(image string, n int, each system.Node) system.System {
+	s := system.System{Name: path.Base(image)}
+	if i := strings.IndexAny(s.Name, ":@"); i >= 0 {
+		s.Name = s.Name[:i]
+	}
+	for i := range min(n, store.NodesMax) {
+		each.Name, each.Role = fmt.Sprintf("n%d", i+1), "node"
+		s.Nodes = append(s.Nodes, each)
+	}
+	return s
+}
+
+// Amended returns t with a client program, and with one image for all nodes. client is a shell
+// command for the working directory. Each of the two is left as it is if the argument is "".
+func Amended(t targets.Target, client, image string) (targets.Target, error) {
+	if client == "" && image == "" {
+		return t, nil
+	}
+	dir, err := os.Getwd()
+	return t.Amended(func(s *system.System) {
+		if client != "" {
+			s.Client = &system.Program{Command: client, Dir: dir}
+		}
+		if image != "" {
+			for i := range s.Nodes {
+				s.Nodes[i].Image = system.Image{Ref: image}
+			}
+		}
+	}), err
+}

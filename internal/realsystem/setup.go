@@ -1,0 +1,104 @@
+// Package realsystem sets up the run of a system that was not written for torture. A run passes
+// through it in this order:
+//
+//   - OfImage and Amended turn the user's flags into a declaration.
+//   - Declare checks the declaration against the workload, Route keeps clients at the nodes that
+//     serve them, and Writeback chooses the model of the disks.
+//   - CheckDisks tests the declaration once its images are known.
+//   - Save writes it to the run's directory, from which Target restores it.
+//   - Connect chooses the client.
+//
+// The package knows neither the loop nor a world.
+package realsystem
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runlog"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/system/program"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Declare returns the system of t for a run with these parameters. It returns an error if the
+// workload w cannot test that system.
+func Declare(t targets.Target, w targets.Workload, p targets.Params) (system.System, error) {
+	s, err := t.Declare(p)
+	if err != nil {
+		return s, err
+	}
+	serving := s.Serving()
+	switch {
+	case s.Client == nil && t.Connect == nil:
+		err = fmt.Errorf("%s has no client: name a program with --client", t.Name)
+	case s.Client != nil && w.Requests == nil:
+		err = fmt.Errorf("the workload %s of %s does not describe its requests, so no client program can serve it", w.Name, t.Name)
+	case p.Clients < len(serving) && t.Route == nil:
+		err = fmt.Errorf("--clients %d leaves nodes of %s untested: want %d or more, one for each node", p.Clients, t.Name, len(serving))
+	case w.Final == nil || len(w.Final(p, serving[0])) == 0:
+		err = fmt.Errorf("the workload %s of %s has no final operation for %s: set Final", w.Name, t.Name, serving[0])
+	}
+	return s, err
+}
+
+// Route returns t and w such that no operation goes to an internal node of s. A target with a
+// route of its own keeps it.
+func Route(t targets.Target, w targets.Workload, s system.System) (targets.Target, targets.Workload) {
+	serving, final := s.Serving(), w.Final
+	w.Final = func(p targets.Params, node string) []targets.FinalOp {
+		if !slices.Contains(serving, node) {
+			return nil
+		}
+		return final(p, node)
+	}
+	if t.Route == nil {
+		t.Route = func(p targets.Params) gen.Route { // a client keeps its node when it becomes a new process
+			return func(_ gen.Context, op gen.Op) string { return serving[int(op.Process)%p.Clients%len(serving)] }
+		}
+	}
+	return t, w
+}
+
+// Writeback returns the model of the disks for a run with these kinds of faults, or "" if it has no
+// power losses. asked is the user's choice; "" stands for the default.
+func Writeback(asked string, kinds []nemesis.Kind) (string, error) {
+	if !slices.Contains(kinds, nemesis.Power) {
+		if asked != "" {
+			return asked, errors.New("--writeback matters only in a power loss: add power to --nemesis")
+		}
+		return "", nil
+	}
+	model := cmp.Or(system.Writeback(asked), system.Writebacks[0])
+	if model.Doc() == "" {
+		return asked, fmt.Errorf("--writeback %s: want one of %v", asked, system.Writebacks)
+	}
+	return string(model), nil
+}
+
+// CheckDisks returns an error if a run has a model of the disks, but no node of s has a disk. The
+// volumes of the images must have been added to s.
+func CheckDisks(s system.System, writeback string) error {
+	if writeback != "" && !slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return len(n.Data) > 0 }) {
+		return errors.New("the fault power needs a data directory, but no node has one. Declare a volume in the compose file, pass --data with --image, or leave power out of --nemesis")
+	}
+	return nil
+}
+
+// Connect returns the source of clients for s: its client program, or else the client in Go of t.
+// The program's stderr goes to the run's directory dir.
+func Connect(t targets.Target, w targets.Workload, s system.System, dir store.Dir) system.Connect {
+	if s.Client == nil {
+		return t.Connect
+	}
+	logs := runlog.New(dir, nil)
+	return program.Connect(*s.Client, w.Requests, func(node string) (io.WriteCloser, error) {
+		return logs.Open(node, store.ClientLogName)
+	})
+}

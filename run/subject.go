@@ -1,0 +1,98 @@
+package run
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/realsystem"
+)
+
+// A subject has the parts of a run that depend on whose nodes are tested.
+type subject interface {
+	// serving returns the nodes to which operations are addressed.
+	serving() []string
+	// health returns the checkers that hold for the nodes under any workload.
+	health() []checker.Checker
+	// enough returns o with the further demands of the subject.
+	enough(o health.StatsOptions) health.StatsOptions
+	// aim returns the generator of the script's faults, with the victims that they have in this run.
+	aim(faults gen.Generator) gen.Generator
+	// slowestRestart implements Trial.SlowestRestart.
+	slowestRestart() time.Duration
+}
+
+func (tr *Trial) subject() subject {
+	if tr.System != nil {
+		return realSystem{tr}
+	}
+	return ownNodes{tr}
+}
+
+// ownNodes is the subject of a trial whose nodes are written against package node.
+type ownNodes struct{ tr *Trial }
+
+func (s ownNodes) serving() []string                              { return s.tr.Nodes }
+func (ownNodes) enough(o health.StatsOptions) health.StatsOptions { return o }
+func (ownNodes) aim(faults gen.Generator) gen.Generator           { return faults }
+func (ownNodes) slowestRestart() time.Duration                    { return 0 }
+
+func (s ownNodes) health() []checker.Checker {
+	traffic := s.tr.Target.Traffic.OrDefault()
+	storm := health.StormOptions{Nodes: len(s.tr.Nodes), Operations: traffic.PerOperation, Seconds: traffic.PerSecond}
+	return []checker.Checker{health.Panics(), health.Contract(), s.tr.recovery(), health.Storm(storm)}
+}
+
+// realSystem is the subject of a trial with a System.
+type realSystem struct{ tr *Trial }
+
+func (s realSystem) serving() []string { return s.tr.System.Serving() }
+
+// health leaves out the checkers of replies and messages, since the nodes record neither.
+func (s realSystem) health() []checker.Checker {
+	return []checker.Checker{health.Panics(), s.tr.recovery()}
+}
+
+func (s realSystem) enough(o health.StatsOptions) health.StatsOptions {
+	o.Serving = s.serving()
+	return o
+}
+
+func (s realSystem) aim(faults gen.Generator) gen.Generator {
+	return followLeaders(faults, s.tr.Script, s.tr.Manifest.Reigns, s.tr.Target.Primary)
+}
+
+func (s realSystem) slowestRestart() (d time.Duration) {
+	for _, n := range s.tr.System.Nodes {
+		d = max(d, n.GraceTime()+n.BootTime())
+	}
+	return d
+}
+
+// declare sets tr.System for a target that has one, and adapts the trial to it. The rest of the
+// trial must be valid.
+func (tr *Trial) declare() error {
+	if tr.Place.InProcess() {
+		return fmt.Errorf("%s is a real system, which runs only in containers: leave out --world %s", tr.Target.Name, tr.Place.Name)
+	}
+	s, err := realsystem.Declare(tr.Target, tr.Workload, tr.params)
+	if err != nil {
+		return err
+	}
+	tr.System, tr.faults.Pace.Serving = &s, s.Serving()
+	tr.Target, tr.Workload = realsystem.Route(tr.Target, tr.Workload, s)
+	tr.Manifest.Writeback, err = realsystem.Writeback(tr.Manifest.Writeback, tr.kinds)
+	return err
+}
+
+// First returns the operation that must succeed before the run of a system begins.
+func (tr *Trial) First() histories.Op {
+	return tr.Workload.Final(tr.params, tr.subject().serving()[0])[0].Op
+}
+
+// SlowestRestart returns the longest time that a node of the trial's system may take to end and to
+// start again. It is 0 for torture's own nodes.
+func (tr *Trial) SlowestRestart() time.Duration { return tr.subject().slowestRestart() }
