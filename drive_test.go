@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
 )
 
 func ExampleDrive() {
@@ -92,4 +94,50 @@ func TestDriveErrors(t *testing.T) {
 			t.Errorf("got\n%s\nwant\n%s", s, want)
 		}
 	})
+}
+
+// Drive and the clients of a real system record the same outcome for the same result.
+func TestOneContractForClients(t *testing.T) {
+	for name, c := range map[string]struct {
+		result any
+		err    error
+		want   string // type, value and error of the completion
+		broken string // a part of the error that ends the run
+	}{
+		"result":              {result: 7, want: "ok 7 "},
+		"mismatch":            {err: system.Mismatch, want: "fail 1 mismatch"},
+		"wrapped mismatch":    {err: fmt.Errorf("revision 4: %w", system.Mismatch), want: "fail 1 mismatch"},
+		"no effect":           {err: torture.ErrNoEffect, want: "fail 1 it had no effect"},
+		"wrapped no effect":   {err: fmt.Errorf("locked: %w", torture.ErrNoEffect), want: "fail 1 locked: it had no effect"},
+		"timeout before send": {err: fmt.Errorf("%w: %w", context.DeadlineExceeded, torture.ErrNoEffect), want: "fail 1 context deadline exceeded: it had no effect"},
+		"timeout":             {err: context.DeadlineExceeded, want: "info 1 timeout"},
+		"other error":         {err: errors.New("reset"), want: "info 1 reset"},
+		"broken":              {err: fmt.Errorf("%w: no such table", system.ErrBroken), want: "info 1 the client is broken", broken: "no such table"},
+		"no JSON":             {result: make(chan int), want: "info 1 the client is broken", broken: "its result of cas is not JSON"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check := func(way string, op histories.Op, err error) {
+				t.Helper()
+				if got := fmt.Sprintf("%s %s %s", op.Type, op.Value, op.Error); got != c.want {
+					t.Errorf("%s: %q, want %q", way, got, c.want)
+				}
+				if c.broken == "" && err != nil || c.broken != "" && !(errors.Is(err, system.ErrBroken) && strings.Contains(err.Error(), c.broken)) {
+					t.Errorf("%s: error %v, want %q", way, err, c.broken)
+				}
+			}
+			var client system.Client = torture.Client(func(context.Context, histories.Op) (any, error) { return c.result, c.err })
+			op := histories.Op{F: "cas", Value: histories.Encode(1)}
+			result, err := client.Do(t.Context(), op)
+			op, err = system.Complete(op, result, err)
+			check("Complete", op, err)
+
+			synctest.Test(t, func(t *testing.T) {
+				h, err := torture.Drive(t.Context(), run.Plan{Clients: 1, Generator: gen.Seq(gen.Once("cas", 1), gen.Once("cas", 2))}, client.Do)
+				if ended := h.Len() == 2; ended != (c.broken != "") {
+					t.Fatalf("Drive recorded %d ops: want 2 of a broken client, else 4", h.Len())
+				}
+				check("Drive", h.At(1), err)
+			})
+		})
+	}
 }

@@ -95,7 +95,7 @@ func replaysDeaths(t *testing.T, m store.Manifest) (idle int) {
 func TestMoved(t *testing.T) {
 	elsewhere := run.Place{Name: "elsewhere", TimeLimit: func([]string) time.Duration { return time.Minute }, Timeout: 7 * time.Second, Interval: time.Second}
 	kill := nemesis.Fault{ID: "kill-1", Kind: nemesis.Kill, Targets: []string{"n1"}}
-	kill.Params.At = map[string][]nemesis.Place{"n1": {{}}}
+	kill.Params.At = map[string][]nemesis.Place{"n1": {{Within: histories.Duration(time.Second)}}}
 	script := []histories.Op{nemesis.InjectOp(kill), nemesis.CureOp(kill)}
 	for _, to := range []run.Place{elsewhere, run.Simulator()} {
 		m, moved, err := run.Moved(store.Manifest{World: "third", Timeout: time.Hour, ServiceTime: time.Millisecond, CPUs: 1}, script, to.Name, elsewhere)

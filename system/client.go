@@ -15,8 +15,9 @@ type Client interface {
 	// Do sends op at most once, and returns when ctx ends at the latest. The result is
 	// encoded as JSON; an operation without a result returns op.Value.
 	//
-	// An error of type NoEffect means that op has not taken effect, and never will. An
-	// error that wraps ErrBroken ends the run. After any other error the outcome is unknown.
+	// An error that is or wraps a NoEffect or ErrNoEffect means that op has not taken effect,
+	// and never will. An error that wraps ErrBroken ends the run. After any other error the
+	// outcome is unknown.
 	Do(ctx context.Context, op histories.Op) (result any, err error)
 	// Close may also return an error that wraps ErrBroken.
 	Close() error
@@ -40,6 +41,11 @@ type Endpoint struct {
 type NoEffect string
 
 func (e NoEffect) Error() string { return string(e) }
+
+// ErrNoEffect marks any error as that of an operation which has not taken effect, and never will.
+// The history gets the whole text of that error. Of an error that wraps a NoEffect, it gets only
+// the NoEffect, so that checkers recognize it.
+var ErrNoEffect = errors.New("it had no effect")
 
 // Errors that checkers understand.
 const (
@@ -79,6 +85,8 @@ func Complete(op histories.Op, result any, err error) (histories.Op, error) {
 		return op, err
 	case errors.As(err, &none):
 		op.Type, op.Error = histories.Fail, string(none)
+	case errors.Is(err, ErrNoEffect):
+		op.Type = histories.Fail
 	case errors.Is(err, context.DeadlineExceeded):
 		op.Error = "timeout"
 	}
