@@ -37,6 +37,15 @@ func TestNodesArePure(t *testing.T) {
 	}
 }
 
+// TestRecordsArePure holds the package of records to the same rules, because nodes import it.
+func TestRecordsArePure(t *testing.T) {
+	short.Skip(t, "a second look for impure code")
+	const module = "github.com/torture-harness/torture/"
+	for _, wrong := range newPurist(t).check(module+"internal/record", []string{module + "internal/jsontext"}, nodeFiles(t, "../internal/record")) {
+		t.Error(wrong)
+	}
+}
+
 // TestLedgerIsPure holds the ledger of faults to the same rules, because what it concludes is part of a run.
 func TestLedgerIsPure(t *testing.T) {
 	short.Skip(t, "a second look for impure code")
@@ -60,6 +69,7 @@ var pureImports = strings.Fields(`
 	bytes cmp container/heap container/list encoding encoding/base64 encoding/binary encoding/hex encoding/json
 	errors fmt hash hash/crc32 hash/fnv iter maps math math/bits math/rand/v2 slices sort strconv strings time
 	unicode unicode/utf8
+	github.com/torture-harness/torture/internal/record
 	github.com/torture-harness/torture/node
 	github.com/torture-harness/torture/targets/group
 	github.com/torture-harness/torture/targets/dependency

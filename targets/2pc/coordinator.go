@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 	"github.com/torture-harness/torture/targets/shard"
@@ -163,7 +164,7 @@ func (c *coordinator) try(env *node.Env, g *global) {
 	for _, p := range g.parts {
 		nodes = append(nodes, p.node)
 	}
-	env.Record("begin", map[string]any{"tx": g.name, "participants": nodes})
+	record.Add(env, record.CommitBegin{Tx: g.String(), Participants: nodes})
 	c.send(env, g)
 }
 
@@ -283,7 +284,7 @@ func (c *coordinator) commit(env *node.Env, g *global) {
 		for _, p := range g.parts {
 			d.Participants = append(d.Participants, p.node)
 		}
-		env.Batch(node.Put("committed/"+g.String(), d), node.Note("decide", decision(g.name, true)))
+		env.Batch(node.Put("committed/"+g.String(), d), record.Note(decision(g.name, true)))
 		if c.bug != "decide-before-log" { // then the next timer syncs
 			env.Sync()
 		}
@@ -312,7 +313,7 @@ func (c *coordinator) acknowledged(env *node.Env, g *global, p *part) {
 // abort ends an attempt to execute the transaction. The participants are told once: those
 // that do not hear it will ask.
 func (c *coordinator) abort(env *node.Env, g *global) {
-	env.Record("decide", decision(g.name, false))
+	record.Add(env, decision(g.name, false))
 	for _, p := range g.parts {
 		env.Send(p.node, outcome{about{g.name}, false})
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/pattern/commit"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/raft"
@@ -163,10 +164,7 @@ var everywhere = targets.Column{Name: "txn at all participants, ms", Of: func(s 
 		if s.F(i) != "begin" {
 			continue
 		}
-		r, err := histories.Decode[struct {
-			Tx           string
-			Participants []string
-		}](s.At(i))
+		r, err := histories.Decode[record.CommitBegin](s.At(i))
 		whole[r.Tx] = err == nil && len(r.Participants) == len(s.Cast.Of("participant"))
 	}
 	var all []float64

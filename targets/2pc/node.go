@@ -47,15 +47,8 @@
 //
 // # Records
 //
-// Nodes add these records to the history. The package commit in checker/pattern describes
-// them.
-//
-//   - begin {"tx","participants"}: the coordinator starts a transaction.
-//   - wait {"tx","for"}: at a participant, a transaction waits for a lock of another one.
-//   - locked {"tx","keys","shared"}: a participant has locked these objects.
-//   - vote {"tx","vote"}: a participant votes.
-//   - decide {"tx","decision"}: a node knows the outcome.
-//   - apply {"tx","keys"}: a participant has changed these objects.
+// Nodes add the records of the checker atomic-commit to the history, which docs/patterns.md
+// describes.
 //
 // A successful answer has the field tx, the name of the transaction. To the operation final,
 // a node answers with the names of its unfinished transactions.
@@ -70,6 +63,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 	"github.com/torture-harness/torture/targets/shard"
@@ -200,12 +194,12 @@ func unfinished[T fmt.Stringer](env *node.Env, r node.Request, txns []T) {
 }
 
 // decision returns the record of the outcome of a transaction.
-func decision(n name, commit bool) map[string]any {
+func decision(n name, commit bool) record.CommitDecide {
 	text := "abort"
 	if commit {
 		text = "commit"
 	}
-	return map[string]any{"tx": n, "decision": text}
+	return record.CommitDecide{Tx: n.String(), Decision: text}
 }
 
 // sharded reports whether participants own ranges of keys, which can move.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 	"github.com/torture-harness/torture/targets/shard"
@@ -222,7 +223,7 @@ func (p *participant) grant(env *node.Env) {
 		}
 		p.ticket++
 		t.state, t.ticket = ready, env.Life*1e9+p.ticket
-		env.Record("locked", t.lockRecord())
+		record.Add(env, t.lockRecord())
 		p.report(env, t)
 	}
 }
@@ -239,7 +240,7 @@ func (p *participant) mustWait(env *node.Env, t *local) bool {
 		if o.conflicts(t) && (o.before(t.name) || o.state == prepared || o.state == ready && p.bug == "older-waits") {
 			if t.blocker != o.name {
 				t.blocker = o.name
-				env.Record("wait", map[string]any{"tx": t.name, "for": o.name})
+				record.Add(env, record.CommitWait{Tx: t.String(), For: o.String()})
 			}
 			return true
 		}
@@ -264,17 +265,16 @@ func (t *local) lock(key string, exclusive bool) {
 }
 
 // lockRecord returns the record of the locks that t has got.
-func (t *local) lockRecord() map[string]any {
-	record := map[string]any{"tx": t.name}
+func (t *local) lockRecord() record.CommitLocked {
+	r := record.CommitLocked{Tx: t.String()}
 	for _, l := range t.locks {
-		kind := "shared"
 		if l.Exclusive {
-			kind = "keys"
+			r.Keys = append(r.Keys, l.Key)
+		} else {
+			r.Shared = append(r.Shared, l.Key)
 		}
-		all, _ := record[kind].([]string)
-		record[kind] = append(all, l.Key)
 	}
-	return record
+	return r
 }
 
 // report executes t, which has its locks, and sends the results to the coordinator.
@@ -297,14 +297,14 @@ func (p *participant) prepare(env *node.Env, m prepare) {
 	case len(t.writes) == 0:
 		answer.Vote = readOnly
 	}
-	record := map[string]any{"tx": t.name, "vote": answer.Vote}
+	cast := record.CommitVote{Tx: t.String(), Vote: string(answer.Vote)}
 	switch {
 	case answer.Vote != yes:
-		env.Record("vote", record)
+		record.Add(env, cast)
 		p.forget(t)
 	case t.state == ready:
 		t.state = prepared
-		env.Batch(node.Put("prepared/"+t.String(), stored{t.name, t.locks, t.writes}), node.Note("vote", record))
+		env.Batch(node.Put("prepared/"+t.String(), stored{t.name, t.locks, t.writes}), record.Note(cast))
 		env.Sync()
 		if p.bug == "release-locks-at-prepare" {
 			t.locks = nil
@@ -335,12 +335,12 @@ func (p *participant) finish(env *node.Env, m outcome) {
 func (p *participant) decide(env *node.Env, t *local, commit bool) {
 	forget := node.Del("prepared/" + t.String())
 	if !commit {
-		env.Record("decide", decision(t.name, false))
+		record.Add(env, decision(t.name, false))
 		env.Batch(forget)
 		return
 	}
 	keys := append([]string{}, slices.Sorted(maps.Keys(t.writes))...) // the record needs a list, not null
-	changes := []node.Change{node.Note("decide", decision(t.name, true)), node.Note("apply", map[string]any{"tx": t.name, "keys": keys})}
+	changes := []node.Change{record.Note(decision(t.name, true)), record.Note(record.CommitApply{Tx: t.String(), Keys: keys})}
 	for _, key := range keys {
 		changes = append(changes, p.set(key, t.writes[key]))
 	}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/resilience"
 )
 
 var uses = []targets.Use{
@@ -21,7 +21,7 @@ var wasted = targets.Column{Name: "failed calls/s", Of: func(s targets.Sample) (
 		if s.F(i) != "result" || !s.Counts(i) {
 			continue
 		}
-		if r, err := histories.Decode[resilience.Outcome](s.At(i)); err == nil && !r.OK && !r.Ignored {
+		if r, err := histories.Decode[record.BreakerResult](s.At(i)); err == nil && !r.OK && !r.Ignored {
 			n++
 		}
 	}

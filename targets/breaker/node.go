@@ -8,13 +8,8 @@
 //
 // # Records
 //
-// Callers add these records to the history. Times are in nanoseconds, and at is the caller's
-// monotonic clock.
-//
-//   - call {"id","decision","at"}: the breaker lets a call pass (admit), or not (reject).
-//   - result {"id","ok","ignored","at"}: the call ended. An ignored error is the fault of the
-//     client, and says nothing about the dependency.
-//   - state {"from","to","at"}: the breaker changed its state.
+// Callers add the records call, result and state to the history, which docs/patterns.md describes.
+// An ignored error is the fault of the client.
 package breaker
 
 import (
@@ -22,6 +17,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/dependency"
 	"github.com/torture-harness/torture/targets/kit"
@@ -81,12 +77,12 @@ func (m *caller) Request(env *node.Env, r node.Request) {
 	if !m.disabled {
 		var passes bool
 		if round, passes = m.Admit(env); !passes {
-			env.Record("call", resilience.Decision{ID: name, Decision: "reject", At: env.Now})
+			record.Add(env, record.BreakerCall{ID: name, Decision: "reject", At: env.Now})
 			env.Fail(r, Rejected)
 			return
 		}
 	}
-	env.Record("call", resilience.Decision{ID: name, Decision: "admit", At: env.Now})
+	record.Add(env, record.BreakerCall{ID: name, Decision: "admit", At: env.Now})
 	c := &call{Ask: dependency.Ask{Life: m.connection, Call: name, Key: name, Value: r.Value}, round: round, began: env.Now}
 	m.calls[name] = c
 	m.clients.Wait(name, r)
@@ -165,7 +161,7 @@ func (m *caller) forget(env *node.Env, name string) {
 
 // finish records the result of a call, and tells the breaker.
 func (m *caller) finish(env *node.Env, name string, ok, ignored bool) {
-	env.Record("result", resilience.Outcome{ID: name, OK: ok, Ignored: ignored, At: env.Now})
+	record.Add(env, record.BreakerResult{ID: name, OK: ok, Ignored: ignored, At: env.Now})
 	if !m.disabled {
 		m.Result(env, m.calls[name].round, ok, ignored)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -44,7 +45,7 @@ func (c *configuration) Start(env *node.Env) {
 // install makes v the current chain and announces it.
 func (c *configuration) install(env *node.Env, v view) {
 	c.view, c.evicting = v, ""
-	env.Batch(node.Put("view", v), node.Note("chain", map[string]any{"epoch": v.Epoch, "chain": v.Chain}))
+	env.Batch(node.Put("view", v), record.Note(record.Chain{Epoch: v.Epoch, Chain: v.Chain}))
 	env.Sync()
 	env.BroadcastOthers(word{view: v})
 }

@@ -1,14 +1,9 @@
 package chain
 
-import "github.com/torture-harness/torture/node"
-
-// leaseRecord is the value of the record "lease". With the flag leases=true, a node adds it to
-// the history if it may answer reads without asking the configuration node again. Left is
-// the time until the lease ends, on the node's clock.
-type leaseRecord struct {
-	Epoch uint64 `json:"epoch"`
-	Left  string `json:"left"`
-}
+import (
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/node"
+)
 
 // recordLease records how long this node's lease still lasts. Each heartbeat renews the
 // lease. To keep the history short, the node records only some renewals: when the recorded
@@ -22,6 +17,6 @@ func (m *replica) recordLease(env *node.Env, chainEnds bool) {
 	late := end-env.Now <= leaseSpan-2*tick
 	if chainEnds || late || m.recordedEnd-env.Now < leaseSpan/3 {
 		m.recordedEnd = end
-		env.Record("lease", leaseRecord{m.Epoch, (end - env.Now).String()})
+		record.Add(env, record.ChainLease{Epoch: m.Epoch, Left: (end - env.Now).String()})
 	}
 }

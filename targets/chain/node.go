@@ -21,14 +21,9 @@
 //
 // # Records
 //
-// Nodes add these records to the history:
-//
-//   - chain {"epoch","chain"}: the configuration node installed a chain, the head first.
-//   - append {"epoch","seq","op"}: a node of the chain added an update to its log.
-//     Numbers begin at 1. At the head, f, key and value show the client's request.
-//   - snapshot {"epoch","seqs"}: a node joined behind the tail. It had copied a log of
-//     length seqs.
-//   - lease {"epoch","left"}: a node may answer reads until this time has passed.
+// Nodes add the records of the checker chain to the history, which docs/patterns.md describes. The
+// configuration node adds chain. A node adds snapshot when it joins behind the tail, and lease
+// only with the flag leases=true.
 //
 // # Answers
 //
@@ -45,6 +40,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -194,7 +190,7 @@ func (m *replica) enterEpoch(env *node.Env, v view) {
 	m.recordLease(env, true)
 	changes := []node.Change{node.Put("view", v)}
 	if v.New == env.ID {
-		changes = append(changes, node.Note("snapshot", map[string]any{"epoch": v.Epoch, "seqs": m.log.Len()}))
+		changes = append(changes, record.Note(record.ChainSnapshot{Epoch: v.Epoch, Seqs: m.log.Len()}))
 	}
 	if !slices.Contains(v.Chain, env.ID) && m.bug != "keeps-old-log" {
 		for _, e := range m.log.All()[m.committed:] {
@@ -294,7 +290,7 @@ func (m *replica) append(env *node.Env, entries []entry) {
 		m.names[e.Name] = true
 		changes = append(changes, m.log.Add(e))
 		if m.position < len(m.Chain) {
-			changes = append(changes, node.Note("append", m.appended(e)))
+			changes = append(changes, record.Note(m.appended(e)))
 		}
 	}
 	env.Batch(changes...)
@@ -304,20 +300,9 @@ func (m *replica) append(env *node.Env, entries []entry) {
 	m.propagate(env, had)
 }
 
-// appended is the value of the record "append", which a node adds to the history with
-// each update in its log. The head also shows the request.
-type appended struct {
-	Epoch uint64          `json:"epoch"`
-	Seq   int             `json:"seq"`
-	Op    string          `json:"op"`
-	F     string          `json:"f,omitempty"`
-	Key   json.RawMessage `json:"key,omitempty"`
-	Value json.RawMessage `json:"value,omitempty"`
-}
-
-// appended returns the record of e, the last entry of the log.
-func (m *replica) appended(e entry) appended {
-	a := appended{Epoch: m.Epoch, Seq: m.log.Len(), Op: e.Name}
+// appended returns the record of e, the last entry of the log. The head also shows the request.
+func (m *replica) appended(e entry) record.ChainAppend {
+	a := record.ChainAppend{Epoch: m.Epoch, Seq: m.log.Len(), Op: e.Name}
 	if m.position == 0 {
 		a.F, a.Key, a.Value = e.F, json.RawMessage(e.Key), json.RawMessage(e.Value)
 	}

@@ -1,7 +1,6 @@
 package crdt
 
 import (
-	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
@@ -177,7 +177,7 @@ func observe(s targets.Sample) observations {
 		if vv, ok, _ := histories.DecodeExt[map[string]uint64](op, "vv"); ok {
 			k.reads[op.Node] = append(k.reads[op.Node], observedRead{op.Time, vv})
 		}
-		if d, ok, _ := histories.DecodeExt[[2]any](op, "dot"); ok {
+		if d, ok, _ := histories.DecodeExt[record.Pair](op, "dot"); ok {
 			own := dotOf(d)
 			k.updates = append(k.updates, update{op.Time, string(own.By), own.N})
 		}
@@ -236,12 +236,7 @@ func growth(f ...string) targets.Column {
 			if s.F(i) != "update" {
 				continue
 			}
-			note, err := histories.Decode[struct {
-				F        string
-				Value    json.RawMessage
-				Dot, TS  [2]any
-				Observed [][2]any
-			}](s.At(i))
+			note, err := histories.Decode[record.CRDTUpdate](s.At(i))
 			own := dotOf(note.Dot)
 			put, _, refusal := all.update(kindOf(s.Options), node.Request{F: note.F, Value: note.Value}, own.By)
 			if err != nil || refusal != nil {
@@ -249,12 +244,14 @@ func growth(f ...string) targets.Column {
 			}
 			d := delta{Before: all.Known, Known: all.Known.With(own)}
 			if put != nil {
-				time, _ := note.TS[0].(float64)
-				put.dot, put.Time = own, uint64(time)
+				put.dot = own
+				put.Time, _ = note.TS.Timestamp()
 				d.Items = []item{*put}
 			}
-			for _, o := range note.Observed {
-				d.Gone = append(d.Gone, dotOf(o))
+			if note.Observed != nil {
+				for _, o := range *note.Observed {
+					d.Gone = append(d.Gone, dotOf(o))
+				}
 			}
 			all.merge(d)
 			before := size
@@ -268,10 +265,9 @@ func growth(f ...string) targets.Column {
 
 // dotOf returns the name of an update, called dot, from its form in a history: [replica,
 // n] for the n-th update of that replica.
-func dotOf(pair [2]any) dot {
-	by, _ := pair[0].(string)
-	n, _ := pair[1].(float64)
-	return dot{By: node.ID(by), N: uint64(n)}
+func dotOf(pair record.Pair) dot {
+	by, n := pair.Dot()
+	return dot{By: by, N: n}
 }
 
 // apart is a table column for runs in which a partition isolates the last replica. It

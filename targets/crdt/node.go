@@ -20,6 +20,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -86,24 +87,24 @@ func (m *replica) Request(env *node.Env, r node.Request) {
 	}
 	own := dot{By: env.ID, N: m.Known.Last(env.ID) + 1}
 	d := delta{Before: m.Known, Known: m.Known.With(own)}
-	observed := [][2]any{}
+	observed := []record.Pair{}
 	for _, i := range gone {
-		d.Gone, observed = append(d.Gone, i.dot), append(observed, i.Pair())
+		d.Gone, observed = append(d.Gone, i.dot), append(observed, record.Dot(i.By, i.N))
 	}
-	ext := []node.Ext{{Name: "dot", Value: own.Pair()}}
+	// The record has what the answer has, as it exists even if the client gets no answer.
+	u := record.CRDTUpdate{F: r.F, Value: r.Value, Dot: record.Dot(own.By, own.N)}
+	ext := []node.Ext{{Name: "dot", Value: u.Dot}}
 	if put != nil {
 		// The time of day in ms, but later than all known items.
 		put.dot, put.Time = own, max(uint64(max(env.Wall.Milliseconds(), 0)), m.clock+1)
 		d.Items = []item{*put}
-		ext = append(ext, node.Ext{Name: "ts", Value: [2]any{put.Time, own.By}}, node.Ext{Name: "ctx", Value: m.Known.Counts()})
+		u.TS, u.Ctx = record.Timestamp(put.Time, own.By), m.Known.Counts()
+		ext = append(ext, node.Ext{Name: "ts", Value: u.TS}, node.Ext{Name: "ctx", Value: u.Ctx})
 	} else {
+		u.Observed = &observed
 		ext = append(ext, node.Ext{Name: "observed", Value: observed})
 	}
-	told := map[string]any{"f": r.F, "value": r.Value} // the record exists even if the client gets no answer
-	for _, x := range ext {
-		told[x.Name] = x.Value
-	}
-	m.store(env, d, node.Note("update", told))
+	m.store(env, d, record.Note(u))
 	if m.bug != "ack-before-sync" { // then the next delta from a peer syncs it
 		env.Sync()
 	}

@@ -10,11 +10,8 @@
 //
 // # Records
 //
-// The node adds these records to the history:
-//
-//   - hit {"id"}: an attempt of the call arrived.
-//   - effect {"call","value","result"}: the call took effect. The result is the number of
-//     effects so far.
+// The node adds the records hit and effect to the history, which docs/patterns.md describes. Each
+// attempt of a call is a hit. The result of an effect is the number of effects so far.
 package dependency
 
 import (
@@ -22,6 +19,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -133,7 +131,7 @@ func (s *service) Receive(env *node.Env, from node.ID, message any) {
 		return
 	}
 	s.answers[ask.Call] = answer{Told: Told{Attempt: ask.Attempt}}
-	env.Record("hit", map[string]string{"id": ask.Call})
+	record.Add(env, record.BreakerHit{ID: ask.Call})
 	told := Told{Call: ask.Call, Attempt: ask.Attempt}
 	n, err := strconv.Atoi(string(ask.Value))
 	result, done := s.results[ask.Key]
@@ -189,7 +187,7 @@ func (s *service) finish(env *node.Env, j job) {
 	if !done {
 		s.effects++
 		result = s.effects
-		changes := []node.Change{node.Put("effects", s.effects), node.Note("effect", effect{j.Call, j.Value, result})}
+		changes := []node.Change{node.Put("effects", s.effects), record.Note(record.RetryEffect{Call: j.Call, Value: j.Value, Result: result})}
 		if s.idempotent {
 			s.results[j.Key] = result
 			changes = append(changes, node.Put("key/"+j.Key, result))
@@ -198,11 +196,4 @@ func (s *service) finish(env *node.Env, j job) {
 		env.Sync()
 	}
 	s.tell(env, j.from, Told{Call: j.Call, Attempt: j.Attempt, Result: result})
-}
-
-// effect is the value of the record that a call took effect.
-type effect struct {
-	Call   string          `json:"call"`
-	Value  json.RawMessage `json:"value"`
-	Result int             `json:"result"`
 }

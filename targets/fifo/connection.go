@@ -3,6 +3,7 @@ package fifo
 import (
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/group"
 	"github.com/torture-harness/torture/targets/kit"
@@ -113,7 +114,7 @@ func (m *streamer) retransmit(env *node.Env, to node.ID) {
 func (m *streamer) disconnect(env *node.Env, to node.ID) {
 	delete(m.out, to)
 	if to != env.ID {
-		env.Record("disconnect", map[string]node.ID{"to": to})
+		record.Add(env, record.BroadcastDisconnect{To: to})
 	}
 }
 

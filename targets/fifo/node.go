@@ -10,11 +10,7 @@
 //
 // # Records
 //
-// Package group describes most of the records that nodes add to the history. With by=tcp
-// there is another one:
-//
-//   - disconnect {"to"}: the connection to that node has ended. Messages that have not
-//     arrived there are lost.
+// Nodes add the records of package group to the history. With by=tcp they also add disconnect.
 package fifo
 
 import (

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -162,8 +164,8 @@ var conflicting = targets.Column{Name: "writes in conflict, %", Of: func(s targe
 		if s.F(i) != "update" {
 			continue
 		}
-		u, err := histories.Decode[update](s.At(i))
-		if err != nil || u.Op != nil {
+		u, err := updateOf(s.At(i))
+		if err != nil || u.Op != "" {
 			continue
 		}
 		w := &write{update: u, counts: s.Counts(i)}
@@ -207,26 +209,24 @@ type spread struct {
 	known    map[histories.Process]bool
 }
 
-// update has some fields of the record "update", which a replica adds to the history when
-// it accepts a write. The measurements of this package need only these fields.
+// update is an update that a replica has accepted, with its version vector parsed.
 type update struct {
-	Key json.RawMessage
-	Dot [2]any
-	Ctx map[string]uint64
-	Op  json.RawMessage // nil: the client sent the write to the replica itself
+	record.GossipUpdate
+	seen map[node.ID]uint64
 }
 
-// name returns the replica that accepted the update, and the update's number there.
-func (u update) name() (by string, n uint64) {
-	by, _ = u.Dot[0].(string)
-	number, _ := u.Dot[1].(float64)
-	return by, uint64(number)
+// updateOf returns the update of a record.
+func updateOf(op histories.Op) (u update, err error) {
+	if u.GossipUpdate, err = histories.Decode[record.GossipUpdate](op); err == nil {
+		err = json.Unmarshal(u.Ctx, &u.seen)
+	}
+	return u, err
 }
 
 // saw reports whether the writer of u had seen o.
 func (u update) saw(o update) bool {
-	by, n := o.name()
-	return u.Ctx[by] >= n
+	by, n := o.Dot.Dot()
+	return u.seen[by] >= n
 }
 
 // spreads returns how all updates of a run spread, according to the replicas'
@@ -236,15 +236,15 @@ func spreads(s targets.Sample) (all []*spread) {
 	for i := range s.Len() {
 		switch s.F(i) {
 		case "update":
-			u, err := histories.Decode[update](s.At(i))
-			if by, n := u.name(); err == nil && n > 0 {
-				one := &spread{by, n, s.Clock(i), 0, map[histories.Process]bool{}}
+			u, err := updateOf(s.At(i))
+			if by, n := u.Dot.Dot(); err == nil && n > 0 {
+				one := &spread{string(by), n, s.Clock(i), 0, map[histories.Process]bool{}}
 				all, open[string(u.Key)] = append(all, one), append(open[string(u.Key)], one)
 			}
 		case "state":
 			var seen map[string]uint64
-			held, err := histories.Decode[stateRecord](s.At(i))
-			if err != nil || json.Unmarshal(held.Seen, &seen) != nil {
+			held, err := histories.Decode[record.GossipState](s.At(i))
+			if err != nil || json.Unmarshal(held.Covered, &seen) != nil {
 				continue
 			}
 			key := string(held.Key)

@@ -19,17 +19,8 @@
 //
 // # Records
 //
-// Replicas add these records to the history. A dot [replica, n] names an update.
-//
-//   - update {f, key, value, dot, ctx}: the replica accepted a write or delete, as f says.
-//     The version vector ctx has the updates that the writer had seen. There is also a
-//     timestamp ts if the last write wins, and op if a coordinator sent it.
-//   - state {key, live, covered}: the versions of a key changed. live has the dots of the
-//     current ones, covered the updates that the replica has seen.
-//   - tombstone {key, dots}: these current versions of the key are deletes.
-//   - collected {key, dots}: the replica removed these tombstones.
-//   - final-state {key, live, covered}: state of each key without deletes, in response to
-//     the operation final.
+// Replicas add the records of the checker gossip to the history, which docs/patterns.md describes.
+// They add final-state for each key in response to the operation final.
 package gossip
 
 import (
@@ -37,6 +28,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -117,7 +109,7 @@ func (m *replica) Start(env *node.Env) {
 func (m *replica) Request(env *node.Env, r node.Request) {
 	if r.F == "final" {
 		for _, key := range m.versions.keys() {
-			env.Record("final-state", m.state(key, m.versions.of(key).without(version.isDelete)))
+			record.Add(env, record.GossipFinalState(m.state(key, m.versions.of(key).without(version.isDelete))))
 		}
 		env.Reply(r, m.seen.Counts())
 	} else if q, ok := parseRequest(env, r, m.resolve, m.latest()); ok {
@@ -142,11 +134,7 @@ func (m *replica) serve(env *node.Env, q ask) told {
 		if m.resolve == "lww-wall" {
 			v.Time = max(v.Time, m.floor+1) // it must win over the tombstone, which others may still have
 		}
-		noted := map[string]any{"f": q.F, "key": json.RawMessage(v.Key), "value": v.Value}
-		for _, x := range v.fields() {
-			noted[x.Name] = x.Value
-		}
-		m.merge(env, kit.Vector{v.Dot}, versions{v}, node.Note("update", noted))
+		m.merge(env, kit.Vector{v.Dot}, versions{v}, record.Note(v.accepted(q.F)))
 	}
 	return told{q.Op, versions{v}, nil, m.latest()}
 }
@@ -194,7 +182,7 @@ func (m *replica) collect(env *node.Env, others []node.ID) {
 	var notes []node.Change
 	for _, v := range gone {
 		m.floor = max(m.floor, v.Time)
-		notes = append(notes, node.Note("collected", dotsRecord{json.RawMessage(v.Key), versions{v}.dots()}))
+		notes = append(notes, record.Note(record.GossipCollected{Key: json.RawMessage(v.Key), Dots: versions{v}.dots()}))
 	}
 	if m.bug == "floor-written-apart" {
 		m.store(env, rest, gone, notes...)
@@ -275,9 +263,9 @@ func (m *replica) store(env *node.Env, current, changed versions, changes ...nod
 		if len(held) == 0 {
 			kept = node.Del("key/" + key)
 		}
-		changes = append(changes, kept, node.Note("state", m.state(key, held)))
+		changes = append(changes, kept, record.Note(m.state(key, held)))
 		if gone := held.without(func(v version) bool { return !v.isDelete() }); len(gone) > 0 {
-			changes = append(changes, node.Note("tombstone", dotsRecord{json.RawMessage(key), gone.dots()}))
+			changes = append(changes, record.Note(record.GossipTombstone{Key: json.RawMessage(key), Dots: gone.dots()}))
 		}
 	}
 	env.Batch(append(changes, node.Put("seen", m.seen))...)
@@ -286,6 +274,6 @@ func (m *replica) store(env *node.Env, current, changed versions, changes ...nod
 	}
 }
 
-func (m *replica) state(key string, held versions) stateRecord {
-	return stateRecord{json.RawMessage(key), held.dots(), m.context(key).Counts()}
+func (m *replica) state(key string, held versions) record.GossipState {
+	return record.GossipState{Key: json.RawMessage(key), Live: held.dots(), Covered: m.context(key).Counts()}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -23,7 +24,16 @@ type version struct {
 
 func (v version) isDelete() bool { return v.Value == nil }
 
-// fields returns the fields that describe v in answers and records.
+// accepted returns the record that a replica accepted v, which a client requested by the operation f.
+func (v version) accepted(f string) record.GossipUpdate {
+	r := record.GossipUpdate{F: f, Key: json.RawMessage(v.Key), Value: v.Value, Dot: record.Dot(v.By, v.N), Ctx: v.Past.Counts(), Op: v.Op}
+	if v.Time > 0 {
+		r.TS = record.Timestamp(v.Time, v.Clock)
+	}
+	return r
+}
+
+// fields returns the fields that describe v in answers.
 func (v version) fields() []node.Ext {
 	all := []node.Ext{{Name: "dot", Value: v.Pair()}, {Name: "ctx", Value: v.Past.Counts()}}
 	if v.Time > 0 {
@@ -66,10 +76,10 @@ func (all versions) keys() (keys []string) {
 	return slices.Compact(keys)
 }
 
-func (all versions) dots() [][2]any {
-	dots := make([][2]any, len(all))
+func (all versions) dots() []record.Pair {
+	dots := make([]record.Pair, len(all))
 	for i, v := range all {
-		dots[i] = v.Pair()
+		dots[i] = record.Dot(v.By, v.N)
 	}
 	return dots
 }
@@ -119,18 +129,3 @@ func answer(env *node.Env, r node.Request, resolve string, a told, more ...node.
 		env.Reply(r, last, more...)
 	}
 }
-
-// These types are the values of the records that replicas add to the history. The package
-// documentation describes the records. The record "update" needs no type: its value has
-// the fields that version.fields returns.
-type (
-	stateRecord struct {
-		Key  json.RawMessage `json:"key"`
-		Live [][2]any        `json:"live"`
-		Seen json.RawMessage `json:"covered"`
-	}
-	dotsRecord struct {
-		Key  json.RawMessage `json:"key"`
-		Dots [][2]any        `json:"dots"`
-	}
-)

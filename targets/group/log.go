@@ -3,12 +3,8 @@
 //
 // # Records
 //
-// Nodes add these records to the history:
-//
-//   - bcast {"id","value"}: the node accepted a client's message. It comes before any other
-//     node can know the message.
-//   - deliver {"id","seq","value"}: the node added a message to its log. Numbers begin at 0.
-//   - held {"len"}: the node restarted with a log of this length.
+// Nodes add the records bcast, deliver and held to the history, which docs/patterns.md describes.
+// A node adds held when it restarts.
 package group
 
 import (
@@ -16,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -31,7 +28,7 @@ func (m Message) Content() Message { return m }
 
 // Accepted returns the record that the node accepted m from a client. Write it in the same
 // batch as m itself.
-func (m Message) Accepted() node.Change { return node.Note("bcast", accepted(m)) }
+func (m Message) Accepted() node.Change { return record.Note(record.Broadcast(m)) }
 
 // Log has the messages that a node has delivered, in this order. It has a copy on the node's
 // disk. The zero Log is empty.
@@ -50,7 +47,7 @@ func (l *Log[E]) Load(env *node.Env) {
 		l.remember(e)
 	}
 	if env.Life > 1 {
-		env.Batch(node.Note("held", held{l.Len()}))
+		env.Batch(record.Note(record.BroadcastHeld{Len: l.Len()}))
 	}
 }
 
@@ -59,7 +56,7 @@ func (l *Log[E]) Load(env *node.Env) {
 func (l *Log[E]) Add(e E, seq int) []node.Change {
 	l.remember(e)
 	m := e.Content()
-	return []node.Change{l.Log.Add(e), node.Note("deliver", delivered{m.ID, seq, m.Value})}
+	return []node.Change{l.Log.Add(e), record.Note(record.BroadcastDeliver{ID: m.ID, Seq: seq, Value: m.Value})}
 }
 
 // remember adds e to the data that the log derives from its messages. It must be called for
@@ -92,20 +89,3 @@ func (l *Log[E]) Serve(env *node.Env, r node.Request, broadcast func(*node.Env, 
 		env.Fail(r, fmt.Sprintf("there is no operation %q", r.F))
 	}
 }
-
-// These types are the values of the records that nodes add to the history. The package
-// documentation describes the records.
-type (
-	accepted struct {
-		ID    string          `json:"id"`
-		Value json.RawMessage `json:"value"`
-	}
-	held struct {
-		Len int `json:"len"`
-	}
-	delivered struct {
-		ID    string          `json:"id"`
-		Seq   int             `json:"seq"`
-		Value json.RawMessage `json:"value"`
-	}
-)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -120,7 +121,7 @@ func deliveries(s targets.Sample) (all []*delivery) {
 		if f != "bcast" && f != "deliver" {
 			continue
 		}
-		m, err := histories.Decode[accepted](s.At(i))
+		m, err := histories.Decode[record.Broadcast](s.At(i))
 		if err != nil {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -50,7 +51,7 @@ func (s *server) careless(a *attempt, doing task) bool {
 
 // execute transfers the money, and stores the reply with the key.
 func (s *server) execute(env *node.Env, a *attempt) {
-	env.Record("execute", map[string]string{"key": a.Key})
+	record.Add(env, record.TransferExecute{Key: a.Key})
 	a.tries++
 	from, to := a.read.Records[1], a.read.Records[2]
 	if balance(from) < a.Amount {
@@ -79,11 +80,11 @@ func (s *server) finish(env *node.Env, a *attempt, done outcome) {
 		s.answer(env, a, done)
 		return
 	}
-	record := put{Key: s.recordOf(env, a)}
+	last := put{Key: s.recordOf(env, a)}
 	if s.repeats {
-		record = s.keyRecord(env, a, &done)
+		last = s.keyRecord(env, a, &done)
 	}
-	s.change(env, a, finishing, commit{Puts: []put{record}})
+	s.change(env, a, finishing, commit{Puts: []put{last}})
 }
 
 // proceed continues after a change, which the store has made or not.

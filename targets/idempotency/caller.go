@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 	"github.com/torture-harness/torture/targets/resilience"
@@ -72,21 +73,21 @@ func (m *caller) Request(env *node.Env, r node.Request) {
 func (c *call) attempt() string { return fmt.Sprintf("%s/%d", c.name, c.Attempt) }
 
 // now returns the attempt under way, for the history.
-func (c *call) now(env *node.Env) resilience.Attempt {
-	return resilience.Attempt{Call: c.name, N: c.Attempt, At: env.Now}
+func (c *call) now(env *node.Env) record.Attempt {
+	return record.Attempt{Call: c.name, N: c.Attempt, At: env.Now}
 }
 
 // try sends the request to the next server, unless the breaker rejects it.
 func (m *caller) try(env *node.Env, c *call) {
 	c.waits = false
-	env.Record("attempt", c.now(env))
+	record.Add(env, c.now(env))
 	if m.protects {
 		round, passes := m.breaker.Admit(env)
-		decision := resilience.Decision{ID: c.attempt(), Decision: "admit", At: env.Now}
+		decision := record.BreakerCall{ID: c.attempt(), Decision: "admit", At: env.Now}
 		if !passes {
 			decision.Decision = "reject"
 		}
-		env.Record("call", decision)
+		record.Add(env, decision)
 		if c.round = round; !passes {
 			m.fail(env, c, blocked, true)
 			return
@@ -141,7 +142,7 @@ func (m *caller) Receive(env *node.Env, from node.ID, message any) {
 		m.fail(env, c, t.Error, t.Error != inProgress && t.Error != busy)
 		return
 	}
-	env.Record("attempt-end", resilience.AttemptEnd{Attempt: c.now(env), Result: "ok"})
+	record.Add(env, record.AttemptEnd{Attempt: c.now(env), Result: "ok"})
 	m.retries.Succeed()
 	var more []node.Ext
 	if t.Field != "" {
@@ -154,7 +155,7 @@ func (m *caller) Receive(env *node.Env, from node.ID, message any) {
 // result tells the breaker whether a server answered the attempt.
 func (m *caller) result(env *node.Env, c *call, ok bool) {
 	if m.protects {
-		env.Record("result", resilience.Outcome{ID: c.attempt(), OK: ok, At: env.Now})
+		record.Add(env, record.BreakerResult{ID: c.attempt(), OK: ok, At: env.Now})
 		m.breaker.Result(env, c.round, ok, false)
 	}
 }
@@ -162,12 +163,12 @@ func (m *caller) result(env *node.Env, c *call, ok bool) {
 // fail ends an attempt with an error. It plans the next one, or gives up.
 func (m *caller) fail(env *node.Env, c *call, why string, permanent bool) {
 	c.why = why
-	end := resilience.AttemptEnd{Attempt: c.now(env), Result: why, Retryable: new(!permanent)}
+	end := record.AttemptEnd{Attempt: c.now(env), Result: why, Retryable: new(!permanent)}
 	wait, again := m.retries.Again(env.Rand("jitter"), &c.Call, env.Now, 0, permanent)
 	if again {
 		end.Wait = &wait
 	}
-	env.Record("attempt-end", end)
+	record.Add(env, end)
 	if !again {
 		m.giveUp(env, c)
 		return
@@ -179,7 +180,7 @@ func (m *caller) fail(env *node.Env, c *call, why string, permanent bool) {
 // giveUp ends a request with the error of its last attempt. The client gets it only if no attempt
 // can take effect.
 func (m *caller) giveUp(env *node.Env, c *call) {
-	env.Record("give-up", resilience.GaveUp{Call: c.name, Error: c.why, At: env.Now})
+	record.Add(env, record.RetryGiveUp{Call: c.name, Error: c.why, At: env.Now})
 	if !c.unsure {
 		env.Fail(c.Request, c.why)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -26,7 +27,7 @@ var size = targets.Column{Name: "bytes per transfer", Of: func(s targets.Sample)
 		if s.F(i) != "effect" || !s.Counts(i) {
 			continue
 		}
-		if e, err := histories.Decode[effect](s.At(i)); err == nil {
+		if e, err := histories.Decode[record.TransferEffect](s.At(i)); err == nil {
 			n, sum = n+1, sum+float64(e.Bytes)
 		}
 	}
@@ -48,7 +49,7 @@ var twice = targets.Column{Name: "paid twice, %", Of: func(s targets.Sample) flo
 		if s.F(i) != "effect" || !s.Counts(i) {
 			continue
 		}
-		if e, err := histories.Decode[effect](s.At(i)); err == nil && !reused[e.Key] {
+		if e, err := histories.Decode[record.TransferEffect](s.At(i)); err == nil && !reused[e.Key] {
 			if times[e.Key]++; times[e.Key] == 2 {
 				again++
 			}
@@ -64,7 +65,7 @@ var keys = targets.Column{Name: "keys in the store", Of: func(s targets.Sample) 
 		if f := s.F(i); f != "effect" && f != "expire" {
 			continue
 		}
-		e, err := histories.Decode[effect](s.At(i))
+		e, err := histories.Decode[record.TransferEffect](s.At(i))
 		if err != nil {
 			continue
 		}

@@ -21,12 +21,8 @@
 //
 // # Records
 //
-// Nodes add these records to the history:
-//
-//   - execute {"key"}: a server begins to execute a transfer.
-//   - effect {"key","bytes"}: the store has changed the balances. It stores so many bytes for
-//     the transfer and its key.
-//   - expire {"key","age"}: the store has forgotten a key, after this time in nanoseconds.
+// Servers add the record execute to the history, and the store adds effect and expire, which
+// docs/patterns.md describes.
 //
 // Callers add the records of package resilience.
 package idempotency
@@ -57,8 +53,8 @@ type (
 	}
 	got struct {
 		step
-		Life    int      // number of the store's start
-		Records []record // in the order of the keys; zero if there is none
+		Life    int         // number of the store's start
+		Records []versioned // in the order of the keys; zero if there is none
 		Ledger  []entry
 		Entries int // length of the ledger
 	}
@@ -86,8 +82,8 @@ type (
 		Key   string
 		Value json.RawMessage
 	}
-	// record is what the store has under a key.
-	record struct {
+	// versioned is the record that the store has under a key.
+	versioned struct {
 		Value   json.RawMessage
 		Version int           // number of the batch that wrote it
 		Age     time.Duration // since it was written, or since the store started

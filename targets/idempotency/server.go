@@ -271,7 +271,7 @@ func (s *server) decide(env *node.Env, a *attempt) {
 }
 
 // balance returns the balance that a record holds.
-func balance(r record) (n int) {
+func balance(r versioned) (n int) {
 	if r.Version == 0 {
 		return opening
 	}

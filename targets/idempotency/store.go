@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -27,7 +28,7 @@ type store struct {
 // stored is a record in the store. A restart loses since, and counts as the time of writing:
 // so the store never forgets a key too early.
 type stored struct {
-	record
+	versioned
 	since time.Duration
 }
 
@@ -54,7 +55,7 @@ func NewStore(o node.Options) node.Node {
 }
 
 func (s *store) Start(env *node.Env) {
-	all := kit.Load[record](env, "data/")
+	all := kit.Load[versioned](env, "data/")
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		s.set(env, key, all[key])
 		s.version = max(s.version, all[key].Version)
@@ -75,7 +76,7 @@ func (s *store) Receive(env *node.Env, from node.ID, message any) {
 			if r.Version > 0 {
 				r.Age = env.Now - r.since
 			}
-			all.Records = append(all.Records, r.record)
+			all.Records = append(all.Records, r.versioned)
 		}
 		if m.Ledger {
 			all.Ledger = s.ledger.All()
@@ -113,7 +114,7 @@ func (s *store) commit(env *node.Env, m commit) committed {
 			changes = append(changes, node.Del(onDisk))
 			continue
 		}
-		r := record{Value: p.Value, Version: s.version}
+		r := versioned{Value: p.Value, Version: s.version}
 		s.set(env, p.Key, r)
 		if strings.HasPrefix(p.Key, keyPrefix) {
 			size += len(p.Key) + len(node.Marshal(r))
@@ -124,7 +125,7 @@ func (s *store) commit(env *node.Env, m commit) committed {
 		changes = append(changes, node.Put(onDisk, r))
 	}
 	for _, e := range m.Entries {
-		changes = append(changes, s.ledger.Add(e), node.Note("effect", effect{e.Key, size + len(node.Marshal(e))}))
+		changes = append(changes, s.ledger.Add(e), record.Note(record.TransferEffect{Key: e.Key, Bytes: size + len(node.Marshal(e))}))
 	}
 	env.Batch(changes...)
 	env.Sync()
@@ -132,7 +133,7 @@ func (s *store) commit(env *node.Env, m commit) committed {
 }
 
 // set changes a record in memory.
-func (s *store) set(env *node.Env, key string, r record) {
+func (s *store) set(env *node.Env, key string, r versioned) {
 	s.records[key] = stored{r, env.Now}
 	if strings.HasPrefix(key, keyPrefix) {
 		s.written = append(s.written, written{key, r.Version})
@@ -152,7 +153,7 @@ func (s *store) Timer(env *node.Env, name string) {
 				break
 			}
 			delete(s.records, w.key)
-			changes = append(changes, node.Del("data/"+w.key), node.Note("expire", expiry{w.key[len(keyPrefix):], age}))
+			changes = append(changes, node.Del("data/"+w.key), record.Note(record.TransferExpire{Key: w.key[len(keyPrefix):], Age: age}))
 		}
 		s.written = s.written[1:]
 	}
@@ -162,16 +163,3 @@ func (s *store) Timer(env *node.Env, name string) {
 	}
 	maps.DeleteFunc(s.answers, func(_ string, a answer) bool { return env.Now-a.at > forgetAfter })
 }
-
-// These types are the values of the records that the store adds to the history. The package
-// documentation describes the records.
-type (
-	effect struct {
-		Key   string `json:"key"`
-		Bytes int    `json:"bytes"`
-	}
-	expiry struct {
-		Key string        `json:"key"`
-		Age time.Duration `json:"age"`
-	}
-)

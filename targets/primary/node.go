@@ -16,15 +16,9 @@
 //
 // # Records
 //
-// Nodes add these records to the history. Indexes begin at 1.
-//
-//   - append {"term","idx","op","does"}: the primary added an entry. does is its effect,
-//     in the form of kit.Effects.
-//   - apply {"idx","op"}: a replica added an entry.
-//   - held {"idx"}: the node has the log up to idx on disk. A replica adds this
-//     record before it acknowledges new entries, and every node adds it at its start.
-//   - truncate {"idx"}: a replica removed all entries after idx.
-//   - final-log {"len","ops"}: the whole log, in response to the operation final.
+// Nodes add the records of the checker primary-replica to the history, which docs/patterns.md
+// describes. A replica adds held before it acknowledges new entries, and every node adds it at its
+// start. A node adds final-log in response to the operation final.
 //
 // # Answers
 //
@@ -43,6 +37,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -110,7 +105,7 @@ func (m *member) Start(env *node.Env) {
 	if m.Flag("failover") != "monitor" || m.Flag("sync") != "quorum" { // otherwise a new primary may still remove entries
 		m.committed = m.log.Len()
 	}
-	env.Batch(node.Note("held", record{Idx: m.log.Len()}))
+	env.Batch(record.Note(record.PrimaryHeld{Idx: m.log.Len()}))
 	last := lead{1, env.Nodes("primary")[0]}
 	env.Read("lead", &last)
 	m.enterTerm(env, last)
@@ -207,7 +202,7 @@ func (m *member) applyLog() {
 
 // append adds e to the primary's log.
 func (m *member) append(env *node.Env, e entry) {
-	env.Batch(m.log.Add(e), node.Note("append", record{e.Term, m.log.Len(), e.Op, kit.Effects(e.Changes)}))
+	env.Batch(m.log.Add(e), record.Note(record.PrimaryAppend{Term: e.Term, Idx: m.log.Len(), Op: e.Op, Does: kit.Effects(e.Changes)}))
 	if m.Bug != "ack-before-sync" { // then the next timer syncs
 		env.Sync()
 	}
@@ -220,15 +215,6 @@ func (m *member) final(env *node.Env, r node.Request) {
 	for _, e := range m.log.All() {
 		ops = append(ops, e.Op)
 	}
-	env.Record("final-log", map[string]any{"len": len(ops), "ops": ops})
+	record.Add(env, record.PrimaryFinalLog{Len: len(ops), Ops: ops})
 	env.Reply(r, len(ops))
-}
-
-// record is the value of a record: an entry that a node adds to the history, such as
-// "append" or "truncate".
-type record struct {
-	Term uint64 `json:"term,omitempty"`
-	Idx  int    `json:"idx"`
-	Op   string `json:"op,omitempty"`
-	Does any    `json:"does,omitempty"`
 }

@@ -3,6 +3,7 @@ package primary
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -98,7 +99,7 @@ func (m *member) shipped(env *node.Env, from node.ID, s ship) {
 	if agreed := m.commonEnd(s.After); s.Term < m.Term || agreed != s.After {
 		for i, e := range s.Entries {
 			if m.Bug == "replica-reorders" { // it refuses them too, so they arrive again
-				env.Batch(node.Note("apply", record{Idx: s.After.Idx + i + 1, Op: e.Op}))
+				env.Batch(record.Note(record.PrimaryApply{Idx: s.After.Idx + i + 1, Op: e.Op}))
 				m.objects.Apply(e.Changes...)
 			}
 		}
@@ -122,14 +123,14 @@ func (m *member) replicate(env *node.Env, n int, entries []entry) {
 	}
 	changes := m.log.Cut(n)
 	if len(changes) > 0 {
-		changes = append(changes, node.Note("truncate", record{Idx: n}))
+		changes = append(changes, record.Note(record.PrimaryTruncate{Idx: n}))
 		m.committed, m.shownBefore = min(m.committed, n), min(m.shownBefore, n)
 		m.applyLog()
 	}
 	for _, e := range entries {
-		changes = append(changes, m.log.Add(e), node.Note("apply", record{Idx: m.log.Len(), Op: e.Op}))
+		changes = append(changes, m.log.Add(e), record.Note(record.PrimaryApply{Idx: m.log.Len(), Op: e.Op}))
 	}
-	env.Batch(append(changes, node.Note("held", record{Idx: m.log.Len()}))...)
+	env.Batch(append(changes, record.Note(record.PrimaryHeld{Idx: m.log.Len()}))...)
 	env.Sync()
 }
 

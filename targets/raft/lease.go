@@ -3,6 +3,7 @@ package raft
 import (
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -76,7 +77,7 @@ func (n *replica) recordLease(env *node.Env) {
 func (n *replica) recordEnd(env *node.Env) {
 	if n.leaseEnd > max(env.Now, n.recordedEnd) {
 		n.recordedEnd = n.leaseEnd
-		env.Record("lease", record{Term: n.announcedTerm, Left: (n.leaseEnd - env.Now).String()})
+		record.Add(env, record.RaftLease{Term: n.announcedTerm, Left: (n.leaseEnd - env.Now).String()})
 	}
 }
 
@@ -84,7 +85,7 @@ func (n *replica) recordEnd(env *node.Env) {
 func (n *replica) endLease(env *node.Env) {
 	n.recordEnd(env)
 	if n.recordedEnd > env.Now {
-		env.Record("lease", record{Term: n.announcedTerm, Left: "0s"})
+		record.Add(env, record.RaftLease{Term: n.announcedTerm, Left: "0s"})
 	}
 	n.leaseEnd, n.recordedEnd = 0, 0
 }

@@ -5,6 +5,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -76,7 +77,7 @@ func TestSnapshotHasNoReplyToARead(t *testing.T) {
 // The members are part of the state. If nodes disagree on them, the hashes in their records
 // differ.
 func TestSnapshotTellsMembers(t *testing.T) {
-	told := func(members ...node.ID) record {
+	told := func(members ...node.ID) record.RaftSnapshot {
 		n := replica{machine: newMachine([]node.ID{"n1", "n2", "n3"}), applied: 7}
 		n.machine.Members = members
 		return n.recordOf(n.machine.encode())

@@ -12,6 +12,12 @@
 //   - the thesis "Consensus: Bridging Theory and Practice", Stanford 2014: leadership
 //     transfer (§3.10), membership (§4.1), sessions (§6.3), reads (§6.4) and Pre-Vote
 //     (§9.6)
+//
+// # Records
+//
+// Nodes add the records of the checker raft to the history, which docs/patterns.md describes.
+// Records of votes, log entries and received snapshots appear only once these are durable on the
+// node's disk. Other events are recorded at once.
 package raft
 
 import (

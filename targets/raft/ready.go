@@ -8,26 +8,10 @@ import (
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
-
-// record is the value of a record: an entry that a node adds to the history. The checker
-// of Raft's invariants works from these records. Terms and indexes begin at 1.
-//
-// Records of votes, log entries and received snapshots appear only once these are durable
-// on the node's disk. Other events are recorded at once.
-type record struct {
-	Term    uint64    `json:"term,omitempty"`
-	Terms   []uint64  `json:"terms,omitempty"`
-	For     node.ID   `json:"for,omitempty"`
-	Left    string    `json:"left,omitempty"`
-	Idx     uint64    `json:"idx,omitempty"`
-	Op      string    `json:"op,omitempty"`
-	Does    [][3]any  `json:"does,omitzero"`
-	Hash    string    `json:"hash,omitempty"`
-	Members []node.ID `json:"members,omitempty"`
-}
 
 // load reads the node's state from disk. The key hard has the term, vote and commit
 // index, snap the latest snapshot, and log/INDEX each entry after it.
@@ -67,14 +51,14 @@ func (n *replica) load(env *node.Env) {
 	if env.Life > 1 {
 		// The checker compares what remains after the restart with earlier records.
 		term, _ := n.store.Term(last)
-		voted := record{Term: n.hard.GetTerm()}
+		voted := record.RaftVoted{Term: n.hard.GetTerm()}
 		if vote := n.hard.GetVote(); vote != 0 {
 			voted.For = n.peers[vote-1]
 		}
-		env.Batch(node.Note("truncate", record{Term: term, Terms: terms, Idx: last}), node.Note("voted", voted))
+		env.Batch(record.Note(record.RaftTruncate{Term: term, Terms: terms, Idx: last}), record.Note(voted))
 	}
 	env.Sync() // also writes that a crash left unsynced
-	env.Record("snapshot", n.recordOf(snap.GetData()))
+	record.Add(env, n.recordOf(snap.GetData()))
 }
 
 // install replaces the state and the log in memory by a snapshot.
@@ -87,8 +71,8 @@ func (n *replica) install(s *pb.Snapshot) {
 // with the index of the last applied entry. The checker compares these hashes. Nodes must
 // have equal states at equal indexes, whether they applied entries or received a
 // snapshot.
-func (n *replica) recordOf(state []byte) record {
-	return record{Idx: n.applied, Hash: strconv.FormatUint(kit.Hash(string(state)), 16), Members: n.machine.Members}
+func (n *replica) recordOf(state []byte) record.RaftSnapshot {
+	return record.RaftSnapshot{Idx: n.applied, Hash: strconv.FormatUint(kit.Hash(string(state)), 16), Members: n.machine.Members}
 }
 
 // handleReady processes everything that the library has ready: it stores state and
@@ -103,7 +87,7 @@ func (n *replica) handleReady(env *node.Env) {
 			n.announce(env, roles[ready.RaftState])
 		}
 		if n.hard.GetCommit() > committed {
-			env.Record("commit", record{Idx: n.hard.GetCommit()})
+			record.Add(env, record.RaftCommit{Idx: n.hard.GetCommit()})
 		}
 		for _, m := range ready.Messages {
 			n.send(env, m)
@@ -127,7 +111,7 @@ func (n *replica) persist(env *node.Env, ready etcd.Ready) {
 	var changes []node.Change
 	if hard := ready.HardState; !etcd.IsEmptyHardState(hard) {
 		if vote := hard.GetVote(); vote != 0 && (vote != n.hard.GetVote() || hard.GetTerm() != n.hard.GetTerm()) {
-			changes = append(changes, node.Note("vote", record{Term: hard.GetTerm(), For: n.peers[vote-1]}))
+			changes = append(changes, record.Note(record.RaftVote{Term: hard.GetTerm(), For: n.peers[vote-1]}))
 		}
 		changes = append(changes, node.Put("hard", hard))
 		n.hard = hard
@@ -135,16 +119,16 @@ func (n *replica) persist(env *node.Env, ready etcd.Ready) {
 	installs := !etcd.IsEmptySnap(ready.Snapshot)
 	if installs {
 		n.install(ready.Snapshot)
-		changes = append(changes, node.Put("snap", ready.Snapshot), node.Note("snapshot", n.recordOf(ready.Snapshot.GetData())))
+		changes = append(changes, node.Put("snap", ready.Snapshot), record.Note(n.recordOf(ready.Snapshot.GetData())))
 		changes = append(changes, deleteEntries(env, 0, math.MaxUint64)...)
 	}
 	last, _ := n.store.LastIndex()
 	for i, e := range ready.Entries {
 		if i == 0 && e.GetIndex() <= last { // the entries from here on are replaced
-			changes = append(changes, node.Note("truncate", record{Idx: e.GetIndex() - 1}))
+			changes = append(changes, record.Note(record.RaftTruncate{Idx: e.GetIndex() - 1}))
 			changes = append(changes, deleteEntries(env, e.GetIndex(), last)...)
 		}
-		changes = append(changes, node.Put(kit.Place(e.GetIndex()), e), node.Note("append", record{Term: e.GetTerm(), Idx: e.GetIndex(), Op: commandOf(e).String()}))
+		changes = append(changes, node.Put(kit.Place(e.GetIndex()), e), record.Note(record.RaftAppend{Term: e.GetTerm(), Idx: e.GetIndex(), Op: commandOf(e).String()}))
 	}
 	must(n.store.Append(ready.Entries))
 	if len(changes) > 0 {
@@ -182,7 +166,7 @@ func (n *replica) announce(env *node.Env, role string) {
 	n.role, n.announcedTerm = role, n.hard.GetTerm()
 	env.Role(n.played(role), n.announcedTerm)
 	if role == "leader" {
-		env.Record("leader", record{Term: n.announcedTerm})
+		record.Add(env, record.RaftLeader{Term: n.announcedTerm})
 	}
 }
 
@@ -221,7 +205,7 @@ func (n *replica) apply(env *node.Env, e *pb.Entry) {
 	} else if c.Origin != "" { // otherwise the entry has no command
 		n.committed = append(n.committed, []byte(c.Value))
 	}
-	env.Record("apply", record{Idx: n.applied, Op: c.String(), Does: kit.Effects(does)})
+	record.Add(env, record.RaftApply{Idx: n.applied, Op: c.String(), Does: kit.Effects(does)})
 	if c.Origin == env.ID {
 		n.confirmRead(question{Number: c.Number}, n.applied)
 	}
@@ -242,7 +226,7 @@ func (n *replica) apply(env *node.Env, e *pb.Entry) {
 // message relies on the snapshot.
 func (n *replica) snapshot(env *node.Env, members *pb.ConfState) {
 	state := n.machine.encode()
-	env.Record("snapshot", n.recordOf(state))
+	record.Add(env, n.recordOf(state))
 	if n.bug == "snapshot-drops-keys" {
 		state = withoutHalf(state)
 	}

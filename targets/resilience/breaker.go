@@ -3,6 +3,7 @@ package resilience
 import (
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -146,15 +147,8 @@ func (b *Circuit) trip(env *node.Env) {
 
 // change begins a new round in another state.
 func (b *Circuit) change(env *node.Env, to string) {
-	env.Record("state", change{b.state, to, env.Now})
+	record.Add(env, record.BreakerState{From: b.state, To: to, At: env.Now})
 	round := b.round + 1
 	*b = NewCircuit(b.Rules)
 	b.state, b.changed, b.round = to, env.Now, round
-}
-
-// change is the value of the record that a breaker changed its state.
-type change struct {
-	From string        `json:"from"`
-	To   string        `json:"to"`
-	At   time.Duration `json:"at"`
 }

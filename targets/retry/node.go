@@ -11,14 +11,8 @@
 //
 // # Records
 //
-// Callers add these records to the history. Times are in nanoseconds, and at is the caller's
-// monotonic clock.
-//
-//   - attempt {"call","n","at"}: attempt n of a call begins, from 0.
-//   - attempt-end {"call","n","at","result","retryable","after","wait"}: the attempt ended with
-//     "ok" or an error. The dependency requests a delay by after. The caller plans its next
-//     attempt for wait after the end of this one.
-//   - give-up {"call","error","at"}: the call failed.
+// Callers add the records attempt, attempt-end and give-up to the history, which docs/patterns.md
+// describes.
 package retry
 
 import (
@@ -27,6 +21,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/dependency"
 	"github.com/torture-harness/torture/targets/kit"
@@ -57,8 +52,8 @@ type call struct {
 }
 
 // now returns the attempt under way, for the history.
-func (c *call) now(env *node.Env) resilience.Attempt {
-	return resilience.Attempt{Call: c.name, N: c.Attempt, At: env.Now}
+func (c *call) now(env *node.Env) record.Attempt {
+	return record.Attempt{Call: c.name, N: c.Attempt, At: env.Now}
 }
 
 // New returns a caller.
@@ -82,7 +77,7 @@ func (m *caller) Request(env *node.Env, r node.Request) {
 // begin sends the call to the dependency. An attempt ends at the call's deadline at the latest.
 func (m *caller) begin(env *node.Env, c *call) {
 	c.waits = false
-	env.Record("attempt", c.now(env))
+	record.Add(env, c.now(env))
 	key := c.name
 	if m.Bug == "key-per-attempt" {
 		key = fmt.Sprintf("%s/%d", c.name, c.Attempt)
@@ -133,7 +128,7 @@ func (m *caller) Timer(env *node.Env, name string) {
 
 // succeed ends a call with the result of its last attempt.
 func (m *caller) succeed(env *node.Env, c *call, result int) {
-	env.Record("attempt-end", resilience.AttemptEnd{Attempt: c.now(env), Result: "ok"})
+	record.Add(env, record.AttemptEnd{Attempt: c.now(env), Result: "ok"})
 	m.Succeed()
 	m.end(env, c)
 	m.clients.Reply(env, c.name, result)
@@ -147,15 +142,15 @@ func (m *caller) succeed(env *node.Env, c *call, result int) {
 // fail ends an attempt with an error. It plans the next one, or gives up.
 func (m *caller) fail(env *node.Env, c *call, told dependency.Told) {
 	c.lastFail = told.Error
-	end := resilience.AttemptEnd{Attempt: c.now(env), Result: told.Error, After: told.After, Retryable: new(!told.Permanent)}
+	end := record.AttemptEnd{Attempt: c.now(env), Result: told.Error, After: told.After, Retryable: new(!told.Permanent)}
 	wait, again := m.Again(env.Rand("jitter"), &c.Call, env.Now, told.After, told.Permanent)
 	if !again {
-		env.Record("attempt-end", end)
+		record.Add(env, end)
 		m.giveUp(env, c)
 		return
 	}
 	end.Wait = &wait
-	env.Record("attempt-end", end)
+	record.Add(env, end)
 	m.plan(env, c, wait)
 }
 
@@ -168,7 +163,7 @@ func (m *caller) plan(env *node.Env, c *call, wait time.Duration) {
 // giveUp ends a call with the error of its last attempt. The client gets it only if no attempt
 // can have taken effect.
 func (m *caller) giveUp(env *node.Env, c *call) {
-	env.Record("give-up", resilience.GaveUp{Call: c.name, Error: c.lastFail, At: env.Now})
+	record.Add(env, record.RetryGiveUp{Call: c.name, Error: c.lastFail, At: env.Now})
 	if m.Bug == "retry-after-give-up" && c.Attempt == m.Attempts-1 {
 		m.plan(env, c, m.Base)
 	} else {

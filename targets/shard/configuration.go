@@ -1,9 +1,11 @@
 package shard
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -32,8 +34,15 @@ func (c *configuration) newest() chart { return c.maps.All()[c.maps.Len()-1] }
 // addMap writes m, a new map from shards to owners, to disk. It also adds the record
 // "map" to the history.
 func (c *configuration) addMap(env *node.Env, m chart) {
-	assign, ranges := m.Told()
-	env.Batch(c.maps.Add(m), node.Note("map", map[string]any{"epoch": m.Epoch, "nodes": m.Nodes, "assign": assign, "ranges": ranges}))
+	assign, spans := m.Told()
+	r := record.ShardMap{Epoch: m.Epoch, Nodes: m.Nodes, Assign: assign}
+	if spans != nil {
+		r.Ranges = map[string]json.RawMessage{}
+		for _, s := range m.List {
+			r.Ranges[s.Name], _ = spans[s.Name].MarshalJSON() // two numbers cannot fail
+		}
+	}
+	env.Batch(c.maps.Add(m), record.Note(r))
 }
 
 func (c *configuration) Request(env *node.Env, r node.Request) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -30,7 +31,7 @@ func (o *owner) resume(env *node.Env) {
 	o.receivedEpoch, o.receivers = kit.Load[uint64](env, "got/"), map[node.ID]*transfer{}
 	if !env.Read("now", &o.current) {
 		o.current = o.received(env.ID, o.initial(ownersOf(env)))
-		env.Batch(append(o.shardNotes("own", o.ownShards(env)), node.Put("now", o.current))...)
+		env.Batch(append(o.ownNotes(o.ownShards(env)), node.Put("now", o.current))...)
 	}
 	env.Sync() // also writes that a crash left unsynced
 	if env.Read("was", &o.previous) && o.previous.Epoch > 0 {
@@ -82,11 +83,10 @@ func (o *owner) ownShards(env *node.Env) []kit.Shard {
 	return slices.DeleteFunc(slices.Clone(o.current.List), func(s kit.Shard) bool { return !o.serves(env, s) })
 }
 
-// shardNotes returns changes that add a record to the history for each of the shards. The
-// argument f is the record's name, such as "own" or "release".
-func (o *owner) shardNotes(f string, shards []kit.Shard) (all []node.Change) {
+// ownNotes returns changes that record that this node serves the shards from now on.
+func (o *owner) ownNotes(shards []kit.Shard) (all []node.Change) {
 	for _, s := range shards {
-		all = append(all, node.Note(f, map[string]any{"shard": s.Name, "epoch": o.current.Epoch}))
+		all = append(all, record.Note(record.ShardOwn{Shard: s.Name, Epoch: o.current.Epoch}))
 	}
 	return all
 }
@@ -135,7 +135,7 @@ func (o *owner) receiveParcel(env *node.Env, from node.ID, p parcel) {
 			changes = append(changes, node.Put("item/"+key, p.Items[key]))
 		}
 		since := slices.DeleteFunc(o.ownShards(env), func(s kit.Shard) bool { return slices.Contains(before, s) })
-		env.Batch(append(changes, o.shardNotes("own", since)...)...)
+		env.Batch(append(changes, o.ownNotes(since)...)...)
 		env.Sync()
 	}
 	env.Send(from, receipt{p.Epoch, p.Asks})
@@ -175,9 +175,12 @@ func (o *owner) switchMap(env *node.Env) {
 	if !o.allReady() || slices.ContainsFunc(o.held, func(key string) bool { return o.leaves(env, key) }) {
 		return
 	}
-	changes := o.shardNotes("release", o.ownShards(env))
+	var changes []node.Change
+	for _, s := range o.ownShards(env) {
+		changes = append(changes, record.Note(record.ShardRelease{Shard: s.Name, Epoch: o.current.Epoch}))
+	}
 	o.previous, o.current, o.next = o.current, o.next, chart{}
-	changes = append(changes, o.shardNotes("own", o.ownShards(env))...)
+	changes = append(changes, o.ownNotes(o.ownShards(env))...)
 	env.Batch(append(changes, node.Put("was", o.previous), node.Put("now", o.current))...)
 	env.Sync()
 	o.sendParcels(env)

@@ -21,14 +21,10 @@
 //
 // # Records
 //
-// Nodes add these records to the history:
-//
-//   - map {"epoch","nodes","assign","ranges"}: the configuration node installed a map.
-//   - own {"shard","epoch"}: an owner serves the shard from now on.
-//   - release {"shard","epoch"}: an owner stopped serving the shard. When an owner switches to a
-//     new map, it releases all of its shards, and then adds own for each that it keeps.
-//   - final-keys {"shard","epoch","keys"}: the keys in a shard, in response to the
-//     operation final.
+// Nodes add the records of the checker partitioning to the history, which docs/patterns.md
+// describes. The configuration node adds map. When an owner switches to a new map, it releases all
+// of its shards, and then adds own for each that it keeps. It adds final-keys in response to the
+// operation final.
 //
 // Answers name the owner, the shard, the epoch and the position of the key. The position
 // is the number that determines the key's shard: the key itself or its hash.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -28,7 +29,7 @@ func (o *owner) Start(env *node.Env) {
 func (o *owner) Request(env *node.Env, r node.Request) {
 	if r.F == "final" {
 		for _, s := range o.ownShards(env) {
-			env.Record("final-keys", map[string]any{"shard": s.Name, "epoch": o.current.Epoch, "keys": o.find(kit.Everything, s).Keys})
+			record.Add(env, record.ShardFinalKeys{Shard: s.Name, Epoch: o.current.Epoch, Keys: o.find(kit.Everything, s).Keys})
 		}
 	}
 	if !answerCommon(env, r, o.current) {

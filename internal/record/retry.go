@@ -1,0 +1,47 @@
+package record
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// Attempt records that a caller begins an attempt.
+type Attempt struct {
+	Call string        `json:"call"` // the name of the call
+	N    int           `json:"n"`    // optional: the number of the attempt, from 0; not judged
+	At   time.Duration `json:"at"`   // optional: the caller's monotonic clock
+}
+
+// AttemptEnd records that the attempt ends.
+type AttemptEnd struct {
+	Attempt
+	Result    string         `json:"result"`              // "ok" or an error
+	Retryable *bool          `json:"retryable,omitempty"` // optional: false if a retry would fail, too
+	After     time.Duration  `json:"after,omitempty"`     // optional: the delay that the dependency requests
+	Wait      *time.Duration `json:"wait,omitempty"`      // optional: the delay until the next attempt that the caller plans
+}
+
+// RetryGiveUp records that the caller reports an error to its client.
+type RetryGiveUp struct {
+	Call  string        `json:"call"`  // the name of the call
+	Error string        `json:"error"` // the error
+	At    time.Duration `json:"at"`    // optional: the caller's monotonic clock
+}
+
+// RetrySuccess records that the caller reports a success to its client.
+type RetrySuccess struct {
+	Call string `json:"call"` // the name of the call
+}
+
+// RetryEffect records that a call takes effect at the dependency.
+type RetryEffect struct {
+	Call   string          `json:"call"`   // the name of the call
+	Value  json.RawMessage `json:"value"`  // optional: the value of the client's operation call
+	Result int             `json:"result"` // optional: the result that this operation must return
+}
+
+func (Attempt) Name() string      { return "attempt" }
+func (AttemptEnd) Name() string   { return "attempt-end" }
+func (RetryGiveUp) Name() string  { return "give-up" }
+func (RetrySuccess) Name() string { return "success" }
+func (RetryEffect) Name() string  { return "effect" }
