@@ -170,7 +170,7 @@ func (s *screenText) Write(b []byte) (int, error) {
 }
 
 // checkerPages are the documents that describe checkers.
-var checkerPages = []string{"checkers.md", "transactions.md", "linearizability.md", "classics.md", "kafka.md", "locks.md"}
+var checkerPages = []string{"checkers.md", "patterns.md", "transactions.md", "linearizability.md", "classics.md", "kafka.md", "locks.md"}
 
 // TestPagesAreWhole requires that the reference pages name each command, each target
 // with its flags and planted bugs, and each checker with its options.

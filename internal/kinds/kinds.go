@@ -7,6 +7,7 @@
 package kinds
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -68,6 +69,9 @@ var general = func() map[string]string {
 	}
 	return rules
 }()
+
+// Checkers returns the sorted names of the checkers that report anomalies.
+func Checkers() []string { return slices.Sorted(maps.Keys(byChecker)) }
 
 // Of returns the kinds that a checker reports, most severe first. It returns nil for a checker of
 // another module. The caller must not change the slice.

@@ -56,7 +56,7 @@ func cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime Kind) []Kind 
 	return []Kind{
 		g0.note("A cycle of only ww."),
 		g1c.note("A cycle of ww and wr."),
-		kind("fractured-read", "a transaction must see all writes of another, or none"),
+		kind("fractured-read", "a transaction must see all writes of another, or none").note("A transaction saw one write of another, and missed another."),
 		nonMonotonicRead.reword("a transaction that has seen a write of another must see all of that one's writes from then on").
 			note("A fractured read that missed the write after it had seen the other."),
 		kind("causality-violation", "a transaction that sees a write must see all that its writer had seen").note("A transaction missed a write that precedes it through reads."),

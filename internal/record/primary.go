@@ -1,7 +1,5 @@
 package record
 
-import ()
-
 // PrimaryAppend records that the primary appends an entry to its log.
 type PrimaryAppend struct {
 	Term uint64  `json:"term,omitempty"` // optional: the primary's term, if there are failovers
@@ -21,12 +19,12 @@ type PrimaryHeld struct {
 	Idx int `json:"idx"` // the last entry there
 }
 
-// PrimaryTruncate records that the node cuts its log. The name rtruncate means the same.
+// PrimaryTruncate records that the node cuts its log. The name "rtruncate" means the same.
 type PrimaryTruncate struct {
 	Idx int `json:"idx"` // the last entry that remains
 }
 
-// PrimaryPromote records that the node becomes the primary. A role record with the role "primary"
+// PrimaryPromote records that the node becomes the primary. A "role" record with the role "primary"
 // means the same.
 type PrimaryPromote struct {
 	Term uint64 `json:"term"` // its term

@@ -36,7 +36,7 @@ type RetrySuccess struct {
 // RetryEffect records that a call takes effect at the dependency.
 type RetryEffect struct {
 	Call   string          `json:"call"`   // the name of the call
-	Value  json.RawMessage `json:"value"`  // optional: the value of the client's operation call
+	Value  json.RawMessage `json:"value"`  // optional: the value of the client's operation "call"
 	Result int             `json:"result"` // optional: the result that this operation must return
 }
 
