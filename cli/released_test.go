@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ import (
 // released maps revisions to the version of the run directories that they wrote.
 // testdata has a folder of runs for each: whole and shrunk runs, without and with
 // planted bugs, from the simulator and from containers.
-var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4}
+var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4}
 
 // releasedRuns copies the runs of a revision into a temporary store.
 func releasedRuns(t *testing.T, revision string) (folder string) {
@@ -40,8 +41,8 @@ func TestReleasedRuns(t *testing.T) {
 	manual := read(t, "..", "docs", "runs.md")
 	for revision, version := range released {
 		versions[version] = true
-		if row := fmt.Sprintf("\n| %d | `%s` |\n", version, revision); !strings.Contains(manual, row) {
-			t.Errorf("docs/runs.md lacks the row %s", strings.TrimSpace(row))
+		if !regexp.MustCompile(fmt.Sprintf(`\n\| %d \| .*%s`, version, revision)).MatchString(manual) {
+			t.Errorf("docs/runs.md does not name %s in the row of format %d", revision, version)
 		}
 		folder := releasedRuns(t, revision)
 		runs, err := store.List(folder)

@@ -30,13 +30,18 @@ var details = []string{
 // With -rewrite, the files that cmp compares with get the actual output.
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	params := scriptParams(t, self(t))
+	params.Dir, params.UpdateScripts = filepath.Join("testdata", "script"), *rewrite
+	testscript.Run(t, params)
+}
+
+// scriptParams returns the settings for scripts in which the given program is torture.
+func scriptParams(t *testing.T, program string) testscript.Params {
 	bin := t.TempDir()
-	if err := os.Symlink(self(t), filepath.Join(bin, "torture")); err != nil {
+	if err := os.Symlink(program, filepath.Join(bin, "torture")); err != nil {
 		t.Skip(err)
 	}
-	testscript.Run(t, testscript.Params{
-		Dir:           filepath.Join("testdata", "script"),
-		UpdateScripts: *rewrite,
+	return testscript.Params{
 		Setup: func(env *testscript.Env) error {
 			if script := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-"); testing.Short() && slices.Contains(details, script) {
 				env.T().Skip("-short: details of commands")
@@ -48,7 +53,7 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
-	})
+	}
 }
 
 func exits(ts *testscript.TestScript, neg bool, args []string) {
