@@ -1,6 +1,5 @@
-// Package all lists the targets that torture includes: distributed algorithms to test,
-// each with its workloads and guarantees. The list is explicit and does not depend on
-// which packages a program imports.
+// Package all lists the targets that torture includes. The list is explicit, so it does not
+// depend on which packages a program imports.
 package all
 
 import (
