@@ -151,11 +151,11 @@ func (s *staleness) judge(r *register) {
 		long, longest := s.delta(d.least, d.begin), s.delta(d.most, d.begin)
 		limit := s.o.MaxDelta
 		if s.o.K > 0 && d.least.k > s.o.K {
-			s.Addf("k-stale", []int{d.least.newest, read.end}, "op %d read %s, %d values behind the newest one known when it began (op %d): want %d at most",
+			s.Addf("k-stale", []int{d.least.newest, read.end}, "op %d read %s, %d values behind the newest one known when it began (op %d), where the rule requires %d at most",
 				read.end, what.text, d.least.k-1, d.least.newest, s.o.K-1)
 		}
 		if limit > 0 && long > limit {
-			s.Addf("delta-stale", []int{d.least.since, read.end}, "op %d read %s, although a newer value had been known for %v (since op %d): want %v at most",
+			s.Addf("delta-stale", []int{d.least.since, read.end}, "op %d read %s, although a newer value had been known for %v (since op %d), where the rule requires %v at most",
 				read.end, what.text, long, d.least.since, limit)
 		}
 		if s.unsure == 0 && (s.o.K > 0 && d.least.k <= s.o.K && d.most.k > s.o.K || limit > 0 && long <= limit && longest > limit) {

@@ -2,7 +2,6 @@ package story
 
 import (
 	"cmp"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,27 +11,16 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
+// These patterns are the conventions that all checkers share: a sentence may begin with its op
+// or its key, and refers to operations as "op 7" or "op 7 (process 3)".
 var (
 	process   = regexp.MustCompile(` \(process [^)]*\)`)
-	twoOps    = regexp.MustCompile(`\(ops (\d+) and (\d+)\)`)
-	andOp     = regexp.MustCompile(`\b(in op \d+ and) (op \d+)`)
-	epochOp   = regexp.MustCompile(`(epoch \d+|the tail is \w+) \(op \d+\)`)
-	position  = regexp.MustCompile(` at (\d+)\b`)
-	versionOp = regexp.MustCompile(`(\bn\d+\.\d+) \((op \d+)\)`)
 	opRange   = regexp.MustCompile(`^op (\d+) to op (\d+): `)
 	opFirst   = regexp.MustCompile(`^op (\d+): `)
 	nameFirst = regexp.MustCompile(`^(\S+)( of \S+)?: `)
 	quotation = regexp.MustCompile(`"[^"]*"`)
 	// token matches a reference to an op with the words around it, or a word.
 	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b|\))?|` + word.String())
-)
-
-// jargon spells out the checkers' abbreviations.
-var jargon = strings.NewReplacer(
-	"the updates in its vv", "the updates that it had received", "its vv has", "it had received", "its vv", "the updates that it had received",
-	", want ", ", where the rule requires ", ": want ", ", where the rule requires ",
-	"a lock on ", "a lock on key ", "but not that of ", "but not its change of key ", "; seen in op", "; that showed in op",
-	" has skipped at ", " has a skipped entry at ",
 )
 
 // witnesses returns a sentence about the clients' ops of the anomaly, or "" if told has them.
@@ -69,20 +57,15 @@ func (s *scene) shield(why string) (string, *strings.Replacer) {
 // quoted returns the checker's sentence, as far as an explanation quotes it.
 func (s *scene) quoted() string { return clip(s.Why, 600) }
 
-// reason returns Why as one clause that can be read without the history.
+// reason returns the checker's sentence as one clause that can be read without the history: ops
+// become nodes, requests and times. It knows the wording of no particular checker.
 func (s *scene) reason() string {
 	why, _, _ := strings.Cut(strings.TrimSpace(s.quoted()), "\n")
 	if why == "" {
 		return "the checker gave no reason"
 	}
 	why, verbatim := s.shield(why)
-	why = jargon.Replace(process.ReplaceAllString(strings.TrimRight(why, ".:"), ""))
-	why = twoOps.ReplaceAllString(why, "(in op $1 and in op $2)")
-	why = versionOp.ReplaceAllString(why, "$1 (written in $2)")
-	why = andOp.ReplaceAllString(why, "$1 in $2")
-	if path.Base(s.Part) == "chain" {
-		why = position.ReplaceAllString(epochOp.ReplaceAllString(why, "$1"), " at log position $1")
-	}
+	why = process.ReplaceAllString(strings.TrimRight(why, ".:"), "")
 	why = opRange.ReplaceAllString(why, "from op $1 until op $2, ")
 	why = opFirst.ReplaceAllString(why, "in op $1, ")
 	if m := nameFirst.FindStringSubmatch(why); m != nil {
@@ -110,10 +93,13 @@ var sentenceEnd = regexp.MustCompile(`\. \w`)
 // gloss returns the word w, with what a reader needs to know about it.
 func (s *scene) gloss(w, before string) string {
 	switch {
-	case s.known[w] && (strings.Contains(s.quoted(), "("+w) || strings.Contains(s.quoted(), "the tail is "+w)):
-		return s.mention(w, role{})
 	case s.known[w]:
-		return s.mention(w, s.steadyRole(w))
+		r := s.steadyRole(w)
+		inParentheses, hasRole := strings.Contains(s.quoted(), "("+w), strings.Contains(s.quoted(), "the "+r.String()+" is "+w)
+		if inParentheses || hasRole {
+			r = role{}
+		}
+		return s.mention(w, r)
 	case nodeID.MatchString(w):
 		return strings.TrimPrefix(s.name(w), before+" ")
 	case longTime.MatchString(w):

@@ -48,14 +48,14 @@ func (j *judge) state(b *breaker, now record) {
 	case now.to == halfOpen && now.at < b.since.at+j.o.Cooldown:
 		j.Addf("half-open-too-early", ops, "%s: the breaker was half-open in op %d, %v after it had opened in op %d, but the cooldown is %v", now.by, now.op, now.at-b.since.at, b.since.op, j.o.Cooldown)
 	case now.from == closed && !b.trips(now.at, 0):
-		j.With(fact.Window.Is(b.counted())).With(fact.OpensAt.Is(fact.Threshold{Volume: j.o.Volume, Share: j.o.Threshold, Sustain: j.o.Sustain})).Addf("opened-without-cause", []int{now.op}, "%s: the breaker opened in op %d, but %d of %d results in its window are failures: want %d results, and a share above %v for %v",
+		j.With(fact.Window.Is(b.counted())).With(fact.OpensAt.Is(fact.Threshold{Volume: j.o.Volume, Share: j.o.Threshold, Sustain: j.o.Sustain})).Addf("opened-without-cause", []int{now.op}, "%s: the breaker opened in op %d, but %d of %d results in its window are failures, where the rule requires %d results, and a share above %v for %v",
 			now.by, now.op, b.failures, len(b.results)-b.first, j.o.Volume, j.o.Threshold, j.o.Sustain)
 	case now.from == halfOpen && now.to == open && b.failed < 0:
 		j.Addf("opened-without-cause", ops, "%s: the half-open breaker opened again in op %d, but no probe since op %d had failed", now.by, now.op, b.since.op)
 	case now.to == closed && b.succeeded < j.o.Probes && b.succeeded+len(b.late) >= j.o.Probes:
 		j.Addf("late-reply-closed", append(ops, b.late[0]), "%s: the breaker closed in op %d, because a call succeeded in op %d that had passed before the breaker was half-open in op %d", now.by, now.op, b.late[0], b.since.op)
 	case now.to == closed && b.succeeded < j.o.Probes:
-		j.Addf("closed-without-probe", ops, "%s: the breaker closed in op %d after %d successful probes since op %d: want %d", now.by, now.op, b.succeeded, b.since.op, j.o.Probes)
+		j.Addf("closed-without-probe", ops, "%s: the breaker closed in op %d after %d successful probes since op %d, where the rule requires %d", now.by, now.op, b.succeeded, b.since.op, j.o.Probes)
 	}
 	if now.to == open {
 		j.opened++

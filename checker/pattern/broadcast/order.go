@@ -189,7 +189,7 @@ func reportInversion(f *checker.Findings, a, b deliveryLog, names number.Diction
 		}
 		if p < last {
 			ops := []int{a.ops[p], a.ops[last], b.ops[b.position(lastID)], b.ops[b.position(id)]}
-			f.Addf("total-order", records.Compact(ops), "%s delivered %s before %s (ops %d and %d), but %s delivered them in the opposite order (ops %d and %d)",
+			f.Addf("total-order", records.Compact(ops), "%s delivered %s before %s (in op %d and in op %d), but %s delivered them in the opposite order (in op %d and in op %d)",
 				a.name, names.Name(id), names.Name(lastID), ops[0], ops[1], b.name, ops[2], ops[3])
 			return
 		}

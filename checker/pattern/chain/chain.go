@@ -407,8 +407,8 @@ func (c *check) append(i int, n, in int32, seq uint64, op int32) {
 	c.appends++
 	place := slices.Index(e.members, n)
 	if place < 0 {
-		c.Addf("append-outside-chain", []int{e.record, i}, "%s appended %s at %d in op %d, but is not in the chain of epoch %d (op %d)",
-			who, c.ops.Name(op), seq, i, e.epoch, e.record)
+		c.Addf("append-outside-chain", []int{e.record, i}, "%s appended %s at log position %d in op %d, but is not in the chain of epoch %d",
+			who, c.ops.Name(op), seq, i, e.epoch)
 	}
 	c.checkPosition(i, e, n, place, seq, op)
 	c.checkKept(i, n, seq, op)
@@ -446,9 +446,9 @@ func (c *check) checkKept(i int, n int32, seq uint64, op int32) {
 	switch {
 	case since == 0:
 	case m.crashed > since:
-		c.Addf("durability-lost", []int{since - 1, i}, "%s lost entry %d of its log in a crash: it %s in op %d, but appended %s at %[2]d in op %[6]d", who, seq, had, since-1, c.ops.Name(op), i)
+		c.Addf("durability-lost", []int{since - 1, i}, "%s lost entry %d of its log in a crash: it %s in op %d, but appended %s at log position %[2]d in op %[6]d", who, seq, had, since-1, c.ops.Name(op), i)
 	case since == m.copied:
-		c.Addf("overwrite", []int{since - 1, i}, "%s appended %s at %d in op %d, but it %s in op %d", who, c.ops.Name(op), seq, i, had, since-1)
+		c.Addf("overwrite", []int{since - 1, i}, "%s appended %s at log position %d in op %d, but it %s in op %d", who, c.ops.Name(op), seq, i, had, since-1)
 	}
 }
 
@@ -467,7 +467,7 @@ func (c *check) reportSkipped(i int, n int32, e chainEpoch, place int, seq uint6
 			return
 		}
 	}
-	c.Addf("gap", []int{i}, "%s appended %s at %d in op %d, but its log ended at %d", who, c.ops.Name(op), seq, i, m.last)
+	c.Addf("gap", []int{i}, "%s appended %s at log position %d in op %d, but its log ended at log position %d", who, c.ops.Name(op), seq, i, m.last)
 }
 
 // precedesLink reports whether the node predecessor appended the entry e while node n did
@@ -509,7 +509,7 @@ func (c *check) reportAhead(i int, e chainEpoch, predecessor, n int32, seq uint6
 	has, lacks := fmt.Sprintf("copied %d entries", seq), "does not have the last of them"
 	if mine.record > 0 {
 		ops = append(ops, mine.record-1)
-		has, lacks = fmt.Sprintf("has %s at %d (op %d)", c.ops.Name(mine.op), seq, mine.record-1), "did not have it yet"
+		has, lacks = fmt.Sprintf("has %s at log position %d (op %d)", c.entryName(mine.op), seq, mine.record-1), "did not have it yet"
 	}
 	if theirs.record > 0 {
 		ops = append(ops, theirs.record-1)
@@ -517,6 +517,14 @@ func (c *check) reportAhead(i int, e chainEpoch, predecessor, n int32, seq uint6
 	}
 	ops = append(ops, i)
 	slices.Sort(ops)
-	c.With(fact.Nodes.Are(c.nodes.Names[n], c.nodes.Names[predecessor])).Addf("update-propagation", slices.Compact(ops), "%s %s, but %s, its predecessor in epoch %d (op %d), %s",
-		c.nodes.Names[n], has, c.nodes.Names[predecessor], e.epoch, e.record, lacks)
+	c.With(fact.Nodes.Are(c.nodes.Names[n], c.nodes.Names[predecessor])).Addf("update-propagation", slices.Compact(ops), "%s %s, but %s, its predecessor in epoch %d, %s",
+		c.nodes.Names[n], has, c.nodes.Names[predecessor], e.epoch, lacks)
+}
+
+// entryName returns the name of the update op in a sentence about a position of a log.
+func (c *check) entryName(op int32) string {
+	if name := c.ops.Name(op); name != "skipped" {
+		return name
+	}
+	return "a skipped entry"
 }

@@ -93,7 +93,7 @@ func (c *check) checkPosition(i int, e chainEpoch, n int32, place int, seq uint6
 			return
 		}
 	}
-	c.Addf("id-reused", []int{had.record - 1, i}, "%s appended %s at %d in op %d, but this position belongs to %s since op %d",
+	c.Addf("id-reused", []int{had.record - 1, i}, "%s appended %s at log position %d in op %d, but this position belongs to %s since op %d",
 		c.nodes.Names[n], c.ops.Name(op), seq, i, c.ops.Name(had.op), had.record-1)
 }
 
@@ -121,7 +121,7 @@ func (c *check) commit(n int32, seq uint64, e entry) {
 		was = placement{own, c.logs[n].entries.Get(own).record}
 	}
 	if was.record > 0 && was.seq != seq {
-		c.Addf("applied-twice", []int{was.record - 1, i}, "%s committed %s at %d in op %d, but the log has it at %d already (op %d)",
+		c.Addf("applied-twice", []int{was.record - 1, i}, "%s committed %s at log position %d in op %d, but the log has it at log position %d already (op %d)",
 			c.nodes.Names[n], c.ops.Name(e.op), seq, i, was.seq, was.record-1)
 	}
 	if first.record > 0 {

@@ -129,7 +129,7 @@ func (c *check) checkEffects(t *transaction, settled func(int) bool) {
 		case c.applies && m.vote == "yes" && m.commits && m.applied < 0 && settled != nil && settled(m.decided):
 			c.With(fact.AtEnd.Holds()).Addf("partial-commit", []int{m.decided}, "%s committed %s in op %d, but never made its changes", name, t.name, m.decided)
 		case m.unchanged != "":
-			c.Addf("partial-commit", []int{m.applied}, "%s made the changes of %s in op %d, but not that of %s", name, t.name, m.applied, m.unchanged)
+			c.Addf("partial-commit", []int{m.applied}, "%s made the changes of %s in op %d, but not its change of key %s", name, t.name, m.applied, m.unchanged)
 		}
 	}
 }

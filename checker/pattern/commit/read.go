@@ -157,7 +157,7 @@ func (c *check) readLocks(i int, n int32, t *transaction) error {
 	for _, other := range c.site(n).prepared {
 		if o := other.member(n); other != t {
 			if key, found := conflict(m.keys, o.keys); found {
-				c.Addf("early-release", []int{o.voted, i}, "%s gave %s a lock on %s in op %d, although %s has one. %[1]s voted yes on that transaction in op %[6]d, and does not know the decision",
+				c.Addf("early-release", []int{o.voted, i}, "%s gave %s a lock on key %s in op %d, although %s has one. %[1]s voted yes on that transaction in op %[6]d, and does not know the decision",
 					c.nodes.Names[n], t.name, key, i, other.name, o.voted)
 			}
 		}

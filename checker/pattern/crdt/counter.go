@@ -69,12 +69,12 @@ func (c *counter) compare(f *checker.Findings, r *read, incomplete bool) {
 	c.twice.compare(r, r.total-c.total, incomplete)
 	if !incomplete {
 		if r.total != c.total {
-			f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but the updates in its vv add up to %d", r.node, r.total, r.end, c.total)
+			f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but the updates that it had received add up to %d", r.node, r.total, r.end, c.total)
 		}
 		return
 	}
 	if !c.unreplayable.has(r.total - c.total) {
-		f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but the updates in its vv add up to %d, and no other updates to the missing %d",
+		f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but the updates that it had received add up to %d, and no other updates to the missing %d",
 			r.node, r.total, r.end, c.total, r.total-c.total)
 	}
 }

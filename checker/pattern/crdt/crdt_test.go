@@ -114,7 +114,7 @@ func TestByKey(t *testing.T) {
 {"process":0,"type":"ok","f":"read","value":1,"key":"a","node":"n1","vv":{"n1":1}}
 {"process":0,"type":"ok","f":"read","value":1,"key":"b","node":"n1","vv":{"n1":1}}`)
 	r := Check(Options{}).Check(t.Context(), h)
-	if len(r.Anomalies) != 1 || r.Anomalies[0].Why != "b: n1 read 1 in op 3, but the updates in its vv add up to 2" {
+	if len(r.Anomalies) != 1 || r.Anomalies[0].Why != "b: n1 read 1 in op 3, but the updates that it had received add up to 2" {
 		t.Errorf("%+v", r.Anomalies)
 	}
 }

@@ -62,9 +62,9 @@ func (c *lwwCounter) compare(f *checker.Findings, r *read, incomplete bool) {
 			c.reportLost(f, r, last)
 		}
 	case last == nil:
-		f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but its vv has no update", r.node, r.total, r.end)
+		f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but it had received no update", r.node, r.total, r.end)
 	default:
-		f.Addf("wrong-value", []int{last.end, r.end}, "%s read %d in op %d, but the newest update in its vv (op %d) wrote %d",
+		f.Addf("wrong-value", []int{last.end, r.end}, "%s read %d in op %d, but the newest update that it had received (op %d) wrote %d",
 			r.node, r.total, r.end, last.end, sum.total)
 	}
 }

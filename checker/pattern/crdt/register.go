@@ -109,9 +109,9 @@ func (c *lwwRegister) compare(f *checker.Findings, r *read, incomplete bool) {
 		c.reportLostToSeen(f, r, last)
 	case incomplete && len(r.ids) == 1 && c.unreplayable[r.ids[0]]:
 	case last == nil:
-		f.Addf("wrong-value", []int{r.end}, "%s read %.80s in op %d, but its vv has no write", r.node, r.raw, r.end)
+		f.Addf("wrong-value", []int{r.end}, "%s read %.80s in op %d, but it had received no write", r.node, r.raw, r.end)
 	default:
-		f.Addf("wrong-value", []int{last.end, r.end}, "%s read %.80s in op %d, but the newest write in its vv is %s (op %d)",
+		f.Addf("wrong-value", []int{last.end, r.end}, "%s read %.80s in op %d, but the newest write that it had received is %s (op %d)",
 			r.node, r.raw, r.end, c.values.Texts[last.element], last.end)
 		c.checkWinner(f, r, last)
 	}
@@ -151,7 +151,7 @@ func (c *lwwRegister) reportLostToSeen(f *checker.Findings, r *read, last *updat
 	for _, w := range c.lostToSeen {
 		if r.shows(int(w.dot.Replica)) >= w.dot.N && w != last && w.saw(last) && !c.reported[w] {
 			c.reported[w] = true
-			f.Addf("lost-to-seen", []int{last.end, w.end, r.end}, "%s dropped %s (op %d) in favour of %s (op %d), which its writer had seen but which has a greater timestamp; seen in op %d",
+			f.Addf("lost-to-seen", []int{last.end, w.end, r.end}, "%s dropped %s (op %d) in favour of %s (op %d), which its writer had seen but which has a greater timestamp; that showed in op %d",
 				r.node, c.values.Texts[w.element], w.end, c.values.Texts[last.element], last.end, r.end)
 		}
 	}
@@ -255,7 +255,7 @@ func (c *mvRegister) compare(f *checker.Findings, r *read, incomplete bool) {
 		for i, value := range want {
 			texts[i] = c.values.Texts[value]
 		}
-		f.Addf("wrong-value", []int{r.end}, "%s read %.80s in op %d, but the writes in its vv leave [%.80s]", r.node, r.raw, r.end, strings.Join(texts, ","))
+		f.Addf("wrong-value", []int{r.end}, "%s read %.80s in op %d, but the writes that it had received leave [%.80s]", r.node, r.raw, r.end, strings.Join(texts, ","))
 	}
 }
 

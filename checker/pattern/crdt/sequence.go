@@ -178,7 +178,7 @@ func (s *sequence) compare(f *checker.Findings, r *read, incomplete bool) {
 	}
 	for id := range s.elements {
 		if e := &s.elements[id]; e.live() && !s.seen.Has(int32(id)) && !(incomplete && e.uncertain) && s.anchored(e) {
-			f.Addf("wrong-value", []int{e.insert.end, r.end}, "%s did not read %s in op %d, but its vv has the insert (op %d) and no delete",
+			f.Addf("wrong-value", []int{e.insert.end, r.end}, "%s did not read %s in op %d, but it had received the insert (op %d) and no delete",
 				r.node, s.ids.Texts[id], r.end, e.insert.end)
 			return
 		}
@@ -190,11 +190,11 @@ func (s *sequence) compare(f *checker.Findings, r *read, incomplete bool) {
 func (s *sequence) reportExtra(f *checker.Findings, r *read, id int32) {
 	for _, u := range s.elements[id].deleted {
 		if r.shows(int(u.dot.Replica)) >= u.dot.N {
-			f.Addf("wrong-value", []int{u.end, r.end}, "%s read %s in op %d, but its vv has the delete (op %d)", r.node, s.ids.Texts[id], r.end, u.end)
+			f.Addf("wrong-value", []int{u.end, r.end}, "%s read %s in op %d, but it had received the delete (op %d)", r.node, s.ids.Texts[id], r.end, u.end)
 			return
 		}
 	}
-	f.Addf("wrong-value", []int{r.end}, "%s read %s in op %d, but its vv has no insert of it", r.node, s.ids.Texts[id], r.end)
+	f.Addf("wrong-value", []int{r.end}, "%s read %s in op %d, but it had received no insert of it", r.node, s.ids.Texts[id], r.end)
 }
 
 // anchored reports whether a replica could place the element e. For that, it must have

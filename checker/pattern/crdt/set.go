@@ -174,7 +174,7 @@ func (s *set) compare(f *checker.Findings, r *read, incomplete bool) {
 		if _, has := slices.BinarySearch(r.ids, int32(id)); !has && e.adds > 0 && !(incomplete && e.uncertain) {
 			i := slices.IndexFunc(e.updates, func(u *update) bool { a := s.adds[u.dot]; return u.f == "add" && a.in && a.removes == 0 })
 			u := e.updates[i]
-			f.Addf("wrong-value", []int{u.end, r.end}, "%s did not read %s in op %d, but its vv has an add (op %d) that no remove had seen",
+			f.Addf("wrong-value", []int{u.end, r.end}, "%s did not read %s in op %d, but it had received an add (op %d) that no remove had seen",
 				r.node, s.ids.Texts[id], r.end, u.end)
 			return
 		}
@@ -186,12 +186,12 @@ func (s *set) compare(f *checker.Findings, r *read, incomplete bool) {
 func (s *set) reportExtra(f *checker.Findings, r *read, id int32) {
 	for _, u := range s.elements[id].updates {
 		if u.f == "remove" && r.shows(int(u.dot.Replica)) >= u.dot.N {
-			f.Addf("wrong-value", []int{u.end, r.end}, "%s read %s in op %d, but its vv has a remove (op %d) and no other add",
+			f.Addf("wrong-value", []int{u.end, r.end}, "%s read %s in op %d, but it had received a remove (op %d) and no other add",
 				r.node, s.ids.Texts[id], r.end, u.end)
 			return
 		}
 	}
-	f.Addf("wrong-value", []int{r.end}, "%s read %s in op %d, but its vv has no add of it", r.node, s.ids.Texts[id], r.end)
+	f.Addf("wrong-value", []int{r.end}, "%s read %s in op %d, but it had received no add of it", r.node, s.ids.Texts[id], r.end)
 }
 
 // An elementSummary sums up the operations on one element of a set. Its numbers are indices of

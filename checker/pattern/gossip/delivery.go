@@ -50,7 +50,7 @@ func (g *gossip) superseded(w *version, m knowledge) bool {
 func (g *gossip) checkOverdue(w *version, replica int32, op int) {
 	since := max(g.h.Time(w.op), g.healed)
 	if late := g.h.Time(op) - since; g.Bound > 0 && !g.uncured && late.Duration() > g.Bound+g.stalled {
-		g.once("undelivered", w.Dot, g.replicas.Texts[replica], []int{w.op, op}, "%s did not know %s (op %d) before op %d, %v after the update or the last cure", g.replicas.Texts[replica], w, w.op, op, late)
+		g.once("undelivered", w.Dot, g.replicas.Texts[replica], []int{w.op, op}, "%s did not know %s (written in op %d) before op %d, %v after the update or the last cure", g.replicas.Texts[replica], w, w.op, op, late)
 	}
 }
 

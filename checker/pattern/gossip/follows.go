@@ -50,7 +50,7 @@ func (g *gossip) checkAcceptedTwice(k *key) {
 			if o := first[v.value]; o == nil {
 				first[v.value] = v
 			} else {
-				g.once("applied-twice", v.Dot, v.who, slices.Sorted(slices.Values([]int{begun[0], o.op, v.op})), "%s accepted %.80s twice, as %s (op %d) and as %s (op %d), but a client wrote it once, in op %d", v.who, v.value, o, o.op, v, v.op, begun[0])
+				g.once("applied-twice", v.Dot, v.who, slices.Sorted(slices.Values([]int{begun[0], o.op, v.op})), "%s accepted %.80s twice, as %s (written in op %d) and as %s (written in op %d), but a client wrote it once, in op %d", v.who, v.value, o, o.op, v, v.op, begun[0])
 			}
 		}
 	}

@@ -100,11 +100,11 @@ func (g *gossip) reportDropped(v view, w, last *version) {
 	who, kind, why := g.replicas.Texts[v.replica], "lost-to-concurrent", "a concurrent update with a greater timestamp"
 	switch {
 	case !g.lww:
-		g.once("dropped-sibling", w.Dot, who, []int{w.op, v.op}, "%s dropped %s (op %d), although it knows no version that replaces it; seen in op %d", who, w, w.op, v.op)
+		g.once("dropped-sibling", w.Dot, who, []int{w.op, v.op}, "%s dropped %s (written in op %d), although it knows no version that replaces it; that showed in op %d", who, w, w.op, v.op)
 		return
 	case w == last:
 		if w.acked >= 0 {
-			g.once("lost-acknowledged-write", w.Dot, who, []int{w.acked, v.op}, "%s dropped %s (op %d), the newest version that it knows; seen in op %d", who, w, w.acked, v.op)
+			g.once("lost-acknowledged-write", w.Dot, who, []int{w.acked, v.op}, "%s dropped %s (written in op %d), the newest version that it knows; that showed in op %d", who, w, w.acked, v.op)
 		}
 		return
 	case w.replaces(last.Dot):
@@ -112,7 +112,7 @@ func (g *gossip) reportDropped(v view, w, last *version) {
 	case g.sawRequest(w, last):
 		kind, why = "lost-to-seen", "a repetition of an older update with a newer timestamp"
 	}
-	g.once(kind, w.Dot, who, []int{last.op, w.op, v.op}, "%s dropped %s (op %d) in favour of %s (op %d), %s; seen in op %d", who, w, w.op, last, last.op, why, v.op)
+	g.once(kind, w.Dot, who, []int{last.op, w.op, v.op}, "%s dropped %s (written in op %d) in favour of %s (written in op %d), %s; that showed in op %d", who, w, w.op, last, last.op, why, v.op)
 }
 
 // sawRequest reports whether the writer of w had seen the effect of the forwarded request

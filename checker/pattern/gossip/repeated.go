@@ -39,7 +39,7 @@ func (g *gossip) checkRepeated(v view) {
 		}
 		r.held[d] = true
 		if was, is := r.applied[w.request]; is && d.Replica == v.replica && g.remembers(v.op, was.before) {
-			g.once("applied-twice", d, w.who, []int{was.version.op, was.op, w.op}, "%s applied the request %s twice: it had %s (op %d) by op %d, but made %s in op %d", w.who, w.request, was.version, was.version.op, was.op, w, w.op)
+			g.once("applied-twice", d, w.who, []int{was.version.op, was.op, w.op}, "%s applied the request %s twice: it had %s (written in op %d) by op %d, but made %s in op %d", w.who, w.request, was.version, was.version.op, was.op, w, w.op)
 		}
 		r.applied[w.request] = appliedRequest{w, v.op, r.newest}
 	}
@@ -72,7 +72,7 @@ func (g *gossip) checkRequestNames(k *key) {
 			if o := first[v.value]; o == nil {
 				first[v.value] = v
 			} else if o.request != v.request {
-				g.once("applied-twice", v.Dot, v.who, []int{min(o.op, v.op), max(o.op, v.op)}, "a client wrote %.80s once, but it was applied as two requests: %s as %s (op %d), and %s as %s (op %d)", v.value, o.request, o, o.op, v.request, v, v.op)
+				g.once("applied-twice", v.Dot, v.who, []int{min(o.op, v.op), max(o.op, v.op)}, "a client wrote %.80s once, but it was applied as two requests: %s as %s (written in op %d), and %s as %s (written in op %d)", v.value, o.request, o, o.op, v.request, v, v.op)
 			}
 		}
 	}

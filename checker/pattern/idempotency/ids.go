@@ -49,7 +49,7 @@ func (c *history) repliedIDs(seen map[string]bool) {
 			first[t.id] = t
 		} else if a.key != t.key && !seen[t.id] {
 			seen[t.id] = true
-			c.With(keyIs(a.key.name)).Addf("id-reused", []int{a.End, t.End}, "the replies in op %d and op %d have the same ID %s, but belong to different transfers, %s and %s", a.End, t.End, scan.Name(t.id), scan.Name(a.key.name), scan.Name(t.key.name))
+			c.With(keyIs(a.key.name)).Addf("id-reused", []int{a.End, t.End}, "the replies in op %d and in op %d have the same ID %s, but belong to different transfers, %s and %s", a.End, t.End, scan.Name(t.id), scan.Name(a.key.name), scan.Name(t.key.name))
 		}
 	}
 }

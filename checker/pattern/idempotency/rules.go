@@ -65,7 +65,7 @@ func (c *history) replies(k *key) {
 			ops := []int{last.End, r.End}
 			switch {
 			case last.payload != r.payload:
-				c.With(keyIs(k.name)).Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
+				c.With(keyIs(k.name)).Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and in op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
 			case last.reply != r.reply:
 				c.With(keyIs(k.name)).Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", scan.Name(k.name), last.reply, last.End, r.reply, r.End)
 			}

@@ -62,7 +62,7 @@ func (r *check) answers() error {
 			}
 			shown = records.Further(shown, i, uint64(idx))
 			if want, known := state.read(f, key, uint64(idx)); known && !want.matches(r.h.Value(i)) {
-				r.Addf("wrong-value", []int{i}, "op %d: %s read %s from %sthe state after entry %d, want %s", i, r.answering(i), r.h.Value(i), r.keyIn(i), idx, want)
+				r.Addf("wrong-value", []int{i}, "op %d: %s read %s from %sthe state after entry %d, where the rule requires %s", i, r.answering(i), r.h.Value(i), r.keyIn(i), idx, want)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (r *check) outcome(i int, op []byte, idx uint64) {
 	if sameJSON(does, []byte(want)) {
 		return
 	}
-	r.Addf("wrong-outcome", []int{e.by - 1, i}, "op %d: %s acknowledged %s, whose effects were %s (op %d), want %s", i, r.answering(i), scan.Name(string(op)), does, e.by-1, want)
+	r.Addf("wrong-outcome", []int{e.by - 1, i}, "op %d: %s acknowledged %s, whose effects were %s (op %d), where the rule requires %s", i, r.answering(i), scan.Name(string(op)), does, e.by-1, want)
 }
 
 // sameJSON reports whether two JSON texts have the same value.

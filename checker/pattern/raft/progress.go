@@ -37,7 +37,7 @@ func (r *check) progress(bound time.Duration) {
 		r.Stats["recovery-ns"] = int64(took)
 		r.stragglers(healed, bound)
 		if bound > 0 && took > bound {
-			r.Addf("no-progress", []int{max(healed, 0), i}, "op %d: this is the first commit or successful operation after the last fault. It took %v, want %v at most", i, took, bound)
+			r.Addf("no-progress", []int{max(healed, 0), i}, "op %d: this is the first commit or successful operation after the last fault. It took %v, where the rule requires %v at most", i, took, bound)
 		}
 		return
 	}

@@ -106,7 +106,7 @@ func (r *check) elected(i int, n int32, term uint64) {
 		}
 	}
 	if group != nil && votes <= len(group)/2 {
-		r.Addf("minority-elected", []int{i}, "op %d: %s leads in term %d when %d of %d nodes had a vote for it on disk, want a majority", i, r.name(n), term, votes, len(group))
+		r.Addf("minority-elected", []int{i}, "op %d: %s leads in term %d when %d of %d nodes had a vote for it on disk, where the rule requires a majority", i, r.name(n), term, votes, len(group))
 	}
 }
 
@@ -126,7 +126,7 @@ func (r *check) replicated(i int, n int32, idx uint64) {
 		}
 	}
 	if have <= len(m.members)/2 {
-		r.Addf("under-replicated", []int{e.by - 1, i}, "op %d: %s committed entry %d (op %d) when %d of %d nodes had it on disk, want a majority", i, r.name(n), idx, e.by-1, have, len(m.members))
+		r.Addf("under-replicated", []int{e.by - 1, i}, "op %d: %s committed entry %d (op %d) when %d of %d nodes had it on disk, where the rule requires a majority", i, r.name(n), idx, e.by-1, have, len(m.members))
 	}
 }
 
