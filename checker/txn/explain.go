@@ -59,7 +59,6 @@ func (p *proof) tellStale(cycle []graph.Edge) bool {
 			return false
 		}
 		verb = "read"
-		p.facts.Add(fact.AlreadyRead.Holds())
 	}
 	p.facts.Add(fact.Missing.Is(p.appended(write)))
 	p.sayf("%s did not read %s, although %s had %s it before %[1]s began", p.op(read), p.value(write), p.txn(before.From), verb)

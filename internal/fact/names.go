@@ -17,11 +17,8 @@ const (
 
 // Facts about the operations of clients.
 const (
-	// Missing is the element that the later of two ops lacks, although the earlier one had
-	// added or read it.
+	// Missing is the element that a read lacks, although an earlier op had added or read it.
 	Missing Value[Text] = "missing"
-	// AlreadyRead means that the earlier op had read the Missing element, and not added it.
-	AlreadyRead Flag = "already-read"
 	// Revived is the element that one of two ops read, although the other op, which added
 	// it, was reported as failed.
 	Revived Value[Text] = "revived"

@@ -162,7 +162,7 @@ func missing(s *scene) []string {
 		e += " in key " + clip(s.Key, 70)
 	}
 	verb := "acknowledged"
-	if s.reads(known) || fact.AlreadyRead.In(s.Facts) {
+	if s.reads(known) {
 		verb = "returned " + e + " to"
 	}
 	first := fmt.Sprintf("%s %s %s %s", s.actor(known), verb, s.request(known), s.at(known))

@@ -95,6 +95,25 @@ func TestTranscripts(t *testing.T) {
 }
 
 func transcribe(t *testing.T, d *datadriven.TestData) string {
+	r, anomalies := transcribed(t, d)
+	checkReworded(t, d.Pos, r, anomalies)
+	return lines(Explain(r, anomalies))
+}
+
+// transcribed returns the run of a transcript's command, and its anomalies.
+func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) {
+	if d.Cmd == "golden" { // the first anomaly of a kind in an example of the checkers
+		var name, kind string
+		d.ScanArgs(t, "name", &name)
+		d.ScanArgs(t, "kind", &kind)
+		g, _ := readGolden(t, "../../histories/golden/"+name+".jsonl")
+		i := slices.IndexFunc(g.anomalies, func(a checker.Anomaly) bool { return a.Kind == kind })
+		if i < 0 {
+			t.Fatalf("%s: %s has no anomaly %s", d.Pos, name, kind)
+		}
+		g.anomalies[i].Part = g.checker // as in a run
+		return Run{History: g.history}, g.anomalies[i : i+1]
+	}
 	r := Run{History: parse(t, d.Input), Foreign: d.HasArg("foreign")}
 	d.MaybeScanArgs(t, "services", &r.Services)
 	if d.Cmd == "anomaly" { // of a checker that the list does not have
@@ -104,7 +123,7 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 		}}
 		d.ScanArgs(t, "kind", &a.Kind)
 		d.MaybeScanArgs(t, "ops", &a.Ops)
-		return lines(Explain(r, []checker.Anomaly{a}))
+		return r, []checker.Anomaly{a}
 	}
 	if d.HasArg("rough") {
 		r.Simulated, r.Conditions = true, store.Conditions{Mean: time.Millisecond, Loss: 0.01, Skew: time.Second}
@@ -117,9 +136,9 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 	}
 	result := check(t, d.Cmd, options, r.History)
 	if len(result.Anomalies) == 0 {
-		t.Errorf("%s: no anomaly to explain: %s", d.Pos, result.Verdict)
+		t.Fatalf("%s: no anomaly to explain: %s %s", d.Pos, result.Verdict, result.Why)
 	}
-	return lines(Explain(r, result.Anomalies))
+	return r, result.Anomalies
 }
 
 func lines(sentences []Sentence) string {
@@ -133,37 +152,63 @@ func lines(sentences []Sentence) string {
 	return b.String()
 }
 
+// golden is an example of a checker, with the anomalies that the checker finds in it.
+type golden struct {
+	file, checker string
+	history       histories.History
+	anomalies     []checker.Anomaly
+}
+
+// readGolden reads and judges a golden history. ok is false if the list of checkers lacks its checker.
+func readGolden(t *testing.T, file string) (_ golden, ok bool) {
+	t.Helper()
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	head, body, _ := bytes.Cut(b, []byte("\n"))
+	g := decode[struct {
+		Checker string
+		Opts    map[string]json.RawMessage
+	}](head)
+	if !slices.Contains(checkers.Checkers().Names(), g.Checker) {
+		return golden{}, false
+	}
+	h, _, err := store.Read(bytes.NewReader(body), file, histories.ReadOptions{Compact: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return golden{file, g.Checker, h, check(t, g.Checker, g.Opts, h).Anomalies}, true
+}
+
+func goldenHistories(t *testing.T) (all []golden) {
+	t.Helper()
+	files, _ := filepath.Glob("../../histories/golden/*.jsonl")
+	for _, file := range files {
+		if g, ok := readGolden(t, file); ok {
+			all = append(all, g)
+		}
+	}
+	if len(all) == 0 {
+		t.Fatal("there is no golden history")
+	}
+	return all
+}
+
 // TestGoldenHistories explains every anomaly of the checkers' examples. It then gives each another
 // kind and random ops, as a foreign checker might.
 func TestGoldenHistories(t *testing.T) {
-	files, _ := filepath.Glob("../../histories/golden/*.jsonl")
 	kinds, random, explained := slices.Sorted(maps.Keys(templates)), rand.New(rand.NewPCG(1, 1)), 0
 	kinds = slices.DeleteFunc(kinds, func(k string) bool { return templates[k].tell == nil })
-	for _, file := range files {
-		b, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		head, body, _ := bytes.Cut(b, []byte("\n"))
-		g := decode[struct {
-			Checker string
-			Opts    map[string]json.RawMessage
-		}](head)
-		if !slices.Contains(checkers.Checkers().Names(), g.Checker) {
-			continue
-		}
-		h, _, err := store.Read(bytes.NewReader(body), file, histories.ReadOptions{Compact: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		found := check(t, g.Checker, g.Opts, h).Anomalies
+	for _, g := range goldenHistories(t) {
+		file, h, found := g.file, g.history, g.anomalies
 		for _, a := range found {
 			explained++
 			told := wellFormed(t, file, h, append([]checker.Anomaly{a}, found...))
 			if (a.Kind == "revived" || a.Kind == "G1a") && !strings.Contains(told, "or the client reports outcomes wrongly") {
 				t.Errorf("%s: no doubt about the client: %s", file, told)
 			}
-			if (a.Kind == "lost" && strings.HasPrefix(g.Checker, "set") || a.Kind == "lost-append") && !strings.Contains(told, " without ") {
+			if (a.Kind == "lost" && strings.HasPrefix(g.checker, "set") || a.Kind == "lost-append") && !strings.Contains(told, " without ") {
 				t.Errorf("%s: nobody reads without the element: %s", file, told)
 			}
 			for _, a.Kind = range append([]string{a.Kind, a.Kind, a.Kind}, kinds...) {
