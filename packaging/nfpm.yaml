@@ -18,8 +18,9 @@ contents:
   - src: ${TREE}/bin/torture
     dst: /usr/bin/torture
     expand: true
-  - src: ${TREE}/share/man/
-    dst: /usr/share/man/
+  - src: ${TREE}/share/man
+    dst: /usr/share/man
+    type: tree
     expand: true
   - src: ${TREE}/share/bash-completion/completions/torture
     dst: /usr/share/bash-completion/completions/torture
@@ -30,6 +31,7 @@ contents:
   - src: ${TREE}/share/fish/vendor_completions.d/torture.fish
     dst: /usr/share/fish/vendor_completions.d/torture.fish
     expand: true
-  - src: ${TREE}/share/doc/torture/
-    dst: /usr/share/doc/torture/
+  - src: ${TREE}/share/doc/torture
+    dst: /usr/share/doc/torture
+    type: tree
     expand: true
