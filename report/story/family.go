@@ -3,12 +3,12 @@ package story
 import (
 	"encoding/json"
 	"fmt"
-	"iter"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 // tracedMax is the length of the longest history in which the nodes' records are followed.
@@ -17,22 +17,22 @@ const tracedMax = 500_000
 // family reads the records of one kind of protocol. Its functions return "" or nil if they have nothing to say.
 type family struct {
 	checkers  []string
-	marks     []string                         // records by which the protocol is recognised
+	marks     []record.Record                  // records by which the protocol is recognised
 	violation func(*scene) string              // the anomaly, in place of the checker's reason
 	leadUp    func(*scene) []Sentence          // the events on the same key, shard, transaction or call
 	name      func(s *scene, id string) string // the reader's name for an id such as n1.2.7
 }
 
 var families = []family{
-	{[]string{"atomic-commit"}, []string{"begin", "decide"}, commitViolation, commitLeadUp, transactionName},
-	{[]string{"partitioning"}, []string{"own"}, shardViolation, shardLeadUp, nil},
-	{[]string{"idempotency"}, []string{"execute"}, idempotencyViolation, idempotencyLeadUp, nil},
-	{[]string{"retry"}, []string{"attempt"}, retryViolation, retryLeadUp, callName},
-	{[]string{"breaker"}, []string{"call"}, breakerViolation, breakerLeadUp, callName},
-	{[]string{"broadcast"}, []string{"bcast"}, broadcastViolation, broadcastLeadUp, messageName},
-	{[]string{"gossip", "crdt"}, []string{"update"}, mergeViolation, mergeLeadUp, versionName},
-	{[]string{"chain"}, []string{"chain"}, chainViolation, chainLeadUp, entryName},
-	{[]string{"raft", "primary-replica"}, []string{"append", "apply", "leader"}, logViolation, logLeadUp, entryName},
+	{[]string{"atomic-commit"}, []record.Record{record.CommitBegin{}, record.CommitDecide{}}, commitViolation, commitLeadUp, transactionName},
+	{[]string{"partitioning"}, []record.Record{record.ShardOwn{}}, shardViolation, shardLeadUp, nil},
+	{[]string{"idempotency"}, []record.Record{record.TransferExecute{}}, idempotencyViolation, idempotencyLeadUp, nil},
+	{[]string{"retry"}, []record.Record{record.Attempt{}}, retryViolation, retryLeadUp, callName},
+	{[]string{"breaker"}, []record.Record{record.BreakerCall{}}, breakerViolation, breakerLeadUp, callName},
+	{[]string{"broadcast"}, []record.Record{record.Broadcast{}}, broadcastViolation, broadcastLeadUp, messageName},
+	{[]string{"gossip", "crdt"}, []record.Record{record.GossipUpdate{}}, mergeViolation, mergeLeadUp, versionName},
+	{[]string{"chain"}, []record.Record{record.Chain{}}, chainViolation, chainLeadUp, entryName},
+	{[]string{"raft", "primary-replica"}, []record.Record{logAppend, logApply, record.RaftLeader{}}, logViolation, logLeadUp, entryName},
 }
 
 // familyOf returns the family of a checker, or else the first whose records the history has.
@@ -40,32 +40,13 @@ func (c *cluster) familyOf(part string) family {
 	i := slices.IndexFunc(families, func(f family) bool { return slices.Contains(f.checkers, path.Base(part)) })
 	if i < 0 {
 		i = slices.IndexFunc(families, func(f family) bool {
-			return slices.ContainsFunc(f.marks, func(m string) bool { return c.recorded[m] })
+			return slices.ContainsFunc(f.marks, func(m record.Record) bool { return c.recorded[m.Name()] })
 		})
 	}
 	if i < 0 || c.h.Len() > tracedMax {
 		return family{}
 	}
 	return families[i]
-}
-
-// record returns the name of the node's record that op i is, or "".
-func (c *cluster) record(i int) string {
-	if p := c.h.Process(i); p.Client() || p.Nemesis() {
-		return ""
-	}
-	return c.h.F(i)
-}
-
-// records yields the nodes' records with one of the names, up to op until.
-func records[T any](s *scene, until int, names ...string) iter.Seq2[int, T] {
-	return func(yield func(int, T) bool) {
-		for i := range until + 1 {
-			if slices.Contains(names, s.record(i)) && !yield(i, decode[T](s.h.Value(i))) {
-				return
-			}
-		}
-	}
 }
 
 // field returns a field of a node's record or of the answer to a client, or "".

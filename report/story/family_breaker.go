@@ -5,13 +5,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
-
-// breakerRecord is a change of a circuit breaker's state, its decision on a call, or a result.
-type breakerRecord struct {
-	To, ID, Decision string
-	OK, Ignored      bool
-}
 
 func breakerViolation(s *scene) string {
 	window, counted := fact.Window.In(s.Facts)
@@ -38,23 +33,23 @@ func breakerLeadUp(s *scene) []Sentence {
 	var b breakerTrace
 	start := func() { b = breakerTrace{timeline: timeline{scene: s}, state: "CLOSED", ended: map[string]bool{}} }
 	start()
-	for i, r := range records[breakerRecord](s, s.last, "state", "call", "result", "restart") {
+	for i, r := range s.records(s.last, record.BreakerState{}, record.BreakerCall{}, record.BreakerResult{}, restartRecord{}) {
 		if s.node(i) != s.node(s.last) {
 			continue
 		}
-		switch s.record(i) {
-		case "restart":
+		switch r := r.(type) {
+		case restartRecord:
 			start()
-		case "state":
+		case record.BreakerState:
 			b.countResults()
 			for id := range b.ended {
 				b.ended[id] = true
 			}
 			b.state, b.probes = r.To, map[string]int{}
 			b.add(i, "switched to %s", strings.ReplaceAll(strings.ToLower(r.To), "_", "-"))
-		case "call":
+		case record.BreakerCall:
 			b.decision(i, r)
-		case "result":
+		case record.BreakerResult:
 			b.result(i, r)
 		}
 	}
@@ -66,7 +61,7 @@ func breakerLeadUp(s *scene) []Sentence {
 	return b.sentence("for the breaker", remarks...)
 }
 
-func (b *breakerTrace) decision(i int, r breakerRecord) {
+func (b *breakerTrace) decision(i int, r record.BreakerCall) {
 	b.ended[r.ID] = false
 	call := "a call"
 	if b.proves(i) {
@@ -83,7 +78,7 @@ func (b *breakerTrace) decision(i int, r breakerRecord) {
 	}
 }
 
-func (b *breakerTrace) result(i int, r breakerRecord) {
+func (b *breakerTrace) result(i int, r record.BreakerResult) {
 	outcome := "fail"
 	if r.Ignored {
 		outcome = "end with an ignored error (neither success nor failure, so its slot should be free again)"
@@ -112,7 +107,7 @@ func (b *breakerTrace) countResults() {
 	}
 	var failed, succeeded, late int
 	for _, i := range b.results {
-		r := decode[breakerRecord](b.h.Value(i))
+		r := decode[record.BreakerResult](b.h.Value(i))
 		switch {
 		case b.ended[r.ID]:
 			late++

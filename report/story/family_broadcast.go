@@ -1,22 +1,34 @@
 package story
 
 import (
-	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
-// message is the record of a broadcast or a delivery.
-type message struct {
-	ID    string
-	Value json.RawMessage
+// messages yields the id of the message in each broadcast and delivery, up to op until.
+func (s *scene) messages(until int) iter.Seq2[int, string] {
+	return func(yield func(int, string) bool) {
+		for i, r := range s.records(until, record.Broadcast{}, record.BroadcastDeliver{}) {
+			var id string
+			switch r := r.(type) {
+			case record.Broadcast:
+				id = r.ID
+			case record.BroadcastDeliver:
+				id = r.ID
+			}
+			if !yield(i, id) {
+				return
+			}
+		}
+	}
 }
 
 func messageName(s *scene, id string) string {
-	for _, m := range records[message](s, s.h.Len()-1, "bcast") {
+	for _, m := range records[record.Broadcast](s, s.h.Len()-1) {
 		if m.ID == id && !null(m.Value) {
 			return "“broadcast " + value(m.Value) + "”"
 		}
@@ -28,11 +40,11 @@ func messageName(s *scene, id string) string {
 // had to come first.
 func (s *scene) overtaken() (early, due int, ok bool) {
 	m, ok := fact.Overtaken.In(s.Facts)
-	if !ok || s.record(s.last) != "deliver" {
+	if !ok || !s.is(s.last, record.BroadcastDeliver{}) {
 		return 0, 0, false
 	}
 	id, sent := s.field(s.last, "id"), map[string][]int{}
-	for i, r := range records[message](s, s.last, "bcast") {
+	for i, r := range records[record.Broadcast](s, s.last) {
 		if r.ID == id {
 			before := sent[m.Sender]
 			if n := m.Number; n >= 1 && n <= len(before) {
@@ -46,7 +58,7 @@ func (s *scene) overtaken() (early, due int, ok bool) {
 
 // delivered reports whether the node of the anomaly's last op had delivered a message by then.
 func (s *scene) delivered(id string) bool {
-	for i, m := range records[message](s, s.last, "deliver") {
+	for i, m := range records[record.BroadcastDeliver](s, s.last) {
 		if m.ID == id && s.node(i) == s.node(s.last) {
 			return true
 		}
@@ -68,7 +80,7 @@ func broadcastViolation(s *scene) string {
 	if s.Kind == "early-ack" && s.onlyClients() && !s.delivered(s.field(s.last, "id")) {
 		return s.call(s.last) + ", before it had stored the message in its own log (delivered it)"
 	}
-	if len(s.ops) == 2 && (s.Kind == "id-reused" || s.Kind == "order-gap") && s.record(first) == "deliver" && s.record(s.last) == "deliver" {
+	if len(s.ops) == 2 && (s.Kind == "id-reused" || s.Kind == "order-gap") && s.is(first, record.BroadcastDeliver{}) && s.is(s.last, record.BroadcastDeliver{}) {
 		odd, other := s.last, first
 		if r := s.roleAt(s.node(odd), odd); r.leads() && r.op < first && !s.roleAt(s.node(first), first).leads() {
 			odd, other = other, odd // the sequencer sets the order
@@ -84,13 +96,13 @@ func (s *scene) outOfTurn(odd, other int) string {
 	n, id := s.node(odd), s.field(odd, "id")
 	r := s.roleAt(n, odd)
 	own, elsewhere, had := false, false, false
-	for i, m := range records[message](s, odd-1, "bcast", "deliver") {
-		if s.record(i) == "bcast" {
-			own = own || m.ID == id && s.node(i) == n
+	for i, message := range s.messages(odd - 1) {
+		if s.is(i, record.Broadcast{}) {
+			own = own || message == id && s.node(i) == n
 			continue
 		}
-		elsewhere = elsewhere || m.ID == id
-		had = had || m.ID == s.field(other, "id") && s.node(i) == n
+		elsewhere = elsewhere || message == id
+		had = had || message == s.field(other, "id") && s.node(i) == n
 	}
 	switch {
 	case r.leads() && r.op > other && !had:
@@ -113,18 +125,18 @@ func broadcastLeadUp(s *scene) []Sentence {
 	if !ordered {
 		ids = append(ids, s.sentBeforeCrash(ids)...)
 	}
-	for i, m := range records[message](s, s.end(), "bcast", "deliver") {
-		if s.record(i) == "bcast" {
+	for i, id := range s.messages(s.end()) {
+		if s.is(i, record.Broadcast{}) {
 			sent[s.node(i)]++
 		}
 		switch {
-		case !slices.Contains(ids, m.ID):
-		case s.record(i) == "bcast" && skipped != "": // the checker's reason counts messages
-			t.add(i, "sent %s (its message %d, id %s)", s.name(m.ID), sent[s.node(i)], m.ID)
-		case s.record(i) == "bcast":
-			t.add(i, "sent %s (id %s)", s.name(m.ID), m.ID)
+		case !slices.Contains(ids, id):
+		case s.is(i, record.Broadcast{}) && skipped != "": // the checker's reason counts messages
+			t.add(i, "sent %s (its message %d, id %s)", s.name(id), sent[s.node(i)], id)
+		case s.is(i, record.Broadcast{}):
+			t.add(i, "sent %s (id %s)", s.name(id), id)
 		case s.involves(i) || s.unending || ordered:
-			t.add(i, "delivered %s", s.name(m.ID))
+			t.add(i, "delivered %s", s.name(id))
 		}
 	}
 	t.addAnswers()
@@ -139,9 +151,9 @@ func broadcastLeadUp(s *scene) []Sentence {
 // an earlier crash. A restart may have reset the numbers of messages.
 func (s *scene) sentBeforeCrash(ids []string) (all []string) {
 	latest, before := map[string]string{}, map[string]string{}
-	for i, m := range records[message](s, s.last, "bcast", histories.CrashRecord) {
+	for i, r := range s.records(s.last, record.Broadcast{}, crashRecord{}) {
 		n := s.node(i)
-		if s.record(i) == histories.CrashRecord {
+		if m, sent := r.(record.Broadcast); !sent {
 			before[n] = latest[n]
 		} else if latest[n] = m.ID; slices.Contains(ids, m.ID) {
 			all = appendSome(all, before[n])
@@ -157,7 +169,7 @@ func (s *scene) fate(id string) string {
 	}
 	var others []string
 	n, end := s.node(s.last), s.h.Len()-1
-	for i, m := range records[message](s, end, "deliver") {
+	for i, m := range records[record.BroadcastDeliver](s, end) {
 		if m.ID == id && s.node(i) == n {
 			return fmt.Sprintf("%s delivered %s only afterwards, %s", n, s.name(id), s.at(i))
 		} else if m.ID == id {

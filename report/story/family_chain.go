@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 func chainViolation(s *scene) string {
@@ -22,7 +23,7 @@ func chainViolation(s *scene) string {
 		return fmt.Sprintf("%s, although no node of the chain had stored it on disk yet, not even %s", s.call(s.last), s.names([]string{lacking}, s.last))
 	case lacking != "" && s.h.Process(s.last).Client():
 		return fmt.Sprintf("%s, although %s had not stored it yet", s.call(s.last), s.names([]string{lacking}, s.last))
-	case leased && s.record(first) == "lease" && s.record(s.last) == "chain":
+	case leased && s.is(first, record.ChainLease{}) && s.is(s.last, record.Chain{}):
 		return fmt.Sprintf("%s removed %s from the chain %s without waiting for its lease, which was valid for another %s",
 			s.actor(s.last), s.actor(first), s.at(s.last), rounded(left))
 	case s.Kind == "update-propagation" && s.field(s.last, "op") == "skipped":
@@ -44,7 +45,7 @@ func chainViolation(s *scene) string {
 // positions of its log, or "" if no node did.
 func (s *scene) storedTwice() string {
 	ids, positions, earlier := s.ids("op"), s.fields("seq"), map[string]int{}
-	for i, e := range records[entry](s, s.last, "append") {
+	for i, e := range records[record.ChainAppend](s, s.last) {
 		if !slices.Contains(ids, e.Op) || !slices.Contains(positions, fmt.Sprint(e.Seq)) {
 			continue
 		}
@@ -60,7 +61,7 @@ func (s *scene) storedTwice() string {
 func chainLeadUp(s *scene) []Sentence {
 	t, positions := timeline{scene: s}, s.positions()
 	early, stored := s.field(s.last, "op"), map[string]bool{}
-	for i, e := range records[entry](s, s.h.Len()-1, "append") {
+	for i, e := range records[record.ChainAppend](s, s.h.Len()-1) {
 		switch {
 		case i > s.last:
 			if s.Kind == "ack-before-tail" && e.Op == early && !stored[s.node(i)] {
@@ -77,16 +78,20 @@ func chainLeadUp(s *scene) []Sentence {
 	t.addAnswers()
 	t.addLeases(s.ops)
 	start, current := t.start(), 0
-	for i := range records[struct{}](s, start, "chain") {
+	for i := range records[record.Chain](s, start) {
 		current = i
 	}
-	for i, e := range records[entry](s, s.last, "chain", "snapshot") {
-		switch {
-		case i < current:
-		case s.record(i) == "chain":
-			t.add(i, "set the chain to %s (epoch %d)", strings.Join(e.Chain, " → "), e.Epoch)
-		case s.involves(i):
-			t.add(i, "joined with a copied log of length %d", e.Seqs)
+	for i, r := range s.records(s.last, record.Chain{}, record.ChainSnapshot{}) {
+		if i < current {
+			continue
+		}
+		switch r := r.(type) {
+		case record.Chain:
+			t.add(i, "set the chain to %s (epoch %d)", strings.Join(nodeNames(r.Chain), " → "), r.Epoch)
+		case record.ChainSnapshot:
+			if s.involves(i) {
+				t.add(i, "joined with a copied log of length %d", r.Seqs)
+			}
 		}
 	}
 	return t.sentence("")

@@ -7,9 +7,10 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
-// transfer is a request with an idempotency key, or a record about one.
+// transfer is a client's request with an idempotency key.
 type transfer struct {
 	Key, From, To string
 	Amount        int
@@ -55,7 +56,7 @@ func idempotencyViolation(s *scene) string {
 // twoEffects tells which servers executed a request that took effect twice.
 func (s *scene) twoEffects(key string) string {
 	var runs []int
-	for i, r := range records[transfer](s, s.last, "execute") {
+	for i, r := range records[record.TransferExecute](s, s.last) {
 		if r.Key == key {
 			runs = append(runs, i)
 		}
@@ -89,12 +90,20 @@ func idempotencyLeadUp(s *scene) []Sentence {
 			}
 		}
 	}
-	verbs := map[string]string{"execute": "began to execute %s", "effect": "applied %s", "expire": "let %s expire"}
-	for i, r := range records[transfer](s, s.last, "execute", "effect", "expire") {
-		if r.Key == key {
-			t.add(i, verbs[s.record(i)], key)
-		} else if s.Kind == "not-expired" && i == s.last && s.record(i) == "expire" {
-			t.add(i, "let another key, %s, expire, but not %s", r.Key, key)
+	for i, r := range s.records(s.last, record.TransferExecute{}, record.TransferEffect{}, record.TransferExpire{}) {
+		var of, did string
+		switch r := r.(type) {
+		case record.TransferExecute:
+			of, did = r.Key, "began to execute %s"
+		case record.TransferEffect:
+			of, did = r.Key, "applied %s"
+		case record.TransferExpire:
+			of, did = r.Key, "let %s expire"
+		}
+		if of == key {
+			t.add(i, did, key)
+		} else if s.Kind == "not-expired" && i == s.last && s.is(i, record.TransferExpire{}) {
+			t.add(i, "let another key, %s, expire, but not %s", of, key)
 		}
 	}
 	return t.sentence("for the idempotency key "+clip(key, 40), t.betweenEffects())
@@ -111,14 +120,15 @@ func (t *timeline) betweenEffects() string {
 		}
 		return ops
 	}
-	runs, later := find("execute", histories.Info, -1, first), find("transfer", histories.Invoke, first, t.last)
+	runs, later := find(record.TransferExecute{}.Name(), histories.Info, -1, first), find("transfer", histories.Invoke, first, t.last)
 	if t.Kind != "duplicate-effect" || len(runs) == 0 {
 		return ""
 	}
-	server, retries := t.node(runs[len(runs)-1]), find("attempt", histories.Info, -1, t.last)
+	server, retries := t.node(runs[len(runs)-1]), find(record.Attempt{}.Name(), histories.Info, -1, t.last)
 	on := func(i int) bool { return t.node(i) == server }
 	answered := slices.ContainsFunc(find("transfer", histories.OK, first, t.last), on)
-	switch again := find("execute", histories.Info, first, t.last); {
+	again := find(record.TransferExecute{}.Name(), histories.Info, first, t.last)
+	switch {
 	case t.crashed(t.node(first), first, t.last):
 		return "so " + t.node(first) + ", which keeps the used keys, crashed between the two effects, and the key then passed as new"
 	case !answered && t.crashed(server, runs[len(runs)-1], t.last):
@@ -151,7 +161,7 @@ func (t *timeline) addRequests(key string) (n int) {
 			t.add(c.Begin, "was sent %s", t.request(c.Begin))
 		}
 		previous = t.request(c.Begin)
-		if next := c.Begin + 1; next < t.last && t.record(next) == "attempt" && t.node(next) == t.node(c.Begin) && t.field(next, "n") == "0" {
+		if next := c.Begin + 1; next < t.last && t.is(next, record.Attempt{}) && t.node(next) == t.node(c.Begin) && t.field(next, "n") == "0" {
 			calls = append(calls, t.field(next, "call"))
 		}
 		switch {
@@ -164,9 +174,9 @@ func (t *timeline) addRequests(key string) (n int) {
 			t.add(c.End, "left its client without a result%s", t.quotedError(c.End))
 		}
 	}
-	for i, a := range records[attempt](t.scene, t.last, "attempt", "attempt-end") {
-		if slices.Contains(calls, a.Call) && (a.N > 0 || a.Result != "") {
-			t.add(i, "%s", a.words(t.record(i)))
+	for i, r := range t.records(t.last, record.Attempt{}, record.AttemptEnd{}) {
+		if a := attemptOf(r); slices.Contains(calls, a.Call) && (a.N > 0 || a.Result != "") {
+			t.add(i, "%s", attemptStep(r))
 		}
 	}
 	return n

@@ -2,7 +2,6 @@ package story
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,15 +9,63 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
-// entry is a record about a replicated log, or about who may write it.
+// Raft and primary-replica replication have records with the same names. Those of one protocol have
+// all fields of the other's, and so can stand for both.
+var (
+	logAppend   record.PrimaryAppend
+	logApply    record.RaftApply
+	logTruncate record.RaftTruncate
+)
+
+// appends returns the kind of record by which a node of the anomaly's protocol appends to its log.
+func (s *scene) appends() record.Record {
+	if slices.Contains(s.family.checkers, "chain") {
+		return record.ChainAppend{}
+	}
+	return logAppend
+}
+
+// entry is as much as a record shows of an entry of a log.
 type entry struct {
-	Op, For, Left, Hash, F      string
-	Idx, Seq, Seqs, Term, Epoch int
-	Chain                       []string
-	Key, Value                  json.RawMessage
-	Does                        [][3]json.RawMessage
+	idx int    // its position
+	op  string // its name
+}
+
+// entryOf returns the entry that a record is about. For a record about a whole log, such as a
+// snapshot, that is the last one.
+func entryOf(r record.Record) entry {
+	switch r := r.(type) {
+	case record.PrimaryAppend:
+		return entry{r.Idx, r.Op}
+	case record.ChainAppend:
+		return entry{r.Seq, r.Op}
+	case record.RaftApply:
+		return entry{int(r.Idx), r.Op}
+	case record.RaftTruncate:
+		return entry{idx: int(r.Idx)}
+	case record.RaftSnapshot:
+		return entry{idx: int(r.Idx)}
+	case record.PrimaryHeld:
+		return entry{idx: r.Idx}
+	}
+	return entry{}
+}
+
+// writeOf returns the write that a record shows as the only effect of its entry, if it does.
+func writeOf(r record.Record) (write version, ok bool) {
+	write.F = "write"
+	switch r := r.(type) {
+	case record.PrimaryAppend:
+		write.Key, write.Value, ok = r.Does.Write()
+	case record.RaftApply:
+		write.Key, write.Value, ok = r.Does.Write()
+	case record.ChainAppend:
+		write.Key, write.Value, ok = r.Key, r.Value, r.F == write.F
+	}
+	return write, ok
 }
 
 // entryName returns the client's request that a log entry stands for.
@@ -34,13 +81,9 @@ func entryName(s *scene, id string) string {
 			return s.request(i)
 		}
 	}
-	for _, e := range records[entry](s, s.h.Len()-1, "append", "apply") {
-		switch {
-		case e.Op != id:
-		case e.F == "write":
-			return version{F: e.F, Key: e.Key, Value: e.Value}.String()
-		case len(e.Does) == 1 && bare(e.Does[0][0]) == "w":
-			return version{F: "write", Key: e.Does[0][1], Value: e.Does[0][2]}.String()
+	for _, r := range s.records(s.h.Len()-1, s.appends(), logApply) {
+		if write, ok := writeOf(r); ok && entryOf(r).op == id {
+			return write.String()
 		}
 	}
 	return "request " + clip(id, 40)
@@ -48,33 +91,35 @@ func entryName(s *scene, id string) string {
 
 func logViolation(s *scene) string {
 	first := s.ops[0]
-	before, e := decode[entry](s.h.Value(first)), decode[entry](s.h.Value(s.last))
+	before, e := entryOf(s.recordAt(first, logApply)), entryOf(s.recordAt(s.last, logApply))
 	copies, tooFew := fact.Copies.In(s.Facts)
 	fork, forked := fact.Fork.In(s.Facts)
 	switch {
-	case s.Kind == "replica-gap" && len(s.ops) == 2 && s.record(first) == "apply" && s.record(s.last) == "apply":
-		return fmt.Sprintf("%s applied %s as log entry %d %s, skipping entry %d", s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last), before.Idx+1)
+	case s.Kind == "replica-gap" && len(s.ops) == 2 && s.is(first, logApply) && s.is(s.last, logApply):
+		return fmt.Sprintf("%s applied %s as log entry %d %s, skipping entry %d", s.actor(s.last), s.name(e.op), e.idx, s.at(s.last), before.idx+1)
 	case s.Kind == "under-replicated" && s.h.Process(s.last).Client() && tooFew:
 		holders := "no node"
 		if len(copies.Nodes) > 0 {
 			holders = "only " + list(copies.Nodes)
 		}
 		return fmt.Sprintf("%s, when %s besides the primary had it on disk; the required number of such replicas is %d", s.call(s.last), holders, copies.Required)
-	case s.Kind == "applied-unknown" && s.record(s.last) == "apply":
+	case s.Kind == "applied-unknown" && s.is(s.last, logApply):
 		return fmt.Sprintf("%s had not yet stored %s in its own log when %s, which gets its entries from the primary, already applied it as entry %d %s",
-			cmp.Or(s.leaderAt(s.last), "The primary"), s.name(e.Op), s.actor(s.last), e.Idx, s.at(s.last))
-	case s.Kind == "state-machine-safety" && s.record(first) == "snapshot" && s.record(s.last) == "snapshot" && before.Hash != e.Hash:
+			cmp.Or(s.leaderAt(s.last), "The primary"), s.name(e.op), s.actor(s.last), e.idx, s.at(s.last))
+	case s.Kind == "state-machine-safety" && s.is(first, record.RaftSnapshot{}) && s.is(s.last, record.RaftSnapshot{}) && s.snapshot(first).Hash != s.snapshot(s.last).Hash:
 		return s.oddSnapshot(first, s.last)
-	case s.Kind == "divergence" && s.record(s.last) == "apply" && forked:
+	case s.Kind == "divergence" && s.is(s.last, logApply) && forked:
 		return fmt.Sprintf("%s applied %s as log entry %d %s, but had kept %s as the entry before it, where the primary has %s",
-			s.actor(s.last), s.name(e.Op), e.Idx, s.at(s.last), s.name(fork.Replica), s.name(fork.Primary))
+			s.actor(s.last), s.name(e.op), e.idx, s.at(s.last), s.name(fork.Replica), s.name(fork.Primary))
 	case s.Kind == "lost-acknowledged-write" && fact.InNoLog.In(s.Facts) && s.proves(s.Ops[0]) && s.h.Process(s.Ops[0]).Client():
 		return s.call(s.Ops[0]) + ", but it is in no node's log at the end" + s.promotedWithout(s.Ops[0])
-	case s.Kind == "durability-lost" && s.record(first) == "vote" && s.record(s.last) == "voted" && e.For == "":
-		return fmt.Sprintf("%s voted for %s in term %d %s, but after a crash its disk had no such vote", s.node(first), clip(before.For, 40), before.Term, s.at(first))
-	case s.Kind == "overlapping-leases" && s.record(first) == "leader" && s.record(s.last) == "lease":
+	case s.Kind == "durability-lost" && s.is(first, record.RaftVote{}) && s.is(s.last, record.RaftVoted{}) && decode[record.RaftVoted](s.h.Value(s.last)).For == "":
+		vote := decode[record.RaftVote](s.h.Value(first))
+		return fmt.Sprintf("%s voted for %s in term %d %s, but after a crash its disk had no such vote", s.node(first), clip(string(vote.For), 40), vote.Term, s.at(first))
+	case s.Kind == "overlapping-leases" && s.is(first, record.RaftLeader{}) && s.is(s.last, record.RaftLease{}):
+		elected, lease := decode[record.RaftLeader](s.h.Value(first)), decode[record.RaftLease](s.h.Value(s.last))
 		return fmt.Sprintf("%s still counted on its lease as the leader of term %d %s, although %s had been elected for term %d %s",
-			s.node(s.last), e.Term, s.at(s.last), s.node(first), before.Term, s.at(first))
+			s.node(s.last), lease.Term, s.at(s.last), s.node(first), elected.Term, s.at(first))
 	}
 	return ""
 }
@@ -93,16 +138,19 @@ func (s *scene) leaderAt(i int) string {
 	return s.mention(l.node, l)
 }
 
+// snapshot returns the record of a snapshot that op i is.
+func (s *scene) snapshot(i int) record.RaftSnapshot { return decode[record.RaftSnapshot](s.h.Value(i)) }
+
 // snapshotOrigin returns how the node of the snapshot in op i came by that state: "applied",
 // "loaded" or "received".
 func (s *scene) snapshotOrigin(i int) string {
-	origin, idx := "received", decode[entry](s.h.Value(i)).Idx
-	for j, e := range records[entry](s, i-1, "apply", "snapshot") {
+	origin, idx := "received", entryOf(s.snapshot(i)).idx
+	for j, r := range s.records(i-1, logApply, record.RaftSnapshot{}) {
 		switch {
-		case s.node(j) != s.node(i) || e.Idx != idx:
+		case s.node(j) != s.node(i) || entryOf(r).idx != idx:
 		case s.crashed(s.node(i), j, i):
 			origin = "loaded"
-		case s.record(j) == "apply":
+		case s.is(j, logApply):
 			origin = "applied"
 		}
 	}
@@ -133,10 +181,10 @@ func (s *scene) oddSnapshot(i, j int) string {
 // op ack acknowledged, or "".
 func (s *scene) promotedWithout(ack int) string {
 	id, has := s.field(ack, "op"), map[string]bool{}
-	for i, e := range records[entry](s, s.last, "append", "apply", histories.RoleRecord) {
+	for i, r := range s.records(s.last, logAppend, logApply, roleRecord{}) {
 		n := s.node(i)
-		has[n] = has[n] || e.Op == id
-		if i > ack && s.record(i) == histories.RoleRecord && s.roleAt(n, i).leads() && !has[n] {
+		has[n] = has[n] || entryOf(r).op == id
+		if i > ack && s.is(i, roleRecord{}) && s.roleAt(n, i).leads() && !has[n] {
 			return fmt.Sprintf("; %s became %s %s without having it", n, s.roleAt(n, i), s.at(i))
 		}
 	}
@@ -145,7 +193,7 @@ func (s *scene) promotedWithout(ack int) string {
 
 func logLeadUp(s *scene) []Sentence {
 	t := timeline{scene: s}
-	if slices.Contains([]string{"leader", "lease", "vote", "voted"}, s.record(s.last)) {
+	if s.is(s.last, record.RaftLeader{}, record.RaftLease{}, record.RaftVote{}, record.RaftVoted{}) {
 		t.addElection()
 	} else {
 		t.addEntries()
@@ -161,9 +209,9 @@ func (s *scene) unapplied() []string {
 	if !s.reads(s.last) || !s.acknowledges(s.ops[0]) || id == "" {
 		return nil
 	}
-	for i, e := range records[entry](s, s.last, "apply", "append", "snapshot") {
-		stored := s.record(i) == "append" && s.recorded["commit"] // in Raft, that is not applied yet
-		if s.node(i) == s.node(s.last) && (e.Op == id && !stored || s.record(i) == "snapshot" && i > s.first) {
+	for i, r := range s.records(s.last, logApply, logAppend, record.RaftSnapshot{}) {
+		stored := s.is(i, logAppend) && s.recorded[record.RaftCommit{}.Name()] // in Raft, that is not applied yet
+		if s.node(i) == s.node(s.last) && (entryOf(r).op == id && !stored || s.is(i, record.RaftSnapshot{}) && i > s.first) {
 			return nil
 		}
 	}
@@ -172,9 +220,9 @@ func (s *scene) unapplied() []string {
 
 // addElection notes the votes in the anomaly's terms, or the leases if it is about one.
 func (t *timeline) addElection() {
-	if slices.ContainsFunc(t.ops, func(i int) bool { return t.record(i) == "lease" }) {
+	if slices.ContainsFunc(t.ops, func(i int) bool { return t.is(i, record.RaftLease{}) }) {
 		previous := -1
-		for i := range records[struct{}](t.scene, t.first-1, "lease") {
+		for i := range records[record.RaftLease](t.scene, t.first-1) {
 			if t.node(i) == t.node(t.last) {
 				previous = i
 			}
@@ -188,13 +236,16 @@ func (t *timeline) addElection() {
 			t.add(r.op, "asked for votes in term %d", r.Term)
 		}
 	}
-	for i, e := range records[entry](t.scene, t.last, "vote", "voted") {
-		switch {
-		case !slices.Contains(terms, fmt.Sprint(e.Term)):
-		case t.record(i) == "vote":
-			t.add(i, "voted for %s in term %d", e.For, e.Term)
-		default:
-			t.add(i, "found on disk term %d with a vote for %s", e.Term, cmp.Or(e.For, "nobody"))
+	for i, r := range t.records(t.last, record.RaftVote{}, record.RaftVoted{}) {
+		switch r := r.(type) {
+		case record.RaftVote:
+			if slices.Contains(terms, fmt.Sprint(r.Term)) {
+				t.add(i, "voted for %s in term %d", r.For, r.Term)
+			}
+		case record.RaftVoted:
+			if slices.Contains(terms, fmt.Sprint(r.Term)) {
+				t.add(i, "found on disk term %d with a vote for %s", r.Term, cmp.Or(r.For, "nobody"))
+			}
 		}
 	}
 }
@@ -202,7 +253,7 @@ func (t *timeline) addElection() {
 // addLeases notes those of the ops that are leases.
 func (t *timeline) addLeases(ops []int) {
 	for _, i := range ops {
-		if i < 0 || t.record(i) != "lease" {
+		if i < 0 || !t.is(i, record.RaftLease{}) {
 			continue
 		}
 		if left, err := time.ParseDuration(t.field(i, "left")); left > 0 {
@@ -216,11 +267,12 @@ func (t *timeline) addLeases(ops []int) {
 // positions returns the places in the log that the anomaly is about.
 func (s *scene) positions() (all []int) {
 	ids, gap := s.ids("op"), s.Kind == "gap" || s.Kind == "replica-gap"
-	for i, e := range records[entry](s, s.last, "append", "apply", "snapshot") {
-		switch at := e.Idx + e.Seq; {
+	for i, r := range s.records(s.last, s.appends(), logApply, record.RaftSnapshot{}) {
+		e := entryOf(r)
+		switch at := e.idx; {
 		case gap && i == s.last:
 			return []int{at - 1, at}
-		case at > 0 && !slices.Contains(all, at) && (s.proves(i) || nodeID.MatchString(e.Op) && slices.Contains(ids, e.Op)):
+		case at > 0 && !slices.Contains(all, at) && (s.proves(i) || nodeID.MatchString(e.op) && slices.Contains(ids, e.op)):
 			all = append(all, at)
 		}
 	}
@@ -230,28 +282,32 @@ func (s *scene) positions() (all []int) {
 // addEntries notes what the first node and those of the anomaly did at its places in the log.
 func (t *timeline) addEntries() {
 	positions, told, has := t.positions(), map[string]bool{}, map[string]int{}
-	for i, e := range records[entry](t.scene, t.last, "append", "apply", "held", "truncate", "snapshot") {
-		record, n := t.record(i), t.node(i)
-		deed := fmt.Sprint(record, e.Idx, e.Op)
+	for i, r := range t.records(t.last, logAppend, logApply, record.PrimaryHeld{}, logTruncate, record.RaftSnapshot{}) {
+		e, n := entryOf(r), t.node(i)
+		deed := fmt.Sprint(r.Name(), e.idx, e.op)
 		switch {
-		case (record == "truncate" || record == "held") && e.Idx < has[n], record == "truncate" && t.proves(i):
-			has[n] = e.Idx
-			t.add(i, "dropped its log after entry %d", e.Idx)
-		case !slices.Contains(positions, e.Idx) || record == "truncate":
-		case record == "held":
+		case t.is(i, logTruncate, record.PrimaryHeld{}) && e.idx < has[n], t.is(i, logTruncate) && t.proves(i):
+			has[n] = e.idx
+			t.add(i, "dropped its log after entry %d", e.idx)
+		case !slices.Contains(positions, e.idx) || t.is(i, logTruncate):
+		case t.is(i, record.PrimaryHeld{}):
 			if t.Kind == "under-replicated" || t.Kind == "durability-lost" {
-				t.add(i, "had entry %d on disk", e.Idx)
+				t.add(i, "had entry %d on disk", e.idx)
 			}
-		case record == "snapshot":
-			if t.record(t.last) == "snapshot" {
-				t.add(i, "%s (up to entry %d, state hash %s)", snapshotVerbs[t.snapshotOrigin(i)], e.Idx, clip(e.Hash, 6))
+		case t.is(i, record.RaftSnapshot{}):
+			if t.is(t.last, record.RaftSnapshot{}) {
+				t.add(i, "%s (up to entry %d, state hash %s)", snapshotVerbs[t.snapshotOrigin(i)], e.idx, clip(t.snapshot(i).Hash, 6))
 			}
 		default:
-			has[n] = max(has[n], e.Idx)
-			first := !told[deed] && (record == "append" || t.recorded["commit"])
-			if (first || t.involves(i)) && (e.Op != "noop" || !t.onlyClients()) {
+			has[n] = max(has[n], e.idx)
+			verb := "applied"
+			if t.is(i, logAppend) {
+				verb = "logged"
+			}
+			first := !told[deed] && (t.is(i, logAppend) || t.recorded[record.RaftCommit{}.Name()])
+			if (first || t.involves(i)) && (e.op != "noop" || !t.onlyClients()) {
 				told[deed] = true
-				t.add(i, "%s %s as entry %d", map[string]string{"append": "logged", "apply": "applied"}[record], t.name(e.Op), e.Idx)
+				t.add(i, "%s %s as entry %d", verb, t.name(e.op), e.idx)
 			}
 		}
 	}

@@ -10,21 +10,19 @@ import (
 
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
 )
 
-// pair is a dot [replica, number] or a timestamp [milliseconds, node].
-type pair [2]json.RawMessage
+// dotName returns a dot as the checkers write it, such as n2.7.
+func dotName(dot record.Pair) string { return bare(dot[0]) + "." + bare(dot[1]) }
 
-// id returns a dot as the checkers write it, such as n2.7.
-func (p pair) id() string { return bare(p[0]) + "." + bare(p[1]) }
-
-// version is a record of replicas that merge: an update, or the versions of a key.
+// version is an update of replicas that merge, as a record or an acknowledgement shows it.
 type version struct {
-	F, Op                string
-	Key, Value           json.RawMessage
-	Dot, TS              pair
-	Ctx                  map[string]int
-	Live, Dots, Observed []pair
+	F, Op      string
+	Key, Value json.RawMessage
+	Dot, TS    record.Pair
+	Ctx        map[string]int
+	Observed   []record.Pair
 }
 
 // insertion is the argument of an insert into a sequence.
@@ -47,13 +45,32 @@ func (v version) stamped() bool {
 	return !null(v.TS[0]) && (v.F == "write" || v.F == "insert" || v.F == "delete" && null(v.Value))
 }
 
-// update returns the update that op i records or acknowledges.
+// update returns the update that op i records or acknowledges. Of another record of a replica, it
+// returns only the key.
 func (s *scene) update(i int) version {
-	if !s.h.Process(i).Client() {
-		return decode[version](s.h.Value(i))
+	if s.h.Process(i).Client() {
+		return version{F: s.h.F(i), Key: s.h.Key(i), Value: s.h.Value(s.begin(i)), Dot: decode[record.Pair](s.h.Ext(i, "dot")), TS: decode[record.Pair](s.h.Ext(i, "ts"))}
 	}
-	return version{F: s.h.F(i), Key: s.h.Key(i), Value: s.h.Value(s.begin(i)), Dot: decode[pair](s.h.Ext(i, "dot")), TS: decode[pair](s.h.Ext(i, "ts"))}
+	r := decode[updateRecord](s.h.Value(i))
+	v := version{F: r.F, Op: r.Op, Key: r.Key, Value: r.Value, Dot: r.Dot, Ctx: decode[map[string]int](r.Ctx)}
+	if r.TS != nil {
+		v.TS = *r.TS
+	}
+	if r.Observed != nil {
+		v.Observed = *r.Observed
+	}
+	return v
 }
+
+// updateRecord has the fields of the record update of both gossip and crdt. Where both have a
+// field, encoding/json fills the one that is nested less deeply.
+type (
+	updateRecord struct {
+		record.GossipUpdate
+		crdtUpdate
+	}
+	crdtUpdate struct{ record.CRDTUpdate }
+)
 
 // versionName returns the request that made the update with a dot.
 func versionName(s *scene, id string) string {
@@ -66,13 +83,14 @@ func versionName(s *scene, id string) string {
 // versionNames returns the names of the updates by their dots. Equal requests are numbered.
 func (s *scene) versionNames() map[string]string {
 	names, dots := map[string]string{}, map[string][]string{}
-	for _, v := range records[version](s, s.end(), "update") {
-		if id := v.Dot.id(); names[id] != "" { // a reused dot stands for no single request
+	for i := range s.records(s.end(), record.GossipUpdate{}) {
+		v := s.update(i)
+		if id := dotName(v.Dot); names[id] != "" { // a reused dot stands for no single request
 			names[id] = "update " + id
 			continue
 		}
-		names[v.Dot.id()] = v.String()
-		dots[v.String()] = append(dots[v.String()], v.Dot.id())
+		names[dotName(v.Dot)] = v.String()
+		dots[v.String()] = append(dots[v.String()], dotName(v.Dot))
 	}
 	for name, ids := range dots {
 		for i, id := range ids {
@@ -94,14 +112,14 @@ func mergeViolation(s *scene) string {
 	behind := func() string {
 		gap := time.Duration(decode[int64](old.TS[0])-decode[int64](young.TS[0])) * time.Millisecond
 		return fmt.Sprintf("%s gave %s a timestamp %s older than that of %s, which the writer had already seen",
-			s.names([]string{bare(young.TS[1])}, j), s.name(young.Dot.id()), brief(gap), s.name(old.Dot.id()))
+			s.names([]string{bare(young.TS[1])}, j), s.name(dotName(young.Dot)), brief(gap), s.name(dotName(old.Dot)))
 	}
 	switch {
-	case s.Kind == "non-monotonic-visibility" && s.record(i) == "state" && len(s.ids("")) == 1:
+	case s.Kind == "non-monotonic-visibility" && s.is(i, record.GossipState{}) && len(s.ids("")) == 1:
 		return fmt.Sprintf("%s forgot that it had ever seen %s: its list of seen updates had it %s, but not %s",
 			holder(), s.name(s.ids("")[0]), s.at(i), s.at(s.last))
 	case s.Kind == "dropped-sibling" && !null(old.Dot[0]):
-		return fmt.Sprintf("%s counted %s as seen %s, but did not hold it, although it knew no update that replaces it", holder(), s.name(old.Dot.id()), s.at(s.last))
+		return fmt.Sprintf("%s counted %s as seen %s, but did not hold it, although it knew no update that replaces it", holder(), s.name(dotName(old.Dot)), s.at(s.last))
 	case null(old.Dot[0]) || null(young.Dot[0]):
 	case s.Kind == "dot-reused":
 		return fmt.Sprintf("%s gave its update number %s to %s %s, and again to %s %s",
@@ -135,19 +153,21 @@ func mergeLeadUp(s *scene) []Sentence {
 	last := s.update(s.last)
 	elements, misordered := fact.Misordered.In(s.Facts)
 	key, received := cmp.Or(s.Key, bare(last.Key)), decode[map[string]int](s.h.Ext(s.last, "vv"))
-	for i, v := range records[version](s, s.end(), "update", "state", "collected") {
-		switch record := s.record(i); {
+	for i, r := range s.records(s.end(), record.GossipUpdate{}, record.GossipState{}, record.GossipCollected{}) {
+		state, _ := r.(record.GossipState)
+		collected, collects := r.(record.GossipCollected)
+		switch v := s.update(i); {
 		case bare(v.Key) != key:
 		case misordered && !slices.Contains(elements[:], fact.Text(jsontext.Text(decode[insertion](v.Value).ID))):
-		case record == "update":
+		case s.is(i, record.GossipUpdate{}):
 			if received == nil || v.within(received) || s.Kind != "wrong-value" {
 				t.accepted(i, v)
 			}
 		case !s.involves(i):
-		case record == "collected":
-			t.add(i, "discarded the tombstone of %s", t.versions(v.Dots))
-		case s.proves(i) || len(v.Live) != 1 || bare(v.Live[0][0]) != s.node(i) || v.Live[0].id() != t.previous.Dot.id():
-			t.add(i, "held %s", strings.Replace("only "+t.versions(v.Live), "only no", "no", 1))
+		case collects:
+			t.add(i, "discarded the tombstone of %s", t.versions(collected.Dots))
+		case s.proves(i) || len(state.Live) != 1 || bare(state.Live[0][0]) != s.node(i) || dotName(state.Live[0]) != dotName(t.previous.Dot):
+			t.add(i, "held %s", strings.Replace("only "+t.versions(state.Live), "only no", "no", 1))
 		}
 	}
 	for i := s.first; i <= s.last; i++ {
@@ -172,8 +192,8 @@ func mergeLeadUp(s *scene) []Sentence {
 func (s *scene) neverHeld() string {
 	dot, n := s.update(s.ops[0]).Dot, cmp.Or(s.field(s.last, "by"), s.node(s.last))
 	var holders []string
-	for i, v := range records[version](s, s.last, "state") {
-		if slices.ContainsFunc(v.Live, func(p pair) bool { return p.id() == dot.id() }) {
+	for i, v := range records[record.GossipState](s, s.last) {
+		if slices.ContainsFunc(v.Live, func(p record.Pair) bool { return dotName(p) == dotName(dot) }) {
 			holders = append(holders, s.node(i))
 		}
 	}
@@ -181,7 +201,7 @@ func (s *scene) neverHeld() string {
 		return ""
 	}
 	return fmt.Sprintf("only %s had ever held %s: %s had heard of it from its peers, but the update itself never entered its state",
-		list(sorted(holders)), s.name(dot.id()), n)
+		list(sorted(holders)), s.name(dotName(dot)), n)
 }
 
 // accepted notes an update, with its coordinator, its timestamp, and what its writer had seen.
@@ -200,19 +220,19 @@ func (t *mergeTrace) accepted(i int, v version) {
 		notes = append(notes, "having seen only "+t.versions(v.Observed))
 	case p.F == "" || v.Ctx == nil || v.F != "write" && !null(v.Value):
 	case p.within(v.Ctx):
-		notes = append(notes, "replacing "+t.updates[p.Dot.id()])
+		notes = append(notes, "replacing "+t.updates[dotName(p.Dot)])
 	default:
-		notes = append(notes, "written without having seen "+t.updates[p.Dot.id()])
+		notes = append(notes, "written without having seen "+t.updates[dotName(p.Dot)])
 	}
-	t.add(i, "accepted %s", strings.TrimSuffix(t.updates[v.Dot.id()]+" ("+strings.Join(notes, ", ")+")", " ()"))
+	t.add(i, "accepted %s", strings.TrimSuffix(t.updates[dotName(v.Dot)]+" ("+strings.Join(notes, ", ")+")", " ()"))
 	t.events[len(t.events)-1].vital = slices.ContainsFunc(t.ops, func(j int) bool { return j == i || t.field(j, "dot") == t.field(i, "dot") })
-	t.stamps[bare(v.TS[0])], t.previous = t.updates[v.Dot.id()], v
+	t.stamps[bare(v.TS[0])], t.previous = t.updates[dotName(v.Dot)], v
 }
 
-func (t *mergeTrace) versions(dots []pair) string {
+func (t *mergeTrace) versions(dots []record.Pair) string {
 	var all []string
 	for _, d := range dots {
-		all = append(all, cmp.Or(t.updates[d.id()], "update "+d.id()))
+		all = append(all, cmp.Or(t.updates[dotName(d)], "update "+dotName(d)))
 	}
 	return cmp.Or(list(all), "no version")
 }

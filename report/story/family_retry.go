@@ -3,16 +3,32 @@ package story
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
-// attempt is a record of a caller that retries, or of the effect of its call.
-type attempt struct {
-	Call, Result string
-	N            int
-	Wait         time.Duration
+// retryRecords are the kinds of records of callers that retry, and of the effects of their calls.
+var retryRecords = []record.Record{record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetrySuccess{}, record.RetryEffect{}}
+
+// attempt is as much as a record shows of an attempt.
+type attempt record.AttemptEnd
+
+// attemptOf returns the attempt of one of retryRecords. Those about a whole call give only its name.
+func attemptOf(r record.Record) (a attempt) {
+	switch r := r.(type) {
+	case record.Attempt:
+		a.Attempt = r
+	case record.AttemptEnd:
+		a = attempt(r)
+	case record.RetryGiveUp:
+		a.Call = r.Call
+	case record.RetrySuccess:
+		a.Call = r.Call
+	case record.RetryEffect:
+		a.Call = r.Call
+	}
+	return a
 }
 
 func callName(_ *scene, id string) string { return "call " + id }
@@ -24,27 +40,33 @@ func (a attempt) String() string {
 	return fmt.Sprint("retry ", a.N)
 }
 
-func (a attempt) words(record string) string {
-	switch {
-	case record == "attempt":
+// waits reports whether the caller planned a delay before another attempt.
+func (a attempt) waits() bool { return a.Wait != nil && *a.Wait > 0 }
+
+// attemptStep returns what a node did by a record of an attempt, of its end, or of the call's fate.
+func attemptStep(r record.Record) string {
+	a := attemptOf(r)
+	switch r.(type) {
+	case record.Attempt:
 		return "sent " + a.String()
-	case record == "effect":
+	case record.RetryEffect:
 		return "carried out the call"
-	case record == "give-up":
+	case record.RetryGiveUp:
 		return "gave up"
-	case a.Result == "ok":
+	}
+	if a.Result == "ok" {
 		return "saw " + a.String() + " succeed"
 	}
 	told := fmt.Sprintf("saw %s fail (“%s”)", a, clip(a.Result, 100))
-	if a.Wait > 0 {
-		told += " and chose to wait " + brief(a.Wait)
+	if a.waits() {
+		told += " and chose to wait " + brief(*a.Wait)
 	}
 	return told
 }
 
 func retryViolation(s *scene) string {
 	first := s.ops[0]
-	before, a := decode[attempt](s.h.Value(first)), decode[attempt](s.h.Value(s.last))
+	before, a := attemptOf(s.recordAt(first, retryRecords...)), attemptOf(s.recordAt(s.last, retryRecords...))
 	sent := func() string {
 		return fmt.Sprintf("%s sent %s of call %s %s", s.actor(s.last), a, clip(a.Call, 40), s.at(s.last))
 	}
@@ -57,9 +79,9 @@ func retryViolation(s *scene) string {
 		return sent() + ", although it had given up that call " + s.at(first)
 	case spent:
 		return fmt.Sprintf("%s scheduled a retry of call %s %s, which takes a token, but the caller's budget of %d has none left", s.actor(s.last), clip(a.Call, 40), s.at(s.last), budget)
-	case s.Kind == "duplicate-effect" && s.record(first) == "effect" && s.node(first) == s.node(s.last):
+	case s.Kind == "duplicate-effect" && s.is(first, record.RetryEffect{}) && s.node(first) == s.node(s.last):
 		twice := fmt.Sprintf("call %s twice, %s and %s", clip(a.Call, 40), s.at(first), s.at(s.last))
-		for i, r := range records[attempt](s, s.last, "attempt") {
+		for i, r := range records[record.Attempt](s, s.last) {
 			if r.Call == a.Call && r.N > 0 {
 				return fmt.Sprintf("%s sent a retry that %s did not recognize as the same request, and so it carried out %s", s.actor(i), s.actor(s.last), twice)
 			}
@@ -74,14 +96,14 @@ func retryLeadUp(s *scene) []Sentence {
 	if s.Kind == "over-budget" {
 		return sentences(budgetLeadUp(s))
 	}
-	for i, a := range records[attempt](s, s.last, "attempt", "attempt-end", "give-up", "effect") {
-		switch record := s.record(i); {
+	for i, r := range s.records(s.last, record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetryEffect{}) {
+		switch a := attemptOf(r); {
 		case !slices.Contains(calls, a.Call):
-		case (record == "attempt" || record == "effect") && !s.proves(i) && s.record(s.last) != "effect":
+		case s.is(i, record.Attempt{}, record.RetryEffect{}) && !s.proves(i) && !s.is(s.last, record.RetryEffect{}):
 		case len(calls) > 1:
-			t.add(i, "%s in call %s", a.words(record), a.Call)
+			t.add(i, "%s in call %s", attemptStep(r), a.Call)
 		default:
-			t.add(i, "%s", a.words(record))
+			t.add(i, "%s", attemptStep(r))
 		}
 	}
 	if n := len(t.events); n > eventsMax { // attempts are much alike
@@ -94,16 +116,16 @@ func retryLeadUp(s *scene) []Sentence {
 // budgetLeadUp counts the retries that a caller scheduled and sent since its start.
 func budgetLeadUp(s *scene) string {
 	var scheduled, sent, succeeded int
-	for i, a := range records[attempt](s, s.last-1, "attempt", "attempt-end", "restart") {
-		switch {
+	for i, r := range s.records(s.last-1, record.Attempt{}, record.AttemptEnd{}, restartRecord{}) {
+		switch a := attemptOf(r); {
 		case s.node(i) != s.node(s.last):
-		case s.record(i) == "restart":
+		case s.is(i, restartRecord{}):
 			scheduled, sent, succeeded = 0, 0, 0
 		case a.Result == "ok":
 			succeeded++
-		case a.Wait > 0:
+		case a.waits():
 			scheduled++
-		case s.record(i) == "attempt" && a.N > 0:
+		case s.is(i, record.Attempt{}) && a.N > 0:
 			sent++
 		}
 	}

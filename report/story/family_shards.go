@@ -11,18 +11,26 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 // shardMap is the record of a map from shards to their owners.
-type shardMap struct {
-	Epoch  int
-	Assign map[string]string
-	Ranges map[string][2]json.RawMessage
+type shardMap struct{ record.ShardMap }
+
+// owner returns the node to which the map assigns a shard, or "".
+func (m shardMap) owner(shard string) string { return string(m.Assign[shard]) }
+
+// epochOf returns the epoch that a record own or release names.
+func epochOf(r record.Record) uint64 {
+	if own, ok := r.(record.ShardOwn); ok {
+		return own.Epoch
+	}
+	return r.(record.ShardRelease).Epoch
 }
 
 // bound returns the start (0) or the end (1) of a shard. Large positions are recorded as strings.
 func (m shardMap) bound(shard string, side int) (at uint64, ok bool) {
-	at, err := strconv.ParseUint(bare(m.Ranges[shard][side]), 10, 64)
+	at, err := strconv.ParseUint(bare(decode[[2]json.RawMessage](m.Ranges[shard])[side]), 10, 64)
 	return at, err == nil
 }
 
@@ -38,7 +46,7 @@ func (m shardMap) has(shard string, at uint64) bool {
 
 // mapOf returns the map of the epoch that op i names.
 func (s *scene) mapOf(i int) shardMap {
-	for _, m := range records[shardMap](s, s.h.Len()-1, "map") {
+	for _, m := range records[shardMap](s, s.h.Len()-1) {
 		if fmt.Sprint(m.Epoch) == s.field(i, "epoch") {
 			return m
 		}
@@ -63,18 +71,18 @@ func shardViolation(s *scene) string {
 	first, by := s.ops[0], s.field(s.last, "by")
 	server := func(i int) string { return s.names([]string{s.field(i, "by")}, i) + " " + s.served(i) + " " + s.at(i) }
 	switch {
-	case s.Kind == "two-owners" && s.record(first) == "own" && s.record(s.last) == "own":
+	case s.Kind == "two-owners" && s.is(first, record.ShardOwn{}) && s.is(s.last, record.ShardOwn{}):
 		return s.twoOwners(first, s.last)
-	case s.record(s.last) == "map":
+	case s.is(s.last, record.ShardMap{}):
 		if flaw := s.mapFlaw(); flaw != "" {
 			return fmt.Sprintf("%s published a shard map %s that assigns %s", s.actor(s.last), s.at(s.last), flaw)
 		}
 	case s.Kind == "scan-missing" && s.onlyClients() && s.acknowledges(first) && first < s.begin(s.last):
 		return s.missedByScan(first)
 	case by == "":
-	case s.Kind == "stale-map-accepted" && s.record(first) == "map":
+	case s.Kind == "stale-map-accepted" && s.is(first, record.ShardMap{}):
 		return server(s.last) + ", although it knew the map of epoch " + s.field(first, "epoch") + ", which gives the key to another node"
-	case s.Kind == "serve-after-handover" && s.record(first) == "own":
+	case s.Kind == "serve-after-handover" && s.is(first, record.ShardOwn{}):
 		return fmt.Sprintf("%s, although %s had taken the key over for epoch %s %s", server(s.last), s.actor(first), s.field(first, "epoch"), s.at(first))
 	case s.Kind == "serve-without-ownership":
 		return server(s.last) + ", although it did not own the key's shard then, and should have refused"
@@ -101,13 +109,13 @@ func (s *scene) mapFlaw() string {
 
 // holders returns the nodes that had taken the shard of a position by op until, and not released it.
 func (s *scene) holders(at uint64, until int) map[string]bool {
-	epochs, held := map[int]shardMap{}, map[string]bool{}
-	for _, m := range records[shardMap](s, s.h.Len()-1, "map") {
+	epochs, held := map[uint64]shardMap{}, map[string]bool{}
+	for _, m := range records[shardMap](s, s.h.Len()-1) {
 		epochs[m.Epoch] = m
 	}
-	for i, r := range records[struct{ Epoch int }](s, until, "own", "release") {
-		if epochs[r.Epoch].has(s.field(i, "shard"), at) {
-			held[s.node(i)] = s.record(i) == "own"
+	for i, r := range s.records(until, record.ShardOwn{}, record.ShardRelease{}) {
+		if epochs[epochOf(r)].has(s.field(i, "shard"), at) {
+			held[s.node(i)] = s.is(i, record.ShardOwn{})
 		}
 	}
 	maps.DeleteFunc(held, func(_ string, holds bool) bool { return !holds })
@@ -120,11 +128,11 @@ func (s *scene) missedByScan(write int) string {
 	began := s.begin(s.last)
 	told := fmt.Sprintf("A scan %s lacked the key of %s, which lies in its range and was acknowledged %s", s.at(s.last), s.request(write), s.at(write))
 	at, err := strconv.ParseUint(s.field(write, "at"), 10, 64)
-	owner, epoch, held := "", 0, s.holders(at, began)
-	for i, m := range records[shardMap](s, s.last, "map") {
+	owner, epoch, held := "", uint64(0), s.holders(at, began)
+	for i, m := range records[shardMap](s, s.last) {
 		for _, shard := range slices.Sorted(maps.Keys(m.Assign)) {
 			if err == nil && m.has(shard, at) && (i < began || held[owner]) { // the shard may begin to move during the scan
-				owner, epoch = m.Assign[shard], m.Epoch
+				owner, epoch = m.owner(shard), m.Epoch
 			}
 		}
 	}
@@ -151,7 +159,7 @@ func (s *scene) twoOwners(i, j int) string {
 	told := took(i) + ", and " + took(j) + ", so the same keys had two owners"
 	for _, op := range []int{i, j} {
 		m, shard := s.mapOf(op), s.field(op, "shard")
-		if owner := m.Assign[shard]; owner != "" && owner != s.node(op) {
+		if owner := m.owner(shard); owner != "" && owner != s.node(op) {
 			told += fmt.Sprintf("; %s went against the map of epoch %d, which gives %s to %s", s.node(op), m.Epoch, s.shard(shard), clip(owner, 40))
 		}
 	}
@@ -198,8 +206,8 @@ func shardLeadUp(s *scene) []Sentence {
 
 // addOwners notes what the maps say about some shards, and each change of their owners.
 func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) {
-	epochs := map[int]shardMap{}
-	for i, m := range records[shardMap](t.scene, t.h.Len()-1, "map") {
+	epochs := map[uint64]shardMap{}
+	for i, m := range records[shardMap](t.scene, t.h.Len()-1) {
 		if _, again := epochs[m.Epoch]; again {
 			continue
 		}
@@ -207,18 +215,18 @@ func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) {
 		var owners []string
 		for _, shard := range slices.Sorted(maps.Keys(m.Assign)) {
 			if i <= t.end() && wanted(m, shard) {
-				owners = append(owners, t.shard(shard)+t.extent(m, shard)+" to "+m.Assign[shard])
+				owners = append(owners, t.shard(shard)+t.extent(m, shard)+" to "+m.owner(shard))
 			}
 		}
 		if len(owners) > 0 {
 			t.add(i, "assigned %s in the map of epoch %d", list(owners), m.Epoch)
 		}
 	}
-	for i, r := range records[struct{ Epoch int }](t.scene, t.end(), "own", "release") {
+	for i, r := range t.records(t.end(), record.ShardOwn{}, record.ShardRelease{}) {
 		switch shard := t.field(i, "shard"); {
-		case !wanted(epochs[r.Epoch], shard):
-		case t.record(i) == "own":
-			t.add(i, "took %s for epoch %d", t.shard(shard), r.Epoch)
+		case !wanted(epochs[epochOf(r)], shard):
+		case t.is(i, record.ShardOwn{}):
+			t.add(i, "took %s for epoch %d", t.shard(shard), epochOf(r))
 		default:
 			t.add(i, "released %s", t.shard(shard))
 		}
@@ -228,7 +236,7 @@ func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) {
 // extent returns the positions of a shard in parentheses if the anomaly is a map, or else "".
 func (s *scene) extent(m shardMap, shard string) string {
 	from, ok := m.bound(shard, 0)
-	if s.record(s.last) != "map" || !ok {
+	if !s.is(s.last, record.ShardMap{}) || !ok {
 		return ""
 	}
 	if to, ends := m.bound(shard, 1); ends {
