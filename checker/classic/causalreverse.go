@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // CausalReverse returns a checker of the operations write(v), which inserts a row, and
@@ -39,7 +40,7 @@ func declareCausalReverse() checker.Declaration {
 	return checker.Declaration{
 		Name:  "causal-reverse",
 		Doc:   "a read that returns a write also returns those that succeeded before it began: write v, read → [v, …]",
-		Kinds: []string{"aborted-read", "unexpected", "missing-predecessor"},
+		Kinds: kinds.Names("causal-reverse"),
 		Looks: "each read against the real-time order of the writes",
 		New:   checker.Plain(CausalReverse),
 	}

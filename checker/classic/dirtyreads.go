@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // DirtyReads returns a checker of the operations write(v), read() → v or [v, …], and
@@ -54,7 +55,7 @@ func declareDirtyReads() checker.Declaration {
 	return checker.Declaration{
 		Name:  "dirty-reads",
 		Doc:   "reads return only values that were committed: write v, read → v or [v, …], in the end strong-read → [v, …]",
-		Kinds: []string{"aborted-read", "dirty", "lost", "some-lost", "nodes-disagree"},
+		Kinds: kinds.Names("dirty-reads"),
 		Looks: "values read against the writes that failed",
 		New:   checker.Plain(DirtyReads),
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // G2 returns a checker of Adya's write skew on predicates. The operation insert is a
@@ -37,7 +38,7 @@ func declareG2() checker.Declaration {
 	return checker.Declaration{
 		Name:  "g2",
 		Doc:   "of the transactions that insert a row if their key has none, at most one commits: insert [key, [a, b]]",
-		Kinds: []string{"G2"},
+		Kinds: kinds.Names("g2"),
 		Looks: "the successful inserts of each key",
 		New:   checker.Plain(G2),
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // LongForkOptions describes the reads of the workload.
@@ -65,7 +66,7 @@ func declareLongFork() checker.Declaration {
 	return checker.Declaration{
 		Name:    "long-fork",
 		Doc:     `all reads see writes in the same order: write [["w", k, 1]], each k once; read [["r", k, 1 or null], …]`,
-		Kinds:   []string{"aborted-read", "long-fork", "multiple-writes", "illegal-history"},
+		Kinds:   kinds.Names("long-fork"),
 		Looks:   "the reads of each group of registers against each other",
 		New:     checker.Bind(LongFork),
 		Options: map[string]string{"group-size": "how many registers each read returns; without it, as many as the first read"},

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // MonotonicOptions says among which rows values must increase with timestamps.
@@ -61,7 +62,7 @@ func declareMonotonic() checker.Declaration {
 	return checker.Declaration{
 		Name:    "monotonic",
 		Doc:     "values increase with the database's timestamps: add → [value, timestamp, node, process], read → all rows by timestamp",
-		Kinds:   []string{"revived", "lost", "duplicate", "off-order-ts", "off-order-value"},
+		Kinds:   kinds.Names("monotonic"),
 		Looks:   "the rows of the last read and the final reads: their order, and against all adds",
 		New:     checker.Bind(Monotonic),
 		Options: map[string]string{"order": "among which rows values must increase: global (default), process, node or table"},

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Queue returns a checker of queues without order, with the operations enqueue(v),
@@ -48,7 +49,7 @@ func declareQueue() checker.Declaration {
 	return checker.Declaration{
 		Name:  "queue",
 		Doc:   "every element dequeued was enqueued before, in any order: enqueue v, dequeue → v, drain → [v, …]",
-		Kinds: []string{"dequeue-from-nowhere"},
+		Kinds: kinds.Names("queue"),
 		Looks: "each dequeue against the enqueues that had begun",
 		New:   checker.Plain(Queue),
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // SequentialSubkeys returns a checker of sequential consistency across shards. A client
@@ -42,7 +43,7 @@ func declareSubkeys() checker.Declaration {
 	return checker.Declaration{
 		Name:  "sequential-subkeys",
 		Doc:   "subkeys become visible in the order of their writes: write key, read → [key, [subkey or null, …]], the last subkey first",
-		Kinds: []string{"missing-predecessor"},
+		Kinds: kinds.Names("sequential-subkeys"),
 		Looks: "each read against the order of its subkeys",
 		New:   checker.Plain(SequentialSubkeys),
 	}

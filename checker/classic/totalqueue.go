@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // TotalQueueOptions says how often a queue may deliver an element.
@@ -60,7 +61,7 @@ func declareTotalQueue() checker.Declaration {
 	return checker.Declaration{
 		Name:  "total-queue",
 		Doc:   "every element enqueued comes out, and no other: enqueue v, dequeue → v, drain → [v, …]",
-		Kinds: []string{"revived", "unexpected", "lost", "two-consumers", "duplicated"},
+		Kinds: kinds.Names("total-queue"),
 		Looks: "how often each element was enqueued and dequeued",
 		New:   checker.Bind(TotalQueue),
 		Options: map[string]string{

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // UniqueIDs returns a checker of generators of ids, with the operation generate() → id.
@@ -43,7 +44,7 @@ func declareUniqueIDs() checker.Declaration {
 	return checker.Declaration{
 		Name:  "unique-ids",
 		Doc:   "no id is given out twice: generate → id",
-		Kinds: []string{"duplicated"},
+		Kinds: kinds.Names("unique-ids"),
 		Looks: "each id against all others",
 		New:   checker.Plain(UniqueIDs),
 	}

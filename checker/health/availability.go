@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Service declares requests that nodes must serve, and the other nodes that they need for
@@ -140,7 +141,7 @@ func declareAvailability() checker.Declaration {
 	return checker.Declaration{
 		Name:    "availability",
 		Doc:     "nodes serve the requests for which they do not need the nodes that are out of service",
-		Kinds:   []string{"unavailable"},
+		Kinds:   kinds.Names("availability"),
 		Timely:  []string{"unavailable"},
 		Records: true,
 		New:     checker.Bind(Availability),

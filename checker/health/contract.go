@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Contract returns a checker of the rules for nodes: answer each request at most once,
@@ -63,7 +64,7 @@ func declareContract() checker.Declaration {
 	return checker.Declaration{
 		Name:    "contract",
 		Doc:     "nodes answer each request at most once, with a matching reply, and every handler returns",
-		Kinds:   []string{"livelock", "answered-twice", "answered-unasked", "answered-amiss"},
+		Kinds:   kinds.Names("contract"),
 		Records: true,
 		New:     checker.Plain(Contract),
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // LogPatterns match log lines that show a defect of a node, such as a panic or a data
@@ -94,7 +95,7 @@ func declareLogs() checker.Declaration {
 	return checker.Declaration{
 		Name:  "logs",
 		Doc:   "no node's log reports a panic, a data race, a failed assertion or corruption",
-		Kinds: []string{"log-pattern"},
+		Kinds: kinds.Names("logs"),
 	}
 }
 

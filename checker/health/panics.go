@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -103,7 +104,7 @@ func declarePanics() checker.Declaration {
 	return checker.Declaration{
 		Name:    "panics",
 		Doc:     "no node panicked or crashed without a fault",
-		Kinds:   []string{"node-panic", "unplanned-crash"},
+		Kinds:   kinds.Names("panics"),
 		Records: true,
 		New:     checker.Plain(Panics),
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // RecoveryOptions says which nodes must answer after the last fault, how soon, and which
@@ -62,7 +63,7 @@ func declareRecovery() checker.Declaration {
 	return checker.Declaration{
 		Name:    "recovery",
 		Doc:     "every node answers after the last fault",
-		Kinds:   []string{"no-recovery"},
+		Kinds:   kinds.Names("recovery"),
 		Timely:  []string{"no-recovery"},
 		Records: true,
 		New:     checker.Bind(Recovery),

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // StatsOptions says how much must have happened in a run for a verdict.
@@ -56,15 +57,12 @@ func Stats(o StatsOptions) checker.Checker {
 	})
 }
 
-// statsKinds are the kinds of anomalies that Stats reports, most severe first.
-var statsKinds = []string{"no-operations", "never-ok", "final-never-ok", "fault-not-verified", "fault-not-cured", "few-operations"}
-
 func declareStats() checker.Declaration {
 	return checker.Declaration{
 		Name:    "stats",
 		Doc:     "enough operations succeeded, and every kind of fault took effect",
-		Kinds:   statsKinds,
-		Timely:  statsKinds,
+		Kinds:   kinds.Names("stats"),
+		Timely:  kinds.Names("stats"),
 		Looks:   "enough operations and faults for a verdict",
 		Records: true,
 		New:     checker.Bind(Stats),

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // StormOptions limits the number of messages that nodes send to each other in any ten
@@ -54,7 +55,7 @@ func declareStorm() checker.Declaration {
 	return checker.Declaration{
 		Name:    "storm",
 		Doc:     "nodes send no more messages in any ten seconds than the options allow",
-		Kinds:   []string{"message-storm"},
+		Kinds:   kinds.Names("storm"),
 		Records: true,
 		New:     checker.Bind(Storm),
 		Options: map[string]string{

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the declarations of this package's checkers.
@@ -25,11 +26,9 @@ const (
 
 func declareKafka() checker.Declaration {
 	return checker.Declaration{
-		Name: "kafka",
-		Doc:  `logs with offsets: send [["send",k,v]] → [["send",k,[offset,v]]], poll [["poll"]] → [["poll",{k:[[offset,v],…]}]], txn, assign, subscribe`,
-		Kinds: []string{"inconsistent-offsets", "duplicate", "garbage-read", "G1a", "lost-write", "precommitted-read",
-			"int-nonmonotonic-poll", "int-poll-skip", "nonmonotonic-poll", "poll-skip", "int-nonmonotonic-send", "nonmonotonic-send",
-			"G1c", "G1c-process", "G1c-realtime", "unseen", "G0", "G0-process", "G0-realtime", "int-send-skip"},
+		Name:   "kafka",
+		Doc:    `logs with offsets: send [["send",k,v]] → [["send",k,[offset,v]]], poll [["poll"]] → [["poll",{k:[[offset,v],…]}]], txn, assign, subscribe`,
+		Kinds:  kinds.Names("kafka"),
 		Looks:  "offsets, lost and aborted messages, and the order of each client's sends and polls",
 		Fields: []string{rebalanceField, seekField, plainSeekField},
 		New: checker.BindChecked(func(o Options) (checker.Checker, error) {

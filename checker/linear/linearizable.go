@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Options limits the search for an order of an object's calls. The limit is an amount of
@@ -179,7 +180,7 @@ func declareLinearizable() checker.Declaration {
 	return checker.Declaration{
 		Name:  "linearizable",
 		Doc:   "operations seem to happen one at a time, each between its invocation and its completion",
-		Kinds: []string{"applied-twice", "nonlinearizable", "stale-read"},
+		Kinds: kinds.Names("linearizable"),
 		New:   checker.BindChecked(linearizableByName),
 		Options: map[string]string{
 			"model":    "the object, one of the models below (default register)",

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Versioned returns a checker of linearizability for registers that number their values.
@@ -165,7 +166,7 @@ func declareVersioned() checker.Declaration {
 	return checker.Declaration{
 		Name:    "versioned-register",
 		Doc:     "linearizability of registers by their versions: reads and writes return [value, version] or [version, value]",
-		Kinds:   []string{"applied-twice", "id-reused", "version-conflict", "version-order", "stale-read"},
+		Kinds:   kinds.Names("versioned-register"),
 		Looks:   "register: linearizability per key, by its versions",
 		New:     checker.Bind(VersionedBy),
 		Options: map[string]string{"if-version": "true if a write names the version that it replaces, and creates the next one"},

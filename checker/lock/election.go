@@ -9,13 +9,14 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 func declareElection() checker.Declaration {
 	return checker.Declaration{
 		Name:    "leader-election",
 		Doc:     `a term has one leader: records leader {"term":3,"node":"n1"}, and successful operations with the field term`,
-		Kinds:   []string{"two-leaders-in-term", "deposed-leader-acked", "term-went-back"},
+		Kinds:   kinds.Names("leader-election"),
 		Looks:   "the leaders of each term, and the order of each node's terms",
 		Records: true,
 		Fields:  []string{"term"},

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the declarations of this package's checkers.
@@ -20,7 +21,7 @@ func declareLock() checker.Declaration {
 	return checker.Declaration{
 		Name:  "lock",
 		Doc:   "a lock that its holder releases: acquire, release; one lock for each key",
-		Kinds: []string{"mutual-exclusion", "stale-token-accepted", "token-reused", "token-not-monotonic", "double-acquire", "release-not-held"},
+		Kinds: kinds.Names("lock"),
 		Looks: "releases, against the acquires of their process",
 		New: checker.BindChecked(func(o Options) (checker.Checker, error) {
 			return New(o), o.validate()

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // CounterOptions describes a counter and the promise about its reads.
@@ -108,7 +109,7 @@ func declareCounter() checker.Declaration {
 	return checker.Declaration{
 		Name:  "counter",
 		Doc:   "every read lies within the bounds that the adds allow: add n, read → n; one counter for each key",
-		Kinds: []string{"out-of-bounds", "not-a-sum"},
+		Kinds: kinds.Names("counter"),
 		Looks: "each read against the bounds of its counter",
 		New:   checker.Bind(Counter),
 		Options: map[string]string{

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // SessionOptions says which guarantees sessions have, and what a session is.
@@ -92,7 +93,7 @@ func declareSession() checker.Declaration {
 	return checker.Declaration{
 		Name:    "session",
 		Doc:     "session guarantees, such as read-your-writes; every answer must name the version it read or wrote",
-		Kinds:   append([]string{"applied-twice", "id-reused", "version-conflict"}, guarantees...),
+		Kinds:   kinds.Names("session"),
 		Looks:   "session guarantees, by the versions that clients read and wrote",
 		Records: true,
 		Fields:  []string{"version", "idx"},

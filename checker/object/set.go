@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Set returns a checker of sets, one for each key, with the operations add(v) and read()
@@ -165,7 +166,7 @@ func declareSet() checker.Declaration {
 	return checker.Declaration{
 		Name:  "set",
 		Doc:   "the last read and every final read return all elements added: add v, read → [v, …]; one set for each key",
-		Kinds: []string{"applied-twice", "revived", "unexpected", "lost", "never-read"},
+		Kinds: kinds.Names("set"),
 		Looks: "the last read and the final reads of each set, against all adds",
 		New:   checker.Plain(Set),
 	}

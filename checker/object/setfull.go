@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // SetFullOptions says when reads must return an element that was added.
@@ -78,7 +79,7 @@ func declareSetFull() checker.Declaration {
 	return checker.Declaration{
 		Name:  "set-full",
 		Doc:   "every element added is in all reads from some time on: add v, read → [v, …]; one set for each key",
-		Kinds: []string{"applied-twice", "revived", "unexpected", "duplicated", "lost", "stale"},
+		Kinds: kinds.Names("set-full"),
 		Looks: "every read of each set, against all adds",
 		New:   checker.Bind(SetFull),
 		Options: map[string]string{

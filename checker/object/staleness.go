@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // StalenessOptions limits how old the values may be that reads return. A zero field is
@@ -86,7 +87,7 @@ func declareStaleness() checker.Declaration {
 	return checker.Declaration{
 		Name:   "staleness",
 		Doc:    "reads of registers are not too far behind writes, by number of values or by time",
-		Kinds:  []string{"version-order", "k-stale", "delta-stale"},
+		Kinds:  kinds.Names("staleness"),
 		Looks:  "how far reads are behind writes",
 		Fields: []string{"version", "idx"},
 		New:    checker.Bind(Staleness),

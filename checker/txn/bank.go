@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // BankOptions describes the accounts of a bank.
@@ -89,7 +90,7 @@ func declareBank() checker.Declaration {
 		Name:  "bank",
 		Doc:   `transfers between accounts keep the sum of all balances: transfer {"from", "to", "amount"}, read → {account: balance}`,
 		Looks: "the accounts and the total of each read",
-		Kinds: []string{"wrong-total", "negative-value", "missing-key", "nil-balance", "unexpected-key"},
+		Kinds: kinds.Names("bank"),
 		New:   checker.Bind(Bank),
 		Options: map[string]string{
 			"accounts":          "the names of all accounts; without it, those of the first read",

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // check is the state of one judgement.
@@ -117,7 +118,7 @@ func (c *check) invalid() bool {
 
 // cyclic reports whether a prohibited cycle was found.
 func (c *check) cyclic() bool {
-	return c.cases.has(func(kind string) bool { return c.goal.prohibited[kind] && slices.Contains(cycleKinds, kind) })
+	return c.cases.has(func(kind string) bool { return c.goal.prohibited[kind] && kinds.IsCycle(kind) })
 }
 
 // implied reports whether an anomaly was found that counts as kind.

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // MonotonicKeysOptions says which orders the operations must follow.
@@ -56,7 +57,7 @@ func declareMonotonicKeys() checker.Declaration {
 		Name:    "monotonic-keys",
 		Doc:     "operations agree on the order of numbers that only grow: read → {key: n}",
 		Looks:   "one order of all numbers seen",
-		Kinds:   []string{"cycle", "cycle-process", "cycle-realtime"},
+		Kinds:   kinds.Names("monotonic-keys"),
 		New:     checker.BindChecked(newMonotonicKeys),
 		Options: map[string]string{"order": "process or realtime, if operations must also follow that order"},
 		Example: "--option order=realtime",

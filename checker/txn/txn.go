@@ -6,9 +6,8 @@
 package txn
 
 import (
-	"slices"
-
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the declarations of this package's checkers.
@@ -46,24 +45,11 @@ type AppendsOptions struct {
 	EachList bool `json:"each-list,omitempty"`
 }
 
-// cycleKinds are the names of cycles, most severe first.
-var cycleKinds = []string{
-	"G0", "G1c", "fractured-read", "non-monotonic-read", "causality-violation", "G-single-item",
-	"long-fork", "prefix-cycle", "G-nonadjacent-item", "G2-item",
-	"G0-process", "G1c-process", "G-single-item-process", "fractured-read-process", "causality-violation-process",
-	"long-fork-process", "prefix-cycle-process", "G-nonadjacent-item-process", "G2-item-process",
-	"G0-realtime", "G1c-realtime", "G-single-item-realtime", "G-nonadjacent-item-realtime", "G2-item-realtime",
-	"G-SIa", "G-SIb",
-}
-
 func declareListAppend() checker.Declaration {
 	return checker.Declaration{
-		Name: "list-append",
-		Doc:  `isolation of transactions on lists: txn [["append", k, v], ["r", k, [v, …]]]`,
-		Kinds: slices.Concat([]string{
-			"applied-twice", "garbage-read", "duplicate-elements", "G1a", "dirty-update", "incompatible-order", "future-read",
-			"internal", "non-repeatable-read", "lost-append", "G1b", "lost-update", "G-cursor", "timestamp-inversion",
-		}, cycleKinds),
+		Name:    "list-append",
+		Doc:     `isolation of transactions on lists: txn [["append", k, v], ["r", k, [v, …]]]`,
+		Kinds:   kinds.Names("list-append"),
 		Fields:  timestampFields,
 		New:     checker.BindChecked(func(o listFlags) (checker.Checker, error) { return newListAppend(o.all()) }),
 		Options: describe(map[string]string{"each-list": "true if the model holds only for each list by itself"}),
@@ -80,11 +66,9 @@ func declareAppends() checker.Declaration {
 
 func declareRWRegister() checker.Declaration {
 	return checker.Declaration{
-		Name: "rw-register",
-		Doc:  `isolation of transactions on registers with unique values: txn [["w", k, v], ["r", k, v]]`,
-		Kinds: slices.Concat([]string{
-			"garbage-read", "cyclic-versions", "G1a", "future-read", "internal", "non-repeatable-read", "G1b", "lost-update",
-		}, cycleKinds),
+		Name:   "rw-register",
+		Doc:    `isolation of transactions on registers with unique values: txn [["w", k, v], ["r", k, v]]`,
+		Kinds:  kinds.Names("rw-register"),
 		Fields: append([]string{versionField}, timestampFields...),
 		New: checker.BindChecked(func(o registerFlags) (checker.Checker, error) {
 			return newRWRegister(o.all())

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/checker/internal/graph"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Patterns of a read that contradicts its own transaction, as Plume names them (Liu et al.,
@@ -74,12 +75,9 @@ func newWeakIsolation(o WeakIsolationOptions) (checker.Checker, error) {
 
 func declareWeakIsolation() checker.Declaration {
 	return checker.Declaration{
-		Name: "weak-isolation",
-		Doc:  "read committed, read atomic or causal transactions on registers, as Biswas and Enea define them",
-		Kinds: []string{
-			"ThinAirRead", "AbortedRead", "FutureRead", notMyOwnWrite, notMyLastWrite, "IntermediateRead", nonRepeatableRead,
-			"CyclicCO", "RC-violation", "RA-violation", "CC-violation",
-		},
+		Name:    "weak-isolation",
+		Doc:     "read committed, read atomic or causal transactions on registers, as Biswas and Enea define them",
+		Kinds:   kinds.Names("weak-isolation"),
 		New:     checker.BindChecked(newWeakIsolation),
 		Options: map[string]string{"level": "RC, RA or TCC (default)", "budget": "how often the search may pass over the history (default 256)"},
 		Example: "--option level=RA",

@@ -26,7 +26,7 @@ var listAppend = slices.Concat([]Kind{
 	overwrittenUpdate,
 	kind("G-cursor", "no other append may come between a transaction's read of a list and its append to it"),
 	kind("timestamp-inversion", "a list must have its elements in the order of their commit timestamps"),
-}, cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime))
+}, listCycles)
 
 var rwRegister = slices.Concat([]Kind{
 	garbageRead.reword("a register may only hold values that a client wrote"),
@@ -50,7 +50,14 @@ var (
 	overwrittenUpdate = lostUpdate.note("Both read the same version of a key, and wrote the key.")
 )
 
-// cycles returns the kinds that lists and registers have after their own. The parameters are those
+// IsCycle reports whether the named kind is a cycle of dependencies between transactions.
+func IsCycle(name string) bool {
+	return slices.ContainsFunc(listCycles, func(k Kind) bool { return k.Name == name })
+}
+
+var listCycles = cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime)
+
+// cycles returns the kinds of cycles, which lists and registers share. The parameters are those
 // whose rules differ between the two.
 func cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime Kind) []Kind {
 	return []Kind{

@@ -26,6 +26,7 @@ const (
 // Run is the record from which an explanation is built.
 type Run struct {
 	History  histories.History
+	Checker  string   // name of the checker that found the anomalies without a Part; some rules depend on it
 	Services []string // compose services of n1, n2, …, if any
 	Foreign  bool     // the clients are not those of torture's own nodes, and may report outcomes wrongly
 
@@ -65,13 +66,17 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	}
 	anomalies = ExplainedFirst(r, anomalies)
 	s := newScene(newCluster(r), anomalies[0])
-	t := templateOf(s.Kind)
+	explained := s.Anomaly
 	if _, sole := s.failedWrite(); sole {
-		t = templates["revived"]
+		explained.Kind = "revived"
 	}
-	told := s.events(t)
+	told := s.events(templates[explained.Kind])
 	told = append(told, sentences(s.faults())...)
-	closing := sentences("The broken rule ("+clip(s.Kind, 60)+"): "+t.rule, s.doubt(anomalies))
+	rule := r.rule(explained)
+	if rule != "" {
+		rule = "The broken rule (" + clip(s.Kind, 60) + "): " + rule
+	}
+	closing := sentences(rule, s.doubt(anomalies))
 	for _, more := range []func() string{func() string { return s.precursor(anomalies[1:]) }, s.leader} {
 		if len(told)+len(closing) < sentencesMax {
 			told = append(told, sentences(more())...)
@@ -81,24 +86,25 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 }
 
 // ExplainedFirst returns a copy of the anomalies that begins with the one that Explain tells, if
-// possible one with a template. Of torture's own nodes it takes the earliest, because later ones
+// possible one with a rule. Of torture's own nodes it takes the earliest, because later ones
 // tend to be its symptoms.
 func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	if len(anomalies) == 0 {
 		return nil
 	}
-	best := max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return templates[a.Kind].rule != "" }))
+	best := max(0, slices.IndexFunc(anomalies, HasRule))
 	for i, a := range anomalies {
-		if !r.Foreign && templates[a.Kind].rule != "" && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
+		if !r.Foreign && HasRule(a) && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
 			best = i
 		}
 	}
 	return slices.Concat(anomalies[best:best+1], anomalies[:best], anomalies[best+1:])
 }
 
-// HasRule reports whether an explanation can state the rule that an anomaly breaks.
+// HasRule reports whether an explanation can state the rule that an anomaly breaks. It can for
+// each kind that a checker of this module reports.
 func HasRule(a checker.Anomaly) bool {
-	return templates[a.Kind].rule != ""
+	return Run{}.rule(a) != ""
 }
 
 // evident returns the op at which an anomaly shows, or histories.Never if that takes the whole run.
@@ -116,8 +122,8 @@ func (s *scene) events(t template) []Sentence {
 	if traced {
 		told = appendSome(nil, s.family.violation(s))
 	}
-	if told == nil && t.tell != nil {
-		told = t.tell(s)
+	if told == nil && t != nil {
+		told = t(s)
 	}
 	retold := told == nil
 	if retold {

@@ -20,24 +20,47 @@ import (
 	checkers "github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/nemesis"
 	systems "github.com/torture-harness/torture/systems/all"
+	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )
 
-func TestEveryDeclaredKindHasATemplate(t *testing.T) {
-	for _, target := range slices.Concat(all.Targets(), systems.Systems()) {
-		var kinds []string
+// Each anomaly that this module can report is explained with a rule, whichever checker, target or
+// system it belongs to. The list of kinds has none that no checker reports.
+func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
+	shipped := targets.Catalogue(slices.Concat(all.Targets(), systems.Systems()))
+	var reporting []string
+	for _, d := range shipped.Checkers() {
+		if !slices.Equal(d.Kinds, kinds.Names(d.Name)) {
+			t.Errorf("checker %s: declare its kinds in internal/kinds, and set Kinds to kinds.Names(%[1]q)", d.Name)
+		}
+		for _, k := range kinds.Of(d.Name) {
+			reporting = append(reporting, d.Name)
+			want := fmt.Sprintf("The broken rule (%s): %s.\n", k.Name, k.Rule)
+			alone := Explain(Run{Checker: d.Name}, []checker.Anomaly{{Kind: k.Name, Why: "so"}})
+			inPart := Explain(Run{Checker: "run"}, []checker.Anomaly{{Kind: k.Name, Why: "so", Part: "workload/" + d.Name}})
+			if !strings.HasSuffix(lines(alone), want) || !strings.HasSuffix(lines(inPart), want) {
+				t.Errorf("%s of %s is explained as\n%sand as\n%swant at the end: %s", k.Name, d.Name, lines(alone), lines(inPart), want)
+			}
+		}
+	}
+	if slices.Sort(reporting); !slices.Equal(slices.Compact(reporting), kinds.Checkers()) {
+		t.Errorf("internal/kinds has checkers that do not exist: %q", kinds.Checkers())
+	}
+	provoked := slices.Collect(maps.Keys(templates))
+	for _, target := range shipped {
 		for _, b := range target.Bugs {
-			kinds = append(kinds, b.Anomalies...)
+			provoked = append(provoked, b.Anomalies...)
 		}
 		for _, f := range target.Findings {
-			kinds = append(kinds, f.Anomalies...)
+			provoked = append(provoked, f.Anomalies...)
 		}
-		for _, kind := range kinds {
-			if templates[kind].rule == "" {
-				t.Errorf("%s provokes %s: add its rule to templates.go", target.Name, kind)
-			}
+	}
+	for _, kind := range provoked {
+		if !HasRule(checker.Anomaly{Kind: kind}) {
+			t.Errorf("a template, a planted bug or a finding names the kind %s, which internal/kinds lacks", kind)
 		}
 	}
 }
@@ -199,7 +222,6 @@ func goldenHistories(t *testing.T) (all []golden) {
 // kind and random ops, as a foreign checker might.
 func TestGoldenHistories(t *testing.T) {
 	kinds, random, explained := slices.Sorted(maps.Keys(templates)), rand.New(rand.NewPCG(1, 1)), 0
-	kinds = slices.DeleteFunc(kinds, func(k string) bool { return templates[k].tell == nil })
 	for _, g := range goldenHistories(t) {
 		file, h, found := g.file, g.history, g.anomalies
 		for _, a := range found {

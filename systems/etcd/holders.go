@@ -8,13 +8,14 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 func declareHolders() checker.Declaration {
 	return checker.Declaration{
 		Name:  "lock-holders",
 		Doc:   "only the latest holder of a lock writes: acquire → token, write → token; one lock for each key",
-		Kinds: []string{"two-holders", "token-order"},
+		Kinds: kinds.Names("lock-holders"),
 		Looks: "writes under each lock, against its later holders",
 		New:   checker.Plain(holders),
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker breaker: its name, options and kinds
@@ -89,13 +90,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "breaker",
-		Doc:  "a circuit breaker stops calls of a failing dependency, and only those",
-		Kinds: []string{
-			"leak-when-open", "hit-although-rejected", "hit-unknown", "illegal-transition", "late-reply-closed", "closed-without-probe",
-			"opened-without-cause", "did-not-open", "half-open-too-early", "never-half-opens", "too-many-probes", "stuck-half-open",
-			"stayed-half-open", "did-not-close", "refused-when-closed", "refused-after-recovery",
-		},
+		Name:    "breaker",
+		Doc:     "a circuit breaker stops calls of a failing dependency, and only those",
+		Kinds:   kinds.Names("breaker"),
 		Looks:   "circuit breakers: transitions, and calls that pass",
 		Records: true,
 		New:     checker.Bind(Check),

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker broadcast: its name, options and
@@ -117,12 +118,9 @@ func (o Options) permit(f *checker.Findings) {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "broadcast",
-		Doc:  "every node delivers every message once, in the promised order",
-		Kinds: []string{
-			"applied-twice", "id-reused", "early-ack", "dirty-read", "no-creation", "phantom", "duplicate-delivery", "duplicate", "durability-lost", "lost",
-			"lost-at-disconnect", "total-order", "order-gap", "fifo-order", "causal-order", "stale-read", "non-monotonic-read", "agreement", "uniform-agreement", "validity",
-		},
+		Name:    "broadcast",
+		Doc:     "every node delivers every message once, in the promised order",
+		Kinds:   kinds.Names("broadcast"),
 		Timely:  []string{"agreement", "uniform-agreement", "validity"},
 		Looks:   "broadcast: delivery order, lost and duplicate messages",
 		Records: true,

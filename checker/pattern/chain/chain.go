@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker chain: its name, options and kinds
@@ -106,13 +107,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "chain",
-		Doc:  "each node's log is a prefix of its predecessor's, and the tail answers",
-		Kinds: []string{
-			"overlapping-leases", "applied-twice", "id-reused", "durability-lost", "epoch-regressed",
-			"two-chains-in-epoch", "overwrite", "update-propagation", "lost-inflight", "gap", "append-outside-chain",
-			"ack-before-tail", "dirty-answer", "stale-epoch-answer", "answer-not-at-tail", "stale-read", "wrong-value", "no-convergence", "no-rejoin",
-		},
+		Name:    "chain",
+		Doc:     "each node's log is a prefix of its predecessor's, and the tail answers",
+		Kinds:   kinds.Names("chain"),
 		Timely:  []string{"no-convergence", "no-rejoin"},
 		Records: true,
 		Fields:  []string{"epoch", "op", "seq", "by"},

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker atomic-commit: its name, options and
@@ -77,12 +78,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "atomic-commit",
-		Doc:  "all participants of a transaction decide alike, and commit only if all of them can",
-		Kinds: []string{
-			"id-reused", "AC2-reversed", "vote-reversed", "AC3-commit-without-unanimity", "AC1-disagreement", "applied-uncommitted",
-			"partial-commit", "client-disagrees", "answer-before-decision", "early-release", "deadlock", "AC5-undecided", "AC4-needless-abort", "unavailable", "blocked",
-		},
+		Name:    "atomic-commit",
+		Doc:     "all participants of a transaction decide alike, and commit only if all of them can",
+		Kinds:   kinds.Names("atomic-commit"),
 		Timely:  []string{"AC5-undecided", "AC4-needless-abort", "unavailable"},
 		Records: true,
 		Fields:  []string{"tx"},

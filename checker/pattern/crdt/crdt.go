@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker crdt: its name, options and kinds
@@ -28,8 +29,8 @@ type Options struct {
 	Durable bool `json:"durable,omitempty"`
 }
 
-// kinds are the values that Options.Kind can have.
-var kinds = []string{"g-counter", "pn-counter", "lww-counter", "g-set", "or-set", "lww-register", "mv-register", "rga"}
+// dataTypes are the values that Options.Kind can have.
+var dataTypes = []string{"g-counter", "pn-counter", "lww-counter", "g-set", "or-set", "lww-register", "mv-register", "rga"}
 
 // Check returns a checker of strong eventual consistency: replicas that received the same
 // updates are equal, and all receive every update in the end. See Shapiro, Preguiça, Baquero
@@ -80,12 +81,12 @@ func Check(o Options) checker.Checker {
 		f := checker.Find(declare())
 		f.Permit("stale-read")
 		if o.Kind == "" {
-			o.Kind = kinds[0]
+			o.Kind = dataTypes[0]
 		}
 		if o.Kind == "lww-counter" {
 			f.Permit("lost-to-concurrent")
 		}
-		if err := scan.OneOf("kind", o.Kind, kinds); err != nil {
+		if err := scan.OneOf("kind", o.Kind, dataTypes); err != nil {
 			return f.Unknown(err)
 		}
 		end := checker.EndingOf(h)
@@ -144,13 +145,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "crdt",
-		Doc:  "replicas with the same updates are equal, and all receive every update",
-		Kinds: []string{
-			"dot-reused", "timestamp-reused", "timestamp-regressed", "applied-twice", "remove-ignored", "non-monotonic-visibility", "strong-convergence",
-			"wrong-value", "unexpected", "impossible-value", "duplicate", "misplaced", "order-disagreement", "wrong-total",
-			"lost-add", "lost-to-concurrent", "lost-to-seen", "lost-write", "resurrected", "non-monotonic-read", "undelivered", "divergence", "stale-read",
-		},
+		Name:    "crdt",
+		Doc:     "replicas with the same updates are equal, and all receive every update",
+		Kinds:   kinds.Names("crdt"),
 		Timely:  []string{"undelivered", "divergence"},
 		Looks:   "values read against values written",
 		Records: true,

@@ -17,7 +17,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
 	checkertest.Sample(t, 10000, func(t *testing.T, r *rand.Rand) {
-		kind := kinds[r.IntN(len(kinds))]
+		kind := dataTypes[r.IntN(len(dataTypes))]
 		h := checkertest.History(t, randomMerged(r, kind))
 		o := Options{Kind: kind, Durable: r.IntN(2) == 0}
 		res := Check(o).Check(t.Context(), h)
@@ -45,7 +45,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 			t.Errorf("%s occurred %d times", anomaly, seen[anomaly])
 		}
 	}
-	for _, kind := range kinds {
+	for _, kind := range dataTypes {
 		if seen["valid "+kind] < checkertest.Due(300) {
 			t.Errorf("%d histories of a %s were valid", seen["valid "+kind], kind)
 		}
@@ -132,7 +132,7 @@ func TestAnyHistory(t *testing.T) {
 	}
 	judged := map[string]int{}
 	checkertest.Sample(t, 20000, func(t *testing.T, r *rand.Rand) {
-		kind := kinds[r.IntN(len(kinds))]
+		kind := dataTypes[r.IntN(len(dataTypes))]
 		fs := []string{"read", "read", "add", "remove", "write", "insert", "delete"}
 		fs = slices.DeleteFunc(fs, func(f string) bool { return f != "read" && !newDatatype(kind).supports(f) })
 		b := histories.Builder{Compact: true}
@@ -155,7 +155,7 @@ func TestAnyHistory(t *testing.T) {
 			checkertest.CheckAnomaly(t, res, a, h)
 		}
 	})
-	for _, kind := range kinds {
+	for _, kind := range dataTypes {
 		if judged[kind] < checkertest.Due(100) {
 			t.Errorf("%d histories of a %s could be read", judged[kind], kind)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker gossip: its name, options and kinds
@@ -171,13 +172,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "gossip",
-		Doc:  "replicas exchange all updates, lose none and become equal",
-		Kinds: []string{
-			"id-reused", "dot-reused", "applied-twice", "collected-value", "writes-follow-reads", "lost-acknowledged-write", "resurrected-delete", "dropped-sibling",
-			"unresolved-ancestor", "lost-to-seen", "lost-to-concurrent", "read-your-writes", "monotonic-reads", "non-monotonic-visibility",
-			"wrong-value", "strong-convergence", "undelivered", "divergence", "stale-read",
-		},
+		Name:    "gossip",
+		Doc:     "replicas exchange all updates, lose none and become equal",
+		Kinds:   kinds.Names("gossip"),
 		Timely:  []string{"undelivered", "divergence"},
 		Looks:   "uniqueness of dots",
 		Records: true,

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker idempotency: its name, options and kinds
@@ -108,14 +109,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "idempotency",
-		Doc:  "requests with the same key take effect once, and get the same reply",
-		Kinds: []string{
-			"duplicate-effect", "lost-acknowledged-effect", "failed-effect", "effect-from-nowhere", "wrong-effect", "ledger-changed", "id-reused",
-			"money-not-conserved", "negative-balance", "balance-mismatch", "stale-read",
-			"payload-mismatch-accepted", "different-reply", "false-conflict", "false-progress", "stuck-in-progress", "unrelated-error", "cached-error", "error-not-repeated",
-			"expired-early", "not-expired", "duplicate-after-retention",
-		},
+		Name:    "idempotency",
+		Doc:     "requests with the same key take effect once, and get the same reply",
+		Kinds:   kinds.Names("idempotency"),
 		Looks:   "effects of requests with the same key, and the replies to them",
 		Records: true,
 		Fields:  []string{"reply", "entries"},

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // MovementOptions describe how data are divided, and how much of them may move.
@@ -66,7 +67,7 @@ func declareMovement() checker.Declaration {
 	return checker.Declaration{
 		Name:    "movement",
 		Doc:     "when nodes join or leave, only their data move, and not much more than necessary",
-		Kinds:   []string{"foreign-movement", "moved-too-much"},
+		Kinds:   kinds.Names("movement"),
 		Looks:   "data that move when nodes join or leave",
 		Records: true,
 		Fields:  []string{"at"},

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -97,14 +98,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "partitioning",
-		Doc:  "each shard has one owner at a time, and no key is lost or duplicated when shards move",
-		Kinds: []string{
-			"two-maps-in-epoch", "two-owners", "serve-without-ownership", "serve-after-handover", "stale-map-accepted", "map-overlap", "map-hole",
-			"handover-stuck", "shard-without-owner", "unavailable",
-			"lost-at-handover", "durability-lost", "lost-key", "revived-key", "duplicated-key",
-			"scan-missing", "scan-unexpected", "scan-duplicate", "scan-out-of-range", "scan-unordered", "scan-not-atomic",
-		},
+		Name:    "partitioning",
+		Doc:     "each shard has one owner at a time, and no key is lost or duplicated when shards move",
+		Kinds:   kinds.Names("partitioning"),
 		Timely:  []string{"unavailable"},
 		Looks:   "ownership of shards",
 		Records: true,

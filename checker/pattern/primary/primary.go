@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -137,13 +138,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "primary-replica",
-		Doc:  "every replica's log is a prefix of the primary's, and answers agree with it",
-		Kinds: []string{
-			"id-reused", "applied-twice", "lost-acknowledged-write", "durability-lost", "under-replicated", "divergence", "replica-wrote", "applied-unknown",
-			"replica-gap", "replica-reorder", "split-brain", "lost-at-failover", "phantom-write", "wrong-outcome", "early-ack", "wrong-value", "dirty-read", "not-refused",
-			"version-conflict", "version-order", "non-monotonic-read", "back-at-failover", "no-truncate", "no-convergence", "stale-read", "stale-at-failover",
-		},
+		Name:    "primary-replica",
+		Doc:     "every replica's log is a prefix of the primary's, and answers agree with it",
+		Kinds:   kinds.Names("primary-replica"),
 		Timely:  []string{"no-truncate", "no-convergence"},
 		Looks:   "agreement of the replicas' logs with the primary's",
 		Records: true,

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -95,14 +96,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "raft",
-		Doc:  "Raft's properties of logs and leaders, and progress after faults",
-		Kinds: []string{
-			"overlapping-leases", "id-reused", "applied-twice", "phantom-write", "early-ack", "under-replicated", "stale-vote", "minority-elected",
-			"term-regressed", "double-vote", "two-leaders-in-term", "durability-lost", "entry-skipped", "applied-uncommitted",
-			"state-machine-safety", "committed-truncated", "leader-completeness", "log-matching", "commit-regressed",
-			"wrong-outcome", "wrong-value", "stale-read", "no-progress",
-		},
+		Name:    "raft",
+		Doc:     "Raft's properties of logs and leaders, and progress after faults",
+		Kinds:   kinds.Names("raft"),
 		Timely:  []string{"no-progress"},
 		Looks:   "Raft's properties of logs and leaders",
 		Records: true,

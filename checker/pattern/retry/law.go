@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// kinds are the values that Options.Kind can have.
-var kinds = []string{"", "none", "additive", "equal", "full", "decorrelated"}
+// jitters are the values that Options.Kind can have.
+var jitters = []string{"", "none", "additive", "equal", "full", "decorrelated"}
 
 // A window has all delays that the rules allow before one retry. The delay is uniformly
 // distributed in it.

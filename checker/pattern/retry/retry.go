@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Declarations returns the description of the checker retry: its name, options and kinds
@@ -25,7 +26,7 @@ type Options struct {
 	// further retry, up to Cap.
 	Base time.Duration `json:"base,omitempty"`
 	Cap  time.Duration `json:"cap,omitempty"`
-	// Kind is the kind of jitter, one of kinds. Empty: additive.
+	// Kind is the kind of jitter, one of jitters. Empty: additive.
 	Kind string `json:"kind,omitempty"`
 	// Jitter is the longest time that additive jitter adds.
 	Jitter time.Duration `json:"jitter,omitempty"`
@@ -71,7 +72,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := checker.Find(declare())
-		if err := scan.OneOf("kind", o.Kind, kinds); err != nil {
+		if err := scan.OneOf("kind", o.Kind, jitters); err != nil {
 			return f.Unknown(err)
 		}
 		r := retries{Findings: f, o: o, h: h}
@@ -97,15 +98,9 @@ func Check(o Options) checker.Checker {
 
 func declare() checker.Declaration {
 	return checker.Declaration{
-		Name: "retry",
-		Doc:  "callers repeat failed calls by the rules of exponential backoff",
-		Kinds: []string{
-			"lost-acknowledged-effect", "failed-effect", "wrong-result", "duplicate-effect",
-			"attempt-after-give-up", "retried-success", "retried-non-retryable", "overlapping-attempts", "ended-twice",
-			"wrong-final-error", "too-many-attempts", "deadline-exceeded", "over-budget", "gave-up-early", "abandoned",
-			"retry-after-ignored", "reset-too-often", "state-not-reset", "delay-too-short", "delay-too-long",
-			"no-jitter", "uneven-jitter", "thundering-herd",
-		},
+		Name:    "retry",
+		Doc:     "callers repeat failed calls by the rules of exponential backoff",
+		Kinds:   kinds.Names("retry"),
 		Timely:  []string{"abandoned", "delay-too-long"},
 		Looks:   "retries: their number and order, final errors, effects",
 		Records: true,

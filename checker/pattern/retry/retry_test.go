@@ -17,7 +17,7 @@ import (
 
 // randomOptions returns rules with small numbers, so that calls often break them.
 func randomOptions(r *rand.Rand) Options {
-	o := Options{Base: 100, Cap: 400, Jitter: 60, Limit: 1 + r.IntN(5), Kind: kinds[r.IntN(len(kinds))]}
+	o := Options{Base: 100, Cap: 400, Jitter: 60, Limit: 1 + r.IntN(5), Kind: jitters[r.IntN(len(jitters))]}
 	if r.IntN(2) == 0 {
 		o.Deadline = time.Duration(300 + r.IntN(900))
 	}
@@ -158,7 +158,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 func TestSpreadAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
 	checkertest.Random(t, 1500, func(t *testing.T, r *rand.Rand) {
-		o := Options{Base: 100 * time.Millisecond, Jitter: 100 * time.Millisecond, Kind: kinds[r.IntN(len(kinds))]}
+		o := Options{Base: 100 * time.Millisecond, Jitter: 100 * time.Millisecond, Kind: jitters[r.IntN(len(jitters))]}
 		how, n, burst := r.IntN(4), 1+r.IntN(80), r.IntN(2) == 0
 		var ops []histories.Op
 		var waits, times []float64
