@@ -73,6 +73,7 @@ var rules = []rule{
 	{dir: "system", may: []string{"system", "histories", "nemesis", "node"}, why: "it reads declarations and runs clients, for any world", world: true},
 	{dir: "systems", may: []string{"systems", "system", "targets", "checker", "internal/kinds", "generators", "nemesis", "node", "histories", "run"}, why: "a real system has a declaration and a client, and leaves containers to others", world: true},
 	{dir: "targets", may: []string{"targets", "system", "checker", "generators", "nemesis", "node", "histories", "internal/record"}, not: []string{"histories/store", "system/compose", "system/program"}, why: "a target declares, and leaves running to others"},
+	{dir: "internal/conformance", may: []string{"node", "histories"}, not: []string{"histories/store"}, why: "the tests of all implementations of effects import it, so it knows none of them"},
 	{dir: "internal/realsystem", may: []string{"system", "targets", "generators", "nemesis", "histories", "internal/runlog"}, not: []string{"system/compose", "targets/all"}, why: "run imports it, so it knows neither the loop nor a world, and brings no large module", world: true},
 	{dir: "internal/containers", may: []string{"docker", "run", "system", "histories", "internal/realsystem"}, why: "it joins the world of containers to the loop, for any caller", world: true},
 	{dir: "run/conduct", may: []string{"…"}, not: []string{"docker", "host", "cli", "run/hunt"}, why: "it does trials in whatever places it is given", world: true},

@@ -12,7 +12,7 @@ import (
 // ownFields are the names that additional fields of an op (Op.Ext) cannot have. They are
 // the names of Op's own fields in files, and two fields in files for Jepsen's tools,
 // TypeMark and KeyMark.
-var ownFields = []string{"index", "time", "process", "type", "f", "value", "key", "node", "final", "error", "lamport", TypeMark, KeyMark}
+var ownFields = jsontext.OpFields
 
 // ownField returns the first name in ext, in alphabetical order, that is reserved by
 // ownFields. It returns "" if there is none.

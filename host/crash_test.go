@@ -138,12 +138,12 @@ func (c *child) count() (int, []string) {
 	c.t.Helper()
 	var r struct {
 		Value int
-		Key   []string
+		About []string
 	}
 	if _, err := try(http.DefaultClient, c.url, "POST", "/op", `{"f":"read"}`, &r); err != nil {
 		c.t.Fatal(err)
 	}
-	return r.Value, r.Key
+	return r.Value, r.About
 }
 
 // wrote is the values of the records "wrote", whose Lamport times must grow.

@@ -18,9 +18,9 @@ import (
 func TestOp(t *testing.T) {
 	n1 := newCluster(t, 1, nil).nodes["n1"]
 	tests := []struct{ body, want string }{
-		{`{"f":"echo","key":"x","value":1}`, `{"type":"ok","value":1,"key":"x","lamport":`},
-		{"{\"f\":\"echo\",\"value\":[1,\n {\"a b\": \"c\\n d\"}]}", `{"type":"ok","value":[1,{"a b":"c\n d"}],"key":null,"lamport":`},
-		{`{"f":"echo","key":"\u003c","value":{"b":1.0,"a":"\u003c"}}`, `{"type":"ok","value":{"a":"<","b":1},"key":"<","lamport":`},
+		{`{"f":"echo","key":"x","value":1}`, `{"type":"ok","value":1,"about":"x","lamport":`},
+		{"{\"f\":\"echo\",\"value\":[1,\n {\"a b\": \"c\\n d\"}]}", `{"type":"ok","value":[1,{"a b":"c\n d"}],"about":null,"lamport":`},
+		{`{"f":"echo","key":"\u003c","value":{"b":1.0,"a":"\u003c"}}`, `{"type":"ok","value":{"a":"<","b":1},"about":"<","lamport":`},
 		{`{"f":"fail"}`, `{"type":"fail","error":"no: \"never\"","lamport":`},
 		{`{"f":"sync"}`, `{"type":"ok","value":1,"lamport":`},
 	}

@@ -183,9 +183,14 @@ func (p *peers) handle(f frame, wait bool) error {
 	return nil
 }
 
-// decode decodes a message. A panic of the node's codec is returned as died.
+// decode decodes a message. The codec is part of the node's code: its panic, or its error about a
+// message of a known type, is returned as died. err means that no peer has sent the message.
 func (p *peers) decode(body []byte) (m any, died *node.Panic, err error) {
-	if died = node.Protect(func() { m, err = p.codec.Decode(body) }); died != nil {
+	died = node.Protect(func() { m, err = p.codec.Decode(body) })
+	if err != nil && p.codec.Name(body) != "unknown" {
+		died, err = &node.Panic{Error: err.Error()}, nil
+	}
+	if died != nil {
 		died.Error = fmt.Sprintf("decode message %.20x: %s", body, died.Error)
 	}
 	return m, died, err

@@ -60,7 +60,7 @@ func (t *toy) Start(env *node.Env) {
 func (t *toy) Request(env *node.Env, r node.Request) {
 	switch r.F {
 	case "echo":
-		env.Reply(r, r.Value, node.Ext{Name: "key", Value: r.Key})
+		env.Reply(r, r.Value, node.Ext{Name: "about", Value: r.Key})
 	case "fail":
 		env.Fail(r, "no: \"never\"")
 	case "silent":
@@ -93,7 +93,7 @@ func (t *toy) Request(env *node.Env, r node.Request) {
 		env.Record("wrote", t.n)
 		env.Reply(r, t.n)
 	case "read":
-		env.Reply(r, t.n, node.Ext{Name: "key", Value: env.Keys("seen/")})
+		env.Reply(r, t.n, node.Ext{Name: "about", Value: env.Keys("seen/")})
 	case "replicate": // answered when a majority has synced it
 		t.n++
 		env.Write("n", t.n)
@@ -278,7 +278,6 @@ func (m *member) do(method, path, body string, v any) {
 type result struct {
 	Type    string
 	Value   json.RawMessage
-	Key     json.RawMessage
 	Error   string
 	Lamport uint64
 }

@@ -96,7 +96,7 @@ func Del(key string) Change { return Change{Kind: DeleteChange, Key: key} }
 //	env.Batch(node.Put("log/7", m), node.Note("deliver", 7))
 //	env.Sync()
 func Note(f string, value any) Change {
-	return Change{Kind: NoteChange, Key: f, Value: marshalJSON(value)}
+	return Change{Kind: NoteChange, Key: f, Value: validJSON("note", f, value)}
 }
 
 // Ext is a named field that a history stores beside the value of an answer.

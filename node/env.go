@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Disk gives access to a node's disk in the simulator or container. It shows all writes
@@ -122,8 +124,12 @@ func (e *Env) add(f Effect) {
 }
 
 // Send sends message m to a node. A message to the node itself also travels through the
-// network. The type of m must be one of those given to Messages.
+// network. Send panics unless the receiver is among Peers, and the type of m is one of
+// those given to Messages.
 func (e *Env) Send(to ID, m any) {
+	if !slices.Contains(e.host.Peers, to) {
+		panic(fmt.Sprintf("it sends to %q, which is no node", to))
+	}
 	e.add(Effect{Kind: Send, To: to, Body: e.encode(m)})
 }
 
@@ -150,13 +156,17 @@ func (e *Env) broadcast(m any, self bool) {
 }
 
 // Reply answers request r: the operation took effect, and value is its result. The
-// history also stores the fields in ext with the answer.
+// history also stores the fields in ext with the answer. Reply panics if one of them is not
+// JSON, or has the name of an op's own field, such as type or key.
 func (e *Env) Reply(r Request, value any, ext ...Ext) {
 	f := Effect{Kind: Answer, OK: true, Req: r.ID, Value: marshalJSON(value)}
 	if len(ext) > 0 {
 		f.Ext = make(map[string]json.RawMessage, len(ext))
 		for _, x := range ext {
-			f.Ext[x.Name] = marshalJSON(x.Value)
+			if slices.Contains(jsontext.OpFields, x.Name) {
+				panic(fmt.Sprintf("the further field %q of an answer has a name that histories reserve", x.Name))
+			}
+			f.Ext[x.Name] = validJSON("further field", x.Name, x.Value)
 		}
 	}
 	e.add(f)
@@ -222,7 +232,7 @@ func (e *Env) Sync() { e.add(Effect{Kind: Sync}) }
 // To report a change on disk, pass a Note to the Batch that makes the change. Record
 // would also report a change that a power loss then undoes.
 func (e *Env) Record(f string, value any) {
-	e.add(Effect{Kind: Record, Name: f, Value: marshalJSON(value)})
+	e.add(Effect{Kind: Record, Name: f, Value: validJSON("record", f, value)})
 }
 
 // Is reports whether the algorithm under test declares this role for the node, such as

@@ -207,12 +207,8 @@ func (w *World) attempt(m *machine, h int32, handle func()) (ok bool) {
 func (w *World) perform(m *machine, e *node.Effect) {
 	switch e.Kind {
 	case node.Send:
-		to, ok := w.index[e.To]
-		if !ok {
-			panic(fmt.Sprintf("sim: %s sends to %q, which is no node", m.id, e.To))
-		}
 		w.charge(m, e.Body)
-		w.send(m.index, to, e.Body)
+		w.send(m.index, w.index[e.To], e.Body)
 	case node.Answer:
 		w.answer(m, e)
 	case node.SetTimer:

@@ -213,12 +213,15 @@ func (w *World) way(from, to int32) int { return int(from)*len(w.machines) + int
 // link returns the link from one node to another, given by their indices.
 func (w *World) link(from, to int32) *link { return &w.links[w.way(from, to)] }
 
-// receive lets the node of m handle a message. body is its encoding.
+// receive lets the node of m handle a message. body is its encoding. The codec is part of
+// the node's code, so the node panics if the message cannot be decoded.
 func (w *World) receive(m *machine, from node.ID, body []byte) {
-	msg, err := w.cfg.Messages.Decode(body)
-	if err != nil {
-		panic(err) // we encoded it ourselves
-	}
 	w.begin(m)
-	w.step(m, w.gaps.handler(arrive, w.cfg.Messages.Name(body)), func() { m.proc.Receive(m.env, from, msg) })
+	w.step(m, w.gaps.handler(arrive, w.cfg.Messages.Name(body)), func() {
+		msg, err := w.cfg.Messages.Decode(body)
+		if err != nil {
+			panic(err)
+		}
+		m.proc.Receive(m.env, from, msg)
+	})
 }

@@ -1,7 +1,6 @@
 package nodetest
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"time"
@@ -42,9 +41,6 @@ func (w *world) cutOff(p packet) bool {
 
 // send puts message p on its way, unless the network loses it.
 func (w *world) send(p packet) {
-	if w.members[p.to] == nil {
-		panic(fmt.Sprintf("%s sends to %q, which is no node", p.from, p.to))
-	}
 	if !w.cutOff(p) {
 		w.packets = append(w.packets, p)
 	}

@@ -79,7 +79,9 @@
 //
 // Effects are printed in the order in which they happen. Notes are printed at the sync
 // that makes them durable. A message is printed by its String method, or else as JSON. A
-// message that a cut loses has -x instead of an arrow.
+// message that a cut loses has -x instead of an arrow. A second answer to a request is
+// printed as the record answered-twice, and an answer without a request as
+// answered-unasked.
 package nodetest
 
 import (

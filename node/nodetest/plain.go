@@ -231,7 +231,7 @@ func (y *scenario) fork() (*scenario, error) {
 	for id, m := range y.members {
 		c := *m
 		c.disk, c.synced, c.timers = maps.Clone(m.disk), maps.Clone(m.synced), maps.Clone(m.timers)
-		c.notes = slices.Clone(m.notes)
+		c.notes, c.open = slices.Clone(m.notes), maps.Clone(m.open)
 		c.draws = map[string]*draws{}
 		for name, d := range m.draws {
 			c.draws[name] = &draws{d.scripted, d.seed}

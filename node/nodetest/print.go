@@ -102,7 +102,11 @@ func (p *printer) answer(m *member, e node.Effect) {
 // text returns a message as readable text: from its String method if it has one,
 // otherwise its type and JSON.
 func (w *world) text(body []byte) string {
-	v, err := w.Messages.Decode(body)
+	var v any
+	var err error
+	if p := node.Protect(func() { v, err = w.Messages.Decode(body) }); p != nil {
+		return p.Error
+	}
 	switch s, ok := v.(fmt.Stringer); {
 	case err != nil:
 		return err.Error()

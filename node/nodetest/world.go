@@ -47,6 +47,7 @@ type member struct {
 	notes    []node.Change            // notes written since the last sync
 	timers   map[string]time.Duration // when each set timer is due, by the node's clock
 	requests uint64                   // number of the latest request
+	open     map[uint64]bool          // numbers of the requests that have no answer yet
 	draws    map[string]*draws        // random numbers, by decision
 	crashIn  int                      // effects left until the node crashes; 0: no crash is planned
 	power    bool                     // the crash is a power loss, which undoes unsynced writes
@@ -76,7 +77,7 @@ func newWorld(a Algorithm, o node.Options, seed uint64, ids ...node.ID) *world {
 // boot starts m's process.
 func (w *world) boot(m *member) {
 	m.life++
-	m.timers, m.requests = map[string]time.Duration{}, 0
+	m.timers, m.requests, m.open = map[string]time.Duration{}, 0, map[uint64]bool{}
 	m.env = node.NewEnv(w.host(m))
 	w.step(m, func() {
 		m.node = w.New(w.options)
@@ -92,6 +93,7 @@ func (w *world) request(m *member, f string, key, value []byte) error {
 	m.requests++
 	r, err := node.NewRequest(m.requests, f, key, value)
 	if err == nil {
+		m.open[r.ID] = true
 		w.step(m, func() { m.node.Request(m.env, r) })
 	}
 	return err
@@ -102,18 +104,20 @@ func (w *world) receive(p packet) {
 	if m.node == nil {
 		return
 	}
-	v, err := w.Messages.Decode(p.body)
-	if err != nil {
-		panic(err)
-	}
-	w.step(m, func() { m.node.Receive(m.env, p.from, v) })
+	w.step(m, func() {
+		v, err := w.Messages.Decode(p.body)
+		if err != nil {
+			panic(err)
+		}
+		m.node.Receive(m.env, p.from, v)
+	})
 }
 
 // crash ends m's process. If the process panicked, cause describes the panic, otherwise
 // it is nil.
 func (w *world) crash(m *member, cause *node.Panic) {
 	m.node, m.crashIn = nil, 0
-	if m.power {
+	if m.power && cause == nil { // a panic is no power loss, even after an earlier one
 		m.disk, m.notes = maps.Clone(m.synced), nil
 	}
 	w.records = append(w.records, Record{Time: w.now, Node: m.id, F: "crash"})
@@ -145,6 +149,9 @@ func (w *world) step(m *member, handle func()) {
 }
 
 func (w *world) perform(m *member, e node.Effect) {
+	if e.Kind == node.Answer {
+		e = m.answer(e)
+	}
 	w.on.effect(m, e)
 	switch e.Kind {
 	case node.Send:
@@ -175,4 +182,23 @@ func (w *world) perform(m *member, e node.Effect) {
 	case node.Record:
 		w.records = append(w.records, Record{w.now, m.id, e.Name, e.Value})
 	}
+}
+
+// answer closes the request that e answers, and returns e. If the answer breaks the contract, the
+// result is the record that a history gets in its place. After a restart, an answer to an unknown
+// request may belong to an earlier life, and is no breach.
+func (m *member) answer(e node.Effect) node.Effect {
+	var breach string
+	switch {
+	case m.open[e.Req]:
+		delete(m.open, e.Req)
+		return e
+	case e.Req > 0 && e.Req <= m.requests:
+		breach = "answered-twice"
+	case m.life == 1:
+		breach = "answered-unasked"
+	default:
+		return e
+	}
+	return node.Effect{Kind: node.Record, Name: breach, Value: node.Note(breach, e.Unclaimed()).Value}
 }

@@ -2,8 +2,6 @@ package explore
 
 import (
 	crand "crypto/rand"
-	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -61,11 +59,6 @@ func (p *process) handle(s *step, out *output) []node.Effect {
 	effects := p.env.End()
 	if p.dice.entropy && s.luck.seed == 0 {
 		p.entropy++
-	}
-	for i := range effects {
-		if e := &effects[i]; failure == nil && e.Kind == node.Send && !slices.Contains(w.ids, e.To) {
-			failure = &node.Panic{Error: fmt.Sprintf("it sends to %q, which is no node", e.To)}
-		}
 	}
 	if failure != nil {
 		p.panic(failure, out)

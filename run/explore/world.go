@@ -37,7 +37,11 @@ type message struct {
 
 // text returns the result of the message's String method, or else its type and JSON.
 func (w *world) text(m *message) string {
-	v, err := w.Target.Messages.Decode(m.body)
+	var v any
+	var err error
+	if p := node.Protect(func() { v, err = w.Target.Messages.Decode(m.body) }); p != nil {
+		return p.Error
+	}
 	if err != nil {
 		return err.Error()
 	}
