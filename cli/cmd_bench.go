@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -28,7 +29,7 @@ func newBenchCommand(a *app) *cobra.Command {
 	pages := map[string]*string{"markdown": new(string), "html": new(string)}
 	cmd := &cobra.Command{
 		Use:   "bench TARGET [MEASURE…]",
-		Short: "Measure a target's performance claims",
+		Short: "Measure a target's performance claims, such as throughput and latency",
 		Long: `Bench tests claims about a target's performance, such as "reads scale with
 replicas". A measure is a series of runs that differ in one setting. Bench
 prints a table of their figures, and whether these confirm the claim.
@@ -36,10 +37,11 @@ prints a table of their figures, and whether these confirm the claim.
 In the simulator the same seed gives the same figures, since time is virtual.
 Only valid runs have figures.
 
-torture targets show TARGET lists the measures of a target.` + "\n" + exitStatus,
-		Example: `  torture bench primary
-  torture bench crdt convergence --world docker
-  torture bench --all --markdown docs/measured.md`,
+torture targets show TARGET lists the measures of a target.` + exitStatus,
+		Example: examples(a.sample(),
+			"bench TARGET  # all its measures",
+			"bench TARGET MEASURE --html bench.html",
+			"bench --all --markdown measured.md"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 0 {
 				return a.targets.Names(), cobra.ShellCompDirectiveNoFileComp
@@ -92,11 +94,13 @@ torture targets show TARGET lists the measures of a target.` + "\n" + exitStatus
 	cmd.Flags().StringVar(&b.Latency, "latency", "", "latency between three regions of nodes, unless the measure sets it: "+strings.Join(run.Latencies, ", "))
 	complete(cmd, "latency", run.Latencies...)
 	cmd.Flags().Uint64Var(&b.Seed, "seed", 1, "seed of the runs")
-	cmd.Flags().IntVar(&b.Workers.Count, "workers", runtime.NumCPU(), "number of worker processes, each of which simulates one run at a time")
+	cmd.Flags().IntVar(&b.Workers.Count, "workers", runtime.NumCPU(), workersUsage)
 	cmd.Flags().DurationVar(&b.Limit, "run-limit", 5*time.Minute, "real time that a run may take")
 	cmd.Flags().StringVar(pages["markdown"], "markdown", "", "write the tables to this file, as Markdown")
 	cmd.Flags().StringVar(pages["html"], "html", "", "write the tables and plots to this file, as HTML")
 	a.addContainerFlags(cmd)
+	help.Group(cmd, "Main flags", "all html=FILE markdown=FILE world latency")
+	help.Group(cmd, "Runs", "seed workers run-limit "+containerFlagNames)
 	return cmd
 }
 

@@ -6,13 +6,12 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/report"
@@ -22,29 +21,33 @@ func newCheckCommand(a *app) *cobra.Command {
 	f := filecheck.Options{}
 	cmd := &cobra.Command{
 		Use:   "check FILE|DIR",
-		Short: "Judge a recorded history",
-		Long: `Check judges a recorded history.
+		Short: "Judge a history file, also one of Jepsen, or a recorded run again",
+		Long: `Check judges a recorded history, for example for linearizability or an isolation level.
 
-For a run's directory it uses the run's own checkers, and replaces the run's
-result.json and report.html. For a file it uses the checker that --checker
-names. Without --checker, it guesses the workload from the operations, and prints
-the flags that the guess stands for.
+For a file it uses the checker that --checker names. Without --checker, it guesses the workload from
+the operations, and prints the flags that the guess stands for. The file holds JSON or Jepsen's EDN,
+and may be compressed. - is standard input. For a directory of Jepsen's store, check reads its
+history.edn. Each anomaly is saved as a minimal history that reproduces it: in the folder anomalies
+of --report, or else of --store.
 
-Each anomaly of a file is saved as a minimal history that reproduces it: in the
-folder anomalies of --report, or else of --store.
+For the directory of a run, check uses the run's own checkers. It replaces the run's result.json and
+report.html.` + exitStatus + `
 
-A file holds JSON Lines, a JSON array, a sequence of JSON objects, or Jepsen's
-EDN. It may be compressed by gzip, bzip2 or zstd. - is standard input. For a
-directory of Jepsen's store, check reads its history.edn.
-
-If the times in a file contradict the order of its lines, check judges both
-orders. The verdict is the one that both give, else unknown.
-
-` + all.Help(a.catalogue().Checkers()) + exitStatus,
-		Example: `  torture check runs/20261122T120000.000000-raft-sim-7
-  torture check history.edn --checker linearizable --option model=cas-register --independent
-  torture check history.edn
-  torture check store/postgres/latest --model snapshot-isolation --report /tmp/report`,
+See also:
+  torture help checkers       all checkers
+  torture help checkers NAME  the options and anomalies of one checker
+  torture help models         the values of --model
+  torture help histories      the format of a file`,
+		Example: examples(a.sample(),
+			"gen list-append --anomaly G2-item --out history.edn  # a history to try",
+			"check history.edn  # guess the checker",
+			"check history.edn --model snapshot-isolation --report report",
+			"gen cas-register --keys 3 --out cas.edn",
+			"check cas.edn --checker linearizable --model cas-register --independent",
+			"gen bank --out bank.jsonl",
+			"check bank.jsonl --checker bank --option total=100",
+			recordExample,
+			"check demo/*  # judge that run again"),
 		Args: oneArgument("FILE or DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := args[0]
@@ -91,10 +94,10 @@ orders. The verdict is the one that both give, else unknown.
 			return a.checkFile(ctx, path, nil, f)
 		},
 	}
-	cmd.Flags().StringVar(&f.Checker, "checker", "", "checker for a file, by default guessed from its operations; one of "+strings.Join(a.catalogue().Checkers().Names(), ", "))
+	cmd.Flags().StringVar(&f.Checker, "checker", "", "checker for a file (default: guessed); one of "+join(a.catalogue().Checkers().Names()))
 	complete(cmd, "checker", a.catalogue().Checkers().Names()...)
-	cmd.Flags().StringArrayVar(&f.Options, "option", nil, "option of the checker, as name=value; can be repeated")
-	cmd.Flags().String("model", "", "short for --option model=NAME: a consistency model of transactions, such as serializable, or a model of linearizable, such as queue")
+	cmd.Flags().StringArrayVar(&f.Options, "option", nil, "option of the checker; can be repeated")
+	cmd.Flags().String("model", "", "isolation level of transactions, such as serializable or snapshot-isolation; or the object for linearizable, such as cas-register or queue")
 	_ = cmd.RegisterFlagCompletionFunc("model", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return filecheck.ModelsOf(f.Checker), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -105,7 +108,12 @@ orders. The verdict is the one that both give, else unknown.
 	cmd.Flags().StringVar(&f.Order, "order", filecheck.OrderBoth, "order of the ops if the times contradict the order of the file: file, time, or both: judge both orders")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
-	cmd.Flags().StringVar(&f.ReportDir, "report", "", "folder for the report about a file: result.json, report.html, the checker's drawings and minimal histories")
+	cmd.Flags().StringVar(&f.ReportDir, "report", "", "write report.html about a file to this folder, with result.json, the checker's drawings and minimal histories")
+	complete(cmd, "order", filecheck.OrderBoth, filecheck.OrderFile, filecheck.OrderTime)
+	help.Group(cmd, "Main flags", "checker model option=NAME=VALUE report=DIR")
+	help.Group(cmd, "Reading and judging a file", "independent compact order lattice "+limitFlags)
+	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
+	help.Rare(cmd, "max-ratio max-record lattice")
 	return cmd
 }
 

@@ -19,7 +19,7 @@ func newCleanCommand(a *app) *cobra.Command {
 	var everything, built bool
 	cmd := &cobra.Command{
 		Use:   "clean [RUN…]",
-		Short: "Remove the containers that interrupted runs left, or built images",
+		Short: "List or remove the containers that interrupted runs left, and built images",
 		Long: `Without arguments, clean removes nothing. It lists the runs under way on the
 engine, the leftovers of earlier runs, and the images built from recipes.
 
@@ -31,11 +31,11 @@ users.
 torture clean --images removes only the images built from recipes. The next run
 that needs one builds it again. Pulled images stay.
 
-Clean removes only what has torture's label.`,
-		Example: `  torture clean
-  torture clean runs/20261122T120000.000000-raft-docker-7
-  torture clean --images
-  torture clean --all`,
+Clean removes only what has torture's label. For the directories of runs, use torture prune.`,
+		Example: examples(a.sample(),
+			"clean  # only list what is there",
+			"clean --images  # remove the built images",
+			"clean --all  # remove all containers, networks, volumes and images of torture"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Minute)
 			defer cancel()

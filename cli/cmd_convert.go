@@ -17,7 +17,7 @@ func newConvertCommand(a *app) *cobra.Command {
 	var independent bool
 	cmd := &cobra.Command{
 		Use:   "convert IN OUT",
-		Short: "Write a history in another format",
+		Short: "Write a history in another format: JSON Lines, Jepsen's EDN, or JSON",
 		Long: `Convert reads the history IN and writes it to OUT. IN is a run's directory or
 any file that check reads. The name of OUT decides the format:
 
@@ -27,9 +27,8 @@ any file that check reads. The name of OUT decides the format:
 
 A further .gz or .zst compresses the file. In .edn and .json, ops of a nemesis
 have type info, and keys are part of the values, as [key value]. torture
-restores both when it reads such a file, so IN and OUT get the same verdict.`,
-		Example: `  torture convert runs/20261122T120000.000000-raft-sim-7 history.edn
-  torture convert history.edn.gz history.jsonl`,
+restores both when it reads such a file, so IN and OUT get the same verdict.` + seeAlso("histories"),
+		Example: examples(a.sample(), recordExample, "convert demo/* history.edn", "convert history.edn history.jsonl.gz"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return fmt.Errorf("convert needs two paths, IN and OUT, and got %s (see %s --help)", count(len(args), "argument"), cmd.CommandPath())

@@ -14,8 +14,14 @@ import (
 func newDoctorCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
-		Short: "Show which faults this machine supports, and why not the others",
-		Args:  cobra.NoArgs,
+		Short: "Test whether Docker works here, and which faults this machine supports",
+		Long: `Doctor shows whether a Docker Engine answers, and tries each kind of fault in containers. It gives
+the reason for each fault that does not work. The simulator supports all faults on any machine.
+
+The engine is the one that the docker command would use: that of DOCKER_HOST, DOCKER_CONTEXT, or the
+current context.` + seeAlso("faults"),
+		Example: examples(a.sample(), "doctor", "doctor --json"),
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -22,9 +23,9 @@ import (
 )
 
 func newExploreCommand(a *app) *cobra.Command {
-	return a.perTarget(a.targets, &cobra.Command{
+	cmd := a.perTarget(a.targets, &cobra.Command{
 		Use:   "explore TARGET",
-		Short: "Try every order of events in a small cluster",
+		Short: "Model-check a small cluster: try every order of events",
 		Long: `Explore tries all executions of a small cluster: every order of deliveries and
 timers, every loss, duplicate and partition, and crashes between any two
 effects. From each state it also heals the cluster and sends the final
@@ -35,12 +36,38 @@ operations. The target's checkers judge each history. There are three results:
   invalid  a violation with the fewest events, as a transcript and a run
 
 A planted bug may bring its own bounds and flags, with which it is found. The
-first line of the output shows those in use.` + "\n" + exitStatus,
-		Example: `  torture explore total
-  torture explore raft --bug vote-not-persisted
-  torture explore primary --forbid stale-read
-  torture explore 2pc --nodes 5 --for 5m`,
+first line of the output shows those in use.
+
+Flags follow the target's name, and torture explore TARGET --help adds the target's own.` + exitStatus + seeAlso("anomalies"),
+		Example: exploreExamples(a.sample()),
 	}, a.newExploreTarget)
+	var refused []*cobra.Command
+	for _, sub := range cmd.Commands() {
+		if t, _ := a.targets.Named(sub.Name()); t.Explorable("") != nil {
+			refused = append(refused, sub)
+		}
+	}
+	cmd.RemoveCommand(refused...)
+	help.Commands(cmd, "Targets that cannot be explored", refused...)
+	groupExploreFlags(cmd, targets.Target{})
+	return cmd
+}
+
+// exploreExamples returns the examples of explore for t. If t cannot be explored, they show a hunt.
+func exploreExamples(t targets.Target) string {
+	if t.Explorable("") != nil {
+		return examples(t, "hunt TARGET  # random executions instead")
+	}
+	return examples(t, "explore TARGET --ops 1 --faults 0", "explore TARGET --bug BUG", "explore TARGET --ops 3 --for 5m")
+}
+
+// groupExploreFlags arranges the help of explore. t is the zero Target for the command itself.
+func groupExploreFlags(cmd *cobra.Command, t targets.Target) {
+	help.Group(cmd, "Main flags", "nodes ops faults workload bug for")
+	help.Group(cmd, "Flags of "+t.Name, ownFlags(t))
+	help.Group(cmd, "Search", "forbid=ANOMALIES until=ANOMALIES aim=VICTIMS horizon depth memory=GB workers")
+	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
+	help.Rare(cmd, "horizon until depth memory")
 }
 
 // exploreFlags holds the flags of the command explore.
@@ -56,13 +83,16 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
-		Long:    targetHelp(t),
-		Example: targetExamples("explore", t, "--ops 3 --faults 0", "--bug BUG"),
+		Long:    targetHelp("explore", t, "anomalies"),
+		Example: exploreExamples(t),
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.explore(cmd.Context(), t, f.options(t)) },
 	}
+	if err := t.Explorable(""); err != nil {
+		cmd.Long = err.Error() + ".\n\n" + cmd.Long
+	}
 	fs, usual := pflag.NewFlagSet("", pflag.ContinueOnError), explore.Defaults(t, "", nil)
-	fs.StringVar(&f.Workload, "workload", "", "what clients do: "+strings.Join(t.ExplorableWorkloads(), ", ")+" (default: the workload of --bug, else the first)")
+	fs.StringVar(&f.Workload, "workload", "", "what clients do: "+cmp.Or(join(t.ExplorableWorkloads()), "none can be explored")+workloadDefault)
 	fs.StringVar(&f.Bug, "bug", "", "plant a bug: "+cmp.Or(strings.Join(t.BugNames(), ", "), "none is known"))
 	fs.IntVar(&f.Nodes, "nodes", usual.Nodes, fmt.Sprintf("number of nodes, at most %d", explore.NodesMax))
 	fs.IntVar(&f.Ops, "ops", usual.Ops, "largest number of operations, besides the final ones")
@@ -75,6 +105,9 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	fs.IntVar(&f.Depth, "depth", 0, "end after executions of this many events; unlike --for, this gives the same output each time (default: none)")
 	fs.Uint16Var(&f.gigabytes, "memory", uint16(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
 	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
+	help.General(fs.Lookup("workload"), generalWorkload)
+	help.General(fs.Lookup("bug"), generalBug)
+	help.General(fs.Lookup("nodes"), fs.Lookup("nodes").Usage+" (default 3, or the target's smallest cluster)")
 	fs.VisitAll(func(flag *pflag.Flag) {
 		added := *flag
 		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return spelled(own).Name == flag.Name }) {
@@ -87,6 +120,7 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	complete(cmd, "workload", t.ExplorableWorkloads()...)
 	a.addJobFlags(cmd, &t)
 	a.addTargetFlags(cmd, t, &f.own)
+	groupExploreFlags(cmd, t)
 	return cmd
 }
 

@@ -33,8 +33,11 @@ func (a *app) findings() (all []finding, ids []string) {
 func newFindingsCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "findings",
-		Short: "List the published defects of real systems that torture reproduces",
-		Args:  cobra.NoArgs,
+		Short: "List the published defects of real systems that reproduce can show",
+		Long: `Findings lists published defects of real systems, each with its source, its faults and how often it
+appears. torture reproduce NAME runs one.`,
+		Example: examples(a.sample(), "findings", "findings --json"),
+		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			all, _ := a.findings()
 			switch {

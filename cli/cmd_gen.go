@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/generators/synth"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
@@ -23,11 +24,12 @@ func newGenCommand(a *app) *cobra.Command {
 	o, _ := synth.Defaults("register")
 	cmd := &cobra.Command{
 		Use:   "gen KIND",
-		Short: "Generate a history from a simulated database or object",
+		Short: "Generate a history of any size, valid or with a chosen anomaly",
 		Long:  genHelp(),
-		Example: `  torture gen list-append --txns 1000000 --seed 1 --out history.jsonl
-  torture gen rw-register --model snapshot-isolation --format edn
-  torture gen register --ops 100000 --info 0.05 --anomaly stale-read --out history.edn.zst`,
+		Example: examples(a.sample(),
+			"gen list-append --txns 100000 --seed 1 --out history.jsonl",
+			"gen rw-register --model snapshot-isolation --anomaly G-single --format edn",
+			"gen register --ops 100000 --info 0.05 --anomaly stale-read --out history.edn.zst"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return fmt.Errorf("gen needs one kind of history, such as list-append, and got %s (see %s --help)", count(len(args), "argument"), cmd.CommandPath())
@@ -49,13 +51,19 @@ func newGenCommand(a *app) *cobra.Command {
 			return a.generate(cmd.Context(), o, f, out)
 		},
 	}
-	cmd.Flags().SortFlags = false
+	for _, k := range synth.Kinds() {
+		cmd.ValidArgs = append(cmd.ValidArgs, k.Name)
+	}
 	addGenFlags(cmd.Flags(), &o)
 	for _, name := range []string{"keys", "ops"} {
 		cmd.Flags().Lookup(name).DefValue = "0" // the usage has the default
 	}
 	cmd.Flags().StringVarP(&out, "out", "o", "-", "file to write: .jsonl, .edn or .json, optionally followed by .gz or .zst; - is standard output")
 	cmd.Flags().StringVar(&format, "format", "", "format of standard output: jsonl (default), edn, or json: one array")
+	complete(cmd, "model", synth.Models()...)
+	help.Group(cmd, "Main flags", "out=FILE txns ops anomaly model seed format")
+	help.Group(cmd, "Shape of the history", "clients keys values mops writes-per-key at fail info info-only=OPERATION delay")
+	help.Rare(cmd, "info-only delay writes-per-key")
 	return cmd
 }
 
@@ -73,7 +81,7 @@ func addGenFlags(f *pflag.FlagSet, o *synth.Options) {
 	f.StringVar(&o.Model, "model", o.Model, "isolation level of the database (default strict-serializable)")
 	f.IntVar(&o.Mops, "mops", o.Mops, "greatest number of micro-operations of a transaction (default 4)")
 	f.IntVar(&o.WritesPerKey, "writes-per-key", o.WritesPerKey, "writes after which transactions retire a key; 0: never (default 256)")
-	f.StringVar(&o.Anomaly, "anomaly", o.Anomaly, "anomaly to plant")
+	f.StringVar(&o.Anomaly, "anomaly", o.Anomaly, "anomaly to plant, such as stale-read or G2-item; the help topic generators has those of each kind")
 	f.Float64Var(&o.At, "at", o.At, "share of the calls that precede the anomaly")
 }
 
@@ -155,28 +163,13 @@ func (a *app) generate(ctx context.Context, o synth.Options, f synth.Format, out
 }
 
 func genHelp() string {
-	var b strings.Builder
-	b.WriteString(`Gen writes the history of concurrent clients of a simulated database or object.
-The history is valid, unless --anomaly plants an anomaly. On stderr, gen prints
-the command that judges it.
-
-Kinds, with their operations and anomalies:
-`)
+	var kinds []help.Row
 	for _, k := range synth.Kinds() {
-		fmt.Fprintf(&b, "  %s: %s\n%s", k.Name, k.Doc, filled("      ", k.Anomalies))
+		kinds = append(kinds, help.Row{k.Name, k.Doc})
 	}
-	return b.String() + "\nIsolation levels of list-append and rw-register:\n" + strings.TrimSuffix(filled("  ", synth.Models()), "\n")
-}
+	return `Gen writes the history of concurrent clients of a simulated database or object. The history is
+valid, unless --anomaly plants an anomaly. On stderr, gen prints the command that judges it.
 
-// filled returns the words with commas, in indented lines of at most 80 columns.
-func filled(indent string, words []string) string {
-	text, line := "", indent+words[0]
-	for _, word := range words[1:] {
-		if len(line)+len(word)+len(", ,") > 80 {
-			text, line = text+line+",\n", indent+word
-		} else {
-			line += ", " + word
-		}
-	}
-	return text + line + "\n"
+Kinds, with their operations:
+` + help.Table(kinds...) + seeAlso("generators", "histories")
 }

@@ -20,25 +20,33 @@ import (
 )
 
 func newHuntCommand(a *app) *cobra.Command {
-	return a.perTarget(a.targets, &cobra.Command{
+	cmd := a.perTarget(a.targets, &cobra.Command{
 		Use:   "hunt TARGET",
 		Short: "Simulate many seeds on all cores until one breaks a guarantee",
-		Long: `Hunt simulates one run for each seed, on all cores. The seed draws every setting
-that the command line leaves open: workload, cluster size, load, keys, flags of
-the target, and the faults.
+		Long: `Hunt simulates one run for each seed, on all cores. The seed draws every setting that the command
+line leaves open: workload, cluster size, load, keys, flags of the target, and the faults.
 
-Hunt stops at the first broken guarantee. It records that run, shrinks it to the
-operations that matter, and prints the command that repeats it. With
---keep-going it records every failing run and goes on.
+Hunt stops at the first broken guarantee. It records that run, shrinks it to the operations that
+matter, and prints the command that repeats it. A seed that cannot be judged counts as failed or
+unknown. Seeds that are unfinished at the end of --for do not count.
 
-Some seeds run twice, to verify that both histories are the same. A seed that
-cannot be judged counts as failed or unknown. Seeds that are unfinished at the
-end of --for do not count.` + "\n" + exitStatus,
-		Example: `  torture hunt raft --seeds 2000
-  torture hunt primary --reads primary --for 10m
-  torture hunt total --bug deliver-gap`,
+Flags follow the target's name, and torture hunt TARGET --help adds the target's own.` + exitStatus + seeAlso("faults", "timing", "run-files"),
+		Example: examples(a.sample(),
+			"hunt TARGET --seeds 2000",
+			"hunt TARGET --bug BUG  # find a planted bug",
+			"hunt TARGET --for 10m --seeds 1000000 --keep-going --junit junit.xml",
+			"run TARGET --world sim --swarm --seed 17  # repeat seed 17 of a hunt"),
 	}, a.newHuntTarget)
+	groupTrialFlags(cmd, targets.Target{}, mainHuntFlags, searchFlags)
+	return cmd
 }
+
+// The flags of hunt that a new user needs first, and the others that control the search, as
+// help.Group takes them.
+const (
+	mainHuntFlags = "seeds for nodes workload nemesis=KINDS bug time-limit"
+	searchFlags   = "first workers keep-going no-shrink steady seed-limit twice heartbeat"
+)
 
 func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 	var flags *trialFlags
@@ -49,8 +57,8 @@ func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
-		Long:    targetHelp(t),
-		Example: targetExamples("hunt", t, "--seeds 2000", "--bug BUG", "--for 8h --keep-going --json"),
+		Long:    targetHelp("hunt", t, "faults", "timing"),
+		Example: examples(t, "hunt TARGET --seeds 2000", "hunt TARGET --bug BUG", "hunt TARGET --for 10m --seeds 1000000 --keep-going"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := requirePositive(cmd, "seeds", "workers", "for", "seed-limit"); err != nil {
@@ -129,19 +137,26 @@ func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 	}
 	flags = addTrialFlags(cmd, t)
 	a.addJobFlags(cmd, &t)
-	cmd.Flags().IntVar(&h.Seeds, "seeds", 1000, "largest number of seeds")
-	cmd.Flags().Uint64Var(&h.First, "first", 0, "first seed")
-	cmd.Flags().DurationVar(&h.Limit, "for", 0, "time limit of the hunt (default: none)")
-	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), "number of worker processes, each of which simulates one run at a time")
+	cmd.Flags().IntVar(&h.Seeds, "seeds", 1000, "largest number of runs, one for each seed; also with --for")
+	cmd.Flags().Uint64Var(&h.First, "first", 0, "first seed (default 0)")
+	cmd.Flags().DurationVar(&h.Limit, "for", 0, "real time after which the hunt ends, such as 10m (default: no limit)")
+	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)
 	cmd.Flags().DurationVar(&h.SeedLimit, "seed-limit", time.Minute, "real time that a seed may take")
 	cmd.Flags().IntVar(&h.Twice, "twice", 50, "run every Nth seed twice and compare the histories; 0: none")
-	cmd.Flags().DurationVar(&heartbeat, "heartbeat", 30*time.Second, "time between lines of progress if stderr is no terminal; 0: no such lines")
+	cmd.Flags().DurationVar(&heartbeat, "heartbeat", 30*time.Second, "time between lines of progress if stderr is no terminal; 0: no lines")
 	cmd.Flags().BoolVar(&h.KeepGoing, "keep-going", false, "continue after a broken guarantee, and keep every failing run")
 	cmd.Flags().BoolVar(&noShrink, "no-shrink", false, "do not shrink the failing run")
-	cmd.Flags().BoolVar(&h.Steady, "steady", false, "use the defaults for every setting that is not given, instead of drawing it from the seed")
+	cmd.Flags().BoolVar(&h.Steady, "steady", false, "use the defaults of settings that are not given, instead of drawing them")
+	cmd.Flags().Lookup("cpus").Hidden = true // a hunt has no containers
+	cmd.Flags().Lookup("time-limit").Usage = "simulated duration of each run (default: 20s or more, by its faults)"
+	cmd.Flags().Lookup("workload").Usage = "what clients do: " + join(t.WorkloadNames()) + " (default: that of --bug, else drawn)"
 	a.addTargetFlags(cmd, t, flags)
+	groupTrialFlags(cmd, t, mainHuntFlags, searchFlags)
 	return cmd
 }
+
+// workersUsage describes --workers.
+const workersUsage = "number of runs in parallel, each in a process of its own"
 
 // workersMax is the largest value of --workers.
 const workersMax = 1024

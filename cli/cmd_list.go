@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -27,6 +28,9 @@ const (
 	verdictWords = "valid, invalid, unknown, vacuous, interrupted, failed, killed, unchecked, broken"
 	sortWords    = "time, size, target, verdict"
 )
+
+// selectionFlags are the flags of add, as help.Group takes them.
+const selectionFlags = "target verdict=VERDICTS since=WHEN"
 
 func (s *selection) add(cmd *cobra.Command, targets []string) {
 	fs := cmd.Flags()
@@ -131,10 +135,14 @@ func newListCommand(a *app) *cobra.Command {
 	var s selection
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the runs in the store, with their verdicts",
-		Example: `  torture list
-  torture list --target raft --verdict invalid,unknown --since 24h
-  torture list --sort size`,
+		Short: "List your recorded runs, with their verdicts",
+		Long: `List prints the runs in the folder of --store. A run that broke a guarantee has the verdict invalid.
+The verdict failed means that torture itself failed. For the algorithms and systems that can be run,
+use torture targets.` + seeAlso("run-files", "prune"),
+		Example: examples(a.sample(),
+			"list",
+			"list --target TARGET --verdict invalid --since 24h  # the failing runs of a day",
+			"list --sort size"),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, runs, err := a.runs(s)
@@ -181,6 +189,7 @@ func newListCommand(a *app) *cobra.Command {
 	a.addRecordFlag(cmd)
 	cmd.Flags().StringVar(&s.sort, "sort", "time", "order: "+sortWords)
 	complete(cmd, "sort", strings.Split(sortWords, ", ")...)
+	help.Group(cmd, "Flags", selectionFlags+" sort=KEY")
 	return cmd
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
@@ -26,7 +27,7 @@ func newMatrixCommand(a *app) *cobra.Command {
 	var faults, page string
 	cmd := &cobra.Command{
 		Use:   "matrix [TARGET…]",
-		Short: "Compare targets under every kind of fault",
+		Short: "Compare targets under every kind of fault, or find those that fit a need",
 		Long: `Matrix simulates every target under every kind of fault, and asks the same
 questions about each run: does it keep its promises, are its objects linearizable,
 do its nodes converge, who answers on each side of a partition? It also measures
@@ -39,10 +40,11 @@ proves it is stored. The same seed gives the same table.
 A target has a line for each set of flags with which its promises differ.
 --need lists those that answer all of these questions with yes:
 
-` + questionsHelp() + exitStatus,
-		Example: `  torture matrix --html matrix.html
-  torture matrix raft chain --nemesis partition,kill
-  torture matrix --need linearizable,minority-answers --latency geo`,
+` + questionsHelp() + exitStatus + seeAlso("faults"),
+		Example: examples(a.sample(),
+			"matrix --html matrix.html  # all targets; it takes minutes",
+			"matrix TARGET --nemesis FAULTS",
+			"matrix --need linearizable,minority-answers --latency geo"),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return a.targets.Names(), cobra.ShellCompDirectiveNoFileComp
 		},
@@ -83,10 +85,10 @@ A target has a line for each set of flags with which its promises differ.
 	}
 	cmd.Flags().StringSliceVar(&m.Needs, "need", nil, "comma-separated questions that a target must answer with yes, such as linearizable,minority-answers")
 	cmd.Flags().StringVar(&faults, "nemesis", "all", "comma-separated faults, or none")
-	cmd.Flags().StringVar(&m.Latency, "latency", "", "spread the nodes over three regions, with this latency between them: lan (1 ms), wan (40 ms) or geo (120 ms)")
+	cmd.Flags().StringVar(&m.Latency, "latency", "", latencyUsage)
 	cmd.Flags().Uint64Var(&m.Seed, "seed", 1, "first seed of each target and fault")
 	cmd.Flags().IntVar(&m.Seeds, "seeds", 5, "number of seeds for each target and fault")
-	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), "number of worker processes, each of which simulates one run at a time")
+	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)
 	cmd.Flags().DurationVar(&m.Limit, "run-limit", time.Minute, "real time that a run may take")
 	cmd.Flags().StringVar(&page, "html", "", "write the comparison to this file, as HTML")
 	complete(cmd, "latency", run.Latencies...)
@@ -96,16 +98,18 @@ A target has a line for each set of flags with which its promises differ.
 		needs = append(needs, q.Name)
 	}
 	completeList(cmd, "need", needs...)
+	help.Group(cmd, "Main flags", "need=QUESTIONS nemesis=KINDS latency html=FILE")
+	help.Group(cmd, "Runs", "seeds seed workers run-limit")
 	return cmd
 }
 
 // questionsHelp lists the questions for the help text.
 func questionsHelp() string {
-	var b strings.Builder
+	var rows []help.Row
 	for _, q := range compare.Questions {
-		fmt.Fprintf(&b, "  %-18s%s\n", q.Name, q.Asks)
+		rows = append(rows, help.Row{q.Name, q.Asks})
 	}
-	return b.String()
+	return help.Table(rows...)
 }
 
 // compared returns the targets with these names, or all targets if there are none.

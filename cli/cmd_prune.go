@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 )
@@ -26,13 +27,12 @@ func newPruneCommand(a *app) *cobra.Command {
 	var dry bool
 	cmd := &cobra.Command{
 		Use:   "prune",
-		Short: "Remove old valid and vacuous runs",
+		Short: "Delete old valid and vacuous runs from the disk",
 		Long: `Prune removes valid and vacuous runs from the store, except the newest --keep of
 them. It never removes other runs: invalid, unknown, interrupted, unchecked or
-unreadable ones.`,
-		Example: `  torture prune --keep 20
-  torture prune --keep 0 --target raft --dry-run`,
-		Args: cobra.NoArgs,
+unreadable ones. For containers and images, use torture clean.`,
+		Example: examples(a.sample(), "prune --keep 20", "prune --keep 0 --target TARGET --dry-run"),
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("keep") {
 				return errors.New("prune needs --keep, the number of valid and vacuous runs to keep")
@@ -88,7 +88,8 @@ unreadable ones.`,
 	}
 	s.add(cmd, a.catalogue().Names())
 	a.addRecordFlag(cmd)
-	cmd.Flags().IntVar(&keep, "keep", 0, "number of the newest valid and vacuous runs to keep")
+	cmd.Flags().IntVar(&keep, "keep", 0, "number of the newest valid and vacuous runs to keep; required")
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would be removed, and remove nothing")
+	help.Group(cmd, "Flags", "keep dry-run "+selectionFlags)
 	return cmd
 }

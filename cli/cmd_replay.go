@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -17,7 +18,7 @@ func newReplayCommand(a *app) *cobra.Command {
 	var times int
 	cmd := &cobra.Command{
 		Use:   "replay DIR|SCHEDULE",
-		Short: "Repeat a recorded run or a schedule",
+		Short: "Repeat one of your recorded runs, in the simulator or in containers",
 		Long: `Replay repeats a run, or plays a schedule.
 
 In the simulator the same seed gives the same history, byte for byte. Replay
@@ -35,10 +36,9 @@ It starts the images and executes the client command in the run's system.json.
 Read that file before you replay a run of somebody else.
 
 A schedule is the schedule.jsonl of a run. Its first line names the target and
-its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
-		Example: `  torture replay runs/20261122T120000.000000-raft-sim-7
-  torture replay runs/20261122T120000.000000-raft-sim-7-shrunk/schedule.jsonl --world docker --times 10`,
-		Args: oneArgument("DIR or SCHEDULE"),
+its settings. Each other line is an operation or a fault.` + exitStatus + seeAlso("run-files"),
+		Example: examples(a.sample(), recordExample, "replay demo/*", "replay demo/* --world docker --times 10"),
+		Args:    oneArgument("DIR or SCHEDULE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if times < 1 {
 				return fmt.Errorf("--times %d: want 1 or more", times)
@@ -97,6 +97,8 @@ its settings. Each other line is an operation or a fault.` + "\n" + exitStatus,
 	cmd.Flags().StringVar(&world, "world", "", "where nodes run: sim or docker (default: the world of the run)")
 	complete(cmd, "world", a.worlds()...)
 	cmd.Flags().IntVar(&times, "times", 1, "number of replays")
+	help.Group(cmd, "Main flags", "world times")
+	help.Group(cmd, "Containers and input", containerFlagNames+" "+limitFlags)
 	return cmd
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/run/conduct"
@@ -38,7 +39,8 @@ func newReproduceCommand(a *app) *cobra.Command {
 		Short: "Reproduce a published defect of a real system, and run its control",
 		Long: `Reproduce runs a finding until its anomaly appears, or its tries are used up. Then
 it runs the control, which differs in one flag or version, with the same seed.
-torture findings lists the names.
+It needs a Docker Engine. torture findings lists the names. To repeat a run of
+your own, use torture replay.
 
 EXIT STATUS
     0  the anomaly appeared, and the control is valid
@@ -46,7 +48,7 @@ EXIT STATUS
  2, 3  the control is unknown or vacuous, or the command was interrupted
   254  wrong usage
   255  torture itself failed`,
-		Example:   "  torture reproduce etcd/stale-reads\n  torture reproduce etcd/stale-reads --times 3",
+		Example:   examples(a.sample(), "findings  # list the names"),
 		Args:      oneArgument("NAME"),
 		ValidArgs: ids,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -77,6 +79,10 @@ EXIT STATUS
 	}
 	a.addContainerFlags(cmd)
 	cmd.Flags().IntVar(&times, "times", 0, "run the finding and its control exactly this often, to measure the frequency")
+	if len(ids) > 0 {
+		cmd.Example += "\n" + examples(a.sample(), "reproduce "+ids[0], "reproduce "+ids[0]+" --times 3")
+	}
+	help.Group(cmd, "Flags", "times "+containerFlagNames)
 	return cmd
 }
 

@@ -20,41 +20,43 @@ import (
 func newRunCommand(a *app) *cobra.Command {
 	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "run TARGET",
-		Short: "Run a target once and judge it",
-		Long: `Run starts a cluster of a target's nodes. It injects faults while clients send
-operations, and verifies every fault at its victims. Then it cures all faults,
-waits until the cluster has recovered, and reads the final state. The target's
-checkers judge the recorded history.
+		Short: "Run a target, or your own system, once under faults, and judge it",
+		Long: `Run starts a cluster of a target's nodes. It injects faults while clients send operations, and
+verifies each fault at its victims. Then it cures all faults, waits until the cluster has recovered,
+and reads the final state. The target's checkers judge the recorded history.
 
-Nodes run in containers if a Docker Engine answers, else in the simulator.
-
-To test your own system, pass --compose or --image in place of a target, and
---client. torture workloads shows the lines that the client reads and writes.
-The flags of every target apply, with the defaults --nemesis ` + ownFaults + `
-and --timeout 2s. A command for --image follows "--".` + "\n" + exitStatus,
-		Example: `  torture run raft
-  torture run raft --world sim --seed 7 --bug ack-before-sync
-  torture run primary --reads primary --nemesis partition,kill --time-limit 2m
-  torture run --compose compose.yaml --client "python3 client.py"
-  torture run --image my-store --port 8080 --client ./client --workload set`,
+Flags follow the target's name, and torture run TARGET --help adds the target's own. To test your
+own system, pass --compose or --image in place of a target, and --client.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
+		Example: examples(a.sample(), slices.Concat(
+			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
+			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),
 	}, a.newRunTarget)
 	a.acceptOwnSystem(cmd)
+	groupTrialFlags(cmd, targets.Target{}, mainRunFlags, "")
 	return cmd
 }
 
+// mainRunFlags are the flags of run that a new user needs first, as help.Group takes them.
+const mainRunFlags = "world time-limit nodes workload nemesis=KINDS bug seed swarm"
+
 func (a *app) newRunTarget(t targets.Target) *cobra.Command {
 	var flags *runFlags
+	second := "run TARGET --world sim --seed 7 --bug BUG"
+	if t.System != nil {
+		second = "run TARGET --nemesis none"
+	}
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
-		Long:    targetHelp(t),
-		Example: targetExamples("run", t, "--seed 7", "--world sim --bug BUG", "--nemesis FAULTS --time-limit 2m"),
+		Long:    targetHelp("run", t, "faults", "timing"),
+		Example: examples(t, "run TARGET", second, "run TARGET --nemesis FAULTS --time-limit 30s"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.runTarget(cmd, t, flags)
 		},
 	}
 	flags = a.addRunFlags(cmd, t)
+	groupTrialFlags(cmd, t, mainRunFlags, "")
 	return cmd
 }
 
@@ -73,11 +75,11 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	a.addContainerFlags(cmd)
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, &t)
-	cmd.Flags().StringVar(&flags.world, "world", auto, "where nodes run: sim, docker or auto: docker if an engine answers, else sim")
+	cmd.Flags().StringVar(&flags.world, "world", auto, "where nodes run: sim (the simulator), docker (containers), or auto: docker if an engine answers, else sim")
 	complete(cmd, "world", append(a.worlds(), auto)...)
-	cmd.Flags().Uint64Var(&flags.seed, "seed", 0, "seed of the plan, and in the simulator of the whole run (default: a random number)")
+	cmd.Flags().Uint64Var(&flags.seed, "seed", 0, "seed of the faults and load; in sim, of the whole run (default: random)")
 	cmd.Flags().StringVar(&flags.schedule, "schedule", "", "file of faults to inject, instead of drawn ones")
-	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw every setting that is not given from the seed, as hunt does")
+	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw all other settings from --seed: repeats that seed of a hunt")
 	if t.System != nil {
 		flags.addSystemFlags(cmd)
 		flags.world = containers.Name

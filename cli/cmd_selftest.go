@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/hunt"
@@ -41,12 +42,12 @@ and do not count.
 
 --explore finds the bugs by trying all executions of a small cluster, as torture
 explore does. Some bugs need longer executions than a search reaches. These are
-listed as beyond, with the reason, and do not make selftest invalid.` + "\n" + exitStatus,
-		Example: `  torture selftest
-  torture selftest --within 100
-  torture selftest raft --first 1000
-  torture selftest raft --clients-only
-  torture selftest --explore`,
+listed as beyond, with the reason, and do not make selftest invalid.` + exitStatus + seeAlso("run-files"),
+		Example: examples(a.sample(),
+			"selftest --within 100  # all targets, without the rare bugs",
+			"selftest TARGET  # all bugs of one target",
+			"selftest TARGET --clients-only",
+			"selftest TARGET --explore"),
 		ValidArgs: a.targets.Names(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if workers > workersMax {
@@ -103,12 +104,14 @@ listed as beyond, with the reason, and do not make selftest invalid.` + "\n" + e
 		},
 	}
 	a.addJobFlags(cmd, nil)
-	cmd.Flags().Uint64Var(&first, "first", 0, "first seed")
+	cmd.Flags().Uint64Var(&first, "first", 0, "first seed (default 0)")
 	cmd.Flags().IntVar(&within, "within", 0, "leave out bugs that may need more than this number of seeds; 0: none")
 	cmd.Flags().BoolVar(&clientsOnly, "clients-only", false, "judge only what clients saw, as for a system that records nothing about itself")
 	cmd.Flags().BoolVar(&exploring, "explore", false, "try all executions of a small cluster, instead of seeds")
 	cmd.Flags().DurationVar(&limit, "for", time.Minute, "with --explore: time limit for each bug")
-	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), "number of worker processes, each of which simulates one run at a time")
+	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)
+	help.Group(cmd, "Flags", "within clients-only explore for first workers")
+	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
 	return cmd
 }
 

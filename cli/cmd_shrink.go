@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/run"
@@ -24,9 +26,11 @@ func newShrinkCommand(a *app) *cobra.Command {
 		Long: `Shrink removes operations and faults from a failing simulated run, as long as
 the rest fails with the same kind of anomaly. The result is a new run,
 DIR-shrunk. torture replay plays its schedule.jsonl in the simulator or in
-containers.` + "\n" + exitStatus,
-		Example: `  torture shrink runs/20261122T120000.000000-raft-sim-7
-  torture shrink runs/20261122T120000.000000-raft-sim-7 --limit 10m`,
+containers.` + exitStatus + seeAlso("run-files"),
+		Example: cmp.Or(
+			examples(a.sample(), "hunt TARGET --bug BUG --no-shrink --store found  # a failing run to try"),
+			examples(a.sample(), "hunt TARGET --no-shrink --store found  # search for a failing run"),
+		) + "\n" + examples(a.sample(), "shrink found/* --limit 10s"),
 		Args: oneArgument("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			tr, opened, err := a.conductor().Open(args[0])
@@ -52,6 +56,7 @@ containers.` + "\n" + exitStatus,
 	}
 	a.addLimitFlags(cmd)
 	cmd.Flags().DurationVar(&limit, "limit", time.Minute, "time limit; the result is the smallest schedule so far")
+	help.Group(cmd, "Flags", "limit "+limitFlags)
 	return cmd
 }
 

@@ -20,8 +20,11 @@ import (
 func newTargetsCommand(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "targets",
-		Short: "List the targets, or show one with its guarantees, flags and bugs",
-		Args:  cobra.NoArgs,
+		Short: "List what can be run; targets show NAME has guarantees, flags and bugs",
+		Long: `Targets lists the algorithms and real systems that torture can run. The list of --json has no real
+systems. For recorded runs, use torture list.`,
+		Example: examples(a.sample(), "targets", "targets show TARGET  # its guarantees, workloads, faults, flags and planted bugs"),
+		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if a.json {
 				var list []targetView
@@ -45,9 +48,10 @@ func newTargetsCommand(a *app) *cobra.Command {
 		},
 	}
 	show := &cobra.Command{
-		Use:   "show NAME",
-		Short: "Show a target's roles, workloads, guarantees, flags and planted bugs",
-		Args:  oneArgument("NAME"),
+		Use:     "show NAME",
+		Short:   "Show a target's roles, workloads, guarantees, flags and planted bugs",
+		Example: examples(a.sample(), "targets show TARGET", "targets show TARGET --json"),
+		Args:    oneArgument("NAME"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			t, err := a.catalogue().Named(args[0])
 			if err != nil {

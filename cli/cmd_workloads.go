@@ -38,11 +38,11 @@ type exchangeView struct {
 func newWorkloadsCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "workloads [WORKLOAD|SYSTEM]",
-		Short: "Show the requests and answers of a client program",
+		Short: "Show the protocol of a client program for your own system",
 		Long: `Workloads prints the lines that a client program reads, and the answers that it
 must write, for each workload of run --compose and run --image. With the name of
-a shipped system it prints that system's workloads.`,
-		Example:   "  torture workloads register",
+a shipped system it prints that system's workloads.` + seeAlso("own-system"),
+		Example:   examples(a.sample(), "workloads", "workloads register"),
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: append(ownSystem().WorkloadNames(), a.systems.Names()...),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -12,6 +12,9 @@ import (
 	"github.com/torture-harness/torture/run"
 )
 
+// containerFlagNames are the flags of addContainerFlags, as help.Group takes them.
+const containerFlagNames = "publish=ADDRESS binary=FILE"
+
 // addContainerFlags adds the flags of runs in containers to cmd.
 func (a *app) addContainerFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&a.containers.Publish, "publish", "", "address of the engine's machine at which clients reach the nodes; 0.0.0.0: all addresses (default: the engine's address)")

@@ -146,7 +146,8 @@ func TestExampleChecker(t *testing.T) {
 	if err := declareAtMost().Validate(); err != nil {
 		t.Error(err)
 	}
-	doOwn(t, "check", "--help").want(t, exitValid, "at-most: no read is of a number above a limit", "the greatest number allowed", "--checker at-most --option limit=7")
+	doOwn(t, "check", "--help").want(t, exitValid, "at-most")
+	doOwn(t, "help", "checkers", "at-most").want(t, exitValid, "at-most: no read is of a number above a limit", "the greatest number allowed", "--checker at-most --option limit=7")
 	file := write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"read"}
 {"process":0,"type":"ok","f":"read","value":7}
 `)

@@ -22,17 +22,10 @@ const (
 	exitFailed  = process.ExitFailed
 )
 
+// exitStatus ends the help of a command that judges. The topic exit-status has the details.
 const exitStatus = `
-EXIT STATUS
-    0  valid: every guarantee held
-    1  invalid: a guarantee was broken
-    2  unknown: a checker could not decide, the command was interrupted, or
-       something outside disturbed the cluster
-    3  vacuous: too little happened for a verdict to mean anything
-  254  wrong usage, or unreadable input
-  255  torture itself failed or crashed
-Over several runs the most severe code wins: 255, then 1, 2, 3, and 0 if all are
-valid.`
+
+EXIT STATUS: 0 valid, 1 invalid, 2 unknown, 3 vacuous, 254 wrong usage, 255 torture failed`
 
 // verdictError is the error of a command whose verdict is not valid. It sets the exit code,
 // and is not printed, since the command has printed the verdict.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -26,12 +26,13 @@ func version() string {
 	return strings.Join(append(words, runtime.Version(), runtime.GOOS+"/"+runtime.GOARCH), " ")
 }
 
-// newHelpCommand returns the command help. Unlike cobra's own, it fails if its arguments
-// name no command.
-func newHelpCommand(root *cobra.Command) *cobra.Command {
-	return &cobra.Command{
-		Use:   "help [COMMAND]",
-		Short: "Show the help of a command",
+// newHelpCommand returns the command help, with the topics. Unlike cobra's own, it fails if its
+// arguments name no command.
+func (a *app) newHelpCommand(root *cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "help [COMMAND|TOPIC]",
+		Short:   "Show the help of a command, or a topic",
+		Example: examples(a.sample(), "help run TARGET", "help faults", "help checkers bank  # the options of one checker"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			cmd, rest, err := root.Find(args)
 			if err == nil && cmd.HasSubCommands() && len(rest) > 0 {
@@ -43,8 +44,6 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cmd.InitDefaultHelpFlag()
-			cmd.InitDefaultVersionFlag()
 			return cmd.Help()
 		},
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
@@ -58,6 +57,8 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		},
 	}
+	help.Commands(cmd, "Topics", a.topics()...)
+	return cmd
 }
 
 // complete makes the shell offer values for a flag.
@@ -81,27 +82,7 @@ func completeList(cmd *cobra.Command, flag string, values ...string) {
 	})
 }
 
-// commonFlags returns the help for the flags that all subcommands of cmd have. Each
-// subcommand is for one target.
-func commonFlags(cmd *cobra.Command) string {
-	common := pflag.NewFlagSet("", pflag.ContinueOnError)
-	common.SortFlags = false
-	subs := cmd.Commands()
-	if len(subs) == 0 {
-		return ""
-	}
-	subs[0].LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Name == "help" || slices.ContainsFunc(subs, func(sub *cobra.Command) bool { return sub.LocalFlags().Lookup(f.Name) == nil }) {
-			return
-		}
-		shown := *f
-		switch f.Name { // the rest of their help is about one target
-		case "workload", "bug":
-			shown.Usage, _, _ = strings.Cut(f.Usage, ":")
-		case "nodes":
-			shown.DefValue, shown.NoOptDefVal = "0", "" // each target has its own
-		}
-		common.AddFlag(&shown)
-	})
-	return common.FlagUsages()
+// seeAlso returns the paragraph that ends the help of a command. pages are commands or help topics.
+func seeAlso(pages ...string) string {
+	return "\n\nSee also: torture help " + strings.Join(pages, ", torture help ") + "."
 }

@@ -13,12 +13,15 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
+// jobFlags are the flags of addJobFlags, as help.Group takes them.
+const jobFlags = "junit=FILE summary=FILE"
+
 // addJobFlags adds the flags --junit and --summary to cmd, and makes cmd write these
 // files when it ends. t is the target of the command, or nil if it has none. If a file
 // cannot be written, cmd fails before it starts its work.
 func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
-	cmd.Flags().StringVar(&a.job.JUnit, "junit", "", "write the result to this file as JUnit XML: a test case for each guarantee or planted bug")
-	cmd.Flags().StringVar(&a.job.Summary, "summary", "", "write the result to this file as Markdown; appended if $"+jobfiles.EnvSummary+" names the file")
+	cmd.Flags().StringVar(&a.job.JUnit, "junit", "", "write the result as JUnit XML, for a CI system")
+	cmd.Flags().StringVar(&a.job.Summary, "summary", "", "write the result as Markdown; appends to $"+jobfiles.EnvSummary)
 	work := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !a.job.Enabled() {

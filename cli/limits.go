@@ -10,6 +10,9 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 )
 
+// limitFlags are the flags of addLimitFlags, as help.Group takes them.
+const limitFlags = "max-record max-ratio"
+
 // addLimitFlags adds the flags that raise the limits on histories that a command reads.
 func (a *app) addLimitFlags(cmd *cobra.Command) {
 	a.addRecordFlag(cmd)

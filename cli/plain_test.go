@@ -52,7 +52,7 @@ func TestExampleTarget(t *testing.T) {
 
 	for _, command := range []string{"run", "hunt"} {
 		help := doOwn(t, command, "mirror", "--help")
-		help.want(t, exitValid, "Examples:\n  torture "+command+" mirror", "--bug string", "none is known")
+		help.want(t, exitValid, "Examples:\n  torture "+command+" mirror", "--bug NAME", "none is known")
 		if strings.Contains(help.out, "mirror --bug") || strings.Contains(help.out, "BUG") || strings.Contains(help.out, "FAULTS") {
 			t.Errorf("an example has what the target lacks:\n%s", help)
 		}

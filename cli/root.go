@@ -8,6 +8,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +24,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
@@ -38,6 +41,7 @@ type app struct {
 	process        *process.Process // the present process; nil in tests and internal commands
 	args           []string         // command line without the program's name; also noted in run.json
 	program        string           // how the user started torture, see startedBy; "" means torture
+	installed      string           // name by which the shell has found this program on the PATH, for the help; else ""
 	store          string
 	storeFlag      *pflag.Flag // flag that sets store
 	json           bool
@@ -58,6 +62,9 @@ type app struct {
 func Main(all ...targets.Target) {
 	_, source, _, _ := runtime.Caller(1)
 	a := &app{args: os.Args[1:], program: startedBy(os.Args[0], source), targets: all}
+	if !strings.ContainsAny(os.Args[0], `/\`) {
+		a.installed = os.Args[0]
+	}
 	os.Exit(supervised(a.args, a.executeIn))
 }
 
@@ -104,22 +111,22 @@ func (a *app) execute() (code int) {
 
 func newRootCommand(a *app) *cobra.Command {
 	root := &cobra.Command{
-		Use:   "torture",
+		Use:   "torture COMMAND",
 		Short: "Test distributed algorithms by fault injection",
-		Long: `torture runs a cluster under client load, injects faults, and checks the
-recorded history against the guarantees of the cluster's algorithm. The same
-nodes, faults and checkers work in a deterministic simulator and in containers.
+		Long: `torture runs a cluster under client load, injects faults, and checks the recorded history against
+the guarantees of the cluster's algorithm, the target. The same nodes, faults and checkers work in a
+deterministic simulator and in containers.
 
-  torture run raft                   one run, in containers if an engine answers
-  torture run raft --world sim       one simulated run, repeatable by its seed
-  torture run --compose FILE --client PROGRAM
-                                     your own system, in any language
-  torture hunt raft --seeds 1000     many simulated runs on all cores
-  torture explore total              every order of events in a small cluster
-  torture check runs/…               judge a recorded run again, or a history file
-  torture replay runs/…              repeat a recorded run
-  torture shrink runs/…              reduce a failing run to what matters
-` + exitStatus,
+Easily confused:
+  list, targets      list shows your recorded runs; targets shows what can be run
+  replay, reproduce  replay repeats a run of yours; reproduce shows a real system's published defect
+  prune, clean       prune deletes runs from the disk; clean removes what is left in Docker` + exitStatus +
+			"\n\ntorture COMMAND --help describes a command, and torture run TARGET --help a target's flags.",
+		Example: examples(a.sample(),
+			"run TARGET  # one run, in containers if Docker answers",
+			"run TARGET --world sim --seed 7  # one simulated run, repeatable by its seed",
+			"hunt TARGET --seeds 1000  # many simulated runs, on all cores",
+			"run --compose FILE --client PROGRAM  # your own system, in any language"),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -127,8 +134,10 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: a.torture()} // of messages and usage lines
 	root.Version = version()
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.SetHelpCommand(newHelpCommand(root))
-	root.PersistentFlags().StringVar(&a.store, "store", "runs", "folder of the runs")
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		fmt.Fprint(cmd.OutOrStdout(), help.Page(cmd, cmp.Or(a.installed, a.torture()), a.verbose))
+	})
+	root.PersistentFlags().StringVar(&a.store, "store", "runs", "folder of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")
@@ -136,13 +145,15 @@ nodes, faults and checkers work in a deterministic simulator and in containers.
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root
 	}
-	root.AddCommand(
-		newRunCommand(a), newHuntCommand(a), newExploreCommand(a), newCheckCommand(a), newConvertCommand(a), newGenCommand(a), newReplayCommand(a), newShrinkCommand(a),
-		newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a), newTargetsCommand(a), newListCommand(a), newPruneCommand(a), newDoctorCommand(a), newCleanCommand(a),
-		newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a),
-	)
+	help.Group(root, "Flags of all commands", "store=DIR json verbose")
+	help.Commands(root, "Start here", newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newReplayCommand(a), newTargetsCommand(a))
+	help.Commands(root, "Search and measure", newShrinkCommand(a), newExploreCommand(a), newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a))
+	help.Commands(root, "Recorded runs and histories", newListCommand(a), newPruneCommand(a), newConvertCommand(a), newGenCommand(a))
+	help.Commands(root, "Containers and real systems", newDoctorCommand(a), newCleanCommand(a), newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a))
+	root.SetHelpCommand(a.newHelpCommand(root))
+	root.InitDefaultHelpCmd()
 	root.SuggestionsMinimumDistance = 2
-	root.InitDefaultVersionFlag()
+	root.Flags().Bool("version", false, "print the version")
 	return root
 }
 

@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/filecheck"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
@@ -28,7 +30,7 @@ func (a *app) flagError(cmd *cobra.Command, err error) error {
 	meant := ""
 	switch {
 	case errors.As(err, &unknown):
-		meant = suggestFlag(cmd, unknown)
+		meant = a.suggestFlag(cmd, unknown)
 	case errors.As(err, &wrong):
 		cause := errors.Unwrap(wrong) // only errors of Go's parsers need an explanation
 		if want := expectedValue(wrong.GetFlag().Value.Type(), wrong.GetValue()); want != "" && (errors.As(cause, new(*strconv.NumError)) || strings.HasPrefix(cause.Error(), "time: ")) {
@@ -63,65 +65,6 @@ func expectedValue(kind, value string) string {
 	return ""
 }
 
-// suggestFlag returns a suggestion for a flag that cmd does not have: a similar flag, or
-// another command that has it. It begins with ": ", or is "" without a suggestion.
-func suggestFlag(cmd *cobra.Command, unknown *pflag.NotExistError) string {
-	name := unknown.GetSpecifiedName()
-	if short := unknown.GetSpecifiedShortnames(); len(short) > 1 { // -seed 7
-		name, _, _ = strings.Cut(short, "=")
-		if flagOf(cmd, name) != nil {
-			return ": did you mean --" + short + "?"
-		}
-	}
-	if len(name) < 2 {
-		return ""
-	}
-	for _, other := range relatedCommands(cmd) {
-		if flagOf(other, name) != nil {
-			return fmt.Sprintf(": %s has it", other.CommandPath())
-		}
-	}
-	var names []string
-	note := func(f *pflag.Flag) {
-		if !f.Hidden {
-			names = append(names, f.Name)
-		}
-	}
-	cmd.Flags().VisitAll(note)
-	cmd.InheritedFlags().VisitAll(note)
-	if best := targets.Closest(name, names); best != "" {
-		return ": did you mean --" + best + "?"
-	}
-	if cmd.HasSubCommands() && cmd.HasParent() {
-		return ": flags of a target come after its name"
-	}
-	return ""
-}
-
-// flagOf returns the flag name of cmd, or nil if cmd has no such flag or hides it.
-func flagOf(cmd *cobra.Command, name string) *pflag.Flag {
-	if f := cmd.Flag(name); f != nil && !f.Hidden {
-		return f
-	}
-	return nil
-}
-
-// relatedCommands returns the commands for the same target as cmd, such as "hunt raft" for
-// "run raft", and then the root command.
-func relatedCommands(cmd *cobra.Command) (others []*cobra.Command) {
-	for _, c := range cmd.Root().Commands() {
-		if c.Hidden || c == cmd.Parent() {
-			continue
-		}
-		for _, sub := range c.Commands() {
-			if sub.Name() == cmd.Name() {
-				others = append(others, sub)
-			}
-		}
-	}
-	return append(others, cmd.Root())
-}
-
 // explainUnknownCommand replaces cobra's error about an unknown command by one with a
 // suggestion. It returns other errors unchanged.
 func (a *app) explainUnknownCommand(root *cobra.Command, err error) error {
@@ -133,7 +76,10 @@ func (a *app) explainUnknownCommand(root *cobra.Command, err error) error {
 		return err
 	}
 	cmd, _, findErr := root.Find(a.args)
-	if findErr != nil || cmd == nil || !cmd.HasParent() || cmd.Name() == "help" {
+	if findErr == nil && cmd.Name() == "help" {
+		return fmt.Errorf("unknown command or topic %q%s (see %s --help)", word, a.suggestHelp(cmd, word), root.CommandPath())
+	}
+	if findErr != nil || cmd == nil || !cmd.HasParent() {
 		return fmt.Errorf("unknown command %q%s (see %s --help)", word, a.suggestCommand(root, word), root.CommandPath())
 	}
 	return fmt.Errorf("%s takes no argument, and got %q%s (see %s --help)",
@@ -146,7 +92,7 @@ func (a *app) suggestCommand(root *cobra.Command, word string) string {
 	if slices.Contains(a.catalogue().Names(), word) {
 		command := "run"
 		for _, arg := range a.args {
-			if c, _, err := root.Find([]string{arg}); err == nil && c.HasParent() && c.HasSubCommands() && c.Name() != "targets" {
+			if c, _, err := root.Find([]string{arg}); err == nil && c.HasParent() && c.HasSubCommands() && c.Name() != "targets" && c.Name() != "help" {
 				command = c.Name()
 			}
 		}
@@ -166,6 +112,49 @@ func (a *app) suggestCommand(root *cobra.Command, word string) string {
 		return fmt.Sprintf(": did you mean %s %s?", a.torture(), cmp.Or(targets.Closest(word, near), near[0]))
 	}
 	return ""
+}
+
+// suggestHelp returns a suggestion for word, which is neither a command nor a topic of the command
+// help. It begins with ": ", or is "" without a suggestion.
+func (a *app) suggestHelp(help *cobra.Command, word string) string {
+	known := a.catalogue().Checkers()
+	pages := map[string]string{} // arguments of help, by a word that may stand for them
+	var words []string
+	add := func(page string, names ...string) {
+		for _, name := range names {
+			if pages[name] == "" {
+				pages[name], words = page, append(words, name)
+			}
+		}
+	}
+	for _, c := range slices.Concat(help.Root().Commands(), help.Commands()) {
+		if !c.Hidden {
+			add(c.Name(), append([]string{c.Name()}, c.Aliases...)...)
+		}
+	}
+	for _, name := range a.catalogue().Names() {
+		add("run "+name, name)
+	}
+	for _, name := range known.Names() {
+		add("checkers "+name, name)
+	}
+	add("faults", texts(nemesis.Kinds)...)
+	add("models", filecheck.ModelsOf("")...)
+	for _, name := range anomalyNames(known) {
+		add("anomalies "+name, name)
+	}
+	if best := targets.Closest(word, words); best != "" {
+		return didYouMean(help.CommandPath() + " " + pages[best])
+	}
+	return ""
+}
+
+// didYouMean returns the suggestion ": did you mean X?", or "" if meant is empty.
+func didYouMean(meant string) string {
+	if meant == "" {
+		return ""
+	}
+	return ": did you mean " + meant + "?"
 }
 
 // suggestArgument returns a suggestion for word, an argument of cmd, which takes only flags.

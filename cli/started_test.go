@@ -136,7 +136,7 @@ func TestPastedCommands(t *testing.T) {
 }
 
 // Printed commands begin as the user started torture, not with the word torture.
-// Only help and stored files use that word.
+// Only the texts of the help and stored files use that word.
 func TestNoCommandIsNamedOtherwise(t *testing.T) {
 	var names []string
 	for _, c := range newRootCommand(&app{targets: all.Targets()}).Commands() {
@@ -145,7 +145,8 @@ func TestNoCommandIsNamedOtherwise(t *testing.T) {
 	command := regexp.MustCompile(`\btorture (` + strings.Join(names, "|") + `)\b`)
 	stored := map[string]bool{
 		"run/conduct/judge.go": true, "run/conduct/advice.go": true, // see pasteable
-		"report/measured.go": true, // a page for the repository
+		"report/measured.go": true,                                 // a page for the repository
+		"cli/topics.go":      true, "cli/topics_checkers.go": true, // help, whose pages replace the word
 	}
 	texts := []string{"Long", "Example", "Short"}
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
@@ -164,7 +165,7 @@ func TestNoCommandIsNamedOtherwise(t *testing.T) {
 				key, ok := n.Key.(*ast.Ident)
 				return !ok || !slices.Contains(texts, key.Name)
 			case *ast.FuncDecl:
-				return n.Name.Name != "targetHelp"
+				return n.Name.Name != "targetHelp" && n.Name.Name != "seeAlso"
 			case *ast.BasicLit:
 				if text, err := strconv.Unquote(n.Value); err == nil && command.MatchString(text) {
 					t.Errorf("%s: a command for the user begins with what started torture (app.torture, Conductor.Program): %q", set.Position(n.Pos()), text)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/system"
@@ -37,11 +36,13 @@ const ownFaults = "kill,partition,pause"
 // addSystemFlags adds the flags that all systems have, and hides those of the simulator.
 func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.system.client, "client", "", "shell command of a client program, which reads requests and writes answers as JSON lines")
+	fs.StringVar(&f.system.client, "client", "", "your client program, a shell command: JSON lines on stdin and stdout")
 	fs.StringVar(&f.system.image, "image", "", "image of all nodes")
 	fs.StringVar(&f.m.Writeback, "writeback", "", "unsynced writes that survive a power loss: "+join(system.Writebacks)+" (default none)")
 	complete(cmd, "writeback", texts(system.Writebacks)...)
-	fs.Lookup("nemesis").DefValue = "those of kill,partition,pause,power,stop that the guarantees cover"
+	fs.Lookup("nemesis").DefValue = "kill,partition,pause,power,stop, as far as covered"
+	fs.Lookup("workload").Usage = strings.Replace(fs.Lookup("workload").Usage, workloadDefault, " (default: the first)", 1)
+	fs.Lookup("time-limit").Usage = "duration of the run, such as 30s (default 1m)"
 	fs.Lookup("timeout").Usage = "time after which a client gives up an operation (default: the system's own)"
 	for _, name := range []string{"bug", "swarm", "service-time", "sync-time", "world"} {
 		fs.Lookup(name).Hidden = true
@@ -72,18 +73,11 @@ func (a *app) acceptOwnSystem(cmd *cobra.Command) {
 	f = a.addRunFlags(cmd, ownSystem())
 	f.nemesis = ownFaults
 	fs := cmd.Flags()
-	fs.StringVar(&f.system.compose, "compose", "", "compose file of your own system")
+	fs.StringVar(&f.system.compose, "compose", "", "test your own system: the services of this compose file are the nodes")
 	fs.Uint16Var(&f.system.port, "port", 0, "with --image: port for clients (default: the one that the image exposes)")
 	fs.StringVar(&f.system.alive, "alive", "", "with --image: HTTP path that a running node answers, even without a quorum")
 	fs.StringArrayVar(&f.system.data, "data", nil, "with --image: directory of a node's state, besides the image's volumes; can be repeated")
 	fs.StringArrayVar(&f.system.env, "env", nil, "with --image: environment variable as NAME=value; can be repeated")
-	help := cmd.HelpFunc()
-	cmd.SetHelpFunc(func(asked *cobra.Command, args []string) {
-		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) { // the long help lists the others already
-			flag.Hidden = !slices.Contains(append([]string{"compose", "client", "image", "writeback", "help"}, imageFlags...), flag.Name)
-		})
-		help(asked, args)
-	})
 }
 
 // imageFlags describe the nodes of --image. A compose file has its own means for that.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -17,7 +18,7 @@ func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target, f *trialFlags
 	fs := cmd.Flags()
 	for _, stored := range t.Flags {
 		flag := spelled(stored)
-		own := &pflag.Flag{Name: flag.Name, Usage: flag.Doc + ": " + flag.Takes(), Value: &targetFlag{flag, flag.Default}, DefValue: flag.Default}
+		own := &pflag.Flag{Name: flag.Name, Usage: targetFlagUsage(flag), Value: &targetFlag{flag, flag.Default}, DefValue: flag.Default}
 		if flag.Type == "bool" {
 			own.NoOptDefVal = "true"
 		}
@@ -31,10 +32,24 @@ func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target, f *trialFlags
 			continue
 		}
 		fs.AddFlag(own)
+		help.General(own, "")
 		complete(cmd, flag.Name, flag.Values...)
 	}
 	f.all = append(f.all, f.targetFlags...)
 	slices.SortFunc(f.all, func(a, b *pflag.Flag) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// targetFlagUsage returns the description of a target's flag, with the values that it takes.
+func targetFlagUsage(f targets.Flag) string {
+	switch {
+	case f.Type == "bool":
+		return f.Doc
+	case f.Type == "enum":
+		return f.Doc + "; " + f.Takes()
+	case f.Default == "0" || f.Default == "0s": // the help leaves out such a default
+		return fmt.Sprintf("%s; %s to %s (default 0)", f.Doc, f.Min, help.Short(f.Max))
+	}
+	return fmt.Sprintf("%s; %s to %s", f.Doc, help.Short(f.Min), help.Short(f.Max))
 }
 
 // spelled returns a target's flag with the name and the values that users write.

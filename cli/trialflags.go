@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -39,27 +40,33 @@ type trialFlags struct {
 func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	f := &trialFlags{}
 	fs := cmd.Flags()
-	fs.StringVar(&f.m.Workload, "workload", "", "what clients do: "+strings.Join(t.WorkloadNames(), ", ")+" (default: the workload of --bug, else the first; a hunt draws it)")
+	fs.StringVar(&f.m.Workload, "workload", "", "what clients do: "+strings.Join(t.WorkloadNames(), ", ")+workloadDefault)
 	fs.StringVar(&f.m.Bug, "bug", "", "plant a bug: "+cmp.Or(strings.Join(t.BugNames(), ", "), "none is known"))
 	fs.IntVar(&f.m.Nodes, "nodes", t.With(t.Defaults()).Size(), "number of nodes"+extraNodes(t))
-	fs.IntVar(&f.m.Clients, "clients", 0, "number of concurrent clients (default two for each node, or more if they wait long for answers)")
-	fs.Float64Var(&f.m.Rate, "rate", 100, "operations per second of all clients together; 1e6: each client continues as soon as it has an answer")
-	fs.StringVar(&f.m.Keys, "keys", "", "distribution of the keys: "+strings.Join(gen.Distributions, ", ")+"; uniform:1000 also sets their number (default: the workload's own)")
+	fs.IntVar(&f.m.Clients, "clients", 0, "concurrent clients (default: two for each node, more if answers are slow)")
+	fs.Float64Var(&f.m.Rate, "rate", 100, "operations per second of all clients together; 1e6: no limit")
+	fs.StringVar(&f.m.Keys, "keys", "", "distribution of keys: "+strings.Join(gen.Distributions, ", ")+"; uniform:1000 also sets their number (default: the workload's own)")
 	fs.Float64Var(&f.reads, "read-share", 0, "share of read-only operations, from 0 to 1 (default: the workload's own)")
-	fs.DurationVar(&f.m.TimeLimit, "time-limit", 0, "duration of client load and faults (default 1m in containers, and up to 3m while too few operations have succeeded; in the simulator 20s, and for each kind of fault 2s more, or 5s if it keeps nodes from answering)")
-	fs.DurationVar(&f.m.Timeout, "timeout", 0, "time after which a client gives up an operation (default 1s in the simulator, 5s in containers)")
+	fs.DurationVar(&f.m.TimeLimit, "time-limit", 0, "duration of a run, such as 30s (default 1m in containers, from 20s in sim)")
+	fs.DurationVar(&f.m.Timeout, "timeout", 0, "time limit of a client's operation (default 5s in containers, 1s in sim)")
 	fs.DurationVar(&f.m.Recovery, "recovery", 0, "time from the last cure to the final operations (default 10s)")
-	fs.DurationVar(&f.m.Quiet, "quiet-time", 0, "time without client load at the end of --time-limit, while faults go on (default 0; a hunt draws it)")
-	fs.DurationVar(&f.m.ServiceTime, "service-time", 0, "in the simulator: time that a node needs for each message, request and timer, one after the other (default 0)")
-	fs.DurationVar(&f.m.SyncTime, "sync-time", 0, "in the simulator: time that a node needs for each sync of its disk (default 0)")
+	fs.DurationVar(&f.m.Quiet, "quiet-time", 0, "time at the end of --time-limit with faults, but without client load")
+	fs.DurationVar(&f.m.ServiceTime, "service-time", 0, "in the simulator: time that a node needs for each message, request and timer")
+	fs.DurationVar(&f.m.SyncTime, "sync-time", 0, "in the simulator: time that a node needs for each sync of its disk")
 	fs.Float64Var(&f.m.CPUs, "cpus", 0, "in containers: CPU limit of each node, such as 0.1 (default: none)")
-	fs.StringVar(&f.m.Latency, "latency", "", "spread the nodes over three regions, with this latency between them: lan (1 ms), wan (40 ms) or geo (120 ms)")
-	fs.StringVar(&f.nemesis, "nemesis", "all", "comma-separated faults, or none; all: every fault that the target's guarantees cover")
-	fs.DurationVar(&f.m.Interval, "interval", 0, "typical fault duration: a fault lasts up to 4× this, the pause before the next up to 1.5× (default 3s in containers, 1.5s in the simulator)")
-	fs.StringVar(&f.m.Aim, "aim", "", "victims of faults: one, minority, majority, all, primaries, !primaries, a role ("+strings.Join(t.RoleNames(), ", ")+"), nodes such as n1,n3, or the shape of a partition; for one kind of fault: kill=primaries (default: drawn for each fault)")
+	fs.StringVar(&f.m.Latency, "latency", "", latencyUsage)
+	fs.StringVar(&f.nemesis, "nemesis", "all", "comma-separated faults: "+join(append(texts(t.Faults), "none"))+"; all: those that the guarantees cover")
+	fs.DurationVar(&f.m.Interval, "interval", 0, "typical duration of a fault (default 3s in containers, 1.5s in sim)")
+	fs.StringVar(&f.m.Aim, "aim", "", aimUsage("a role ("+strings.Join(t.RoleNames(), ", ")+")"))
 	renamed(fs, "targets", "aim")
 	renamed(fs, "quiet", "quiet-time")
-	fs.StringVar(&f.m.Budget, "budget", "minority", "nodes that may be out of service at once, except for brief restarts: none, minority, all or a number; with a limit for a role: \"2; "+t.Nodes[0].Name+"=none\"; a hunt draws it, up to a minority")
+	fs.StringVar(&f.m.Budget, "budget", "minority", "nodes that may be down at once: none, minority, all, 2")
+	for name, usage := range map[string]string{
+		"workload": generalWorkload, "bug": generalBug, "nodes": "number of nodes (default: the target's own)", "aim": aimUsage("a role"),
+		"nemesis": "comma-separated faults, such as partition,kill,pause,clock; none; or all that the target's guarantees cover (default all)",
+	} {
+		help.General(fs.Lookup(name), usage)
+	}
 	completeList(cmd, "nemesis", append([]string{"all", "none"}, texts(t.Faults)...)...)
 	complete(cmd, "latency", run.Latencies...)
 	complete(cmd, "budget", "minority", "all", "1", "2")
@@ -68,6 +75,20 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	complete(cmd, "workload", t.WorkloadNames()...)
 	fs.VisitAll(func(flag *pflag.Flag) { f.all = append(f.all, flag) })
 	return f
+}
+
+// Descriptions of flags that several commands have. The general ones are for the help of a command
+// without its target.
+const (
+	workloadDefault = " (default: that of --bug, else the first)"
+	generalWorkload = "what clients do, such as register; each target has its own workloads"
+	generalBug      = "plant one of the target's known bugs, which torture should then find"
+	latencyUsage    = "spread the nodes over three regions: lan (1 ms), wan (40 ms), geo (120 ms)"
+)
+
+// aimUsage returns the description of --aim. roles is its part about the target's roles.
+func aimUsage(roles string) string {
+	return "victims: primaries (leaders), !primaries, one, minority, majority, all, " + roles + ", n1,n3, or a partition's shape (default: drawn)"
 }
 
 // extraNodes names the flags that add nodes to the default cluster, as ", and 1 more
@@ -183,60 +204,6 @@ func checkBounds(m store.Manifest) error {
 		err = errors.Join(errs...)
 	}
 	return err
-}
-
-// perTarget adds a subcommand to cmd for each target in all, since each target has its own
-// flags and help. make returns the subcommand.
-func (a *app) perTarget(all targets.Catalogue, cmd *cobra.Command, make func(targets.Target) *cobra.Command) *cobra.Command {
-	cmd.AddGroup(&cobra.Group{ID: "targets", Title: "Targets:"})
-	for _, t := range all {
-		sub := make(t)
-		sub.GroupID = "targets"
-		cmd.AddCommand(sub)
-	}
-	cmd.Args = func(_ *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return fmt.Errorf("%s needs a target: %s", cmd.Name(), strings.Join(all.Names(), ", "))
-		}
-		_, err := all.Named(args[0])
-		if slices.Contains(a.systems.Names(), args[0]) {
-			_, err = a.simulated(args[0])
-		}
-		return err
-	}
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	if common := commonFlags(cmd); common != "" {
-		cmd.Long = strings.Replace(cmd.Long, exitStatus, "\nFlags of every target, given after its name (torture "+cmd.Name()+" TARGET --help lists all of its flags):\n"+strings.TrimRight(common, "\n")+"\n"+exitStatus, 1)
-	}
-	return cmd
-}
-
-// targetHelp returns the long help of a subcommand for t.
-func targetHelp(t targets.Target) string {
-	return fmt.Sprintf("%s\n\ntorture targets show %s lists its guarantees and planted bugs.\n%s", t.Doc, t.Name, exitStatus)
-}
-
-// targetExamples returns example lines of command for t, one for each of flags. BUG and
-// FAULTS stand for a bug and faults of t. If t has none, the line is left out.
-func targetExamples(command string, t targets.Target, flags ...string) string {
-	var lines []string
-	for _, f := range flags {
-		if strings.Contains(f, "BUG") {
-			if len(t.Bugs) == 0 {
-				continue
-			}
-			f = strings.Replace(f, "BUG", t.Bugs[0].Name, 1)
-		}
-		if strings.Contains(f, "FAULTS") {
-			if len(t.Faults) == 0 {
-				continue
-			}
-			kinds := strings.ReplaceAll(join(t.Faults[:min(2, len(t.Faults))]), " ", "")
-			f = strings.Replace(f, "FAULTS", kinds, 1)
-		}
-		lines = append(lines, fmt.Sprintf("  torture %s %s %s", command, t.Name, f))
-	}
-	return strings.Join(lines, "\n")
 }
 
 // count returns a number with its noun: "1 node", "2 nodes".

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -57,7 +56,7 @@ func TestBadUse(t *testing.T) {
 		{"shrink", []string{"shrink needs one DIR"}},
 		{"shrink missing", []string{"missing"}},
 		{"list extra", []string{`"extra"`}},
-		{"help nosuch", []string{`unknown command "nosuch"`}},
+		{"help nosuch", []string{`unknown command or topic "nosuch"`}},
 		{"help run nosuch", []string{`no target "nosuch"`}},
 		{"help list nosuch", []string{`torture list has no command "nosuch"`}},
 		{"run raft --nemsis kill", []string{"unknown flag: --nemsis: did you mean --nemesis?"}},
@@ -76,54 +75,5 @@ func TestBadUse(t *testing.T) {
 	}
 	if left, err := os.ReadDir(store); err != nil || len(left) > 0 {
 		t.Errorf("the store holds %v, %v", left, err)
-	}
-}
-
-// The help of each command has a description and, for commands that judge, examples
-// and exit codes.
-func TestHelp(t *testing.T) {
-	root := newRootCommand(&app{targets: all.Targets()})
-	for _, c := range root.Commands() {
-		if c.Short == "" {
-			t.Errorf("%s has no short description", c.Name())
-		}
-		if c.Hidden || c.Name() == "completion" || c.Name() == "help" {
-			continue
-		}
-		d := do(t, "help", c.Name())
-		d.want(t, exitValid, "Usage:\n  torture "+c.Name())
-		judges := slices.Contains([]string{"run", "hunt", "check", "replay", "shrink", "selftest"}, c.Name())
-		if judges && (!strings.Contains(d.out, "EXIT STATUS") || !strings.Contains(d.out, "Examples:\n  torture "+c.Name())) {
-			t.Errorf("help of %s has no examples, or does not tell of its exit status:\n%s", c.Name(), d.out)
-		}
-		for _, sub := range c.Commands() {
-			if sub.Short == "" {
-				t.Errorf("%s has no short description", sub.CommandPath())
-			}
-			if judges {
-				do(t, c.Name(), sub.Name(), "--help").want(t, exitValid, "EXIT STATUS", "Examples:\n  torture "+c.Name(), "--workload", "--bug")
-			}
-		}
-	}
-}
-
-// The examples in the help are valid commands with existing flags.
-func TestExamples(t *testing.T) {
-	for _, c := range newRootCommand(&app{targets: all.Targets()}).Commands() {
-		for line := range strings.Lines(c.Example) {
-			args := strings.Fields(line)
-			if len(args) == 0 || args[0] != "torture" {
-				t.Errorf("%s: %q is not a command", c.Name(), line)
-				continue
-			}
-			found, rest, err := newRootCommand(&app{targets: all.Targets()}).Find(args[1:])
-			if err != nil {
-				t.Errorf("%s: %v", line, err)
-				continue
-			}
-			if err := found.ParseFlags(rest); err != nil {
-				t.Errorf("%s: %v", line, err)
-			}
-		}
 	}
 }

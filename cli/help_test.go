@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// programs returns this module's program, and one with other targets and no real system.
+func programs() map[string]*app {
+	return map[string]*app{"torture": testApp(nil), "./mine": {targets: ownTargets(), program: "./mine"}}
+}
+
+// visibleCommands returns the root command of a, and all visible commands and topics below it.
+func visibleCommands(a *app) []*cobra.Command {
+	root := newRootCommand(a)
+	root.InitDefaultCompletionCmd()
+	all := []*cobra.Command{root}
+	for i := 0; i < len(all); i++ {
+		all = append(all, slices.DeleteFunc(slices.Clone(all[i].Commands()), func(c *cobra.Command) bool { return c.Hidden })...)
+	}
+	return all
+}
+
+// below reports whether cmd is the command name of the root, or one below that.
+func below(cmd *cobra.Command, name string) bool {
+	words := strings.Fields(cmd.CommandPath())
+	return len(words) > 1 && words[1] == name
+}
+
+// Every page of the help fits its limits, names all flags, and points only to pages that exist.
+func TestHelpPages(t *testing.T) {
+	pointer := regexp.MustCompile(`\bhelp\s+([a-z-]+)[,.]`)
+	for program, a := range programs() {
+		all := visibleCommands(a)
+		for _, cmd := range all {
+			page := help.Page(cmd, program, false)
+			wrong := func(format string, args ...any) {
+				t.Errorf("%s: "+format, append([]any{cmd.CommandPath()}, args...)...)
+			}
+			if lines := strings.Count(page, "\n"); lines > 80 || cmd.Short == "" {
+				wrong("%d lines, and the short description %q", lines, cmd.Short)
+			}
+			for line := range strings.SplitSeq(page, "\n") {
+				if utf8.RuneCountInString(line) > 100 {
+					wrong("this line has more than 100 columns: %s", line)
+				}
+			}
+			_, seeAlso, _ := strings.Cut(page, "See also:")
+			for _, m := range pointer.FindAllStringSubmatch(seeAlso, -1) {
+				if !slices.ContainsFunc(all, func(c *cobra.Command) bool { return c.Name() == m[1] }) {
+					wrong("there is no help %s", m[1])
+				}
+			}
+			if below(cmd, "help") || below(cmd, "completion") {
+				continue
+			}
+			cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+				if !f.Hidden && !regexp.MustCompile(`(?m)(^  |, )--`+f.Name+`([ ,\[]|$)`).MatchString(page) {
+					wrong("the help lacks --%s", f.Name)
+				}
+			})
+			judges := slices.ContainsFunc([]string{"run", "hunt", "explore", "check", "replay", "shrink", "selftest"}, func(name string) bool { return below(cmd, name) })
+			if !strings.Contains(page, "Usage:\n  "+program+" ") || !strings.Contains(page, "\nExamples:\n") || judges && !strings.Contains(page, "EXIT STATUS") {
+				wrong("usage, examples or exit status are missing:\n%s", page)
+			}
+			if foreign := regexp.MustCompile(`torture (run|hunt|help|check|targets)\b|\b(run|hunt|show) raft\b`).FindString(page); program != "torture" && foreign != "" {
+				wrong("the help of another program says %q", foreign)
+			}
+		}
+	}
+}
+
+// The examples in the help are commands that the program accepts, with their flags and arguments.
+func TestExamples(t *testing.T) {
+	for _, a := range programs() {
+		all := visibleCommands(a)
+		for _, c := range all {
+			for line := range strings.Lines(c.Example) {
+				command, _, _ := strings.Cut(line, " # ")
+				args := strings.Fields(strings.ReplaceAll(command, `"python3 client.py"`, "client"))
+				if len(args) < 2 || args[0] != "torture" {
+					t.Errorf("%s: %q is not a command", c.CommandPath(), line)
+					continue
+				}
+				root := all[0]
+				if slices.Contains(args, "--client") { // its flags exclude each other, so that they must be fresh
+					root = newRootCommand(a)
+				}
+				found, rest, err := root.Find(args[1:])
+				if err == nil {
+					err = found.ParseFlags(rest)
+				}
+				if err == nil && len(rest) > 0 { // without words, pflag keeps the arguments of the last example
+					err = found.ValidateArgs(found.Flags().Args())
+				}
+				if err != nil {
+					t.Errorf("%s: %v", strings.TrimSpace(line), err)
+				}
+			}
+		}
+	}
+}
+
+// The topic faults describes each kind of fault.
+func TestFaultsTopic(t *testing.T) {
+	for _, k := range nemesis.Kinds {
+		if faultEffects[k] == "" {
+			t.Errorf("faultEffects in cli/topics.go lacks %s", k)
+		}
+	}
+}
+
+// A program that the shell has found on the PATH has its own name in the help.
+func TestHelpOfInstalledProgram(t *testing.T) {
+	var out strings.Builder
+	a := &app{stdout: &out, stderr: &out, args: []string{"hunt", "--help"}, targets: ownTargets(), installed: "mine"}
+	if code := a.execute(); code != exitValid || !strings.Contains(out.String(), "\n  mine hunt "+ownTargets()[0].Name+" --seeds") {
+		t.Errorf("exit code %d:\n%s", code, &out)
+	}
+}

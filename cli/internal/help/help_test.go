@@ -1,0 +1,80 @@
+package help
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+func TestPage(t *testing.T) {
+	root := &cobra.Command{Use: "tool"}
+	root.PersistentFlags().BoolP("verbose", "v", false, "write a log")
+	Group(root, "Flags of all commands", "verbose")
+	cmd := &cobra.Command{
+		Use:     "brew KIND",
+		Long:    "The tool brews\ntea, as tool brew --help says.\n  kept   as it is\n\nSee also: tool brew.",
+		Example: "  tool brew green  # for one\n  tool brew black --cups 2  # for two",
+	}
+	root.AddCommand(cmd)
+	cmd.Flags().Int("cups", 1, "number of cups")
+	cmd.Flags().Bool("milk", true, "add milk")
+	cmd.Flags().String("log", "", strings.Repeat("word ", 20))
+	Group(cmd, "Main flags", "log=FILE missing cups")
+	want := `The tool brews tea, as ./t brew --help says.
+  kept   as it is
+
+Usage:
+  ./t brew KIND [flags]
+
+Examples:
+  ./t brew green           # for one
+  ./t brew black --cups 2  # for two
+
+Main flags:
+  --log FILE      word word word word word word word word word word word word word word word word
+                  word word word word
+  --cups N        number of cups (default 1)
+
+Flags:
+  --milk[=false]  add milk (default true)
+
+Flags of all commands:
+  -v, --verbose   write a log
+
+See also: ./t brew.
+`
+	if got := Page(cmd, "./t", false); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// Rare flags lose their descriptions only as far as the page needs it, and stay in it by name.
+func TestRareFlags(t *testing.T) {
+	cmd := &cobra.Command{Use: "tool", Short: "Do it"}
+	var names []string
+	for i := range Height {
+		names = append(names, fmt.Sprintf("f%02d", i))
+		cmd.Flags().Bool(names[i], false, "about "+names[i])
+	}
+	Rare(cmd, strings.Join(names, " "))
+	page, whole := Page(cmd, "tool", false), Page(cmd, "tool", true)
+	if strings.Count(page, "\n") != Height || strings.Contains(page, "about f00") || !strings.Contains(page, "about f20") {
+		t.Errorf("%d lines:\n%s", strings.Count(page, "\n"), page)
+	}
+	for _, name := range names {
+		if !strings.Contains(page, "--"+name) || !strings.Contains(whole, "about "+name) {
+			t.Errorf("--%s is missing", name)
+		}
+	}
+}
+
+// A long example continues in the next line, as a shell reads it.
+func TestLongExample(t *testing.T) {
+	first := "  tool brew --kind " + strings.Repeat("x", 70)
+	want := "  # strong\n" + first + " \\\n      --minutes 1000000"
+	if got := examples(first + " --minutes 1000000  # strong"); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}

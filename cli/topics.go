@@ -1,0 +1,245 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/generators/synth"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// topics returns the help topics, in the order in which the help lists them. They are subcommands
+// of help, not of the root, so that a mistyped command cannot print a topic and exit with 0.
+func (a *app) topics() []*cobra.Command {
+	known := a.catalogue().Checkers()
+	return []*cobra.Command{
+		faultsTopic(), timingTopic(), ownSystemTopic(),
+		checkersTopic(known), modelsTopic(), a.anomaliesTopic(known),
+		historiesTopic(), generatorsTopic(), runFilesTopic(), exitStatusTopic(),
+	}
+}
+
+// topic returns a help topic with the text long. aliases are other names that users may try.
+func topic(name, short, long string, aliases ...string) *cobra.Command {
+	return &cobra.Command{
+		Use: name, Aliases: aliases, Short: short, Long: long,
+		Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+}
+
+// faultEffects describes each kind of fault.
+var faultEffects = map[nemesis.Kind]string{
+	nemesis.Partition:   "messages between nodes are cut",
+	nemesis.Kill:        "the process crashes by SIGKILL, and restarts later; the page cache survives",
+	nemesis.Stop:        "the process is asked to end, may finish its step, and restarts later",
+	nemesis.Power:       "a power loss: the node is killed, and loses all unsynced writes",
+	nemesis.Pause:       "the process is suspended, and keeps its memory",
+	nemesis.Clock:       "clock skew: the node's clocks jump, strobe or drift",
+	nemesis.Loss:        "messages to the node are lost",
+	nemesis.Delay:       "messages to the node take longer",
+	nemesis.Duplicate:   "messages to the node arrive twice",
+	nemesis.Reorder:     "later messages overtake some messages to the node",
+	nemesis.Bandwidth:   "messages from the node pass at a limited rate",
+	nemesis.Client:      "the node is cut off from clients only",
+	nemesis.Membership:  "the node leaves the group, and joins it again",
+	nemesis.Maintenance: "an administrator requests an operation, such as a leadership transfer or a shard split",
+}
+
+func faultsTopic() *cobra.Command {
+	var kinds []help.Row
+	for _, k := range nemesis.Kinds {
+		kinds = append(kinds, help.Row{string(k), faultEffects[k]})
+	}
+	return topic("faults", "Kinds of faults, their victims and limits: --nemesis, --aim, --budget, --schedule", `--nemesis selects the kinds of faults, separated by commas. none injects no fault. all, the
+default, is every kind that the target's guarantees cover. torture targets show TARGET lists a
+target's faults and roles, and torture doctor the faults that this machine supports.
+
+`+help.Table(kinds...)+`
+
+--aim selects the victims. Without it, they are drawn for each fault.
+
+`+help.Table(
+		help.Row{"one", "a random node"},
+		help.Row{"minority", "from 1 to just under half of the nodes; minority-third: up to a third"},
+		help.Row{"majority, all", "just over half of the nodes; every node"},
+		help.Row{"primaries", "the nodes last known to lead"},
+		help.Row{"ROLE", "some nodes with that role; the roles of a compose file are its services, and leader"},
+		help.Row{"!primaries", "all other nodes; also !ROLE"},
+		help.Row{"n1,n3", "these nodes"},
+	)+`
+
+A partition separates the victims from the rest. It can have a shape instead:
+
+`+help.Table(
+		help.Row{"halves", "two halves, in the order of the names; random-halves: in random order"},
+		help.Row{"majorities-ring", "every node hears a majority, and few hear the same one"},
+		help.Row{"bridge", "two halves, and one node that hears both"},
+		help.Row{"one-way", "a minority does not hear the rest, or the rest does not hear the minority"},
+		help.Row{"n1,n2|n3,n4,n5", "these groups"},
+	)+`
+
+A kind and = limit an aim to that kind, and semicolons separate several aims:
+  --nemesis kill,partition --aim "kill=primaries; partition=halves"
+
+--budget limits the nodes that are out of service at once: none, minority (the default), all or a
+number. Brief restarts do not count. A hunt draws the budget, up to a minority. A role can have a
+limit of its own:
+  --budget "2; ROLE=none"
+
+--schedule FILE replaces the drawn faults by those of a file, such as a run's schedule.jsonl:
+  {"time":"2s","process":"nemesis/kill","f":"inject",
+   "value":{"id":"k","kind":"kill","targets":["n1"]}}
+  {"time":"5s","process":"nemesis/kill","f":"cure",
+   "value":{"id":"k","kind":"kill"}}
+
+See also: torture help timing.`, "fault", "nemesis")
+}
+
+func timingTopic() *cobra.Command {
+	return topic("timing", "Phases of a run, speed of nodes and links, and the defaults of both", `A run has three phases. Clients work while faults come and go. Then all faults are cured, and the
+cluster recovers. Last, every node must answer the final operations. A TIME is written as 500ms, 90s
+or 1h30m. In the simulator it is virtual, and passes much faster.
+
+`+help.Table(
+		help.Row{"--time-limit", "duration of client load and faults. In containers the default is 1m, and up to 3m while too few operations have succeeded. In the simulator it is 20s, and for each kind of fault 2s more, or 5s if the kind keeps nodes from answering."},
+		help.Row{"--interval", "typical duration of a fault: a fault lasts up to 4 intervals, and the pause before the next up to 1.5. The default is 3s in containers, and 1.5s in the simulator."},
+		help.Row{"--quiet-time", "time without client load at the end of --time-limit, while faults go on. The default is 0, and a hunt draws it."},
+		help.Row{"--recovery", "time from the last cure to the final operations. The default is 10s."},
+		help.Row{"--timeout", "time after which a client gives up an operation. The default is 1s in the simulator, and 5s in containers. A real system has its own, and yours 2s."},
+	)+`
+
+These flags set the load, and the speed of nodes and links:
+
+`+help.Table(
+		help.Row{"--clients", "number of concurrent clients. The default is two for each node, or more if they wait long for answers."},
+		help.Row{"--rate", "operations per second of all clients together. With 1e6, each client continues as soon as it has an answer."},
+		help.Row{"--latency", "spreads the nodes over three regions, with this latency between them: lan (1 ms), wan (40 ms) or geo (120 ms)."},
+		help.Row{"--service-time", "in the simulator: time that a node needs for each message, request and timer, one after the other. The default is 0."},
+		help.Row{"--sync-time", "in the simulator: time that a node needs for each sync of its disk. The default is 0."},
+		help.Row{"--cpus", "in containers: CPU limit of each node, such as 0.1. By default there is none."},
+	)+`
+
+In a hunt, --time-limit is the duration of each simulated run. --for limits the real time of the
+whole hunt, and --seed-limit that of one seed.`, "time", "defaults")
+}
+
+func ownSystemTopic() *cobra.Command {
+	return topic("own-system", "Test your own system, from a compose file or an image", `torture tests any system that runs in containers. It needs the nodes, and a client program.
+
+  torture run --compose compose.yaml --client "python3 client.py"
+  torture run --image my-store --port 8080 --nodes 3 --client ./client -- serve --fast
+
+With --compose, each container of the file is a node, and each service a role for --aim. The key
+x-torture of a service may have its port for clients, and the probes alive, ready and leader.
+
+With --image, all nodes have one image, and a command for it follows "--". These flags describe
+the nodes:
+
+`+help.Table(
+		help.Row{"--nodes N", "number of nodes; the default is 3"},
+		help.Row{"--port N", "port for clients; the default is the one that the image exposes"},
+		help.Row{"--alive PATH", "HTTP path that a running node answers, even without a quorum"},
+		help.Row{"--data DIR", "directory of a node's state, besides the image's volumes; can be repeated"},
+		help.Row{"--env NAME=VALUE", "environment variable; can be repeated"},
+	)+`
+
+Nodes are called n1, n2, and so on. Each has its name in TORTURE_NODE, and all in TORTURE_NODES.
+
+--client is a shell command, which runs on this machine once for each concurrent client. The
+program reads a JSON request from each line of stdin, and prints a JSON answer as a line. torture
+workloads shows these lines. --workload selects one of:
+`+help.List(ownSystem().WorkloadNames())+`
+
+The flags of every target apply, with the defaults --nemesis `+ownFaults+` and --timeout 2s.
+The fault power needs a data directory. --writeback says which unsynced writes survive it:
+
+`+help.Table(
+		help.Row{"none", "no write; this is the default"},
+		help.Row{"ordered", "a random prefix of the writes to each file"},
+		help.Row{"pages", "each page of 4 KiB with probability ½"},
+	)+`
+
+See also: torture run --help, torture help faults, torture doctor.`, "compose", "image", "client")
+}
+
+func historiesTopic() *cobra.Command {
+	return topic("histories", "Format of a history file, for check and convert", `A history has Jepsen's form: an operation is an invocation and a completion by the same process.
+
+  {"process":0,"type":"invoke","f":"write","key":"x","value":1}
+  {"process":0,"type":"ok","f":"write","key":"x","value":1}
+  {"process":1,"type":"invoke","f":"read","key":"x"}
+  {"process":1,"type":"ok","f":"read","key":"x","value":1}
+
+`+help.Table(
+		help.Row{"process", "a client's number, or the name of a node or a nemesis"},
+		help.Row{"type", "invoke; ok: it took effect; fail: it did not; info: the outcome is unknown"},
+		help.Row{"f, value", "the operation, and its argument or result; torture help checkers has those of each checker"},
+		help.Row{"key", "the object, if there are several; with --independent, values are [key value] tuples instead"},
+		help.Row{"index, time", "optional: the position from 0, and nanoseconds since the beginning"},
+		help.Row{"node, error", "optional: the node that the client asked, and why the operation did not succeed"},
+		help.Row{"final", "optional: true if the operation belongs to the phase after the last fault"},
+	)+`
+
+A file holds JSON Lines, a JSON array, a sequence of JSON objects, or Jepsen's EDN. It may be
+compressed by gzip, bzip2 or zstd. If it has only completions, pass --compact.
+
+The order of the file is the order of events. If the times contradict it, check judges both orders.
+The verdict is the one that both give, else unknown. --order file and --order time select one.
+
+--max-record and --max-ratio raise the limits on the length of a line and on the compression.`, "history", "format", "formats")
+}
+
+func generatorsTopic() *cobra.Command {
+	var rows []help.Row
+	for _, k := range synth.Kinds() {
+		rows = append(rows, help.Row{k.Name, join(k.Anomalies)})
+	}
+	return topic("generators", "Anomalies and isolation levels of gen", `torture gen KIND --anomaly NAME plants one of these anomalies:
+
+`+help.Table(rows...)+`
+
+--model selects the isolation level of the database, for list-append and rw-register:
+
+`+help.List(synth.Models())+`
+
+See also: torture gen --help, torture help anomalies.`)
+}
+
+func runFilesTopic() *cobra.Command {
+	return topic("run-files", "Files of a recorded run, and those for a CI system", `Each run has a directory in the folder runs, or in the folder that --store names.
+
+`+help.Table(
+		help.Row{"report.html", "the verdict for people, with a timeline, latencies and logs; open it in a browser"},
+		help.Row{"result.json", "the verdict with its reasons; torture check rewrites it and the report"},
+		help.Row{"history.jsonl", "every operation, fault and record of a node"},
+		help.Row{"run.json", "all that torture replay needs: target, flags, seed, load and faults"},
+		help.Row{"schedule.jsonl", "the operations and faults of a shrunk or replayed run"},
+		help.Row{"nodes/n1/log", "the output of a node in its container"},
+		help.Row{"system.json", "for a real system: its containers, images and client command"},
+		help.Row{"torture.log", "what torture did"},
+	)+`
+
+run, hunt, explore, check and selftest also write files for a CI system:
+
+`+help.Table(
+		help.Row{"--junit FILE", "JUnit XML, with a test case for each guarantee or planted bug"},
+		help.Row{"--summary FILE", "Markdown; it is appended if $GITHUB_STEP_SUMMARY names the file"},
+	)+`
+
+See also: torture list --help, torture prune --help, torture help exit-status.`, "runs", "report", "ci")
+}
+
+func exitStatusTopic() *cobra.Command {
+	return topic("exit-status", "Verdicts and exit codes", `EXIT STATUS
+    0  valid: every guarantee held
+    1  invalid: a guarantee was broken
+    2  unknown: a checker could not decide, an exploration has states left, the command was
+       interrupted, or something outside disturbed the cluster
+    3  vacuous: too little happened for a verdict to mean anything
+  254  wrong usage, or unreadable input
+  255  torture itself failed or crashed, a client program is broken, or a real system did not start
+
+Over several runs the most severe code wins: 255, then 1, 2, 3, and 0 if all are valid. A hunt
+tolerates vacuous seeds, and is vacuous itself only if no seed was valid.`, "exit-codes", "exit", "verdicts")
+}
