@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"os"
 	"testing"
 
 	"github.com/torture-harness/torture/report"
@@ -9,17 +10,33 @@ import (
 	"github.com/torture-harness/torture/targets/all"
 )
 
-// docs/measured.md shows the same figures as targets/all/measured.json.
+// docs/measured.md shows the same figures as targets/all/measured.json, and both have today's
+// claims and conclusions about these figures. With -rewrite it updates these sentences.
 func TestMeasuredPage(t *testing.T) {
 	var known []targets.Measured
 	for _, target := range all.Targets() {
-		known = append(known, target.Measured...)
+		for _, m := range target.Measured {
+			declared, ok := target.Measure(m.Measure)
+			if !ok {
+				t.Fatalf("targets/all/measured.json has the measure %s, which %s lacks", m.Measure, target.Name)
+			}
+			m.Claim = declared.Claim
+			m.Conclude(declared.Shows)
+			known = append(known, m)
+		}
 	}
-	var want bytes.Buffer
-	if err := report.MeasuredMarkdown(&want, known); err != nil {
+	var page, figures bytes.Buffer
+	if err := report.MeasuredMarkdown(&page, known); err != nil {
 		t.Fatal(err)
 	}
-	if read(t, "../docs/measured.md") != want.String() {
-		t.Error("docs/measured.md and targets/all/measured.json are of different runs: CONTRIBUTING.md says how to write both")
+	printJSON(&figures, known)
+	for path, want := range map[string]string{"../docs/measured.md": page.String(), "../targets/all/measured.json": figures.String()} {
+		if *rewrite {
+			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		} else if read(t, path) != want {
+			t.Errorf("%s is outdated. After a change of words, run this test with -rewrite; CONTRIBUTING.md says how to measure anew", path)
+		}
 	}
 }

@@ -222,7 +222,11 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	}
 	section("FLAGS")
 	for _, m := range t.Measures {
-		rows = append(rows, [2]string{m.Name, m.Claim})
+		claim := m.Claim
+		if f := t.Found(m.Name); f != nil && !f.Holds {
+			claim = "Refuted claim: " + claim
+		}
+		rows = append(rows, [2]string{m.Name, claim})
 	}
 	section("MEASURES (" + a.torture() + " bench " + t.Name + ")")
 	if len(t.Faults) > 0 {

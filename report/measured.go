@@ -71,7 +71,11 @@ func MeasuredMarkdown(w io.Writer, all []targets.Measured) error {
 			target = m.Target
 			fmt.Fprintf(&b, "\n## %s\n", target)
 		}
-		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", m.Measure, m.Claim)
+		label := "Claim"
+		if m.Finding != nil && !m.Finding.Holds {
+			label = "Refuted claim"
+		}
+		fmt.Fprintf(&b, "\n### %s\n\n**%s:** %s\n\n", m.Measure, label, m.Claim)
 		fmt.Fprintf(&b, "| %s | %s |\n|%s\n", m.Against, strings.Join(m.Columns, " | "), strings.Repeat("---:|", len(m.Columns)+1))
 		for _, r := range m.Runs {
 			fmt.Fprintf(&b, "| %s | %s |\n", r.At, strings.Join(cells(r), " | "))

@@ -54,6 +54,9 @@ no result: a run is invalid
 	if err := MeasuredMarkdown(&markdown, all); err != nil || strings.Count(markdown.String(), "\n## ") != 2 || !strings.Contains(markdown.String(), "| 5 | 3 | – |\n") {
 		t.Errorf("%v, in Markdown\n%s", err, markdown.String())
 	}
+	if !strings.Contains(markdown.String(), "**Refuted claim:** It costs.") || !strings.Contains(markdown.String(), "**Claim:** It depends.") {
+		t.Errorf("a claim reads as a fact in\n%s", markdown.String())
+	}
 	if err := MeasuredHTML(&html, all); err != nil {
 		t.Fatal(err)
 	}

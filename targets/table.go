@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Table has the results of a benchmark, with a row for each run.
@@ -84,6 +85,24 @@ func Grows(c Column, least, most float64) func(Table) Finding {
 		last := len(xs) - 1
 		x, y := xs[last]/xs[0], ys[last]/ys[0]
 		power := math.Log(y) / math.Log(x)
-		return Finding{least <= power && power <= most, fmt.Sprintf("%s go from %v to %v, ×%v, as %s go from %s to %s, ×%v", c.Name, Figure(ys[0]), Figure(ys[last]), Figure(y), t.Against, t.At[0], t.At[last], Figure(x))}
+		return Finding{least <= power && power <= most, fmt.Sprintf("from %s to %s %s (×%v), %s (×%v)",
+			t.At[0], t.At[last], withUnit(t.Against), Figure(x), change(c.Name, Figure(ys[0]), Figure(ys[last])), Figure(y))}
 	}
+}
+
+// withUnit returns the title of a column as it follows a number: "s of outage" for "outage, s".
+func withUnit(title string) string {
+	if name, unit, ok := strings.Cut(title, ", "); ok {
+		return unit + " of " + name
+	}
+	return title
+}
+
+// change returns a clause on how the column with this title changes. A title without a unit is
+// a plural, such as "reads/s". One with a unit names an operation or a state, such as "write, ms".
+func change(title string, from, to Figure) string {
+	if name, unit, ok := strings.Cut(title, ", "); ok {
+		return fmt.Sprintf("“%s” goes from %v to %v %s", name, from, to, unit)
+	}
+	return fmt.Sprintf("%s go from %v to %v", title, from, to)
 }

@@ -30,9 +30,9 @@ func TestGrows(t *testing.T) {
 		least, most float64
 		want        targets.Finding
 	}{
-		{cost, 0.7, 0.9, targets.Finding{Holds: true, Says: "cost go from 3 to 9, ×3, as nodes go from 1 to 4, ×4"}},
-		{cost, 0.9, 1.1, targets.Finding{Holds: false, Says: "cost go from 3 to 9, ×3, as nodes go from 1 to 4, ×4"}},
-		{other, -0.1, 0.1, targets.Finding{Holds: true, Says: "other go from 5 to 4.9, ×0.98, as nodes go from 1 to 4, ×4"}},
+		{cost, 0.7, 0.9, targets.Finding{Holds: true, Says: "from 1 to 4 nodes (×4), cost go from 3 to 9 (×3)"}},
+		{cost, 0.9, 1.1, targets.Finding{Holds: false, Says: "from 1 to 4 nodes (×4), cost go from 3 to 9 (×3)"}},
+		{other, -0.1, 0.1, targets.Finding{Holds: true, Says: "from 1 to 4 nodes (×4), other go from 5 to 4.9 (×0.98)"}},
 	} {
 		if got := targets.Grows(test.column, test.least, test.most)(table); got != test.want {
 			t.Errorf("%s: got %+v, want %+v", test.column.Name, got, test.want)
@@ -57,5 +57,14 @@ func TestFigure(t *testing.T) {
 		if err := json.Unmarshal(b, &back); err != nil || back.Known() != test.f.Known() || back.Known() && !reflect.DeepEqual(back, test.f) {
 			t.Errorf("%s is read as %v, %v", b, back, err)
 		}
+	}
+}
+
+// The units in the titles of columns follow their numbers.
+func TestGrowsWithUnits(t *testing.T) {
+	table := targets.Table{Against: "outage, s", At: []string{"2", "8"}, Columns: []string{"write, ms"}, Rows: [][]targets.Figure{{3}, {6}}}
+	const want = "from 2 to 8 s of outage (×4), “write” goes from 3 to 6 ms (×2)"
+	if got := targets.Grows(targets.Column{Name: "write, ms"}, 0, 1)(table).Says; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -137,9 +137,15 @@ var measures = []targets.Measure{{
 	Columns: []targets.Column{growth("add", "insert"), growth("remove", "delete")},
 	Shows: func(t targets.Table) targets.Finding {
 		set, text := t.Rows[1], t.Rows[2]
+		by := func(bytes targets.Figure) string {
+			if bytes < 0 {
+				return fmt.Sprintf("shrinks by %v bytes", -bytes)
+			}
+			return fmt.Sprintf("grows by %v bytes", bytes)
+		}
 		return targets.Finding{
 			Holds: set[1] < -set[0]/2 && text[1] > text[0]/2,
-			Says:  fmt.Sprintf("the state of a set grows by %v bytes for each addition and by %v for each removal, that of a text by %v for each insertion and by %v for each deletion", set[0], set[1], text[0], text[1]),
+			Says:  fmt.Sprintf("the state of a set %s for each addition and %s for each removal; that of a text %s for each insertion and %s for each deletion", by(set[0]), by(set[1]), by(text[0]), by(text[1])),
 		}
 	},
 }}

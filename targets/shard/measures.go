@@ -222,10 +222,14 @@ func rebalancing(against string, moving ...targets.Setup) targets.Measure {
 		Columns: []targets.Column{refused, targets.Took("", 0.5), targets.Took("", 0.99), slowest, targets.BytesPer("")},
 		Shows: func(t targets.Table) targets.Finding {
 			most, took, bytes := slices.Max(t.Of(refused)), t.Of(slowest), t.Of(targets.BytesPer(""))
+			refusals := "no request is refused"
+			if most != 0 {
+				refusals = fmt.Sprintf("at most %v %% of requests are refused", targets.Figure(most))
+			}
 			return targets.Finding{
 				Holds: most < 0.1 && slices.Max(took) < 1000,
-				Says: fmt.Sprintf("at most %v %% of requests are refused; the slowest takes %v ms while keys move and %v ms otherwise, and nodes send up to %v times as many bytes",
-					targets.Figure(most), targets.Figure(slices.Max(took[1:])), targets.Figure(took[0]), targets.Figure(slices.Max(bytes[1:])/bytes[0])),
+				Says: fmt.Sprintf("%s; the slowest takes %v ms while keys move and %v ms otherwise, and nodes send up to %v times as many bytes",
+					refusals, targets.Figure(slices.Max(took[1:])), targets.Figure(took[0]), targets.Figure(slices.Max(bytes[1:])/bytes[0])),
 			}
 		},
 	}
