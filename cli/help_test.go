@@ -12,11 +12,12 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/targets"
 )
 
 // programs returns this module's program, and one with other targets and no real system.
 func programs() map[string]*app {
-	return map[string]*app{"torture": testApp(nil), "./mine": {targets: ownTargets(), program: "./mine"}}
+	return map[string]*app{"torture": testApp(nil), "./mine": {targets: targets.Catalogue{mirrorTarget}, program: "./mine"}}
 }
 
 // visibleCommands returns the root command of a, and all visible commands and topics below it.
@@ -122,8 +123,8 @@ func TestFaultsTopic(t *testing.T) {
 // A program that the shell has found on the PATH has its own name in the help.
 func TestHelpOfInstalledProgram(t *testing.T) {
 	var out strings.Builder
-	a := &app{stdout: &out, stderr: &out, args: []string{"hunt", "--help"}, targets: ownTargets(), installed: "mine"}
-	if code := a.execute(); code != exitValid || !strings.Contains(out.String(), "\n  mine hunt "+ownTargets()[0].Name+" --seeds") {
+	a := &app{stdout: &out, stderr: &out, args: []string{"hunt", "--help"}, targets: targets.Catalogue{mirrorTarget}, installed: "mine"}
+	if code := a.execute(); code != exitValid || !strings.Contains(out.String(), "\n  mine hunt "+mirrorTarget.Name+" --seeds") {
 		t.Errorf("exit code %d:\n%s", code, &out)
 	}
 }

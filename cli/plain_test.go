@@ -78,7 +78,7 @@ func TestTargetWithoutFaults(t *testing.T) {
 	if strings.Contains(out.String(), "FAULTS") {
 		t.Errorf("it shows faults that are not there:\n%s", &out)
 	}
-	if got, want := targetExamples("run", calm, "--seed 7", "--bug BUG", "--nemesis FAULTS"), "  torture run mirror --seed 7"; got != want {
+	if got, want := examples(calm, "run TARGET --seed 7", "run TARGET --bug BUG", "run TARGET --nemesis FAULTS"), "  torture run mirror --seed 7"; got != want {
 		t.Errorf("examples %q, want %q", got, want)
 	}
 }
