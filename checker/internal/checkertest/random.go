@@ -28,6 +28,12 @@ func Random(t *testing.T, n int, f func(t *testing.T, r *rand.Rand)) {
 	if !Many() {
 		n = min(n, shortMost)
 	}
+	trySeeds(t, n, f)
+}
+
+// trySeeds calls f with n seeds for each round, until it fails.
+func trySeeds(t *testing.T, n int, f func(t *testing.T, r *rand.Rand)) {
+	t.Helper()
 	for seed := range n * max(*rounds, 1) {
 		f(t, rand.New(rand.NewPCG(uint64(seed), 7)))
 		if t.Failed() {
@@ -41,10 +47,21 @@ func Random(t *testing.T, n int, f func(t *testing.T, r *rand.Rand)) {
 // kind of anomaly.
 func Sample(t *testing.T, n int, f func(t *testing.T, r *rand.Rand)) {
 	t.Helper()
+	Random(t, sampleSize(n), f)
+}
+
+// WholeSample is Sample with as many seeds under -short as without. It is for a test that
+// bounds the share of an outcome, which a few seeds cannot estimate.
+func WholeSample(t *testing.T, n int, f func(t *testing.T, r *rand.Rand)) {
+	t.Helper()
+	trySeeds(t, sampleSize(n), f)
+}
+
+func sampleSize(n int) int {
 	if *rounds == 0 {
-		n /= 10
+		return n / 10
 	}
-	Random(t, n, f)
+	return n
 }
 
 // Due returns how often a test can demand that an event occurred, such as an anomaly, in
