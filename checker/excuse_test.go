@@ -58,6 +58,9 @@ func TestExcuse(t *testing.T) {
 		if r.Verdict == checker.Unknown && (len(r.Checked) > 0 || !slices.Contains(r.Unchecked, declared.Looks)) {
 			t.Errorf("%s: looked at %q, not at %q", test.name, r.Checked, r.Unchecked)
 		}
+		if want := test.late != "" && test.excused; r.Excused() != want {
+			t.Errorf("%s: Excused is %v, want %v", test.name, r.Excused(), want)
+		}
 		if told := strings.Contains(strings.Join(r.Unchecked, "; "), ": slow nodes on a busy machine can cause this"); told != (test.late != "" && test.excused) {
 			t.Errorf("%s: it names the excused anomalies: %v", test.name, told)
 		}

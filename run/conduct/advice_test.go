@@ -1,0 +1,80 @@
+package conduct
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/targets/total"
+)
+
+// partitioned returns a history with a verified partition that dropped the given number of
+// packets. reads succeed during it, and two after it.
+func partitioned(t *testing.T, dropped string, reads int) histories.History {
+	t.Helper()
+	call := func(op histories.Op) []histories.Op {
+		done := op
+		op.Type, done.Type = histories.Invoke, histories.OK
+		return []histories.Op{op, done}
+	}
+	fault := func(f string) []histories.Op {
+		value := json.RawMessage(`{"id":"f","kind":"partition","verified":true,"dropped":` + dropped + `}`)
+		return call(histories.Op{Process: histories.Named("nemesis/partition"), F: f, Value: value})
+	}
+	read := call(histories.Op{F: "read"})
+	h, err := histories.Of(slices.Concat(fault(histories.Inject), slices.Repeat(read, reads), fault(histories.Cure), read, read)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// The advice follows from what the checker stats found, in whichever words.
+func TestAdviceFollowsFromFacts(t *testing.T) {
+	tr, err := run.NewTrial(total.Target, store.Manifest{World: run.Simulator().Name, Nemesis: []string{"partition"}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const (
+		moreNodes, moreOften, nodeLogs = "more --nodes", "a shorter --interval", "why they do not talk to each other"
+		otherProbe, otherMachine       = "another probe leader", "a machine with less other work"
+	)
+	for _, test := range []struct {
+		name, dropped, kind string
+		reads               int
+		late, aim           string
+		want                string // the only one of these pieces of advice
+	}{
+		{name: "few operations", dropped: "5", kind: "partition", reads: 1},
+		{name: "no operations", dropped: "5", kind: "partition", want: moreNodes},
+		{name: "no traffic", dropped: "0", kind: "partition", reads: 2, want: nodeLogs},
+		{name: "no fault", dropped: "5", kind: "kill", reads: 2, aim: "one", want: moreOften},
+		{name: "no leader", dropped: "5", kind: "kill", reads: 2, aim: "leader", want: otherProbe},
+		{name: "overloaded", dropped: "5", kind: "partition", reads: 1, late: "the machine was overloaded", want: otherMachine},
+	} {
+		stats := health.Stats(health.StatsOptions{Faults: []string{test.kind}, MinOps: 2})
+		r := checker.Excuse(stats, func(histories.History) string { return test.late }).Check(t.Context(), partitioned(t, test.dropped, test.reads))
+		if r.Verdict != checker.Vacuous {
+			t.Fatalf("%s: %s %s, want vacuous", test.name, r.Verdict, r.Why)
+		}
+		r.Why = "other words"
+		for i := range r.Anomalies {
+			r.Anomalies[i].Why = "other words"
+		}
+		if test.aim != "" {
+			blameProbe(&r, test.aim)
+		}
+		all := strings.Join(advice(tr, r, true, false), "; ")
+		for _, piece := range []string{moreNodes, moreOften, nodeLogs, otherProbe, otherMachine} {
+			if given := strings.Contains(all, piece); given != (piece == test.want) {
+				t.Errorf("%s: the advice %q has %q: %v", test.name, all, piece, given)
+			}
+		}
+	}
+}
