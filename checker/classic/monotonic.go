@@ -226,7 +226,8 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 			for _, r := range added[:n+1] {
 				ops = append(ops, r.at)
 			}
-			m.Reportf("lost", sorted(ops), m.only(there...).With(fact.Missing.Is(fact.Text(strconv.FormatInt(value, 10)))), "op %d added a row with the value %d, but op %d did not return it", added[n].at, value, op)
+			m.Reportf("lost", sorted(ops), m.only(there...).With(fact.Missing.Is(fact.Text(strconv.FormatInt(value, 10)))),
+				"op %d added a row with the value %d, but op %d did not return it", added[n].at, value, op)
 		}
 		if len(added) > 0 || a.possible[value] {
 			continue
@@ -239,7 +240,8 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 				id.time = string(r.time)
 			}
 			if failed, revived := a.failed[id]; revived {
-				m.Reportf("revived", []int{failed, op}, m.only(r).With(fact.Revived.Is(fact.Text(strconv.FormatInt(value, 10)))), "op %d read the value %d, but its add failed (op %d)", op, value, failed)
+				m.Reportf("revived", []int{failed, op}, m.only(r).With(fact.Revived.Is(fact.Text(strconv.FormatInt(value, 10)))),
+					"op %d read the value %d, but its add failed (op %d)", op, value, failed)
 				break
 			}
 		}

@@ -172,9 +172,11 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 	if len(q.unknown) == 0 {
 		for _, s := range short {
 			if n := len(s.out); n == 0 {
-				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name).With(fact.AtEnd.Holds()), "op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
+				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name).With(fact.AtEnd.Holds()),
+					"op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
 			} else {
-				t.Reportf("lost", sorted(s.due[:n+1], s.out, drain), t.Only(s.name).With(fact.AtEnd.Holds()), "op %d enqueued %s again, but it came out only %s, %s", s.due[n], s.name, times(n), end)
+				t.Reportf("lost", sorted(s.due[:n+1], s.out, drain), t.Only(s.name).With(fact.AtEnd.Holds()),
+					"op %d enqueued %s again, but it came out only %s, %s", s.due[n], s.name, times(n), end)
 			}
 		}
 		return len(short) > 0

@@ -328,6 +328,7 @@ func (a *availability) report(p pool) {
 	if p.away != others {
 		away = strings.Split(p.away, ", ")
 	}
-	a.With(fact.Nodes.Are(away...)).Addf("unavailable", []int{r.first, r.last}, "op %d to op %d: %s refused %d of %d %s operations (%.0f %%: %s) while %s. The cluster must serve %s",
-		r.first, r.last, a.nodes[p.node], r.refused, r.all, p.f, 100*float64(r.refused)/float64(r.all), strings.Join(slices.Sorted(maps.Keys(r.errors)), ", "), while, a.o.Services[p.service].Doc)
+	a.With(fact.Nodes.Are(away...)).
+		Addf("unavailable", []int{r.first, r.last}, "op %d to op %d: %s refused %d of %d %s operations (%.0f %%: %s) while %s. The cluster must serve %s",
+			r.first, r.last, a.nodes[p.node], r.refused, r.all, p.f, 100*float64(r.refused)/float64(r.all), strings.Join(slices.Sorted(maps.Keys(r.errors)), ", "), while, a.o.Services[p.service].Doc)
 }

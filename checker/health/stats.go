@@ -244,7 +244,8 @@ func (s *stats) faults(h histories.History) {
 		case verified == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force", injected, kind)
 		case during < s.o.MinOps:
-			s.With(fact.Succeeded.Is(during)).Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults: want %d or more", during, kind, s.o.MinOps)
+			s.With(fact.Succeeded.Is(during)).
+				Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults: want %d or more", during, kind, s.o.MinOps)
 		}
 	}
 	if len(table) > 0 {

@@ -202,6 +202,7 @@ func (s *storm) report(w window) {
 		}
 	}
 	first, last := s.sent[w.first], s.sent[w.last]
-	s.With(fact.Nodes.Are(busiest)).Addf("message-storm", []int{first.op, last.op}, "op %d to op %d: nodes sent %d messages in %v, with %d operations in progress, where the rule requires %.0f at most; %s sent the most, %d",
-		first.op, last.op, w.messages, time.Duration(last.at-first.at).Round(time.Millisecond), w.operations, s.most(w), busiest, by[busiest])
+	s.With(fact.Nodes.Are(busiest)).
+		Addf("message-storm", []int{first.op, last.op}, "op %d to op %d: nodes sent %d messages in %v, with %d operations in progress, where the rule requires %.0f at most; %s sent the most, %d",
+			first.op, last.op, w.messages, time.Duration(last.at-first.at).Round(time.Millisecond), w.operations, s.most(w), busiest, by[busiest])
 }

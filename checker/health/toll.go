@@ -36,7 +36,8 @@ func (s *stats) toll(h histories.History) {
 		return
 	}
 	if s.Stats["dropped-packets"] = dropped; dropped == 0 {
-		s.With(fact.NoTraffic.Holds()).Emptyf("fault-not-verified:partition", "none of %d partitions dropped a packet of the system: its nodes sent each other nothing", partitions)
+		s.With(fact.NoTraffic.Holds()).
+			Emptyf("fault-not-verified:partition", "none of %d partitions dropped a packet of the system: its nodes sent each other nothing", partitions)
 		return
 	}
 	s.Looked(fmt.Sprintf("partitions dropped %d packets of the system", dropped))

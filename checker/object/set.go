@@ -126,7 +126,8 @@ func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, 
 			if i > 0 {
 				which = "a final"
 			}
-			f.Reportf("lost", []int{a.end, r.end}, f.Only(s.ids.Texts[id]).With(fact.Missing.Is(fact.Text(s.ids.Texts[id]))), "op %d added %s, but op %d, %s read, did not return it", a.end, s.ids.Texts[id], r.end, which)
+			f.Reportf("lost", []int{a.end, r.end}, f.Only(s.ids.Texts[id]).With(fact.Missing.Is(fact.Text(s.ids.Texts[id]))),
+				"op %d added %s, but op %d, %s read, did not return it", a.end, s.ids.Texts[id], r.end, which)
 		}
 	}
 	return acknowledged, recovered, twice
@@ -213,7 +214,8 @@ func (s *setHistory) tried(id int32, r setRead) bool {
 // failed, and else as unexpected.
 func (s *setHistory) notAdded(f *witness.Findings, id int32, r setRead) {
 	if a := s.failed[id]; s.tried(id, r) {
-		f.Reportf("revived", []int{a.end, r.end}, f.Only(s.ids.Texts[id]).With(fact.Revived.Is(fact.Text(s.ids.Texts[id]))), "op %d read %s, but its add failed (op %d)", r.end, s.ids.Texts[id], a.end)
+		f.Reportf("revived", []int{a.end, r.end}, f.Only(s.ids.Texts[id]).With(fact.Revived.Is(fact.Text(s.ids.Texts[id]))),
+			"op %d read %s, but its add failed (op %d)", r.end, s.ids.Texts[id], a.end)
 		return
 	}
 	f.Reportf("unexpected", []int{r.end}, f.Only(s.ids.Texts[id]), "op %d read %s, which nobody had added", r.end, s.ids.Texts[id])

@@ -258,11 +258,13 @@ func (t *timelines) judge() {
 				continue
 			}
 			t.stale++
-			t.Reportf("stale", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin, there).With(fact.Missing.Is(fact.Text(name))), "op %d lacks %s, known to be present since op %d; later reads return it", t.reads[t.absent[i]].end, name, known)
+			t.Reportf("stale", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin, there).With(fact.Missing.Is(fact.Text(name))),
+				"op %d lacks %s, known to be present since op %d; later reads return it", t.reads[t.absent[i]].end, name, known)
 		case known != histories.Never && gone != noRead && there < gone && known < gone && (!t.settles || t.h.Final(gone)):
 			t.lost++
 			t.lostLatency = append(t.lostLatency, t.latency(there, known))
-			t.Reportf("lost", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin).With(fact.Missing.Is(fact.Text(name))), "op %d and all later reads lack %s, known to be present since op %d", t.reads[t.absent[i]].end, name, known)
+			t.Reportf("lost", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin).With(fact.Missing.Is(fact.Text(name))),
+				"op %d and all later reads lack %s, known to be present since op %d", t.reads[t.absent[i]].end, name, known)
 		default:
 			t.unread++
 		}

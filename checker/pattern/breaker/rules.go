@@ -48,8 +48,9 @@ func (j *judge) state(b *breaker, now record) {
 	case now.to == halfOpen && now.at < b.since.at+j.o.Cooldown:
 		j.Addf("half-open-too-early", ops, "%s: the breaker was half-open in op %d, %v after it had opened in op %d, but the cooldown is %v", now.by, now.op, now.at-b.since.at, b.since.op, j.o.Cooldown)
 	case now.from == closed && !b.trips(now.at, 0):
-		j.With(fact.Window.Is(b.counted())).With(fact.OpensAt.Is(fact.Threshold{Volume: j.o.Volume, Share: j.o.Threshold, Sustain: j.o.Sustain})).Addf("opened-without-cause", []int{now.op}, "%s: the breaker opened in op %d, but %d of %d results in its window are failures, where the rule requires %d results, and a share above %v for %v",
-			now.by, now.op, b.failures, len(b.results)-b.first, j.o.Volume, j.o.Threshold, j.o.Sustain)
+		j.With(fact.Window.Is(b.counted())).With(fact.OpensAt.Is(fact.Threshold{Volume: j.o.Volume, Share: j.o.Threshold, Sustain: j.o.Sustain})).
+			Addf("opened-without-cause", []int{now.op}, "%s: the breaker opened in op %d, but %d of %d results in its window are failures, where the rule requires %d results, and a share above %v for %v",
+				now.by, now.op, b.failures, len(b.results)-b.first, j.o.Volume, j.o.Threshold, j.o.Sustain)
 	case now.from == halfOpen && now.to == open && b.failed < 0:
 		j.Addf("opened-without-cause", ops, "%s: the half-open breaker opened again in op %d, but no probe since op %d had failed", now.by, now.op, b.since.op)
 	case now.to == closed && b.succeeded < j.o.Probes && b.succeeded+len(b.late) >= j.o.Probes:
@@ -79,8 +80,9 @@ func (j *judge) call(b *breaker, now record) {
 		j.Addf("leak-when-open", []int{b.since.op, now.op}, "%s: call %s passed in op %d, although the breaker was open since op %d", now.by, now.id, now.op, b.since.op)
 	case closed:
 		if b.trips(now.at, j.o.Slack) {
-			j.With(fact.Window.Is(b.counted())).Addf("did-not-open", []int{now.op}, "%s: call %s passed in op %d, although %d of %d results in the window were failures, and the share had been above %v for %v",
-				now.by, now.id, now.op, b.failures, len(b.results)-b.first, j.o.Threshold, now.at-b.window.since)
+			j.With(fact.Window.Is(b.counted())).
+				Addf("did-not-open", []int{now.op}, "%s: call %s passed in op %d, although %d of %d results in the window were failures, and the share had been above %v for %v",
+					now.by, now.id, now.op, b.failures, len(b.results)-b.first, j.o.Threshold, now.at-b.window.since)
 		}
 	case halfOpen:
 		if len(b.probes) >= j.o.Probes {

@@ -14,8 +14,9 @@ func (g *group) fifo(op int, n, id int32) {
 	g.pass(op, n, msg)
 	switch had := g.members[n].delivered(msg.sender); {
 	case had+1 < msg.number:
-		g.With(fact.Nodes.Are(g.nodes.Names[msg.sender])).With(fact.Overtaken.Is(g.after(msg.sender, had))).Addf("fifo-order", []int{op}, "%s delivered %s in op %d, message %d of %s, without message %d before it",
-			g.nodes.Names[n], g.ids.Name(id), op, msg.number, g.nodes.Names[msg.sender], had+1)
+		g.With(fact.Nodes.Are(g.nodes.Names[msg.sender])).With(fact.Overtaken.Is(g.after(msg.sender, had))).
+			Addf("fifo-order", []int{op}, "%s delivered %s in op %d, message %d of %s, without message %d before it",
+				g.nodes.Names[n], g.ids.Name(id), op, msg.number, g.nodes.Names[msg.sender], had+1)
 	case had >= msg.number: // it was taken for lost
 		g.With(fact.Nodes.Are(g.nodes.Names[msg.sender])).Addf("fifo-order", []int{op}, "%s delivered %s in op %d, message %d of %s, after message %d",
 			g.nodes.Names[n], g.ids.Name(id), op, msg.number, g.nodes.Names[msg.sender], had)
@@ -58,8 +59,9 @@ func (g *group) after(sender, n int32) fact.Message {
 func (g *group) lost(n, id int32, ended int) {
 	msg := g.messages[id]
 	sender := g.nodes.Names[msg.sender]
-	g.With(fact.Nodes.Are(g.nodes.Names[n])).Addf("lost-at-disconnect", []int{msg.op, ended}, "%s broadcast %s in op %d, and lost its connection to %s in op %d, before the message arrived",
-		sender, g.ids.Name(id), msg.op, g.nodes.Names[n], ended)
+	g.With(fact.Nodes.Are(g.nodes.Names[n])).
+		Addf("lost-at-disconnect", []int{msg.op, ended}, "%s broadcast %s in op %d, and lost its connection to %s in op %d, before the message arrived",
+			sender, g.ids.Name(id), msg.op, g.nodes.Names[n], ended)
 }
 
 // causal reports the anomaly causal-order if node n delivered the message id without a
@@ -69,8 +71,9 @@ func (g *group) causal(op int, n, id int32) {
 	msg, m := g.messages[id], g.members[n]
 	if had := m.delivered(msg.sender); had+1 < msg.number {
 		g.uncaused = true
-		g.With(fact.Overtaken.Is(g.after(msg.sender, had))).Addf("causal-order", []int{msg.op, op}, "%s delivered %s too early: %s broadcast it in op %d after its own message %d, which %s had not delivered by op %d",
-			g.nodes.Names[n], g.ids.Name(id), g.nodes.Names[msg.sender], msg.op, had+1, g.nodes.Names[n], op)
+		g.With(fact.Overtaken.Is(g.after(msg.sender, had))).
+			Addf("causal-order", []int{msg.op, op}, "%s delivered %s too early: %s broadcast it in op %d after its own message %d, which %s had not delivered by op %d",
+				g.nodes.Names[n], g.ids.Name(id), g.nodes.Names[msg.sender], msg.op, had+1, g.nodes.Names[n], op)
 		return
 	}
 	g.causes(op, n, id)
@@ -83,8 +86,9 @@ func (g *group) causes(op int, n, id int32) {
 	for sender, needs := range msg.after {
 		if had := m.delivered(int32(sender)); had < needs {
 			g.uncaused = true
-			g.With(fact.Nodes.Are(g.nodes.Names[sender])).With(fact.Overtaken.Is(g.after(int32(sender), had))).Addf("causal-order", []int{msg.op, op}, "%s delivered %s too early: %s broadcast it in op %d after delivering message %d of %s, which %s had not delivered by op %d",
-				g.nodes.Names[n], g.ids.Name(id), g.nodes.Names[msg.sender], msg.op, had+1, g.nodes.Names[sender], g.nodes.Names[n], op)
+			g.With(fact.Nodes.Are(g.nodes.Names[sender])).With(fact.Overtaken.Is(g.after(int32(sender), had))).
+				Addf("causal-order", []int{msg.op, op}, "%s delivered %s too early: %s broadcast it in op %d after delivering message %d of %s, which %s had not delivered by op %d",
+					g.nodes.Names[n], g.ids.Name(id), g.nodes.Names[msg.sender], msg.op, had+1, g.nodes.Names[sender], g.nodes.Names[n], op)
 			return
 		}
 	}
@@ -124,17 +128,21 @@ func (g *group) agreement() {
 		case without == number.NotNode:
 		case by != number.NotNode:
 			op := g.members[by].ops[g.members[by].positionOf(int32(id))-1]
-			g.With(fact.Nodes.Are(g.nodes.Names[without])).With(fact.AtEnd.Holds()).Addf("agreement", []int{msg.op, op}, "%s never delivered %s (broadcast in op %d), but %s delivered it in op %d",
-				g.nodes.Names[without], name, msg.op, g.nodes.Names[by], op)
+			g.With(fact.Nodes.Are(g.nodes.Names[without])).With(fact.AtEnd.Holds()).
+				Addf("agreement", []int{msg.op, op}, "%s never delivered %s (broadcast in op %d), but %s delivered it in op %d",
+					g.nodes.Names[without], name, msg.op, g.nodes.Names[by], op)
 		case crashed != number.NotNode:
 			op := g.members[crashed].ops[g.members[crashed].positionOf(int32(id))-1]
-			g.With(fact.Nodes.Are(g.nodes.Names[without])).With(fact.AtEnd.Holds()).Addf("uniform-agreement", []int{msg.op, op}, "%s never delivered %s (broadcast in op %d), but %s delivered it in op %d, before it crashed",
-				g.nodes.Names[without], name, msg.op, g.nodes.Names[crashed], op)
+			g.With(fact.Nodes.Are(g.nodes.Names[without])).With(fact.AtEnd.Holds()).
+				Addf("uniform-agreement", []int{msg.op, op}, "%s never delivered %s (broadcast in op %d), but %s delivered it in op %d, before it crashed",
+					g.nodes.Names[without], name, msg.op, g.nodes.Names[crashed], op)
 		case !sender.down:
-			g.With(fact.AtEnd.Holds()).Addf("validity", []int{msg.op}, "%s broadcast %s in op %d and is up at the end, but no node delivered it", g.nodes.Names[msg.sender], name, msg.op)
+			g.With(fact.AtEnd.Holds()).
+				Addf("validity", []int{msg.op}, "%s broadcast %s in op %d and is up at the end, but no node delivered it", g.nodes.Names[msg.sender], name, msg.op)
 		}
 		if by != number.NotNode && !g.members[msg.sender].down && g.members[msg.sender].positionOf(int32(id)) == 0 {
-			g.With(fact.AtEnd.Holds()).Addf("validity", []int{msg.op}, "%s broadcast %s in op %d and is up at the end, but never delivered it itself", g.nodes.Names[msg.sender], name, msg.op)
+			g.With(fact.AtEnd.Holds()).
+				Addf("validity", []int{msg.op}, "%s broadcast %s in op %d and is up at the end, but never delivered it itself", g.nodes.Names[msg.sender], name, msg.op)
 		}
 	}
 }

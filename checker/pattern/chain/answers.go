@@ -77,14 +77,16 @@ func (c *check) judgeAnswer(a answer, op, seq []byte) error {
 	who, place := c.nodes.Names[a.node], slices.Index(e.members, a.node)
 	switch {
 	case place < 0:
-		c.With(fact.Nodes.Are(who)).Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in op %d, in epoch %d, but is not in its chain (op %d)", who, a.op, e.epoch, e.record)
+		c.With(fact.Nodes.Are(who)).
+			Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in op %d, in epoch %d, but is not in its chain (op %d)", who, a.op, e.epoch, e.record)
 		return nil
 	case place == len(e.members)-1:
 		if n, ok := jsontext.Integer(seq); ok && n >= 0 && !write {
 			c.checkTailRead(a, uint64(n))
 		}
 	case write || c.Reads != "craq":
-		c.With(fact.Nodes.Are(who, c.nodes.Names[e.members[len(e.members)-1]])).Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in op %d, in epoch %d, but the tail is %s", who, a.op, e.epoch, c.nodes.Names[e.members[len(e.members)-1]])
+		c.With(fact.Nodes.Are(who, c.nodes.Names[e.members[len(e.members)-1]])).
+			Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in op %d, in epoch %d, but the tail is %s", who, a.op, e.epoch, c.nodes.Names[e.members[len(e.members)-1]])
 	default:
 		n, ok := jsontext.Integer(seq)
 		if !ok || n < 0 {
@@ -96,8 +98,9 @@ func (c *check) judgeAnswer(a answer, op, seq []byte) error {
 	// keep it. But its reads may be stale.
 	if m := c.logOf(a.node); !write && records.Before(m.epochs, a.requested) > e.epoch {
 		by := records.Passed(m.epochs, e.epoch)
-		c.With(fact.Nodes.Are(who)).Addf("stale-epoch-answer", []int{e.record, by, a.op}, "%s answered a read in op %d by the chain of epoch %d, but a later epoch had begun before the request (op %d)",
-			who, a.op, e.epoch, by)
+		c.With(fact.Nodes.Are(who)).
+			Addf("stale-epoch-answer", []int{e.record, by, a.op}, "%s answered a read in op %d by the chain of epoch %d, but a later epoch had begun before the request (op %d)",
+				who, a.op, e.epoch, by)
 	}
 	return nil
 }
@@ -112,8 +115,9 @@ func (c *check) checkTailRead(a answer, seq uint64) {
 	}
 	if records.Before(c.ackedUpTo, a.requested) > seq {
 		by := records.Passed(c.ackedUpTo, seq)
-		c.With(fact.Nodes.Are(who)).With(fact.BehindAck.Holds()).Addf("stale-read", []int{by, a.op}, "%s answered a read in op %d from its log up to %d, but op %d had acknowledged a later update before the request",
-			who, a.op, seq, by)
+		c.With(fact.Nodes.Are(who)).With(fact.BehindAck.Holds()).
+			Addf("stale-read", []int{by, a.op}, "%s answered a read in op %d from its log up to %d, but op %d had acknowledged a later update before the request",
+				who, a.op, seq, by)
 	}
 }
 
@@ -139,7 +143,8 @@ func (c *check) checkAcknowledged(a answer, e chainEpoch, op int32) (seq uint64)
 		if !lacks || m.replaced(e, k == last) {
 			continue
 		}
-		c.With(fact.Nodes.Are(c.nodes.Names[n])).With(fact.Lacking.Is(c.nodes.Names[n])).Addf("ack-before-tail", []int{e.record, i}, "%s did not have %s yet in epoch %d, but op %d acknowledged it", c.nodes.Names[n], c.ops.Name(op), e.epoch, i)
+		c.With(fact.Nodes.Are(c.nodes.Names[n])).With(fact.Lacking.Is(c.nodes.Names[n])).
+			Addf("ack-before-tail", []int{e.record, i}, "%s did not have %s yet in epoch %d, but op %d acknowledged it", c.nodes.Names[n], c.ops.Name(op), e.epoch, i)
 		break
 	}
 	return seq
@@ -162,6 +167,7 @@ func (c *check) checkClean(a answer, e chainEpoch, seq uint64) {
 	if mine.record > 0 {
 		ops = []int{e.record, mine.record - 1, a.op}
 	}
-	c.With(fact.Nodes.Are(c.nodes.Names[a.node])).With(fact.Uncommitted.Holds()).Addf("dirty-answer", ops, "%s answered a read in op %d from entry %d, which no tail had yet in epoch %d",
-		c.nodes.Names[a.node], a.op, seq, e.epoch)
+	c.With(fact.Nodes.Are(c.nodes.Names[a.node])).With(fact.Uncommitted.Holds()).
+		Addf("dirty-answer", ops, "%s answered a read in op %d from entry %d, which no tail had yet in epoch %d",
+			c.nodes.Names[a.node], a.op, seq, e.epoch)
 }

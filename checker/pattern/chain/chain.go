@@ -369,7 +369,8 @@ func (c *check) checkEpoch(i int, n int32, epoch uint64) {
 	}
 	if records.Before(m.known, i) > epoch {
 		by := records.Passed(m.known, epoch)
-		c.With(fact.Nodes.Are(c.nodes.Names[n])).Addf("epoch-regressed", []int{by, i}, "%s went back to epoch %d in op %d, after it had recorded a later one in op %d", c.nodes.Names[n], epoch, i, by)
+		c.With(fact.Nodes.Are(c.nodes.Names[n])).
+			Addf("epoch-regressed", []int{by, i}, "%s went back to epoch %d in op %d, after it had recorded a later one in op %d", c.nodes.Names[n], epoch, i, by)
 	}
 	m.known = records.Further(m.known, i, epoch)
 }
@@ -514,8 +515,9 @@ func (c *check) reportAhead(i int, e chainEpoch, predecessor, n int32, seq uint6
 	}
 	ops = append(ops, i)
 	slices.Sort(ops)
-	c.With(fact.Nodes.Are(c.nodes.Names[n], c.nodes.Names[predecessor])).Addf("update-propagation", slices.Compact(ops), "%s %s, but %s, its predecessor in epoch %d, %s",
-		c.nodes.Names[n], has, c.nodes.Names[predecessor], e.epoch, lacks)
+	c.With(fact.Nodes.Are(c.nodes.Names[n], c.nodes.Names[predecessor])).
+		Addf("update-propagation", slices.Compact(ops), "%s %s, but %s, its predecessor in epoch %d, %s",
+			c.nodes.Names[n], has, c.nodes.Names[predecessor], e.epoch, lacks)
 }
 
 // entryName returns the name of the update op in a sentence about a position of a log.

@@ -49,13 +49,16 @@ func (c *check) reportMissing(from int, a, b int32, behind bool) {
 			continue
 		}
 		if other := m.entries.Get(seq); other.record > 0 {
-			c.With(fact.AtEnd.Holds()).Addf("no-convergence", []int{e.record - 1, other.record - 1}, "%s has %s at log position %d (op %d), but %s has %s there at the end (op %d)",
-				c.nodes.Names[a], c.entryName(e.op), seq, e.record-1, c.nodes.Names[b], c.ops.Name(other.op), other.record-1)
+			c.With(fact.AtEnd.Holds()).
+				Addf("no-convergence", []int{e.record - 1, other.record - 1}, "%s has %s at log position %d (op %d), but %s has %s there at the end (op %d)",
+					c.nodes.Names[a], c.entryName(e.op), seq, e.record-1, c.nodes.Names[b], c.ops.Name(other.op), other.record-1)
 		} else if behind && c.precedesLink(e, a, b) {
-			c.With(fact.Nodes.Are(c.nodes.Names[b])).With(fact.AtEnd.Holds()).Addf("lost-inflight", []int{e.record - 1}, "%s never got entry %d (%s): %s appended it in op %d, before %[1]s became its successor",
-				c.nodes.Names[b], seq, c.ops.Name(e.op), c.nodes.Names[a], e.record-1)
+			c.With(fact.Nodes.Are(c.nodes.Names[b])).With(fact.AtEnd.Holds()).
+				Addf("lost-inflight", []int{e.record - 1}, "%s never got entry %d (%s): %s appended it in op %d, before %[1]s became its successor",
+					c.nodes.Names[b], seq, c.ops.Name(e.op), c.nodes.Names[a], e.record-1)
 		} else {
-			c.With(fact.Nodes.Are(c.nodes.Names[b])).With(fact.AtEnd.Holds()).Addf("no-convergence", []int{e.record - 1}, "%s never got entry %d (%s), which %s appended in op %d", c.nodes.Names[b], seq, c.ops.Name(e.op), c.nodes.Names[a], e.record-1)
+			c.With(fact.Nodes.Are(c.nodes.Names[b])).With(fact.AtEnd.Holds()).
+				Addf("no-convergence", []int{e.record - 1}, "%s never got entry %d (%s), which %s appended in op %d", c.nodes.Names[b], seq, c.ops.Name(e.op), c.nodes.Names[a], e.record-1)
 		}
 		return
 	}
@@ -79,8 +82,9 @@ func (c *check) checkRejoin(end checker.Ending, last chainEpoch) {
 		}
 		for _, e := range slices.Backward(c.chains) {
 			if slices.Contains(e.members, int32(n)) {
-				c.With(fact.Nodes.Are(c.nodes.Names[n])).Addf("no-rejoin", []int{e.record, last.record}, "%s is up but not back in the chain: it was in that of epoch %d (op %d), but is not in the last, of epoch %d (op %d)",
-					c.nodes.Names[n], e.epoch, e.record, last.epoch, last.record)
+				c.With(fact.Nodes.Are(c.nodes.Names[n])).
+					Addf("no-rejoin", []int{e.record, last.record}, "%s is up but not back in the chain: it was in that of epoch %d (op %d), but is not in the last, of epoch %d (op %d)",
+						c.nodes.Names[n], e.epoch, e.record, last.epoch, last.record)
 				break
 			}
 		}

@@ -136,8 +136,9 @@ func (c *check) commit(n int32, seq uint64, e entry) {
 	c.updates[r] = all
 	if times := c.requested[r]; 0 < times && times < len(all) {
 		before := c.committedAt.Get(uint64(all[0]))
-		c.With(fact.IDs.Are(c.ops.Name(e.op))).Addf("applied-twice", []int{before.record - 1, i}, "%s committed %s in op %d and %s in op %d: both are the request %.80s, which clients had sent %d×",
-			c.nodes.Names[n], c.ops.Name(e.op), i, c.ops.Name(all[0]), before.record-1, c.requests.Texts[r], times)
+		c.With(fact.IDs.Are(c.ops.Name(e.op))).
+			Addf("applied-twice", []int{before.record - 1, i}, "%s committed %s in op %d and %s in op %d: both are the request %.80s, which clients had sent %d×",
+				c.nodes.Names[n], c.ops.Name(e.op), i, c.ops.Name(all[0]), before.record-1, c.requests.Texts[r], times)
 	}
 }
 

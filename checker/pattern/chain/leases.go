@@ -32,7 +32,8 @@ func (c *check) endLeases(e chainEpoch) {
 		}
 		left, lease := c.leases.Replace(e.record, int32(n), e.epoch)
 		if left > 0 && leases.Comparable(c.h) {
-			c.With(fact.LeaseLeft.Is(left)).Addf("overlapping-leases", []int{lease, e.record}, "op %d: the chain of epoch %d begins without %s, whose lease (op %d) was valid for another %v", e.record, e.epoch, who, lease, left)
+			c.With(fact.LeaseLeft.Is(left)).
+				Addf("overlapping-leases", []int{lease, e.record}, "op %d: the chain of epoch %d begins without %s, whose lease (op %d) was valid for another %v", e.record, e.epoch, who, lease, left)
 		}
 	}
 }

@@ -66,7 +66,8 @@ func (c *check) checkResult(o objects, r result) {
 		}
 	case "cas":
 		if pair, _ := jsontext.Parts(q.value); r.update && !same(o.registers[text(q.key)], pair[0]) {
-			c.With(fact.Nodes.Are(c.answering(r.op))).Addf("wrong-value", []int{r.op}, "%s acknowledged the cas %.80s of %s in op %d, but the log up to %d gives %.80s", c.answering(r.op), q.value, objectName(q.key), r.op, r.seq, text(o.registers[text(q.key)]))
+			c.With(fact.Nodes.Are(c.answering(r.op))).
+				Addf("wrong-value", []int{r.op}, "%s acknowledged the cas %.80s of %s in op %d, but the log up to %d gives %.80s", c.answering(r.op), q.value, objectName(q.key), r.op, r.seq, text(o.registers[text(q.key)]))
 		}
 	case "txn":
 		own := objects{map[string][]byte{}, map[string][]byte{}}
@@ -88,9 +89,11 @@ func (c *check) checkResult(o objects, r result) {
 // reportValue reports that a client read got from the object under key, but that the log gives
 // want.
 func (c *check) reportValue(r result, key, want, got []byte) {
-	c.With(fact.Nodes.Are(c.answering(r.op))).Addf("wrong-value", []int{r.op}, "%s read %.80s from %s in op %d, but the log up to %d gives %.80s", c.answering(r.op), text(got), objectName(key), r.op, r.seq, text(want))
+	c.With(fact.Nodes.Are(c.answering(r.op))).
+		Addf("wrong-value", []int{r.op}, "%s read %.80s from %s in op %d, but the log up to %d gives %.80s", c.answering(r.op), text(got), objectName(key), r.op, r.seq, text(want))
 	if again := repeated(got); again != "" && repeated(want) == "" {
-		c.With(fact.Nodes.Are(c.answering(r.op))).Addf("applied-twice", []int{r.op}, "%s read %s twice from %s in op %d, but the log up to %d has it once", c.answering(r.op), again, objectName(key), r.op, r.seq)
+		c.With(fact.Nodes.Are(c.answering(r.op))).
+			Addf("applied-twice", []int{r.op}, "%s read %s twice from %s in op %d, but the log up to %d has it once", c.answering(r.op), again, objectName(key), r.op, r.seq)
 	}
 }
 

@@ -77,7 +77,8 @@ func (c *check) checkUnanimity(t *transaction) {
 			c.Addf("AC3-commit-without-unanimity", []int{m.voted, t.commit}, "%s committed %s in op %d, although %s voted no in op %d", by, t.name, t.commit, c.nodes.Names[m.node], m.voted)
 			return
 		case m.vote == "" || m.voted > t.commit:
-			c.With(fact.Nodes.Are(c.nodes.Names[m.node])).Addf("AC3-commit-without-unanimity", []int{t.commit}, "%s committed %s in op %d, before %s had voted", by, t.name, t.commit, c.nodes.Names[m.node])
+			c.With(fact.Nodes.Are(c.nodes.Names[m.node])).
+				Addf("AC3-commit-without-unanimity", []int{t.commit}, "%s committed %s in op %d, before %s had voted", by, t.name, t.commit, c.nodes.Names[m.node])
 			return
 		}
 	}
@@ -127,7 +128,8 @@ func (c *check) checkEffects(t *transaction, settled func(int) bool) {
 		case m.applied >= 0 && (t.commit < 0 || t.commit > m.applied):
 			c.Addf("applied-uncommitted", []int{m.applied}, "%s made the changes of %s in op %d, but no node had decided to commit it", name, t.name, m.applied)
 		case c.applies && m.vote == "yes" && m.commits && m.applied < 0 && settled != nil && settled(m.decided):
-			c.With(fact.AtEnd.Holds()).Addf("partial-commit", []int{m.decided}, "%s committed %s in op %d, but never made its changes", name, t.name, m.decided)
+			c.With(fact.AtEnd.Holds()).
+				Addf("partial-commit", []int{m.decided}, "%s committed %s in op %d, but never made its changes", name, t.name, m.decided)
 		case m.unchanged != "":
 			c.Addf("partial-commit", []int{m.applied}, "%s made the changes of %s in op %d, but not its change of key %s", name, t.name, m.applied, m.unchanged)
 		}
@@ -138,7 +140,8 @@ func (c *check) checkEffects(t *transaction, settled func(int) bool) {
 func (c *check) checkDecided(t *transaction, settled func(int) bool) {
 	for _, m := range t.members {
 		if m.vote == "yes" && m.decided < 0 && !c.sites[m.node].down && (t.coordinator < 0 || !c.site(t.coordinator).down) && settled(m.voted) {
-			c.With(fact.AtEnd.Holds()).Addf("AC5-undecided", []int{m.voted}, "%s voted yes on %s in op %d, and has no decision at the end", c.nodes.Names[m.node], t.name, m.voted)
+			c.With(fact.AtEnd.Holds()).
+				Addf("AC5-undecided", []int{m.voted}, "%s voted yes on %s in op %d, and has no decision at the end", c.nodes.Names[m.node], t.name, m.voted)
 		}
 	}
 }

@@ -108,10 +108,12 @@ func (c *counter) judge(f *checker.Findings, x *object) {
 		}
 		switch {
 		case r.final && c.overwrites && !perhaps.has(r.total):
-			f.With(fact.AtEnd.Holds()).Addf("wrong-total", []int{r.end}, "%s read %d at the end (op %d), but no set of updates adds up to that", r.node, r.total, r.end)
+			f.With(fact.AtEnd.Holds()).
+				Addf("wrong-total", []int{r.end}, "%s read %d at the end (op %d), but no set of updates adds up to that", r.node, r.total, r.end)
 		case r.final && !perhaps.has(r.total-sure):
-			f.With(fact.AtEnd.Holds()).Addf("wrong-total", []int{r.end}, "%s read %d at the end (op %d), but acknowledged updates add up to %d, and those of unknown outcome cannot add %d",
-				r.node, r.total, r.end, sure, r.total-sure)
+			f.With(fact.AtEnd.Holds()).
+				Addf("wrong-total", []int{r.end}, "%s read %d at the end (op %d), but acknowledged updates add up to %d, and those of unknown outcome cannot add %d",
+					r.node, r.total, r.end, sure, r.total-sure)
 		case !r.final && (r.total < least || r.total > most):
 			f.Addf("impossible-value", []int{r.end}, "%s read %d in op %d, but all updates until then add up to at least %d and at most %d", r.node, r.total, r.end, least, most)
 		}

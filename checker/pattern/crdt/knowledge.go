@@ -65,8 +65,9 @@ func (x *object) checkVisibility(f *checker.Findings) {
 			}
 			for replica, m := range newest {
 				if n := causal.Entry(w.claims, replica); m != nil && n < m.knew[replica] {
-					f.With(fact.Nodes.Are(x.replicas.Texts[replica])).Addf("non-monotonic-visibility", []int{m.end, w.end}, "%s forgot updates of %s: op %d knew %d of them, and op %d, later, only %d",
-						w.of.node, x.replicas.Texts[replica], m.end, m.knew[replica], w.end, n)
+					f.With(fact.Nodes.Are(x.replicas.Texts[replica])).
+						Addf("non-monotonic-visibility", []int{m.end, w.end}, "%s forgot updates of %s: op %d knew %d of them, and op %d, later, only %d",
+							w.of.node, x.replicas.Texts[replica], m.end, m.knew[replica], w.end, n)
 					return
 				}
 			}

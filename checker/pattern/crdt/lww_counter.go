@@ -107,13 +107,15 @@ func (c *lwwCounter) reportLost(f *checker.Findings, r *read, last *update) {
 			later := winners[sort.Search(len(winners), func(i int) bool { return winners[i].ts.Compare(u.ts) > 0 }):]
 			i := slices.IndexFunc(later, func(w *update) bool { return !u.saw(w) && !w.saw(u) })
 			if i < 0 {
-				f.With(fact.AtEnd.Holds()).Addf("lost-add", []int{u.end, r.end}, "%s read a total without the %d of op %d at the end (op %d), but no concurrent update had replaced it",
-					r.node, u.amount, u.end, r.end)
+				f.With(fact.AtEnd.Holds()).
+					Addf("lost-add", []int{u.end, r.end}, "%s read a total without the %d of op %d at the end (op %d), but no concurrent update had replaced it",
+						r.node, u.amount, u.end, r.end)
 				continue
 			}
 			c.reported[u] = true
-			f.With(fact.AtEnd.Holds()).Addf("lost-to-concurrent", []int{u.end, later[i].end, r.end}, "%s read a total without the %d of op %d at the end (op %d): the concurrent op %d has a greater timestamp",
-				r.node, u.amount, u.end, r.end, later[i].end)
+			f.With(fact.AtEnd.Holds()).
+				Addf("lost-to-concurrent", []int{u.end, later[i].end, r.end}, "%s read a total without the %d of op %d at the end (op %d): the concurrent op %d has a greater timestamp",
+					r.node, u.amount, u.end, r.end, later[i].end)
 		}
 	}
 }

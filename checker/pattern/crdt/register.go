@@ -185,8 +185,9 @@ func (c *lwwRegister) judge(f *checker.Findings, x *object) {
 		switch {
 		case !r.final || len(r.ids) == 1 && possible[r.ids[0]]:
 		case last != nil:
-			f.With(fact.AtEnd.Holds()).Addf("lost-write", []int{last.end, r.end}, "%s read %.80s at the end (op %d), but op %d wrote %s with the greatest timestamp",
-				r.node, r.raw, r.end, last.end, c.values.Texts[last.element])
+			f.With(fact.AtEnd.Holds()).
+				Addf("lost-write", []int{last.end, r.end}, "%s read %.80s at the end (op %d), but op %d wrote %s with the greatest timestamp",
+					r.node, r.raw, r.end, last.end, c.values.Texts[last.element])
 		default:
 			f.With(fact.AtEnd.Holds()).Addf("lost-write", []int{acked.end, r.end}, "%s read %.80s at the end (op %d), but op %d had written %s",
 				r.node, r.raw, r.end, acked.end, c.values.Texts[acked.element])
@@ -278,8 +279,9 @@ func (c *mvRegister) judge(f *checker.Findings, x *object) {
 	}
 	for _, r := range x.reads {
 		if _, has := slices.BinarySearch(r.ids, last.element); r.final && !has {
-			f.With(fact.AtEnd.Holds()).Addf("lost-write", []int{last.end, r.end}, "%s read %.80s at the end (op %d) without %s, which op %d wrote after all other writes",
-				r.node, r.raw, r.end, c.values.Texts[last.element], last.end)
+			f.With(fact.AtEnd.Holds()).
+				Addf("lost-write", []int{last.end, r.end}, "%s read %.80s at the end (op %d) without %s, which op %d wrote after all other writes",
+					r.node, r.raw, r.end, c.values.Texts[last.element], last.end)
 		}
 	}
 }

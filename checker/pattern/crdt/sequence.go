@@ -243,7 +243,8 @@ func (s *sequence) judge(f *checker.Findings, x *object) {
 				f.Addf("unexpected", []int{r.end}, "%s read %s in op %d, but no client had inserted it", r.node, s.ids.Texts[id], r.end)
 			}
 			if d := deleted[id]; r.final && d != nil && d.doneAt() < x.end.From {
-				f.With(fact.AtEnd.Holds()).Addf("resurrected", []int{d.end, r.end}, "%s still read %s at the end (op %d), but op %d had deleted it", r.node, s.ids.Texts[id], r.end, d.end)
+				f.With(fact.AtEnd.Holds()).
+					Addf("resurrected", []int{d.end, r.end}, "%s still read %s at the end (op %d), but op %d had deleted it", r.node, s.ids.Texts[id], r.end, d.end)
 			}
 		}
 		if r.final {
@@ -268,7 +269,8 @@ func (s *sequence) checkLost(f *checker.Findings, x *object, r *read, deleted []
 		has := s.seen.Has(id)
 		arrived[id] = has || u.doneAt() < x.end.From && (after < 0 || arrived[after])
 		if arrived[id] && !has && deleted[id] == nil {
-			f.With(fact.AtEnd.Holds()).Addf("lost-add", []int{u.end, r.end}, "%s did not read %s at the end (op %d), but op %d had inserted it", r.node, s.ids.Texts[id], r.end, u.end)
+			f.With(fact.AtEnd.Holds()).
+				Addf("lost-add", []int{u.end, r.end}, "%s did not read %s at the end (op %d), but op %d had inserted it", r.node, s.ids.Texts[id], r.end, u.end)
 		}
 	}
 }
@@ -279,8 +281,9 @@ func (s *sequence) checkPlacement(f *checker.Findings, r *read) {
 	for _, id := range slices.Backward(r.ids) {
 		if after := s.elements[id].after; after >= 0 && s.seen.Has(after) {
 			u := s.elements[id].insert
-			f.With(s.misordered(id, after)).Addf("misplaced", records.Compact([]int{u.begin, r.end}), "%s read %s before %s in op %d, but op %d inserted %[2]s after %[3]s",
-				r.node, s.ids.Texts[id], s.ids.Texts[after], r.end, u.begin)
+			f.With(s.misordered(id, after)).
+				Addf("misplaced", records.Compact([]int{u.begin, r.end}), "%s read %s before %s in op %d, but op %d inserted %[2]s after %[3]s",
+					r.node, s.ids.Texts[id], s.ids.Texts[after], r.end, u.begin)
 			return
 		}
 		s.seen.Set(id)

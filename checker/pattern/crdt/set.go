@@ -263,7 +263,8 @@ func (s *set) judge(f *checker.Findings, x *object) {
 				found++
 			}
 			if r.final && e.gone >= 0 {
-				f.With(fact.AtEnd.Holds()).Addf("remove-ignored", []int{e.gone, r.end}, "%s still read %s at the end (op %d), but op %d had removed it at the node of all its adds", r.node, s.ids.Texts[id], r.end, e.gone)
+				f.With(fact.AtEnd.Holds()).
+					Addf("remove-ignored", []int{e.gone, r.end}, "%s still read %s at the end (op %d), but op %d had removed it at the node of all its adds", r.node, s.ids.Texts[id], r.end, e.gone)
 			}
 		}
 		if !r.final || found == kept {
@@ -271,7 +272,8 @@ func (s *set) judge(f *checker.Findings, x *object) {
 		}
 		for id, e := range all {
 			if _, has := slices.BinarySearch(r.ids, int32(id)); !has && e.kept >= 0 {
-				f.With(fact.AtEnd.Holds()).Addf("lost-add", []int{e.kept, r.end}, "%s did not read %s at the end (op %d), but op %d had added it", r.node, s.ids.Texts[id], r.end, e.kept)
+				f.With(fact.AtEnd.Holds()).
+					Addf("lost-add", []int{e.kept, r.end}, "%s did not read %s at the end (op %d), but op %d had added it", r.node, s.ids.Texts[id], r.end, e.kept)
 			}
 		}
 	}

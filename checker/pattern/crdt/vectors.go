@@ -108,8 +108,9 @@ func (x *object) checkDelivery(f *checker.Findings, logs []log) {
 		}
 		for replica, u := range last {
 			if u != nil && r.shows(replica) < u.dot.N {
-				f.With(fact.AtEnd.Holds()).Addf("undelivered", []int{u.end, r.end}, "%s never received update %d of %s: op %d acknowledged it, and op %d does not include it at the end",
-					r.node, u.dot.N, x.replicas.Texts[replica], u.end, r.end)
+				f.With(fact.AtEnd.Holds()).
+					Addf("undelivered", []int{u.end, r.end}, "%s never received update %d of %s: op %d acknowledged it, and op %d does not include it at the end",
+						r.node, u.dot.N, x.replicas.Texts[replica], u.end, r.end)
 				break
 			}
 		}

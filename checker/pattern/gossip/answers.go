@@ -125,7 +125,8 @@ func (g *gossip) checkValues(k *key, a *answer) {
 	}
 	slices.Sort(want)
 	if want = slices.Compact(want); complete && !slices.Equal(want, a.values) {
-		g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).Addf("wrong-value", []int{a.op}, "%s returned %s in op %d, but the values of its dots are %.80s", g.replicas.Texts[a.replica], g.value(a), a.op, want)
+		g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).
+			Addf("wrong-value", []int{a.op}, "%s returned %s in op %d, but the values of its dots are %.80s", g.replicas.Texts[a.replica], g.value(a), a.op, want)
 		return
 	}
 	if complete && !g.hasWrites {
@@ -133,7 +134,8 @@ func (g *gossip) checkValues(k *key, a *answer) {
 	}
 	for _, value := range a.values {
 		if begun := k.writesOf[value]; len(begun) == 0 || begun[0] > a.op {
-			g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).Addf("wrong-value", []int{a.op}, "%s returned %.80s in op %d, but no client had written it", g.replicas.Texts[a.replica], value, a.op)
+			g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).
+				Addf("wrong-value", []int{a.op}, "%s returned %.80s in op %d, but no client had written it", g.replicas.Texts[a.replica], value, a.op)
 		}
 	}
 }
@@ -209,14 +211,16 @@ func (g *gossip) judgeRead(k *key, s session, a *answer, state *replicaState) {
 		own := versionSet{prefix: s.version.version.Vector()}
 		c.knowledge = c.and(knowledge{own, g.effectOf(k, own)})
 		if d, is := g.forgotten(k, own, a.versions, collected); is && a.hasContext {
-			g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(d))).Addf("read-your-writes", []int{s.version.op, a.op}, "%s forgot its own update %s: op %d acknowledged it or a later one, but op %d does not know it", who, g.name(d), s.version.op, a.op)
+			g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(d))).
+				Addf("read-your-writes", []int{s.version.op, a.op}, "%s forgot its own update %s: op %d acknowledged it or a later one, but op %d does not know it", who, g.name(d), s.version.op, a.op)
 		}
 	}
 	if a.life == s.life {
 		c.knowledge = c.and(s.seen)
 		if d, is := g.forgotten(k, s.seen.versions, a.versions, collected); is && a.hasContext {
 			r := s.reads[slices.IndexFunc(s.reads, func(r *answer) bool { return r.versions.has(d) })]
-			g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(d))).Addf("monotonic-reads", []int{r.op, a.op}, "%s forgot %s: op %d knew it, but op %d, later, does not", who, g.name(d), r.op, a.op)
+			g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(d))).
+				Addf("monotonic-reads", []int{r.op, a.op}, "%s forgot %s: op %d knew it, but op %d, later, does not", who, g.name(d), r.op, a.op)
 		}
 	}
 	g.judge(k, a.view, sum, &c)

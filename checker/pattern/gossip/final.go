@@ -53,7 +53,8 @@ func (g *gossip) finish(k *key) {
 		if w, is := first[v.withoutDots]; !is {
 			first[v.withoutDots] = v
 		} else if a, b := g.shown(w), g.shown(v); a != b {
-			g.With(fact.Nodes.Are(g.replicas.Texts[w.replica], g.replicas.Texts[v.replica])).With(fact.AtEnd.Holds()).Addf("divergence", []int{w.op, v.op}, "%s and %s differ at the end: [%.80s] in op %d, and [%.80s] in op %d", g.replicas.Texts[w.replica], g.replicas.Texts[v.replica], a, w.op, b, v.op)
+			g.With(fact.Nodes.Are(g.replicas.Texts[w.replica], g.replicas.Texts[v.replica])).With(fact.AtEnd.Holds()).
+				Addf("divergence", []int{w.op, v.op}, "%s and %s differ at the end: [%.80s] in op %d, and [%.80s] in op %d", g.replicas.Texts[w.replica], g.replicas.Texts[v.replica], a, w.op, b, v.op)
 		}
 	}
 }
@@ -97,6 +98,7 @@ func (g *gossip) checkLost(k *key, v view) {
 func (g *gossip) reportLost(v view, w *version) {
 	const kind = "lost-acknowledged-write"
 	if who := g.replicas.Texts[v.replica]; g.firstReport(kind, w.Dot) {
-		g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(w.Dot))).With(fact.AtEnd.Holds()).Addf(kind, []int{w.acked, v.op}, "%s does not know %s at the end (op %d), but op %d had acknowledged it", who, g.name(w.Dot), v.op, w.acked)
+		g.With(fact.Nodes.Are(who)).With(fact.IDs.Are(g.name(w.Dot))).With(fact.AtEnd.Holds()).
+			Addf(kind, []int{w.acked, v.op}, "%s does not know %s at the end (op %d), but op %d had acknowledged it", who, g.name(w.Dot), v.op, w.acked)
 	}
 }

@@ -160,6 +160,7 @@ func (g *gossip) checkConvergence(k *key, v view) {
 	if before, is := g.byVersions[string(known)]; !is {
 		g.byVersions[string(known)] = firstView{v.op, shown}
 	} else if before.shown != shown {
-		g.With(fact.Nodes.Are(g.replicas.Texts[v.replica])).Addf("strong-convergence", []int{before.op, v.op}, "%s has [%.80s] in op %d, but the same updates gave [%.80s] in op %d", g.replicas.Texts[v.replica], shown, v.op, before.shown, before.op)
+		g.With(fact.Nodes.Are(g.replicas.Texts[v.replica])).
+			Addf("strong-convergence", []int{before.op, v.op}, "%s has [%.80s] in op %d, but the same updates gave [%.80s] in op %d", g.replicas.Texts[v.replica], shown, v.op, before.shown, before.op)
 	}
 }

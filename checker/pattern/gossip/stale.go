@@ -28,7 +28,8 @@ func (g *gossip) checkStale(k *key) {
 			return
 		}
 		if w := g.missingVersion(k, a, sum, upTo); w != nil {
-			g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).With(fact.IDs.Are(w.String())).Addf("stale-read", []int{w.acked, a.op}, "%s returned %s in op %d without knowing %s, which op %d had acknowledged before", g.replicas.Texts[a.replica], g.value(a), a.op, w, w.acked)
+			g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).With(fact.IDs.Are(w.String())).
+				Addf("stale-read", []int{w.acked, a.op}, "%s returned %s in op %d without knowing %s, which op %d had acknowledged before", g.replicas.Texts[a.replica], g.value(a), a.op, w, w.acked)
 		}
 	})
 }

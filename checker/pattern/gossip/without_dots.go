@@ -94,6 +94,7 @@ func (g *gossip) checkRevived(k *key, answers []*answer) {
 // had been deleted, as the answers in d prove.
 func (g *gossip) reportRevived(d deletion, a *answer, value string) {
 	who, where := g.replicas.Texts[d.had.replica], g.replicas.Texts[a.replica]
-	g.With(fact.Nodes.Are(where, who)).Addf("resurrected-delete", []int{d.had.op, d.empty.op, a.op}, "%s returned %.80s in op %d, but it had been deleted: %s had it in op %d and nothing in op %d, and it was written once",
-		where, value, a.op, who, d.had.op, d.empty.op)
+	g.With(fact.Nodes.Are(where, who)).
+		Addf("resurrected-delete", []int{d.had.op, d.empty.op, a.op}, "%s returned %.80s in op %d, but it had been deleted: %s had it in op %d and nothing in op %d, and it was written once",
+			where, value, a.op, who, d.had.op, d.empty.op)
 }

@@ -28,9 +28,11 @@ func (c *history) expiries(k *key) {
 	for _, i := range k.expired {
 		age, told := jsontext.Integer(jsontext.Field(c.h.Value(i), "age"))
 		if told && age < int64(c.o.Retention) {
-			c.With(keyIs(k.name)).Addf("expired-early", []int{i}, "%s: the service forgot the key in op %d after %v, but must remember it for %v", scan.Name(k.name), i, histories.Time(age), c.o.Retention)
+			c.With(keyIs(k.name)).
+				Addf("expired-early", []int{i}, "%s: the service forgot the key in op %d after %v, but must remember it for %v", scan.Name(k.name), i, histories.Time(age), c.o.Retention)
 		} else if last := c.written(k, before, i); last >= 0 && c.soon(last, i) {
-			c.With(keyIs(k.name)).Addf("expired-early", []int{last, i}, "%s: the service forgot the key in op %d, %v after op %d, but must remember the result for %v", scan.Name(k.name), i, c.h.Time(i)-c.h.Time(last), last, c.o.Retention)
+			c.With(keyIs(k.name)).
+				Addf("expired-early", []int{last, i}, "%s: the service forgot the key in op %d, %v after op %d, but must remember the result for %v", scan.Name(k.name), i, c.h.Time(i)-c.h.Time(last), last, c.o.Retention)
 		} else {
 			k.over = append(k.over, i)
 		}
@@ -137,7 +139,8 @@ func (c *history) kept(k *key) {
 			next = min(next, k.expired[n])
 		}
 		if from, ran := c.longest(c.h.Process(effect), effect, next); ran > c.o.Retention+c.o.Sweep {
-			c.With(keyIs(k.name)).With(fact.Overdue.Is(fact.Age{Kept: ran, Retention: c.o.Retention})).Addf("not-expired", []int{effect, from, next}, "%s: the service had not forgotten the key of op %d before op %d, although it had run for %v since op %d. It must remember the key for %v only", scan.Name(k.name), effect, next, ran, from, c.o.Retention)
+			c.With(keyIs(k.name)).With(fact.Overdue.Is(fact.Age{Kept: ran, Retention: c.o.Retention})).
+				Addf("not-expired", []int{effect, from, next}, "%s: the service had not forgotten the key of op %d before op %d, although it had run for %v since op %d. It must remember the key for %v only", scan.Name(k.name), effect, next, ran, from, c.o.Retention)
 			return
 		}
 	}

@@ -31,7 +31,8 @@ func (c *history) refused() {
 			payer := scan.Name(string(jsontext.Field(value, "from")))
 			amount, ok := jsontext.Integer(jsontext.Field(value, "amount"))
 			if least := c.least(moved[payer], r.Begin, r.End); ok && least >= amount {
-				c.With(keyIs(k.name)).With(fact.Funds.Is(fact.Balance{Account: payer, Amount: least})).Addf("cached-error", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error of an earlier one, %q, although %s had %d or more all the time", scan.Name(k.name), r.Begin, r.End, r.err, payer, least)
+				c.With(keyIs(k.name)).With(fact.Funds.Is(fact.Balance{Account: payer, Amount: least})).
+					Addf("cached-error", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error of an earlier one, %q, although %s had %d or more all the time", scan.Name(k.name), r.Begin, r.End, r.err, payer, least)
 			}
 		}
 	}

@@ -19,7 +19,8 @@ func (c *history) ids() {
 			}
 			if k, known := first[e.id]; known && !seen[e.id] {
 				seen[e.id] = true
-				c.With(keyIs(l.entries[k].key)).Addf("id-reused", []int{l.End}, "entries %d and %d of the ledger in op %d are different transfers, %s and %s, with the same ID %s", k+1, i+1, l.End, scan.Name(l.entries[k].key), scan.Name(e.key), scan.Name(e.id))
+				c.With(keyIs(l.entries[k].key)).
+					Addf("id-reused", []int{l.End}, "entries %d and %d of the ledger in op %d are different transfers, %s and %s, with the same ID %s", k+1, i+1, l.End, scan.Name(l.entries[k].key), scan.Name(e.key), scan.Name(e.id))
 			} else if !known {
 				first[e.id] = i
 			}
@@ -49,7 +50,8 @@ func (c *history) repliedIDs(seen map[string]bool) {
 			first[t.id] = t
 		} else if a.key != t.key && !seen[t.id] {
 			seen[t.id] = true
-			c.With(keyIs(a.key.name)).Addf("id-reused", []int{a.End, t.End}, "the replies in op %d and in op %d have the same ID %s, but belong to different transfers, %s and %s", a.End, t.End, scan.Name(t.id), scan.Name(a.key.name), scan.Name(t.key.name))
+			c.With(keyIs(a.key.name)).
+				Addf("id-reused", []int{a.End, t.End}, "the replies in op %d and in op %d have the same ID %s, but belong to different transfers, %s and %s", a.End, t.End, scan.Name(t.id), scan.Name(a.key.name), scan.Name(t.key.name))
 		}
 	}
 }

@@ -53,7 +53,8 @@ func (c *history) changed(i int, longest []int) {
 		for same(a.entries[k], b.entries[k]) {
 			k++
 		}
-		c.With(keyIs(a.entries[k].key)).Addf("ledger-changed", []int{a.End, b.End}, "entry %d of the ledger is %s in op %d, and %s in op %d", k+1, scan.Name(a.entries[k].key), a.End, scan.Name(b.entries[k].key), b.End)
+		c.With(keyIs(a.entries[k].key)).
+			Addf("ledger-changed", []int{a.End, b.End}, "entry %d of the ledger is %s in op %d, and %s in op %d", k+1, scan.Name(a.entries[k].key), a.End, scan.Name(b.entries[k].key), b.End)
 		return
 	}
 	over, _ := slices.BinarySearchFunc(c.reads[:i], b.Begin, func(l ledger, begin int) int { return cmp.Compare(l.End, begin) })
@@ -70,7 +71,8 @@ func (c *history) entry(l ledger, e entry, seen map[string]bool) {
 	k := c.keys[e.key]
 	if k == nil || len(k.requests) == 0 || k.requests[0].Begin > l.End {
 		if !seen["nowhere/"+e.key] {
-			c.With(keyIs(e.key)).Addf("effect-from-nowhere", []int{l.End}, "the ledger has %s in op %d, but no client had requested it", scan.Name(e.key), l.End)
+			c.With(keyIs(e.key)).
+				Addf("effect-from-nowhere", []int{l.End}, "the ledger has %s in op %d, but no client had requested it", scan.Name(e.key), l.End)
 		}
 		seen["nowhere/"+e.key] = true
 		return
@@ -91,7 +93,8 @@ func (c *history) wrong(l ledger, e entry) bool {
 		return false
 	}
 	r := k.requests[0]
-	c.With(keyIs(e.key)).Addf("wrong-effect", []int{r.Begin, l.End}, "%s: the ledger has %s from %s to %s in op %d, but the client had requested another transfer in op %d", scan.Name(e.key), e.amount, scan.Name(string(e.from)), scan.Name(string(e.to)), l.End, r.Begin)
+	c.With(keyIs(e.key)).
+		Addf("wrong-effect", []int{r.Begin, l.End}, "%s: the ledger has %s from %s to %s in op %d, but the client had requested another transfer in op %d", scan.Name(e.key), e.amount, scan.Name(string(e.from)), scan.Name(string(e.to)), l.End, r.Begin)
 	return true
 }
 
@@ -102,7 +105,8 @@ func (c *history) repeated(l ledger, k *key, n int) bool {
 		return false
 	}
 	if known, _ := slices.BinarySearch(k.done, l.End); c.recorded && n > known {
-		c.With(keyIs(k.name)).Addf("duplicate-effect", []int{l.End}, "%s is in the ledger %d times in op %d, but the service has recorded only %d of its effects", scan.Name(k.name), n, l.End, known)
+		c.With(keyIs(k.name)).
+			Addf("duplicate-effect", []int{l.End}, "%s is in the ledger %d times in op %d, but the service has recorded only %d of its effects", scan.Name(k.name), n, l.End, known)
 		return true
 	} else if c.recorded {
 		return false

@@ -119,7 +119,8 @@ func (c *history) stale(all []statement) {
 		}
 		if s.entries >= 0 && s.entries < last.position {
 			e := longest.entries[last.position-1]
-			c.With(keyIs(e.key)).Addf("stale-read", slices.Compact([]int{last.op, s.Begin, s.End, longest.End}), "the balances in op %d reflect only the first transfers of the ledger in op %d, %d of them. They lack number %d, %s, which was confirmed in op %d, before the read began in op %d", s.End, longest.End, s.entries, last.position, scan.Name(e.key), last.op, s.Begin)
+			c.With(keyIs(e.key)).
+				Addf("stale-read", slices.Compact([]int{last.op, s.Begin, s.End, longest.End}), "the balances in op %d reflect only the first transfers of the ledger in op %d, %d of them. They lack number %d, %s, which was confirmed in op %d, before the read began in op %d", s.End, longest.End, s.entries, last.position, scan.Name(e.key), last.op, s.Begin)
 		}
 	}
 }

@@ -28,7 +28,8 @@ func (c *history) effects(k *key) {
 	}
 	for _, r := range k.requests {
 		if r.Outcome == histories.OK && (len(k.done) == 0 || k.done[0] > r.End) {
-			c.With(keyIs(k.name)).Addf("lost-acknowledged-effect", []int{r.End}, "the client was told in op %d that %s had succeeded, but it had not taken effect", r.End, name)
+			c.With(keyIs(k.name)).
+				Addf("lost-acknowledged-effect", []int{r.End}, "the client was told in op %d that %s had succeeded, but it had not taken effect", r.End, name)
 			return
 		}
 	}
@@ -51,7 +52,8 @@ func (c *history) failed(k *key, i int) {
 		return
 	}
 	r := k.requests[0]
-	c.With(keyIs(k.name)).Addf("failed-effect", []int{r.End, i}, "clients were told, first in op %d, that %s had failed, but op %d shows that it took effect", r.End, scan.Name(k.name), i)
+	c.With(keyIs(k.name)).
+		Addf("failed-effect", []int{r.End, i}, "clients were told, first in op %d, that %s had failed, but op %d shows that it took effect", r.End, scan.Name(k.name), i)
 }
 
 // replies compares the successful requests with a key.
@@ -65,9 +67,11 @@ func (c *history) replies(k *key) {
 			ops := []int{last.End, r.End}
 			switch {
 			case last.payload != r.payload:
-				c.With(keyIs(k.name)).Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and in op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
+				c.With(keyIs(k.name)).
+					Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and in op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
 			case last.reply != r.reply:
-				c.With(keyIs(k.name)).Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", scan.Name(k.name), last.reply, last.End, r.reply, r.End)
+				c.With(keyIs(k.name)).
+					Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", scan.Name(k.name), last.reply, last.End, r.reply, r.End)
 			}
 		}
 		last = &r
@@ -90,7 +94,8 @@ func (c *history) errors(k *key) {
 			if stored {
 				now = "failed with another one"
 			}
-			c.With(keyIs(k.name)).Addf("error-not-repeated", []int{last.End, r.End}, "%s: the client got an error in op %d, but the request with the same key %s in op %d. The error was: %s", scan.Name(k.name), last.End, now, r.End, last.err)
+			c.With(keyIs(k.name)).
+				Addf("error-not-repeated", []int{last.End, r.End}, "%s: the client got an error in op %d, but the request with the same key %s in op %d. The error was: %s", scan.Name(k.name), last.End, now, r.End, last.err)
 			return
 		}
 		last = &r
@@ -118,15 +123,18 @@ func (c *history) refusals(k *key) {
 		switch {
 		case r.err == c.o.Conflict:
 			if !slices.ContainsFunc(k.requests, func(o request) bool { return o.Begin < r.End && o.payload != r.payload }) {
-				c.With(keyIs(k.name)).Addf("false-conflict", []int{r.End}, "%s: the request was refused in op %d, as if the key had been used for another transfer", name, r.End)
+				c.With(keyIs(k.name)).
+					Addf("false-conflict", []int{r.End}, "%s: the request was refused in op %d, as if the key had been used for another transfer", name, r.End)
 			}
 		case r.err == c.o.Progress && rival < 0:
-			c.With(keyIs(k.name)).Addf("false-progress", []int{r.End}, "%s: the request was refused in op %d, as if another one with the key were in progress", name, r.End)
+			c.With(keyIs(k.name)).
+				Addf("false-progress", []int{r.End}, "%s: the request was refused in op %d, as if another one with the key were in progress", name, r.End)
 		case r.err == c.o.Progress:
 			c.stuck(k, i)
 		case !slices.Contains(c.o.Errors, r.err) && len(c.o.Errors) > 0 && rival >= 0:
 			other := k.requests[rival].Begin
-			c.With(keyIs(k.name)).Addf("unrelated-error", []int{other, r.End}, "%s: the request was refused in op %d with the error %q, while that of op %d was in progress", name, r.End, r.err, other)
+			c.With(keyIs(k.name)).
+				Addf("unrelated-error", []int{other, r.End}, "%s: the request was refused in op %d with the error %q, while that of op %d was in progress", name, r.End, r.err, other)
 		}
 	}
 }
@@ -156,7 +164,8 @@ func (c *history) stuck(k *key, i int) {
 	if last < 0 || c.o.Takeover == 0 || c.h.Time(r.Begin) < c.h.Time(last).Add(3*c.o.Takeover) || !c.calm(last, r.Begin) {
 		return
 	}
-	c.With(keyIs(k.name)).Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", scan.Name(k.name), r.End, last)
+	c.With(keyIs(k.name)).
+		Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", scan.Name(k.name), r.End, last)
 }
 
 // calm reports whether there was no fault between two ops, and no node crashed.

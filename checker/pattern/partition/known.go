@@ -82,8 +82,9 @@ func (p *check) checkEnd() {
 	}
 	for _, n := range m.nodes {
 		if a, answered := asked[n]; answered && a.epoch == oldest && oldest < m.epoch {
-			p.With(fact.AtEnd.Holds()).Addf("handover-stuck", []int{m.by, last, a.op}, "op %d: %s has only the map of epoch %d at the end. The latest is that of epoch %d (op %d), and no shard has moved since op %d",
-				a.op, p.nodes.Names[n], a.epoch, m.epoch, m.by, last)
+			p.With(fact.AtEnd.Holds()).
+				Addf("handover-stuck", []int{m.by, last, a.op}, "op %d: %s has only the map of epoch %d at the end. The latest is that of epoch %d (op %d), and no shard has moved since op %d",
+					a.op, p.nodes.Names[n], a.epoch, m.epoch, m.by, last)
 		}
 	}
 	if oldest < m.epoch {
@@ -92,8 +93,9 @@ func (p *check) checkEnd() {
 	for shard := range p.shards.Texts {
 		owner, assigned := m.owner[int32(shard)]
 		if a, answered := asked[owner]; assigned && answered && !held[[2]int32{owner, int32(shard)}] {
-			p.With(fact.Shards.Are(p.shards.Name(int32(shard)))).With(fact.AtEnd.Holds()).Addf("shard-without-owner", []int{m.by, a.op}, "op %d: no node serves shard %s at the end. The latest map (op %d) assigns it to %s, which knows that map",
-				a.op, p.shards.Name(int32(shard)), m.by, p.nodes.Names[owner])
+			p.With(fact.Shards.Are(p.shards.Name(int32(shard)))).With(fact.AtEnd.Holds()).
+				Addf("shard-without-owner", []int{m.by, a.op}, "op %d: no node serves shard %s at the end. The latest map (op %d) assigns it to %s, which knows that map",
+					a.op, p.shards.Name(int32(shard)), m.by, p.nodes.Names[owner])
 		}
 	}
 }

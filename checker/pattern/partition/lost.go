@@ -129,8 +129,9 @@ func (p *check) checkValue(s servedOp) {
 		return // by the restart, or by one of the maps since
 	}
 	r.lost = newest
-	p.With(fact.Nodes.Are(p.nodes.Names[s.node], p.nodes.Names[r.proof.node])).Addf(kind, records.Compact([]int{u.end, r.proof.op, s.op}), "op %d: %s read %s of key %s, but op %d had replaced that with %s. %s had the new value in op %d, %s",
-		s.op, p.nodes.Names[s.node], value, scan.Name(string(p.h.Key(s.since))), u.end, u.value, p.nodes.Names[r.proof.node], r.proof.op, since)
+	p.With(fact.Nodes.Are(p.nodes.Names[s.node], p.nodes.Names[r.proof.node])).
+		Addf(kind, records.Compact([]int{u.end, r.proof.op, s.op}), "op %d: %s read %s of key %s, but op %d had replaced that with %s. %s had the new value in op %d, %s",
+			s.op, p.nodes.Names[s.node], value, scan.Name(string(p.h.Key(s.since))), u.end, u.value, p.nodes.Names[r.proof.node], r.proof.op, since)
 }
 
 // lastWrite returns the end of the last call that can have written a value of a key. It is

@@ -1,6 +1,8 @@
 package partition
 
-import "github.com/torture-harness/torture/internal/fact"
+import (
+	"github.com/torture-harness/torture/internal/fact"
+)
 
 // lostByMove reports, beside final keys that are wrong about key k, that the key has changed its
 // owner since op: the change there, an insertion or a deletion, did not reach the new owner. Only
@@ -25,6 +27,7 @@ func (p *check) lostByMove(k int32, op, end int) {
 		return
 	}
 	a, b := p.ownerships[before], p.ownerships[after]
-	p.With(fact.Nodes.Are(p.nodes.Names[b.node], p.nodes.Names[a.node])).Addf("lost-at-handover", []int{op, b.from, end}, "op %d: %s served key %s without the change of op %d, which %s had made. %[2]s owns the key since op %[6]d",
-		end, p.nodes.Names[b.node], p.keys.Name(k), op, p.nodes.Names[a.node], b.from)
+	p.With(fact.Nodes.Are(p.nodes.Names[b.node], p.nodes.Names[a.node])).
+		Addf("lost-at-handover", []int{op, b.from, end}, "op %d: %s served key %s without the change of op %d, which %s had made. %[2]s owns the key since op %[6]d",
+			end, p.nodes.Names[b.node], p.keys.Name(k), op, p.nodes.Names[a.node], b.from)
 }

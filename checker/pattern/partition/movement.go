@@ -205,8 +205,9 @@ func (m *movement) foreignMoves(t *transfer) (moved, foreign float64) {
 		}
 		if why != "" && !said {
 			said = true
-			m.With(fact.Nodes.Are(m.nodes.Names[v.from], m.nodes.Names[v.to], neighbour)).With(fact.Shards.Are(v.shard)).Addf("foreign-movement", []int{t.before.by, t.after.by}, "op %d: the map moved %v from %s to %s. %s",
-				t.after.by, v, m.nodes.Names[v.from], m.nodes.Names[v.to], why)
+			m.With(fact.Nodes.Are(m.nodes.Names[v.from], m.nodes.Names[v.to], neighbour)).With(fact.Shards.Are(v.shard)).
+				Addf("foreign-movement", []int{t.before.by, t.after.by}, "op %d: the map moved %v from %s to %s. %s",
+					t.after.by, v, m.nodes.Names[v.from], m.nodes.Names[v.to], why)
 		}
 	}
 	return moved, foreign

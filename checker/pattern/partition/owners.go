@@ -217,18 +217,23 @@ func (p *check) serve(s servedOp, at, known []byte) error {
 	p.countServed(s.node)
 	who := p.nodes.Names[s.node]
 	if c, ok := p.ownershipOf(s); !ok {
-		p.With(fact.Nodes.Are(who)).Addf("serve-without-ownership", []int{s.op}, "op %d: %s served %s in epoch %d, but did not own it then", s.op, who, s.where(p), s.epoch)
+		p.With(fact.Nodes.Are(who)).
+			Addf("serve-without-ownership", []int{s.op}, "op %d: %s served %s in epoch %d, but did not own it then", s.op, who, s.where(p), s.epoch)
 	} else if c.known && c.modulus == 0 && !s.located {
 		return fmt.Errorf("op %d: %s served %s, which is a range: want the position in the field at", s.op, who, s.where(p))
 	} else if s.located && !c.has(s.at) {
-		p.With(fact.Nodes.Are(who)).Addf("serve-without-ownership", []int{c.from, s.op}, "op %d: %s served position %d as part of shard %s, which has positions %v (op %d)", s.op, who, s.at, p.shards.Name(s.shard), c.extent, c.from)
+		p.With(fact.Nodes.Are(who)).
+			Addf("serve-without-ownership", []int{c.from, s.op}, "op %d: %s served position %d as part of shard %s, which has positions %v (op %d)", s.op, who, s.at, p.shards.Name(s.shard), c.extent, c.from)
 	} else if m := p.of(s.epoch); m != nil && m.ownerOf(s) != s.node {
-		p.With(fact.Nodes.Are(who, p.ownerName(m, s))).Addf("serve-without-ownership", []int{m.by, s.op}, "op %d: %s served %s. The map of epoch %d (op %d) assigns it to %s", s.op, who, s.where(p), s.epoch, m.by, cmp.Or(p.ownerName(m, s), "nobody"))
+		p.With(fact.Nodes.Are(who, p.ownerName(m, s))).
+			Addf("serve-without-ownership", []int{m.by, s.op}, "op %d: %s served %s. The map of epoch %d (op %d) assigns it to %s", s.op, who, s.where(p), s.epoch, m.by, cmp.Or(p.ownerName(m, s), "nobody"))
 	} else if c.to < s.since {
-		p.With(fact.Nodes.Are(who)).Addf("serve-after-handover", []int{c.to, s.op}, "op %d: %s served %s, but had released it in op %d", s.op, who, s.where(p), c.to)
+		p.With(fact.Nodes.Are(who)).
+			Addf("serve-after-handover", []int{c.to, s.op}, "op %d: %s served %s, but had released it in op %d", s.op, who, s.where(p), c.to)
 	} else if n, ok := p.successor(s, c); ok {
-		p.With(fact.Nodes.Are(who)).Addf("serve-after-handover", []int{n.from, s.op}, "op %d: %s served %s in epoch %d. By then, %s owned it in epoch %d (op %d)",
-			s.op, who, s.where(p), s.epoch, p.nodes.Names[n.node], n.epoch, n.from)
+		p.With(fact.Nodes.Are(who)).
+			Addf("serve-after-handover", []int{n.from, s.op}, "op %d: %s served %s in epoch %d. By then, %s owned it in epoch %d (op %d)",
+				s.op, who, s.where(p), s.epoch, p.nodes.Names[n.node], n.epoch, n.from)
 	}
 	newest, why := learned{s.op, -1}, "It knew"
 	if !jsontext.Null(known) {
@@ -242,8 +247,9 @@ func (p *check) serve(s servedOp, at, known []byte) error {
 	}
 	p.answers = learn(p.answers, s.node, s.op, max(s.epoch, newest.epoch))
 	if m := p.of(newest.epoch); m != nil && m.ownerOf(s) != s.node {
-		p.With(fact.Nodes.Are(who, p.ownerName(m, s))).Addf("stale-map-accepted", records.Compact([]int{m.by, newest.op, s.op}), "op %d: %s served %s. %s the map of epoch %d (op %d), which assigns that to %s",
-			s.op, who, s.where(p), why, newest.epoch, m.by, cmp.Or(p.ownerName(m, s), "nobody"))
+		p.With(fact.Nodes.Are(who, p.ownerName(m, s))).
+			Addf("stale-map-accepted", records.Compact([]int{m.by, newest.op, s.op}), "op %d: %s served %s. %s the map of epoch %d (op %d), which assigns that to %s",
+				s.op, who, s.where(p), why, newest.epoch, m.by, cmp.Or(p.ownerName(m, s), "nobody"))
 	}
 	return nil
 }

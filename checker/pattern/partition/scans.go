@@ -204,7 +204,8 @@ func (p *check) checkFinalKeys() {
 		l := &p.keys.lives[k]
 		if _, there := first[int32(k)]; !there && l.alwaysThere(from, to) {
 			since := l.inserted.lastBefore(from).End
-			p.With(fact.AtEnd.Holds()).Addf("lost-key", []int{since, to}, "op %d: no shard has key %s at the end. It existed since op %d", to, p.keys.Name(int32(k)), since)
+			p.With(fact.AtEnd.Holds()).
+				Addf("lost-key", []int{since, to}, "op %d: no shard has key %s at the end. It existed since op %d", to, p.keys.Name(int32(k)), since)
 			p.lostByMove(int32(k), since, to)
 		}
 	}

@@ -41,8 +41,9 @@ func (p *check) checkUnserved() {
 		rows, text = routers, "the keys that %s was asked for belonged to the same owners throughout"
 	}
 	for _, r := range rows {
-		p.With(fact.Nodes.Are(r.node)).Addf("unavailable", []int{r.ends[0], r.ends[len(r.ends)-1]}, "op %d to op %d: %d %s operations in a row were refused (%s), although "+text+", and no fault kept the nodes apart",
-			r.ends[0], r.ends[len(r.ends)-1], len(r.ends), r.f, p.errors(r.ends), r.node)
+		p.With(fact.Nodes.Are(r.node)).
+			Addf("unavailable", []int{r.ends[0], r.ends[len(r.ends)-1]}, "op %d to op %d: %d %s operations in a row were refused (%s), although "+text+", and no fault kept the nodes apart",
+				r.ends[0], r.ends[len(r.ends)-1], len(r.ends), r.f, p.errors(r.ends), r.node)
 	}
 }
 

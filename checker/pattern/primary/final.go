@@ -108,11 +108,13 @@ calls:
 		ops = append([]int{end}, ops...)
 		if failover {
 			cutOff.add(p, end, op)
-			p.With(fact.AtEnd.Holds()).With(fact.InNoLog.Holds()).Addf("lost-at-failover", ops, "op %d: the acknowledged write %s is in no final log, because a later primary did not have it. %s", end, p.ops.Name(op), fate)
+			p.With(fact.AtEnd.Holds()).With(fact.InNoLog.Holds()).
+				Addf("lost-at-failover", ops, "op %d: the acknowledged write %s is in no final log, because a later primary did not have it. %s", end, p.ops.Name(op), fate)
 			continue
 		}
 		lost++
-		p.With(fact.AtEnd.Holds()).With(fact.InNoLog.Holds()).Addf("lost-acknowledged-write", ops, "op %d: the acknowledged write %s is in no final log. %s", end, p.ops.Name(op), fate)
+		p.With(fact.AtEnd.Holds()).With(fact.InNoLog.Holds()).
+			Addf("lost-acknowledged-write", ops, "op %d: the acknowledged write %s is in no final log. %s", end, p.ops.Name(op), fate)
 	}
 	if p.o.MayLose {
 		p.Stats["lost-at-failover"] = cutOff
@@ -153,7 +155,8 @@ func (p *check) converged() {
 		}
 		who, other, ops := p.nodes.Names[n], p.nodes.Names[reference], []int{got.by, want.by}
 		if got.hash != nil {
-			p.With(fact.AtEnd.Holds()).Addf("no-convergence", ops, "%s and %s ended with different logs, of hash %s (op %d) and %s (op %d)", who, other, got.hash, got.by, want.hash, want.by)
+			p.With(fact.AtEnd.Holds()).
+				Addf("no-convergence", ops, "%s and %s ended with different logs, of hash %s (op %d) and %s (op %d)", who, other, got.hash, got.by, want.hash, want.by)
 			continue
 		}
 		a, b := entriesFrom(got, max(got.from, want.from)), entriesFrom(want, max(got.from, want.from))
@@ -161,11 +164,13 @@ func (p *check) converged() {
 		if i == len(a) && i == len(b) {
 			continue
 		}
-		p.With(fact.IDs.Are(p.nameAt(a, i), p.nameAt(b, i))).With(fact.AtEnd.Holds()).Addf("no-convergence", ops, "%s and %s ended with different logs. At position %d they have %s (op %d) and %s (op %d)", who, other,
-			uint64(i)+max(got.from, want.from), cmp.Or(p.nameAt(a, i), "nothing"), got.by, cmp.Or(p.nameAt(b, i), "nothing"), want.by)
+		p.With(fact.IDs.Are(p.nameAt(a, i), p.nameAt(b, i))).With(fact.AtEnd.Holds()).
+			Addf("no-convergence", ops, "%s and %s ended with different logs. At position %d they have %s (op %d) and %s (op %d)", who, other,
+				uint64(i)+max(got.from, want.from), cmp.Or(p.nameAt(a, i), "nothing"), got.by, cmp.Or(p.nameAt(b, i), "nothing"), want.by)
 		for _, op := range a {
 			if survived && want.from == 1 && !has[op] {
-				p.With(fact.IDs.Are(p.ops.Name(op))).With(fact.AtEnd.Holds()).Addf("no-truncate", ops, "%s kept %s in its final log (op %d). The log of the primary, %s, does not have it (op %d)", who, p.ops.Name(op), got.by, other, want.by)
+				p.With(fact.IDs.Are(p.ops.Name(op))).With(fact.AtEnd.Holds()).
+					Addf("no-truncate", ops, "%s kept %s in its final log (op %d). The log of the primary, %s, does not have it (op %d)", who, p.ops.Name(op), got.by, other, want.by)
 				break
 			}
 		}

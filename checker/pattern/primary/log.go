@@ -201,12 +201,14 @@ func (p *check) onEntry(i int, n int32, log *replicaLog) error {
 	case appends:
 		p.Addf("replica-wrote", []int{i}, "op %d: %s appended %s at log position %d, but is not the primary", i, who, p.ops.Name(op), idx)
 		if len(known) > 0 && !slices.Contains(known, op) {
-			p.With(fact.IDs.Are(p.ops.Name(known[len(known)-1]))).Addf("divergence", []int{i}, "op %d: %s has %s at log position %d. The primary has %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
+			p.With(fact.IDs.Are(p.ops.Name(known[len(known)-1]))).
+				Addf("divergence", []int{i}, "op %d: %s has %s at log position %d. The primary has %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
 		}
 	case len(known) == 0:
 		p.Addf("applied-unknown", []int{i}, "op %d: %s applied %s at log position %d. No primary had appended an entry there", i, who, p.ops.Name(op), idx)
 	case !slices.Contains(known, op):
-		p.With(fact.IDs.Are(p.ops.Name(known[len(known)-1]))).Addf("divergence", []int{i}, "op %d: %s applied %s at log position %d. The primary has %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
+		p.With(fact.IDs.Are(p.ops.Name(known[len(known)-1]))).
+			Addf("divergence", []int{i}, "op %d: %s applied %s at log position %d. The primary has %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
 	}
 	if !appends {
 		p.predecessor(i, n, log, idx, op)
@@ -231,8 +233,9 @@ func (p *check) predecessor(i int, n int32, log *replicaLog, idx uint64, op int3
 	had, want := log.entries.Get(idx-1), p.follows.Get(uint64(op))
 	if had.by > 0 && want > 0 && had.op != want-1 && p.positions.Get(uint64(op)) == idx+1 {
 		fork := fact.Entries{Replica: p.ops.Name(had.op), Primary: p.ops.Name(want - 1)}
-		p.With(fact.IDs.Are(fork.Primary)).With(fact.Fork.Is(fork)).Addf("divergence", []int{had.by - 1, i}, "op %d: %s applied %s at log position %d after %s. The primary has it after %s",
-			i, p.nodes.Names[n], p.ops.Name(op), idx, fork.Replica, fork.Primary)
+		p.With(fact.IDs.Are(fork.Primary)).With(fact.Fork.Is(fork)).
+			Addf("divergence", []int{had.by - 1, i}, "op %d: %s applied %s at log position %d after %s. The primary has it after %s",
+				i, p.nodes.Names[n], p.ops.Name(op), idx, fork.Replica, fork.Primary)
 	}
 }
 
@@ -271,8 +274,9 @@ func (p *check) onFinalLog(i int, n int32, log *replicaLog) error {
 		f.hash = nil
 	}
 	if list != nil && f.from+uint64(len(f.ops)) <= log.durable && !log.uncertain {
-		p.With(fact.AtEnd.Holds()).Addf("durability-lost", []int{log.durableBy, i}, "op %d: the final log of %s ends at position %d. In op %[5]d, the node had it on disk up to position %[4]d",
-			i, p.nodes.Names[n], f.from+uint64(len(f.ops))-1, log.durable, log.durableBy)
+		p.With(fact.AtEnd.Holds()).
+			Addf("durability-lost", []int{log.durableBy, i}, "op %d: the final log of %s ends at position %d. In op %[5]d, the node had it on disk up to position %[4]d",
+				i, p.nodes.Names[n], f.from+uint64(len(f.ops))-1, log.durable, log.durableBy)
 	}
 	log.final = f
 	return nil

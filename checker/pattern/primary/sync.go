@@ -84,8 +84,9 @@ func (p *check) uncommitted(i int, log *replicaLog, at uint64) {
 		}
 	}
 	if len(with) <= p.o.Copies {
-		p.With(fact.Nodes.Are(with...)).With(fact.IDs.Are(p.ops.Name(last.op))).Addf("dirty-read", []int{i}, "op %d: %s served the log up to position %d, but its last entry (%s) was only on %s, where the rule requires %d nodes",
-			i, p.h.Node(i), at, p.ops.Name(last.op), strings.Join(with, " and "), p.o.Copies+1)
+		p.With(fact.Nodes.Are(with...)).With(fact.IDs.Are(p.ops.Name(last.op))).
+			Addf("dirty-read", []int{i}, "op %d: %s served the log up to position %d, but its last entry (%s) was only on %s, where the rule requires %d nodes",
+				i, p.h.Node(i), at, p.ops.Name(last.op), strings.Join(with, " and "), p.o.Copies+1)
 	}
 }
 
@@ -112,7 +113,8 @@ func (p *check) underReplicated(i int, idx uint64) {
 		if len(with) > 0 {
 			who = "only " + strings.Join(with, " and ")
 		}
-		p.With(fact.Nodes.Are(with...)).With(fact.Copies.Is(fact.Replicas{Nodes: with, Required: p.o.Copies})).Addf("under-replicated", []int{i}, "op %d: log entry %d was acknowledged when %s besides the primary had it on disk, where the rule requires %d", i, idx, who, p.o.Copies)
+		p.With(fact.Nodes.Are(with...)).With(fact.Copies.Is(fact.Replicas{Nodes: with, Required: p.o.Copies})).
+			Addf("under-replicated", []int{i}, "op %d: log entry %d was acknowledged when %s besides the primary had it on disk, where the rule requires %d", i, idx, who, p.o.Copies)
 	}
 }
 

@@ -40,12 +40,14 @@ func (r *check) administered() {
 		switch f := r.h.F(i); f {
 		case "transfer":
 			if !elected[n] && len(elected) > 0 {
-				r.With(fact.Nodes.Are(r.name(n))).Addf("early-ack", []int{i}, "op %d: %s confirmed that it had transferred the leadership to %s, which had not been elected in any term", i, r.answering(i), r.name(n))
+				r.With(fact.Nodes.Are(r.name(n))).
+					Addf("early-ack", []int{i}, "op %d: %s confirmed that it had transferred the leadership to %s, which had not been elected in any term", i, r.answering(i), r.name(n))
 			}
 		case "join", "leave":
 			if g := r.grouped(i, n, f == "join"); g != nil {
 				now := map[bool]string{true: "had joined, but it was no member", false: "had left, but it was a member"}[f == "join"]
-				r.With(fact.Nodes.Are(r.name(n))).Addf("early-ack", []int{g.by, i}, "op %d: %s confirmed that %s %s after entry %d (op %d), which no later entry had changed", i, r.answering(i), r.name(n), now, g.idx, g.by)
+				r.With(fact.Nodes.Are(r.name(n))).
+					Addf("early-ack", []int{g.by, i}, "op %d: %s confirmed that %s %s after entry %d (op %d), which no later entry had changed", i, r.answering(i), r.name(n), now, g.idx, g.by)
 			}
 		}
 	}

@@ -26,7 +26,8 @@ func (r *check) endLeases(i int, n int32, term uint64) {
 		}
 		left, lease := r.leases.Replace(i, int32(k), term)
 		if left > 0 && leases.Comparable(r.h) {
-			r.With(fact.LeaseLeft.Is(left)).Addf("overlapping-leases", []int{lease, i}, "op %d: %s was elected in term %d, but the lease of %s (op %d) was valid for another %v", i, r.name(n), term, r.name(int32(k)), lease, left)
+			r.With(fact.LeaseLeft.Is(left)).
+				Addf("overlapping-leases", []int{lease, i}, "op %d: %s was elected in term %d, but the lease of %s (op %d) was valid for another %v", i, r.name(n), term, r.name(int32(k)), lease, left)
 		}
 	}
 }

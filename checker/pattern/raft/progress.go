@@ -67,7 +67,8 @@ func (r *check) stragglers(healed int, bound time.Duration) {
 			continue
 		}
 		if m := r.members[n]; m.maxApplied < committed {
-			r.With(fact.Nodes.Are(r.name(n))).Addf("no-progress", []int{by, healed}, "%s has executed the log only up to entry %d by the end. Entry %d was committed in op %d, before the last fault ended (op %d)", r.name(n), m.maxApplied, committed, by, healed)
+			r.With(fact.Nodes.Are(r.name(n))).
+				Addf("no-progress", []int{by, healed}, "%s has executed the log only up to entry %d by the end. Entry %d was committed in op %d, before the last fault ended (op %d)", r.name(n), m.maxApplied, committed, by, healed)
 		}
 	}
 }

@@ -76,8 +76,9 @@ func (r *check) compareLogs(i int, n int32, term uint64, who string) {
 	if last.by == 0 || (place{last.term, idx}).compare(newest) <= 0 {
 		return
 	}
-	r.With(fact.Nodes.Are(r.name(c))).Addf("stale-vote", []int{last.by - 1, i}, "op %d: %s voted for %s in term %d, although its own log was more up to date. It ended with entry %d of term %d (op %d), and %s had %s",
-		i, r.name(n), r.name(c), term, idx, last.term, last.by-1, r.name(c), newest)
+	r.With(fact.Nodes.Are(r.name(c))).
+		Addf("stale-vote", []int{last.by - 1, i}, "op %d: %s voted for %s in term %d, although its own log was more up to date. It ended with entry %d of term %d (op %d), and %s had %s",
+			i, r.name(n), r.name(c), term, idx, last.term, last.by-1, r.name(c), newest)
 }
 
 // group returns the numbers of the nodes in a list of members. Without a list it returns

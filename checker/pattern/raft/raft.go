@@ -312,7 +312,8 @@ func (r *check) vote(i int, n int32, term uint64, who string) {
 	if !voted {
 		m.votes[term] = vote{who, i}
 	} else if first.candidate != who {
-		r.With(fact.Nodes.Are(scan.Name(who), scan.Name(first.candidate))).Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), scan.Name(who), term, scan.Name(first.candidate), first.by)
+		r.With(fact.Nodes.Are(scan.Name(who), scan.Name(first.candidate))).
+			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), scan.Name(who), term, scan.Name(first.candidate), first.by)
 	}
 }
 
@@ -325,7 +326,8 @@ func (r *check) voted(i int, n int32, term uint64, who string) {
 		if who != "" {
 			now = "a vote for " + scan.Name(who)
 		}
-		r.With(fact.Nodes.Are(scan.Name(who), scan.Name(first.candidate))).Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, scan.Name(first.candidate), first.by)
+		r.With(fact.Nodes.Are(scan.Name(who), scan.Name(first.candidate))).
+			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, scan.Name(first.candidate), first.by)
 	}
 }
 

@@ -116,7 +116,8 @@ func (r *retries) spend(by *caller, now record) {
 		return
 	}
 	if r.empty(by) {
-		r.With(fact.RetryBudget.Is(r.o.Tokens)).Addf("over-budget", []int{now.op}, "%s: op %d takes a token for a retry, but the caller's budget of %d has none left", r.name(now), now.op, r.o.Tokens)
+		r.With(fact.RetryBudget.Is(r.o.Tokens)).
+			Addf("over-budget", []int{now.op}, "%s: op %d takes a token for a retry, but the caller's budget of %d has none left", r.name(now), now.op, r.o.Tokens)
 		return
 	}
 	by.tokens += 10
