@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/internal/fact"
 )
 
@@ -173,7 +173,7 @@ func (f *Findings) notef(kind string, ops []int, format string, args ...any) {
 		f.stated = f.stated[:0]
 		return
 	}
-	a.Why = scan.Object(f.Key) + fmt.Sprintf(format, args...)
+	a.Why = display.Object(f.Key) + fmt.Sprintf(format, args...)
 	f.note(a)
 }
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -81,7 +81,7 @@ func (c *check) objects(judge func(calls []histories.Span) error, fs ...string) 
 		if to == from {
 			continue
 		}
-		c.Key = scan.Name(string(h.Key(witness.Op(calls[from]))))
+		c.Key = display.Name(string(h.Key(witness.Op(calls[from]))))
 		if err := judge(calls[from:to]); err != nil {
 			return err
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -166,6 +166,6 @@ func (d *dirtyReads) absent(name string, w written, v sighting, without historie
 	case known < without.Begin:
 		d.Reportf("nodes-disagree", []int{known, v.strong, without.End}, d.Only(name), disagree+", although it began after op %d had shown the value", v.strong, name, without.End, known)
 	case w.acked == never:
-		d.doubt = cmp.Or(d.doubt, scan.Object(d.Key)+fmt.Sprintf(disagree+"; its write (op %d) has an unknown outcome, and may have taken effect between them", v.strong, name, without.End, w.op))
+		d.doubt = cmp.Or(d.doubt, display.Object(d.Key)+fmt.Sprintf(disagree+"; its write (op %d) has an unknown outcome, and may have taken effect between them", v.strong, name, without.End, w.op))
 	}
 }

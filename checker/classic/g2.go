@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -71,7 +71,7 @@ func (g *g2) judge(calls []histories.Span) error {
 		byKey[id] = append(byKey[id], s)
 	}
 	for id, calls := range byKey {
-		g.Key = scan.Name(keys.Texts[id])
+		g.Key = display.Name(keys.Texts[id])
 		g.contest(calls)
 	}
 	return nil

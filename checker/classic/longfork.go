@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -111,7 +111,7 @@ type snapshot struct {
 }
 
 func (l *longFork) unfit(kind string, ops []int, format string, args ...any) error {
-	return &otherWorkload{checker.Anomaly{Kind: kind, Ops: ops, Key: l.Key, Why: scan.Object(l.Key) + fmt.Sprintf(format, args...)}}
+	return &otherWorkload{checker.Anomaly{Kind: kind, Ops: ops, Key: l.Key, Why: display.Object(l.Key) + fmt.Sprintf(format, args...)}}
 }
 
 func (l *longFork) judge(calls []histories.Span) error {

@@ -7,7 +7,8 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -37,7 +38,7 @@ func Monotonic(o MonotonicOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		order := cmp.Or(o.Order, scopes[global])
 		m := monotonic{check: begin(ctx, declareMonotonic(), h), scope: slices.Index(scopes[:], order)}
-		if err := scan.OneOf("order", order, scopes[:]); err != nil {
+		if err := option.OneOf("order", order, scopes[:]); err != nil {
 			return m.Unknown(err)
 		}
 		if err := m.objects(m.judge, "add", "read"); err != nil {
@@ -133,7 +134,7 @@ func (m *monotonic) judge(calls []histories.Span) error {
 	}
 	m.acknowledged += len(a.acked)
 	if last == none && len(a.acked) > 0 {
-		m.neverRead = cmp.Or(m.neverRead, scan.Object(m.Key)+"no read succeeded")
+		m.neverRead = cmp.Or(m.neverRead, display.Object(m.Key)+"no read succeeded")
 	}
 	slices.SortFunc(a.acked, func(a, b ack) int { return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.at, b.at)) })
 	for _, s := range reads {

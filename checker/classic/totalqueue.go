@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -125,7 +125,7 @@ func (t *totalQueue) judge(calls []histories.Span) error {
 		}
 	}
 	if len(missing) > 0 && !t.lost(q, short) {
-		t.doubt = cmp.Or(t.doubt, scan.Object(t.Key)+"possibly lost: "+some(missing)+"; "+q.excuse(len(short) > 0))
+		t.doubt = cmp.Or(t.doubt, display.Object(t.Key)+"possibly lost: "+some(missing)+"; "+q.excuse(len(short) > 0))
 	}
 	return nil
 }

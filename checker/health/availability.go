@@ -11,7 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/contact"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -49,7 +49,7 @@ func (s Service) Validate() error {
 		return errors.New("a service needs a doc, which names its requests")
 	}
 	for _, roles := range slices.Sorted(maps.Keys(s.Needs)) {
-		if err := scan.OneOf("needs of "+roles, s.Needs[roles], slices.Sorted(maps.Keys(needed))); err != nil {
+		if err := option.OneOf("needs of "+roles, s.Needs[roles], slices.Sorted(maps.Keys(needed))); err != nil {
 			return err
 		}
 	}
@@ -74,7 +74,7 @@ type AvailabilityOptions struct {
 // "5s".
 func (o *AvailabilityOptions) UnmarshalJSON(b []byte) error {
 	type plain AvailabilityOptions
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // needed returns how many of n nodes a service needs.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -83,7 +83,7 @@ func nodeOf(op histories.Op) string {
 // value or error. The parameter is the value of the op by which the harness reports the
 // answer.
 func describeAnswer(value json.RawMessage) string {
-	kind := scan.Name(string(jsontext.Field(value, "type")))
+	kind := display.Name(string(jsontext.Field(value, "type")))
 	for _, name := range []string{"value", "error"} {
 		if v := jsontext.Field(value, name); v != nil {
 			return fmt.Sprintf("%s %.80s", kind, v)
@@ -95,7 +95,7 @@ func describeAnswer(value json.RawMessage) string {
 // livelock says in a phrase which handler of a node does not end: "Timer spin does not
 // return". The parameter is the value of the op by which the harness reports this.
 func livelock(value json.RawMessage) string {
-	handler := scan.Name(string(jsontext.Field(value, "handler")))
+	handler := display.Name(string(jsontext.Field(value, "handler")))
 	if times, ok := jsontext.Integer(jsontext.Field(value, "times")); ok {
 		return fmt.Sprintf("%s was called %d times within a second", handler, times)
 	}

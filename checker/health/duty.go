@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/contact"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -152,7 +152,7 @@ func holders(h histories.History, nodes []string, name string) map[string][]hold
 	all := map[string][]holding{}
 	for i := range h.Len() {
 		if h.Process(i).Client() && h.Type(i) == histories.OK {
-			if n := slices.Index(nodes, scan.Name(string(h.Ext(i, name)))); n >= 0 {
+			if n := slices.Index(nodes, display.Name(string(h.Ext(i, name)))); n >= 0 {
 				all[string(h.Key(i))] = append(all[string(h.Key(i))], holding{i, n})
 			}
 		}

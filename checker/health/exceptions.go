@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -66,10 +66,10 @@ func declareExceptions() checker.Declaration {
 // is in the field class, or else in the field type of the first element of the list via.
 // The result is "" if there is neither.
 func exceptionClass(exception []byte) (name string) {
-	if name = scan.Name(string(jsontext.Field(exception, "class"))); name == "" {
+	if name = display.Name(string(jsontext.Field(exception, "class"))); name == "" {
 		jsontext.Elements(jsontext.Field(exception, "via"), func(cause []byte) {
 			if name == "" {
-				name = scan.Name(string(jsontext.Field(cause, "type")))
+				name = display.Name(string(jsontext.Field(cause, "type")))
 			}
 		})
 	}

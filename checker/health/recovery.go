@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -29,7 +30,7 @@ type RecoveryOptions struct {
 // "5s".
 func (o *RecoveryOptions) UnmarshalJSON(b []byte) error {
 	type plain RecoveryOptions
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // Recovery returns a checker of one rule: every node answers again after the last fault.
@@ -224,7 +225,7 @@ func (r *recovery) judge() {
 func (r *recovery) unrecovered(q finalOp, a *attempts) {
 	key := ""
 	if q.key != "" {
-		key = " on key " + scan.Name(q.key)
+		key = " on key " + display.Name(q.key)
 	}
 	ops, asked := []int{a.first}, fmt.Sprintf("did not answer op %d, a final %s%s", a.first, q.f, key)
 	if a.n > 1 {

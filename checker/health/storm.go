@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -107,7 +107,7 @@ func (s *storm) read() {
 				size = fmt.Sprintf(" (%d bytes)", bytes)
 			}
 			s.Addf("message-storm", []int{i}, "op %d: the world ended the run, since nodes sent %d messages%s within a second; most were %s",
-				i, n, size, scan.Name(string(jsontext.Field(op.Value, "most"))))
+				i, n, size, display.Name(string(jsontext.Field(op.Value, "most"))))
 		}
 	}
 	for c := range s.h.Spans() {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -61,7 +61,7 @@ func (o Options) validate() error {
 	if o.SubVia == "" {
 		return nil
 	}
-	return scan.OneOf("sub-via", o.SubVia, []string{"assign", "subscribe"})
+	return option.OneOf("sub-via", o.SubVia, []string{"assign", "subscribe"})
 }
 
 // New returns a checker of logs with offsets. Each key is a log, and the values sent to a key

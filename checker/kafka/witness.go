@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -69,7 +69,7 @@ type found struct {
 // report notes an anomaly of the key k. why returns its sentence.
 func (a *analysis) report(kind string, k int32, w witness, why func() string) {
 	a.note(kind, w, func() checker.Anomaly {
-		return checker.Anomaly{Key: a.keys[k].name, Why: scan.Object(a.keys[k].name) + why()}
+		return checker.Anomaly{Key: a.keys[k].name, Why: display.Object(a.keys[k].name) + why()}
 	})
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 )
@@ -17,7 +17,7 @@ import (
 // Ops has the support too, unless that is long or edited. Then the Excerpt has it.
 func (m Model[S, C]) anomaly(h histories.History, kind, key string, part []span[C], w *witness, failed *histories.Span) checker.Anomaly {
 	w.facts.Add(fact.NoLinearization.Holds())
-	a := checker.Anomaly{Kind: kind, Key: scan.Name(key), Why: w.why, Steps: w.steps, Facts: w.facts.Map}
+	a := checker.Anomaly{Kind: kind, Key: display.Name(key), Why: w.why, Steps: w.steps, Facts: w.facts.Map}
 	listed := slices.Concat(w.support, w.spans)
 	if w.plain != nil || len(w.support) > 0 && len(listed) > witnessMax {
 		listed, a.Excerpt = w.spans, m.excerpt(h, part, w)
@@ -31,7 +31,7 @@ func (m Model[S, C]) anomaly(h histories.History, kind, key string, part []span[
 		}
 		a.Why += fmt.Sprintf(": op %d (process %s) tried to, but failed", failed.End, h.Process(failed.End))
 	}
-	a.Why = scan.Object(key) + a.Why
+	a.Why = display.Object(key) + a.Why
 	return a
 }
 

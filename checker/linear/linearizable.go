@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -163,7 +163,7 @@ func summarize[C any](f *checker.Findings, o Options, keys []string, all []judge
 			more++
 		default:
 			undecided = append(undecided, fmt.Sprintf("%snot decided: the search of %d calls exceeded its budget of %d configurations%s",
-				scan.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(keys, len(j.part))))
+				display.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(keys, len(j.part))))
 		}
 	}
 	if more > 0 {
@@ -231,7 +231,7 @@ func (m Model[S, C]) suggestInit(ctx context.Context, part []span[C], budget int
 // drawingName returns the name of the drawing of object i, which is not yet in files.
 func drawingName(key string, i int, files map[string][]byte) string {
 	name := "linearizability"
-	if key := scan.Name(key); key != "" {
+	if key := display.Name(key); key != "" {
 		name += "-" + fileName(key)
 	}
 	if files[name+".html"] != nil { // such as by the key "1" beside 1

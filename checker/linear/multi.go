@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -29,7 +30,7 @@ func declareMultiRegister() NamedModel {
 // quotes.
 func multiRegister(init map[string]string) Model[string, MultiCall] {
 	first := func(key string) string {
-		if v, ok := init[strings.TrimPrefix(scan.Name(key), ":")]; ok {
+		if v, ok := init[strings.TrimPrefix(display.Name(key), ":")]; ok {
 			return v
 		}
 		return "null"
@@ -121,7 +122,7 @@ func guessMulti(part []span[MultiCall]) json.RawMessage {
 	init := map[string]json.RawMessage{}
 	for _, s := range part {
 		for _, m := range s.call.mops {
-			name := strings.TrimPrefix(scan.Name(m.key), ":")
+			name := strings.TrimPrefix(display.Name(m.key), ":")
 			if _, known := init[name]; !known && !m.write && !s.call.unknown && !wrote[m.key][m.value] {
 				init[name] = json.RawMessage(m.value)
 			}
@@ -180,7 +181,7 @@ func decodeMulti(c histories.Call) (MultiCall, error) {
 			return m, wrong()
 		}
 		kind := strings.Trim(string(raw[0]), `"`)
-		if err := scan.OneOf("operation", kind, []string{"r", "w", "read", "write"}); err != nil {
+		if err := option.OneOf("operation", kind, []string{"r", "w", "read", "write"}); err != nil {
 			return m, fmt.Errorf("op %d (txn): %w", op.Index, err)
 		}
 		m.mops = append(m.mops, mop{write: kind[0] == 'w', key: jsontext.Text(raw[1]), value: jsontext.Text(raw[2])})

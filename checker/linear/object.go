@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -40,7 +40,7 @@ func (c ObjectCall) String() string {
 // decodeObject returns a function for Model.Decode that accepts the operations fs.
 func decodeObject(model string, fs ...string) func(histories.Call) (ObjectCall, error) {
 	return func(c histories.Call) (ObjectCall, error) {
-		if err := scan.OneOf("f", c.Invoke.F, fs); err != nil {
+		if err := option.OneOf("f", c.Invoke.F, fs); err != nil {
 			return ObjectCall{}, fmt.Errorf("op %d (%s): %w", c.Invoke.Index, model, err)
 		}
 		if c.Complete.Type == histories.Info {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -177,7 +177,7 @@ func elementOf(raw []byte) (element, result string) {
 // decodeSet is the Decode of a set.
 func decodeSet(c histories.Call) (SetCall, error) {
 	s := SetCall{f: c.Invoke.F}
-	if err := scan.OneOf("f", s.f, []string{"add", "remove", "contains", "read"}); err != nil {
+	if err := option.OneOf("f", s.f, []string{"add", "remove", "contains", "read"}); err != nil {
 		return s, fmt.Errorf("op %d (set): %w", c.Invoke.Index, err)
 	}
 	if s.f != "read" {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
@@ -112,7 +112,7 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 		if key < 0 {
 			return ""
 		}
-		return scan.Name(string(h.Keys()[key]))
+		return display.Name(string(h.Keys()[key]))
 	}, place)
 	f.Stats["calls"] = len(all)
 	if len(all) == 0 {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -107,7 +107,7 @@ func (e *election) step(i int) error {
 		if h.Type(i) == histories.OK {
 			return e.ack(g, key, i)
 		}
-	case h.F(i) == histories.CrashRecord || h.F(i) == histories.RoleRecord && scan.Name(string(jsontext.Field(h.Value(i), "role"))) != "leader":
+	case h.F(i) == histories.CrashRecord || h.F(i) == histories.RoleRecord && display.Name(string(jsontext.Field(h.Value(i), "role"))) != "leader":
 		if !g.vacant && g.leader == p.String() {
 			g.vacant, g.since = true, h.Time(i)
 		}
@@ -138,7 +138,7 @@ func (e *election) claim(g *group, key, i int) error {
 	if string(named) == "null" {
 		return nil
 	} else if named != nil {
-		node = scan.Name(string(named))
+		node = display.Name(string(named))
 	}
 	if first, known := e.leaders[grantID{key, term}]; known {
 		if first.node != node {
@@ -189,7 +189,7 @@ func (e *election) reportf(kind string, key, first, second int, format string, a
 	}
 	e.Key = ""
 	if key >= 0 {
-		e.Key = scan.Name(string(e.h.Keys()[key]))
+		e.Key = display.Name(string(e.h.Keys()[key]))
 	}
 	e.Addf(kind, ops, format, args...)
 }

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -150,7 +150,7 @@ func (s *sweep) begin(l *lock, i, end int, outcome histories.Type) {
 
 // reportf adds an anomaly of the lock of op i.
 func (s *sweep) reportf(kind string, i int, ops []int, format string, args ...any) {
-	s.Key = scan.Name(string(s.h.Key(i)))
+	s.Key = display.Name(string(s.h.Key(i)))
 	s.Addf(kind, ops, format, args...)
 }
 

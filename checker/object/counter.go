@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -148,7 +148,7 @@ func (s *counters) finish() {
 		if len(c.finals) == 0 {
 			continue
 		}
-		if s.Key = scan.Name(string(s.h.Key(c.finals[0].begin))); !s.judgeSums(c) {
+		if s.Key = display.Name(string(s.h.Key(c.finals[0].begin))); !s.judgeSums(c) {
 			s.Skipped(subset + ": the adds of unknown outcome have too many sums")
 			return
 		}
@@ -240,7 +240,7 @@ func (s *counters) read(i int) error {
 	if invoked := s.h.Pair(i); invoked >= 0 {
 		begin = invoked
 	}
-	s.Key = scan.Name(string(s.h.Key(begin)))
+	s.Key = display.Name(string(s.h.Key(begin)))
 	c := s.of(begin)
 	low, high := c.low.since(begin), c.high.since(begin)
 	if s.late && !s.h.Final(i) {

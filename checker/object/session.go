@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -68,7 +68,7 @@ func Session(o SessionOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		s := sessions{Findings: checker.Find(declareSession()), h: h}
 		for _, name := range o.Guarantees {
-			if err := scan.OneOf("guarantee", name, guarantees); err != nil {
+			if err := option.OneOf("guarantee", name, guarantees); err != nil {
 				return s.Unknown(err)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -55,7 +55,7 @@ func (s *sessions) name(key int) string {
 	if n := key - 1 - len(s.h.Keys()); n >= 0 {
 		return s.inValues.Name(int32(n))
 	}
-	return scan.Name(string(s.h.Keys()[key-1]))
+	return display.Name(string(s.h.Keys()[key-1]))
 }
 
 // read collects the answers to clients and assigns them to sessions. With perNode, an

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -274,7 +274,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]
 		}
 		s := byKey[h.KeyID(begin)]
 		if s == nil {
-			s = &setHistory{key: scan.Name(string(h.Key(begin))), failed: map[int32]setAdd{}}
+			s = &setHistory{key: display.Name(string(h.Key(begin))), failed: map[int32]setAdd{}}
 			byKey[h.KeyID(begin)] = s
 			sets = append(sets, s)
 		}

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
@@ -61,7 +61,7 @@ func SetFull(o SetFullOptions) checker.Checker {
 			f.Key = s.key
 			t := timelines{Findings: f, setHistory: *s, h: h, settles: o.Settles, outcomes: &sum}
 			if o.Settles && !slices.ContainsFunc(s.reads, func(r setRead) bool { return h.Final(r.begin) }) {
-				f.Skipped(scan.Object(s.key) + "lost elements: there was no final read")
+				f.Skipped(display.Object(s.key) + "lost elements: there was no final read")
 			}
 			t.content()
 			t.last()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -26,7 +26,7 @@ type StalenessOptions struct {
 // UnmarshalJSON accepts max-delta as a number of nanoseconds or as text such as "5s".
 func (o *StalenessOptions) UnmarshalJSON(b []byte) error {
 	type plain StalenessOptions
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // Staleness returns a checker that measures how old the values are that reads of

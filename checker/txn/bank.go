@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -52,7 +52,7 @@ func Bank(o BankOptions) checker.Checker {
 		}
 		b.Total = cmp.Or(o.Total, o.TotalAmount)
 		for _, a := range o.Accounts {
-			b.given.Of([]byte(scan.Name(string(a))))
+			b.given.Of([]byte(display.Name(string(a))))
 		}
 		transfers := 0
 		for i := range h.Len() {
@@ -180,7 +180,7 @@ func (b *banks) read(i int) error {
 		return err
 	}
 	b.reads++
-	b.Key = scan.Name(string(b.h.Key(i)))
+	b.Key = display.Name(string(b.h.Key(i)))
 	k := b.of(i)
 	b.seen.Empty(len(k.accounts))
 	var unexpected, missing, null []string

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/graph"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/internal/fact"
 )
 
@@ -121,7 +121,7 @@ func (p *proof) element(read int32, i int) (element string) {
 func (p *proof) key(m int32) string {
 	key := p.keys[p.mops[m].key]
 	if key[0] == '"' && len(key) > 2 {
-		return clip(scan.Name(key))
+		return clip(display.Name(key))
 	}
 	return "key " + clip(key)
 }
@@ -162,7 +162,7 @@ func (p *proof) anomaly(kind string) checker.Anomaly {
 	a := checker.Anomaly{Kind: kind, Why: p.why, Steps: p.steps, Facts: p.facts.Map, Ops: slices.Sorted(slices.Values(p.ops))}
 	key := p.mops[p.used[0]].key
 	if !slices.ContainsFunc(p.used, func(m int32) bool { return p.mops[m].key != key }) {
-		a.Key, a.Why = scan.Name(p.keys[key]), scan.Object(p.keys[key])+a.Why
+		a.Key, a.Why = display.Name(p.keys[key]), display.Object(p.keys[key])+a.Why
 	}
 	a.Excerpt = p.excerpt()
 	return a

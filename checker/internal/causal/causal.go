@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -46,7 +46,7 @@ func (s Stamp) Compare(o Stamp) int {
 func ReadStamp(raw json.RawMessage) (s Stamp, ok bool) {
 	part, parts := jsontext.Parts(raw)
 	s.Time, ok = jsontext.Integer(part[0])
-	s.Node = scan.Name(jsontext.Text(part[1]))
+	s.Node = display.Name(jsontext.Text(part[1]))
 	return s, ok && parts == 2
 }
 
@@ -60,7 +60,7 @@ func (r *Replicas) Dot(raw []byte) (Dot, bool) {
 	if parts != 2 || !ok || n < 1 {
 		return Dot{}, false
 	}
-	return Dot{r.Of([]byte(scan.Name(jsontext.Text(part[0])))), n}, true
+	return Dot{r.Of([]byte(display.Name(jsontext.Text(part[0])))), n}, true
 }
 
 // Dots parses a list of dots. The result is nil if raw is null or missing. It returns

@@ -5,8 +5,8 @@ package leases
 import (
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -50,7 +50,7 @@ func (l *Leases) holder(n int32) *holder {
 // node before, and the lease is still valid, Read returns the index of that op. Otherwise
 // it returns -1.
 func (l *Leases) Read(i int, n int32, epoch uint64) (replacer int, err error) {
-	left, err := time.ParseDuration(scan.Name(string(jsontext.Field(l.h.Value(i), "left"))))
+	left, err := time.ParseDuration(display.Name(string(jsontext.Field(l.h.Value(i), "left"))))
 	if err != nil || left < 0 {
 		return -1, records.Missing(l.h.At(i), `want an object with left, the time until the lease ends, such as "620ms"`)
 	}

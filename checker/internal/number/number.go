@@ -5,7 +5,7 @@ package number
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -65,7 +65,7 @@ func (d *Dictionary) Of(text []byte) int32 {
 }
 
 // Name returns the text with number i without quotes, for messages.
-func (d *Dictionary) Name(i int32) string { return scan.Name(d.Texts[i]) }
+func (d *Dictionary) Name(i int32) string { return display.Name(d.Texts[i]) }
 
 // Marks is a set of numbers that can be emptied in constant time, for use in loops.
 type Marks struct {

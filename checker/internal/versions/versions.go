@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -47,7 +47,7 @@ func Check(f *checker.Findings, h histories.History, all []Call) {
 	done := 0
 	for i := range all {
 		v := &all[i]
-		f.Key = scan.Name(string(h.Key(v.Begin)))
+		f.Key = display.Name(string(h.Key(v.Begin)))
 		for ; ends[done].End < v.Begin; done++ {
 			e := ends[done]
 			if o := objects[e.Key]; o.newest == nil || e.rank() > o.newest.rank() {

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -84,7 +84,7 @@ func (f *Findings) Reportf(name string, ops []int, detail Detail, format string,
 func (f *Findings) Result() checker.Result {
 	for _, name := range slices.Sorted(maps.Keys(f.kinds)) {
 		for _, d := range f.kinds[name].first {
-			a := checker.Anomaly{Kind: name, Ops: d.ops, Key: d.key, Why: scan.Object(d.key) + fmt.Sprintf(d.format, d.args...)}
+			a := checker.Anomaly{Kind: name, Ops: d.ops, Key: d.key, Why: display.Object(d.key) + fmt.Sprintf(d.format, d.args...)}
 			if d.detail != nil {
 				d.detail(&a)
 			}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -41,7 +41,7 @@ type Options struct {
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // withDefaults returns o with defaults in place of 0.

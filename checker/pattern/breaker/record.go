@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -37,17 +37,17 @@ func recordOf(h histories.History, i int, by string) (record, error) {
 	jsontext.Members(h.Value(i), func(name, text []byte) bool {
 		switch string(name) {
 		case "id":
-			r.id = scan.Name(jsontext.Text(text))
+			r.id = display.Name(jsontext.Text(text))
 		case "decision":
-			decision = scan.Name(string(text))
+			decision = display.Name(string(text))
 		case "ok":
 			r.ok = string(text) == "true"
 		case "ignored":
 			r.ignored = string(text) == "true"
 		case "from":
-			r.from = scan.Name(string(text))
+			r.from = display.Name(string(text))
 		case "to":
-			r.to = scan.Name(string(text))
+			r.to = display.Name(string(text))
 		case "at":
 			var at int64
 			at, timed = jsontext.Integer(text)

@@ -8,9 +8,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -76,7 +77,7 @@ var orders = []string{"", "total", "fifo", "causal"}
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := checker.Find(declare())
-		if err := scan.OneOf("order", o.Order, orders); err != nil {
+		if err := option.OneOf("order", o.Order, orders); err != nil {
 			return f.Unknown(err)
 		}
 		end := checker.EndingOf(h)
@@ -232,7 +233,7 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 			if m.ended == nil {
 				m.ended = map[string]int{}
 			}
-			m.ended[scan.Name(jsontext.Text(to))] = i + 1
+			m.ended[display.Name(jsontext.Text(to))] = i + 1
 		}
 	}
 	return nil

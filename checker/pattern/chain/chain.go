@@ -12,8 +12,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/leases"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -39,7 +39,7 @@ type Options struct {
 // UnmarshalJSON accepts rejoin as a number of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // Check returns a checker of chain replication. The head of the chain passes updates on, node
@@ -76,7 +76,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := check{Findings: checker.Find(declare()), Options: o, h: h, byEpoch: map[uint64]int32{}, tail: number.NotNode, leases: leases.New(h)}
-		if err := scan.OneOf("reads", o.Reads, []string{"", "tail", "craq"}); err != nil {
+		if err := option.OneOf("reads", o.Reads, []string{"", "tail", "craq"}); err != nil {
 			return c.Unknown(err)
 		}
 		if err := c.readChains(); err != nil {

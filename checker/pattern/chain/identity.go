@@ -3,8 +3,8 @@ package chain
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -69,7 +69,7 @@ func (c *check) identify(i int, op int32, shown fields) {
 	if jsontext.Null(shown.f) {
 		return
 	}
-	r := c.request(scan.Name(string(shown.f)), shown.key, shown.value) + 1
+	r := c.request(display.Name(string(shown.f)), shown.key, shown.value) + 1
 	switch was := c.requestOf.Get(uint64(op)); was {
 	case 0:
 		c.requestOf.Put(uint64(op), r)

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -100,7 +100,7 @@ func (c *check) reportValue(r result, key, want, got []byte) {
 // answering returns the name of the node that answered a client in op i.
 func (c *check) answering(i int) string {
 	if by := c.h.Ext(i, "by"); !jsontext.Null(by) {
-		return scan.Name(string(by))
+		return display.Name(string(by))
 	}
 	return records.NodeOf(c.h, i)
 }
@@ -110,7 +110,7 @@ func objectName(key []byte) string {
 	if jsontext.Null(key) {
 		return "the set"
 	}
-	return scan.Name(string(key))
+	return display.Name(string(key))
 }
 
 // apply makes the changes of an update.

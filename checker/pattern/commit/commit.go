@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -38,7 +39,7 @@ type Options struct {
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // Check returns a checker of atomic commitment. It judges the properties AC1 to AC5, locks,
@@ -149,7 +150,7 @@ type final struct{ op, begin int }
 func (c *check) txn(name []byte) *transaction {
 	t := c.byName[string(name)]
 	if t == nil {
-		t = &transaction{name: scan.Name(string(name)), begin: -1, coordinator: number.NotNode, commit: -1, abort: -1, told: -1}
+		t = &transaction{name: display.Name(string(name)), begin: -1, coordinator: number.NotNode, commit: -1, abort: -1, told: -1}
 		c.byName[string(name)] = t
 		c.txns = append(c.txns, t)
 	}

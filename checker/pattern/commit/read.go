@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -96,13 +96,13 @@ func (c *check) readRecord(i int, n int32, f string, t *transaction) error {
 	case "locked":
 		return c.readLocks(i, n, t)
 	case "vote":
-		vote := scan.Name(string(jsontext.Field(c.h.Value(i), "vote")))
+		vote := display.Name(string(jsontext.Field(c.h.Value(i), "vote")))
 		if !slices.Contains([]string{"yes", "no", "read-only"}, vote) {
 			return records.Missing(c.h.At(i), "want the field vote to be yes, no or read-only")
 		}
 		c.vote(i, n, t, vote)
 	case "decide":
-		decision := scan.Name(string(jsontext.Field(c.h.Value(i), "decision")))
+		decision := display.Name(string(jsontext.Field(c.h.Value(i), "decision")))
 		if decision != "commit" && decision != "abort" {
 			return records.Missing(c.h.At(i), "want the field decision to be commit or abort")
 		}
@@ -173,7 +173,7 @@ func conflict(a, b map[string]bool) (first string, found bool) {
 			first, found = key, true
 		}
 	}
-	return scan.Name(first), found
+	return display.Name(first), found
 }
 
 // missing returns an object that is locked exclusively, but that the list changed lacks. The
@@ -185,7 +185,7 @@ func missing(locked map[string]bool, changed []byte) string {
 	}
 	for _, key := range slices.Sorted(maps.Keys(locked)) {
 		if locked[key] && !has[key] {
-			return scan.Name(key)
+			return display.Name(key)
 		}
 	}
 	return ""

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/contact"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -72,7 +72,7 @@ func (c *check) owners() map[string]int {
 	for _, t := range c.txns {
 		for _, m := range t.members {
 			for key := range m.keys { // the order makes no difference
-				key = scan.Name(key)
+				key = display.Name(key)
 				if n, known := owners[key]; known && n != int(m.node) {
 					owners[key] = -1
 				} else {
@@ -90,7 +90,7 @@ func participants(owners map[string]int, txn []byte) (needed []int, known bool) 
 	known = true
 	list := jsontext.Elements(txn, func(step []byte) {
 		part, n := jsontext.Parts(step)
-		owner, is := owners[scan.Name(string(part[1]))]
+		owner, is := owners[display.Name(string(part[1]))]
 		known = known && n >= 2 && is && owner >= 0
 		needed = append(needed, owner)
 	})

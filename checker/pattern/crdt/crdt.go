@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -86,7 +86,7 @@ func Check(o Options) checker.Checker {
 		if o.Kind == "lww-counter" {
 			f.Permit("lost-to-concurrent")
 		}
-		if err := scan.OneOf("kind", o.Kind, dataTypes); err != nil {
+		if err := option.OneOf("kind", o.Kind, dataTypes); err != nil {
 			return f.Unknown(err)
 		}
 		end := checker.EndingOf(h)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -169,7 +169,7 @@ func readObjects(f *checker.Findings, h histories.History, o Options, end checke
 	for c := range h.Spans() {
 		x := byKey[h.KeyID(c.Begin)]
 		if x == nil {
-			x = &object{key: scan.Name(string(h.Key(c.Begin))), end: end, datatype: newDatatype(o.Kind), requests: map[call]int{}}
+			x = &object{key: display.Name(string(h.Key(c.Begin))), end: end, datatype: newDatatype(o.Kind), requests: map[call]int{}}
 			byKey[h.KeyID(c.Begin)] = x
 			all = append(all, x)
 		}
@@ -254,7 +254,7 @@ func recordedUpdates(h histories.History) map[call][]int {
 	for i := range h.Len() {
 		if h.F(i) == "update" && !h.Process(i).Client() {
 			text := func(name string) string { return jsontext.Text(jsontext.Field(h.Value(i), name)) }
-			call := call{h.Process(i).String(), scan.Name(text("f")), text("value"), text("key")}
+			call := call{h.Process(i).String(), display.Name(text("f")), text("value"), text("key")}
 			recorded[call] = append(recorded[call], i)
 			call.node = ""
 			recorded[call] = append(recorded[call], i)

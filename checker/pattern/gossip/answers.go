@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/causal"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -41,7 +41,7 @@ func (g *gossip) readAnswers(ctx context.Context) error {
 			continue
 		}
 		if by := g.h.Ext(c.End, "by"); !jsontext.Null(by) {
-			node = scan.Name(jsontext.Text(by))
+			node = display.Name(jsontext.Text(by))
 		}
 		a := &answer{process: g.h.Process(c.Begin), view: view{op: c.End, replica: g.replicas.Of([]byte(node))}, begin: c.Begin, coordinator: coordinator, life: lives.Of(node, c.Begin, c.End)}
 		g.served[a.replica] = true

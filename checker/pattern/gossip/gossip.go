@@ -15,8 +15,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -54,7 +54,7 @@ type Options struct {
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // resolves are the values that Options.Resolve can have.
@@ -124,7 +124,7 @@ func Check(o Options) checker.Checker {
 		end := checker.EndingOf(h)
 		g := gossip{Findings: checker.Find(declare()), Options: o, h: h, end: end, from: end.From,
 			byRequest: map[string][]*version{}, tombstones: map[causal.Dot]bool{}, recorders: map[int32]bool{}, served: map[int32]bool{}, executors: map[int32]*executor{}, finalVectors: map[int32]finalVector{}, byVersions: map[string]firstView{}, reported: map[reportKey]bool{}, unsupported: map[string]bool{}}
-		if err := scan.OneOf("resolve", cmp.Or(o.Resolve, resolves[0]), resolves); err != nil {
+		if err := option.OneOf("resolve", cmp.Or(o.Resolve, resolves[0]), resolves); err != nil {
 			return g.Unknown(err)
 		}
 		g.lww = strings.HasPrefix(o.Resolve, "lww")

@@ -9,9 +9,9 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/checker/internal/causal"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -116,7 +116,7 @@ func (g *gossip) readUpdates(ctx context.Context) error {
 		}
 		g.recordsUpdates = true
 		value := g.h.Value(i)
-		v := &version{op: i, acked: -1, deletes: scan.Name(string(jsontext.Field(value, "f"))) == "delete", value: jsontext.Text(jsontext.Field(value, "value"))}
+		v := &version{op: i, acked: -1, deletes: display.Name(string(jsontext.Field(value, "f"))) == "delete", value: jsontext.Text(jsontext.Field(value, "value"))}
 		if op := jsontext.Field(value, "op"); !jsontext.Null(op) {
 			v.request, g.hasRequests = jsontext.Text(op), true
 		}

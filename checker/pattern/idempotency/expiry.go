@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -29,10 +29,10 @@ func (c *history) expiries(k *key) {
 		age, told := jsontext.Integer(jsontext.Field(c.h.Value(i), "age"))
 		if told && age < int64(c.o.Retention) {
 			c.With(keyIs(k.name)).
-				Addf("expired-early", []int{i}, "%s: the service forgot the key in op %d after %v, but must remember it for %v", scan.Name(k.name), i, histories.Time(age), c.o.Retention)
+				Addf("expired-early", []int{i}, "%s: the service forgot the key in op %d after %v, but must remember it for %v", display.Name(k.name), i, histories.Time(age), c.o.Retention)
 		} else if last := c.written(k, before, i); last >= 0 && c.soon(last, i) {
 			c.With(keyIs(k.name)).
-				Addf("expired-early", []int{last, i}, "%s: the service forgot the key in op %d, %v after op %d, but must remember the result for %v", scan.Name(k.name), i, c.h.Time(i)-c.h.Time(last), last, c.o.Retention)
+				Addf("expired-early", []int{last, i}, "%s: the service forgot the key in op %d, %v after op %d, but must remember the result for %v", display.Name(k.name), i, c.h.Time(i)-c.h.Time(last), last, c.o.Retention)
 		} else {
 			k.over = append(k.over, i)
 		}
@@ -97,12 +97,12 @@ func (c *history) outagesOf(node histories.Process) []histories.Interval {
 		case "bandwidth", "client", "delay", "duplicate", "loss", "partition", "reorder":
 			continue
 		case "clock": // the time of day does not matter
-			if scan.Name(string(jsontext.Field(jsontext.Field(v.Value, "params"), "shape"))) != "drift" {
+			if display.Name(string(jsontext.Field(jsontext.Field(v.Value, "params"), "shape"))) != "drift" {
 				continue
 			}
 		}
 		hit := false
-		jsontext.Elements(jsontext.Field(v.Value, "targets"), func(name []byte) { hit = hit || scan.Name(string(name)) == node.String() })
+		jsontext.Elements(jsontext.Field(v.Value, "targets"), func(name []byte) { hit = hit || display.Name(string(name)) == node.String() })
 		if !hit {
 			continue
 		}
@@ -140,7 +140,7 @@ func (c *history) kept(k *key) {
 		}
 		if from, ran := c.longest(c.h.Process(effect), effect, next); ran > c.o.Retention+c.o.Sweep {
 			c.With(keyIs(k.name)).With(fact.Overdue.Is(fact.Age{Kept: ran, Retention: c.o.Retention})).
-				Addf("not-expired", []int{effect, from, next}, "%s: the service had not forgotten the key of op %d before op %d, although it had run for %v since op %d. It must remember the key for %v only", scan.Name(k.name), effect, next, ran, from, c.o.Retention)
+				Addf("not-expired", []int{effect, from, next}, "%s: the service had not forgotten the key of op %d before op %d, although it had run for %v since op %d. It must remember the key for %v only", display.Name(k.name), effect, next, ran, from, c.o.Retention)
 			return
 		}
 	}

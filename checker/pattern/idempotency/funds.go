@@ -3,7 +3,7 @@ package idempotency
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -28,11 +28,11 @@ func (c *history) refused() {
 				continue
 			}
 			value := c.h.Value(r.Begin)
-			payer := scan.Name(string(jsontext.Field(value, "from")))
+			payer := display.Name(string(jsontext.Field(value, "from")))
 			amount, ok := jsontext.Integer(jsontext.Field(value, "amount"))
 			if least := c.least(moved[payer], r.Begin, r.End); ok && least >= amount {
 				c.With(keyIs(k.name)).With(fact.Funds.Is(fact.Balance{Account: payer, Amount: least})).
-					Addf("cached-error", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error of an earlier one, %q, although %s had %d or more all the time", scan.Name(k.name), r.Begin, r.End, r.err, payer, least)
+					Addf("cached-error", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error of an earlier one, %q, although %s had %d or more all the time", display.Name(k.name), r.Begin, r.End, r.err, payer, least)
 			}
 		}
 	}
@@ -73,7 +73,7 @@ func (c *history) movements() (all map[string][]movement, until int) {
 		if !ok {
 			return all, min(until, e.op)
 		}
-		for i, name := range []string{scan.Name(string(e.from)), scan.Name(string(e.to))} {
+		for i, name := range []string{display.Name(string(e.from)), display.Name(string(e.to))} {
 			now[name] += amount * int64(2*i-1)
 			all[name] = append(all[name], movement{e.op, c.o.Opening + now[name]})
 		}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 )
 
 // ids reports two transfers with the same ID: in the ledger, or by the replies to requests with
@@ -20,7 +20,7 @@ func (c *history) ids() {
 			if k, known := first[e.id]; known && !seen[e.id] {
 				seen[e.id] = true
 				c.With(keyIs(l.entries[k].key)).
-					Addf("id-reused", []int{l.End}, "entries %d and %d of the ledger in op %d are different transfers, %s and %s, with the same ID %s", k+1, i+1, l.End, scan.Name(l.entries[k].key), scan.Name(e.key), scan.Name(e.id))
+					Addf("id-reused", []int{l.End}, "entries %d and %d of the ledger in op %d are different transfers, %s and %s, with the same ID %s", k+1, i+1, l.End, display.Name(l.entries[k].key), display.Name(e.key), display.Name(e.id))
 			} else if !known {
 				first[e.id] = i
 			}
@@ -51,7 +51,7 @@ func (c *history) repliedIDs(seen map[string]bool) {
 		} else if a.key != t.key && !seen[t.id] {
 			seen[t.id] = true
 			c.With(keyIs(a.key.name)).
-				Addf("id-reused", []int{a.End, t.End}, "the replies in op %d and in op %d have the same ID %s, but belong to different transfers, %s and %s", a.End, t.End, scan.Name(t.id), scan.Name(a.key.name), scan.Name(t.key.name))
+				Addf("id-reused", []int{a.End, t.End}, "the replies in op %d and in op %d have the same ID %s, but belong to different transfers, %s and %s", a.End, t.End, display.Name(t.id), display.Name(a.key.name), display.Name(t.key.name))
 		}
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -54,7 +54,7 @@ func (c *history) changed(i int, longest []int) {
 			k++
 		}
 		c.With(keyIs(a.entries[k].key)).
-			Addf("ledger-changed", []int{a.End, b.End}, "entry %d of the ledger is %s in op %d, and %s in op %d", k+1, scan.Name(a.entries[k].key), a.End, scan.Name(b.entries[k].key), b.End)
+			Addf("ledger-changed", []int{a.End, b.End}, "entry %d of the ledger is %s in op %d, and %s in op %d", k+1, display.Name(a.entries[k].key), a.End, display.Name(b.entries[k].key), b.End)
 		return
 	}
 	over, _ := slices.BinarySearchFunc(c.reads[:i], b.Begin, func(l ledger, begin int) int { return cmp.Compare(l.End, begin) })
@@ -72,7 +72,7 @@ func (c *history) entry(l ledger, e entry, seen map[string]bool) {
 	if k == nil || len(k.requests) == 0 || k.requests[0].Begin > l.End {
 		if !seen["nowhere/"+e.key] {
 			c.With(keyIs(e.key)).
-				Addf("effect-from-nowhere", []int{l.End}, "the ledger has %s in op %d, but no client had requested it", scan.Name(e.key), l.End)
+				Addf("effect-from-nowhere", []int{l.End}, "the ledger has %s in op %d, but no client had requested it", display.Name(e.key), l.End)
 		}
 		seen["nowhere/"+e.key] = true
 		return
@@ -94,7 +94,7 @@ func (c *history) wrong(l ledger, e entry) bool {
 	}
 	r := k.requests[0]
 	c.With(keyIs(e.key)).
-		Addf("wrong-effect", []int{r.Begin, l.End}, "%s: the ledger has %s from %s to %s in op %d, but the client had requested another transfer in op %d", scan.Name(e.key), e.amount, scan.Name(string(e.from)), scan.Name(string(e.to)), l.End, r.Begin)
+		Addf("wrong-effect", []int{r.Begin, l.End}, "%s: the ledger has %s from %s to %s in op %d, but the client had requested another transfer in op %d", display.Name(e.key), e.amount, display.Name(string(e.from)), display.Name(string(e.to)), l.End, r.Begin)
 	return true
 }
 
@@ -106,7 +106,7 @@ func (c *history) repeated(l ledger, k *key, n int) bool {
 	}
 	if known, _ := slices.BinarySearch(k.done, l.End); c.recorded && n > known {
 		c.With(keyIs(k.name)).
-			Addf("duplicate-effect", []int{l.End}, "%s is in the ledger %d times in op %d, but the service has recorded only %d of its effects", scan.Name(k.name), n, l.End, known)
+			Addf("duplicate-effect", []int{l.End}, "%s is in the ledger %d times in op %d, but the service has recorded only %d of its effects", display.Name(k.name), n, l.End, known)
 		return true
 	} else if c.recorded {
 		return false
@@ -116,7 +116,7 @@ func (c *history) repeated(l ledger, k *key, n int) bool {
 	if c.forgotten(k, k.requests[0].Begin, min(last.End, l.End)) {
 		kind, format = "duplicate-after-retention", format+", and the service may have forgotten the key since then"
 	}
-	c.With(keyIs(k.name)).Addf(kind, []int{k.requests[0].Begin, l.End}, format, scan.Name(k.name), n, l.End, k.requests[0].Begin)
+	c.With(keyIs(k.name)).Addf(kind, []int{k.requests[0].Begin, l.End}, format, display.Name(k.name), n, l.End, k.requests[0].Begin)
 	return true
 }
 
@@ -131,7 +131,7 @@ func (c *history) lost(l ledger, k *key, times int, payloads map[[2]string]bool,
 			kind, format = "payload-mismatch-accepted", "the client was told in op %d that %s had succeeded, but the ledger in op %d has another transfer with that key"
 		}
 		if !seen[kind+k.name] {
-			c.With(keyIs(k.name)).Addf(kind, []int{r.End, l.End}, format, r.End, scan.Name(k.name), l.End)
+			c.With(keyIs(k.name)).Addf(kind, []int{r.End, l.End}, format, r.End, display.Name(k.name), l.End)
 		}
 		seen[kind+k.name] = true
 	}

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -65,8 +65,8 @@ func (c *history) balances() (agree bool, err error) {
 		for ; n < s.entries; n++ {
 			e := longest.entries[n]
 			amount, _ := jsontext.Integer(e.amount)
-			moved[scan.Name(string(e.from))] -= amount
-			moved[scan.Name(string(e.to))] += amount
+			moved[display.Name(string(e.from))] -= amount
+			moved[display.Name(string(e.to))] += amount
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.balance)) {
 			if want := c.o.Opening + moved[name]; s.balance[name] != want {
@@ -120,7 +120,7 @@ func (c *history) stale(all []statement) {
 		if s.entries >= 0 && s.entries < last.position {
 			e := longest.entries[last.position-1]
 			c.With(keyIs(e.key)).
-				Addf("stale-read", slices.Compact([]int{last.op, s.Begin, s.End, longest.End}), "the balances in op %d reflect only the first transfers of the ledger in op %d, %d of them. They lack number %d, %s, which was confirmed in op %d, before the read began in op %d", s.End, longest.End, s.entries, last.position, scan.Name(e.key), last.op, s.Begin)
+				Addf("stale-read", slices.Compact([]int{last.op, s.Begin, s.End, longest.End}), "the balances in op %d reflect only the first transfers of the ledger in op %d, %d of them. They lack number %d, %s, which was confirmed in op %d, before the read began in op %d", s.End, longest.End, s.entries, last.position, display.Name(e.key), last.op, s.Begin)
 		}
 	}
 }

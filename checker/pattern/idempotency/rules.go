@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 )
 
 // effects judges the recorded effects of the requests with a key.
 func (c *history) effects(k *key) {
-	name := scan.Name(k.name)
+	name := display.Name(k.name)
 	for i, now := range k.done {
 		if i > 0 {
 			c.twice(k, k.done[i-1], now, "%s took effect twice, in op %d and in op %d")
@@ -43,7 +43,7 @@ func (c *history) twice(k *key, first, second int, format string) {
 		kind = "duplicate-after-retention"
 		format += ", after the service had forgotten the key"
 	}
-	c.With(keyIs(k.name)).Addf(kind, []int{first, second}, format, scan.Name(k.name), first, second)
+	c.With(keyIs(k.name)).Addf(kind, []int{first, second}, format, display.Name(k.name), first, second)
 }
 
 // failed judges a key that has taken effect by op i: at least one request must not have failed.
@@ -53,7 +53,7 @@ func (c *history) failed(k *key, i int) {
 	}
 	r := k.requests[0]
 	c.With(keyIs(k.name)).
-		Addf("failed-effect", []int{r.End, i}, "clients were told, first in op %d, that %s had failed, but op %d shows that it took effect", r.End, scan.Name(k.name), i)
+		Addf("failed-effect", []int{r.End, i}, "clients were told, first in op %d, that %s had failed, but op %d shows that it took effect", r.End, display.Name(k.name), i)
 }
 
 // replies compares the successful requests with a key.
@@ -68,10 +68,10 @@ func (c *history) replies(k *key) {
 			switch {
 			case last.payload != r.payload:
 				c.With(keyIs(k.name)).
-					Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and in op %d have the same key, but are different transfers", scan.Name(k.name), last.End, r.End)
+					Addf("payload-mismatch-accepted", ops, "%s: the requests that succeeded in op %d and in op %d have the same key, but are different transfers", display.Name(k.name), last.End, r.End)
 			case last.reply != r.reply:
 				c.With(keyIs(k.name)).
-					Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", scan.Name(k.name), last.reply, last.End, r.reply, r.End)
+					Addf("different-reply", ops, "%s: the reply was %s in op %d, and %s in op %d", display.Name(k.name), last.reply, last.End, r.reply, r.End)
 			}
 		}
 		last = &r
@@ -95,7 +95,7 @@ func (c *history) errors(k *key) {
 				now = "failed with another one"
 			}
 			c.With(keyIs(k.name)).
-				Addf("error-not-repeated", []int{last.End, r.End}, "%s: the client got an error in op %d, but the request with the same key %s in op %d. The error was: %s", scan.Name(k.name), last.End, now, r.End, last.err)
+				Addf("error-not-repeated", []int{last.End, r.End}, "%s: the client got an error in op %d, but the request with the same key %s in op %d. The error was: %s", display.Name(k.name), last.End, now, r.End, last.err)
 			return
 		}
 		last = &r
@@ -119,7 +119,7 @@ func (c *history) refusals(k *key) {
 			continue
 		}
 		rival := slices.IndexFunc(k.requests, func(o request) bool { return o.Begin != r.Begin && o.under(r.Begin, r.End) })
-		name := scan.Name(k.name)
+		name := display.Name(k.name)
 		switch {
 		case r.err == c.o.Conflict:
 			if !slices.ContainsFunc(k.requests, func(o request) bool { return o.Begin < r.End && o.payload != r.payload }) {
@@ -165,7 +165,7 @@ func (c *history) stuck(k *key, i int) {
 		return
 	}
 	c.With(keyIs(k.name)).
-		Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", scan.Name(k.name), r.End, last)
+		Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", display.Name(k.name), r.End, last)
 }
 
 // calm reports whether there was no fault between two ops, and no node crashed.
@@ -188,4 +188,4 @@ func (c *history) calm(from, to int) bool {
 }
 
 // keyIs returns the fact that an anomaly is about the idempotency key with this JSON text.
-func keyIs(key string) (string, any) { return fact.IdempotencyKey.Is(scan.Name(key)) }
+func keyIs(key string) (string, any) { return fact.IdempotencyKey.Is(display.Name(key)) }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"sort"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -131,7 +131,7 @@ func (p *check) checkValue(s servedOp) {
 	r.lost = newest
 	p.With(fact.Nodes.Are(p.nodes.Names[s.node], p.nodes.Names[r.proof.node])).
 		Addf(kind, records.Compact([]int{u.end, r.proof.op, s.op}), "op %d: %s read %s of key %s, but op %d had replaced that with %s. %s had the new value in op %d, %s",
-			s.op, p.nodes.Names[s.node], value, scan.Name(string(p.h.Key(s.since))), u.end, u.value, p.nodes.Names[r.proof.node], r.proof.op, since)
+			s.op, p.nodes.Names[s.node], value, display.Name(string(p.h.Key(s.since))), u.end, u.value, p.nodes.Names[r.proof.node], r.proof.op, since)
 }
 
 // lastWrite returns the end of the last call that can have written a value of a key. It is

@@ -11,9 +11,9 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -162,7 +162,7 @@ func parsePosition(raw []byte) (uint64, bool) {
 	if n, ok := jsontext.Integer(raw); ok {
 		return uint64(n), n >= 0
 	}
-	n, err := strconv.ParseUint(scan.Name(jsontext.Text(raw)), 10, 64)
+	n, err := strconv.ParseUint(display.Name(jsontext.Text(raw)), 10, 64)
 	return n, err == nil
 }
 

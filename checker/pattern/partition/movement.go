@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -52,7 +52,7 @@ type MovementOptions struct {
 func Movement(o MovementOptions) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		m := movement{Findings: checker.Find(declareMovement()), o: o}
-		if err := scan.OneOf("scheme", o.Scheme, []string{"", "ring", "hash", "range"}); err != nil {
+		if err := option.OneOf("scheme", o.Scheme, []string{"", "ring", "hash", "range"}); err != nil {
 			return m.Unknown(err)
 		}
 		if err := m.read(h); err != nil {

@@ -9,9 +9,9 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -272,7 +272,7 @@ func (p *check) onAnswer(i int) error {
 	}
 	by := p.h.Node(i)
 	if raw := p.h.Ext(i, "by"); !jsontext.Null(raw) {
-		if by = scan.Name(string(raw)); by != p.h.Node(i) {
+		if by = display.Name(string(raw)); by != p.h.Node(i) {
 			p.forwarded++
 		}
 	}

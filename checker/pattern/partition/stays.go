@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/contact"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -46,7 +46,7 @@ func (p *check) staying() (all []staying) {
 			c.Outcome == histories.Info && p.h.Time(c.End) < p.h.Time(c.Begin).Add(patience) {
 			continue
 		}
-		if by := scan.Name(string(p.h.Ext(c.End, "by"))); c.Outcome == histories.OK && by != "" {
+		if by := display.Name(string(p.h.Ext(c.End, "by"))); c.Outcome == histories.OK && by != "" {
 			all = append(all, staying{c, by})
 			continue
 		}

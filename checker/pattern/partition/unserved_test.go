@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -201,7 +201,7 @@ func TestStayingKeysAgreeWithDefinition(t *testing.T) {
 				}
 			}
 			if by := h.Ext(c.End, "by"); c.Outcome == histories.OK { // served, whether it had to be or not
-				ok, node = true, scan.Name(string(by))
+				ok, node = true, display.Name(string(by))
 			} else if ok {
 				refused++
 			}

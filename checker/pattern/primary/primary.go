@@ -7,8 +7,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -104,7 +104,7 @@ func Check(o Options) checker.Checker {
 		p := check{
 			Findings: checker.Find(declare()), o: o, h: h, end: checker.EndingOf(h), ids: identifiers{leaders: map[uint64]leader{}}, ownCuts: map[int]bool{},
 		}
-		if err := scan.OneOf("reads", o.Reads, []string{"", "primary", "replica", "strong"}); err != nil {
+		if err := option.OneOf("reads", o.Reads, []string{"", "primary", "replica", "strong"}); err != nil {
 			return p.Unknown(err)
 		}
 		if o.Reads == "" || o.Reads == "replica" {

@@ -3,9 +3,9 @@ package primary
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
@@ -68,7 +68,7 @@ func (p *check) answers() error {
 		plain = plain && slices.Contains([]string{"read", "write", "cas"}, f)
 		if f == "read" {
 			total++
-			seen.answer(i, c.key, idx, scan.Name(string(p.h.Key(invoked))))
+			seen.answer(i, c.key, idx, display.Name(string(p.h.Key(invoked))))
 		}
 		deposed := f == "read" && p.deposed(i, invoked)
 		if !p.writeSurvives(i) || f == "read" && !deposed && p.prefixLost(i) { // a failover removed the version

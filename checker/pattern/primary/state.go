@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -45,7 +45,7 @@ func keyPhrase(word, key string) string {
 	if key == "null" {
 		return ""
 	}
-	return word + scan.Name(key)
+	return word + display.Name(key)
 }
 
 // keyState is the history of one key: its values as a register and its elements as a list,

@@ -3,7 +3,7 @@ package raft
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 )
@@ -33,7 +33,7 @@ func (r *check) administered() {
 		if !r.h.Process(i).Nemesis() || r.h.Type(i) != histories.OK || r.h.Pair(i) < 0 {
 			continue
 		}
-		n := r.nodes.Named(scan.Name(string(r.h.Value(i))))
+		n := r.nodes.Named(display.Name(string(r.h.Value(i))))
 		if n < 0 {
 			continue
 		}

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -35,12 +35,12 @@ func (r *check) answers() error {
 			id := r.hash(op)
 			idx, applied := place[id]
 			if e := r.applied[idx]; !applied || e.by > i {
-				r.Addf("early-ack", []int{i}, "op %d: %s acknowledged %s before any node had applied it", i, r.answering(i), scan.Name(string(op)))
+				r.Addf("early-ack", []int{i}, "op %d: %s acknowledged %s before any node had applied it", i, r.answering(i), display.Name(string(op)))
 				continue
 			}
 			shown = records.Further(shown, i, idx)
 			if first := acknowledged[id]; first > 0 {
-				r.Addf("id-reused", []int{first - 1, i}, "op %d: %s acknowledged a request as %s. Op %d had acknowledged another one under this name", i, r.answering(i), scan.Name(string(op)), first-1)
+				r.Addf("id-reused", []int{first - 1, i}, "op %d: %s acknowledged a request as %s. Op %d had acknowledged another one under this name", i, r.answering(i), display.Name(string(op)), first-1)
 				continue
 			}
 			acknowledged[id] = i + 1
@@ -81,7 +81,7 @@ func (r *check) answering(i int) string { return records.NodeOf(r.h, i) }
 // keyIn returns the key of op i with the word in, such as "k1 in ", or "" if the op has no key.
 func (r *check) keyIn(i int) string {
 	if key := r.h.Key(i); !jsontext.Null(key) {
-		return scan.Name(string(key)) + " in "
+		return display.Name(string(key)) + " in "
 	}
 	return ""
 }
@@ -115,7 +115,7 @@ func (r *check) outcome(i int, op []byte, idx uint64) {
 	if sameJSON(does, []byte(want)) {
 		return
 	}
-	r.Addf("wrong-outcome", []int{e.by - 1, i}, "op %d: %s acknowledged %s, whose effects were %s (op %d), where the rule requires %s", i, r.answering(i), scan.Name(string(op)), does, e.by-1, want)
+	r.Addf("wrong-outcome", []int{e.by - 1, i}, "op %d: %s acknowledged %s, whose effects were %s (op %d), where the rule requires %s", i, r.answering(i), display.Name(string(op)), does, e.by-1, want)
 }
 
 // sameJSON reports whether two JSON texts have the same value.

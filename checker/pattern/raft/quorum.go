@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -66,7 +66,7 @@ func (r *check) showTerm(i int, n int32, term uint64, does string) {
 // compareLogs reports a vote for a candidate whose log is less up to date than the log of
 // the voter n.
 func (r *check) compareLogs(i int, n int32, term uint64, who string) {
-	m, c := r.members[n], r.nodes.Named(scan.Name(who))
+	m, c := r.members[n], r.nodes.Named(display.Name(who))
 	if c < 0 || c == n || int(c) >= len(r.members) || m.uncertain {
 		return
 	}
@@ -89,7 +89,7 @@ func (r *check) group(members []byte, before []int32) []int32 {
 	}
 	var all []int32
 	jsontext.Elements(members, func(who []byte) {
-		if n := r.nodes.Of(histories.Named(scan.Name(string(who)))); n >= 0 {
+		if n := r.nodes.Of(histories.Named(display.Name(string(who)))); n >= 0 {
 			all = append(all, n)
 		}
 	})
@@ -102,7 +102,7 @@ func (r *check) elected(i int, n int32, term uint64) {
 	group := r.members[n].members
 	votes := 0
 	for _, k := range group {
-		if int(k) < len(r.members) && scan.Name(r.members[k].votes[term].candidate) == r.name(n) {
+		if int(k) < len(r.members) && display.Name(r.members[k].votes[term].candidate) == r.name(n) {
 			votes++
 		}
 	}

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/leases"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -312,8 +313,8 @@ func (r *check) vote(i int, n int32, term uint64, who string) {
 	if !voted {
 		m.votes[term] = vote{who, i}
 	} else if first.candidate != who {
-		r.With(fact.Nodes.Are(scan.Name(who), scan.Name(first.candidate))).
-			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), scan.Name(who), term, scan.Name(first.candidate), first.by)
+		r.With(fact.Nodes.Are(display.Name(who), display.Name(first.candidate))).
+			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), display.Name(who), term, display.Name(first.candidate), first.by)
 	}
 }
 
@@ -324,10 +325,10 @@ func (r *check) voted(i int, n int32, term uint64, who string) {
 	if first, known := r.members[n].votes[term]; known && first.candidate != who {
 		now := "no vote"
 		if who != "" {
-			now = "a vote for " + scan.Name(who)
+			now = "a vote for " + display.Name(who)
 		}
-		r.With(fact.Nodes.Are(scan.Name(who), scan.Name(first.candidate))).
-			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, scan.Name(first.candidate), first.by)
+		r.With(fact.Nodes.Are(display.Name(who), display.Name(first.candidate))).
+			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, display.Name(first.candidate), first.by)
 	}
 }
 
@@ -369,7 +370,7 @@ func (r *check) append(i int, n int32, term, idx uint64, op []byte) {
 	case !known:
 		r.entries[id] = e
 	case first.op != e.op:
-		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s has %s as entry %d of term %d. In op %d that entry is %s", i, r.name(n), scan.Name(string(op)), idx, term, first.by-1, r.opOf(first.by-1))
+		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s has %s as entry %d of term %d. In op %d that entry is %s", i, r.name(n), display.Name(string(op)), idx, term, first.by-1, r.opOf(first.by-1))
 	case !first.same(e):
 		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s appended entry %d of term %d. In op %d the same entry followed a different log", i, r.name(n), idx, term, first.by-1)
 	case first.chain == 0 && e.chain != 0:
@@ -398,7 +399,7 @@ func (r *check) forgetUncertain(m *node) {
 
 // opOf returns the operation that an append or apply record names.
 func (r *check) opOf(record int) string {
-	return scan.Name(string(jsontext.Field(r.h.Value(record), "op")))
+	return display.Name(string(jsontext.Field(r.h.Value(record), "op")))
 }
 
 // truncate processes a truncate record: the node drops the entries after idx. The first such
@@ -485,7 +486,7 @@ func (r *check) snapshot(i int, n int32, idx uint64, hash []byte) {
 			r.snapshots[idx] = i
 		} else if before := jsontext.Field(r.h.Value(first), "hash"); string(before) != string(hash) {
 			r.Addf("state-machine-safety", []int{first, i}, "op %d: the state of %s after entry %d has the hash %s. That of %s has %s (op %d)",
-				i, r.name(n), idx, scan.Name(string(hash)), r.h.Process(first), scan.Name(string(before)), first)
+				i, r.name(n), idx, display.Name(string(hash)), r.h.Process(first), display.Name(string(before)), first)
 		}
 	}
 	if idx <= m.maxApplied {
@@ -506,5 +507,5 @@ func (r *check) snapshot(i int, n int32, idx uint64, hash []byte) {
 // text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -48,7 +48,7 @@ func (e *effects) read() error {
 			return records.Missing(e.h.At(i), "want an object with call, the name of a call")
 		}
 		if first, twice := e.of[string(call)]; twice {
-			e.Addf("duplicate-effect", []int{first, i}, "%s took effect twice, in op %d and in op %d", scan.Name(string(call)), first, i)
+			e.Addf("duplicate-effect", []int{first, i}, "%s took effect twice, in op %d and in op %d", display.Name(string(call)), first, i)
 		} else {
 			e.of[string(call)] = i
 		}

@@ -3,8 +3,8 @@ package retry
 import (
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/checker/internal/scan"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -36,9 +36,9 @@ func recordOf(h histories.History, i, node int) (record, error) {
 	jsontext.Members(h.Value(i), func(name, text []byte) bool {
 		switch string(name) {
 		case "call":
-			r.call = scan.Name(jsontext.Text(text))
+			r.call = display.Name(jsontext.Text(text))
 		case "result", "error":
-			r.result = scan.Name(jsontext.Text(text))
+			r.result = display.Name(jsontext.Text(text))
 		case "retryable":
 			r.permanent = string(text) == "false"
 		case "at":

@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/scan"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -44,7 +44,7 @@ type Options struct {
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return scan.Options(b, (*plain)(o))
+	return option.Decode(b, (*plain)(o))
 }
 
 // Check returns a checker of retries with exponential backoff. The kinds of jitter are those
@@ -72,7 +72,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := checker.Find(declare())
-		if err := scan.OneOf("kind", o.Kind, jitters); err != nil {
+		if err := option.OneOf("kind", o.Kind, jitters); err != nil {
 			return f.Unknown(err)
 		}
 		r := retries{Findings: f, o: o, h: h}

@@ -1,4 +1,4 @@
-package scan
+package option
 
 import (
 	"strings"
@@ -7,7 +7,7 @@ import (
 )
 
 // Options are read as encoding/json reads them, and durations also as people write them.
-func TestOptions(t *testing.T) {
+func TestDecode(t *testing.T) {
 	type options struct {
 		Bound  time.Duration `json:"bound,omitempty"`
 		Round  time.Duration `json:"round"`
@@ -19,7 +19,7 @@ func TestOptions(t *testing.T) {
 		`{"bound":null,"round":"-1ms"}`:          {0, -time.Millisecond, 0},
 	} {
 		var got options
-		if err := Options([]byte(text), &got); err != nil || got != want {
+		if err := Decode([]byte(text), &got); err != nil || got != want {
 			t.Errorf("%s is read as %+v, %v: want %+v", text, got, err, want)
 		}
 	}
@@ -29,7 +29,7 @@ func TestOptions(t *testing.T) {
 		`{"checks":"5s"}`:  "cannot unmarshal string",
 		`[]`:               "cannot unmarshal array",
 	} {
-		if err := Options([]byte(text), new(options)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := Decode([]byte(text), new(options)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want one with %q", text, err, want)
 		}
 	}

@@ -1,4 +1,5 @@
-package scan
+// Package option reads and validates the options of checkers.
+package option
 
 import (
 	"encoding/json"
@@ -9,9 +10,9 @@ import (
 	"time"
 )
 
-// Options decodes the JSON options of a checker into the struct to which v points.
+// Decode reads the JSON options of a checker into the struct to which v points.
 // Durations can be numbers of nanoseconds or text such as "5s".
-func Options(b []byte, v any) error {
+func Decode(b []byte, v any) error {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(b, &members); err != nil {
 		return err
@@ -22,7 +23,7 @@ func Options(b []byte, v any) error {
 		if field.Type != reflect.TypeFor[time.Duration]() || len(value) == 0 || value[0] != '"' {
 			continue
 		}
-		d, err := time.ParseDuration(Name(string(value)))
+		d, err := time.ParseDuration(strings.Trim(string(value), `"`))
 		if err != nil {
 			return fmt.Errorf("duration %s: want one such as \"5s\"", value)
 		}
@@ -33,4 +34,15 @@ func Options(b []byte, v any) error {
 		return err
 	}
 	return json.Unmarshal(plain, v)
+}
+
+// OneOf returns an error unless value is one of those allowed. The parameter what says in
+// the error what the value is, such as "guarantee".
+func OneOf(what, value string, allowed []string) error {
+	for _, a := range allowed {
+		if a == value {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s %q: want one of %q", what, value, allowed)
 }

@@ -1,0 +1,16 @@
+// Package display writes keys and ids as the sentences of checkers show them.
+package display
+
+import "strings"
+
+// Name returns the JSON text of a key or an id without its quotes.
+func Name(key string) string { return strings.Trim(key, `"`) }
+
+// Object returns the beginning of a sentence about the object with that key: "k3: ". The
+// result is empty if key is.
+func Object(key string) string {
+	if key == "" {
+		return ""
+	}
+	return Name(key) + ": "
+}
