@@ -81,7 +81,9 @@ func moveOf(s *span[SetCall]) gaugeCall {
 	return m
 }
 
-// exact reports whether a stuck sweep proves a violation.
+// exact reports whether the calls on the element are surely not linearizable if gauge.run finds
+// no order for them. That holds unless there are both adds and removes, and one of them does not
+// say whether it changed the set.
 func (m *member) exact() bool {
 	var up, down, either bool
 	for _, c := range m.moves {

@@ -10,11 +10,13 @@ type registerIndex struct {
 	writer  []int32 // for each value: the first update that wrote it, or origin
 }
 
+// indexRegister returns the registerIndex of the calls on a register with an initial value.
 func indexRegister(part []span[RegisterCall], initial string) registerIndex {
 	return indexCalls(len(part), func(i int) *RegisterCall { return &part[i].call }, initial)
 }
 
-// indexCalls returns the index of n calls.
+// indexCalls numbers the values that n calls find or write, and notes the writers of each value.
+// call returns the call with a given index. The initial value gets the number 0.
 func indexCalls(n int, call func(i int) *RegisterCall, initial string) registerIndex {
 	updates := 1
 	for i := range n {

@@ -7,8 +7,9 @@ import (
 // illegal is the result of a step that the model does not allow.
 const illegal = -1
 
-// stateTable gives the states of a search numbers, so that configurations are small and
-// without pointers. It also remembers recent steps of the model.
+// stateTable assigns a number to each state of the model that a search meets. A configuration
+// then stores the number instead of the state, so it is small and has no pointers. The table
+// also caches recent steps of the model.
 type stateTable[S comparable, C any] struct {
 	plan  *plan[S, C]
 	meter *meter

@@ -79,8 +79,10 @@ type commitOrder struct {
 	work        int            // steps that the search may still take
 }
 
-// violations adds the violations of an axiom to out, and reports whether there are any. If
-// reads and processes form a cycle by themselves, it may find none: that is a G1c.
+// violations adds the violations of the axiom a to out, and reports whether there are any. If
+// members is not nil, it judges only these transactions, and the writers of the registers that
+// they read. The orders of reads and of processes may form a cycle without the axiom. That is
+// the anomaly G1c, and violations may then find nothing.
 func (c *check) violations(a axiom, members []int32, out *cases) bool {
 	o := &commitOrder{check: c, axiom: a, txns: c.txns, out: out, violated: map[int32]bool{}}
 	o.work = c.o.Budget * (len(c.mops) + len(c.txns))

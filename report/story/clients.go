@@ -26,6 +26,14 @@ func (c *cluster) acknowledges(i int) bool {
 	return c.h.Process(i).Client() && c.h.Type(i) == histories.OK && slices.Contains(updates, c.h.F(i))
 }
 
+// hasResult reports whether the successful op i gives its client a value. A read always does. An
+// update does not, and neither does an answer that only repeats its request's argument.
+func (c *cluster) hasResult(i int) bool {
+	result := c.h.Value(i)
+	repeatsArgument := bytes.Equal(result, c.h.Value(c.begin(i)))
+	return c.reads(i) || !c.acknowledges(i) && !null(result) && !repeatsArgument
+}
+
 // request returns what the client of op i asked for, such as “write k2 197”.
 func (c *cluster) request(i int) string {
 	i = c.begin(i)
@@ -90,7 +98,7 @@ func (s *scene) call(i int) string {
 		return fmt.Sprintf("the request %s to %s was reported as failed%s %s", request, who, s.quotedError(i), s.at(i))
 	case t == histories.Info:
 		return fmt.Sprintf("%s was sent %s %s, with unknown outcome%s", who, request, s.at(s.begin(i)), s.quotedError(i))
-	case s.reads(i) || !s.acknowledges(i) && !null(result) && !bytes.Equal(result, s.h.Value(s.begin(i))):
+	case s.hasResult(i):
 		return fmt.Sprintf("%s answered %s with %s %s", who, request, value(result), s.at(i))
 	}
 	return fmt.Sprintf("%s acknowledged %s %s", who, request, s.at(i))

@@ -66,7 +66,8 @@ func commitViolation(s *scene) string {
 	return told
 }
 
-// reversal tells a node's two decisions, and whether another node had recorded the second before.
+// reversal returns a sentence about the two contradicting decisions of one node, in the ops i
+// and j. It names another node that had recorded the later decision first, if there is one.
 func (s *scene) reversal(i, j int) string {
 	tx, second := s.field(i, "tx"), s.field(j, "decision")
 	told := fmt.Sprintf("%s decided to %s %s %s, but ", s.actor(i), s.field(i, "decision"), transactionName(s, tx), s.at(i))

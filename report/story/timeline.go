@@ -1,7 +1,6 @@
 package story
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -57,7 +56,7 @@ func (c *cluster) answer(i int) string {
 		return "refused " + c.request(i) + c.quotedError(i)
 	case t == histories.Info:
 		return "left the outcome of " + c.request(i) + " unknown" + c.quotedError(i)
-	case c.reads(i) || !c.acknowledges(i) && !null(c.h.Value(i)) && !bytes.Equal(c.h.Value(i), c.h.Value(c.begin(i))):
+	case c.hasResult(i):
 		return "answered " + c.request(i) + " with " + value(c.h.Value(i))
 	}
 	return "acknowledged " + c.request(i)

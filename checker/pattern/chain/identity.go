@@ -88,8 +88,10 @@ func (c *check) identify(i int, op int32, shown fields) {
 // The argument place is the index of the node in the chain e.
 func (c *check) checkPosition(i int, e chainEpoch, n int32, place int, seq uint64, op int32) {
 	had := c.committed.Get(seq)
-	if had.record == 0 || had.op == op || c.chains[had.chain].epoch > e.epoch {
-		if had = c.logs[n].entries.Get(seq); place != 0 || had.record == 0 || had.op == op {
+	committedToOther := had.record != 0 && had.op != op && c.chains[had.chain].epoch <= e.epoch
+	if !committedToOther {
+		had = c.logs[n].entries.Get(seq)
+		if issuedToOther := place == 0 && had.record != 0 && had.op != op; !issuedToOther {
 			return
 		}
 	}

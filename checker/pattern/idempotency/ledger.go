@@ -31,7 +31,7 @@ func (c *history) ledgers() {
 			}
 		}
 		for _, k := range c.order {
-			if n := times[k.name]; n > 1 && !seen["twice/"+k.name] && c.repeated(l, k, n) {
+			if n := times[k.name]; n > 1 && !seen["twice/"+k.name] && c.reportRepeated(l, k, n) {
 				seen["twice/"+k.name] = true
 			}
 			c.lost(l, k, times[k.name], payloads, seen)
@@ -98,9 +98,9 @@ func (c *history) wrong(l ledger, e entry) bool {
 	return true
 }
 
-// repeated reports a key that is in the ledger n times, if the service has not recorded as many
-// effects.
-func (c *history) repeated(l ledger, k *key, n int) bool {
+// reportRepeated adds an anomaly for a key that is in the ledger l n times, and reports whether
+// it did. If the service has recorded as many effects, these records are judged instead.
+func (c *history) reportRepeated(l ledger, k *key, n int) (reported bool) {
 	if len(k.requests) == 0 {
 		return false
 	}

@@ -35,7 +35,7 @@ func (r *check) progress(bound time.Duration) {
 		}
 		took := max(time.Duration(r.h.Time(i)-since), 0) // a commit may come before the first request
 		r.Stats["recovery-ns"] = int64(took)
-		r.stragglers(healed, bound)
+		r.reportStragglers(healed, bound)
 		if bound > 0 && took > bound {
 			r.Addf("no-progress", []int{max(healed, 0), i}, "op %d: this is the first commit or successful operation after the last fault. It took %v, where the rule requires %v at most", i, took, bound)
 		}
@@ -44,11 +44,14 @@ func (r *check) progress(bound time.Duration) {
 	r.Addf("no-progress", []int{max(healed, 0), end.From}, "op %d: clients sent requests after the last fault, but nothing was committed and no operation succeeded", end.From)
 }
 
-// stragglers reports members that have not executed by the end what was committed before all
-// faults ended, although they had as much time as bound says.
-func (r *check) stragglers(healed int, bound time.Duration) {
-	last := r.h.Len() - 1
-	if healed < 0 || len(r.groups) == 0 || r.h.Clock(last).Add(-bound) < r.h.Clock(healed) {
+// reportStragglers reports the anomaly no-progress for each member that is up at the end of the
+// history, but has not applied an entry that was committed before op healed. That op ends the
+// last fault. Nothing is reported unless the history goes on for the time bound after it.
+func (r *check) reportStragglers(healed int, bound time.Duration) {
+	if healed < 0 || len(r.groups) == 0 {
+		return
+	}
+	if endsTooSoon := r.h.Clock(r.h.Len()-1).Add(-bound) < r.h.Clock(healed); endsTooSoon {
 		return
 	}
 	committed, by, up := uint64(0), 0, map[int32]bool{}
@@ -58,7 +61,10 @@ func (r *check) stragglers(healed int, bound time.Duration) {
 			continue
 		}
 		up[n] = r.h.F(i) != histories.CrashRecord
-		if idx, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "idx")); ok && i < healed && r.h.F(i) == "commit" && uint64(idx) > committed {
+		if i >= healed || r.h.F(i) != "commit" {
+			continue
+		}
+		if idx, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "idx")); ok && uint64(idx) > committed {
 			committed, by = uint64(idx), i
 		}
 	}
