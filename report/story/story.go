@@ -86,15 +86,16 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 }
 
 // ExplainedFirst returns a copy of the anomalies that begins with the one that Explain tells, if
-// possible one with a rule. Of torture's own nodes it takes the earliest, because later ones
+// possible a plain one with a rule. Of torture's own nodes it takes the earliest, because later ones
 // tend to be its symptoms.
 func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	if len(anomalies) == 0 {
 		return nil
 	}
-	best := max(0, slices.IndexFunc(anomalies, HasRule))
+	plain := func(a checker.Anomaly) bool { return HasRule(a) && !slices.Contains(sideKinds, a.Kind) }
+	best := max(0, slices.IndexFunc(anomalies, plain))
 	for i, a := range anomalies {
-		if !r.Foreign && HasRule(a) && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
+		if !r.Foreign && plain(a) && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
 			best = i
 		}
 	}

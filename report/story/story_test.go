@@ -49,7 +49,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 	if slices.Sort(reporting); !slices.Equal(slices.Compact(reporting), kinds.Checkers()) {
 		t.Errorf("internal/kinds has checkers that do not exist: %q", kinds.Checkers())
 	}
-	provoked := slices.Collect(maps.Keys(templates))
+	provoked := slices.AppendSeq(slices.Clone(sideKinds), maps.Keys(templates))
 	for _, target := range shipped {
 		for _, b := range target.Bugs {
 			provoked = append(provoked, b.Anomalies...)
@@ -60,7 +60,16 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 	}
 	for _, kind := range provoked {
 		if !HasRule(checker.Anomaly{Kind: kind}) {
-			t.Errorf("a template, a planted bug or a finding names the kind %s, which internal/kinds lacks", kind)
+			t.Errorf("templates.go, a planted bug or a finding names the kind %s, which internal/kinds lacks", kind)
+		}
+	}
+}
+
+func TestPlainKindsAreExplainedFirst(t *testing.T) {
+	anomalies := []checker.Anomaly{{Kind: "odd", Ops: []int{1}}, {Kind: "G-cursor", Ops: []int{2}}, {Kind: "lost-append", Ops: []int{9}}, {Kind: "future-read", Ops: []int{5}}}
+	for foreign, want := range map[bool]string{true: "lost-append", false: "future-read"} {
+		if got := ExplainedFirst(Run{Foreign: foreign}, anomalies)[0].Kind; got != want {
+			t.Errorf("foreign %v: %s is explained, want %s", foreign, got, want)
 		}
 	}
 }

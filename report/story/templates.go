@@ -33,6 +33,13 @@ var templates = map[string]template{
 	"log-pattern":            logged,
 }
 
+// sideKinds are kinds that checkers tend to report beside a plainer one for the same defect, such
+// as G-cursor beside G-single-item. An explanation prefers the plainer one.
+var sideKinds = []string{
+	"G-cursor", "dirty-update", "non-repeatable-read", "causality-violation-process", "long-fork-process",
+	"prefix-cycle", "prefix-cycle-process", "two-maps-in-epoch",
+}
+
 // rule returns the rule that an anomaly of the run breaks, or "" if its kind is unknown.
 func (r Run) rule(a checker.Anomaly) string {
 	return kinds.Rule(path.Base(cmp.Or(a.Part, r.Checker)), a.Kind)
