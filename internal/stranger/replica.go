@@ -33,7 +33,7 @@ func openReplica(path string) *replica {
 	return r
 }
 
-// insert returns the elements of m that are new.
+// insert adds the elements of m to the set in memory, and returns those that it did not contain.
 func (r *replica) insert(m message) (fresh []int64) {
 	if r.sets[m.Key] == nil {
 		r.sets[m.Key] = map[int64]bool{}

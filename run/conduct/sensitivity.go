@@ -28,11 +28,11 @@ func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 			misses = append(misses, defect+" ("+flags+")")
 		}
 	}
-	led := tr.Target.Primary != ""
-	c := chancesIn(h, tr.Nodes, led)
+	hasLeader := tr.Target.Primary != ""
+	c := exposureIn(h, tr.Nodes, hasLeader)
 	if len(tr.Nodes) > 1 {
 		victim, cut := "node", "--nemesis partition --aim one"
-		if led {
+		if hasLeader {
 			victim, cut = "leader", "--nemesis partition --aim leader"
 		}
 		strict, stricter := tr.Workload.Name != targets.EventualSet, cut
@@ -42,7 +42,7 @@ func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 		note(strict && c.staleRead, "stale reads at a cut-off "+victim, stricter)
 		note(strict && c.loneWrite, "writes acknowledged by a cut-off "+victim, stricter)
 		note(c.cutOff, "nodes that never reconnect", cut)
-		if !led {
+		if !hasLeader {
 			note(false, "defects of a cut-off leader", "if there is one: declare the probe leader, and pass --aim leader")
 		}
 	}
@@ -56,14 +56,15 @@ func sensitivity(tr *run.Trial, h histories.History) (finds, misses []string) {
 	return finds, misses
 }
 
-// chances are situations of a history in which a common defect shows.
-type chances struct {
+// An exposure lists the situations that occurred in a history. In each of them, a common defect would
+// have shown.
+type exposure struct {
 	cutOff       bool // a node had no majority
 	staleRead    bool // it was asked to read an object that another node had written meanwhile
 	loneWrite    bool // it was asked to write an object that another node then read
-	crash        bool
-	allDown      bool
-	allPowerless bool
+	crash        bool // a node was killed, or lost power
+	allDown      bool // all nodes were down at once, and a recent write was read afterwards
+	allPowerless bool // the same, by a power loss
 }
 
 // span is a fault with its place in the history.
@@ -72,9 +73,9 @@ type span struct {
 	fault nemesis.Fault
 }
 
-// chancesIn returns the chances that the verified faults of h gave. If led is true, reads and
-// writes count only at a node that led when it was cut off: followers may just forward them.
-func chancesIn(h histories.History, nodes []string, led bool) (c chances) {
+// exposureIn returns the situations that the verified faults of h caused. If hasLeader is true, reads
+// and writes count only at a node that led when it was cut off: followers may just forward them.
+func exposureIn(h histories.History, nodes []string, hasLeader bool) (c exposure) {
 	var spans []span
 	for _, v := range h.Intervals() {
 		if s := (span{Interval: v}); json.Unmarshal(v.Value, &s.fault) == nil {
@@ -95,8 +96,10 @@ func chancesIn(h histories.History, nodes []string, led bool) (c chances) {
 			if f.Kind != nemesis.Partition || len(reached) > len(nodes)/2 {
 				continue
 			}
-			from, to := unhalted(spans, s, n)
-			if c.cutOff = c.cutOff || from < to; !led || leads(h, n, s.Inject) && (from == s.InForce || leads(h, n, from)) {
+			from, to := ableToAnswer(spans, s, n)
+			c.cutOff = c.cutOff || from < to
+			stillLeads := func() bool { return leads(h, n, s.Inject) && (from == s.InForce || leads(h, n, from)) }
+			if !hasLeader || stillLeads() {
 				c.readCut(h, s, from, to, n)
 			}
 		}
@@ -124,9 +127,9 @@ func readBack(h histories.History, s span) bool {
 	return false
 }
 
-// unhalted returns the first range of indices during the partition s in which no other fault
+// ableToAnswer returns the first range of indices during the partition s in which no other fault
 // keeps node from answering. spans are in the order of injection.
-func unhalted(spans []span, s span, node string) (from, to int) {
+func ableToAnswer(spans []span, s span, node string) (from, to int) {
 	from, to = s.InForce, s.Cure
 	for _, o := range spans {
 		k := o.fault.Kind
@@ -152,9 +155,9 @@ func leads(h histories.History, node string, i int) bool {
 	return false
 }
 
-// readCut notes the chances that clients gave node while the partition s cut it off, in a range
-// of indices.
-func (c *chances) readCut(h histories.History, s span, from, to int, node string) {
+// readCut notes whether clients would have seen a stale read or a lone write at node, while the
+// partition s cut it off. It looks at the ops with indices in a range.
+func (c *exposure) readCut(h histories.History, s span, from, to int, node string) {
 	writtenThere, askedHere := map[int]bool{}, map[int]bool{} // by key
 	for i := from; i < to; i++ {
 		if !h.Process(i).Client() {

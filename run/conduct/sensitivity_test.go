@@ -48,7 +48,7 @@ func told(t *testing.T, words string) histories.History {
 }
 
 func TestChances(t *testing.T) {
-	for words, want := range map[string]chances{
+	for words, want := range map[string]exposure{
 		"+cut write:n2:x read:n1:x -cut":               {cutOff: true, staleRead: true},
 		"+cut write:n2:x read:n1:y -cut read:n1:x":     {cutOff: true},
 		"+cut read:n1:x write:n2:x -cut":               {cutOff: true},
@@ -63,7 +63,7 @@ func TestChances(t *testing.T) {
 		"write:n1:x +stop -stop write:n1:x read:n1:x":  {},
 		"write:n1:x +stop -stop read:n1:x":             {allDown: true},
 	} {
-		if got := chancesIn(told(t, words), []string{"n1", "n2", "n3"}, strings.HasPrefix(words, "leads")); got != want {
+		if got := exposureIn(told(t, words), []string{"n1", "n2", "n3"}, strings.HasPrefix(words, "leads")); got != want {
 			t.Errorf("%s: %+v, want %+v", words, got, want)
 		}
 	}

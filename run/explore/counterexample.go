@@ -91,7 +91,9 @@ func (s *search) movesOf(from *state, e event) (moves []move) {
 	return moves
 }
 
-// echoMoves does what echo does, but step by step. Each move sends a message that t lacked.
+// echoMoves adds to the network of t all messages that nodes can send without changing their state,
+// as the method echo does. It also returns the steps that send them, since a counterexample must
+// list these steps. Each of them sends a message that t lacked.
 func (s *search) echoMoves(t *state) (moves []move) {
 	for round, had := 0, -1; had < len(moves) && round < echoesMax*len(s.ids); round++ {
 		had = len(moves)

@@ -111,9 +111,11 @@ func (j *judges) finish() {
 	j.workers.Wait()
 }
 
+// work judges the jobs of a batch. It skips those that were submitted after a known violation, since
+// only the earliest violation counts.
 func (j *judges) work(by *judge, batch []job) {
 	for i := range batch {
-		if batch[i].number < j.first.Load() {
+		if mayBeEarliest := batch[i].number < j.first.Load(); mayBeEarliest {
 			j.do(by, &batch[i])
 		}
 	}

@@ -72,7 +72,9 @@ func (m Matrix) Take(ctx context.Context) (*compare.Matrix, error) {
 	return all, err
 }
 
-// conclude fills in what follows from the cells.
+// conclude sets the verdict and the state of the matrix, the number of missing cells, and the rows
+// that meet the user's needs. A broken promise makes the verdict invalid; an error or a missing cell
+// makes it at least unknown.
 func conclude(all *compare.Matrix) {
 	for _, r := range all.Rows {
 		for _, c := range r.Cells {

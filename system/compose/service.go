@@ -146,7 +146,8 @@ func (r *reader) port(s *service) uint16 {
 	return uint16(port)
 }
 
-// checkCommand reports an operator of the shell in e, at which compose-go would cut the command off.
+// checkCommand reports an error if the command in e contains a shell operator, such as && or >. No
+// shell runs the command, and compose-go would silently drop the operator and all that follows it.
 func (r *reader) checkCommand(e *entry) {
 	if e == nil {
 		return

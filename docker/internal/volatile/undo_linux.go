@@ -193,7 +193,8 @@ func (f *file) allocate(from, to int64) error {
 	return f.truncate(to)
 }
 
-// writeBack takes the changes that survive a power loss out of the log.
+// writeBack chooses the unsynced changes that survive a power loss, by the file's model. It removes
+// their records from the undo log, so that undo reverts only the other changes.
 func (f *file) writeBack(rand *rand.Rand) {
 	switch f.model {
 	case system.WritebackOrdered:
