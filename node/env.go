@@ -127,7 +127,8 @@ func (e *Env) add(f Effect) {
 // network. Send panics unless the receiver is among Peers, and the type of m is one of
 // those given to Messages.
 func (e *Env) Send(to ID, m any) {
-	if !slices.Contains(e.host.Peers, to) {
+	// Only the Env of a unit test has no peers.
+	if peers := e.host.Peers; len(peers) > 0 && !slices.Contains(peers, to) {
 		panic(fmt.Sprintf("it sends to %q, which is no node", to))
 	}
 	e.add(Effect{Kind: Send, To: to, Body: e.encode(m)})

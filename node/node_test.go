@@ -186,3 +186,15 @@ func TestEffectsKeepTheirOrder(t *testing.T) {
 	}()
 	e.Sync()
 }
+
+// A unit test of a node need not name peers. If it does, no message goes to others.
+func TestSendChecksOnlyNamedPeers(t *testing.T) {
+	for _, peers := range [][]ID{nil, {"n1", "n2"}} {
+		e := NewEnv(Host{ID: "n1", Peers: peers, Codec: Messages(plain{})})
+		e.Begin(0, 0)
+		p := Protect(func() { e.Send("n9", plain{}) })
+		if sent := len(e.End()) == 1; sent != (peers == nil) || sent != (p == nil) {
+			t.Errorf("peers %v: sent %v, panic %v", peers, sent, p)
+		}
+	}
+}
