@@ -50,6 +50,9 @@ var worldAware = map[string]struct {
 	"advice":               {1, "only a real system has a boot time"},
 	"Files.repeatCommands": {1, "only a simulated run is repeated by its command line"},
 	"app.separateSystems":  {1, "commands list real systems apart"},
+	"app.perTarget":        {1, "the help lists real systems apart"},
+	"app.newRunTarget":     {1, "the examples for a real system name no planted bug"},
+	"targetHelp":           {1, "a real system has published defects instead of planted bugs"},
 	"app.addRunFlags":      {1, "real systems have flags of their own"},
 	"trialFlags.manifest":  {1, "real systems have other default faults"},
 }
