@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,7 +27,11 @@ func explainRun(in Input) []story.Sentence {
 	}
 	anomalies := withoutStats(in.Result).Anomalies
 	hasSteps := func(a checker.Anomaly) bool { return len(a.Steps) > 0 }
-	if in.ofFile() && (slices.ContainsFunc(anomalies, hasSteps) || !slices.ContainsFunc(anomalies, story.HasRule)) {
+	hasRule := func(a checker.Anomaly) bool {
+		a.Part = cmp.Or(a.Part, in.Result.Checker)
+		return story.HasRule(a)
+	}
+	if in.ofFile() && (slices.ContainsFunc(anomalies, hasSteps) || !slices.ContainsFunc(anomalies, hasRule)) {
 		return nil // without roles and faults, an explanation would only repeat the anomaly
 	}
 	return explain(in, anomalies)

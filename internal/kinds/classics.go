@@ -42,10 +42,10 @@ var uniqueIDs = []Kind{
 
 var bank = []Kind{
 	wrongTotal.reword("the balances of all accounts must add up to the same total in every read"),
-	kind("negative-value", "no account may have a negative balance").note("Not reported with `negative-balances=true`."),
-	kind("missing-key", "a read must return every account").note("Jepsen notices only the total."),
+	narrow("negative-value", "no account may have a negative balance").note("Not reported with `negative-balances=true`."),
+	narrow("missing-key", "a read must return every account").note("Jepsen notices only the total."),
 	kind("nil-balance", "every account must have a balance"),
-	kind("unexpected-key", "a read may only return accounts that exist"),
+	narrow("unexpected-key", "a read may only return accounts that exist"),
 }
 
 var g2 = []Kind{
@@ -82,7 +82,7 @@ var sequentialSubkeys = []Kind{
 
 var dirtyReads = []Kind{
 	abortedRead,
-	kind("dirty", "a read may only return values that are committed").note("A read returned a value that no strong read has."),
+	narrow("dirty", "a read may only return values that are committed").note("A read returned a value that no strong read has."),
 	lost.note("No strong read has a value whose write succeeded."),
 	kind("some-lost", "every node must have each acknowledged write in the end").note("Some strong reads have such a value, but not all."),
 	kind("nodes-disagree", "all nodes must have the same committed values in the end").note("Some strong reads have a value, but not all."),
@@ -105,7 +105,7 @@ var kafka = []Kind{
 	g1c.note(polledCycle),
 	g1cProcess.note(polledCycle),
 	g1cRealtime.note(polledCycle),
-	kind("unseen", "an acknowledged message must finally be returned by a successful poll").note("Permitted if the consumers may not have caught up."),
+	narrow("unseen", "an acknowledged message must finally be returned by a successful poll").note("Permitted if the consumers may not have caught up."),
 	g0.note(sentCycle),
 	g0Process.reword("the sends of one client must be in the logs in the order in which it made them").note(sentCycle),
 	g0Realtime.reword("a send that was acknowledged before another began must come first in the log").note(sentCycle),

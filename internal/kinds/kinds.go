@@ -21,11 +21,15 @@ type Kind struct {
 	// Note has further sentences for the documents, such as when the checker permits the anomaly.
 	Note string
 
-	reworded bool // Rule holds for this checker alone
+	specific bool // Rule holds only for the checkers that list the kind in this form
 }
 
 // kind declares a kind of anomaly.
 func kind(name, rule string) Kind { return Kind{Name: name, Rule: rule} }
+
+// narrow declares a kind whose name is an everyday word, and whose rule is narrower than that word.
+// A checker of another module may mean something else by the name, and so does not get the rule.
+func narrow(name, rule string) Kind { return Kind{Name: name, Rule: rule, specific: true} }
 
 // note returns k with the note of one checker.
 func (k Kind) note(text string) Kind {
@@ -35,7 +39,7 @@ func (k Kind) note(text string) Kind {
 
 // reword returns k for a checker to which the general rule does not apply, with that checker's rule.
 func (k Kind) reword(rule string) Kind {
-	k.Rule, k.reworded = rule, true
+	k.Rule, k.specific = rule, true
 	return k
 }
 
@@ -57,12 +61,12 @@ var byChecker = map[string][]Kind{
 	"panics": panics, "contract": contract, "recovery": recovery, "availability": availability, "storm": storm, "stats": stats, "logs": logs,
 }
 
-// general has the rule of each kind, without those that are reworded for one checker.
+// general has the rule of each kind, without those that are narrow or reworded for one checker.
 var general = func() map[string]string {
 	rules := map[string]string{}
 	for _, list := range byChecker { // the order makes no difference, as each kind is declared once
 		for _, k := range list {
-			if !k.reworded {
+			if !k.specific {
 				rules[k.Name] = k.Rule
 			}
 		}
@@ -88,7 +92,7 @@ func Names(checker string) []string {
 
 // Rule returns the rule that an anomaly of the named kind breaks, or "" if the kind is unknown.
 // The name may have a suffix after a colon, as never-ok:cas has. If the checker is unknown or
-// lacks the kind, the result is the general rule of that name.
+// lacks the kind, the result is the general rule of that name, if there is one.
 func Rule(checker, name string) string {
 	name, _, _ = strings.Cut(name, ":")
 	list := Of(checker)

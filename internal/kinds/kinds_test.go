@@ -24,10 +24,7 @@ func TestRulesAreOneSentence(t *testing.T) {
 func TestEachKindHasOneGeneralRule(t *testing.T) {
 	for checker, list := range byChecker {
 		for _, k := range list {
-			switch {
-			case general[k.Name] == "":
-				t.Errorf("all checkers reword %s: give its declaration the rule of one of them", k.Name)
-			case !k.reworded && k.Rule != general[k.Name]:
+			if !k.specific && k.Rule != general[k.Name] {
 				t.Errorf("%s of %s is declared twice: move it to shared.go, and use reword where the rule differs", k.Name, checker)
 			}
 		}
@@ -42,6 +39,8 @@ func TestRule(t *testing.T) {
 		{"", "duplicated", ofSets},
 		{"mine", "duplicated", ofSets},
 		{"stats", "never-ok:cas", "each kind of operation must succeed at least once in a run"},
+		{"chain", "overwrite", "a node of the chain must not replace an entry of its log"},
+		{"mine", "overwrite", ""},
 		{"mine", "odd", ""},
 		{"raft", "odd", ""},
 	} {

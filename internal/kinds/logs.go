@@ -23,7 +23,7 @@ var raft = []Kind{
 	wrongOutcome.note("An acknowledged operation had other effects in the applied log than its client requested."),
 	wrongValue.note("A read contradicts the applied log."),
 	staleRead.note("An answer is behind an earlier answer."),
-	kind("no-progress", "once the faults are over, the cluster must commit again, and every member must apply what was committed before"),
+	narrow("no-progress", "once the faults are over, the cluster must commit again, and every member must apply what was committed before"),
 }
 
 var primaryReplica = []Kind{
@@ -37,7 +37,7 @@ var primaryReplica = []Kind{
 	kind("applied-unknown", "a replica may only apply entries that a primary has stored in its log"),
 	kind("replica-gap", "a replica must apply the primary's log without skipping an entry"),
 	kind("replica-reorder", "a replica must apply the primary's log in its order"),
-	kind("split-brain", "a primary must not acknowledge a write that began after a primary of a later term had acknowledged one").note(mayLose),
+	narrow("split-brain", "a primary must not acknowledge a write that began after a primary of a later term had acknowledged one").note(mayLose),
 	kind("lost-at-failover", "a new primary must have every write that was acknowledged before the failover").note(mayLose),
 	phantomWrite,
 	wrongOutcome.note("The outcome of a write contradicts the log."),
@@ -64,7 +64,7 @@ var chain = []Kind{
 	durabilityLost.note("After a crash a node appends an entry that it had recorded or copied before."),
 	kind("epoch-regressed", "a node's epoch (the number of the chain's arrangement) never decreases, even across restarts"),
 	kind("two-chains-in-epoch", "an epoch has one arrangement of the chain"),
-	kind("overwrite", "a node of the chain must not replace an entry of its log"),
+	narrow("overwrite", "a node of the chain must not replace an entry of its log"),
 	kind("update-propagation", "updates flow down the chain, so a node must have every update that its successor has"),
 	kind("lost-inflight", "when the chain is repaired, a node must pass on every update that its new successor lacks").note("A node lacks an update that was in flight when the chain changed."),
 	kind("gap", "a node of the chain must append updates in order, without skipping one"),
@@ -86,7 +86,7 @@ var broadcast = []Kind{
 	dirtyRead.note("A node returned a message before it had delivered it."),
 	kind("no-creation", "a node may only deliver a message that a node has broadcast before").
 		note("Also reported if the message was broadcast only after the node had it in its log."),
-	kind("phantom", "a read may only return a message whose broadcast by a client has begun and has not failed"),
+	narrow("phantom", "a read may only return a message whose broadcast by a client has begun and has not failed"),
 	kind("duplicate-delivery", "a node delivers each message once"),
 	duplicate.note("A read returns a message twice. `set-full` calls this `duplicated`."),
 	durabilityLost.note("A node lost a delivered message in a crash."),

@@ -22,7 +22,7 @@ var breaker = []Kind{
 var retry = []Kind{
 	lostAcknowledgedEffect,
 	failedEffect,
-	kind("wrong-result", "a client must get the result that its call had at the dependency"),
+	narrow("wrong-result", "a client must get the result that its call had at the dependency"),
 	duplicateEffect,
 	kind("attempt-after-give-up", "a caller that has given up a call must not try it again"),
 	kind("retried-success", "a caller must not retry a call that has succeeded"),
@@ -34,7 +34,7 @@ var retry = []Kind{
 	kind("deadline-exceeded", "a caller must not begin an attempt after the deadline of the call"),
 	kind("over-budget", "a caller may retry only while its retry budget has a token left"),
 	kind("gave-up-early", "a caller must retry while it has attempts, time and budget left"),
-	kind("abandoned", "a caller must bring each call to a success or an error").note("Reported only long after the call's deadline."),
+	narrow("abandoned", "a caller must bring each call to a success or an error").note("Reported only long after the call's deadline."),
 	kind("retry-after-ignored", "a caller must wait at least as long before a retry as the dependency has requested"),
 	kind("reset-too-often", "the wait must grow with each retry of a call, whatever happens to other calls").note("The backoff began anew, because another call succeeded."),
 	kind("state-not-reset", "the backoff of each call must begin with the shortest wait, whatever happened to other calls").

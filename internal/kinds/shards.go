@@ -17,7 +17,7 @@ var atomicCommit = []Kind{
 	kind("AC5-undecided", "a participant that voted yes must remember the transaction, even across restarts, and finally commit or abort it").note("At the end, such a participant has no decision, or a node has an old transaction."),
 	kind("AC4-needless-abort", "a transaction must commit if all participants voted yes, no fault was in force and no answer was late"),
 	unavailable.note("A node refuses transactions on lists, although it is in contact with all participants that they need."),
-	kind("blocked", "a participant should not have to keep its locks for a second or more while it waits for the decision").note(always),
+	narrow("blocked", "a participant should not have to keep its locks for a second or more while it waits for the decision").note(always),
 }
 
 var partitioning = []Kind{

@@ -30,7 +30,7 @@ var (
 	idReused               = kind("id-reused", "a number or id, once given to one update, must never be given to another")
 	versionConflict        = kind("version-conflict", "each version belongs to one write")
 	versionOrder           = kind("version-order", "a later write must get a later version")
-	lostWrite              = kind("lost-write", "once the faults are over, every replica must have the last acknowledged write")
+	lostWrite              = narrow("lost-write", "once the faults are over, every replica must have the last acknowledged write")
 	lostAcknowledgedWrite  = kind("lost-acknowledged-write", "a write that was acknowledged to a client must survive, unless a later write replaces it")
 	phantomWrite           = kind("phantom-write", "a log may only hold writes that a client requested and that were not refused")
 	earlyAck               = kind("early-ack", "a write may be acknowledged only after it is safely in the log (committed)")

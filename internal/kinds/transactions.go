@@ -110,7 +110,7 @@ var weakIsolation = []Kind{
 }
 
 var monotonicKeys = []Kind{
-	kind("cycle", growing).note("Operations disagree on the order of two keys."),
-	kind("cycle-process", growing+", and which keeps the order of each client").note("Needs `order=process` or `order=realtime`."),
-	kind("cycle-realtime", growing+", and which keeps the order of real time").note("Needs `order=realtime`."),
+	narrow("cycle", growing).note("Operations disagree on the order of two keys."),
+	narrow("cycle-process", growing+", and which keeps the order of each client").note("Needs `order=process` or `order=realtime`."),
+	narrow("cycle-realtime", growing+", and which keeps the order of real time").note("Needs `order=realtime`."),
 }

@@ -59,7 +59,7 @@ func (s Sentence) String() string {
 }
 
 // Explain returns the sentences that explain one of the anomalies, or nil if there is none. The
-// others may add a sentence.
+// others may add a sentence. For a kind without a known rule, one sentence may be all.
 func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	if len(anomalies) == 0 {
 		return nil
@@ -92,7 +92,7 @@ func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	if len(anomalies) == 0 {
 		return nil
 	}
-	plain := func(a checker.Anomaly) bool { return HasRule(a) && !slices.Contains(sideKinds, a.Kind) }
+	plain := func(a checker.Anomaly) bool { return r.rule(a) != "" && !slices.Contains(sideKinds, a.Kind) }
 	best := max(0, slices.IndexFunc(anomalies, plain))
 	for i, a := range anomalies {
 		if !r.Foreign && plain(a) && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
@@ -103,7 +103,7 @@ func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 }
 
 // HasRule reports whether an explanation can state the rule that an anomaly breaks. It can for
-// each kind that a checker of this module reports.
+// each kind that a checker of this module reports, if a.Part names that checker.
 func HasRule(a checker.Anomaly) bool {
 	return Run{}.rule(a) != ""
 }

@@ -46,7 +46,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 			}
 		}
 	}
-	if slices.Sort(reporting); !slices.Equal(slices.Compact(reporting), kinds.Checkers()) {
+	if reporting = slices.Compact(slices.Sorted(slices.Values(reporting))); !slices.Equal(reporting, kinds.Checkers()) {
 		t.Errorf("internal/kinds has checkers that do not exist: %q", kinds.Checkers())
 	}
 	provoked := slices.AppendSeq(slices.Clone(sideKinds), maps.Keys(templates))
@@ -59,7 +59,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 		}
 	}
 	for _, kind := range provoked {
-		if !HasRule(checker.Anomaly{Kind: kind}) {
+		if !slices.ContainsFunc(reporting, func(name string) bool { return slices.Contains(kinds.Names(name), kind) }) {
 			t.Errorf("templates.go, a planted bug or a finding names the kind %s, which internal/kinds lacks", kind)
 		}
 	}
@@ -235,7 +235,7 @@ func TestGoldenHistories(t *testing.T) {
 		file, h, found := g.file, g.history, g.anomalies
 		for _, a := range found {
 			explained++
-			told := wellFormed(t, file, h, append([]checker.Anomaly{a}, found...))
+			told := wellFormed(t, g, h, append([]checker.Anomaly{a}, found...))
 			if (a.Kind == "revived" || a.Kind == "G1a") && !strings.Contains(told, "or the client reports outcomes wrongly") {
 				t.Errorf("%s: no doubt about the client: %s", file, told)
 			}
@@ -247,9 +247,9 @@ func TestGoldenHistories(t *testing.T) {
 				for range random.IntN(4) {
 					a.Ops = append(a.Ops, random.IntN(h.Len()+2)-1)
 				}
-				wellFormed(t, file, h, []checker.Anomaly{a})
+				wellFormed(t, g, h, []checker.Anomaly{a})
 			}
-			wellFormed(t, file, histories.History{}, found)
+			wellFormed(t, g, histories.History{}, found)
 		}
 	}
 	if explained < 500 {
@@ -257,12 +257,12 @@ func TestGoldenHistories(t *testing.T) {
 	}
 }
 
-func wellFormed(t *testing.T, file string, h histories.History, anomalies []checker.Anomaly) string {
+func wellFormed(t *testing.T, g golden, h histories.History, anomalies []checker.Anomaly) string {
 	t.Helper()
-	sentences := Explain(Run{History: h, Foreign: true}, anomalies)
+	sentences := Explain(Run{History: h, Checker: g.checker, Foreign: true}, anomalies)
 	told := lines(sentences)
 	if len(sentences) < 2 || len(sentences) > 5 || strings.Contains(told, "%!") || len(told) > 3000 {
-		t.Errorf("%s: %+v: want two to five short sentences, got\n%s", file, anomalies[0], told)
+		t.Errorf("%s: %+v: want two to five short sentences, got\n%s", g.file, anomalies[0], told)
 	}
 	return told
 }
