@@ -278,3 +278,6 @@ func balance(r versioned) (n int) {
 	_ = json.Unmarshal(r.Value, &n) // a server wrote it
 	return n
 }
+
+// inMemory is the value of the flag store for --replies memory, as released runs have recorded it.
+const inMemory = "seed"

@@ -70,9 +70,6 @@ var Target = targets.Target{
 	Uses:        uses, Measures: measures,
 }
 
-// inMemory is the value of the flag store for --replies memory, as released runs have recorded it.
-const inMemory = "seed"
-
 var (
 	atomic  = map[string]string{"store": "atomic"}
 	called  = map[string]string{"callers": "true"}
