@@ -65,9 +65,9 @@ func (f *Findings) Permit(kinds ...string) { f.permits = append(f.permits, kinds
 //
 //	f.With("nodes", []string{leader}).Addf("stale-read", ops, …)
 //
-// The value goes to Anomaly.Facts as encoding/json encodes it, and is left out if that fails.
-// Only anomalies that the Result may keep are encoded. A fact waits for the next anomaly,
-// however late that comes, so call With only where one follows.
+// The value goes to Anomaly.Facts as encoding/json encodes it, and is left out if it is nil or
+// cannot be encoded. Only the facts of anomalies that the Result may keep are encoded. A fact
+// waits for the next anomaly, however late that comes, so call With only where one follows.
 func (f *Findings) With(name string, value any) *Findings {
 	f.stated = append(f.stated, statedFact{name, value})
 	return f

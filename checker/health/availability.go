@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -324,11 +325,12 @@ func (a *availability) report(p pool) {
 	case p.away != "":
 		while = p.away + " was out of contact"
 	}
-	var away []string
+	errors := strings.Join(slices.Sorted(maps.Keys(r.errors)), ", ")
+	involved := records.Blamed(a.nodes, errors)
 	if p.away != others {
-		away = strings.Split(p.away, ", ")
+		involved = append(involved, strings.Split(p.away, ", ")...)
 	}
-	a.With(fact.Nodes.Are(away...)).
+	a.With(fact.Nodes.Are(involved...)).
 		Addf("unavailable", []int{r.first, r.last}, "op %d to op %d: %s refused %d of %d %s operations (%.0f %%: %s) while %s. The cluster must serve %s",
-			r.first, r.last, a.nodes[p.node], r.refused, r.all, p.f, 100*float64(r.refused)/float64(r.all), strings.Join(slices.Sorted(maps.Keys(r.errors)), ", "), while, a.o.Services[p.service].Doc)
+			r.first, r.last, a.nodes[p.node], r.refused, r.all, p.f, 100*float64(r.refused)/float64(r.all), errors, while, a.o.Services[p.service].Doc)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -242,5 +243,5 @@ func (r *recovery) unrecovered(q finalOp, a *attempts) {
 		ops = append(ops, r.healed)
 		calm = fmt.Sprintf("%s had ended %v before (op %d)", which, time.Duration(r.h.Time(a.first)-r.h.Time(r.healed)).Round(time.Millisecond), r.healed)
 	}
-	r.Addf("no-recovery", ops, "%s is up, but %s (%s); %s", q.node, asked, a.why, calm)
+	r.With(fact.Nodes.Are(records.Blamed(r.o.Nodes, a.why)...)).Addf("no-recovery", ops, "%s is up, but %s (%s); %s", q.node, asked, a.why, calm)
 }

@@ -21,11 +21,11 @@ type Map = map[string]json.RawMessage
 // Builder collects facts. Its zero value has none.
 type Builder struct{ Map Map }
 
-// Add adds a fact. A value that encoding/json cannot encode is left out, since the
-// anomaly stands without it.
+// Add adds a fact, unless its value is nil. A value that encoding/json cannot encode is left
+// out too, since the anomaly stands without it.
 func (b *Builder) Add(name string, value any) {
 	raw, err := json.Marshal(value)
-	if err != nil {
+	if value == nil || err != nil {
 		return
 	}
 	if b.Map == nil {
@@ -64,13 +64,17 @@ func (f Flag) In(m Map) bool {
 // Names is the name of a fact whose value is a list of names.
 type Names string
 
-// Are returns the name of the fact, and the names without empty and repeated ones.
+// Are returns the name of the fact, and the names without empty and repeated ones. If
+// no name is left, the value is nil, which states nothing.
 func (f Names) Are(names ...string) (string, any) {
 	all := make([]string, 0, len(names))
 	for _, name := range names {
 		if name != "" && !slices.Contains(all, name) {
 			all = append(all, name)
 		}
+	}
+	if len(all) == 0 {
+		return string(f), nil
 	}
 	return string(f), all
 }

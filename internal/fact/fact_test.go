@@ -54,11 +54,12 @@ func TestNumbersAndNamesSurviveJSON(t *testing.T) {
 }
 
 // A fact that cannot be encoded must not keep a result from being saved.
-func TestUnencodableFactsAreLeftOut(t *testing.T) {
+func TestUnencodableAndEmptyFactsAreLeftOut(t *testing.T) {
 	var facts Builder
 	facts.Add(Missing.Is(`not JSON`))
 	facts.Add(Revived.Is(Text(strings.Repeat("[", textMax) + strings.Repeat("]", textMax))))
 	facts.Add(OpensAt.Is(Threshold{Share: math.NaN()}))
+	facts.Add(Shards.Are(""))
 	if facts.Map != nil {
 		t.Errorf("facts %s, want none", facts.Map)
 	}

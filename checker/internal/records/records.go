@@ -5,6 +5,8 @@ package records
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 
 	"github.com/torture-harness/torture/histories"
 )
@@ -35,3 +37,13 @@ func Compact(ops []int) []int {
 	}
 	return once
 }
+
+// Blamed returns those of the nodes that the error of an operation names, as "n4 does not
+// answer" does.
+func Blamed(nodes []string, err string) []string {
+	words := word.FindAllString(err, -1)
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(words, node) })
+}
+
+// word matches a name, or an id such as n1.2.7, which is not the name of a node.
+var word = regexp.MustCompile(`\w+(?:[./-]\w+)*`)

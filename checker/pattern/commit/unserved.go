@@ -8,7 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -56,8 +58,10 @@ func (c *check) checkUnserved() {
 	for n, r := range by {
 		if judged += r.all; len(r.ends) >= refusedMin && float64(len(r.ends)) >= refusedShare*float64(r.all) {
 			first, last := slices.Min(r.ends), slices.Max(r.ends)
-			c.Addf("unavailable", []int{first, last}, "op %d to op %d: %s refused %d of %d transactions (%s), although it was in contact with all participants that they need",
-				first, last, nodes[n], len(r.ends), r.all, strings.Join(slices.Sorted(maps.Keys(r.errors)), ", "))
+			errors := strings.Join(slices.Sorted(maps.Keys(r.errors)), ", ")
+			c.With(fact.Nodes.Are(records.Blamed(nodes, errors)...)).
+				Addf("unavailable", []int{first, last}, "op %d to op %d: %s refused %d of %d transactions (%s), although it was in contact with all participants that they need",
+					first, last, nodes[n], len(r.ends), r.all, errors)
 		}
 	}
 	if judged > 0 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/contact"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 )
@@ -41,9 +42,10 @@ func (p *check) checkUnserved() {
 		rows, text = routers, "the keys that %s was asked for belonged to the same owners throughout"
 	}
 	for _, r := range rows {
-		p.With(fact.Nodes.Are(r.node)).
+		errors := p.errors(r.ends)
+		p.With(fact.Nodes.Are(append(records.Blamed(p.nodes.Names, errors), r.node)...)).
 			Addf("unavailable", []int{r.ends[0], r.ends[len(r.ends)-1]}, "op %d to op %d: %d %s operations in a row were refused (%s), although "+text+", and no fault kept the nodes apart",
-				r.ends[0], r.ends[len(r.ends)-1], len(r.ends), r.f, p.errors(r.ends), r.node)
+				r.ends[0], r.ends[len(r.ends)-1], len(r.ends), r.f, errors, r.node)
 	}
 }
 
