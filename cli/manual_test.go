@@ -19,7 +19,7 @@ import (
 	"github.com/torture-harness/torture/targets/all"
 )
 
-// TestManual writes a page for each command. packaging/build sets TORTURE_MANUAL to the
+// TestManual writes a page for each command and help topic. packaging/build sets TORTURE_MANUAL to the
 // folder in which they stay.
 func TestManual(t *testing.T) {
 	dir := cmp.Or(os.Getenv("TORTURE_MANUAL"), t.TempDir())
@@ -27,16 +27,24 @@ func TestManual(t *testing.T) {
 	a.separateSystems()
 	root := newRootCommand(a)
 	root.InitDefaultCompletionCmd()
-	toMarkdown(root, map[*pflag.Flag]bool{})
-	if err := doc.GenManTree(root, &doc.GenManHeader{Source: "torture", Manual: "torture manual"}, dir); err != nil {
+	root.Long += "\n\ntorture-help(1) lists the pages on faults, checkers and other topics."
+	topics, _, err := root.Find([]string{"help"}) // GenManTree leaves out the command help
+	if err != nil {
 		t.Fatal(err)
+	}
+	toMarkdown(root, map[*pflag.Flag]bool{})
+	for _, tree := range []*cobra.Command{root, topics} {
+		if err := doc.GenManTree(tree, &doc.GenManHeader{Source: "torture", Manual: "torture manual"}, dir); err != nil {
+			t.Fatal(err)
+		}
 	}
 
 	for page, want := range map[string]string{
-		"torture.1":          `torture-run(1)`,
-		"torture-check.1":    `--checker`,
-		"torture-run-raft.1": `--nemesis`,
-		"torture-run-etcd.1": `--time-limit`,
+		"torture.1":             `torture-run(1)`,
+		"torture-check.1":       `--checker`,
+		"torture-run-raft.1":    `--nemesis`,
+		"torture-run-etcd.1":    `--time-limit`,
+		"torture-help-faults.1": `majorities-ring`,
 	} {
 		if !strings.Contains(read(t, dir, page), want) {
 			t.Errorf("%s lacks %s", page, want)
