@@ -59,6 +59,7 @@ func TestManual(t *testing.T) {
 // doc expects. done has the flags that are rewritten, since commands share some.
 func toMarkdown(cmd *cobra.Command, done map[*pflag.Flag]bool) {
 	cmd.DisableAutoGenTag = true
+	cmd.InitDefaultHelpFlag()
 	cmd.Short, cmd.Long = escaped(cmd.Short), markdown(cmd.Long)
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if !done[f] {
