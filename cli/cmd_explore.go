@@ -58,7 +58,7 @@ func exploreExamples(t targets.Target) string {
 	if t.Explorable("") != nil {
 		return examples(t, "hunt TARGET  # random executions instead")
 	}
-	return examples(t, "explore TARGET --ops 1 --faults 0", "explore TARGET --bug BUG", "explore TARGET --ops 3 --for 5m")
+	return examples(t, "explore TARGET --for 20s", "explore TARGET --bug BUG", "explore TARGET --ops 3 --faults 0 --for 5m")
 }
 
 // groupExploreFlags arranges the help of explore. t is the zero Target for the command itself.

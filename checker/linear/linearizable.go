@@ -183,7 +183,7 @@ func declareLinearizable() checker.Declaration {
 		Kinds: kinds.Names("linearizable"),
 		New:   checker.BindChecked(linearizableByName),
 		Options: map[string]string{
-			"model":    "the object, one of the models below (default register)",
+			"model":    "the model of the object, such as queue (default register)",
 			"init":     "its initial value",
 			"mismatch": "the error of a cas that found another value than expected; true if every failed cas did",
 			"siblings": "true if a read returns a list of all concurrent values",

@@ -78,3 +78,11 @@ func TestLongExample(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+// So does a long command in a description.
+func TestLongCommand(t *testing.T) {
+	first := "  tool brew --kind " + strings.Repeat("x", 70)
+	if got, want := reflow(first+" --minutes 1000000"), first+" \\\n      --minutes 1000000"; got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}

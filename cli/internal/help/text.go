@@ -91,14 +91,23 @@ func reflow(text string) string {
 			continue
 		}
 		flush()
-		if width(line) > Width {
-			description := strings.LastIndex(line, "  ") + len("  ")
-			line = wrap(line[:description], min(width(line[:description]), columnMax), line[description:])
-		}
-		lines = append(lines, line)
+		lines = append(lines, fit(line))
 	}
 	flush()
 	return strings.Join(lines, "\n")
+}
+
+// fit returns an indented line in at most Width columns. A command continues as a shell reads it.
+// The description in a row of a table, which follows two spaces, is wrapped.
+func fit(line string) string {
+	if width(line) <= Width {
+		return line
+	}
+	name := line[:strings.LastIndex(line, "  ")+len("  ")]
+	if strings.TrimSpace(name) == "" && strings.Contains(line, " --") {
+		return continued(line)
+	}
+	return wrap(name, min(width(name), columnMax), line[len(name):])
 }
 
 // examples returns the lines of text, each a command with an optional comment after "  # ". The
