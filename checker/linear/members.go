@@ -82,8 +82,8 @@ func moveOf(s *span[SetCall]) gaugeCall {
 }
 
 // exact reports whether the calls on the element are surely not linearizable if gauge.run finds
-// no order for them. That holds unless there are both adds and removes, and one of them does not
-// say whether it changed the set.
+// no order for them. That holds unless there are both adds and removes, and one of them
+// succeeded without a result, so that it may have left the set unchanged.
 func (m *member) exact() bool {
 	var up, down, either bool
 	for _, c := range m.moves {
