@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // checkClocks reports the anomaly timestamp-regressed for an update whose timestamp is lower
@@ -16,8 +17,9 @@ func checkClocks(f *checker.Findings, logs []log, reported map[*update]bool) {
 	updates := newUpdateLogs(logs)
 	for _, u := range slices.Concat(logs...) {
 		if seen, _ := updates.newestIn(u.ctx); seen != nil && seen.ts.Compare(u.ts) > 0 && !reported[u] {
-			f.Addf("timestamp-regressed", []int{seen.end, u.end}, "%s gave op %d the timestamp %d, but had seen op %d with the timestamp %d of %s",
-				u.node, u.end, u.ts.Time, seen.end, seen.ts.Time, seen.ts.Node)
+			f.With(fact.Nodes.Are(seen.ts.Node)).
+				Addf("timestamp-regressed", []int{seen.end, u.end}, "%s gave op %d the timestamp %d, but had seen op %d with the timestamp %d of %s",
+					u.node, u.end, u.ts.Time, seen.end, seen.ts.Time, seen.ts.Node)
 		}
 	}
 }

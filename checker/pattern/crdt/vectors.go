@@ -43,7 +43,8 @@ func (x *object) logsByReplica(f *checker.Findings) []log {
 		for i, u := range log {
 			if i > 0 && log[i-1].dot == u.dot {
 				log[i-1].replayable, u.replayable = false, false
-				f.Addf("dot-reused", []int{log[i-1].end, u.end}, "%s gave two updates the number %d: op %d and op %d", x.replicas.Texts[r], u.dot.N, log[i-1].end, u.end)
+				f.With(fact.Nodes.Are(x.replicas.Texts[r])).
+					Addf("dot-reused", []int{log[i-1].end, u.end}, "%s gave two updates the number %d: op %d and op %d", x.replicas.Texts[r], u.dot.N, log[i-1].end, u.end)
 			}
 		}
 	}
@@ -108,7 +109,7 @@ func (x *object) checkDelivery(f *checker.Findings, logs []log) {
 		}
 		for replica, u := range last {
 			if u != nil && r.shows(replica) < u.dot.N {
-				f.With(fact.AtEnd.Holds()).
+				f.With(fact.Nodes.Are(x.replicas.Texts[replica])).With(fact.AtEnd.Holds()).
 					Addf("undelivered", []int{u.end, r.end}, "%s never received update %d of %s: op %d acknowledged it, and op %d does not include it at the end",
 						r.node, u.dot.N, x.replicas.Texts[replica], u.end, r.end)
 				break
@@ -140,8 +141,9 @@ func (x *object) checkStale(f *checker.Findings) {
 			}
 		}
 		if missed != nil {
-			f.Addf("stale-read", []int{missed.end, r.end}, "%s read %.80s in op %d without update %d of %s, which op %d had acknowledged before",
-				r.node, r.raw, r.end, missed.dot.N, x.replicas.Texts[missed.dot.Replica], missed.end)
+			f.With(fact.Nodes.Are(x.replicas.Texts[missed.dot.Replica])).
+				Addf("stale-read", []int{missed.end, r.end}, "%s read %.80s in op %d without update %d of %s, which op %d had acknowledged before",
+					r.node, r.raw, r.end, missed.dot.N, x.replicas.Texts[missed.dot.Replica], missed.end)
 		}
 	}
 }
@@ -193,7 +195,8 @@ func (x *object) checkTimestamps(f *checker.Findings) {
 			continue
 		}
 		same = append(same, before, u)
-		f.Addf("timestamp-reused", []int{before.end, u.end}, "op %d and op %d both have the timestamp %d of %s", before.end, u.end, u.ts.Time, u.ts.Node)
+		f.With(fact.Nodes.Are(u.ts.Node)).
+			Addf("timestamp-reused", []int{before.end, u.end}, "op %d and op %d both have the timestamp %d of %s", before.end, u.end, u.ts.Time, u.ts.Node)
 	}
 	for _, u := range same {
 		u.ts, u.replayable = causal.Stamp{}, false
