@@ -49,6 +49,7 @@ const leaf = "internal/jsontext"
 var rules = []rule{
 	{dir: leaf, why: "it is the one package of ours that node imports"},
 	{dir: "internal/fingerprint", why: "it hashes any value"},
+	{dir: "internal/plural", why: "it words a number"},
 	{dir: "internal/fact", why: "it is the vocabulary between checkers and explanations"},
 	{dir: "internal/kinds", why: "it is a table, which checkers, explanations and documents all read"},
 	{dir: "internal/record", may: []string{"node"}, why: "nodes write its records, and explanations read them"},
@@ -63,7 +64,7 @@ var rules = []rule{
 	{dir: "checker/all", may: []string{"checker", "histories"}, not: []string{"histories/store"}, why: "it lists the checkers, and guesses which fits a history"},
 	{dir: "checker/pattern", alone: true, may: []string{"checker"}, why: "it is a list"},
 	{dir: "checker", alone: true, may: []string{"histories", "checker/internal", "internal/fact", "node"}, not: []string{"histories/store"}, why: "it is what checkers are made of, and knows none of them"},
-	{dir: "checker", may: []string{"histories", "checker", "internal/fact", "internal/kinds", "node"}, not: append(subjects, "histories/store"), why: "a history is judged by what it says, not by what made it or where it lies; of node it knows when values are equal. Subjects know nothing of each other: what they share is in checker/internal"},
+	{dir: "checker", may: []string{"histories", "checker", "internal/plural", "internal/fact", "internal/kinds", "node"}, not: append(subjects, "histories/store"), why: "a history is judged by what it says, not by what made it or where it lies; of node it knows when values are equal. Subjects know nothing of each other: what they share is in checker/internal"},
 	{dir: "nemesis/ledger", may: []string{"histories", "nemesis"}, not: []string{"histories/store"}, why: "both worlds share it, and each acts and observes in its own way"},
 	{dir: "nemesis", may: []string{"generators", "histories"}, why: "it describes faults; worlds carry them out"},
 	{dir: "sim", may: []string{"node", "nemesis", "histories"}, why: "a world knows nothing of the loop that drives it, nor of the targets in it"},

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/hunt"
@@ -74,7 +75,9 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 			if b.Workers = huntWorkers(b.Workers.Count); !place.InProcess() { // one run at a time, since containers share the machine
 				b.Workers = hunt.Workers{Count: 1, Start: func() (hunt.Worker, error) { return hunt.Here(a.conductor()) }}
 			}
-			b.Each = func(done, all int) { terminal.Redraw(a.stderr, fmt.Sprintf("%d of %s", done, count(all, "run"))) }
+			b.Each = func(done, all int) {
+				terminal.Redraw(a.stderr, fmt.Sprintf("%d of %s", done, plural.Count(all, "run")))
+			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
 			measured, err := b.Take(ctx, tasks)

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 func newConvertCommand(a *app) *cobra.Command {
@@ -31,7 +32,7 @@ restores both when it reads such a file, so IN and OUT get the same verdict.` + 
 		Example: examples(a.sample(), recordExample, "convert demo/* history.edn", "convert history.edn history.jsonl.gz"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return fmt.Errorf("convert needs two paths, IN and OUT, and got %s (see %s --help)", count(len(args), "argument"), cmd.CommandPath())
+				return fmt.Errorf("convert needs two paths, IN and OUT, and got %s (see %s --help)", plural.Count(len(args), "argument"), cmd.CommandPath())
 			}
 			return nil
 		},
@@ -58,7 +59,7 @@ restores both when it reads such a file, so IN and OUT get the same verdict.` + 
 			if a.json {
 				printJSON(a.stdout, map[string]any{"file": out, "ops": h.Len()})
 			} else {
-				fmt.Fprintf(a.stdout, "%s: %s\n", out, count(h.Len(), "op"))
+				fmt.Fprintf(a.stdout, "%s: %s\n", out, plural.Count(h.Len(), "op"))
 			}
 			return nil
 		},
@@ -78,7 +79,7 @@ func (a *app) historyOf(cmd *cobra.Command, path string, independent bool) (hist
 				return histories.History{}, err
 			}
 			if opened.Torn > 0 {
-				a.warn("%s: the last line of %s is incomplete and was ignored", path, count(opened.Torn, "file"))
+				a.warn("%s: the last line of %s is incomplete and was ignored", path, plural.Count(opened.Torn, "file"))
 			}
 			return opened.History, nil
 		}

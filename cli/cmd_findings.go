@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -56,7 +57,7 @@ appears. torture reproduce NAME runs one.`,
 					{"workload", f.Workload},
 					{"faults", cmp.Or(join(f.Under), "none")},
 					{"anomaly", join(f.Anomalies)},
-					{"frequency", fmt.Sprintf("%d of %s", f.Seen, count(f.Runs, "run"))},
+					{"frequency", fmt.Sprintf("%d of %s", f.Seen, plural.Count(f.Runs, "run"))},
 					{"control", "valid" + when(f.Control)},
 				} {
 					fmt.Fprintf(a.stdout, "  %-10s %s\n", row[0], row[1])

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/generators/synth"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -32,7 +33,7 @@ func newGenCommand(a *app) *cobra.Command {
 			"gen register --ops 100000 --info 0.05 --anomaly stale-read --out history.edn.zst"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("gen needs one kind of history, such as list-append, and got %s (see %s --help)", count(len(args), "argument"), cmd.CommandPath())
+				return fmt.Errorf("gen needs one kind of history, such as list-append, and got %s (see %s --help)", plural.Count(len(args), "argument"), cmd.CommandPath())
 			}
 			return nil
 		},
@@ -157,7 +158,7 @@ func (a *app) generate(ctx context.Context, o synth.Options, f synth.Format, out
 	if a.json {
 		printJSON(a.stdout, map[string]any{"file": out, "ops": ops, "check": check})
 	} else {
-		a.warn("%s; to judge them: %s", count(ops/2, "call"), check)
+		a.warn("%s; to judge them: %s", plural.Count(ops/2, "call"), check)
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -110,7 +111,7 @@ func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 			if flags.note != "" {
 				fmt.Fprintln(a.stderr, flags.note)
 			}
-			fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s from %d on, %s\n", t.Name, count(h.Seeds, "seed"), h.First, count(workers, "worker"))
+			fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s from %d on, %s\n", t.Name, plural.Count(h.Seeds, "seed"), h.First, plural.Count(workers, "worker"))
 			tally, err := h.Run(ctx)
 			terminal.Redraw(a.stderr, "")
 			if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -162,7 +163,7 @@ use torture targets.` + seeAlso("run-files", "prune"),
 				fmt.Fprintf(a.stdout, "no runs in %s yet: %s run %s%s makes one\n", a.store, a.torture(), a.catalogue()[0].Name, there)
 				return nil
 			case len(runs) == 0:
-				fmt.Fprintf(a.stdout, "none of the %s in %s matches these flags\n", count(len(all), "run"), a.store)
+				fmt.Fprintf(a.stdout, "none of the %s in %s matches these flags\n", plural.Count(len(all), "run"), a.store)
 				return nil
 			}
 			w := tabwriter.NewWriter(a.stdout, 0, 4, 2, ' ', 0)
@@ -181,7 +182,7 @@ use torture targets.` + seeAlso("run-files", "prune"),
 			if err := w.Flush(); err != nil {
 				return err
 			}
-			fmt.Fprintf(a.stdout, "%s, %s\n", count(len(runs), "run"), bytesText(size))
+			fmt.Fprintf(a.stdout, "%s, %s\n", plural.Count(len(runs), "run"), bytesText(size))
 			return nil
 		},
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -72,7 +73,9 @@ A target has a line for each set of flags with which its promises differ.
 				return failed(err)
 			}
 			m.Store, m.Args, m.Longer, m.Workers = a.store, a.args, "raise --run-limit", huntWorkers(workers)
-			m.Each = func(done, all int) { terminal.Redraw(a.stderr, fmt.Sprintf("%d of %s", done, count(all, "cell"))) }
+			m.Each = func(done, all int) {
+				terminal.Redraw(a.stderr, fmt.Sprintf("%d of %s", done, plural.Count(all, "cell")))
+			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
 			all, err := m.Take(ctx)

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 )
 
@@ -75,7 +76,7 @@ unreadable ones. For containers and images, use torture clean.`,
 				for _, dir := range p.Removed {
 					fmt.Fprintln(a.stdout, verb, report.Plain(dir, 1000))
 				}
-				fmt.Fprintf(a.stdout, "%s %s, %s; %d kept\n", verb, count(len(p.Removed), "run"), bytesText(p.Bytes), p.Kept)
+				fmt.Fprintf(a.stdout, "%s %s, %s; %d kept\n", verb, plural.Count(len(p.Removed), "run"), bytesText(p.Bytes), p.Kept)
 			}
 			if err := errors.Join(errs...); err != nil {
 				return failed(err)

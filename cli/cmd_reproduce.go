@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -155,7 +156,7 @@ func (r reproduction) conclude() (verdict checker.Verdict, summary string) {
 	if seen == 0 {
 		verdict = checker.Invalid
 	}
-	summary = fmt.Sprintf("REPRODUCED  %s: the anomaly appeared in %d of %s", r.Finding, seen, count(len(r.Runs), "run"))
+	summary = fmt.Sprintf("REPRODUCED  %s: the anomaly appeared in %d of %s", r.Finding, seen, plural.Count(len(r.Runs), "run"))
 	if len(r.Controls) > 0 {
 		summary += fmt.Sprintf("; the control was valid in %d of %d", valid, len(r.Controls))
 	}

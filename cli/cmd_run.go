@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -137,7 +138,7 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 		fmt.Fprintf(a.stderr, "in %s, since %s\n", place.Title, why)
 	}
 	fmt.Fprintf(a.stderr, "%s in %s, seed %d: %s, %s, faults: %s\n", t.Name, place.Title, m.Seed,
-		count(tr.Manifest.Nodes, "node"), count(tr.Manifest.Clients, "client"), cmp.Or(join(m.Nemesis), "none"))
+		plural.Count(tr.Manifest.Nodes, "node"), plural.Count(tr.Manifest.Clients, "client"), cmp.Or(join(m.Nemesis), "none"))
 	ctx, stop := a.process.NotifyContext(cmd.Context())
 	defer stop()
 	return a.printOutcomeOr(a.addRun(a.conduct(ctx, tr, nil)))

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )
@@ -94,10 +95,10 @@ listed as beyond, with the reason, and do not make selftest invalid.` + exitStat
 			} else {
 				fmt.Fprint(a.stdout, text.String())
 				if rare > 0 {
-					fmt.Fprintf(a.stdout, "%s left out by --within: more than %s may be necessary\n", count(rare, "bug"), count(within, "seed"))
+					fmt.Fprintf(a.stdout, "%s left out by --within: more than %s may be necessary\n", plural.Count(rare, "bug"), plural.Count(within, "seed"))
 				}
 				if unclear > 0 {
-					fmt.Fprintf(a.stdout, "%s left out: no declaration says how clients notice such a defect\n", count(unclear, "bug"))
+					fmt.Fprintf(a.stdout, "%s left out: no declaration says how clients notice such a defect\n", plural.Count(unclear, "bug"))
 				}
 			}
 			return selftestError(test)
@@ -184,16 +185,16 @@ func (a *app) printSelftest(out io.Writer, s *hunt.Selftest) {
 				more = fmt.Sprintf("selftest %s --clients-only --first %d", p.Target, p.Seeds)
 			}
 			fmt.Fprintf(out, "%s %s was not found within %s. Try more: %s %s. Perhaps too few faults trigger it, or no operation reveals it\n",
-				p.Target, p.Bug, count(p.Seeds, "seed"), a.torture(), more)
+				p.Target, p.Bug, plural.Count(p.Seeds, "seed"), a.torture(), more)
 		}
 	}
 	if i := slices.IndexFunc(s.Bugs, func(p hunt.Power) bool { return p.Found }); i >= 0 {
 		p := s.Bugs[i]
 		fmt.Fprintf(out, "to see the first bug in a run: %s run %s --bug %s%s --world sim --swarm --seed %d\n", a.torture(), p.Target, p.Bug, settings(p), p.Seed)
 	}
-	fmt.Fprintf(out, "%d of %s found", hits, count(len(s.Bugs)-hidden, "planted bug"))
+	fmt.Fprintf(out, "%d of %s found", hits, plural.Count(len(s.Bugs)-hidden, "planted bug"))
 	if hidden > 0 {
-		fmt.Fprintf(out, "; clients do not notice %s", count(hidden, "other"))
+		fmt.Fprintf(out, "; clients do not notice %s", plural.Count(hidden, "other"))
 	}
 	if s.State == store.Interrupted {
 		fmt.Fprint(out, "; interrupted: not every bug was tried")

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -70,7 +71,7 @@ func (a *app) shrink(ctx context.Context, tr *run.Trial, h histories.History, di
 			if s == nil {
 				terminal.Redraw(a.stderr, "")
 			} else {
-				terminal.Redraw(a.stderr, fmt.Sprintf("shrinking: %s, %s, %v after %s", count(s.Ops, "operation"), count(s.Faults, "fault"), s.Manifest.End.Truncate(time.Millisecond), tries(s.Tries)))
+				terminal.Redraw(a.stderr, fmt.Sprintf("shrinking: %s, %s, %v after %s", plural.Count(s.Ops, "operation"), plural.Count(s.Faults, "fault"), s.Manifest.End.Truncate(time.Millisecond), tries(s.Tries)))
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/targets"
@@ -172,7 +173,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	}
 	section("WHEN TO USE IT")
 	for _, r := range t.Nodes {
-		about := fmt.Sprintf("%s: %s", count(r.Count, "node"), r.Doc)
+		about := fmt.Sprintf("%s: %s", plural.Count(r.Count, "node"), r.Doc)
 		if r.Grows {
 			about += "; with --nodes, all nodes without another role"
 		}

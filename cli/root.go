@@ -30,6 +30,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
@@ -164,7 +165,7 @@ func oneArgument(what string) cobra.PositionalArgs {
 		if len(args) == 1 {
 			return nil
 		}
-		return fmt.Errorf("%s needs one %s, and got %s (see %s --help)", cmd.Name(), what, count(len(args), "argument"), cmd.CommandPath())
+		return fmt.Errorf("%s needs one %s, and got %s (see %s --help)", cmd.Name(), what, plural.Count(len(args), "argument"), cmd.CommandPath())
 	}
 }
 

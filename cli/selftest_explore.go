@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/explore"
 	"github.com/torture-harness/torture/targets"
 )
@@ -80,9 +81,9 @@ func printExploredSelftest(out io.Writer, s *explore.Selftest, program string) {
 	if i := slices.IndexFunc(s.Bugs, func(p explore.Power) bool { return p.Found }); i >= 0 {
 		fmt.Fprintf(out, "to see the first bug: %s explore %s --bug %s\n", program, s.Bugs[i].Target, s.Bugs[i].Bug)
 	}
-	fmt.Fprintf(out, "%d of %s found", len(events), count(len(s.Bugs), "planted bug"))
+	fmt.Fprintf(out, "%d of %s found", len(events), plural.Count(len(s.Bugs), "planted bug"))
 	if slices.Sort(events); len(events) > 0 {
-		fmt.Fprintf(out, ", with a median of %s", count(events[len(events)/2], "event"))
+		fmt.Fprintf(out, ", with a median of %s", plural.Count(events[len(events)/2], "event"))
 	}
 	if beyond > 0 {
 		fmt.Fprintf(out, "; %d not tried, as declared beyond a search", beyond)

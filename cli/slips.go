@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/cli/internal/filecheck"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
@@ -214,7 +215,7 @@ func (a *app) noteBudget(budget string, nodes int) {
 			amount = limit
 		}
 		if n, err := strconv.Atoi(strings.TrimSpace(amount)); err == nil && n > nodes {
-			a.warn("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), count(nodes, "node"))
+			a.warn("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -29,7 +30,7 @@ func shortProgress(t *hunt.Tally, limit time.Duration) string {
 func progressText(t *hunt.Tally, limit time.Duration) string {
 	rate := float64(t.Seeds) / t.Elapsed.Seconds()
 	s := fmt.Sprintf("%d of %s: %d valid, %d invalid, %d vacuous, %d unknown, %d failed; %.1f seeds/s",
-		t.Seeds, count(t.Asked, "seed"), t.Valid, t.Invalid, t.Vacuous, t.Unknown, t.Failed, rate)
+		t.Seeds, plural.Count(t.Asked, "seed"), t.Valid, t.Invalid, t.Vacuous, t.Unknown, t.Failed, rate)
 	left := limit - t.Elapsed
 	if t.Seeds > 0 {
 		if need := time.Duration(float64(t.Asked-t.Seeds) / rate * float64(time.Second)); limit == 0 || need < left {

@@ -17,7 +17,6 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -205,9 +204,6 @@ func checkBounds(m store.Manifest) error {
 	}
 	return err
 }
-
-// count returns a number with its noun: "1 node", "2 nodes".
-var count = plural.Count
 
 // newSeed returns a random seed.
 func newSeed() uint64 { return uint64(rand.Uint32()) }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // stream holds the state of the rules for the order of either sends or polls.
@@ -89,15 +90,7 @@ func (a *analysis) judgeStep(i, j int32, back, skip string) {
 	case to > from+1 && skip != "":
 		between := a.slots[from+1].item
 		a.report(skip, a.items[i].key, a.witness(i, j, a.placed(i), a.placed(j), between), func() string {
-			return fmt.Sprintf("%s, and next %s, which skips %s: %s", a.tell(i), a.tell(j), count(int(to-from-1), "message"), a.tell(between))
+			return fmt.Sprintf("%s, and next %s, which skips %s: %s", a.tell(i), a.tell(j), plural.Count(int(to-from-1), "message"), a.tell(between))
 		})
 	}
-}
-
-// count returns a number with its noun: 1 message, 2 messages.
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // contents are the calls on a queue or stack with distinct elements, matched by element.
@@ -213,7 +215,7 @@ func (c *contents) leaves(s *stay, deadline int) (clause string, more []int) {
 			more = append(more, c.stays[i].put, c.stays[i].take)
 		}
 	}
-	return fmt.Sprintf("%s; %s of unknown outcome began in time, but as many older elements are missing too", clause, counted(early, c.take)), more
+	return fmt.Sprintf("%s; %s of unknown outcome began in time, but as many older elements are missing too", clause, plural.Count(early, c.take)), more
 }
 
 // unknownBefore returns the number of takes of unknown outcome that began at t or earlier.

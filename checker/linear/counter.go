@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // Counter returns the model of a number, initially 0: add(n) and read() → n. It has 64
@@ -129,7 +130,7 @@ func decideCounter(part []span[ObjectCall], init int64) (d decision, fits bool) 
 		if len(s.shifts) <= proofCallsMax {
 			calls = append(calls, shifted(s.shifts)...)
 		}
-		d = violation(fmt.Sprintf("%sonly %s of 1 can have taken effect by then, and nobody raised the counter above %d", why, counted(len(s.shifts), "add"), init+s.level), calls...)
+		d = violation(fmt.Sprintf("%sonly %s of 1 can have taken effect by then, and nobody raised the counter above %d", why, plural.Count(len(s.shifts), "add"), init+s.level), calls...)
 		d.found.missing = "1"
 		return d, true
 	}
@@ -159,11 +160,11 @@ func readTooLow(part []span[ObjectCall], g gauge, s sweep, why string, init int6
 	why += fmt.Sprintf("the counter was at least %d before that read began: ", least)
 	switch {
 	case earlier == noCall:
-		why += counted(between, "add") + " of 1 had completed"
+		why += plural.Count(between, "add") + " of 1 had completed"
 	case between == 0:
 		why += fmt.Sprintf("%s had read that", caller(part[earlier]))
 	default:
-		why += fmt.Sprintf("%s had read %d, and then %s of 1 had begun and completed", caller(part[earlier]), init+seen, counted(between, "add"))
+		why += fmt.Sprintf("%s had read %d, and then %s of 1 had begun and completed", caller(part[earlier]), init+seen, plural.Count(between, "add"))
 	}
 	calls := shifted(s.shifts[:seen]) // the adds that the earlier read saw
 	for _, i := range slices.Backward(adds[:min(int64(between), max(0, read.level+1-seen))]) {

@@ -81,14 +81,6 @@ func violation(why string, calls ...int) decision {
 // caller returns the name of a call in a sentence: "op 7 (process 3)".
 func caller[C any](s span[C]) string { return fmt.Sprintf("op %d (process %s)", s.op(), s.process) }
 
-// counted returns a number with its noun: "1 add", "2 adds".
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // timetable has calls with the times at which they take effect.
 type timetable []appointment
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // Stack returns the model of a stack, initially empty: push(v) and pop() → v, or null if
@@ -163,7 +165,7 @@ func (c *contents) buried(missing []int32, frames []frame, under []int) decision
 	}
 	why := fmt.Sprintf("%s popped %s, but %s on top of %s, and no pop returned %s", caller(c.part[below.take]), below.element, c.entered(s), where, s.element)
 	if early := c.unknownBefore(below.takeEnd); early > 0 {
-		why += fmt.Sprintf("; %s of unknown outcome began in time, but %d such elements had to be gone", counted(early, "pop"), len(missing))
+		why += fmt.Sprintf("; %s of unknown outcome began in time, but %d such elements had to be gone", plural.Count(early, "pop"), len(missing))
 	}
 	return violation(why, calls...)
 }

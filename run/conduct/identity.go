@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // Identity compares the history of a repeated run with the original, op by op.
@@ -32,14 +33,14 @@ func (d *Identity) note(op histories.Op) {
 			d.differ = fmt.Sprintf("op %d was\n  %s\nand is now\n  %s", i, clipped(was), clipped(is))
 		}
 	case d.Whole:
-		d.differ = fmt.Sprintf("the history had %s; now op %d follows:\n  %s", counted(i, "event"), i, clipped(encoded(op)))
+		d.differ = fmt.Sprintf("the history had %s; now op %d follows:\n  %s", plural.Count(i, "event"), i, clipped(encoded(op)))
 	}
 }
 
 // end finds a difference if the repetition ended before the original.
 func (d *Identity) end() {
 	if d.differ == "" && d.next < d.Want.Len() {
-		d.differ = fmt.Sprintf("the history had %s; now it ends after %d, where op %d was\n  %s", counted(d.Want.Len(), "event"), d.next, d.next, clipped(encoded(d.Want.At(d.next))))
+		d.differ = fmt.Sprintf("the history had %s; now it ends after %d, where op %d was\n  %s", plural.Count(d.Want.Len(), "event"), d.next, d.next, clipped(encoded(d.Want.At(d.next))))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -32,7 +33,7 @@ func (c *Conductor) Open(dir string) (*run.Trial, *store.Opened, error) {
 		return nil, nil, err
 	}
 	if n := opened.Torn; n > 0 {
-		c.say(report.Plain(fmt.Sprintf("%s: the last line of %s is incomplete and was ignored", dir, counted(n, "file")), 4000))
+		c.say(report.Plain(fmt.Sprintf("%s: the last line of %s is incomplete and was ignored", dir, plural.Count(n, "file")), 4000))
 	}
 	t, err := realsystem.Target(c.Targets, dir, opened.Manifest)
 	if err != nil {
@@ -51,12 +52,4 @@ func (c *Conductor) Open(dir string) (*run.Trial, *store.Opened, error) {
 		return nil, nil, fmt.Errorf("%s/run.json: %w", dir, err)
 	}
 	return tr, opened, nil
-}
-
-// counted returns "1 event" or "2 events".
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
