@@ -34,6 +34,7 @@ that needs one builds it again. Pulled images stay.
 Clean removes only what has torture's label. For the directories of runs, use torture prune.`,
 		Example: examples(a.sample(),
 			"clean  # only list what is there",
+			"clean RUN  # remove what an interrupted run has left",
 			"clean --images  # remove the built images",
 			"clean --all  # remove all containers, networks, volumes and images of torture"),
 		RunE: func(cmd *cobra.Command, args []string) error {

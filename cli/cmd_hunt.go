@@ -157,7 +157,7 @@ func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
 }
 
 // workersUsage describes --workers.
-const workersUsage = "number of runs in parallel, each in a process of its own"
+const workersUsage = "number of runs in parallel, each in a process of its own; one for each core"
 
 // workersMax is the largest value of --workers.
 const workersMax = 1024

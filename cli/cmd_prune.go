@@ -28,10 +28,11 @@ func newPruneCommand(a *app) *cobra.Command {
 	var dry bool
 	cmd := &cobra.Command{
 		Use:   "prune",
-		Short: "Delete old valid and vacuous runs from the disk",
+		Short: "Delete valid and vacuous runs from the disk, except the newest",
 		Long: `Prune removes valid and vacuous runs from the store, except the newest --keep of
 them. It never removes other runs: invalid, unknown, interrupted, unchecked or
-unreadable ones. For containers and images, use torture clean.`,
+unreadable ones. --target, --verdict and --since narrow the choice further.
+For containers and images, use torture clean.`,
 		Example: examples(a.sample(), "prune --keep 20", "prune --keep 0 --target TARGET --dry-run"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -23,7 +23,7 @@ func newShrinkCommand(a *app) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use:   "shrink DIR",
-		Short: "Reduce a failing run to the operations and faults that matter",
+		Short: "Reduce a failing simulated run to the operations and faults that matter",
 		Long: `Shrink removes operations and faults from a failing simulated run, as long as
 the rest fails with the same kind of anomaly. The result is a new run,
 DIR-shrunk. torture replay plays its schedule.jsonl in the simulator or in

@@ -148,7 +148,7 @@ Nodes are called n1, n2, and so on. Each has its name in TORTURE_NODE, and all i
 
 --client is a shell command, which runs on this machine once for each concurrent client. The
 program reads a JSON request from each line of stdin, and prints a JSON answer as a line. torture
-workloads shows these lines. --workload selects one of:
+workloads shows these lines. --workload selects one of these, by default the first:
 `+help.List(ownSystem().WorkloadNames())+`
 
 The flags of every target apply, with the defaults --nemesis `+ownFaults+` and --timeout 2s.

@@ -184,7 +184,7 @@ func declareLinearizable() checker.Declaration {
 		New:   checker.BindChecked(linearizableByName),
 		Options: map[string]string{
 			"model":    "the model of the object, such as queue (default register)",
-			"init":     "its initial value",
+			"init":     "the initial value of the object (default: null, 0 or empty, by the model)",
 			"mismatch": "the error of a cas that found another value than expected; true if every failed cas did",
 			"siblings": "true if a read returns a list of all concurrent values",
 			"permits":  "the number of permits of a semaphore (default 1)",

@@ -26,7 +26,7 @@ var Target = targets.Target{
 
 	Messages: Messages,
 	Flags: []targets.Flag{
-		targets.Enum("store", "where replies are: atomic stores them together with the transfer; memory keeps them in the server's memory, and looks there first; none has no keys", "atomic", inMemory, "none").
+		targets.Enum("store", "where replies are: atomic stores them together with the transfer; memory keeps them only in each server's memory; none has no keys", "atomic", inMemory, "none").
 			Rename("replies", "atomic", "memory", "none"),
 		targets.Enum("errors", "what a repeated request gets after an error: complete executes it again, repeat gives the same error", "complete", "repeat"),
 		targets.Duration("retention", "time after which the store forgets a key", 4*time.Second, 2*time.Second, 30*24*time.Hour, 2*time.Second, 24*time.Hour),
