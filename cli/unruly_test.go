@@ -62,7 +62,7 @@ func TestContract(t *testing.T) {
 		"answers-twice":   {"answered-twice", " a second time, with "},
 		"takes-back":      {"answered-twice", " a second time, with ok "},
 		"answers-anybody": {"answered-unasked", ", which it never received, with "},
-		"bounces":         {"message-storm", " in progress: want ", " at most; n"},
+		"bounces":         {"message-storm", " in progress, where the rule requires ", " at most; n"},
 		"chatters":        {"answered-twice", "message-storm"},
 		"breeds":          {"message-storm", "the world ended the run, since nodes sent ", "most were n", "'s hello"},
 		"never-rests":     {"livelock", "is in a livelock: Timer tick was called 20001 times within a second"},
