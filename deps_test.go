@@ -49,6 +49,7 @@ const leaf = "internal/jsontext"
 var rules = []rule{
 	{dir: leaf, why: "it is the one package of ours that node imports"},
 	{dir: "internal/fingerprint", why: "it hashes any value"},
+	{dir: "internal/testgc", why: "it is one setting of the runtime", world: true},
 	{dir: "internal/plural", why: "it words a number"},
 	{dir: "internal/fact", why: "it is the vocabulary between checkers and explanations"},
 	{dir: "internal/kinds", why: "it is a table, which checkers, explanations and documents all read"},

@@ -9,11 +9,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/cli/process"
+	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -32,7 +32,6 @@ func TestMain(m *testing.M) {
 	if os.Getenv("TORTURE_DOCKER") != "1" {
 		os.Setenv("DOCKER_HOST", nowhere) // an engine is only for the tests that need one
 	}
-	debug.SetGCPercent(400) // these tests make much garbage, and little that lasts
 	flag.Parse()
 	_ = flag.Set("test.parallel", "8") // those that are parallel wait for processes, most of the time
 	code := m.Run()

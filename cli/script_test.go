@@ -49,7 +49,6 @@ func scriptParams(t *testing.T, program string) testscript.Params {
 			env.Setenv("PATH", bin+string(os.PathListSeparator)+env.Getenv("PATH"))
 			env.Setenv("DOCKER_HOST", nowhere)
 			env.Setenv("TZ", "UTC")
-			env.Setenv("GOGC", "400") // as in TestMain
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/short"
+	_ "github.com/torture-harness/torture/internal/testgc"
 )
 
 // TestRandomTrees runs random combinations of all generators. None may break a rule of

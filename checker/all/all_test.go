@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/short"
+	_ "github.com/torture-harness/torture/internal/testgc"
 )
 
 // A checker has the same bytes for the same history, whatever the machine.

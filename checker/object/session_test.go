@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
+	_ "github.com/torture-harness/torture/internal/testgc"
 )
 
 // replicas is a small replicated store. A write has a number, and names those that

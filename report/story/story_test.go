@@ -21,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/kinds"
+	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"

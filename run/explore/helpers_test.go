@@ -3,8 +3,6 @@ package explore
 import (
 	"fmt"
 	"maps"
-	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -12,14 +10,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )
-
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // checkers make much garbage, and little that lasts
-	os.Exit(m.Run())
-}
 
 // setting returns a target and its default options, for a text such as "raft reads=lease bug=local-reads".
 func setting(t testing.TB, text string) (targets.Target, Options) {

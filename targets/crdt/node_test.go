@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/internal/short"
+	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/node/nodetest"
 )

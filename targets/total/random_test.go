@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/internal/short"
+	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	_ "github.com/torture-harness/torture/internal/testgc"
 )
 
 // This file defines the anomalies of the checker gossip a second time, as simply as possible
