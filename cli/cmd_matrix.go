@@ -63,6 +63,9 @@ A target has a line for each set of flags with which its promises differ.
 			if m.Kinds, err = nemesis.ParseKinds(faults, run.Simulator().Kinds); err != nil {
 				return fmt.Errorf("--nemesis: %w", err)
 			}
+			if m.Kinds == nil { // none; the matrix would take nil for all
+				m.Kinds = []nemesis.Kind{}
+			}
 			if err := compare.CheckNeeds(m.Needs); err != nil {
 				return fmt.Errorf("--need: %w", err)
 			}
