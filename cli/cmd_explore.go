@@ -41,14 +41,16 @@ first line of the output shows those in use.
 Flags follow the target's name, and torture explore TARGET --help adds the target's own.` + exitStatus + seeAlso("anomalies"),
 		Example: exploreExamples(a.sample()),
 	}, a.newExploreTarget)
-	var refused []*cobra.Command
-	for _, sub := range cmd.Commands() {
-		if t, _ := a.targets.Named(sub.Name()); t.Explorable("") != nil {
-			refused = append(refused, sub)
+	a.subcommands.later(cmd, func() {
+		var refused []*cobra.Command
+		for _, sub := range cmd.Commands() {
+			if t, _ := a.targets.Named(sub.Name()); t.Explorable("") != nil {
+				refused = append(refused, sub)
+			}
 		}
-	}
-	cmd.RemoveCommand(refused...)
-	help.Commands(cmd, "Targets that cannot be explored", refused...)
+		cmd.RemoveCommand(refused...)
+		help.Commands(cmd, "Targets that cannot be explored", refused...)
+	})
 	groupExploreFlags(cmd, targets.Target{})
 	return cmd
 }

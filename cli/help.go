@@ -57,7 +57,7 @@ func (a *app) newHelpCommand(root *cobra.Command) *cobra.Command {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		},
 	}
-	help.Commands(cmd, "Topics", a.topics()...)
+	a.subcommands.later(cmd, func() { help.Commands(cmd, "Topics", a.topics()...) })
 	return cmd
 }
 

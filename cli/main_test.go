@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"github.com/torture-harness/torture/cli/process"
 	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/targets/all"
@@ -172,4 +174,11 @@ func read(t *testing.T, path ...string) string {
 		t.Fatal(err)
 	}
 	return string(b)
+}
+
+// newRootCommand returns the command torture with all its subcommands.
+func newRootCommand(a *app) *cobra.Command {
+	root := newTopLevel(a)
+	a.subcommands.addAll()
+	return root
 }

@@ -14,20 +14,22 @@ import (
 // perTarget adds a subcommand to cmd for each target in all, since each target has its own
 // flags and help. make returns the subcommand. The help of cmd shows the flags that all have.
 func (a *app) perTarget(all targets.Catalogue, cmd *cobra.Command, make func(targets.Target) *cobra.Command) *cobra.Command {
-	var simulated, real []*cobra.Command
-	for _, t := range all {
-		sub := make(t)
-		if t.System == nil {
-			simulated = append(simulated, sub)
-		} else {
-			real = append(real, sub)
+	a.subcommands.later(cmd, func() {
+		var simulated, real []*cobra.Command
+		for _, t := range all {
+			sub := make(t)
+			if t.System == nil {
+				simulated = append(simulated, sub)
+			} else {
+				real = append(real, sub)
+			}
+			if t.Name == a.sample().Name {
+				help.Share(cmd, sub)
+			}
 		}
-		if t.Name == a.sample().Name {
-			help.Share(cmd, sub)
-		}
-	}
-	help.Commands(cmd, "Targets", simulated...)
-	help.Commands(cmd, "Real systems, in containers only", real...)
+		help.Commands(cmd, "Targets", simulated...)
+		help.Commands(cmd, "Real systems, in containers only", real...)
+	})
 	cmd.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return fmt.Errorf("%s needs a target: %s", cmd.Name(), strings.Join(all.Names(), ", "))

@@ -55,6 +55,7 @@ type app struct {
 	sabotage       sim.Sabotage      // makes simulated faults fail silently, to test that torture notices; "" outside of tests
 	targets        targets.Catalogue // targets of this program that the simulator can run
 	systems        targets.Catalogue // its real systems
+	subcommands    subcommands
 }
 
 // Main runs the command torture for these targets, with the arguments of the process. It
@@ -103,14 +104,16 @@ func (a *app) execute() (code int) {
 		}
 	}()
 	a.separateSystems()
-	root := newRootCommand(a)
+	root := newTopLevel(a)
+	a.subcommands.addFor(root, a.args)
 	root.SetArgs(joinSwitches(a.args, a.catalogue()))
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	return exitCode(a.explainUnknownCommand(root, root.ExecuteContext(context.Background())), a.stderr)
 }
 
-func newRootCommand(a *app) *cobra.Command {
+// newTopLevel returns the command torture with its commands. a.subcommands adds the levels below.
+func newTopLevel(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "torture COMMAND",
 		Short: "Test distributed algorithms by fault injection",

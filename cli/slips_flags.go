@@ -86,6 +86,7 @@ func (a *app) ownerOfFlag(cmd *cobra.Command, name string) string {
 			owners = append(owners, t.Name)
 		}
 	}
+	a.subcommands.addAll()
 	hasIt := func(c *cobra.Command) bool { return flagOf(c, name) != nil }
 	for _, c := range cmd.Root().Commands() {
 		if c.Hidden || c == cmd.Parent() {
