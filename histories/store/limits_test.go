@@ -135,15 +135,9 @@ func TestBomb(t *testing.T) {
 			t.Errorf("%s: with a higher limit: %v", name, err)
 		}
 	}
-	var packed bytes.Buffer
-	z, err := zstd.NewWriter(&packed, zstd.WithWindowSize(256<<20), zstd.WithSingleSegment(false))
-	if err != nil {
-		t.Fatal(err)
-	}
-	io.Copy(z, io.LimitReader(blanks{}, 1<<20))
-	z.Flush()
-	z.Close()
-	if _, _, err := Read(&packed, "h.jsonl.zst", histories.ReadOptions{}); err == nil || !strings.Contains(err.Error(), "larger than 128 MB. Compress the file again, without --long") {
+	// The header of a frame with a window of 256 MiB, as zstd --long=28 writes it, and one blank.
+	packed := bytes.NewBufferString("\x28\xb5\x2f\xfd\x00\x90" + "\x09\x00\x00 ")
+	if _, _, err := Read(packed, "h.jsonl.zst", histories.ReadOptions{}); err == nil || !strings.Contains(err.Error(), "larger than 128 MB. Compress the file again, without --long") {
 		t.Errorf("large window: got %v", err)
 	}
 }

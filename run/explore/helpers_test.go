@@ -89,7 +89,11 @@ func nodeOf(op histories.Op) string {
 
 // line returns an op without its index, time and client, which all depend on the order.
 func line(op histories.Op) string {
-	return fmt.Sprintf("%s %s %s %s %s %s %s", nodeOf(op), op.Type, op.F, op.Key, op.Value, op.Error, op.Ext)
+	words := []string{nodeOf(op), op.Type.String(), op.F, string(op.Key), string(op.Value), op.Error}
+	if len(op.Ext) > 0 {
+		words = append(words, fmt.Sprintf("%s", op.Ext))
+	}
+	return strings.Join(words, " ")
 }
 
 // exactly returns the ops of h in their order.
