@@ -1,4 +1,4 @@
-package all
+package run_test
 
 import (
 	"context"
@@ -10,13 +10,14 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/short"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/targets/all"
 )
 
 // Every run of every measure is valid and yields all figures, even if it is short.
 func TestMeasures(t *testing.T) {
 	short.Skip(t, "the runs of measures")
 	const most = 500 * time.Millisecond
-	for _, target := range Targets() {
+	for _, target := range all.Targets() {
 		for _, u := range target.Uses {
 			if _, ok := target.Measure(u.Measure); u.Measure != "" && !ok {
 				t.Errorf("%s, %q: there is no measure %q", target.Name, u.When, u.Measure)
@@ -44,7 +45,7 @@ func TestMeasures(t *testing.T) {
 					}
 					h, r, err := trial.Simulate(context.Background())
 					if err != nil || r.Verdict != checker.Valid && r.Verdict != checker.Vacuous {
-						t.Fatalf("%s %s, %v%s", r.Verdict, r.Why, err, anomalies(r))
+						t.Fatalf("%s %s, %v\n%v", r.Verdict, r.Why, err, r.Anomalies[:min(5, len(r.Anomalies))])
 					}
 					for i, f := range trial.Figures(m.Columns, h) {
 						if math.IsInf(float64(f), 0) || r.Verdict == checker.Valid && !f.Known() && shorter == 1 {
