@@ -51,6 +51,9 @@ func (l *Log[E]) Add(e E) node.Change {
 // Cut removes all entries except the first n from the log in memory. The caller must
 // write the returned changes to disk.
 func (l *Log[E]) Cut(n int) (changes []node.Change) {
+	if n == len(l.entries) {
+		return nil // the capacity stays, or the next Add would copy the whole log
+	}
 	for i := n; i < len(l.entries); i++ {
 		changes = append(changes, node.Del(l.Under+Place(uint64(i))))
 	}
