@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -122,12 +123,13 @@ func (d *duties) settled(k duty, f string, begin histories.Time) bool {
 		return false
 	}
 	all := d.served[d.group(k, f)]
-	i, _ := slices.BinarySearchFunc(all, begin.Add(-soon), func(s success, t histories.Time) int { return cmp.Compare(s.at, t) })
+	next := sort.Search(len(all), func(i int) bool { return all[i].at > begin })
 	before, after := false, false
-	for ; i < len(all) && all[i].at <= begin.Add(soon); i++ {
-		if all[i].node != k.node {
-			before, after = before || all[i].at <= begin, after || all[i].at > begin
-		}
+	for i := next - 1; i >= 0 && all[i].at >= begin.Add(-soon) && !before; i-- {
+		before = all[i].node != k.node
+	}
+	for i := next; i < len(all) && all[i].at <= begin.Add(soon) && !after; i++ {
+		after = all[i].node != k.node
 	}
 	return before && after
 }
