@@ -23,7 +23,9 @@ const envOwn = "TORTURE_TEST_OWN"
 const shortPatience = time.Second
 
 // ownTargets returns the targets of torture and those of the tests.
-func ownTargets() targets.Catalogue { return append(all.Targets(), mirrorTarget, unruly.Target) }
+func ownTargets() targets.Catalogue {
+	return append(all.Targets(), mirrorTarget, unruly.Target, blockingTarget())
+}
 
 // doOwn is like do, with the tests' own targets.
 func doOwn(t *testing.T, args ...string) done {

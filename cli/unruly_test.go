@@ -10,6 +10,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/unruly"
 )
 
 // A node that answers nobody after its restart is named. It does not delay the final
@@ -107,12 +110,39 @@ func TestEndlessHandler(t *testing.T) {
 	own(t, "shrink", dir).want(t, exitUsage, "'s Receive hello: a smaller part would not end")
 }
 
-// A hunt continues after such a seed.
+// blockingTarget returns a variant of unruly whose bug "loops" waits for ever, as in a
+// deadlock. To the harness it is the same defect, and it leaves the processors to other tests.
+func blockingTarget() targets.Target {
+	t := unruly.Target
+	t.Name, t.Nodes = "blocking", slices.Clone(t.Nodes)
+	t.Nodes[0].New = func(o node.Options) node.Node {
+		if o.Bug != "loops" {
+			return unruly.New(o)
+		}
+		return &blocker{Node: unruly.New(node.Options{})}
+	}
+	return t
+}
+
+// blocker is a node that never returns from its 41st message.
+type blocker struct {
+	node.Node
+	received int
+}
+
+func (b *blocker) Receive(env *node.Env, from node.ID, message any) {
+	if b.received++; b.received > 40 {
+		select {}
+	}
+	b.Node.Receive(env, from, message)
+}
+
+// A hunt continues after a seed with a handler that does not return.
 func TestEndlessHandlerInHunt(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "commands that are ended from outside")
 	store := t.TempDir()
-	d := own(t, slices.Concat([]string{"hunt", "unruly", "--seeds", "2", "--first", "7", "--workers", "1", "--twice", "1", "--keep-going"}, endless, []string{store})...)
+	d := own(t, slices.Concat([]string{"hunt", "blocking", "--seeds", "2", "--first", "7", "--workers", "1", "--twice", "1", "--keep-going"}, endless, []string{store})...)
 	d.want(t, exitInvalid, "2 seeds: 0 valid, 2 invalid", "invalid: seed 7: livelock", "invalid: seed 8: livelock", foundEndless, "the run could not be shrunk: ")
 	runs, err := filepath.Glob(filepath.Join(store, "*", "result.json"))
 	if err != nil || len(runs) != 2 {

@@ -95,7 +95,8 @@ func (w *world) run(g gen.Generator, until time.Duration) []histories.Op {
 			ctx = ctx.After(*op)
 			g = gen.Tell(rest, ctx, *op)
 			history = append(history, *op)
-			if f, _ := Decode(*op); op.F == histories.Cure {
+			if op.F == histories.Cure {
+				f, _ := Decode(*op)
 				cures[f.ID] = true
 			}
 			if op.F == histories.Inject {
