@@ -308,7 +308,7 @@ func TestContainersContract(t *testing.T) {
 	store := t.TempDir()
 	start(t, program, []string{envOwn + "=1"}, "run", "unruly", "--bug", "chatters", "--world", "docker", "--nemesis", "none",
 		"--time-limit", "4s", "--recovery", "2s", "--timeout", "500ms", "--seed", "1", "--binary", program, "--store", store).wait(t).
-		want(t, exitInvalid, "INVALID  unruly/echo  docker", "the logs of 3 nodes", "message-storm", " operations in progress: want ", " at most; n",
+		want(t, exitInvalid, "INVALID  unruly/echo  docker", "the logs of 3 nodes", "message-storm", " operations in progress, where the rule requires ", " at most; n",
 			"answered-twice", " a second time, with ok ")
 	nothingLeft(t, cli, onlyRun(t, store))
 }
