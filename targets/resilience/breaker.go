@@ -83,8 +83,8 @@ func (b *Circuit) Result(env *node.Env, round int, ok, ignored bool) {
 	}
 	switch b.state {
 	case closed:
+		b.expire(env.Now)
 		if !ignored {
-			b.expire(env.Now)
 			b.results = append(b.results, outcome{env.Now, !ok})
 			b.judge(env.Now)
 		}
