@@ -19,6 +19,10 @@ type clock struct {
 	own   float64        // drift without faults
 	skew  time.Duration  // error of the time of day without faults
 
+	// origin is the monotonic time at the start of the simulation. Each machine has its
+	// own, which says nothing about the time of day.
+	origin time.Duration
+
 	jump   time.Duration // sum of the jumps that active faults cause
 	strobe []strobe      // active faults that move the time of day back and forth
 }
@@ -60,7 +64,7 @@ func (c *clock) read(t histories.Time) (now, wall time.Duration) { return c.now(
 // wall returns the time of day that the clock shows at virtual time t, as time since
 // 1970.
 func (c *clock) wall(t histories.Time) time.Duration {
-	w := epoch + c.now(t) + c.skew + c.jump
+	w := epoch + c.now(t) - c.origin + c.skew + c.jump
 	for _, s := range c.strobe {
 		if int64(t-s.from)/max(int64(s.period), 1)%2 == 1 {
 			w += s.offset

@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -75,5 +77,23 @@ func TestLongTimer(t *testing.T) {
 		if got := len(b.records("n1", "alarm")) - before; got != c.rings {
 			t.Errorf("a timer of %d has fired %d times, want %d", c.after, got, c.rings)
 		}
+	}
+}
+
+// Without faults, the skew alone sets the nodes' times of day apart. Their monotonic clocks
+// have unrelated origins.
+func TestTimeOfDayKeepsWithinTheSkew(t *testing.T) {
+	const skew = 50 * time.Millisecond
+	b := cluster(t, 1, 9, func(c *Config) { c.Conditions = store.Conditions{Skew: skew, FIFO: true} })
+	var monotonic, offsets []time.Duration
+	for _, m := range b.machines {
+		now, wall := m.clock.read(b.Now())
+		monotonic, offsets = append(monotonic, now), append(offsets, wall-epoch-b.Now().Duration())
+	}
+	if low, high := slices.Min(offsets), slices.Max(offsets); low < -skew || high > skew || low == high {
+		t.Errorf("the times of day are off by %v, want different errors of at most %v", offsets, skew)
+	}
+	if slices.Max(monotonic)-slices.Min(monotonic) < time.Minute {
+		t.Errorf("the monotonic clocks show %v, want them minutes apart", monotonic)
 	}
 }

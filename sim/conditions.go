@@ -44,6 +44,7 @@ func (w *World) conditions() {
 		m.clock.own = own.between(-c.Drift, c.Drift)
 		m.clock.drift = m.clock.own
 		m.clock.skew = time.Duration(own.between(-float64(c.Skew), float64(c.Skew)))
-		m.clock.local = time.Duration(own.between(0, float64(time.Hour)))
+		m.clock.origin = time.Duration(own.between(0, float64(time.Hour)))
+		m.clock.local = m.clock.origin
 	}
 }
