@@ -113,6 +113,9 @@ const patience = time.Second
 // The requests to a node are judged together, and also apart for each set of nodes that
 // were out of contact with it. So a node that needs one certain peer is found, too.
 //
+// A node may leave requests unanswered that are its first since a needed node has restarted. It
+// learns only from them that its connection has ended, and cannot know their outcome.
+//
 // A slow cluster is not unavailable. So nothing is judged if most answers take over a tenth of a
 // second. A request does not count if its client gave up in less than a second. Nor do the
 // refusals of a node that refuses many of these operations even while all nodes are in contact.
@@ -214,12 +217,15 @@ func (a *availability) read(i int, s Service) {
 	for _, s := range d.served {
 		slices.SortFunc(s, func(a, b success) int { return cmp.Compare(a.at, b.at) })
 	}
+	connections := connectionsOf(a.h, a.nodes, d.needs)
 	for _, r := range all {
 		if !d.settled(r.duty, a.h.F(r.Begin), a.h.Time(r.Begin)) {
 			continue
 		}
 		if d.rested(r.duty, a.h.Time(r.Begin)) && !a.contact.Lossy(r.Begin, r.End) {
-			a.silence.add(station{i, r.node}, a.h, r.Span)
+			if r.Outcome != histories.Info || !connections.mayBeStale(r.node, r.Begin) {
+				a.silence.add(station{i, r.node}, a.h, r.Span)
+			}
 		}
 		var away []string
 		for j, n := range a.nodes {

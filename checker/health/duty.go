@@ -106,6 +106,16 @@ func (d *duties) must(k duty) bool {
 	return true
 }
 
+// needs reports whether the node with this name has one of the roles that the service needs.
+func (d *duties) needs(node string) bool {
+	for roles := range d.Needs { // the order makes no difference
+		if slices.Contains(strings.Split(roles, "+"), d.roles[node]) {
+			return true
+		}
+	}
+	return false
+}
+
 // prove records that the node served an operation f at a time.
 func (d *duties) prove(k duty, f string, at histories.Time) {
 	g := d.group(k, f)

@@ -18,6 +18,7 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 		lossy   bool
 		loss    bool // a fault makes a few messages get lost
 		crash   bool // n2 crashes during the first dropped request
+		restart int  // n2 restarts a second before the request with this number; 0: never
 		want    int
 	}{
 		{name: "two dropped requests", dropped: []int{10, 30}, want: 1},
@@ -27,6 +28,8 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 		{name: "the cluster is slow", dropped: []int{10, 30}, latency: 700 * time.Millisecond},
 		{name: "clients give up early", dropped: []int{10, 30}, patient: 300 * time.Millisecond},
 		{name: "a node crashed meanwhile", dropped: []int{10, 30}, crash: true},
+		{name: "the first requests after a peer's restart", dropped: []int{10, 11}, restart: 10},
+		{name: "a success follows the restart", dropped: []int{10, 11}, restart: 9, want: 1},
 	} {
 		var ops []histories.Op
 		add := func(at histories.Time, p histories.Process, typ histories.Type, err string) {
@@ -42,6 +45,11 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 			dropped[i] = true
 		}
 		for i := range 40 {
+			if c.restart > 0 && i == c.restart {
+				for _, f := range []string{histories.CrashRecord, histories.RestartRecord} {
+					ops = append(ops, histories.Op{Time: now.Add(time.Second), Process: histories.Named("n2"), Type: histories.Info, F: f})
+				}
+			}
 			now = now.Add(2 * time.Second)
 			if add(now, histories.Process(i), histories.Invoke, ""); !dropped[i] {
 				add(now.Add(c.latency), histories.Process(i), histories.OK, "")
