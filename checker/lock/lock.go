@@ -4,10 +4,12 @@ package lock
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -51,6 +53,12 @@ type Options struct {
 	// ReleaseOnCrash ends all holds of a process at the invocation of an operation of unknown
 	// outcome. Otherwise a process that crashed holds its locks forever.
 	ReleaseOnCrash bool `json:"release-on-crash"`
+}
+
+// UnmarshalJSON refuses 0 permits, which would otherwise stand for 1.
+func (o *Options) UnmarshalJSON(b []byte) error {
+	type plain Options
+	return cmp.Or(json.Unmarshal(b, (*plain)(o)), option.NotZero(b, "permits"))
 }
 
 func (o Options) validate() error {

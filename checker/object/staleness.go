@@ -23,10 +23,17 @@ type StalenessOptions struct {
 	MaxDelta time.Duration `json:"max-delta,omitempty"`
 }
 
-// UnmarshalJSON accepts max-delta as a number of nanoseconds or as text such as "5s".
+// UnmarshalJSON accepts max-delta as a number of nanoseconds or as text such as "5s". A
+// max-delta of 0 allows no stale read, which is the same as a K of 1.
 func (o *StalenessOptions) UnmarshalJSON(b []byte) error {
 	type plain StalenessOptions
-	return option.Decode(b, (*plain)(o))
+	if err := option.Decode(b, (*plain)(o)); err != nil {
+		return err
+	}
+	if option.Zero(b, "max-delta") {
+		o.K = 1
+	}
+	return option.NotZero(b, "k")
 }
 
 // Staleness returns a checker that measures how old the values are that reads of
@@ -93,7 +100,7 @@ func declareStaleness() checker.Declaration {
 		New:    checker.Bind(Staleness),
 		Options: map[string]string{
 			"k":         "a read must return one of the k newest values; 1: the newest",
-			"max-delta": "how long reads may miss a write that is already known, such as 500ms",
+			"max-delta": "how long reads may miss a write that is already known, such as 500ms; 0 is the same as k=1",
 		},
 		Example: "--option k=2 --option max-delta=500ms",
 	}

@@ -1,6 +1,7 @@
 package breaker
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -82,7 +83,8 @@ func judge(p targets.Params) checker.Checker {
 	}
 	o := p.Options
 	return checker.All("calls", effects, breaker.Check(breaker.Options{
-		Threshold: float64(o.Int("threshold")) / 100, Volume: o.Int("volume"), Window: o.Duration("window"), Sustain: o.Duration("sustain"),
+		Threshold: cmp.Or(float64(o.Int("threshold"))/100, breaker.AnyFailure),
+		Volume:    o.Int("volume"), Window: o.Duration("window"), Sustain: o.Duration("sustain"),
 		Cooldown: o.Duration("cooldown"), Probes: o.Int("probes"), Slack: slack,
 	}))
 }

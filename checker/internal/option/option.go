@@ -46,3 +46,28 @@ func OneOf(what, value string, allowed []string) error {
 	}
 	return fmt.Errorf("%s %q: want one of %q", what, value, allowed)
 }
+
+// Zero reports whether the JSON options b give the named option as 0, or as a duration of 0.
+// In a struct of options, such a value looks like a missing one.
+func Zero(b []byte, name string) bool {
+	var members map[string]any
+	if json.Unmarshal(b, &members) != nil {
+		return false
+	}
+	if text, ok := members[name].(string); ok {
+		d, err := time.ParseDuration(text)
+		return err == nil && d == 0
+	}
+	return members[name] == 0.0
+}
+
+// NotZero returns an error if the JSON options b give one of the named options as 0. It is for
+// options where 0 has no meaning of its own, and would silently stand for the default.
+func NotZero(b []byte, names ...string) error {
+	for _, name := range names {
+		if Zero(b, name) {
+			return fmt.Errorf("option %s is 0: want more than 0, or leave the option out", name)
+		}
+	}
+	return nil
+}

@@ -4,6 +4,7 @@ package breaker
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -21,7 +22,8 @@ func Declarations() []checker.Declaration {
 
 // Options are the rules of the breakers under test.
 type Options struct {
-	// Threshold is the share of failures, from 0 to 1, above which a breaker opens.
+	// Threshold is the share of failures, from 0 to 1, above which a breaker opens. The zero
+	// value stands for 0.5, and AnyFailure for a share of 0. In JSON, 0 is a share of 0.
 	Threshold float64 `json:"threshold"`
 	// Volume is the least number of results in the window with which it opens.
 	Volume int `json:"volume"`
@@ -38,16 +40,31 @@ type Options struct {
 	Slack time.Duration `json:"slack,omitempty"`
 }
 
+// AnyFailure is the Threshold of a breaker that opens at any share of failures above 0.
+const AnyFailure = -1.0
+
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
-	return option.Decode(b, (*plain)(o))
+	if err := option.Decode(b, (*plain)(o)); err != nil {
+		return err
+	}
+	if option.Zero(b, "threshold") {
+		o.Threshold = AnyFailure
+	}
+	if o.Threshold != AnyFailure && (o.Threshold < 0 || o.Threshold > 1) {
+		return fmt.Errorf("option threshold is %v: want a share from 0 to 1, such as 0.5 for 50 %%", o.Threshold)
+	}
+	return option.NotZero(b, "window", "probes")
 }
 
 // withDefaults returns o with defaults in place of 0.
 func (o Options) withDefaults() Options {
-	if o.Threshold == 0 {
+	switch o.Threshold {
+	case 0:
 		o.Threshold = 0.5
+	case AnyFailure:
+		o.Threshold = 0
 	}
 	if o.Window == 0 {
 		o.Window = 10 * time.Second

@@ -101,11 +101,11 @@ func TestAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
 	opened := 0
 	checkertest.Random(t, 3000, func(t *testing.T, r *rand.Rand) {
-		o := Options{Threshold: 0.5, Volume: 1 + r.IntN(4), Window: time.Duration(50 + r.IntN(200)), Cooldown: time.Duration(1 + r.IntN(150)), Probes: 1 + r.IntN(3)}
+		o := Options{Threshold: []float64{0.5, 0.5, AnyFailure}[r.IntN(3)], Volume: 1 + r.IntN(4), Window: time.Duration(50 + r.IntN(200)), Cooldown: time.Duration(1 + r.IntN(150)), Probes: 1 + r.IntN(3)}
 		if r.IntN(2) == 0 {
 			o.Sustain, o.Slack = time.Duration(r.IntN(40)), time.Duration(r.IntN(20))
 		}
-		c := calls{Rand: r, plainBreaker: plainBreaker{Options: o}, wild: []int{0, 5, 20}[r.IntN(3)]}
+		c := calls{Rand: r, plainBreaker: plainBreaker{Options: o.withDefaults()}, wild: []int{0, 5, 20}[r.IntN(3)]}
 		for n := range 20 + r.IntN(60) {
 			c.step(n)
 		}
@@ -134,3 +134,16 @@ func TestAgreesWithDefinition(t *testing.T) {
 }
 
 func show(h histories.History) string { return checkertest.ShowJSON(h) }
+
+// A share that equals the threshold is not above it, however the threshold is rounded.
+func TestShareAtTheThreshold(t *testing.T) {
+	for percent := 1; percent < 100; percent++ {
+		w := window{Options: Options{Threshold: float64(percent) / 100, Volume: 100, Window: time.Hour}}
+		for i := range 100 {
+			w.add(outcome{failed: i < percent})
+		}
+		if w.bad {
+			t.Errorf("%d failures in 100 results are above the threshold %v", percent, w.Threshold)
+		}
+	}
+}

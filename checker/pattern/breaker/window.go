@@ -50,7 +50,8 @@ func (w *window) advance(now time.Duration) {
 // judge notes whether the share of failures is above the threshold at a time.
 func (w *window) judge(now time.Duration) {
 	n := len(w.results) - w.first
-	bad := n >= w.Volume && float64(w.failures) > w.Threshold*float64(n)
+	// The quotient of 29 and 100 equals the threshold 0.29. The product of 0.29 and 100 is below 29.
+	bad := n >= w.Volume && float64(w.failures)/float64(n) > w.Threshold
 	if bad && !w.bad {
 		w.since = now
 	}

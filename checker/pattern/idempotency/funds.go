@@ -18,7 +18,7 @@ type movement struct {
 // refused judges requests that failed because the payer had too little. If it had enough all the
 // time, the error is that of an earlier request.
 func (c *history) refused() {
-	if c.o.Overdrawn == "" || c.o.Opening == 0 || len(c.reads) == 0 {
+	if c.o.Overdrawn == "" || !c.o.knowsOpening() || len(c.reads) == 0 {
 		return
 	}
 	moved, until := c.movements()

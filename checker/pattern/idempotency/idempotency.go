@@ -20,9 +20,10 @@ func Declarations() []checker.Declaration {
 
 // Options describe the service under test. A rule whose option is missing is not judged.
 type Options struct {
-	// Initial is the sum of all balances at first.
+	// Initial is the sum of all balances at first. The zero value means that it is not
+	// known. In JSON, 0 is a sum of 0.
 	Initial int64 `json:"initial,omitempty"`
-	// Opening is the balance of each account at first.
+	// Opening is the balance of each account at first. For 0, the same holds as for Initial.
 	Opening int64 `json:"opening,omitempty"`
 	// Retention is the time for which the service remembers a key at least. 0: for ever.
 	Retention time.Duration `json:"retention,omitempty"`
@@ -42,11 +43,17 @@ type Options struct {
 	Repeats bool `json:"repeats,omitempty"`
 	// Overdrawn is the error for a transfer of more than the payer has. It needs Opening.
 	Overdrawn string `json:"overdrawn,omitempty"`
+
+	zeroInitial, zeroOpening bool // the JSON options gave that amount as 0
 }
+
+func (o Options) knowsInitial() bool { return o.Initial != 0 || o.zeroInitial }
+func (o Options) knowsOpening() bool { return o.Opening != 0 || o.zeroOpening }
 
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
+	o.zeroInitial, o.zeroOpening = option.Zero(b, "initial"), option.Zero(b, "opening")
 	return option.Decode(b, (*plain)(o))
 }
 

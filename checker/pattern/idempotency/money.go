@@ -52,7 +52,7 @@ func (c *history) balances() (agree bool, err error) {
 		return true, nil
 	}
 	c.stale(all)
-	if c.o.Opening == 0 {
+	if !c.o.knowsOpening() {
 		return true, nil
 	}
 	longest := c.longestLedger()
@@ -134,7 +134,7 @@ func (c *history) sums(s statement) {
 			c.Addf("negative-balance", []int{s.End}, "the balance of %s in op %d is %d", name, s.End, n)
 		}
 	}
-	if c.o.Initial != 0 && sum != c.o.Initial {
+	if c.o.knowsInitial() && sum != c.o.Initial {
 		c.Addf("money-not-conserved", []int{s.End}, "the sum of all balances in op %d is %d, but was %d at first", s.End, sum, c.o.Initial)
 	}
 }
