@@ -19,6 +19,7 @@ type Context struct {
 
 	seed     uint64
 	position uint64 // hash of the position in the tree of generators, see At
+	faults   int    // number of events of nemesis processes so far
 
 	pool      *threadPool         // all threads of the run
 	players   []histories.Player  // roles of Nodes, in the same order; shared, never modified
@@ -212,6 +213,9 @@ func (c Context) within(v *view) Context {
 // invocation makes the thread of its process busy, and a completion makes it free.
 func (c Context) After(op Op) Context {
 	c.Time = max(c.Time, op.Time)
+	if op.Process.Nemesis() {
+		c.faults++
+	}
 	if i, ok := c.thread(op.Process); ok && c.processes[i] == op.Process {
 		c.free = c.free.with(i, op.Type != histories.Invoke)
 	}

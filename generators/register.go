@@ -12,7 +12,8 @@ import (
 //
 // Op.Key is "k0", "k1" and so on. keys.N keys are in use at a time, and keys chooses
 // among them. After opsPerKey operations a key is replaced by a new one. If opsPerKey
-// is 0, keys are never replaced.
+// is 0, keys are never replaced. After a fault, a key stays until a read of it has
+// succeeded. Its operations beyond opsPerKey are reads.
 func Register(keys KeyDist, opsPerKey int) Generator {
 	return newRegister("Register", keys, opsPerKey)
 }
@@ -36,16 +37,20 @@ type register struct {
 func (g *register) Op(ctx Context) (*Op, Generator, histories.Time) {
 	ctx = ctx.At(g.n)
 	rnd := ctx.Rand()
-	key, index := g.choose(rnd)
-	op := Op{Key: keyName(key)}
+	s := g.choose(ctx, rnd)
+	op := Op{Key: keyName(g.key(s))}
 	wrote := 0
+	var unread []int
 	kinds := 2
 	if g.name == "CAS" {
 		kinds = 3
 	}
-	switch kind, old := rnd.IntN(kinds), g.last(index); {
-	case kind == 0:
+	switch kind, old := rnd.IntN(kinds), s.last; {
+	case kind == 0 || g.full(s):
 		op.F = "read"
+		if g.unread(ctx, s) {
+			unread = []int{g.key(s)}
+		}
 	case kind == 2 && old != 0:
 		wrote = g.next
 		op.F, op.Value = "cas", pair(old, wrote)
@@ -57,14 +62,19 @@ func (g *register) Op(ctx Context) (*Op, Generator, histories.Time) {
 	if filled == nil {
 		return nil, g, 0
 	}
-	next := &register{g.name, g.afterOp(index, wrote), g.next}
+	next := &register{g.name, g.afterOp(s, wrote).given(ctx, filled.Process, unread), g.next}
 	if wrote != 0 {
 		next.next++
 	}
 	return filled, next, 0
 }
 
-func (g *register) Update(Context, Op) Generator { return g }
+func (g *register) Update(ctx Context, ev Op) Generator {
+	if pool, changed := g.afterEvent(ctx, ev); changed {
+		return &register{g.name, pool, g.next}
+	}
+	return g
+}
 
 func (g *register) String() string { return describe(g.name, g.dist.N, g.perKey) }
 

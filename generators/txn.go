@@ -16,7 +16,8 @@ const microOpsMax = 4
 //
 // Keys are numbers. keys.N keys are in use at a time, and keys chooses among them.
 // After opsPerKey micro-operations a key is replaced by a new one. If opsPerKey is 0,
-// keys are never replaced.
+// keys are never replaced. After a fault, a key stays until a read of it has succeeded.
+// Its micro-operations beyond opsPerKey are reads.
 func Appends(keys KeyDist, opsPerKey int) Generator {
 	keys.validate()
 	return &appends{keyPool{dist: keys, perKey: opsPerKey}, 0, 1}
@@ -37,19 +38,23 @@ func (g *appends) Op(ctx Context) (*Op, Generator, histories.Time) {
 	rnd := ctx.Rand()
 	next := &appends{g.keyPool, g.txns + 1, g.next}
 	txn := append(make(json.RawMessage, 0, 64), '[')
+	var unread []int
 	for i := range 1 + rnd.IntN(microOpsMax) {
 		if i > 0 {
 			txn = append(txn, ',')
 		}
-		key, index := next.choose(rnd)
+		s := next.choose(ctx, rnd)
 		element := 0
-		if rnd.IntN(2) == 0 {
+		if rnd.IntN(2) == 0 && !g.full(s) {
 			element = next.next
 			next.next++
+		} else if g.unread(ctx, s) {
+			unread = append(unread, g.key(s))
 		}
-		txn = appendMicroOp(txn, key, element)
-		next.keyPool = next.afterOp(index, element)
+		txn = appendMicroOp(txn, g.key(s), element)
+		next.keyPool = next.afterOp(s, element)
 	}
+	next.keyPool = next.given(ctx, op.Process, unread)
 	op.Value = append(txn, ']')
 	return op, next, 0
 }
@@ -69,6 +74,11 @@ func appendMicroOp(txn []byte, key, element int) []byte {
 	return append(txn, ']')
 }
 
-func (g *appends) Update(Context, Op) Generator { return g }
+func (g *appends) Update(ctx Context, ev Op) Generator {
+	if pool, changed := g.afterEvent(ctx, ev); changed {
+		return &appends{pool, g.txns, g.next}
+	}
+	return g
+}
 
 func (g *appends) String() string { return describe("Appends", g.dist.N, g.perKey) }

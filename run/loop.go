@@ -21,6 +21,10 @@ type Plan struct {
 	Route     gen.Route           // chooses each client's node; nil: process p modulo the number of nodes
 	Generator gen.Generator
 	Deadline  histories.Time // the run fails if it still goes on at this time; 0: none
+
+	// grace is the least time that Deadline leaves after a successful final operation. The number
+	// of these operations grows with the keys that a run has written.
+	grace time.Duration
 }
 
 // ErrStuck is the error of a generator that waits for an event while no operation is in
@@ -198,6 +202,9 @@ func (l *loop) happened(op histories.Op, ok bool) error {
 	delete(l.open, op.Process)
 	if err := l.amiss(invoked, &op); err != nil {
 		return err
+	}
+	if op.Final && op.Type == histories.OK && l.grace > 0 && l.Deadline > 0 {
+		l.Deadline = max(l.Deadline, op.Time.Add(l.grace))
 	}
 	if op.Type == histories.Fail && op.Process.Client() {
 		waits := op

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"time"
+
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -43,5 +45,17 @@ func (tr *Trial) finalPhases() []gen.Generator {
 		return nil
 	}
 	final = tr.clock().final(final, m)
-	return []gen.Generator{gen.Sleep(m.Recovery), gen.Clients(gen.TimeLimit(m.Recovery+20*m.Timeout, final))}
+	return []gen.Generator{gen.Sleep(m.Recovery), gen.Clients(gen.TimeLimit(tr.finalPatience(), final))}
+}
+
+// finalPatience returns for how long clients repeat final operations that a node does not answer.
+func (tr *Trial) finalPatience() time.Duration { return tr.Manifest.Recovery + 20*tr.Manifest.Timeout }
+
+// phases returns the generator of a whole run that replays no operations of clients.
+func (tr *Trial) phases(start histories.Time) gen.Generator {
+	g := gen.Phases(append([]gen.Generator{tr.mainPhase(start)}, tr.finalPhases()...)...)
+	if reads := tr.finalReads(); reads != nil {
+		return &readingBack{readBackPlan: &readBackPlan{reads, tr.finalPatience(), tr.Manifest.Recovery}, g: g}
+	}
+	return g
 }

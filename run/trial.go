@@ -137,7 +137,7 @@ func (tr *Trial) complete() store.Manifest {
 	m, t := &tr.Manifest, tr.Target
 	m.Target, m.System = t.Name, t.System != nil
 	if m.Version == 0 {
-		m.Version = store.ManifestVersion
+		m.Version, m.ReadsBack = store.ManifestVersion, m.Explored == nil
 	}
 	m.Workload = t.WorkloadOf(m.Workload, m.Bug)
 	m.Flags = t.FlagsApart(m.Latency, m.Bug, m.Flags)
@@ -212,12 +212,13 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		p.Generator = tr.clock().replay(tr)
 		limit = max(limit, histories.Time(m.End))
 	} else {
-		p.Generator = gen.Phases(append([]gen.Generator{tr.mainPhase(start)}, tr.finalPhases()...)...)
+		p.Generator = tr.phases(start)
 	}
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start
 	// Twice the limits of the phases, and time for slow cures.
 	p.Deadline = 2*limit.Add(2*m.Recovery+40*m.Timeout) + histories.Time(2*time.Minute+6*tr.SlowestRestart())
+	p.grace = 3*tr.finalPatience() + 2*time.Minute // the rest of a round, a pause, and the first read of the next
 	return p
 }
 
@@ -247,6 +248,9 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {
 		parts = append(parts, tr.Stats())
+		if reads := tr.finalReads(); reads != nil && tr.Manifest.ReadsBack {
+			parts = append(parts, readBackChecker(reads[0].F))
+		}
 	}
 	return tr.clock().excuse(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...))
 }

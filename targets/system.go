@@ -44,7 +44,7 @@ func OfSystem(s system.System) Target {
 	const perKey, reads = 100, 0.1
 	eventual := Set(reads).judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Settles: true}) })
 	eventual.Name, eventual.Doc = EventualSet, "like set, but reads may be stale until the cluster has recovered"
-	// Registers stay: failed operations would retire them during an outage, with its lost writes.
+	// Each value of a register is written once, so a long history of it is cheap to judge.
 	offer(Registers(0).withReaders(len(s.Serving())), "linearizable per key")
 	offer(CAS(perKey).withReaders(len(s.Serving())), "linearizable per key")
 	offer(Set(reads), "every read has all acknowledged elements")

@@ -160,6 +160,9 @@ type Workload struct {
 	// all faults, in this order. A node is excused only if it is down or has left the
 	// cluster. If Final is nil, the recovery of nodes is not checked.
 	//
+	// If one of them is a read with a key, or a txn of reads, the run repeats it for every other
+	// key that clients tried to write. A run in which such a key stays unread is vacuous.
+	//
 	// A System needs Final, and its first operation must change nothing. That operation must
 	// also succeed once before the run begins, which is not recorded.
 	Final func(p Params, node string) []FinalOp

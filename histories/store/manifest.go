@@ -35,6 +35,10 @@ type Manifest struct {
 	Timeout   time.Duration `json:"timeout"`         // time after which a client gives up an operation, ns
 	Recovery  time.Duration `json:"recovery"`        // time from the cure of the last fault to the clients' final operations, ns
 
+	// ReadsBack is true if the final reads had to cover every written key. Those of earlier
+	// revisions did not.
+	ReadsBack bool `json:"reads-back,omitempty"`
+
 	// TimeLimitMax is the duration up to which the main phase goes on while too few operations
 	// have succeeded under some kinds of faults, in ns. 0: it ends at TimeLimit.
 	TimeLimitMax time.Duration `json:"time-limit-max,omitempty"`

@@ -106,11 +106,10 @@ func replicated(w targets.Workload) targets.Workload {
 		if p.Cast.Is(node, "monitor") {
 			return []targets.FinalOp{{Op: gen.Op{F: "primary"}}}
 		}
-		if w.Name != "append" {
-			all = reads(p, node)
-		}
+		all = reads(p, node)
+		onlyPrimary := atPrimary(p) || w.Name == "append" // a replica serves no transaction
 		for i := range all {
-			if atPrimary(p) && (failsOver(p) || !p.Cast.Is(node, "primary")) {
+			if onlyPrimary && (failsOver(p) || !p.Cast.Is(node, "primary")) {
 				all[i].Refusal = notPrimary
 			}
 		}

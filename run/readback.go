@@ -1,0 +1,238 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/targets"
+)
+
+// A workload's final operations name only the keys with which it begins. The read-back follows
+// them, and reads every other key that was written. It knows registers, which an operation names
+// in Op.Key, and the keys of transactions.
+
+// txnKeysMax is the number of keys that one transaction of the read-back reads.
+const txnKeysMax = 5
+
+// finalReads returns, for each node that has one, the first final operation that reads a key. The
+// read-back repeats it with other keys.
+func (tr *Trial) finalReads() (reads []targets.FinalOp) {
+	if tr.Workload.Final == nil {
+		return nil
+	}
+	readsKey := func(f targets.FinalOp) bool { return len(keysRead(f.Op, f.F)) > 0 && gen.ReadOnly(f.Op) }
+	for _, node := range tr.Nodes {
+		final := tr.Workload.Final(tr.params, node)
+		if i := slices.IndexFunc(final, readsKey); i >= 0 {
+			read := final[i]
+			read.Node, read.Final = node, true
+			reads = append(reads, read)
+		}
+	}
+	return reads
+}
+
+// keysRead returns the keys that op reads, as JSON. f is the name of the workload's reads.
+func keysRead(op gen.Op, f string) []string { return keysOf(op, f, "read", "r") }
+
+// keysWritten returns the keys that op tries to change, as JSON. f is the name of the workload's reads.
+func keysWritten(op gen.Op, f string) []string {
+	return keysOf(op, f, "write", "cas", "delete", "append", "w")
+}
+
+// keysOf returns the keys of op, or of its micro-operations, for those that have one of the names.
+func keysOf(op gen.Op, f string, names ...string) (keys []string) {
+	if f == "read" && op.Key != nil && slices.Contains(names, op.F) {
+		return []string{string(op.Key)}
+	}
+	var steps [][]json.RawMessage
+	if f != "txn" || op.F != f || op.Key != nil || json.Unmarshal(op.Value, &steps) != nil {
+		return nil
+	}
+	for _, s := range steps {
+		if len(s) > 1 && slices.Contains(names, strings.Trim(string(s[0]), `"`)) {
+			keys = append(keys, string(s[1]))
+		}
+	}
+	return keys
+}
+
+// A keyAccount compares the keys that clients tried to write with those that final reads returned.
+type keyAccount struct {
+	f       string                         // name of the workload's reads
+	written []string                       // in the order of their first writes
+	read    map[string]bool                // has an entry for each written key
+	asked   map[histories.Process][]string // keys of each process's latest final operation
+}
+
+func newKeyAccount(f string) keyAccount {
+	return keyAccount{f: f, read: map[string]bool{}, asked: map[histories.Process][]string{}}
+}
+
+// add accounts for the next event of a client.
+func (a *keyAccount) add(ev gen.Op) {
+	switch {
+	case ev.Type == histories.Invoke && !ev.Final:
+		for _, key := range keysWritten(ev, a.f) {
+			if _, known := a.read[key]; !known {
+				a.written, a.read[key] = append(a.written, key), false
+			}
+		}
+	case ev.Type == histories.Invoke:
+		a.asked[ev.Process] = keysRead(ev, a.f)
+	case ev.Type == histories.OK:
+		for _, key := range a.asked[ev.Process] {
+			a.read[key] = true
+		}
+	}
+}
+
+func (a *keyAccount) unread() []string {
+	return slices.DeleteFunc(slices.Clone(a.written), func(key string) bool { return a.read[key] })
+}
+
+// readBackChecker returns the checker that makes a run vacuous unless a final read, named f, has
+// returned each written key.
+func readBackChecker(f string) checker.Checker {
+	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
+		a := newKeyAccount(f)
+		for i := range h.Len() {
+			if h.Process(i).Client() {
+				a.add(h.At(i))
+			}
+		}
+		found := checker.Find(checker.Declaration{Name: "read-back"})
+		if unread := a.unread(); len(unread) > 0 {
+			found.Vacuous(fmt.Sprintf("no final read succeeded for %d of %s, such as %s: a lost write would not show. Try a longer --recovery or --timeout",
+				len(unread), plural.Count(len(a.written), "written key"), strings.Trim(unread[0], `"`)))
+		} else {
+			found.Looked("a final read of every written key")
+		}
+		return found.Result()
+	})
+}
+
+// readingBack runs a generator, and then reads the written keys that its final reads have left
+// out. Each node that has answered a final read gets all of these keys.
+type readingBack struct {
+	*readBackPlan
+	g      gen.Generator // nil: it has ended
+	events *eventList    // invocations of writes, and all events of final operations
+	unread int           // number of keys with which the latest round began; 0: there was none
+}
+
+type readBackPlan struct {
+	reads    []targets.FinalOp // see Trial.finalReads
+	patience time.Duration     // time for which one read is repeated
+	pause    time.Duration     // time between two rounds
+}
+
+// An eventList is an immutable list of events, the latest first.
+type eventList struct {
+	gen.Op
+	before *eventList
+}
+
+func (r *readingBack) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	op, rest, at := gen.Ask(r.g, ctx)
+	next := *r
+	if next.g = rest; op != nil || rest != nil || !ctx.AllFree() {
+		return op, &next, at
+	}
+	if next.g, next.unread = r.round(); next.g == nil {
+		return nil, nil, 0
+	}
+	return next.Op(ctx)
+}
+
+func (r *readingBack) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	next := *r
+	next.g = gen.Tell(r.g, ctx, ev)
+	if ev.Process.Client() && (ev.Final || ev.Type == histories.Invoke && !gen.ReadOnly(ev)) {
+		next.events = &eventList{ev, r.events}
+	}
+	return &next
+}
+
+// round returns the reads of the keys that are still unread, and the number of these keys. If the
+// leader changes, all nodes may refuse some keys. So rounds follow while each one reads a key.
+func (r *readingBack) round() (gen.Generator, int) {
+	var events []*gen.Op
+	for e := r.events; e != nil; e = e.before {
+		events = append(events, &e.Op)
+	}
+	a := newKeyAccount(r.reads[0].F)
+	for _, ev := range slices.Backward(events) {
+		a.add(*ev)
+	}
+	unread := a.unread()
+	if len(unread) == 0 || len(unread) == r.unread {
+		return nil, 0
+	}
+	var readers []gen.Generator
+	for _, read := range r.reads {
+		latest := slices.IndexFunc(events, func(ev *gen.Op) bool { return ev.Final && ev.Node == read.Node && ev.F == read.F })
+		if latest >= 0 && read.AnsweredBy(*events[latest]) {
+			readers = append(readers, r.reader(read, unread))
+		}
+	}
+	g := gen.Clients(gen.Any(readers...))
+	if r.unread > 0 && g != nil {
+		g = gen.Seq(gen.Sleep(r.pause), g)
+	}
+	return g, len(unread)
+}
+
+// reader returns the operations like read that read the keys one after the other. They end early
+// if the node refuses one, or has not answered it within p.patience.
+func (p *readBackPlan) reader(read targets.FinalOp, keys []string) gen.Generator {
+	if len(keys) == 0 {
+		return nil
+	}
+	op, n := read.Op, 1
+	if op.F == "txn" {
+		n = min(len(keys), txnKeysMax)
+		op.Value = json.RawMessage(`[["r",` + strings.Join(keys[:n], `,null],["r",`) + `,null]]`)
+	} else {
+		op.Key = json.RawMessage(keys[0])
+	}
+	const gap = 100 * time.Millisecond
+	var attempt func(first histories.Time) gen.Generator // first: the end of the first attempt, or 0
+	attempt = func(first histories.Time) gen.Generator {
+		return gen.Then(op, func(done gen.Op) gen.Generator {
+			switch {
+			case done.Type == histories.OK:
+				return p.reader(read, keys[n:])
+			case read.AnsweredBy(done), first > 0 && done.Time >= first.Add(p.patience):
+				return nil
+			}
+			return &afterPause{done.Time.Add(gap), attempt(cmp.Or(first, done.Time))}
+		})
+	}
+	return attempt(0)
+}
+
+// afterPause is the generator g, which begins at a time. Unlike gen.Seq, it does not stay around g,
+// so that a long chain of attempts does not nest.
+type afterPause struct {
+	at histories.Time
+	g  gen.Generator
+}
+
+func (p *afterPause) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	if ctx.Time < p.at {
+		return nil, p, p.at
+	}
+	return p.g.Op(ctx)
+}
+
+func (p *afterPause) Update(gen.Context, gen.Op) gen.Generator { return p }
