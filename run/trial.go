@@ -243,7 +243,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	parts := append([]checker.Checker{promises}, tr.subject().health()...)
 	if services := tr.Target.Availability(tr.Cast); len(services.Services) > 0 {
 		services.Lossy = tr.Manifest.Conditions != nil && tr.Manifest.Conditions.Loss > 0
-		parts = append(parts, health.Availability(services))
+		parts = append(parts, tr.ifPatient(health.Availability(services)))
 	}
 	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {
@@ -263,7 +263,8 @@ func (tr *Trial) Stats() checker.Checker {
 
 // recovery returns the checker of whether every node answers after the last fault.
 func (tr *Trial) recovery() checker.Checker {
-	return health.Recovery(health.RecoveryOptions{Nodes: tr.subject().serving(), Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)})
+	o := health.RecoveryOptions{Nodes: tr.subject().serving(), Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)}
+	return tr.ifPatient(health.Recovery(o))
 }
 
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.

@@ -52,6 +52,11 @@ type Target struct {
 	// For a System it always applies.
 	Timeout func(node.Options) time.Duration
 
+	// Patience returns how long a node waits for a round trip to another node before it gives a
+	// request up. Time that the other node spends working is already deducted. If links are too slow
+	// for that, missing answers make a run vacuous instead of invalid. nil: nodes give nothing up.
+	Patience func(node.Options) time.Duration
+
 	// Apart has other defaults of flags for distant regions, by the value of --latency: a node that
 	// waits for less than a round trip never gets an answer. nil: the defaults suit any distance.
 	Apart map[string]map[string]string

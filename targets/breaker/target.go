@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/pattern/breaker"
 	"github.com/torture-harness/torture/checker/pattern/retry"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/dependency"
 )
@@ -37,6 +38,7 @@ var Target = targets.Target{
 	}, dependency.Flags...),
 	Apart:        dependency.Apart,
 	Route:        dependency.Route,
+	Patience:     func(o node.Options) time.Duration { return o.Duration("attempt-timeout") - o.Duration("work") },
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
 	Primary:      dependency.Role.Name,

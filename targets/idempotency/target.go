@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/pattern/idempotency"
 	"github.com/torture-harness/torture/checker/pattern/retry"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -39,6 +40,7 @@ var Target = targets.Target{
 		targets.Duration("slowdown", "additional time for each other request of the server under way", 0, 0, time.Minute),
 	},
 	Route:        route,
+	Patience:     patience,
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
 	Primary:      "store",
@@ -78,6 +80,12 @@ var (
 	// While the only store is out of service, no request succeeds.
 	least = targets.MinOps{Sim: 25, Containers: 10}
 )
+
+// patience returns the time of a caller's attempt that is left for each round trip. A read takes
+// two: to a server, and from there to the store.
+func patience(o node.Options) time.Duration {
+	return (min(o.Duration("attempt-timeout"), callFor) - o.Duration("work")) / 2
+}
 
 // permits returns the anomalies that the pattern allows.
 func permits() []targets.Permit {

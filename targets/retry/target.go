@@ -39,6 +39,7 @@ var Target = targets.Target{
 	Apart:        dependency.Apart,
 	Route:        dependency.Route,
 	Timeout:      func(o node.Options) time.Duration { return policyOf(o).Deadline + slack },
+	Patience:     patience,
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
 	Primary:      dependency.Role.Name,
@@ -76,6 +77,12 @@ var Target = targets.Target{
 
 // slack is the time by which a timer may be late.
 const slack = 500 * time.Millisecond
+
+// patience returns the time of an attempt that is left for its messages.
+func patience(o node.Options) time.Duration {
+	p := policyOf(o)
+	return min(p.Timeout, p.Deadline) - o.Duration("work")
+}
 
 var idempotent = map[string]string{"idempotent": "true"}
 
