@@ -39,10 +39,10 @@ func unpack(r io.Reader, name string, l Limits) (in *bufio.Reader, compressed bo
 		in, compressed = bufio.NewReaderSize(bounded, textBuffer), true
 		break
 	}
-	head, _ = in.Peek(512)
-	if what := unsupported(head); what != "" {
+	head, _ = in.Peek(4 << 10)
+	if what := unsupported(name, head); what != "" {
 		done()
-		return in, compressed, func() {}, fmt.Errorf("read %s: %s", name, what)
+		return in, compressed, func() {}, fmt.Errorf("read %s: it is %s", name, what)
 	}
 	if order, is := isUTF16(head); is {
 		text := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in)
@@ -84,31 +84,6 @@ func plainName(name string) string {
 	}
 	return name
 }
-
-// unsupported recognises files that are not histories, by their first bytes. It returns the
-// kind of file and advice for the user, or "".
-func unsupported(head []byte) string {
-	starts := func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }
-	const unpackIt = ": unpack it, and pass the history inside"
-	switch {
-	case starts("PK\x03\x04"):
-		return "it is a zip archive" + unpackIt
-	case len(head) > 262 && string(head[257:262]) == "ustar":
-		return "it is a tar archive" + unpackIt
-	case starts("\xfd7zXZ\x00"):
-		return "it is compressed by xz, which torture does not support: unpack it, or use gzip, bzip2 or zstd"
-	case starts("JEPSEN"):
-		return "it is Jepsen's binary format: pass the history.edn or history.edn.gz in the same folder"
-	}
-	line, _, _ := bytes.Cut(head, []byte("\n"))
-	if printedOp.Match(line) {
-		return "it is a log of Jepsen (history.txt, jepsen.log), in which long values are cut: pass the history.edn in the same folder"
-	}
-	return ""
-}
-
-// printedOp matches an op as Jepsen prints it to history.txt and to its log.
-var printedOp = regexp.MustCompile(`^\s*[^\s{"\[(;#].*\s:(invoke|ok|fail|info)\s+:`)
 
 // isUTF16 reports whether head begins a text in UTF-16, and returns its byte order. The signs
 // are a byte order mark, or a NUL in every second byte.

@@ -106,6 +106,18 @@ func TestUnsupported(t *testing.T) {
 		{"history.txt", "0\t:invoke\t:write\t5\n", "it is a log of Jepsen"},
 		{"history.txt from the nemesis", ":nemesis\t:info\t:start\tnil\n", "pass the history.edn in the same folder"},
 		{"jepsen.log", "2024-05-05 12:00:00,123{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 0\t:invoke\t:read\tnil\n", "it is a log of Jepsen"},
+		{"jepsen.log from its start", "2026-01-02 03:04:05,678{GMT}\tINFO\t[jepsen test runner] jepsen.core: Test version 1\nlein run\n", "(history.txt, jepsen.log)"},
+		{"Porcupine", "INFO  jepsen.util - 2\t:invoke\t:cas\t[1 4]\n", "Porcupine's test data, which torture does not read. Pass"},
+		{"Plume", "r(1,0,0,0)\nw(1,5,0,0)\n", "the text format of Plume and PolySI"},
+		{"Fressian", "\xc0\xed\xca\xf7\xcd\xde", "it is in Fressian"},
+		{"Cobra", "S\x00\x00\x00\x00\x00\x10\x00\x01W\x00\x00", "a binary log of Cobra"},
+		{"dbcop", "{" + strings.Repeat("\x00\x00\x00\x00\x00\x00\x00\x03", 6), "a binary history of dbcop"},
+		{"CSV", byteOrderMark + "process,type,f\r\n0,invoke,read\r\n", "a table, as in CSV"},
+		{"CSV with tabs", "client\top\tstart\n0\tget\t17\n", "a table, as in CSV"},
+		{"HTML", "<!DOCTYPE html>\n", "an HTML page"},
+		{"Git LFS", "version https://git-lfs.github.com/spec/v1\n", "git lfs pull"},
+		{"tar with gzip", gzipped(t, strings.Repeat("a", 257)+"ustar\x00"), "a tar archive"},
+		{"a program", "\x7fELF\x02\x01\x01\x00", "a binary file of an unknown kind"},
 	} {
 		_, _, err := Read(strings.NewReader(c.content), "h.edn", histories.ReadOptions{})
 		if err == nil || !strings.HasPrefix(err.Error(), "read h.edn: ") || !strings.Contains(err.Error(), c.want) {
@@ -117,6 +129,10 @@ func TestUnsupported(t *testing.T) {
 		{`{:name "demo", :history []}`, "h.json:1: it is a test map of Jepsen, not an op. Pass Jepsen's history.edn"},
 		{"{:name \"demo\",\n:nodes [\"n1\"]}", "h.json:1: it is a test map of Jepsen, not an op. Pass the history.edn in the same folder"},
 		{`{:valid? true}`, "h.json:1: it is a result of Jepsen's checkers"},
+		{`[{"ClientId":0,"Input":{"Op":1},"Call":5,"Output":null,"Return":9}]`, "h.json:1: it is an operation or an event of Porcupine"},
+		{`{"params":{"id":0},"info":"","data":[[]]}`, "h.json:1: it is a history of dbcop"},
+		{`{"src":"c1","dest":"n1","body":{}}`, "h.json:1: it is a message between nodes of Maelstrom"},
+		{`{"version":1,"verdict":"valid"}`, "h.json:1: it is torture's result.json or run.json"},
 	} {
 		_, _, err := Read(strings.NewReader(c.content), "h.json", histories.ReadOptions{})
 		if err == nil || !strings.HasPrefix(err.Error(), c.want) {

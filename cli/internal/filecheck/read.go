@@ -72,8 +72,18 @@ func HistoryIn(dir string) (path string, err error) {
 			return "", fmt.Errorf("%s contains several Jepsen runs: pass one of them, such as %s", dir, inner)
 		}
 	}
-	if _, err := os.Stat(filepath.Join(dir, "test.jepsen")); err == nil {
-		return "", fmt.Errorf("%s is a Jepsen run without its history.edn, and torture does not read test.jepsen. Have Jepsen write history.edn", dir)
+	for _, name := range []string{"test.jepsen", "test.fressian"} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			return "", fmt.Errorf("%s is a Jepsen run without its history.edn, and torture does not read %s. Have Jepsen write history.edn", dir, name)
+		}
+	}
+	for _, name := range []string{"T0.log", "T1.log", "history.bincode"} { // of Cobra and dbcop, which the reader names
+		path := filepath.Join(dir, name)
+		if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() {
+			if _, _, err := store.ReadFile(path, histories.ReadOptions{}); err != nil {
+				return "", err
+			}
+		}
 	}
 	return "", fmt.Errorf("%s is not the directory of a run: it has neither run.json (torture) nor history.edn (Jepsen)", dir)
 }
