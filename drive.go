@@ -30,7 +30,7 @@ var ErrNoEffect = system.ErrNoEffect
 
 // Drive performs the operations of p's generator in real time, by concurrent calls of do,
 // and returns the history for a checker. It ends when the generator is exhausted. If ctx
-// ends first, Drive returns the history so far with ctx's error.
+// ends first, Drive returns the history so far, as histories.Unfinished, with ctx's error.
 //
 // A broken client ends the run in the same way, with an error that wraps system.ErrBroken. That
 // is also the error for a result that is not JSON, or that answers another transaction.
@@ -43,7 +43,10 @@ func Drive(ctx context.Context, p run.Plan, do Client) (histories.History, error
 	defer cancel()
 	var b histories.Builder
 	err := run.Loop(ctx, p, w, b.Add)
-	return b.History(), err
+	if err != nil {
+		return b.History().WithCompleteness(histories.Unfinished), err
+	}
+	return b.History(), nil
 }
 
 // driven takes the place of a cluster in a run by Drive. It passes each operation to the

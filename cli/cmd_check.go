@@ -124,7 +124,7 @@ func (a *app) fileJudge() *filecheck.Judge {
 		OpenRun: func(dir string) (histories.History, checker.Checker, bool) {
 			c := a.conductor()
 			tr, opened, err := c.Open(dir)
-			if err != nil || c.CutShort(dir, opened.History.Len()) != nil {
+			if err != nil || opened.History.Completeness().Incomplete() {
 				return histories.History{}, nil, false
 			}
 			return opened.History, tr.Checker(), true

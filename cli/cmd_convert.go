@@ -28,7 +28,8 @@ any file that check reads. The name of OUT decides the format:
 
 A further .gz or .zst compresses the file. In .edn and .json, ops of a nemesis
 have type info, and keys are part of the values, as [key value]. torture
-restores both when it reads such a file, so IN and OUT get the same verdict.` + seeAlso("histories"),
+restores both when it reads such a file, so IN and OUT get the same verdict.
+If IN is an incomplete history of torture, OUT says so too, and is never valid.` + seeAlso("histories"),
 		Example: examples(a.sample(), recordExample, "convert demo/* history.edn", "convert history.edn history.jsonl.gz"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
@@ -47,6 +48,9 @@ restores both when it reads such a file, so IN and OUT get the same verdict.` + 
 			h, err := a.historyOf(cmd, in, independent)
 			if err != nil {
 				return err
+			}
+			if why := filecheck.Incompleteness(h.Completeness()); why != "" {
+				a.warn("%s: %s. No check of %s will be valid", in, why, out)
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context()) // an interrupt must not leave half a file
 			defer stop()

@@ -179,6 +179,7 @@ func historiesTopic() *cobra.Command {
 		help.Row{"index, time", "optional: the position from 0, and nanoseconds since the beginning"},
 		help.Row{"node, error", "optional: the node that the client asked, and why the operation did not succeed"},
 		help.Row{"final", "optional: true if the operation belongs to the phase after the last fault"},
+		help.Row{"torture/ops", "in torture's own files: the number of ops, or why the history is incomplete and never valid"},
 	)+`
 
 A file holds JSON Lines, a JSON array, a sequence of JSON objects, or Jepsen's EDN. It may be

@@ -3,18 +3,20 @@ package histories
 import (
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // A process in a file is a client in these cases:
 //
-//   - It is a number, or a string of digits.
+//   - It is an integer of up to 64 bits, signed or unsigned.
+//   - It is a string of digits, below namedClients.
 //   - It has another name, and invokes operations, or completes them as ok or fail.
 //
 // The names nemesis, nemesis/…, world and those in ReadOptions.Recorders are never clients.
 // An info op of a named client is a record, and not a completion, if the client has no open
 // operation.
 //
-// A client keeps its name. Its number is larger than any number in a file.
+// A client keeps its name. A number that is negative or too large for a Process is kept as a name.
 
 // A file may give a client by a name, such as "alice". In memory, such a client is a
 // number from namedClients on. There are at most namesMax of them.
@@ -46,6 +48,17 @@ func (r *Reader) recogniseClient() {
 		return
 	}
 	p.process = client
+}
+
+// wideNumber reports whether name is an integer of 64 bits, signed or unsigned, as JSON writes it.
+func wideNumber(name string) bool {
+	digits := strings.TrimPrefix(name, "-")
+	if digits == "" || digits[0] < '1' || digits[0] > '9' {
+		return false
+	}
+	_, signed := strconv.ParseInt(name, 10, 64)
+	_, unsigned := strconv.ParseUint(name, 10, 64)
+	return signed == nil || unsigned == nil
 }
 
 // clientNumber returns the client that a file gives as a string of digits, such as "3".

@@ -3,6 +3,7 @@ package histories_test
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -75,7 +76,7 @@ func TestNamedClientMalformed(t *testing.T) {
 		{`{"process":"adder","type":"ok","f":"add"}`, "h.jsonl:1: op 0 (process adder, ok add): the completion has no invocation"},
 		{`{"process":"adder","type":"invoke","f":"add"}` + "\n\n" + `{"process":"adder","type":"invoke","f":"add"}`,
 			"h.jsonl:3: op 1 (process adder, invoke add): the process has not completed op 0 (add) yet; op 0 is in line 1"},
-		{`{"process":2000000000,"type":"invoke"}`, "h.jsonl:1: field process: got 2000000000, want a number from 0 to 1999999999, or a name"},
+		{`{"process":18446744073709551616,"type":"invoke"}`, "h.jsonl:1: field process: got 18446744073709551616, want an integer of up to 64 bits, or a name"},
 	} {
 		if _, _, err := store.Read(strings.NewReader(c.text), "h.jsonl", histories.ReadOptions{}); err == nil || err.Error() != c.want {
 			t.Errorf("got %v, want %s", err, c.want)
@@ -113,6 +114,34 @@ func TestContradictions(t *testing.T) {
 			}
 		} else if err == nil || err.Error() != c.want {
 			t.Errorf("%s\n got %v\nwant %s", c.name, err, c.want)
+		}
+	}
+}
+
+// Numbers of 64 bits are different clients, also if a float64 confuses them. Files keep them as numbers.
+func TestWideProcessNumbers(t *testing.T) {
+	numbers := []string{"-9223372036854775808", "-1", "2000000000", "9007199254740992", "9007199254740993", "18446744073709551615"}
+	var text []byte
+	for _, n := range numbers {
+		text = fmt.Appendf(text, "{:process %s, :type :invoke, :f :read}\n", n)
+	}
+	for _, n := range numbers {
+		text = fmt.Appendf(text, "{:process %q, :type :info, :f :read}\n", n)
+	}
+	for _, write := range []func(io.Writer, histories.History) error{jsonl.Write, edn.Write, jsonl.WriteArray, jsonl.Write} {
+		h, _, err := store.Read(bytes.NewReader(text), "h", histories.ReadOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var b bytes.Buffer
+		if err := write(&b, h); err != nil {
+			t.Fatal(err)
+		}
+		text = b.Bytes()
+		for i, n := range numbers {
+			if p := h.Process(i); !p.Client() || p.String() != n || h.Pair(i) != i+len(numbers) || bytes.Contains(text, []byte(`"`+n)) {
+				t.Errorf("%s is the process %s, completed by op %d, in\n%s", n, p, h.Pair(i), text)
+			}
 		}
 	}
 }

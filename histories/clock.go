@@ -116,5 +116,5 @@ func ByTime(h History) (History, error) {
 			return History{}, fmt.Errorf("the history is invalid once its ops are sorted by time: %w", err)
 		}
 	}
-	return b.History(), nil
+	return b.History().WithCompleteness(h.Completeness()), nil
 }

@@ -28,6 +28,8 @@ type columns struct {
 	sparse bool // some ops have no row of their own, see rowMap
 	rows   rowMap
 
+	completeness Completeness
+
 	strings []string          // texts to which f, node and err refer by index; the first is ""
 	keys    []json.RawMessage // distinct keys, to which key refers by index; the first is nil
 	chunks  [][]byte          // memory of the arena, to which pieces refer

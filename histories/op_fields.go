@@ -54,6 +54,8 @@ func (p *parser) field(id field, name, raw []byte) error {
 		return parseType(&p.marked, TypeMark, raw)
 	case hasKeyMark:
 		return parseBool(&p.keyed, KeyMark, raw)
+	case hasOpsMark:
+		return p.parseOpsMark(raw)
 	}
 	return nil
 }
@@ -129,34 +131,10 @@ func (p *parser) readTime(raw []byte) error {
 	return nil
 }
 
-var errNewName = errors.New("the name is new")
-
-func (p *parser) parseProcess(raw []byte) error {
-	if raw[0] == '"' {
-		name := jsontext.Unquote(raw)
-		q, known := knownProcess(name)
-		var err error
-		switch {
-		case known:
-		case p.knownNames:
-			err = errNewName
-		default:
-			q, err = addName(string(name))
-		}
-		if err != nil {
-			return &scan.FieldError{Field: "process", Err: err}
-		}
-		p.process = q
-		return nil
+func (p *parser) parseProcess(raw []byte) (err error) {
+	if p.process, err = processOf(raw, p.knownNames); err != nil {
+		return &scan.FieldError{Field: "process", Err: err}
 	}
-	n, err := parseInt(raw)
-	if err != nil {
-		n, err = parseWhole(raw)
-	}
-	if err != nil || n < 0 || n >= namedClients {
-		return scan.BadField("process", "got %.40s, want a number from 0 to %d, or a name", raw, namedClients-1)
-	}
-	p.process = Process(n)
 	return nil
 }
 

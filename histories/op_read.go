@@ -37,6 +37,7 @@ type record struct {
 	ext       []byte // additional fields: JSON members without braces, sorted by name
 	mops      []Mop  // micro-operations of the value, if it is a transaction in the usual form
 	timing    *timing
+	mark      *opsMark // the field OpsMark, or nil
 }
 
 // timing has the additional fields of a record that stands for a whole call, see timed.go.
@@ -60,6 +61,7 @@ const (
 	hasLamport
 	hasTypeMark
 	hasKeyMark
+	hasOpsMark
 )
 
 // parser parses ops into records. It scans each line once, and leaves values, keys and
@@ -208,7 +210,7 @@ func (r *record) require() error {
 	return nil
 }
 
-// notOp recognises other records of Jepsen's files, such as a test map, by their fields.
+// notOp recognises records of other tools that are no ops, such as a test map of Jepsen, by their fields.
 // It returns advice for the user, or "" if the record is of no known kind.
 func notOp(ext []byte) string {
 	switch {
@@ -218,6 +220,14 @@ func notOp(ext []byte) string {
 		return "it is a test map of Jepsen, not an op. Pass the history.edn in the same folder"
 	case jsontext.Member(ext, "valid?") != nil:
 		return "it is a result of Jepsen's checkers, not an op. Pass the history.edn in the same folder"
+	case jsontext.Member(ext, "ClientId") != nil:
+		return `it is an operation or an event of Porcupine, whose input and output only its model understands. Write each operation as a line such as {"process":1,"type":"ok","f":"write","value":7,"call":100,"return":300}`
+	case jsontext.Member(ext, "params") != nil && jsontext.Member(ext, "data") != nil:
+		return `it is a history of dbcop, which torture does not read. Write each transaction as a line such as {"process":1,"type":"ok","f":"txn","value":[["w",7,21]]}, with its session as the process, and pass --compact`
+	case jsontext.Member(ext, "src") != nil && jsontext.Member(ext, "body") != nil:
+		return "it is a message between nodes of Maelstrom, not an op. Pass the history.edn of the test"
+	case jsontext.Member(ext, "verdict") != nil, jsontext.Member(ext, "target") != nil && jsontext.Member(ext, "world") != nil:
+		return "it is torture's result.json or run.json, not a history. Pass the run's directory"
 	}
 	return ""
 }

@@ -10,8 +10,7 @@ import (
 )
 
 // ownFields are the names that additional fields of an op (Op.Ext) cannot have. They are
-// the names of Op's own fields in files, and two fields in files for Jepsen's tools,
-// TypeMark and KeyMark.
+// the names of Op's own fields in files, and the marks TypeMark, KeyMark and OpsMark.
 var ownFields = jsontext.OpFields
 
 // ownField returns the first name in ext, in alphabetical order, that is reserved by
@@ -83,7 +82,11 @@ func appendProcess(dst []byte, p Process) []byte {
 	if !p.HasName() {
 		return strconv.AppendInt(dst, int64(p), 10)
 	}
-	return jsontext.AppendString(dst, p.String())
+	name := p.String()
+	if p.Client() && wideNumber(name) {
+		return append(dst, name...)
+	}
+	return jsontext.AppendString(dst, name)
 }
 
 // Validate returns an error if no file can hold op: its type is invalid, a value is not

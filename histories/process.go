@@ -1,11 +1,14 @@
 package histories
 
 import (
-	"encoding/json"
+	"bytes"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Process identifies the actor of an op:
@@ -59,16 +62,37 @@ func intern(name string) (Process, error) {
 	return addName(name)
 }
 
-// knownProcess returns the process that a file gives as a string. A string of digits is the
-// number of a client. ok is false if name is neither a number nor known.
-func knownProcess(name []byte) (p Process, ok bool) {
-	if p, ok = clientNumber(name); ok {
-		return p, true
+var errNewName = errors.New("the name is new")
+
+// processOf returns the process that a file gives as the JSON value raw. A number is a client.
+// If raw is a new name and onlyKnown is set, the error is errNewName.
+func processOf(raw []byte, onlyKnown bool) (p Process, err error) {
+	name := raw
+	if raw[0] == '"' {
+		name = jsontext.Unquote(raw)
+	} else if whole, zeros, _ := bytes.Cut(raw, []byte(".")); len(bytes.Trim(zeros, "0")) == 0 {
+		name = whole // some tools write all numbers of a column as floating point
+	}
+	if p, ok := clientNumber(name); ok {
+		return p, nil
+	}
+	wide := raw[0] != '"'
+	if wide && !wideNumber(string(name)) {
+		return 0, fmt.Errorf("got %.40s, want an integer of up to 64 bits, or a name", raw)
 	}
 	names.RLock()
-	defer names.RUnlock()
-	p, ok = names.byName[string(name)]
-	return p, ok
+	p, known := names.byName[string(name)]
+	names.RUnlock()
+	if !known && onlyKnown {
+		return 0, errNewName
+	}
+	if !known {
+		p, err = addName(string(name))
+	}
+	if wide && err == nil {
+		p = p.asClient()
+	}
+	return p, err
 }
 
 func addName(name string) (Process, error) {
@@ -106,7 +130,8 @@ func (p Process) Nemesis() bool {
 	return s == "nemesis" || strings.HasPrefix(s, "nemesis/")
 }
 
-// HasName reports whether p has a name. Else it is written as a number.
+// HasName reports whether p has a name. Else p is the client's number. A number that is negative or
+// above 1,999,999,999 counts as a name.
 func (p Process) HasName() bool { return p < 0 || p >= namedClients }
 
 // String returns the name of p, or its number if it has no name.
@@ -125,33 +150,18 @@ func (p Process) String() string {
 	return names.list[-p-1]
 }
 
-// MarshalJSON returns the name of p as a string, or its number if it has no name.
-func (p Process) MarshalJSON() ([]byte, error) {
-	if !p.HasName() {
-		return strconv.AppendInt(nil, int64(p), 10), nil
-	}
-	return json.Marshal(p.String())
-}
+// MarshalJSON returns the number of a client, even one of 64 bits, or else the name of p as a string.
+func (p Process) MarshalJSON() ([]byte, error) { return appendProcess(nil, p), nil }
 
 // UnmarshalJSON reads the number of a client, or a name. The result for a name is never a
 // client, even if a client had this name in a file. Only a Reader recognises such
 // clients, by the operations that they run.
 func (p *Process) UnmarshalJSON(b []byte) (err error) {
-	if len(b) > 0 && b[0] == '"' {
-		var name string
-		if err := json.Unmarshal(b, &name); err != nil {
-			return err
-		}
-		var known bool
-		if *p, known = knownProcess([]byte(name)); !known {
-			*p, err = addName(name)
-		}
-		return err
+	if !jsontext.Valid(b) {
+		return fmt.Errorf("process %.40q is not JSON", b)
 	}
-	n, err := strconv.ParseInt(string(b), 10, 64)
-	if err != nil || n < 0 || n >= namedClients {
-		return fmt.Errorf("process %s: want a number from 0 to %d, or a name", b, namedClients-1)
+	if *p, err = processOf(b, false); err != nil {
+		return fmt.Errorf("process: %w", err)
 	}
-	*p = Process(n)
 	return nil
 }

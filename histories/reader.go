@@ -50,6 +50,8 @@ type ReadInfo struct {
 	// Tuples reports that all values of clients look like [k, v], Jepsen's encoding of
 	// independent objects, although ReadOptions.Independent was not set.
 	Tuples bool
+	// Completeness is that of the history, which keeps it too: see OpsMark.
+	Completeness Completeness
 	// Head is the first record of the file if it describes the history instead of being
 	// an op. Such a record has a field "example", and neither a process nor a type. In
 	// the examples in histories/golden, it holds the correct verdict.
@@ -79,6 +81,8 @@ type Reader struct {
 	timed     *timedCalls         // nil until a record stands for a whole call
 	undecided map[int]timedRecord // records that may stand for whole calls, by index; see timedCall
 	txns      bool                // an op was read as a transaction although its f is not txn
+	mark      opsMark             // the last one of the file
+	ops       int64               // number of ops in the file so far
 	size      int64               // size of the file in bytes, or 0 if unknown
 	read      int64               // approximate number of bytes read
 }
@@ -116,6 +120,9 @@ func (r *Reader) Op(n int, line []byte) error {
 func (r *Reader) accept(n int) error {
 	p := r.p.record
 	r.begun = true
+	if r.ops++; p.mark != nil {
+		r.mark = *p.mark
+	}
 	if p.has&hasIndex != 0 {
 		r.indices.add(n, p.index)
 		if p.index != int64(r.b.c.len()) {
@@ -229,15 +236,16 @@ func (r *Reader) neverReturned() {
 func (r *Reader) History() (History, ReadInfo, error) {
 	r.info.Backwards, r.info.Seconds = r.times.result()
 	r.info.Tuples = r.tuples.sure() && !r.o.Independent
+	r.info.Completeness = r.mark.of(r.ops)
 	var err error
 	if r.timed != nil {
 		var h History
 		h, r.info.IndexBack, err = r.timed.history(r.o.Compact)
 		r.info.Timed, r.info.Renumbered, r.info.Seconds = r.timed.count(), 0, r.timed.seconds
-		return h, r.info, err
+		return h.WithCompleteness(r.info.Completeness), r.info, err
 	}
 	if r.info.IndexBack, err = r.indices.result(); err != nil {
 		return History{}, r.info, err
 	}
-	return r.b.History(), r.info, nil
+	return r.b.History().WithCompleteness(r.info.Completeness), r.info, nil
 }

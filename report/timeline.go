@@ -41,7 +41,7 @@ type callColumns struct {
 	F      []int    `json:"f"`
 	Begin  []int32  `json:"i"`
 	End    []int32  `json:"j"`
-	Proc   []int32  `json:"p"`
+	Proc   []any    `json:"p"` // a number, or a string for a name or a number too large for JavaScript
 	Node   []int    `json:"n"` // row of the node; -1: none
 	Key    []string `json:"k"`
 	Value  []string `json:"v"`
@@ -201,7 +201,7 @@ func (t *timeline) addCalls(h histories.History, c rowMap, drawn []histories.Spa
 		nodes[n] = len(c.kinds) + i
 	}
 	cs := &t.Calls
-	*cs = callColumns{[]int64{}, []int64{}, []int{}, []int{}, []int{}, []int32{}, []int32{}, []int32{}, []int{}, []string{}, []string{}, []string{}, []string{}}
+	*cs = callColumns{[]int64{}, []int64{}, []int{}, []int{}, []int{}, []int32{}, []int32{}, []any{}, []int{}, []string{}, []string{}, []string{}, []string{}}
 	var before int64
 	for _, one := range drawn {
 		i, j := one.Begin, one.End
@@ -226,7 +226,11 @@ func (t *timeline) addCalls(h histories.History, c rowMap, drawn []histories.Spa
 		cs.Type = append(cs.Type, int(one.Outcome-histories.OK))
 		cs.F = append(cs.F, f)
 		cs.Begin, cs.End = append(cs.Begin, int32(i)), append(cs.End, end)
-		cs.Proc = append(cs.Proc, int32(h.Process(i)))
+		if p := h.Process(i); p.HasName() {
+			cs.Proc = append(cs.Proc, Plain(p.String(), 60))
+		} else {
+			cs.Proc = append(cs.Proc, int32(p))
+		}
 		cs.Node = append(cs.Node, node)
 		cs.Key = append(cs.Key, value(h.Key(i), cellValue))
 		cs.Value = append(cs.Value, value(h.Value(i), cellValue))

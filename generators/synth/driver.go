@@ -97,16 +97,39 @@ func newDriver(o Options, yield func(histories.Op) bool) *driver {
 
 // drive records the whole history.
 func (d *driver) drive(k Kind) {
+	d.driveToAnomaly(k)
+	d.driveToEnd()
+}
+
+// driveToAnomaly starts the system. If there is an anomaly, it records the history up to its last op.
+func (d *driver) driveToAnomaly(k Kind) {
 	d.kind = k
 	d.use(0)
 	if d.Anomaly != "" {
 		d.run(int(d.At * float64(d.Calls)))
 		d.system.plant(d.Anomaly)
 	}
+}
+
+// driveToEnd records the remaining calls, and those of a finisher.
+func (d *driver) driveToEnd() {
 	d.run(d.Calls)
 	if f, ok := d.system.(finisher); ok {
 		f.finish()
 	}
+}
+
+// countOps returns the number of ops in the history that the valid options o describe. Anomalies and
+// finishers add calls that depend on the system's state, so it simulates the history up to the
+// last of these.
+func countOps(o Options) int {
+	k, _ := KindOf(o.Kind)
+	d := newDriver(o, func(histories.Op) bool { return true })
+	d.driveToAnomaly(k)
+	if _, ok := d.system.(finisher); ok {
+		d.driveToEnd()
+	}
+	return d.index + 2*(d.Calls-d.begun)
 }
 
 // use directs further calls to a new object with this number.

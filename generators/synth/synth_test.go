@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"strings"
@@ -72,7 +73,7 @@ func TestFormatsAgree(t *testing.T) {
 		if k.Name == "cas-register" || k.Name == "set" {
 			o.Keys = 3
 		}
-		want := lines(t, history(t, o))
+		want := lines(t, history(t, o).WithCompleteness(histories.Complete))
 		if k.Name == "long-fork" { // the reader calls every list of micro-operations txn
 			want = strings.NewReplacer(`"f":"read"`, `"f":"txn"`, `"f":"write"`, `"f":"txn"`).Replace(want)
 		}
@@ -86,6 +87,20 @@ func TestFormatsAgree(t *testing.T) {
 			}
 			if got := lines(t, h); got != want {
 				t.Errorf("%s as %s: got\n%.1000s\nwant\n%.1000s", k.Name, f, got, want)
+			}
+		}
+	}
+}
+
+// The mark has the number of ops, whatever calls an anomaly or the end of a history adds.
+func TestMarkCountsOps(t *testing.T) {
+	for _, k := range synth.Kinds() {
+		for _, anomaly := range append([]string{""}, k.Anomalies...) {
+			o := defaults(t, k.Name)
+			o.Calls, o.Info, o.Anomaly = 40, 0.1, anomaly
+			got := text(t, o, synth.JSONLines)
+			if first, _, _ := strings.Cut(got, "\n"); !strings.HasSuffix(first, fmt.Sprintf(`"torture/ops":%d}`, strings.Count(got, "\n"))) {
+				t.Errorf("%s with %q: %d ops, of which the first is %s", k.Name, anomaly, strings.Count(got, "\n"), first)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package synth
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"strconv"
@@ -27,7 +28,8 @@ func (f Format) Validate() error {
 }
 
 // Write writes the history that o describes to w, while it generates it. It returns the
-// number of ops, which is twice the number of calls.
+// number of ops, which is twice the number of calls. The first op has this number too, as
+// histories.OpsMark.
 func Write(w io.Writer, o Options, f Format) (n int, err error) {
 	if err := f.Validate(); err != nil {
 		return 0, err
@@ -39,6 +41,9 @@ func Write(w io.Writer, o Options, f Format) (n int, err error) {
 	const chunk = 256 << 10
 	var text []byte
 	for op := range ops {
+		if n == 0 {
+			op.Ext = map[string]json.RawMessage{histories.OpsMark: histories.Complete.Mark(countOps(o))}
+		}
 		switch {
 		case f == JSONLines:
 			text = append(histories.AppendJSON(text, op), '\n')
@@ -82,6 +87,9 @@ func appendEDN(dst []byte, op histories.Op) []byte {
 	}
 	if op.Error != "" {
 		dst = append(append(append(dst, `, :error "`...), op.Error...), '"')
+	}
+	if mark := op.Ext[histories.OpsMark]; mark != nil {
+		dst = append(append(dst, ", :"+histories.OpsMark+" "...), mark...)
 	}
 	return append(dst, '}')
 }

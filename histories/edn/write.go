@@ -24,7 +24,7 @@ import (
 // Reading the file returns h. Only the JSON text of its values may differ in white space
 // and escapes.
 func Write(w io.Writer, h histories.History) error {
-	return scan.WriteLines(w, h.Len(), func(dst []byte, i int) []byte { return appendOp(dst, h.At(i)) })
+	return scan.WriteLines(w, h.Len(), func(dst []byte, i int) []byte { return appendOp(dst, h.Marked(i)) })
 }
 
 // appendOp appends op as an EDN map. Strings are written by jsontext.AppendString, since EDN
@@ -33,11 +33,7 @@ func appendOp(dst []byte, op histories.Op) []byte {
 	dst = strconv.AppendInt(append(dst, "{:index "...), int64(op.Index), 10)
 	dst = strconv.AppendInt(append(dst, ", :time "...), int64(op.Time), 10)
 	dst = append(dst, ", :process "...)
-	if !op.Process.HasName() {
-		dst = strconv.AppendInt(dst, int64(op.Process), 10)
-	} else {
-		dst = appendName(dst, op.Process.String())
-	}
+	dst = appendProcess(dst, op.Process)
 	typ, keyed := op.ForJepsen()
 	keyed = keyed && !readsAsMicroOp(op.Value)
 	if dst = append(append(dst, ", :type :"...), typ.String()...); typ != op.Type {
@@ -84,6 +80,19 @@ func appendOp(dst []byte, op histories.Op) []byte {
 		})
 	}
 	return append(dst, '}')
+}
+
+// appendProcess appends the number of a client, or else the name of p.
+func appendProcess(dst []byte, p histories.Process) []byte {
+	if !p.HasName() {
+		return strconv.AppendInt(dst, int64(p), 10)
+	}
+	if p.Client() {
+		if text, _ := p.MarshalJSON(); text[0] != '"' { // a number of 64 bits
+			return appendNumber(dst, text)
+		}
+	}
+	return appendName(dst, p.String())
 }
 
 // readsAsMicroOp reports whether value is a list that begins with a keyword such as

@@ -10,7 +10,7 @@ import (
 // Write writes h as JSON Lines, one op on each line. The format is that of
 // histories.AppendJSON.
 func Write(w io.Writer, h histories.History) error {
-	return scan.WriteLines(w, h.Len(), func(dst []byte, i int) []byte { return histories.AppendJSON(dst, h.At(i)) })
+	return scan.WriteLines(w, h.Len(), func(dst []byte, i int) []byte { return histories.AppendJSON(dst, h.Marked(i)) })
 }
 
 // WriteArray writes h as one JSON array for elle-cli, one op on each line. The format is
@@ -20,7 +20,7 @@ func WriteArray(w io.Writer, h histories.History) error {
 		return err
 	}
 	err := scan.WriteLines(w, h.Len(), func(dst []byte, i int) []byte {
-		if dst = histories.AppendForJepsen(dst, h.At(i)); i < h.Len()-1 {
+		if dst = histories.AppendForJepsen(dst, h.Marked(i)); i < h.Len()-1 {
 			dst = append(dst, ',')
 		}
 		return dst

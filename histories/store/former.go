@@ -6,7 +6,6 @@ package store
 import (
 	"bytes"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
@@ -81,20 +80,6 @@ func renameRepeats(m Manifest, h histories.History) (histories.History, error) {
 		return h, nil
 	}
 	return b.History(), nil
-}
-
-// updateHistory applies renameRepeats to h if path is the history in a run's directory.
-// The version of the run is in run.json there. Any other history is returned unchanged.
-func (l Limits) updateHistory(path string, h histories.History) (histories.History, error) {
-	folder, name := filepath.Split(path)
-	if name != HistoryName && name != HistoryName+".zst" {
-		return h, nil
-	}
-	m, err := Dir(filepath.Clean(folder)).readManifest(l)
-	if err != nil { // the file does not belong to a run that can be opened
-		return h, nil
-	}
-	return renameRepeats(m, h)
 }
 
 // Judged returns the flags of the system under test with which checkers must judge h, the

@@ -94,7 +94,7 @@ func mergeRecords(d Dir, h histories.History, l Limits) (_ histories.History, to
 		return h, torn, nil
 	}
 	merged, err := inOrder(h, events)
-	return merged, torn, err
+	return merged.WithCompleteness(h.Completeness()), torn, err
 }
 
 // readRecords reads the file records.jsonl of a node: the events that the node recorded,

@@ -18,7 +18,8 @@ type Opened struct {
 	Complete bool              // the run has a verdict
 }
 
-// Open reads a run from its directory. The run may have been killed at any time.
+// Open reads a run from its directory. The run may have been killed at any time: the
+// Completeness of its history tells.
 func Open(dir string) (*Opened, error) { return Limits{}.Open(dir) }
 
 // Open is like the function Open, but applies the limits l.
@@ -39,6 +40,7 @@ func (l Limits) Open(dir string) (*Opened, error) {
 	if o.History, err = renameRepeats(o.Manifest, o.History); err != nil {
 		return nil, fmt.Errorf("open run: %w", err)
 	}
+	o.History = o.History.WithCompleteness(o.completeness(o.History, l))
 	o.Torn = info.Torn + torn
 	result, err := o.ReadResult(l)
 	o.Complete = err == nil && result.Verdict != ""

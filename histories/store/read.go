@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/edn"
@@ -26,7 +27,8 @@ type InputError = scan.InputError
 
 // ReadFile reads the history in the file path, which may also be a pipe. See Limits.Read
 // for the formats. For a run's directory, Open may return more ops: it also reads events
-// that a node saved in its own file, but that never reached the harness.
+// that a node saved in its own file, but that never reached the harness. The history
+// in a run's directory has the Completeness of that run.
 func ReadFile(path string, o histories.ReadOptions) (histories.History, ReadInfo, error) {
 	return Limits{}.ReadFile(path, o)
 }
@@ -39,10 +41,31 @@ func (l Limits) ReadFile(path string, o histories.ReadOptions) (histories.Histor
 	}
 	defer f.Close()
 	h, info, err := l.Read(f, path, o)
-	if err == nil && !o.Bare { // with Bare, there are no records to rename
-		h, err = l.updateHistory(path, h)
+	if err != nil {
+		return h, info, err
+	}
+	if d, m, ok := l.runOf(path); ok {
+		info.Completeness = d.completeness(h, l)
+		if !o.Bare { // with Bare, there are no records to rename
+			h, err = renameRepeats(m, h)
+		}
+		h = h.WithCompleteness(info.Completeness)
 	}
 	return h, info, err
+}
+
+// runOf returns the directory and the manifest of the run whose history is the file path. ok is
+// false if the file belongs to no run that can be opened.
+func (l Limits) runOf(path string) (d Dir, m Manifest, ok bool) {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	if plainName(filepath.Base(path)) != HistoryName {
+		return d, m, false
+	}
+	d = Dir(filepath.Dir(path))
+	m, err := d.readManifest(l)
+	return d, m, err == nil
 }
 
 // Read reads a history from r with the default limits. See Limits.Read.

@@ -39,6 +39,7 @@ type Run struct {
 	mu     sync.Mutex // protects the fields below; held only briefly
 	buf    []byte     // recorded ops that are not written yet
 	next   int        // index of the next op
+	markAt int64      // position of the value of histories.OpsMark in the file
 	dirty  bool       // ops were written since the last sync
 	closed bool
 	err    error // first error of writing; after it, Record always fails
@@ -61,7 +62,7 @@ func Create(dir string, m Manifest) (*Run, error) {
 		return nil, fmt.Errorf("create run: %w", err)
 	}
 	var err error
-	if r.file, err = os.OpenFile(r.Path(HistoryName), os.O_APPEND|os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644); err != nil {
+	if r.file, err = os.OpenFile(r.Path(HistoryName), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644); err != nil {
 		return nil, fmt.Errorf("create run: %w", err)
 	}
 	if err := r.sync(); err != nil {
@@ -111,7 +112,10 @@ func (r *Run) Record(op histories.Op) error {
 	}
 	op.Index = r.next
 	r.next++
-	r.buf = append(histories.AppendJSON(r.buf, op), '\n')
+	if r.buf = histories.AppendJSON(r.buf, op); op.Index == 0 {
+		r.markFirst()
+	}
+	r.buf = append(r.buf, '\n')
 	if len(r.buf) >= flushAt {
 		r.flush()
 	}
@@ -153,9 +157,13 @@ func (r *Run) Sync() error {
 	return nil
 }
 
-// Close writes and syncs the remaining ops, and closes the history. It returns an error if
-// some ops may not be on the disk.
-func (r *Run) Close() error {
+// Close is CloseAs for a run that has reached its end.
+func (r *Run) Close() error { return r.CloseAs(Complete) }
+
+// CloseAs writes and syncs the remaining ops, marks the history with the state in which the run
+// ended, and closes it. It returns an error if some ops may not be on the disk. The history then
+// stays unfinished: see histories.OpsMark.
+func (r *Run) CloseAs(s State) error {
 	r.mu.Lock()
 	closed := r.closed
 	r.closed = true
@@ -165,9 +173,12 @@ func (r *Run) Close() error {
 	}
 	close(r.stop)
 	r.done.Wait()
-	err := r.Sync()
-	if cerr := r.file.Close(); err == nil && cerr != nil {
-		err = fmt.Errorf("close history: %w", cerr)
+	if err := r.Sync(); err != nil {
+		r.file.Close()
+		return err
 	}
-	return err
+	if err := errors.Join(r.markEnd(s), r.file.Close()); err != nil {
+		return fmt.Errorf("close history: %w", err)
+	}
+	return nil
 }

@@ -141,7 +141,7 @@ func schedulable(ops []histories.Op, op histories.Op) error {
 	n := len(ops)
 	nemesis := op.Process.Nemesis()
 	switch {
-	case !nemesis && !op.Process.Client():
+	case !nemesis && op.Process.HasName():
 		return scan.BadField("process", "got %s, want nemesis/<kind>, or the number of a client", op.Process)
 	case op.Type != histories.Invoke:
 		return scan.BadField("type", "got %s: a schedule contains only invocations", op.Type)

@@ -83,7 +83,7 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 		return nil, fmt.Errorf("--store %s: %w", c.Store, err)
 	}
 	if err := realsystem.Save(r.Dir, tr.System); err != nil {
-		return nil, errors.Join(err, r.Close())
+		return nil, errors.Join(err, r.CloseAs(store.Failed))
 	}
 	if tr.Script != nil {
 		if err := store.WriteSchedule(filepath.Join(dir, store.ScheduleName), store.Schedule{Run: m, Ops: tr.Script}); err != nil {
@@ -122,6 +122,10 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 	if err := recorded(dir, runErr); err != nil {
 		log.Info("how the run ended is not noted", zap.Error(err)) // nor will its result be
 	}
+	// The history's mark follows result.json, so that a copy of it never claims more than the directory.
+	if err := r.CloseAs(stateOf(runErr)); err != nil && !errors.Is(runErr, err) {
+		runErr = errors.Join(runErr, err)
+	}
 	o, err := c.Judge(ctx, tr, dir, runErr)
 	if o != nil && runErr == nil {
 		err = errors.Join(err, o.transcribe(tr))
@@ -158,9 +162,9 @@ func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
 // play runs the loop in a new world until it or ctx ends, and removes the world.
 func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same *Identity, log *zap.Logger) (err error) {
 	defer func() {
-		// A store that could not record says so again when it is closed.
-		if closed := r.Close(); closed != nil && !errors.Is(err, closed) {
-			err = errors.Join(err, closed)
+		// A store that could not record says so again when it is synced.
+		if unsynced := r.Sync(); unsynced != nil && !errors.Is(err, unsynced) {
+			err = errors.Join(err, unsynced)
 		}
 	}()
 	if tr.Place.Play != nil {

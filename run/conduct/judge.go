@@ -75,6 +75,9 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	}
 	h := opened.History
 	o.History, o.Ops = h, h.Len()
+	if c := h.Completeness(); o.State == store.Complete && (c == histories.Unfinished || c == histories.Truncated) {
+		o.State = store.Killed
+	}
 	// The records of an interrupted run are complete, since its cluster was removed in order.
 	if recordsApart && (o.State == store.Failed || o.State == store.Killed) {
 		h = known(h, tr.Nodes)

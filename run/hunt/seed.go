@@ -140,7 +140,7 @@ func simulateHere(ctx context.Context, c *conduct.Conductor, request Request, ev
 // values with the members of an object in another order.
 func hash(h histories.History) (string, error) {
 	sum := sha256.New()
-	err := jsonl.Write(sum, h)
+	err := jsonl.Write(sum, h.WithCompleteness(histories.Unmarked)) // only a stored history has the mark
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 

@@ -71,6 +71,7 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 	default:
 		r = j.checker.Check(ctx, j.history)
 	}
+	r = judge.allowForMissingOps(j, r)
 	if j.info.Torn > 0 {
 		j.skipped = append(j.skipped, "ops after the last complete one: the file ends in the middle of an op")
 	}
