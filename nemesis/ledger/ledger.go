@@ -25,7 +25,7 @@ type Ledger struct {
 
 	nodes    []string                    // names of all nodes
 	members  bool                        // nodes can list the members of their group
-	cured    []nemesis.Fault             // cured faults, in the order of their cures
+	cured    map[string]nemesis.Fault    // cured faults, by id
 	pending  map[string]bool             // ids of cured faults that may still have an effect: the end was not observed yet
 	accepted map[nemesis.Petition]string // names of the nodes that accepted administrative operations
 }
@@ -34,7 +34,7 @@ type Ledger struct {
 // reports whether nodes can list the members of their group; without that, faults of kind
 // membership are refused. Only tests set s, to have faults carried out wrongly.
 func New(nodes []string, members bool, s Sabotage) *Ledger {
-	return &Ledger{Sabotage: s, nodes: nodes, members: members, pending: map[string]bool{}, accepted: map[nemesis.Petition]string{}}
+	return &Ledger{Sabotage: s, nodes: nodes, members: members, cured: map[string]nemesis.Fault{}, pending: map[string]bool{}, accepted: map[nemesis.Petition]string{}}
 }
 
 // Begin records that op, the injection or the cure of a fault, begins. It returns the
@@ -52,7 +52,7 @@ func (l *Ledger) Begin(op histories.Op) (nemesis.Fault, error) {
 		return f, fmt.Errorf("fault %s was never in force", f.ID)
 	case op.F == histories.Cure:
 		f = known
-		l.Active, l.cured = Except(l.Active, f.ID), append(Except(l.cured, f.ID), f)
+		l.Active, l.cured[f.ID] = Except(l.Active, f.ID), f
 		l.pending[f.ID] = true
 	case op.F != histories.Inject:
 		return f, fmt.Errorf("a nemesis does %s or %s, not %q", histories.Inject, histories.Cure, op.F)
@@ -63,7 +63,8 @@ func (l *Ledger) Begin(op histories.Op) (nemesis.Fault, error) {
 	case f.Kind == nemesis.Membership && !l.members:
 		return f, fmt.Errorf("fault %s: nodes of the target do not tell who belongs to their group", f.ID)
 	default:
-		l.Active, l.cured = append(slices.Clip(l.Active), f), Except(l.cured, f.ID)
+		l.Active = append(slices.Clip(l.Active), f)
+		delete(l.cured, f.ID)
 	}
 	maps.DeleteFunc(l.accepted, func(p nemesis.Petition, _ string) bool { return p.Fault == f.ID })
 	return f, nil
@@ -72,12 +73,12 @@ func (l *Ledger) Begin(op histories.Op) (nemesis.Fault, error) {
 // Find returns the fault with the given id, and whether it is active or cured. If the
 // fault was never injected, Find returns the zero Fault.
 func (l *Ledger) Find(id string) (f nemesis.Fault, active bool) {
-	for i, f := range slices.Concat(l.Active, l.cured) {
+	for _, f := range l.Active {
 		if f.ID == id {
-			return f, i < len(l.Active)
+			return f, true
 		}
 	}
-	return f, false
+	return l.cured[id], false
 }
 
 // Complete returns the completion of op, the injection or the cure of a fault. Its value

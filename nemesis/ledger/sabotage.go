@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -23,7 +25,8 @@ const (
 func (l *Ledger) Enacted() (all []nemesis.Fault) {
 	faults := l.Active
 	if l.Sabotage == Endless {
-		faults = slices.Concat(l.cured, faults)
+		cured := slices.SortedFunc(maps.Values(l.cured), func(a, b nemesis.Fault) int { return strings.Compare(a.ID, b.ID) })
+		faults = append(cured, faults...)
 	}
 	for _, f := range faults {
 		all = append(all, l.instead(f)...)
