@@ -1,9 +1,7 @@
 package sim
 
 import (
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/node"
 )
@@ -22,9 +20,9 @@ type disk struct {
 	saved   []change // notes that became durable in a loss of power; they appear in the history at the next start
 	limit   int      // length at which the journal is compacted
 
-	data   map[string][]byte // content of the disk after the first changes in journal; read is their number
-	read   int               // number of changes that data contains
-	sorted []string          // keys of data in order; nil if they must be sorted first
+	content               // the disk after the first changes in journal; read is their number
+	read    int           // number of changes that content contains
+	undo    []node.Change // for each unsynced change in content: the change that reverts it
 }
 
 // A change is a write, or a note: a record that appears in the history once its batch
@@ -52,7 +50,7 @@ func (d *disk) sync() (due []change) {
 	if len(d.journal) > max(d.limit, 10_000) {
 		d.compact()
 	}
-	due = d.notes
+	due, d.undo = d.notes, d.undo[:0]
 	d.durable, d.batches, d.notes = len(d.journal), 0, d.notes[:0]
 	return due
 }
@@ -83,7 +81,10 @@ func (d *disk) lose(r dice) (lost, of int) {
 func (d *disk) takeBack(match func(change) bool) {
 	kept := slices.DeleteFunc(d.journal[d.durable:], match)
 	d.journal = d.journal[:d.durable+len(kept)]
-	d.data, d.read, d.sorted = nil, 0, nil
+	for _, c := range slices.Backward(d.undo) {
+		d.apply(c)
+	}
+	d.read, d.undo = min(d.read, d.durable), d.undo[:0]
 }
 
 // marker is the key of an unsynced write that the simulator leaves on the disk of a
@@ -103,29 +104,12 @@ func (d *disk) unmark() {
 	d.takeBack(func(c change) bool { return c.Key == marker })
 }
 
-// look brings data up to date: it applies the changes in the journal that were not
-// applied yet.
+// look applies to the content the changes in the journal that it lacks.
 func (d *disk) look() {
-	if d.data == nil {
-		d.data, d.sorted = make(map[string][]byte, len(d.journal)), []string{}
-	}
 	for ; d.read < len(d.journal); d.read++ {
-		c := d.journal[d.read]
-		_, had := d.data[c.Key]
-		switch n := len(d.sorted); {
-		case c.Kind == node.DeleteChange:
-			delete(d.data, c.Key)
-			if had {
-				d.sorted = nil
-			}
-			continue
-		case had || d.sorted == nil:
-		case n > 0 && d.sorted[n-1] > c.Key:
-			d.sorted = nil
-		default:
-			d.sorted = append(d.sorted, c.Key)
+		if undo := d.apply(d.journal[d.read].Change); d.read >= d.durable {
+			d.undo = append(d.undo, undo)
 		}
-		d.data[c.Key] = c.Value
 	}
 }
 
@@ -139,13 +123,13 @@ func (d *disk) Read(key string) ([]byte, bool) {
 // Keys implements node.Disk.
 func (d *disk) Keys(prefix string) []string {
 	d.look()
-	if d.sorted == nil {
-		d.sorted = slices.Sorted(maps.Keys(d.data))
-	}
-	lo, _ := slices.BinarySearch(d.sorted, prefix)
-	hi := lo
-	for hi < len(d.sorted) && strings.HasPrefix(d.sorted[hi], prefix) {
-		hi++
-	}
-	return slices.Clone(d.sorted[lo:hi])
+	return slices.Clone(d.keys(prefix))
+}
+
+// Decoded serves node.ReadAll. It returns the keys that begin with prefix, and a place that keeps
+// their decoded values until the next call. The first keys, as many as unchanged, have not been
+// written since the last call. The caller must not change or keep keys.
+func (d *disk) Decoded(prefix string) (keys []string, values *any, unchanged int) {
+	d.look()
+	return d.decoded(prefix)
 }

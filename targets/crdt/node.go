@@ -56,10 +56,8 @@ func New(o node.Options) node.Node {
 }
 
 func (m *replica) Start(env *node.Env) {
-	for _, key := range env.Keys("item/") {
-		var i item
-		env.Read(key, &i)
-		m.Items[i.By] = append(m.Items[i.By], i)
+	for _, i := range node.ReadAll[item](env, "item/") {
+		m.add(i)
 		if m.bug != "clock-starts-anew" {
 			m.clock = max(m.clock, i.Time)
 		}

@@ -31,6 +31,8 @@ type item struct {
 type state struct {
 	Items map[node.ID][]item // items by the replica whose update added them, in the order of these updates
 	Known vector
+
+	byValue map[string][]item // index of Items; nil until withValue needs it
 }
 
 // delta is the difference between an older and a newer state of a replica. Before and
@@ -65,6 +67,39 @@ func (s *state) after(v vector) (all []item) {
 	return all
 }
 
+// withValue returns the items with the given value, in the same order as after.
+func (s *state) withValue(value json.RawMessage) []item {
+	if s.byValue == nil {
+		s.byValue = map[string][]item{}
+		for _, i := range s.after(nil) {
+			s.index(i)
+		}
+	}
+	return slices.Clone(s.byValue[string(value)])
+}
+
+// index adds i to s.byValue.
+func (s *state) index(i item) {
+	same := s.byValue[string(i.Value)]
+	at, _ := find(same, i.dot)
+	s.byValue[string(i.Value)] = slices.Insert(same, at, i)
+}
+
+// add adds i, which must be later than all items of the same replica.
+func (s *state) add(i item) {
+	if s.Items[i.By] = append(s.Items[i.By], i); s.byValue != nil {
+		s.index(i)
+	}
+}
+
+// remove removes the item that update d added. It has the index at among those of its replica.
+func (s *state) remove(d dot, at int) {
+	if value := string(s.Items[d.By][at].Value); s.byValue != nil {
+		s.byValue[value] = slices.DeleteFunc(s.byValue[value], func(i item) bool { return i.dot == d })
+	}
+	s.Items[d.By] = slices.Delete(s.Items[d.By], at, at+1)
+}
+
 // merge adds d to the state. It returns the items that were added, and the dots of those
 // that were removed. A dot is the name of the update that added an item. The cost depends
 // on the size of d, not on that of the state.
@@ -77,13 +112,13 @@ func (s *state) merge(d delta) (put []item, gone []dot) {
 	}
 	for _, g := range superseded {
 		if at, had := find(s.Items[g.By], g); had {
-			s.Items[g.By] = slices.Delete(s.Items[g.By], at, at+1)
+			s.remove(g, at)
 			gone = append(gone, g)
 		}
 	}
 	for _, i := range d.Items {
 		if !s.Known.Has(i.dot) { // then no later item of this replica is known either
-			s.Items[i.By] = append(s.Items[i.By], i)
+			s.add(i)
 			put = append(put, i)
 		}
 	}

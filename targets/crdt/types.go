@@ -78,11 +78,6 @@ func (s *state) insert(r node.Request) (*item, []item, error) {
 
 var errNoElement = errors.New("there is no such element here")
 
-// withValue returns the items with the given value.
-func (s *state) withValue(value json.RawMessage) []item {
-	return slices.DeleteFunc(s.after(nil), func(i item) bool { return string(i.Value) != string(value) })
-}
-
 // read returns the value of an object with these items, as a client sees it.
 func read(kind string, items []item) any {
 	switch kind {

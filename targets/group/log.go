@@ -34,8 +34,7 @@ func (m Message) Accepted() node.Change { return record.Note(record.Broadcast(m)
 // disk. The zero Log is empty.
 type Log[E interface{ Content() Message }] struct {
 	kit.Log[E]
-	known  map[string]bool // IDs of the messages
-	values []byte          // values as JSON with commas, ready for the answer to a read
+	known map[string]bool // IDs of the messages; nil until Has needs it
 }
 
 // Load reads the messages from disk when the node starts. It records their number if the
@@ -43,9 +42,6 @@ type Log[E interface{ Content() Message }] struct {
 // of the messages, as a crash may have left them unsynced.
 func (l *Log[E]) Load(env *node.Env) {
 	l.Log.Load(env)
-	for _, e := range l.All() {
-		l.remember(e)
-	}
 	if env.Life > 1 {
 		env.Batch(record.Note(record.BroadcastHeld{Len: l.Len()}))
 	}
@@ -54,28 +50,43 @@ func (l *Log[E]) Load(env *node.Env) {
 // Add appends e to the log in memory. The caller must write the returned changes to disk.
 // They include the record that the node delivered e as message number seq.
 func (l *Log[E]) Add(e E, seq int) []node.Change {
-	l.remember(e)
 	m := e.Content()
+	if l.known != nil {
+		l.known[m.ID] = true
+	}
 	return []node.Change{l.Log.Add(e), record.Note(record.BroadcastDeliver{ID: m.ID, Seq: seq, Value: m.Value})}
 }
 
-// remember adds e to the data that the log derives from its messages. It must be called for
-// each of them, in their order.
-func (l *Log[E]) remember(e E) {
-	if l.known == nil {
-		l.known = map[string]bool{}
+// values returns the values of all messages as a JSON list.
+func (l *Log[E]) values() json.RawMessage {
+	list := append(make([]byte, 0, 2+8*l.Len()), '[')
+	for i, e := range l.All() {
+		if i > 0 {
+			list = append(list, ',')
+		}
+		value, _ := e.Content().Value.MarshalJSON() // null, if it is nil
+		list = append(list, value...)
 	}
-	m := e.Content()
-	l.known[m.ID] = true
-	if len(l.values) > 0 {
-		l.values = append(l.values, ',')
-	}
-	value, _ := m.Value.MarshalJSON() // null, if it is nil
-	l.values = append(l.values, value...)
+	return append(list, ']')
 }
 
 // Has reports whether the log has a message with this ID.
-func (l *Log[E]) Has(id string) bool { return l.known[id] }
+func (l *Log[E]) Has(id string) bool {
+	if l.Len() <= shortLog {
+		return slices.ContainsFunc(l.All(), func(e E) bool { return e.Content().ID == id })
+	}
+	if l.known == nil {
+		l.known = make(map[string]bool, l.Len())
+		for _, e := range l.All() {
+			l.known[e.Content().ID] = true
+		}
+	}
+	return l.known[id]
+}
+
+// shortLog is the length up to which Has needs no index. So Has never changes the state of a node
+// in an exploration, which would count as another state.
+const shortLog = 32
 
 // Serve handles a client's request: it answers a read with the values of all messages, and
 // passes a broadcast to the given function.
@@ -84,7 +95,7 @@ func (l *Log[E]) Serve(env *node.Env, r node.Request, broadcast func(*node.Env, 
 	case "broadcast":
 		broadcast(env, r)
 	case "read":
-		env.Reply(r, json.RawMessage(slices.Concat([]byte("["), l.values, []byte("]"))))
+		env.Reply(r, l.values())
 	default:
 		env.Fail(r, fmt.Sprintf("there is no operation %q", r.F))
 	}

@@ -54,10 +54,9 @@ type member struct {
 	causal bool // messages wait for those that had caused them
 
 	log   Log[entry]
-	place map[kit.Dot]int // index in log of each message
-	known kit.Vector      // messages in log
-	sent  uint64          // number of the latest message of this node
-	told  kit.Vector      // messages in log up to that one
+	known kit.Vector // messages in log
+	sent  uint64     // number of the latest message of this node
+	told  kit.Vector // messages in log up to that one
 
 	early  []entry // messages that wait for an earlier one, in order of arrival
 	asking bool    // a peer was asked for missing messages since the last tick
@@ -66,18 +65,21 @@ type member struct {
 }
 
 // NewFIFO returns a node that delivers messages in the order of each sender.
-func NewFIFO(o node.Options) node.Node { return &member{bug: o.Bug, place: map[kit.Dot]int{}} }
+func NewFIFO(o node.Options) node.Node { return &member{bug: o.Bug} }
 
 // NewCausal returns a node that delivers messages in causal order. Before a message, it
 // delivers all those that the sender had delivered or sent before.
-func NewCausal(o node.Options) node.Node {
-	return &member{bug: o.Bug, causal: true, place: map[kit.Dot]int{}}
-}
+func NewCausal(o node.Options) node.Node { return &member{bug: o.Bug, causal: true} }
 
 func (m *member) Start(env *node.Env) {
 	m.log.Load(env)
-	for i, e := range m.log.All() {
-		m.count(env, i, e)
+	all := m.log.All()
+	m.known = latest(all, len(env.Peers))
+	for i, e := range slices.Backward(all) {
+		if e.By == env.ID {
+			m.sent, m.told = e.N, latest(all[:i+1], len(env.Peers))
+			break
+		}
 	}
 	switch m.bug {
 	case "counter-reset-on-restart":
@@ -89,13 +91,15 @@ func (m *member) Start(env *node.Env) {
 	env.After(tick, "tick")
 }
 
-// count notes that the log has e at index i.
-func (m *member) count(env *node.Env, i int, e entry) {
-	m.place[e.dot()] = i
-	m.known = m.known.With(e.dot())
-	if e.By == env.ID {
-		m.sent, m.told = e.N, m.known
+// latest returns the last message of each sender in log, which stands for the earlier ones. It
+// reads the log from its end, so that a restart does not take longer as the log grows.
+func latest(log []entry, senders int) (v kit.Vector) {
+	for i := len(log) - 1; i >= 0 && len(v) < senders; i-- {
+		if v.Last(log[i].By) == 0 {
+			v = v.With(log[i].dot())
+		}
 	}
+	return v
 }
 
 func (m *member) Request(env *node.Env, r node.Request) {
@@ -133,9 +137,10 @@ func (m *member) causes(self node.ID) (after kit.Vector) {
 
 // deliver appends e to the log. It returns the changes to write to disk.
 func (m *member) deliver(env *node.Env, e entry) []node.Change {
-	i := m.log.Len()
-	m.count(env, i, e)
-	return m.log.Add(e, i)
+	if m.known = m.known.With(e.dot()); e.By == env.ID {
+		m.sent, m.told = e.N, m.known
+	}
+	return m.log.Add(e, m.log.Len())
 }
 
 func (m *member) Receive(env *node.Env, from node.ID, message any) {
@@ -229,11 +234,17 @@ func (m *member) ready(e entry) bool {
 
 // missing returns messages for a node that has delivered only those in known.
 func (m *member) missing(known kit.Vector) (n news) {
-	first := m.log.Len()
+	var wanted []kit.Dot // of each sender, the first message that the node lacks
 	for _, d := range m.known {
 		if last := known.Last(d.By); last < d.N {
-			first = min(first, m.place[kit.Dot{By: d.By, N: last + 1}])
+			wanted = append(wanted, kit.Dot{By: d.By, N: last + 1})
 		}
+	}
+	first := m.log.Len()
+	for first > 0 && len(wanted) > 0 {
+		first--
+		e := m.log.All()[first]
+		wanted = slices.DeleteFunc(wanted, func(d kit.Dot) bool { return d.By == e.By && e.N <= d.N })
 	}
 	for _, e := range m.log.All()[first:] {
 		if known.Has(e.dot()) {

@@ -35,11 +35,7 @@ type Log[E any] struct {
 
 // Load reads the entries from disk. Call it when the node starts.
 func (l *Log[E]) Load(env *node.Env) {
-	for _, key := range env.Keys(l.Under + "log/") {
-		var e E
-		env.Read(key, &e)
-		l.entries = append(l.entries, e)
-	}
+	l.entries = node.ReadAll[E](env, l.Under+"log/")
 }
 
 // Add appends e to the log in memory. The caller must write the returned change to disk.

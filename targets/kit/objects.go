@@ -147,18 +147,19 @@ func (o *Objects) Do(op Op) (changes []Change, result json.RawMessage, err error
 func (o *Objects) Read(key string) json.RawMessage {
 	switch list, ok := o.Lists[key]; {
 	case ok:
-		return list
+		return slices.Clone(list)
 	case key == "null":
 		return json.RawMessage("[]")
 	}
 	return orNull(o.Registers[key])
 }
 
-// Apply makes the changes in their order.
+// Apply makes the changes in their order. It extends the values of o.Lists in place, so copy one
+// in order to keep it. Results of Do and Read never change.
 func (o *Objects) Apply(changes ...Change) {
 	for _, c := range changes {
 		if c.Append {
-			set(&o.Lists, c.Key, longer(o.Lists[c.Key], c.Value))
+			set(&o.Lists, c.Key, extend(o.Lists[c.Key], c.Value))
 		} else {
 			set(&o.Registers, c.Key, c.Value)
 		}
@@ -174,8 +175,17 @@ func set(m *map[string]json.RawMessage, key string, value json.RawMessage) {
 	(*m)[key] = value
 }
 
-// longer returns a new list that also has v at its end. It never changes list, because
-// earlier answers may share its memory.
+// extend returns list with v at its end. It reuses the memory of list if that has room.
+func extend(list, v json.RawMessage) json.RawMessage {
+	if list == nil {
+		return longer(nil, v)
+	}
+	list = slices.Grow(list, len(v)+1)
+	list[len(list)-1] = ','
+	return append(append(list, v...), ']')
+}
+
+// longer returns a new list that also has v at its end. It never changes list.
 func longer(list, v json.RawMessage) json.RawMessage {
 	if list == nil {
 		return slices.Concat([]byte{'['}, v, []byte{']'})
