@@ -22,6 +22,9 @@ func (tr *Trial) mainPhase(start histories.Time) gen.Generator {
 	case m.Rate < store.RateMax:
 		work = gen.Rate(m.Rate, work)
 	}
+	if tr.Workload.Grows && m.ReadShare == nil {
+		work = rationReads(work)
+	}
 	faults := gen.Generator(nil)
 	switch {
 	case tr.Script != nil:

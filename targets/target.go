@@ -181,6 +181,10 @@ type Workload struct {
 	// each kind of fault is in force. A run with fewer proves nothing, and its verdict is
 	// vacuous.
 	MinOps MinOps
+	// Grows means that a read returns a whole collection, which grows throughout a run. A long run
+	// then skips some reads of Ops, so that its history grows linearly. It skips none of Final,
+	// and none if the user has chosen the share of reads.
+	Grows bool
 }
 
 // MinOps is how many operations must succeed so that a run can prove anything, separately

@@ -61,6 +61,7 @@ func Set(reads float64) Workload {
 		Ops:   func(Params) gen.Generator { return gen.Sets(reads) },
 		Menu:  WriteOrRead("add"),
 		Final: Asked(gen.Op{F: "read"}),
+		Grows: true,
 	}.judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Linearizable: true}) })
 }
 

@@ -41,6 +41,7 @@ var Target = targets.Target{
 		Checker: func(p targets.Params) checker.Checker {
 			return crdt.Check(crdt.Options{Kind: kindOf(p.Options), Durable: true})
 		},
+		Grows: true, // the types g-set and rga
 	}},
 
 	Promises: []targets.Promise{{

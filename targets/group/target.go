@@ -27,5 +27,6 @@ func Workload(options func(targets.Params) broadcast.Options) targets.Workload {
 		Final:   targets.Asked(gen.Op{F: "read"}),
 		Checker: judge,
 		Clients: judge,
+		Grows:   true,
 	}
 }

@@ -56,6 +56,7 @@ var Target = targets.Target{
 			}
 			return own
 		},
+		Grows: true,
 	}},
 
 	Promises: []targets.Promise{{
