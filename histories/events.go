@@ -21,14 +21,15 @@ type FaultHead struct {
 
 // Names of the records that the harness writes about a node, for any target.
 const (
-	SeenRoleRecord        = "seen-role"        // a probe found the node in a role, or with "" in none; it may have been so for a while (Op.Value: Role)
-	RoleRecord            = "role"             // the node took a role, such as leader (Op.Value: Role)
-	CrashRecord           = "crash"            // the node's process ended (Op.Value: Crash)
-	RestartRecord         = "restart"          // the node's process started again (Op.Value: Restart)
-	PanicRecord           = "panic"            // the node's code panicked, and its process will end (Op.Value: node.Panic)
-	SentRecord            = "sent"             // messages that the node sent since its last such record (Op.Value: Sent)
-	AnsweredTwiceRecord   = "answered-twice"   // the node answered a request for the second time (Op.Value: the answer, a node.Unclaimed)
-	AnsweredUnaskedRecord = "answered-unasked" // the node answered a request that it never received (Op.Value: the answer, a node.Unclaimed)
+	SeenRoleRecord        = "seen-role"         // a probe found the node in a role, or with "" in none; it may have been so for a while (Op.Value: Role)
+	RoleRecord            = "role"              // the node took a role, such as leader (Op.Value: Role)
+	CrashRecord           = "crash"             // the node's process ended (Op.Value: Crash)
+	RestartRecord         = "restart"           // the node's process started again (Op.Value: Restart)
+	PanicRecord           = "panic"             // the node's code panicked, and its process will end (Op.Value: node.Panic)
+	SentRecord            = "sent"              // messages that the node sent since its last such record (Op.Value: Sent)
+	AnsweredTwiceRecord   = "answered-twice"    // the node answered a request for the second time (Op.Value: the answer, a node.Unclaimed)
+	AnsweredUnaskedRecord = "answered-unasked"  // the node answered a request that it never received (Op.Value: the answer, a node.Unclaimed)
+	UnsyncedRecord        = "acted-before-sync" // the node sent or answered, although it had to sync first; only in the simulator (Op.Value: Unsynced)
 )
 
 // Names of the records of the process World. If a record concerns a single node, its
@@ -90,6 +91,15 @@ const (
 // time.
 type Restart struct {
 	Life int `json:"life"`
+}
+
+// Unsynced describes a message or an answer that left a node before a necessary sync.
+type Unsynced struct {
+	Message string `json:"message,omitempty"` // type of the message; "": the node answered a client
+	To      string `json:"to,omitempty"`      // receiver of the message
+	// Key is the disk key of an unsynced write, or the name of a record in its batch. It is "" if
+	// the node has not synced since it was killed, and so cannot tell which writes are durable.
+	Key string `json:"key,omitempty"`
 }
 
 // Sent is the number of messages that a node has sent since its last SentRecord, and the

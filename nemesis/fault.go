@@ -41,9 +41,14 @@ type Params struct {
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
 	// At maps each victim of a kill or power fault to the point in its event handlers
-	// where it crashes. A second point is for another crash during the restart. If At is
-	// nil, the simulator draws the points. In containers At has no effect.
+	// where it crashes. Further points are for the crashes in Then. Without Then, a second
+	// point is for another crash during the restart. If At is nil, the simulator draws the
+	// points. In containers At has no effect.
 	At map[string][]Place `json:"at,omitempty"`
+	// Then has the kinds of further crashes of a kill or power fault, each kill or power. After
+	// the cure, each victim restarts and crashes once for each of them, before its next sync.
+	// The cure completes after the last restart. Only the simulator supports Then.
+	Then []Kind `json:"then,omitempty"`
 	// Probability is the chance of each message to be lost, duplicated or overtaken, in a
 	// fault of the kind loss, duplicate or reorder. It is above 0 and at most 1.
 	Probability float64 `json:"probability,omitempty"`

@@ -48,6 +48,10 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 			able = append(able, j)
 		}
 	}
+	other := slices.IndexFunc(able, func(j int) bool { return s.states[j].kind == otherCrash[l.kind] })
+	if s.rules.containers && s.rules.mixesCrashes && other >= 0 {
+		able = able[other : other+1]
+	}
 	if r.Float64() >= followUpChance || len(able) == 0 || len(l.fault.Targets) == 0 {
 		return
 	}

@@ -24,7 +24,7 @@ type Place struct {
 	Nth int `json:"nth,omitempty"`
 	// Within is the maximum time from the injection to the crash. It does not apply to a
 	// second crash during the restart. If the node does not reach the point for that
-	// crash, there is none.
+	// crash, there is none. For a crash in Params.Then, the time counts from the restart.
 	Within histories.Duration `json:"within,omitempty"`
 }
 

@@ -154,7 +154,7 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
-	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, pace: p.Pace, kinds: p.sorted()}
+	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, pace: p.Pace, kinds: p.sorted(), mixesCrashes: p.mixesCrashes()}
 	s := &schedule{rules: rules}
 	for _, k := range rules.kinds {
 		rules.terms = append(rules.terms, p.terms(k, rules.budget))

@@ -62,6 +62,8 @@ type rules struct {
 	kinds      []Kind
 	terms      [][]term // for each kind: the aims from which it draws its victims
 	brief      [][]term // the same for its brief restarts
+
+	mixesCrashes bool // see Plan.mixesCrashes
 }
 
 // kindState is the state of one kind of fault in a schedule, such as its current fault
@@ -113,6 +115,7 @@ const (
 	drawVictims       // part of the seed for the victims of a brief restart
 	drawBriefDuration // part of the seed for the duration of a brief restart
 	drawHasty         // part of the seed; it decides which faults do not wait for the cluster to serve
+	drawSeries        // part of the seed; it decides which crashes begin a series of crashes
 )
 
 func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -296,6 +299,7 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		l := s.states[i]
 		f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
 		l.verified, l.brief, l.mild = false, brief, l.victim == "" && s.lacksOps(ctx, i)
+		f.Params.Then = s.series(ctx, i, l)
 		l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
 		next := s.with(i, l)
 		next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()

@@ -56,12 +56,15 @@ func (f Fault) Validate() error {
 	case !aimed && len(f.Targets) == 0 && f.Kind != Partition:
 		wrong("%s needs targets", f.Kind)
 	}
+	if len(p.Then) > thenMax || slices.ContainsFunc(p.Then, func(k Kind) bool { return otherCrash[k] == "" }) {
+		wrong("params.then is %v: want at most %d further crashes, each kill or power", p.Then, thenMax)
+	}
 	for _, n := range slices.Sorted(maps.Keys(p.At)) {
 		if !slices.Contains(f.Targets, n) {
 			wrong("params.at names %q, which is not among the targets %v", n, f.Targets)
 		}
-		if len(p.At[n]) > 2 {
-			wrong("params.at has %d crash points for %s: want one, and optionally a second for the restart", len(p.At[n]), n)
+		if len(p.At[n]) > 1+max(1, len(p.Then)) {
+			wrong("params.at has %d crash points for %s: want one, and optionally a second for the restart, or one for each crash in params.then", len(p.At[n]), n)
 		}
 		for _, place := range p.At[n] {
 			if err := place.validate(); err != nil {

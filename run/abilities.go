@@ -71,6 +71,8 @@ func (p Place) unsupported(m store.Manifest, script []histories.Op) (errs []erro
 		}
 		if f, err := nemesis.Decode(op); err == nil && f.Params.At != nil {
 			errs = append(errs, fmt.Errorf("op %d: fault %s: params.at sets a crash point, which only the simulator supports. Remove params.at, or use --world sim", op.Index, f.ID))
+		} else if err == nil && f.Params.Then != nil {
+			errs = append(errs, fmt.Errorf("op %d: fault %s: params.then sets further crashes, which only the simulator supports. Inject each as a fault, or use --world sim", op.Index, f.ID))
 		}
 	}
 	return errs

@@ -212,12 +212,23 @@ func (d drawing) faults(m *store.Manifest) {
 	if len(m.Nemesis) == 0 && len(able) > 0 {
 		m.Nemesis = []string{able[r.IntN(len(able))]}
 	}
+	m.Nemesis = d.bothCrashes(m.Nemesis, able)
 	if m.Interval == 0 {
 		// Half a second to one and a half, each ratio as likely; longer where
 		// many kinds at once would leave the cluster no time to do anything.
 		crowd := max(1, float64(len(m.Nemesis))/4)
 		m.Interval = time.Duration(magnitude(d.rand("interval"), 0.5, 1.5) * crowd * float64(time.Second))
 	}
+}
+
+// bothCrashes returns the drawn kinds of faults. If they have kill or power, it adds the other one
+// in half of the runs, provided that able has it. Some bugs need a kill and then a power loss.
+func (d drawing) bothCrashes(drawn, able []string) []string {
+	crash := func(k string) bool { return k == string(nemesis.Kill) || k == string(nemesis.Power) }
+	if !slices.ContainsFunc(drawn, crash) || d.rand("crashes").IntN(2) == 0 {
+		return drawn
+	}
+	return slices.DeleteFunc(slices.Clone(able), func(k string) bool { return !crash(k) && !slices.Contains(drawn, k) })
 }
 
 // budget draws how many nodes may be out of service at once, from none to a minority.

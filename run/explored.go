@@ -43,15 +43,8 @@ func forbidding(c checker.Checker, kinds []string) checker.Checker {
 	})
 }
 
-// beginsExplored reports whether op i of an explored history begins a fault of kind k. Such a
-// history has no injection of its own for a crash or a lost message.
+// beginsExplored reports whether op i of an explored history begins a fault of the network of kind
+// k. Such a history has no injection of its own for a lost message.
 func beginsExplored(h histories.History, i int, k nemesis.Kind) bool {
-	if h.Process(0) != nemesis.Asynchrony.Process() {
-		return false
-	}
-	if h.F(i) != histories.CrashRecord {
-		return i == 0 && slices.Contains(asynchronous, k)
-	}
-	crash, _ := histories.Decode[histories.Crash](h.At(i))
-	return crash.Kind == string(k)
+	return i == 0 && h.Process(0) == nemesis.Asynchrony.Process() && slices.Contains(asynchronous, k)
 }

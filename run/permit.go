@@ -43,11 +43,21 @@ func firstOf(h histories.History, kinds []nemesis.Kind) int {
 	}
 	for i := range h.Len() {
 		begins := func(k nemesis.Kind) bool {
-			return h.F(i) == histories.Inject && h.Process(i) == k.Process() || beginsExplored(h, i, k)
+			return h.F(i) == histories.Inject && h.Process(i) == k.Process() || crashedBy(h, i, k) || beginsExplored(h, i, k)
 		}
 		if f := h.F(i); (f == histories.Inject || f == histories.CrashRecord) && slices.ContainsFunc(kinds, begins) {
 			return i
 		}
 	}
 	return h.Len()
+}
+
+// crashedBy reports whether op i records a crash of kind k. A crash of a series, or of an explored
+// run, has no injection of its own.
+func crashedBy(h histories.History, i int, k nemesis.Kind) bool {
+	if h.F(i) != histories.CrashRecord {
+		return false
+	}
+	crash, _ := histories.Decode[histories.Crash](h.At(i))
+	return crash.Kind == string(k)
 }

@@ -45,16 +45,16 @@ func Schedule(h histories.History) []histories.Op {
 	return ops
 }
 
-// WithoutPlaces returns script without crash points, for containers. A container dies at
-// the time of the fault.
+// WithoutPlaces returns script without crash points and series of crashes, for containers. A
+// container dies once, at the time of the fault.
 func WithoutPlaces(script []histories.Op) []histories.Op {
 	script = slices.Clone(script)
 	for i, op := range script {
 		if op.F != histories.Inject || !op.Process.Nemesis() {
 			continue
 		}
-		if f, err := nemesis.Decode(op); err == nil && f.Params.At != nil {
-			f.Params.At = nil
+		if f, err := nemesis.Decode(op); err == nil && (f.Params.At != nil || f.Params.Then != nil) {
+			f.Params.At, f.Params.Then = nil, nil
 			script[i].Value = histories.Encode(f)
 		}
 	}

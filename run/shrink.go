@@ -37,7 +37,7 @@ type Shrunk struct {
 // returns the smallest schedule found. It returns an error if the whole schedule does not
 // fail again. progress is called with each new smallest schedule.
 func Shrink(ctx context.Context, tr *Trial, h histories.History, r checker.Result, progress func(*Shrunk)) (*Shrunk, error) {
-	s := &shrinker{ctx: ctx, target: tr.Target, manifest: tr.Manifest, kinds: Kinds(r), progress: progress}
+	s := &shrinker{ctx: ctx, target: tr.Target, manifest: tr.Manifest, kinds: harm(Kinds(r)), progress: progress}
 	script := Schedule(h)
 	end := histories.Time(0)
 	if h.Len() > 0 {
@@ -106,6 +106,15 @@ func Kinds(r checker.Result) []string {
 	return slices.Compact(kinds)
 }
 
+// harm returns the kinds of anomaly without acted-before-sync, unless that is the only one. It needs
+// no fault, so shrinking would otherwise remove the power loss that shows its consequences.
+func harm(kinds []string) []string {
+	if len(kinds) == 1 {
+		return kinds
+	}
+	return slices.DeleteFunc(kinds, func(k string) bool { return k == histories.UnsyncedRecord })
+}
+
 type shrinker struct {
 	ctx      context.Context
 	target   targets.Target
@@ -156,6 +165,7 @@ func (s *shrinker) fails(script []histories.Op, end histories.Time) bool {
 	}
 	got := Kinds(r)
 	s.last = fmt.Sprintf("%s %v", r.Verdict, got)
+	got = harm(got)
 	known := func(kind string) bool { return slices.Contains(s.kinds, kind) }
 	if r.Verdict != checker.Invalid || !slices.ContainsFunc(got, known) || slices.ContainsFunc(got, func(k string) bool { return !known(k) }) {
 		return false

@@ -292,6 +292,9 @@ func (tr *Trial) Simulated() *sim.World {
 		Timeout: tr.Manifest.Timeout, Service: tr.Manifest.ServiceTime, Sync: tr.Manifest.SyncTime, Primary: tr.Target.Primary,
 		Members: tr.Target.Members, Far: tr.Far(), Sabotage: tr.Sabotage,
 	}
+	if t := tr.Target; t.WriteAhead && slices.Contains(tr.kinds, nemesis.Power) { // otherwise every write is as good as durable
+		cfg.MustSync = func(c node.Change) bool { return c.Kind == node.NoteChange || t.Lazy == nil || !t.Lazy(c) }
+	}
 	if c := tr.Manifest.Conditions; c != nil {
 		cfg.Conditions = *c
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -10,10 +11,12 @@ import (
 	"github.com/torture-harness/torture/node"
 )
 
-// A plannedCrash is a crash that a fault has scheduled for a node. There are three
+// A plannedCrash is a crash that a fault has scheduled for a node. There are four
 // kinds:
 //
-//   - If nth > 0, the node crashes at its nth visit to a crash point of the given
+//   - If syncs > 0, the crash belongs to a series. The node crashes just before a sync that
+//     would make writes durable.
+//   - Else if nth > 0, the node crashes at its nth visit to a crash point of the given
 //     class. The class was drawn at random.
 //   - Else if share > 0, the node crashes the next time that an event makes it write,
 //     sync or send: right before or after that.
@@ -26,7 +29,9 @@ type plannedCrash struct {
 	fault   string         // id of the fault
 	since   histories.Time // when the crash was planned
 	atStart bool           // the crash happens while the node starts, or not at all
+	within  time.Duration  // for a further crash of a series: the longest time from the start to the crash
 
+	syncs int           // before which sync of unsynced writes the node crashes, from 1
 	share float64       // selects one of the crash points while an event is handled: 0 stands for the first, 1 for the last
 	place nemesis.Place // the crash point that a schedule file names
 	class gap           // the class of crash points that was drawn at random
@@ -44,6 +49,9 @@ const (
 	// classWithin is the longest time that a node gets to reach a crash point of a
 	// class that was drawn at random.
 	classWithin = 200 * time.Millisecond
+	// seriesWithin is the longest time for which a node runs between two crashes of a series.
+	// Peers repeat their requests within that time.
+	seriesWithin = 500 * time.Millisecond
 )
 
 // scheduleCrash plans the crash of a running node because of f, a kill or a loss of
@@ -53,6 +61,8 @@ const (
 //   - The others crash the next time that they write, sync or send. So do all nodes
 //     that have just started, because their state is unsettled then.
 //   - A quarter of the nodes crash a second time, during the next start.
+//
+// If f is a series of crashes, planSeries plans the further ones.
 //
 // If a crash is planned already, it is not replaced. But if f is a loss of power, the
 // planned crash becomes one too.
@@ -66,13 +76,13 @@ func (w *World) scheduleCrash(m *machine, f nemesis.Fault, started bool) {
 	}
 	d := w.stream("doom/" + string(m.id)).draw(w.now) // another name would change all runs
 	p := &plannedCrash{kind: kind, fault: f.ID, since: w.now, passed: map[gap]int{}}
-	m.planned, m.startCrash = p, nil
+	m.planned, m.further = p, nil
 	wait := crashWithin
 	switch places := f.Params.At[string(m.id)]; {
 	case len(places) > 0:
 		p.place, wait = places[0], time.Duration(places[0].Within)
 		if len(places) > 1 {
-			m.startCrash = &plannedCrash{kind: kind, fault: f.ID, atStart: true, place: places[1], passed: map[gap]int{}}
+			m.further = []*plannedCrash{{kind: kind, fault: f.ID, atStart: true, place: places[1], passed: map[gap]int{}}}
 		}
 	case f.Params.At != nil:
 	default:
@@ -83,11 +93,52 @@ func (w *World) scheduleCrash(m *machine, f nemesis.Fault, started bool) {
 			wait = time.Duration(d.magnitude(float64(crashWithin), float64(classWithin)))
 		}
 		if d.chance(0.25) {
-			m.startCrash = &plannedCrash{kind: kind, fault: f.ID, atStart: true, share: 1 - d.float(), passed: map[gap]int{}}
+			m.further = []*plannedCrash{{kind: kind, fault: f.ID, atStart: true, share: 1 - d.float(), passed: map[gap]int{}}}
 		}
+		if f.Kind == nemesis.Kill && len(f.Params.Then) > 0 && m.disk.written() { // the next process must find unsynced writes
+			p.syncs, p.share, p.nth, wait = 1+d.intn(2), 0, 0, classWithin
+		}
+	}
+	if len(f.Params.Then) > 0 {
+		m.further = planSeries(m, f)
 	}
 	w.crashBy(m, w.now.Add(wait))
 }
+
+// planSeries returns the crashes of m that f names in Params.Then. Each falls just before the first
+// sync of unsynced writes, so that the node has as much time as possible to act on them. If f names
+// crash points, there is a crash for each of them instead. A node that has never written is spared.
+func planSeries(m *machine, f nemesis.Fault) (further []*plannedCrash) {
+	places := f.Params.At[string(m.id)]
+	for i, kind := range f.Params.Then {
+		p := &plannedCrash{kind: string(kind), fault: f.ID, passed: map[gap]int{}}
+		switch {
+		case i+1 < len(places):
+			p.place, p.within = places[i+1], cmp.Or(time.Duration(places[i+1].Within), seriesWithin)
+		case f.Params.At == nil && m.disk.written():
+			p.syncs, p.within = 1, seriesWithin
+		default:
+			return further
+		}
+		further = append(further, p)
+	}
+	return further
+}
+
+// planFurther plans the next further crash of m, which is starting, if it has one.
+func (w *World) planFurther(m *machine) {
+	if len(m.further) == 0 {
+		return
+	}
+	m.planned, m.further = m.further[0], m.further[1:]
+	if p := m.planned; !p.atStart {
+		p.since = w.now
+		w.crashBy(m, w.now.Add(p.within))
+	}
+}
+
+// inSeries reports whether the process of m runs only until the next crash of a series.
+func (m *machine) inSeries() bool { return m.planned != nil && m.planned.within > 0 }
 
 // restarting reports whether m was about to start when a new fault began to keep it
 // down. No other fault keeps it down or paused.
@@ -101,7 +152,7 @@ func (w *World) restarting(m *machine) bool {
 // and the caller must plan the crash once the node has started. If f names a crash
 // point, it always plans the crash.
 func (w *World) strikeAtStart(m *machine, f nemesis.Fault) bool {
-	m.planned = nil
+	m.planned, m.further = nil, nil
 	m.down = len(ledger.On(w.faults.Enacted(), string(m.id), ledger.Ending...))
 	m.marks = f.Kind == nemesis.Power
 	w.onsets[victim{f.ID, string(m.id)}] = onset{life: m.life}
@@ -166,6 +217,9 @@ func (w *World) hasten(m *machine, fault string) {
 // does not crash. h is the number of the event's handler.
 func (w *World) crashPoint(m *machine, h int32, effects []node.Effect) int {
 	p := m.planned
+	if p.syncs > 0 {
+		return p.beforeSync(h, effects, m.disk.batches > 0)
+	}
 	if p.share > 0 && p.nth == 0 {
 		// One event may have many crash points of a class, as when a node goes through
 		// its log. The square root keeps the other classes likely.
@@ -201,6 +255,27 @@ func (w *World) crashPoint(m *machine, h int32, effects []node.Effect) int {
 			return i
 		}
 	}
+	return -1
+}
+
+// beforeSync is crashPoint for a crash of a series. unsynced reports whether the disk had unsynced
+// writes before the event.
+func (p *plannedCrash) beforeSync(h int32, effects []node.Effect, unsynced bool) int {
+	for i := range effects {
+		switch effects[i].Kind {
+		case node.Write:
+			unsynced = true
+		case node.Sync:
+			if unsynced {
+				p.syncs--
+			}
+			if unsynced = false; p.syncs == 0 {
+				p.pass(h, effects, i)
+				return i
+			}
+		}
+	}
+	p.pass(h, effects, len(effects))
 	return -1
 }
 

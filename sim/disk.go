@@ -55,6 +55,9 @@ func (d *disk) sync() (due []change) {
 	return due
 }
 
+// written reports whether the node has stored anything.
+func (d *disk) written() bool { return len(d.journal) > 0 }
+
 // compact shortens the journal to one change for each key.
 func (d *disk) compact() {
 	keys := d.Keys("")

@@ -110,6 +110,7 @@ func (w *World) strike(m *machine, f nemesis.Fault) {
 
 // losePower removes unsynced writes from the disk of m, and records how many.
 func (w *World) losePower(m *machine) {
+	m.debt = debt{} // all that remains is durable
 	if lost, of := m.disk.lose(w.stream("disk/" + string(m.id)).draw(w.now)); lost > 0 {
 		w.record(m.process, "lost-writes", map[string]int{"lost": lost, "unsynced": of})
 	}
@@ -137,8 +138,12 @@ func (w *World) cure(op histories.Op, f nemesis.Fault, ended bool) {
 
 // cured completes op, the cure of f, when the evidence proves that f is over. It looks
 // up to looks times, because a process may start late: another fault may have just
-// ended too.
+// ended too. It also waits for the further crashes of a series.
 func (w *World) cured(op histories.Op, f nemesis.Fault, looks int) {
+	if ledger.TakesDown(f.Kind) && slices.ContainsFunc(f.Targets, func(name string) bool { return w.machine(name).inSeries() }) {
+		w.after(starting, func() { w.cured(op, f, looks) })
+		return
+	}
 	e := w.observe(f, false)
 	if looks > 1 && !e.Conclude().Verified {
 		w.after(starting, func() { w.cured(op, f, looks-1) })

@@ -27,6 +27,7 @@ type machine struct {
 	broke bool      // the node has panicked, and is not started again
 
 	disk  disk
+	debt  debt
 	clock clock
 
 	down   int            // number of faults that keep the process from running
@@ -37,11 +38,11 @@ type machine struct {
 	busy   bool           // the node is handling inbox[0], which takes the service time
 	free   histories.Time // time at which the node has finished its syncs
 
-	planned    *plannedCrash  // the next crash of the process; nil: none is planned
-	startCrash *plannedCrash  // a second crash, during the next start; nil: none is planned
-	nextStart  *nemesis.Fault // a fault that takes effect at the next start; nil: none
-	marks      bool           // the next crash must leave the marker on the disk, see mark
-	marked     bool           // mark was called since the last start
+	planned   *plannedCrash   // the next crash of the process; nil: none is planned
+	further   []*plannedCrash // crashes of the next processes, one for each
+	nextStart *nemesis.Fault  // a fault that takes effect at the next start; nil: none
+	marks     bool            // the next crash must leave the marker on the disk, see mark
+	marked    bool            // mark was called since the last start
 
 	reqs   map[uint64]*call // unanswered requests, by their ids
 	reqSeq uint64           // id of the latest request; it begins with 1 in each life, as in a real process
@@ -82,7 +83,8 @@ func (w *World) boot(m *machine) {
 	m.marks, m.marked = false, false
 	m.life++
 	f := m.nextStart
-	m.proc, m.planned, m.startCrash, m.nextStart = w.cfg.New(string(m.id)), m.startCrash, nil, nil
+	m.proc, m.planned, m.nextStart, m.debt.recorded = w.cfg.New(string(m.id)), nil, nil, false
+	w.planFurther(m)
 	m.reqs, m.reqSeq, m.timers = map[uint64]*call{}, 0, map[string]*timer{}
 	m.env = node.NewEnv(node.Host{ID: m.id, Life: int(m.life), Peers: w.ids, Roles: w.cfg.Roles, Codec: w.cfg.Messages, Disk: &m.disk, Rand: m.rand(w)})
 	if m.life > 1 {
@@ -118,8 +120,11 @@ func (w *World) crash(m *machine, record histories.Crash) {
 	m.proc, m.held, m.planned, m.inbox, m.busy, m.free = nil, nil, nil, nil, false, 0
 	w.plays(m, "", 0)
 	w.record(m.process, histories.CrashRecord, record)
-	if record.Kind == string(nemesis.Power) {
+	switch nemesis.Kind(record.Kind) {
+	case nemesis.Power:
 		w.losePower(m)
+	case nemesis.Kill:
+		m.debt.killed = m.disk.written()
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.reqs)) {
 		w.finish(m.reqs[id], histories.Info, nil, "connection reset", nil)
@@ -205,6 +210,9 @@ func (w *World) attempt(m *machine, h int32, handle func()) (ok bool) {
 // perform carries out one effect that the node of m has requested, such as a send or a
 // write.
 func (w *World) perform(m *machine, e *node.Effect) {
+	if w.cfg.MustSync != nil {
+		w.judgeSyncs(m, e)
+	}
 	switch e.Kind {
 	case node.Send:
 		w.charge(m, e.Body)

@@ -44,6 +44,10 @@ type Config struct {
 	// Service is the virtual time in which a node handles one message, request or
 	// timer, and Sync the time of one sync of its disk. 0 means no time.
 	Service, Sync time.Duration
+	// MustSync reports whether a change must be durable before its node next sends a message or
+	// answers a client. The world records a node that acts earlier, or before its first sync after
+	// a kill. nil: nodes may sync when they like.
+	MustSync func(node.Change) bool
 	// Sabotage makes the world enact faults wrongly. Only tests set it.
 	Sabotage Sabotage
 }

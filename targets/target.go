@@ -67,6 +67,13 @@ type Target struct {
 	// even at all of them at once: the guarantees hold, and the cluster recovers by itself.
 	// Restarts up to this length strike nodes that the budget would spare. 0: there are none.
 	BriefRestart time.Duration
+	// WriteAhead declares that a node syncs its writes before it sends a message or answers a
+	// client. After a restart it also syncs first, unless it stores nothing. In runs with power
+	// faults, the simulator reports a node that breaks this rule, even if no write is lost.
+	WriteAhead bool
+	// Lazy reports whether a change is exempt from WriteAhead, because its loss does no harm. Notes
+	// are never exempt. nil: no change is.
+	Lazy func(node.Change) bool
 	// Primary is the role of a node that leads, such as "leader". It can be a declared
 	// role, or one that nodes take on while they run.
 	Primary string

@@ -8,13 +8,14 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Contract returns a checker of the rules for nodes: answer each request at most once,
-// with a fitting answer, and return from every handler. The harness adds an op to the
-// history for each broken rule. The checker reports these ops, which have the following
+// with a fitting answer, return from every handler, and sync in time. The harness adds an op
+// to the history for each broken rule. The checker reports these ops, which have the following
 // names and values:
 //
 //	answered-twice   {"request","type",…}  a second answer to a request
@@ -22,6 +23,7 @@ import (
 //	answered-amiss   {"op","why"}          an answer that does not match the operation
 //	livelock         {"handler","times"}   a handler that is called again and again
 //	livelock         {"handler"}           a handler that does not return
+//	acted-before-sync {"message","to","key"}  a message or an answer before a necessary sync
 func Contract() checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		f := checker.Find(declareContract())
@@ -51,6 +53,8 @@ func Contract() checker.Checker {
 					ops, asked = []int{*n, i}, fmt.Sprintf("op %d", *n)
 				}
 				f.Addf("answered-amiss", ops, "op %d: %s answered %s with %s", i, nodeOf(op), asked, report.Why)
+			case histories.UnsyncedRecord:
+				reportUnsynced(f, h.At(i))
 			case histories.LivelockRecord:
 				op := h.At(i)
 				f.Addf("livelock", []int{i}, "op %d: %s is in a livelock: %s", i, nodeOf(op), livelock(op.Value))
@@ -100,4 +104,18 @@ func livelock(value json.RawMessage) string {
 		return fmt.Sprintf("%s was called %d times within a second", handler, times)
 	}
 	return handler + " does not return"
+}
+
+// reportUnsynced reports what a node did before a necessary sync, as op says.
+func reportUnsynced(f *checker.Findings, op histories.Op) {
+	u, _ := histories.Decode[histories.Unsynced](op) // the op is an anomaly, whatever its value
+	act, nodes := "answered a client", []string{op.Process.String()}
+	if u.Message != "" {
+		act, nodes = fmt.Sprintf("sent the message %s to %s", u.Message, u.To), append(nodes, u.To)
+	}
+	when := fmt.Sprintf("while its write of %q was not synced. A power loss could still undo that write", u.Key)
+	if u.Key == "" {
+		when = "before its first sync since it was killed. A kill can leave writes unsynced, and a power loss then undoes them"
+	}
+	f.With(fact.Nodes.Are(nodes...)).Addf(op.F, []int{op.Index}, "op %d: %s %s %s", op.Index, op.Process, act, when)
 }

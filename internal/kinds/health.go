@@ -10,6 +10,7 @@ var contract = []Kind{
 	kind("answered-twice", "a node must answer a request at most once"),
 	kind("answered-unasked", "a node may only answer requests that it has received"),
 	kind("answered-amiss", "an answer must belong to the operation that its client invoked"),
+	kind("acted-before-sync", "a node must sync its writes, also those from before a kill, before it sends a message or answers a client").note("Only in the simulator, for targets that declare `WriteAhead`, in runs with `power` faults."),
 }
 
 var recovery = []Kind{
