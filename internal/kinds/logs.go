@@ -2,6 +2,7 @@ package kinds
 
 var raft = []Kind{
 	overlappingLeases.note("A node is elected before the lease of another leader has ended."),
+	leaseForgotten.note("A node votes less than `lease` after its restart, and not for a transfer of the leadership."),
 	idReused.note("Two different operations have the same name."),
 	appliedTwice.note("An operation takes effect twice, or after it had failed."),
 	phantomWrite,
@@ -59,6 +60,7 @@ const mayLose = "Permitted with `may-lose`."
 
 var chain = []Kind{
 	overlappingLeases.note("A chain begins without a node that still has a lease."),
+	leaseForgotten.note("The configuration node removes a node less than `lease` after its own restart."),
 	appliedTwice.note("The log has an update at two positions, or one request as two updates."),
 	idReused.note("A log position, or the name of an update, stands for two updates."),
 	durabilityLost.note("After a crash a node appends an entry that it had recorded or copied before."),

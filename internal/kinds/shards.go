@@ -12,6 +12,7 @@ var atomicCommit = []Kind{
 	kind("partial-commit", "a committed transaction must make all of its changes"),
 	kind("client-disagrees", "the answer to a client must match the decision on its transaction"),
 	kind("answer-before-decision", "the coordinator must store its decision before it tells the client"),
+	kind("commit-before-decision", "a participant may commit a transaction only after the coordinator has stored this decision"),
 	kind("early-release", "a participant that voted yes must keep the transaction's locks until it knows the decision"),
 	kind("deadlock", "transactions must not wait for each other's locks in a circle").note("Reported only with `prevents-deadlocks`."),
 	kind("AC5-undecided", "a participant that voted yes must remember the transaction, even across restarts, and finally commit or abort it").note("At the end, such a participant has no decision, or a node has an old transaction."),

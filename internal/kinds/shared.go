@@ -47,6 +47,7 @@ var (
 	appliedUncommitted = kind("applied-uncommitted", "a node may apply an entry only after it is committed")
 	twoLeadersInTerm   = kind("two-leaders-in-term", "an election term has at most one leader")
 	overlappingLeases  = kind("overlapping-leases", "a node's lease (its right to answer reads alone) must end before its successor takes over")
+	leaseForgotten     = kind("lease-forgotten", "a restarted node must wait until any lease that it may have granted has ended")
 	noConvergence      = kind("no-convergence", "once the faults are over, all nodes must arrive at the same log")
 	divergence         = kind("divergence", "replicas may lag behind each other, but must arrive at the same state")
 	unavailable        = kind("unavailable", "a node must serve requests while it can reach the nodes that it needs")

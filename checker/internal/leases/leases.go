@@ -3,6 +3,7 @@
 package leases
 
 import (
+	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/display"
@@ -29,6 +30,7 @@ type holder struct {
 	by       int            // 1 + the index of its record; 0: none since the last crash
 	replaced uint64         // the latest epoch that has replaced the node
 	replacer int            // 1 + the index of the op by which that epoch began; 0: none
+	restart  int            // 1 + the index of the node's latest restart record; 0: none
 }
 
 // Comparable reports whether the history tells when one node's lease ended and another
@@ -65,6 +67,31 @@ func (l *Leases) Read(i int, n int32, epoch uint64) (replacer int, err error) {
 
 // Crash notes that node n has crashed. It serves nothing until it has a new lease.
 func (l *Leases) Crash(n int32) { l.holder(n).by = 0 }
+
+// startTime is the time after a restart record within which records belong to the node's start. A
+// start takes no virtual time, but explored histories put a microsecond between two ops.
+const startTime = time.Millisecond
+
+// Restart notes that node n has restarted in op i.
+func (l *Leases) Restart(i int, n int32) { l.holder(n).restart = i + 1 }
+
+// Forgotten reports whether op i, by which node n helps to replace another node, is too close to
+// the restart of n. Leases last for span. The node knows neither which leases it granted before,
+// nor for how long it was down. So it must wait for all of span.
+//
+// restart is the index of the restart record, and after is the time since then. An op of the start
+// itself does not count: it tells of a write from before the crash. Nor does one under a clock
+// fault, since the node may have waited long enough by its own clock.
+func (l *Leases) Forgotten(i int, n int32, span time.Duration) (restart int, after time.Duration, forgotten bool) {
+	if restart = l.holder(n).restart - 1; restart < 0 || !Comparable(l.h) {
+		return restart, 0, false
+	}
+	after = (l.h.Time(i) - l.h.Time(restart)).Duration()
+	drifts := func(v histories.Interval) bool {
+		return v.Kind == "clock" && v.Inject < i && (v.Over < 0 || v.Over > restart)
+	}
+	return restart, after, startTime <= after && after < span && !slices.ContainsFunc(l.h.Intervals(), drifts)
+}
 
 // Replace notes that node n must have no lease of this epoch or an earlier one since op i.
 // If it still has one, Replace returns the time until its end, and the index of its record.

@@ -34,9 +34,13 @@ type Options struct {
 	// Rejoin is the time after the end of the last fault within which every running node
 	// must be back in the chain. 0: not judged.
 	Rejoin time.Duration `json:"rejoin,omitempty"`
+	// Lease is the duration of a lease, if the configuration node keeps no record on disk of the
+	// leases that it has granted. After its restart it must then remove no node for that long. 0:
+	// not judged.
+	Lease time.Duration `json:"lease,omitempty"`
 }
 
-// UnmarshalJSON accepts rejoin as a number of nanoseconds or as text such as "5s".
+// UnmarshalJSON accepts a duration as a number of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
 	return option.Decode(b, (*plain)(o))
@@ -117,6 +121,7 @@ func declare() checker.Declaration {
 		Options: map[string]string{
 			"reads":  "tail if only the tail answers reads, craq if every node of the chain does",
 			"rejoin": `time after the last cure in which every node must be back in the chain, such as "10s"; without it, not judged`,
+			"lease":  `duration of a lease, such as "700ms"; a restarted configuration node must remove no node for that long; without it, not judged`,
 		},
 		Example: "--option reads=craq",
 	}
@@ -239,6 +244,9 @@ func (c *check) read(ctx context.Context) error {
 			m.down = f == histories.CrashRecord
 			m.interrupted, m.crashed = i+1, i+1
 			c.leases.Crash(n)
+			if !m.down {
+				c.leases.Restart(i, n)
+			}
 		case "lease":
 			if err := c.lease(i, n); err != nil {
 				return err
@@ -248,6 +256,7 @@ func (c *check) read(ctx context.Context) error {
 				c.checkEpoch(i, n, uint64(epoch))
 			}
 			if next < len(c.chains) && c.chains[next].record == i {
+				c.waited(n, next)
 				c.startEpoch(next)
 				next++
 			}

@@ -61,7 +61,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 		}
 		seen[res.Verdict.String()]++
 		got, want := checkertest.Kinds(res), newPlainChain(g.ops, g.options()).kinds()
-		for _, kind := range declare().Kinds[1:] { // leases_test.go defines overlapping-leases
+		for _, kind := range declare().Kinds[2:] { // leases_test.go and golden histories define the kinds about leases
 			seen[fmt.Sprint(kind, " ", want[kind])]++
 			if slices.Contains(got, kind) != want[kind] {
 				t.Errorf("%s: found %v, but %s is %v by definition: %v%s", bug, got, kind, want[kind], res.Anomalies, checkertest.Show(h))
@@ -69,7 +69,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 		}
 	})
 	t.Log(seen)
-	for _, kind := range declare().Kinds[1:] {
+	for _, kind := range declare().Kinds[2:] {
 		if seen[kind+" true"] < checkertest.Due(30) {
 			t.Errorf("%s was found %d times: want %d", kind, seen[kind+" true"], checkertest.Due(30))
 		}

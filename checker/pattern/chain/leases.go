@@ -37,3 +37,20 @@ func (c *check) endLeases(e chainEpoch) {
 		}
 	}
 }
+
+// waited reports a configuration node n that removes a node too soon after its own restart. The
+// argument next is the index of the new chain in c.chains.
+func (c *check) waited(n int32, next int) {
+	e := c.chains[next]
+	restart, after, forgotten := c.leases.Forgotten(e.record, n, c.Lease)
+	if !forgotten || next == 0 {
+		return
+	}
+	before := c.chains[next-1]
+	if k := slices.IndexFunc(before.members, func(m int32) bool { return !slices.Contains(e.members, m) }); k >= 0 {
+		removed := c.nodes.Names[before.members[k]]
+		c.With(fact.Nodes.Are(removed)).
+			Addf("lease-forgotten", []int{before.record, restart, e.record}, "op %d: %s removed %s from the chain only %v after its own restart (op %d). It cannot know whether it had just granted a lease, which lasts %v",
+				e.record, c.nodes.Names[n], removed, after, restart, c.Lease)
+	}
+}

@@ -294,6 +294,12 @@ func (d definition) decisions(tx string, found map[string]bool) {
 		}
 	}
 	found["AC1-disagreement"] = found["AC1-disagreement"] || len(firsts) > 1
+	if begin >= 0 {
+		logged := d.first("decide", d.ops[begin].Process.String(), tx)
+		if logged >= 0 && d.ops[logged].Decision == "commit" && commit < logged {
+			found["commit-before-decision"] = true
+		}
+	}
 	needless := abort >= 0 && begin >= 0 && begin <= abort && !d.failed(begin, abort) && (d.Patience == 0 || (d.ops[abort].Time-d.ops[begin].Time).Duration() < d.Patience)
 	for _, n := range d.participants(tx) {
 		vote, voted := d.vote(n, tx), d.first("vote", n, tx)

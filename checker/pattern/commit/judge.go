@@ -20,6 +20,7 @@ func (c *check) judge() {
 		decided++
 		c.checkAgreement(t)
 		c.checkUnanimity(t)
+		c.checkLogged(t)
 		c.checkNeedless(t, f)
 	}
 	if decided == 0 {
@@ -81,6 +82,20 @@ func (c *check) checkUnanimity(t *transaction) {
 				Addf("AC3-commit-without-unanimity", []int{t.commit}, "%s committed %s in op %d, before %s had voted", by, t.name, t.commit, c.nodes.Names[m.node])
 			return
 		}
+	}
+}
+
+// checkLogged reports a participant that committed before the coordinator had this decision on
+// disk. A power loss at the coordinator would then have turned the commit into an abort. A
+// coordinator that never records its decision proves nothing.
+func (c *check) checkLogged(t *transaction) {
+	k := slices.IndexFunc(t.members, func(m *member) bool { return m.node == t.coordinator })
+	if k < 0 || t.commit < 0 {
+		return
+	}
+	if m := t.members[k]; m.commits && m.decided > t.commit {
+		c.Addf("commit-before-decision", []int{t.begin, t.commit, m.decided}, "%s committed %s in op %d, but the coordinator %s had this decision on disk only in op %d",
+			c.h.Process(t.commit), t.name, t.commit, c.nodes.Names[m.node], m.decided)
 	}
 }
 

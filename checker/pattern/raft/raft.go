@@ -31,6 +31,9 @@ type Options struct {
 	// last fault. With 0, the limit is the end of the history. In JSON, Recovery is a
 	// number of nanoseconds or a text such as "5s".
 	Recovery time.Duration `json:"recovery,omitempty"`
+	// Lease is the duration of a leader's lease, if nodes keep no record on disk of the leases
+	// that they have confirmed. A restarted node must then not vote for that long. 0: not judged.
+	Lease time.Duration `json:"lease,omitempty"`
 }
 
 // Check returns the checker of the properties in figure 3 of Ongaro and Ousterhout, "In
@@ -76,7 +79,7 @@ func Check(o Options) checker.Checker {
 			Findings: checker.Find(declare()), h: h, seed: seed,
 			entries: map[entryID]entry{}, leaders: map[uint64]leader{},
 			applied: map[uint64]execution{}, executed: map[uint64]uint64{}, idle: map[uint64]uint64{}, skipped: map[uint64]skip{},
-			snapshots: map[uint64]int{}, leases: leases.New(h),
+			snapshots: map[uint64]int{}, leases: leases.New(h), leaseSpan: o.Lease,
 		}
 		if err := r.read(ctx); err != nil {
 			return r.Unknown(err)
@@ -105,7 +108,10 @@ func declare() checker.Declaration {
 		Records: true,
 		Fields:  []string{"op", "idx"},
 		New:     checker.Bind(Check),
-		Options: map[string]string{"recovery": `time in which a healed cluster must commit again, such as "10s"`},
+		Options: map[string]string{
+			"recovery": `time in which a healed cluster must commit again, such as "10s"`,
+			"lease":    `duration of a leader's lease, such as "720ms"; a restarted node must not vote for that long; without it, not judged`,
+		},
 		Example: "--option recovery=10s",
 	}
 }
@@ -151,6 +157,8 @@ type check struct {
 	snapshots map[uint64]int       // for each index, the first snapshot record
 	groups    []group              // ascending by index
 	leases    leases.Leases
+	leaseSpan time.Duration // Options.Lease
+	heirs     []string      // nodes to which an administrator has asked to transfer the leadership, as JSON
 	records   int
 }
 
@@ -188,6 +196,7 @@ func (r *check) read(ctx context.Context) error {
 		}
 		n := r.nodes.Of(r.h.Process(i))
 		if n == number.NotNode {
+			r.noteTransfer(i)
 			continue
 		}
 		for int(n) >= len(r.members) {
@@ -200,6 +209,9 @@ func (r *check) read(ctx context.Context) error {
 			m.uncertain, m.commit, m.commitBy, m.position, m.leads = true, 0, -1, 0, 0
 			m.newest = unknownPlace(max(r.termMax, m.term.term)) // there may be entries without a record
 			r.leases.Crash(n)
+			if f == histories.RestartRecord {
+				r.leases.Restart(i, n)
+			}
 			continue
 		case histories.RoleRecord:
 			if term, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "term")); ok && term > 0 {
@@ -309,6 +321,7 @@ func (r *check) vote(i int, n int32, term uint64, who string) {
 	m := r.members[n]
 	r.showTerm(i, n, term, "votes in")
 	r.compareLogs(i, n, term, who)
+	r.waited(i, n, term, who)
 	first, voted := m.votes[term]
 	if !voted {
 		m.votes[term] = vote{who, i}
@@ -503,7 +516,7 @@ func (r *check) snapshot(i int, n int32, idx uint64, hash []byte) {
 	m.maxCommit, m.maxApplied, m.uncertain = max(m.maxCommit, idx), idx, false
 }
 
-// UnmarshalJSON implements json.Unmarshaler. Recovery can be a number of nanoseconds or a
+// UnmarshalJSON implements json.Unmarshaler. A duration can be a number of nanoseconds or a
 // text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options

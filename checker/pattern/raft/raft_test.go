@@ -162,7 +162,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 			checkertest.CheckAnomaly(t, res, a, h)
 		}
 		for _, kind := range declare().Kinds {
-			if kind == "no-progress" || kind == "durability-lost" || kind == "overlapping-leases" || slices.Contains(trustKinds, kind) {
+			if kind == "no-progress" || kind == "durability-lost" || kind == "overlapping-leases" || kind == "lease-forgotten" || slices.Contains(trustKinds, kind) {
 				continue
 			}
 			seen[fmt.Sprint(kind, " ", p.found[kind])]++
