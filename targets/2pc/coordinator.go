@@ -63,7 +63,9 @@ func NewCoordinator(o node.Options) node.Node {
 }
 
 func (c *coordinator) Start(env *node.Env) {
-	env.Sync() // also decisions that a crash left unsynced
+	if c.bug != "resends-unsynced" {
+		env.Sync() // also decisions that a crash left unsynced
+	}
 	for _, key := range env.Keys("committed/") {
 		var s decided
 		env.Read(key, &s)

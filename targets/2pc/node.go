@@ -202,6 +202,11 @@ func decision(n name, commit bool) record.CommitDecide {
 	return record.CommitDecide{Tx: n.String(), Decision: text}
 }
 
+// lazy reports whether a change need not be synced. That holds for deletions: of an aborted
+// transaction, of a commit that all participants have acknowledged, and of keys that have moved.
+// After a power loss, nodes repeat the messages that led to them.
+func lazy(c node.Change) bool { return c.Kind == node.DeleteChange }
+
 // sharded reports whether participants own ranges of keys, which can move.
 func sharded(o node.Options) bool { return o.Flag("participants") == "shard-range" }
 

@@ -348,7 +348,9 @@ func (p *participant) decide(env *node.Env, t *local, commit bool) {
 		changes = append(changes, forget)
 	}
 	env.Batch(changes...)
-	env.Sync()
+	if p.bug != "done-before-sync" { // then the next vote syncs
+		env.Sync()
+	}
 	if p.bug == "finished-stays-prepared" {
 		env.Batch(forget)
 	}

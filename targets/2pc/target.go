@@ -36,6 +36,8 @@ var Target = targets.Target{
 	Faults:       withMoves,
 	Admin:        admin(),
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
+	Lazy:         lazy,
 	Primary:      "coordinator",
 
 	// Requests do not show which participants they need. So these are judged while all nodes are
@@ -107,6 +109,15 @@ var bugs = []targets.Bug{{
 }, {
 	Name: "decide-before-log", Workload: "append", Under: []nemesis.Kind{nemesis.Power}, Anomalies: []string{"answer-before-decision", "AC1-disagreement"}, Within: 5, Clients: &targets.Symptom{Within: 100},
 	Doc: "The coordinator tells clients and participants of a commit before it is durable. After a power loss it presumes an abort.",
+}, {
+	Name: "resends-unsynced", Workload: "append", Under: []nemesis.Kind{nemesis.Kill, nemesis.Power},
+	Anomalies: []string{"commit-before-decision", "AC1-disagreement"}, Within: 50,
+	Doc:      "A restarted coordinator tells participants of commits that it had written, but not synced. After a power loss it presumes an abort.",
+	Explored: targets.Scope{Ops: new(1), Faults: new(2)},
+}, {
+	Name: "done-before-sync", Workload: "append", Under: []nemesis.Kind{nemesis.Power}, Anomalies: []string{"acted-before-sync", "early-release", "AC1-disagreement"}, Within: 5,
+	Doc:      "A participant acknowledges a commit before it is durable, and the coordinator forgets the transaction. After a power loss the participant is told to abort.",
+	Explored: targets.Scope{Ops: new(1)},
 }, {
 	Name: "commit-on-timeout", Workload: "append", Under: []nemesis.Kind{nemesis.Partition}, Anomalies: []string{"AC3-commit-without-unanimity"}, Within: 20, Clients: &targets.Symptom{Within: 10},
 	Doc: "The coordinator takes a missing vote for a yes.",

@@ -41,6 +41,7 @@ var Target = targets.Target{
 	Patience:     func(o node.Options) time.Duration { return o.Duration("attempt-timeout") - o.Duration("work") },
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
 	Primary:      dependency.Role.Name,
 
 	Serves: []targets.Service{{Service: health.Service{

@@ -29,6 +29,7 @@ var Target = targets.Target{
 	Messages:     group.Messages(),
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
 
 	Serves: []targets.Service{{Service: health.Service{Doc: "every request at a node that is up"}}},
 	Workloads: []targets.Workload{group.Workload(func(targets.Params) broadcast.Options {

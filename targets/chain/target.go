@@ -32,6 +32,7 @@ var Target = targets.Target{
 	Faults:       faults,
 	Admin:        []nemesis.Admin{{F: replace, Role: "replica", Doc: "replaces a healthy node by its successor; it joins the chain again behind the tail"}},
 	BriefRestart: failAfter,
+	WriteAhead:   true,
 	Primary:      "head",
 
 	Serves: []targets.Service{{Service: health.Service{
@@ -103,7 +104,11 @@ func chained(w targets.Workload) targets.Workload {
 		return all
 	}
 	return w.Beside(func(p targets.Params) checker.Checker {
-		return chain.Check(chain.Options{Reads: p.Options.Flag("reads"), Rejoin: p.Recovery})
+		o := chain.Options{Reads: p.Options.Flag("reads"), Rejoin: p.Recovery}
+		if p.Options.Flag("leases") == "true" {
+			o.Lease = leaseSpan
+		}
+		return chain.Check(o)
 	})
 }
 
@@ -155,7 +160,7 @@ var bugs = []targets.Bug{{
 	Explored: targets.Scope{Beyond: "a node must leave the chain, copy the log and join again"},
 }, {
 	Name: "short-grace", Workload: "register", Flags: leased, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
-	Anomalies: []string{"overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 1000, Clients: &targets.Symptom{Flags: map[string]string{"reads": "craq"}, Within: 500},
+	Anomalies: []string{"lease-forgotten", "overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 1000, Clients: &targets.Symptom{Flags: map[string]string{"reads": "craq"}, Within: 500},
 	Doc:      "A restarted configuration node does not wait until old leases have expired. It removes an isolated node that still answers reads.",
 	Explored: targets.Scope{Ops: new(0)},
 }, {

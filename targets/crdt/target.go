@@ -27,6 +27,7 @@ var Target = targets.Target{
 	},
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
 
 	Serves:  []targets.Service{{Service: health.Service{Doc: "every request at a replica that is up"}}},
 	Answers: []string{errNoElement.Error()},

@@ -24,6 +24,7 @@ var Target = targets.Target{
 	},
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
 
 	Serves: []targets.Service{{Service: health.Service{Doc: "every request at a node that is up"}}},
 	Workloads: []targets.Workload{group.Workload(func(p targets.Params) broadcast.Options {

@@ -35,6 +35,7 @@ var Target = targets.Target{
 	Route:        route,
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
 
 	Serves: []targets.Service{
 		{Service: health.Service{Doc: "every request at a replica that is up", At: []string{"replica"}}},

@@ -43,6 +43,7 @@ var Target = targets.Target{
 	Patience:     patience,
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node counts a silent one as failed
+	WriteAhead:   true,
 	Primary:      "store",
 
 	Serves: []targets.Service{{Service: health.Service{

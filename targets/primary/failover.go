@@ -78,6 +78,9 @@ func NewMonitor(o node.Options) node.Node {
 func (m *monitor) Start(env *node.Env) {
 	m.lead = lead{1, env.Nodes("primary")[0]}
 	env.Read("lead", &m.lead)
+	if m.Bug != "announces-unsynced" {
+		env.Sync() // a promotion that a crash left unsynced, before members learn of it
+	}
 	env.After(tick, "tick")
 }
 

@@ -33,6 +33,7 @@ var Target = targets.Target{
 	Route:        route,
 	Faults:       targets.Misfortunes,
 	BriefRestart: silentMax * tick,
+	WriteAhead:   true,
 	Primary:      "primary",
 
 	Serves:  serves,
@@ -206,6 +207,11 @@ var bugs = []targets.Bug{{
 	Anomalies: []string{"lost-acknowledged-write"}, Within: 50, Clients: &targets.Symptom{Workload: "set", Within: 20},
 	Doc:      "The monitor promotes the first node that accepts a new term, even if its log lacks acknowledged writes.",
 	Explored: targets.Scope{Nodes: 4, Ops: new(1), Faults: new(0)},
+}, {
+	Name: "announces-unsynced", Workload: "register", Flags: map[string]string{"failover": "monitor"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Power},
+	Anomalies: []string{"acted-before-sync", "id-reused"}, Within: 50,
+	Doc:      "A restarted monitor announces a promotion that it had written, but not synced. After a power loss it promotes another node in the same term.",
+	Explored: targets.Scope{Beyond: "it needs two failovers, and two crashes of the monitor between them"},
 }, {
 	Name: "no-truncate", Workload: "register", Flags: map[string]string{"failover": "monitor"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
 	Anomalies: []string{"no-truncate", "no-convergence"}, Within: 20, Clients: &targets.Symptom{Workload: "set", Flags: map[string]string{"sync": "quorum"}, Within: 20},

@@ -102,6 +102,9 @@ func New(o node.Options) node.Node {
 func (n *replica) Start(env *node.Env) {
 	n.peers, n.self = env.Peers, uint64(slices.Index(env.Peers, env.ID)+1)
 	n.nextNumber, n.leaderHeard = uint64(env.Life)<<32, env.Now
+	if n.bug == "forgets-lease" {
+		n.leaderHeard -= electionTicks * tick
+	}
 	n.load(env)
 	config := &etcd.Config{
 		ID:                n.self,

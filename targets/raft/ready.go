@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -137,6 +138,13 @@ func (n *replica) persist(env *node.Env, ready etcd.Ready) {
 	if n.bug != "ack-before-sync" && (ready.MustSync || installs) {
 		env.Sync()
 	}
+}
+
+// Lazy reports whether a change by a node or a Log need not be synced. That holds for a new commit
+// index, and for a node's own snapshot with the deletion of the entries in it. Votes and received
+// snapshots use the same keys, but their batches have notes.
+func Lazy(c node.Change) bool {
+	return c.Key == "hard" || c.Key == "snap" || c.Kind == node.DeleteChange && strings.HasPrefix(c.Key, "log/")
 }
 
 // deleteEntries returns the changes that delete the entries from first to last from disk.

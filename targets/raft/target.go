@@ -39,6 +39,8 @@ var Target = targets.Target{
 
 	Faults:       nemesis.Kinds,
 	BriefRestart: electionTicks * tick,
+	WriteAhead:   true,
+	Lazy:         Lazy,
 	Primary:      "leader",
 	Admin: []nemesis.Admin{
 		{F: Leave, Undo: Join, Leaves: true, Doc: "removes a node from the group, if enough remain"},
@@ -97,7 +99,11 @@ var Target = targets.Target{
 
 // properties returns the checker of Raft's own invariants.
 func properties(p targets.Params) checker.Checker {
-	return raft.Check(raft.Options{Recovery: p.Recovery})
+	o := raft.Options{Recovery: p.Recovery}
+	if p.Options.Flag("reads") == "lease" {
+		o.Lease = leaseSpan
+	}
+	return raft.Check(o)
 }
 
 // promises returns the guarantees of a workload for each value of the flag reads. The
@@ -153,6 +159,11 @@ var bugs = []targets.Bug{{
 	Anomalies: []string{"overlapping-leases", "stale-read"}, Within: 20, Clients: &targets.Symptom{Within: 200},
 	Doc:      "A leader keeps its lease after it transfers the leadership. It serves old values until it hears from its successor.",
 	Explored: targets.Scope{Beyond: "it needs an administrator who transfers the leadership"},
+}, {
+	Name: "forgets-lease", Workload: "register", Flags: map[string]string{"reads": "lease"}, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
+	Anomalies: []string{"lease-forgotten", "overlapping-leases", "stale-read"}, Within: 50,
+	Doc:      "A restarted node forgets that it may have confirmed a lease, and votes at once. The old leader may still serve reads.",
+	Explored: targets.Scope{Ops: new(0)},
 }, {
 	Name: "fractured-read", Workload: "append", Anomalies: []string{"fractured-read"}, Within: 10, Clients: &targets.Symptom{Within: 10},
 	Doc: "A read-only transaction reads one list at a time, and the node applies entries in between. It can return only some of another transaction's appends.",

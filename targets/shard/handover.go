@@ -164,6 +164,10 @@ func (o *owner) receiveReceipt(env *node.Env, from node.ID, r receipt) {
 	}
 }
 
+// lazy reports whether a change need not be synced. That holds for the deletion of items that their
+// new owner has: after a power loss, the old owner sends them again and deletes them again.
+func lazy(c node.Change) bool { return c.Kind == node.DeleteChange }
+
 // allReady reports whether all nodes that get keys from this one are ready for them.
 func (o *owner) allReady() bool {
 	return !slices.ContainsFunc(o.next.Nodes, func(n node.ID) bool { return o.receivers[n] != nil && !o.receivers[n].ready })

@@ -75,6 +75,7 @@ func target(kind string, t targets.Target) targets.Target {
 		t.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(k nemesis.Kind) bool { return k == nemesis.Maintenance })
 	}
 	t.BriefRestart = time.Second // no node counts a silent one as failed
+	t.WriteAhead, t.Lazy = true, lazy
 	t.Admin = append(t.Admin, nemesis.Admin{F: "leave", Undo: "join", Leaves: true, Role: "owner", Doc: "moves the shards of an owner to the others"})
 	t.Route = func(p targets.Params) gen.Route {
 		return func(_ gen.Context, op gen.Op) string { return p.Cast.Of("router")[op.Process%2] }

@@ -254,6 +254,7 @@ func (m *peer) store(env *node.Env, from node.ID, p propose) {
 		m.deliver(env, p.From)
 	}
 	if m.log.Len() < p.From {
+		env.Sync() // the epoch
 		m.fetch(env, from)
 		return
 	}
@@ -286,6 +287,7 @@ func (m *peer) copy(env *node.Env, from node.ID, c copied) {
 	m.obey(env, c.Epoch)
 	had := m.log.Len() - c.Entries[0].Seq
 	if had < 0 || had >= len(c.Entries) {
+		env.Sync() // the epoch
 		return
 	}
 	entries := c.Entries[had:]

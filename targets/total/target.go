@@ -33,6 +33,8 @@ var Target = targets.Target{
 	Traffics:     []targets.FlaggedTraffic{{Traffic: consensus.Target.Traffic, When: agreed}},
 	Faults:       targets.Misfortunes,
 	BriefRestart: time.Second, // no node takes over after a shorter silence
+	WriteAhead:   true,
+	Lazy:         consensus.Lazy,
 	Primary:      "sequencer",
 
 	Serves: []targets.Service{
