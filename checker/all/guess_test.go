@@ -78,6 +78,7 @@ func TestGuess(t *testing.T) {
 		{`txn 7`, ""},
 		{`send [["send","x",1]] [["send","x",[0,1]]]; assign ["x"]; poll [["poll"]] [["poll",{}]]`, "kafka"},
 		{`txn [["send","x",1],["poll"]]`, "kafka"},
+		{`txn [[":send","x",1],[":poll"]]; poll [[":poll"]]`, "kafka"},
 		{`send 1`, ""},
 		{`write 1; read null 1; final null 7`, "linearizable model=register"},
 		{`write {"a":1}; delete null; read null`, "linearizable model=register"},

@@ -62,9 +62,7 @@ func (a *analysis) reportCycle(c cycles.Cycle, successive [][2]int32) {
 	var w witness
 	for _, e := range c.Steps {
 		w.calls = append(w.calls, e.From)
-		if proof := a.calls[e.From].proof; proof != none {
-			a.add(&w, proof)
-		}
+		a.addProof(&w, e.From)
 		switch e.Label {
 		case cycles.WR:
 			a.add(&w, e.Why)

@@ -35,9 +35,10 @@ func declareKafka() checker.Declaration {
 			return New(o), o.validate()
 		}),
 		Options: map[string]string{
-			"sub-via": "assign, or subscribe, which permits poll-skip and nonmonotonic-poll (default: subscribe if a client subscribes)",
-			"ww-deps": "infer write-write dependencies from offsets; this permits G1c",
-			"drained": "consumers read each log to its end, so every unseen message is an error (default: only after final polls)",
+			"sub-via":      "assign, or subscribe, which permits poll-skip and nonmonotonic-poll (default: subscribe if a client subscribes)",
+			"ww-deps":      "infer write-write dependencies from offsets; this permits G1c",
+			"exactly-once": "no two committed transactions may consume the same message, as in one consumer group",
+			"drained":      "consumers read each log to its end, so every unseen message is an error (default: only after final polls)",
 		},
 		Example: "--option sub-via=assign",
 	}
@@ -52,9 +53,12 @@ type Options struct {
 	// WWDeps adds write-write dependencies, in the order of offsets. Kafka's transactions do
 	// not isolate their sends, so the cycles G0 and G1c are then permitted.
 	WWDeps bool `json:"ww-deps"`
-	// Drained declares that consumers read each log to its end. Every acknowledged message
+	// Drained declares that consumers read each log to its end. Every committed message
 	// must then be polled, even if the history has no final polls.
 	Drained bool `json:"drained"`
+	// ExactlyOnce declares that all transactions belong to one consumer group, and commit their
+	// offsets. Two committed transactions must then not poll the same message.
+	ExactlyOnce bool `json:"exactly-once"`
 }
 
 func (o Options) validate() error {
@@ -76,7 +80,7 @@ func New(o Options) checker.Checker {
 			return a.Unknown(err)
 		}
 		a.permit()
-		for _, step := range []func(){a.commit, a.buildLogs, a.judgePolled, a.judgeUnpolled, a.judgeOrder, a.measure, func() { a.judgeCycles(ctx) }} {
+		for _, step := range []func(){a.commit, a.buildLogs, a.judgePolled, a.judgeUnpolled, a.judgeConsumed, a.judgeOrder, a.measure, func() { a.judgeCycles(ctx) }} {
 			step()
 			if err := ctx.Err(); err != nil {
 				return a.Unknown(err)
@@ -125,7 +129,7 @@ type call struct {
 	client    int32 // number of the process; a process has one for each independent key
 	items     span
 	listed    span  // the keys of an assign or a subscribe, or the rebalanced keys of a transaction
-	proof     int32 // for an unknown outcome, an item by which a successful call polled one of its messages
+	proof     int32 // for an unknown outcome, an item by which a committed call polled one of its messages
 	outcome   histories.Type
 	verb      verb
 	polls     bool // it has a poll, which may have returned nothing
@@ -148,7 +152,7 @@ type message struct {
 	value       string // as JSON
 	key         int32
 	send        int32 // the item that sent it
-	poll        int32 // the first item by which a successful call polled it
+	poll        int32 // the first item by which a committed call polled it: see analysis.commit
 	first, last int32 // items with its lowest and highest offset in the log
 	slot        int32 // slot of the lowest offset
 }

@@ -38,6 +38,7 @@ func TestRules(t *testing.T) {
 	const (
 		two  = `0 ok send [["send","t",[0,1]],["send","t",[1,2]]];`
 		one  = `1 ok poll [["poll",{"t":[[0,1]]}]];`
+		torn = `0 info txn [["send","t",1],["send","t",2]];`
 		seek = `2 ok assign ["t"] "seek-to-beginning":true;`
 	)
 	for _, test := range []struct{ name, ops, want string }{
@@ -77,6 +78,11 @@ func TestRules(t *testing.T) {
 			1 ok poll [["poll",{"t":[[0,1]]}]] "key":"b"; 1 ok send [["send","t",[0,1]]] "key":"a"`, "valid"},
 		{"no order between a key and no key", `0 ok poll [["poll",{"t":[[0,1]]}]] "key":"a"; 0 ok send [["send","t",[0,1]]];
 			1 ok poll [["poll",{"t":[[0,1]]}]]; 1 ok send [["send","t",[0,1]]] "key":"a"`, "valid"},
+		{"a torn transaction of unknown outcome", torn + one + seek + `2 ok poll [["poll",{}]]`, "invalid unseen"},
+		{"a transaction of unknown outcome and a consumer that lags", torn + one + `1 ok poll [["poll",{}]]`, "valid (unseen)"},
+		{"a commit after the final poll", torn + seek + `2 ok poll [["poll",{}]];` + one + `1 ok poll [["poll",{}]]`, "vacuous (unseen)"},
+		{"a commit that another proves", torn + `3 info txn [["poll",{"t":[[0,1]]}],["send","u",1]]; 1 ok poll [["poll",{"u":[[0,1]]}]] "final":true`, "invalid unseen"},
+		{"a message that only a proven transaction polled", two + `3 info txn [["poll",{"t":[[0,1]]}],["send","u",1]]; 1 ok poll [["poll",{"t":[[1,2]],"u":[[0,1]]}]]`, "valid"},
 		{"only sends", `0 ok send [["send","t",[0,1]]]`, "vacuous (unseen)"},
 		{"only empty polls", `0 ok poll [["poll",{"t":null}]]`, "vacuous"},
 		{"a timeout without a value", `0 invoke send [["send","t",1]]; 0 info send "timeout";` + one + `2 invoke send [["send","t",2]]`, "valid"},
@@ -104,6 +110,29 @@ func TestRules(t *testing.T) {
 			if alone := New(Options{}).Check(t.Context(), checkertest.ReadJSON(t, string(lines))); counts(alone)[a.Kind] == 0 {
 				t.Errorf("%s: the excerpt of %s is %s: %s\n%s", test.name, a.Kind, summary(alone), alone.Why, lines)
 			}
+		}
+	}
+}
+
+func TestExactlyOnce(t *testing.T) {
+	const (
+		sent = `0 ok send [["send","t",[0,1]]];`
+		poll = ` [["poll",{"t":[[0,1]]}]]`
+		once = sent + `1 ok txn` + poll + `;`
+	)
+	for _, test := range []struct{ name, ops, want string }{
+		{"two transactions", once + `2 ok txn` + poll, "invalid consumed-twice"},
+		{"a subscriber", once + `2 ok subscribe ["t"]; 2 ok poll` + poll, "invalid consumed-twice"},
+		{"a proven commit", once + `2 info txn [["poll",{"t":[[0,1]]}],["send","u",1]]; 3 ok poll [["poll",{"u":[[0,1]]}]]`, "invalid consumed-twice"},
+		{"an abort and an unknown outcome", once + `2 fail txn` + poll + `; 3 info txn` + poll, "valid"},
+		{"a consumer outside of the group", once + `2 ok assign ["t"]; 2 ok poll` + poll, "valid"},
+		{"a rewind", once + `2 ok assign ["t"] "seek-to-beginning":true; 2 ok txn` + poll, "valid"},
+		{"a final poll", once + `2 ok txn` + poll + ` "final":true`, "valid"},
+		{"a rebalance in one transaction", sent + `1 ok txn [["poll",{"t":[[0,1]]}],["poll",{"t":[[0,1]]}]] "rebalance-log":[{"keys":["t"]}]`, "valid"},
+		{"no transaction", sent + `1 ok poll` + poll, "vacuous"},
+	} {
+		if r := New(Options{ExactlyOnce: true}).Check(t.Context(), parse(t, test.ops)); summary(r) != test.want {
+			t.Errorf("%s: %s, want %s: %s %v", test.name, summary(r), test.want, r.Why, sentences(r))
 		}
 	}
 }

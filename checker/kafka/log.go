@@ -8,18 +8,33 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// commit finds the messages that successful calls polled. Such a poll proves that a
-// transaction of unknown outcome committed.
+// commit finds the messages that committed calls polled. Such a poll proves that a transaction of
+// unknown outcome committed, whose own polls then count too. Successful calls come first, so a
+// chain of proofs is as short as possible.
 func (a *analysis) commit() {
-	for i, it := range a.items {
-		m := &a.messages[it.message]
-		if it.send || m.poll != none || a.calls[it.call].outcome != histories.OK {
-			continue
+	var round []int32
+	for n, c := range a.calls {
+		if c.outcome == histories.OK {
+			round = append(round, int32(n))
 		}
-		m.poll = int32(i)
-		if sender := a.sender(it.message); sender != nil && sender.outcome == histories.Info && sender.proof == none {
-			sender.proof = int32(i)
+	}
+	for len(round) > 0 {
+		var proven []int32
+		for _, n := range round {
+			for i := a.calls[n].items.from; i < a.calls[n].items.to; i++ {
+				it := a.items[i]
+				m := &a.messages[it.message]
+				if it.send || m.poll != none {
+					continue
+				}
+				m.poll = i
+				if sender := a.sender(it.message); sender != nil && sender.outcome == histories.Info && sender.proof == none {
+					sender.proof, proven = i, append(proven, a.items[m.send].call)
+				}
+			}
 		}
+		slices.Sort(proven)
+		round = proven
 	}
 }
 

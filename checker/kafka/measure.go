@@ -49,7 +49,7 @@ func (a *analysis) measureUnseen() {
 			continue
 		}
 		change[sender.op]++
-		if m.poll != none {
+		if seen[n] != math.MaxInt32 {
 			change[seen[n]]--
 		} else {
 			unseen++

@@ -13,9 +13,10 @@ type oracle struct {
 	Options
 	requests []*request
 	uses     []use
-	log      []use           // the uses that show an offset
-	counts   map[string]int  // anomalies by kind
-	proofs   map[string]bool // kind, ops and key of each anomaly that may be reported
+	log      []use            // the uses that show an offset
+	rounds   map[*request]int // of each committed call: the number of polls in the chain that proves it
+	counts   map[string]int   // anomalies by kind
+	proofs   map[string]bool  // kind, ops and key of each anomaly that may be reported
 	vacuous  bool
 	harmless bool // no unseen message is an error
 }
@@ -52,9 +53,11 @@ func newOracle(requests []*request, opts Options) *oracle {
 			}
 		}
 	}
+	o.commit()
 	o.log = filter(o.uses, func(u use) bool { return u.offset != none && (!u.send || o.committed(u.by)) })
 	o.judgeMessages()
 	o.judgeUnseen()
+	o.judgeConsumed()
 	o.proveMessages()
 	for _, q := range requests {
 		for key := range 3 {
@@ -66,7 +69,7 @@ func newOracle(requests []*request, opts Options) *oracle {
 }
 
 func (o *oracle) polled(r record) bool {
-	return slices.ContainsFunc(o.uses, func(u use) bool { return !u.send && u.by.ok() && u.same(r) })
+	return slices.ContainsFunc(o.uses, func(u use) bool { return !u.send && o.committed(u.by) && u.same(r) })
 }
 
 func (o *oracle) sender(r record) *request {
@@ -76,8 +79,63 @@ func (o *oracle) sender(r record) *request {
 	return nil
 }
 
+// commit finds the committed calls: the successful ones, and those of unknown outcome whose
+// message a committed call polled.
+func (o *oracle) commit() {
+	o.rounds = map[*request]int{}
+	for round, found := 0, filter(o.requests, (*request).ok); len(found) > 0; round++ {
+		for _, q := range found {
+			o.rounds[q] = round
+		}
+		found = filter(o.requests, func(q *request) bool {
+			return q.outcome == histories.Info && !o.committed(q) && slices.ContainsFunc(o.uses, func(u use) bool { return u.by == q && u.send && o.polled(u.record) })
+		})
+	}
+}
+
 func (o *oracle) committed(q *request) bool {
-	return q.ok() || q.outcome == histories.Info && slices.ContainsFunc(o.uses, func(u use) bool { return u.by == q && u.send && o.polled(u.record) })
+	_, is := o.rounds[q]
+	return is
+}
+
+// consumes reports whether the polls of q consume messages. If q needs a subscribe for that, it
+// is in the result.
+func (o *oracle) consumes(q *request) (subscribe []*request, does bool) {
+	assigns := filter(o.earlier(q), (*request).reassigns)
+	for _, p := range assigns {
+		if p.seeks {
+			return nil, false
+		}
+		if p.f != "assign" {
+			break
+		}
+	}
+	if q.f != "txn" {
+		if len(assigns) == 0 || assigns[0].f != "subscribe" {
+			return nil, false
+		}
+		subscribe = assigns[:1]
+	}
+	return subscribe, o.committed(q) && !q.final
+}
+
+func (o *oracle) judgeConsumed() {
+	if !o.ExactlyOnce {
+		return
+	}
+	consumed := filter(o.uses, func(u use) bool { _, does := o.consumes(u.by); return does && !u.send })
+	o.vacuous = o.vacuous || len(consumed) == 0
+	reported := map[[2]int]bool{}
+	for _, u := range consumed {
+		all := filter(consumed, func(v use) bool { return v.same(u.record) })
+		if others := filter(all, func(v use) bool { return v.by != all[0].by }); len(others) > 0 && !reported[[2]int{u.key, u.value}] {
+			reported[[2]int{u.key, u.value}] = true
+			first, _ := o.consumes(u.by)
+			second, _ := o.consumes(others[0].by)
+			o.count("consumed-twice", true)
+			o.prove("consumed-twice", []use{u, others[0]}, slices.Concat(first, second, o.proof(u.by), o.proof(others[0].by))...)
+		}
+	}
 }
 
 // offsets returns the sorted offsets of a message.
@@ -155,11 +213,13 @@ func (o *oracle) judgeUnseen() {
 	late := func(q *request) bool {
 		return !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && u.by.ok() && u.by.end > q.begin })
 	}
-	unseen := o.unseen(2 * len(o.requests))
+	unseen := filter(o.uses, func(u use) bool {
+		return u.send && o.committed(u.by) && !o.polled(u.record) && (u.by.ok() || !o.lost(u.record))
+	})
 	errors := filter(unseen, func(u use) bool {
 		finals := filter(o.requests, func(q *request) bool {
 			assigns := filter(o.earlier(q), (*request).reassigns)
-			return q.polls() && late(q) && (q.final ||
+			return q.polls() && late(q) && (u.by.ok() || o.proof(u.by)[0].end <= q.end) && (q.final ||
 				len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && late(assigns[0]) && slices.Contains(assigns[0].keys, u.key) &&
 					len(o.of(q, u.key, false))+len(o.of(q, u.key, true)) == 0 && !slices.ContainsFunc(o.requests, func(p *request) bool {
 					return p.polls() && p.begin > q.begin && p.process == q.process && filter(o.earlier(p), (*request).reassigns)[0] == assigns[0]

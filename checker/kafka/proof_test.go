@@ -14,15 +14,15 @@ func (o *oracle) prove(kind string, uses []use, others ...*request) {
 		if sender := o.sender(u.record); sender != nil {
 			calls = append(calls, sender)
 		}
-		if u.send && !u.by.ok() && o.committed(u.by) {
-			calls = append(calls, o.polls(func(v use) bool { return o.sender(v.record) == u.by })[0].by)
+		if polls := o.polls(func(v use) bool { return v.same(u.record) }); u.send || len(polls) > 0 && polls[0] == u {
+			calls = append(calls, o.proof(u.by)...)
 		}
 	}
 	named := slices.Clone(calls)
 	for _, u := range uses {
 		polls := o.polls(func(v use) bool { return v.same(u.record) })
-		if len(polls) > 0 && !slices.ContainsFunc(polls, func(v use) bool { return slices.Contains(named, v.by) }) {
-			calls = append(calls, polls[0].by)
+		if len(polls) > 0 && !slices.ContainsFunc(polls, func(v use) bool { return v.by.ok() && slices.Contains(named, v.by) }) {
+			calls = append(append(calls, polls[0].by), o.proof(polls[0].by)...)
 		}
 	}
 	var ops []int
@@ -33,9 +33,21 @@ func (o *oracle) prove(kind string, uses []use, others ...*request) {
 	o.proofs[fmt.Sprint(kind, slices.Compact(ops), fmt.Sprint(uses[0].key))] = true
 }
 
-// polls returns the successful polls that keep accepts.
+// proof returns the chain of calls whose polls prove that q committed. It is empty if q succeeded
+// or did not commit.
+func (o *oracle) proof(q *request) []*request {
+	if q.ok() || !o.committed(q) {
+		return nil
+	}
+	by := o.polls(func(v use) bool { return o.sender(v.record) == q })[0].by
+	return append([]*request{by}, o.proof(by)...)
+}
+
+// polls returns the committed polls that keep accepts, those with the shortest proof first.
 func (o *oracle) polls(keep func(use) bool) []use {
-	return filter(o.uses, func(u use) bool { return !u.send && u.by.ok() && keep(u) })
+	polls := filter(o.uses, func(u use) bool { return !u.send && o.committed(u.by) && keep(u) })
+	slices.SortStableFunc(polls, func(u, v use) int { return o.rounds[u.by] - o.rounds[v.by] })
+	return polls
 }
 
 // at returns the uses that show a message at an offset.

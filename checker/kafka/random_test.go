@@ -120,7 +120,7 @@ func TestAgreesWithOracle(t *testing.T) {
 
 // judge compares the checker with the oracle, under random options. It counts what occurs in seen.
 func judge(t *testing.T, r *rand.Rand, requests []*request, seen map[string]int) {
-	opts := Options{SubVia: pick(r, "", "", "assign", "subscribe"), Drained: r.IntN(8) == 0, WWDeps: r.IntN(2) == 0}
+	opts := Options{SubVia: pick(r, "", "", "assign", "subscribe"), Drained: r.IntN(8) == 0, WWDeps: r.IntN(2) == 0, ExactlyOnce: r.IntN(4) == 0}
 	o := newOracle(requests, opts)
 	h := checkertest.History(t, render(requests))
 	got := New(opts).Check(t.Context(), h)
@@ -232,6 +232,8 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 		// So it may if unchanged calls have a duplicate without its lowest offset.
 		stronger := opts.WWDeps && a.Steps != nil && (counts(r)["inconsistent-offsets"] > 0 || n == 1 && counts(r)["duplicate"] > 0) &&
 			slices.ContainsFunc(got.Permitted, func(a checker.Anomaly) bool { return a.Steps != nil })
+		// Without the lowest offset of a duplicate, a message of unknown outcome may be lost instead of unseen.
+		stronger = stronger || a.Kind == "unseen" && counts(r)["duplicate"] > 0 && found["lost-write"] > 0
 		if found[a.Kind] == 0 && !stronger {
 			t.Errorf("%s %v is not in its excerpt %d: %s %v\n%s", a.Kind, a.Ops, n, got.Why, sentences(got), checkertest.ShowJSON(cut))
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// judgeUnpolled reports committed messages that no successful call polled.
+// judgeUnpolled reports committed messages that no committed call polled.
 //
-// Such a message is lost if consumers read past it. If it was acknowledged, it is also
+// Such a message is lost if consumers read past it. If it was acknowledged or is not lost, it is
 // unseen. A correct log has unseen messages whenever the history ends before the consumers
 // catch up. So they are errors only if they are lost, or if final polls missed them.
 func (a *analysis) judgeUnpolled() {
@@ -35,13 +35,12 @@ func (a *analysis) judgeUnpolled() {
 				proven = true
 				a.report("unseen", m.key, w, why)
 			}
-		case !acknowledged:
-		case final.poll != none:
+		case final.poll != none && a.provenBy(sender, a.calls[final.poll].op):
 			proven = true
 			w := a.witness(m.send)
 			w.calls = append(w.calls, final.assign, final.poll)
 			a.report("unseen", m.key, w, func() string {
-				return fmt.Sprintf("%s, and no successful poll returned it, up to the final poll op %d", a.tell(m.send), a.calls[final.poll].op)
+				return fmt.Sprintf("%s, and no successful poll returned it, up to the final poll op %d", a.tell(m.send), a.calls[final.poll].op) + a.tellProof(sender)
 			})
 		case a.Drained:
 			proven = true
@@ -55,7 +54,7 @@ func (a *analysis) judgeUnpolled() {
 	}
 	a.Skipped("whether the last messages can be polled: no final poll reached the end of their keys")
 	if attempted {
-		a.Vacuous("acknowledged messages were never polled, and the final polls failed or were still catching up")
+		a.Vacuous("committed messages were never polled, and the final polls failed or were still catching up")
 	}
 	if !proven {
 		a.Permit("unseen")
@@ -66,10 +65,36 @@ func (a *analysis) judgeUnpolled() {
 }
 
 func (a *analysis) reportUnseen(send int32) {
-	a.report("unseen", a.items[send].key, a.witness(send), func() string { return a.tell(send) + ", and no successful poll returned it" })
+	a.report("unseen", a.items[send].key, a.witness(send), func() string {
+		return a.tell(send) + ", and no successful poll returned it" + a.tellProof(&a.calls[a.items[send].call])
+	})
 }
 
-// furthest returns for each key the last message in its log that a successful call polled,
+// provenBy reports whether the commit of c was known at the op end. A transaction of unknown
+// outcome may commit late, so a poll that ended before the proof need not have its messages.
+func (a *analysis) provenBy(c *call, end int32) bool {
+	return c.proof == none || a.calls[a.items[c.proof].call].op <= end
+}
+
+// tellProof returns a sentence about why c counts as committed, after a full stop. It returns ""
+// if c succeeded.
+func (a *analysis) tellProof(c *call) string {
+	if c.proof == none {
+		return ""
+	}
+	it := a.items[c.proof]
+	return fmt.Sprintf(". The transaction committed, since its message %.80s of key %s was polled by op %d", a.messages[it.message].value, a.keys[it.key].name, a.calls[it.call].op)
+}
+
+// later returns the final poll that ended later.
+func (a *analysis) later(x, y finalPoll) finalPoll {
+	if x.poll != none && a.calls[x.poll].op > a.calls[y.poll].op {
+		return x
+	}
+	return y
+}
+
+// furthest returns for each key the last message in its log that a committed call polled,
 // or nil. A duplicated message counts at its lowest offset.
 func (a *analysis) furthest() []*message {
 	furthest := make([]*message, len(a.keys))
@@ -86,7 +111,7 @@ func (a *analysis) furthest() []*message {
 // gave the key to the consumer. Both are the poll if it is marked as final.
 type finalPoll struct{ assign, poll int32 }
 
-// finalPolls returns a final poll for each key; its poll is none if there is none. attempted
+// finalPolls returns the last final poll of each key; its poll is none if there is none. attempted
 // reports whether the history has a final phase at all.
 //
 // The final phase begins after the last acknowledged send. Its polls are marked as final, or
@@ -117,7 +142,7 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 			delete(current, c.client)
 		case c.polls && c.outcome == histories.OK:
 			if final {
-				marked = finalPoll{int32(n), int32(n)}
+				marked = a.later(marked, finalPoll{int32(n), int32(n)})
 			}
 			if r, ok := current[c.client]; ok {
 				rewinds[r].poll = int32(n)
@@ -139,7 +164,7 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 		}
 		for _, k := range a.keysOf(&a.calls[r.assign]) {
 			if !advanced.Has(k) {
-				finals[k] = r
+				finals[k] = a.later(finals[k], r)
 			}
 		}
 	}

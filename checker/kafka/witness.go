@@ -27,14 +27,21 @@ func (a *analysis) witness(items ...int32) witness {
 }
 
 // add adds item i to a witness, with the sender of its message. A send of unknown outcome
-// also brings the poll that proves its commit.
+// also brings the poll that proves its commit. So does the poll that counts for a message.
 func (a *analysis) add(w *witness, i int32) {
 	it := a.items[i]
 	w.calls, w.messages = append(w.calls, it.call), append(w.messages, it.message)
 	if send := a.messages[it.message].send; send != none {
 		w.calls = append(w.calls, a.items[send].call)
 	}
-	if proof := a.calls[it.call].proof; it.send && proof != none {
+	if it.send || i == a.messages[it.message].poll {
+		a.addProof(w, it.call)
+	}
+}
+
+// addProof adds the poll that proves the commit of call n to a witness, if the call needs one.
+func (a *analysis) addProof(w *witness, n int32) {
+	if proof := a.calls[n].proof; proof != none {
 		a.add(w, proof)
 	}
 }

@@ -96,6 +96,7 @@ var kafka = []Kind{
 	lostWrite.reword("a committed message must reach the consumers if a later one does").
 		note("No successful poll returned the message, but one returned a later message."),
 	kind("precommitted-read", "a transaction must not poll its own message, which is not committed yet"),
+	kind("consumed-twice", "only one committed transaction may consume a message").note("Needs `exactly-once`."),
 	kind("int-nonmonotonic-poll", "within a call, the polled offsets of a key must rise").note(rebalanced),
 	kind("int-poll-skip", "within a call, polls must not skip a message").note(rebalanced),
 	kind("nonmonotonic-poll", "a poll must continue after the offset at which its process last polled the key successfully").note(subscribed),
@@ -105,7 +106,7 @@ var kafka = []Kind{
 	g1c.note(polledCycle),
 	g1cProcess.note(polledCycle),
 	g1cRealtime.note(polledCycle),
-	narrow("unseen", "an acknowledged message must finally be returned by a successful poll").note("Permitted if the consumers may not have caught up."),
+	narrow("unseen", "a committed message must finally be returned by a successful poll").note("Permitted if the consumers may not have caught up."),
 	g0.note(sentCycle),
 	g0Process.reword("the sends of one client must be in the logs in the order in which it made them").note(sentCycle),
 	g0Realtime.reword("a send that was acknowledged before another began must come first in the log").note(sentCycle),
