@@ -19,7 +19,7 @@ import (
 // 1 crash, for up to a minute.
 type ExploreOptions struct {
 	Nodes  int    // 0: 3, or the smallest cluster of the target
-	Ops    int    // operations of clients, besides the final ones; 0: 2; None: only the final ones
+	Ops    int    // operations of clients, besides the final ones; 0: 2; None: only the final ones, which is vacuous and fails
 	Faults int    // crashes; 0: 1; None: no node crashes. Faults of the network have no limit
 	Aim    string // nodes or declared roles that may crash, such as "n1,n3"; "": all
 	// Horizon is for nodes that read their clocks: each tick up to this time is tried, and none after
@@ -27,7 +27,7 @@ type ExploreOptions struct {
 	Horizon time.Duration
 
 	For   time.Duration // time limit; 0: 1 minute, or 5 seconds with -short
-	Depth int           // number of events after which the search ends, the same on each machine; 0: no limit
+	Depth int           // number of events after which the search ends, the same on each machine; the test fails if time ends it before. 0: no limit
 	// Exhaustive fails the test unless the search covers all executions within the bounds.
 	Exhaustive bool
 
@@ -46,11 +46,15 @@ const None = -1
 // violation of a guarantee. The message has its transcript and the directory of its run. The search
 // ends before the test's deadline.
 //
+// The test also fails if the search stayed shallower than o asks for. That is so if time or memory
+// ends it before Depth, or before an execution has room for all operations and crashes.
+//
 // The workload needs a Menu. Explore replaces crypto/rand.Reader while a node handles an event, so
 // the test must not run in parallel with others that use it.
 func Explore(t testing.TB, target targets.Target, o ExploreOptions) {
 	t.Helper()
-	r, err := explore.Run(t.Context(), target, o.search(t, target))
+	search := o.search(t, target)
+	r, err := explore.Run(t.Context(), target, search)
 	if err != nil {
 		t.Error(err)
 		return
@@ -59,6 +63,8 @@ func Explore(t testing.TB, target targets.Target, o ExploreOptions) {
 	switch {
 	case r.Verdict == checker.Invalid:
 		t.Errorf("%s\n%s", text, keep(t, r, cmp.Or(o.Store, "runs")))
+	case r.Stopped && (o.Depth > 0 || r.Depth < search.Ops+search.Faults || r.Healed == 0):
+		t.Errorf("%s\nthe search stayed shallower than the test asks for: raise For and the test's timeout, or lower Depth and the bounds", text)
 	case r.Verdict == checker.Valid, r.Verdict == checker.Unknown && !o.Exhaustive && !r.Undecided:
 		t.Log(text)
 	default:

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture"
 	"github.com/torture-harness/torture/targets/primary"
@@ -31,7 +32,10 @@ func TestExplore(t *testing.T) {
 		want  string
 	}{
 		{torture.ExploreOptions{Ops: 1, Faults: torture.None, Exhaustive: true}, false, "total is VALID: .* 3 nodes, 1 operation, 0 crashes"},
-		{torture.ExploreOptions{Ops: torture.None, Aim: "sequencer"}, false, "0 operations, 1 crash of sequencer"},
+		{torture.ExploreOptions{Nodes: 2, Ops: 1, Aim: "sequencer"}, false, "1 operation, 1 crash of sequencer"},
+		{torture.ExploreOptions{Ops: torture.None}, true, "total is VACUOUS: .* the bounds allow no operation"},
+		{torture.ExploreOptions{Ops: 9, Depth: 100, For: 50 * time.Millisecond}, true, "(?s)the time is up.*shallower than the test asks for"},
+		{torture.ExploreOptions{Ops: 9, For: time.Nanosecond}, true, "(?s)the time is up.*shallower than the test asks for"},
 		{torture.ExploreOptions{Depth: 1}, false, "total is UNKNOWN: no violation so far"},
 		{torture.ExploreOptions{Depth: 1, Exhaustive: true}, true, "total is UNKNOWN: no violation so far"},
 		{torture.ExploreOptions{Bug: "local-first"}, true, `(?s)INVALID.*2\.  a client asks n2.*total-order: .*run: `},

@@ -36,10 +36,12 @@ type Progress struct {
 // in each run.
 type Result struct {
 	// Verdict is Valid only if the search has covered all executions within the bounds. It is
-	// Unknown if there are more, and Vacuous if no history had anything to judge.
+	// Unknown if there are more, and Vacuous if the bounds allow no operation, or no history had
+	// anything to judge.
 	Verdict   checker.Verdict   `json:"verdict"`
 	Why       string            `json:"why,omitempty"`       // reason of an Unknown or Vacuous verdict
 	Undecided bool              `json:"undecided,omitempty"` // the verdict is Unknown because that of a history is
+	Stopped   bool              `json:"stopped,omitempty"`   // time, memory or an interrupt ended the search before its bounds and its depth
 	Target    string            `json:"target"`
 	Workload  string            `json:"workload"`
 	Bug       string            `json:"bug,omitempty"`
@@ -136,10 +138,12 @@ func (s *search) result(ctx context.Context, complete bool) (*Result, error) {
 		return r, s.confirm(r, j.other)
 	case j.undecided != nil:
 		r.Why, r.Undecided = "a history has no verdict: "+j.undecided.result.Why, true
-	case !complete && (cause == errTime || cause == errMemory):
-		r.Why = cause.Error()
+	case !complete && cause != nil && cause != errTime && cause != errMemory:
+		r.Why, r.Stopped = "the search was interrupted", true
+	case s.Ops == 0 && !s.neverHeal:
+		r.Verdict, r.Why = checker.Vacuous, "the bounds allow no operation of a client. Raise ops to 1 or more"
 	case !complete && cause != nil:
-		r.Why = "the search was interrupted"
+		r.Why, r.Stopped = cause.Error(), true
 	case !complete:
 		r.Why = "the limit of events is reached"
 	case len(s.gaps) > 0:

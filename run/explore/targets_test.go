@@ -89,7 +89,7 @@ func TestExhaustive(t *testing.T) {
 	for _, c := range []struct {
 		setting string
 		bounds  Bounds
-		want    string // the reason of an unknown or vacuous verdict, or "" for valid
+		want    string // the reason of an unknown or vacuous verdict, or an assumption; "" for valid
 	}{
 		{"total", Bounds{Nodes: 3, Ops: 1, Faults: 1}, ""},
 		{"causal", Bounds{Nodes: 3, Ops: 2}, ""},
@@ -102,7 +102,7 @@ func TestExhaustive(t *testing.T) {
 		target, o := setting(t, c.setting)
 		o.Bounds = c.bounds
 		r := mustRun(t, target, o)
-		if (r.Verdict == checker.Valid) != (c.want == "") || !strings.Contains(r.Why, c.want) || r.Verdict == checker.Invalid {
+		if (r.Verdict == checker.Valid) != (c.want == "") || !strings.Contains(r.Why+strings.Join(r.Assumptions, "; "), c.want) || r.Verdict == checker.Invalid {
 			t.Errorf("%s with %s: got\n%s\nwant the reason %q", c.setting, c.bounds, strings.Join(r.Lines(), "\n"), c.want)
 		}
 	}

@@ -49,7 +49,7 @@ func (r *Result) Lines() []string {
 		healed = count(r.Healed, "state") + "; the others differ from these only in messages"
 	}
 	if r.Verdict == checker.Vacuous {
-		first = fmt.Sprintf("%s: no state is left after %s, but %s", verdict, r.Line(), r.Why)
+		first = fmt.Sprintf("%s: no violation in %s, but %s", verdict, r.Line(), r.Why)
 	}
 	lines := []string{first, "  judged   " + count(r.Histories, "history"), "  healed   " + healed}
 	for _, a := range r.Assumptions {

@@ -115,19 +115,19 @@ func TestToys(t *testing.T) {
 		handlers{start: func(_ *toy, env *node.Env) {
 			badIf(env, len(env.Keys("")) == 1)
 			env.Batch(node.Put("a", 1), node.Put("b", 1))
-		}}, Bounds{Nodes: 1, Faults: 2}, "VALID",
+		}}, Bounds{Nodes: 1, Ops: 1, Faults: 2}, "VALID",
 	}, {
 		"a timer does not overtake a shorter one that was set before",
 		handlers{
 			start: func(_ *toy, env *node.Env) { env.After(time.Second, "short"); env.After(time.Minute, "long") },
 			timer: func(t *toy, env *node.Env, name string) { t.N++; badIf(env, name == "long" && t.N == 1) },
-		}, Bounds{Nodes: 1}, "VALID",
+		}, Bounds{Nodes: 1, Ops: 1}, "VALID",
 	}, {
 		"nor one that was set in the same step",
 		handlers{
 			start: func(_ *toy, env *node.Env) { env.After(time.Minute, "long"); env.After(time.Second, "short") },
 			timer: func(t *toy, env *node.Env, name string) { t.N++; badIf(env, name == "long" && t.N == 1) },
-		}, Bounds{Nodes: 1}, "VALID",
+		}, Bounds{Nodes: 1, Ops: 1}, "VALID",
 	}, {
 		"time passes for a node without timers",
 		handlers{request: func(_ *toy, env *node.Env, _ node.Request) { badIf(env, env.Now > time.Minute) }},
@@ -182,7 +182,7 @@ func TestToys(t *testing.T) {
 		handlers{
 			start: func(_ *toy, env *node.Env) { env.After(time.Second, "tick") },
 			timer: func(t *toy, env *node.Env, _ string) { t.N++; env.After(time.Second, "tick") },
-		}, Bounds{Nodes: 1, Horizon: 30 * time.Second}, "no violation so far, in 31 states",
+		}, Bounds{Nodes: 1, Horizon: 30 * time.Second}, "no violation in 31 states",
 	}, {
 		"draws of one step are combined",
 		handlers{request: func(_ *toy, env *node.Env, _ node.Request) {
@@ -215,7 +215,7 @@ func TestToys(t *testing.T) {
 		handlers{
 			start:   func(_ *toy, env *node.Env) { env.BroadcastOthers(ping{}) },
 			receive: func(_ *toy, env *node.Env, from node.ID, p ping) { env.Send(from, ping{p.N + 1}) },
-		}, Bounds{Nodes: 2}, "no state is left, but nodes send new messages for ever",
+		}, Bounds{Nodes: 2, Ops: 1}, "no state is left, but nodes send new messages for ever",
 	}, {
 		"a step that changes no node is in the transcript if its message arrives",
 		handlers{
@@ -307,7 +307,7 @@ func TestCommonClock(t *testing.T) {
 		timer:   func(t *toy, env *node.Env, _ string) { t.N = 1; env.Send("n1", ping{}) },
 		receive: func(t *toy, env *node.Env, _ node.ID, _ ping) { badIf(env, t.N == 0) },
 	})
-	o := Options{Bounds: Bounds{Nodes: 2, Horizon: time.Minute}, Workers: 1}
+	o := Options{Bounds: Bounds{Nodes: 2, Ops: 1, Horizon: time.Minute}, Workers: 1}
 	if r := mustRun(t, target, o); r.Verdict != checker.Invalid {
 		t.Errorf("without it: got %s, want that the lease of n2 ends first", r.Verdict)
 	}
@@ -334,7 +334,7 @@ func TestPermits(t *testing.T) {
 	} {
 		target := toyTarget(handlers{start: func(_ *toy, env *node.Env) { badIf(env, env.Life == c.life) }})
 		target.Permits = []targets.Permit{{Anomaly: "lost", Under: []nemesis.Kind{c.under}}}
-		if r := mustRun(t, target, Options{Bounds: Bounds{Nodes: 1, Faults: 1}, Forbidden: c.forbidden, Workers: 1}); r.Verdict != c.want {
+		if r := mustRun(t, target, Options{Bounds: Bounds{Nodes: 1, Ops: 1, Faults: 1}, Forbidden: c.forbidden, Workers: 1}); r.Verdict != c.want {
 			t.Errorf("%+v: got %s", c, r.Verdict)
 		}
 	}
