@@ -74,9 +74,13 @@ func (m Matrix) Take(ctx context.Context) (*compare.Matrix, error) {
 
 // conclude sets the verdict and the state of the matrix, the number of missing cells, and the rows
 // that meet the user's needs. A broken promise makes the verdict invalid; an error or a missing cell
-// makes it at least unknown.
+// makes it at least unknown. It is vacuous if no run of some row, or no run at all, has a verdict
+// on promises.
 func conclude(all *compare.Matrix) {
+	kept, undecided := false, false
 	for _, r := range all.Rows {
+		promises := r.Overall(compare.Promises, all.Columns).Holds
+		kept, undecided = kept || promises == compare.Yes, undecided || promises == compare.Unknown
 		for _, c := range r.Cells {
 			if c.Missing {
 				all.Missing++
@@ -94,6 +98,9 @@ func conclude(all *compare.Matrix) {
 	}
 	if all.Missing > 0 {
 		all.State, all.Verdict = store.Interrupted, checker.Worse(all.Verdict, checker.Unknown)
+	}
+	if all.Verdict == checker.Valid && (undecided || !kept) {
+		all.Verdict = checker.Vacuous
 	}
 }
 

@@ -39,7 +39,10 @@ func TestMatrix(t *testing.T) {
 	m.Targets[0].Promises, m.Targets[0].Permits = m.Targets[0].Promises[:1], m.Targets[0].Permits[:1]
 	m.Targets[1].Promises, m.Targets[1].Permits = m.Targets[1].Promises[:1], m.Targets[1].Permits[:1]
 	for i := range m.Targets {
-		m.Targets[i].Flags = nil // only the defaults
+		m.Targets[i].Flags = slices.Clone(m.Targets[i].Flags)
+		for k, f := range m.Targets[i].Flags {
+			m.Targets[i].Flags[k].Values = f.Values[:1] // only the default
+		}
 		for k := range m.Targets[i].Promises {
 			m.Targets[i].Promises[k].When = nil
 		}
@@ -154,6 +157,8 @@ func TestConclude(t *testing.T) {
 		"failed":          {compare.Cell{Error: "too slow", Answers: map[string]compare.Finding{compare.Promises: yes}}, checker.Unknown, 0},
 		"broken":          {compare.Cell{Answers: map[string]compare.Finding{compare.Promises: no}}, checker.Invalid, 0},
 		"broken, failed":  {compare.Cell{Error: "too slow", Answers: map[string]compare.Finding{compare.Promises: no}}, checker.Invalid, 0},
+		"undecided":       {compare.Cell{Answers: map[string]compare.Finding{compare.Promises: {Holds: compare.Unknown}}}, checker.Vacuous, 0},
+		"no run":          {compare.Cell{}, checker.Vacuous, 0},
 		"not reached yet": {compare.Cell{Missing: true}, checker.Unknown, 0},
 	} {
 		m := &compare.Matrix{Verdict: checker.Valid, Needs: []string{compare.Promises}, Columns: []compare.Column{{Name: "none"}}, Rows: []compare.Row{{Name: "a", Cells: []compare.Cell{test.cell}}}}
