@@ -198,7 +198,7 @@ func fileType(info fs.FileInfo) string {
 
 // writeAtomically replaces the content of the file called name by the output of write.
 // After an error or a power failure, the file has its old content. If name is a link, the
-// link itself is replaced.
+// link itself is replaced. On Linux, a process that is killed leaves no partial file.
 func (d Dir) writeAtomically(name string, write func(*os.File) error) (err error) {
 	defer func() {
 		if err != nil {
@@ -218,9 +218,11 @@ func (d Dir) writeAtomically(name string, write func(*os.File) error) (err error
 	}
 	folder, base := filepath.Split(name)
 	temporary := filepath.Join(folder, "."+base+"."+rand.Text())
-	f, err := root.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
+	f, link := createUnnamed(root, temporary)
+	if f == nil {
+		if f, err = root.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644); err != nil {
+			return err
+		}
 	}
 	defer root.Remove(temporary) // no effect after a successful rename
 	defer f.Close()
@@ -229,6 +231,11 @@ func (d Dir) writeAtomically(name string, write func(*os.File) error) (err error
 	}
 	if err := f.Sync(); err != nil {
 		return err
+	}
+	if link != nil {
+		if err := link(); err != nil {
+			return err
+		}
 	}
 	if err := f.Close(); err != nil {
 		return err

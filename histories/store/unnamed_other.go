@@ -1,0 +1,8 @@
+//go:build !linux
+
+package store
+
+import "os"
+
+// createUnnamed returns nil, since only Linux has files without a name.
+func createUnnamed(*os.Root, string) (f *os.File, link func() error) { return nil, nil }
