@@ -51,6 +51,7 @@ var rules = []rule{
 	{dir: "internal/fingerprint", why: "it hashes any value"},
 	{dir: "internal/testgc", why: "it is one setting of the runtime", world: true},
 	{dir: "internal/plural", why: "it words a number"},
+	{dir: "internal/shell", why: "it quotes a word"},
 	{dir: "internal/fact", why: "it is the vocabulary between checkers and explanations"},
 	{dir: "internal/kinds", why: "it is a table, which checkers, explanations and documents all read"},
 	{dir: "internal/record", may: []string{"node"}, why: "nodes write its records, and explanations read them"},

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/report"
 )
 
 func newConvertCommand(a *app) *cobra.Command {
@@ -63,7 +64,7 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 			if a.json {
 				printJSON(a.stdout, map[string]any{"file": out, "ops": h.Len()})
 			} else {
-				fmt.Fprintf(a.stdout, "%s: %s\n", out, plural.Count(h.Len(), "op"))
+				fmt.Fprintf(a.stdout, "%s: %s\n", report.Plain(out, 4000), plural.Count(h.Len(), "op"))
 			}
 			return nil
 		},

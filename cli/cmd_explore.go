@@ -211,6 +211,6 @@ func (e exploration) print(w io.Writer) {
 		fmt.Fprintln(w, report.Plain(line, 2000))
 	}
 	if e.Verdict == checker.Invalid && e.Run != "" {
-		fmt.Fprintf(w, "run: %s\nrepeat: %s\n", e.Run, e.Repeat)
+		fmt.Fprintf(w, "run: %s\nrepeat: %s\n", report.Plain(e.Run, 4000), e.Repeat)
 	}
 }

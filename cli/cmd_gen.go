@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/generators/synth"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/shell"
 )
 
 func newGenCommand(a *app) *cobra.Command {
@@ -151,7 +151,7 @@ func (a *app) generate(ctx context.Context, o synth.Options, f synth.Format, out
 		return failed(err)
 	}
 	name, options := o.Checker()
-	check := a.torture() + " check " + conduct.Quoted(out) + " --checker " + name
+	check := a.torture() + " check " + shell.Path(out) + " --checker " + name
 	for _, option := range options {
 		check += " --option " + option
 	}

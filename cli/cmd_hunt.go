@@ -14,6 +14,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -174,10 +176,10 @@ func (a *app) shrinkFound(ctx context.Context, tally *hunt.Tally, k *hunt.Kept, 
 		return k.Run
 	}
 	if !a.json {
-		fmt.Fprintf(a.stdout, "whole run: %s\n", k.Run.Run)
+		fmt.Fprintf(a.stdout, "whole run: %s\n", report.Plain(k.Run.Run, 4000))
 	}
 	if ctx.Err() != nil {
-		fmt.Fprintf(a.stderr, "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), conduct.Quoted(k.Run.Run))
+		fmt.Fprintf(a.stderr, "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
 		return k.Run
 	}
 	opened, err := a.limits.Open(k.Run.Run)

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )
@@ -209,7 +210,7 @@ func settings(p hunt.Power) (flags string) {
 		flags = " --workload=" + p.Workload
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Flags)) {
-		flags += fmt.Sprintf(" --%s=%s", name, p.Flags[name])
+		flags += fmt.Sprintf(" --%s=%s", name, shell.Word(p.Flags[name]))
 	}
 	return flags
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"bufio"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
@@ -25,7 +24,7 @@ import (
 var assets embed.FS
 
 var page = template.Must(template.New("page.html").Funcs(template.FuncMap{
-	"seconds": seconds, "number": number, "plural": plural,
+	"seconds": seconds, "number": number, "plural": plural, "href": href,
 }).ParseFS(assets, "page.html"))
 
 const (
@@ -49,11 +48,7 @@ func digest(name string) string {
 // be opened from disk. For long histories, its timeline shows only some of the calls, and
 // says so.
 func HTML(w io.Writer, in Input) error {
-	b := bufio.NewWriter(w)
-	if err := page.Execute(b, newView(in)); err != nil {
-		return err
-	}
-	return b.Flush()
+	return writePage(w, page, newView(in))
 }
 
 // view is the data for page.html.
@@ -171,7 +166,7 @@ func newView(in Input) view {
 
 func newAnomaly(in Input, a checker.Anomaly) anomalyView {
 	h := in.History
-	v := anomalyView{Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(a.Why, 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
+	v := anomalyView{Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(whyOf(h, a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
 	}

@@ -8,6 +8,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run/compare"
 	"github.com/torture-harness/torture/targets"
 )
@@ -42,7 +44,7 @@ func MatrixText(w io.Writer, m *compare.Matrix, details bool, program string) er
 	if len(proofs) > 0 {
 		fmt.Fprintf(w, "\nRUNS THAT PROVE A NO\n")
 		for _, p := range proofs {
-			fmt.Fprintf(w, "%s, %s, %s: %s\n  %s check %s\n", p.Row, p.Question, p.Column, Plain(p.Why, 300), program, strings.Join(p.Check, " "))
+			fmt.Fprintf(w, "%s, %s, %s: %s\n  %s\n", p.Row, p.Question, p.Column, Plain(p.Why, 300), p.command(program))
 		}
 	}
 	absentText(w, m)
@@ -54,6 +56,9 @@ func MatrixText(w io.Writer, m *compare.Matrix, details bool, program string) er
 		}
 	}
 	needsText(w, m)
+	if m.Verdict == checker.Vacuous {
+		fmt.Fprintln(w, "\nvacuous: no run has shown whether a target keeps its promises; see the column promises")
+	}
 	if m.Missing > 0 {
 		fmt.Fprintf(w, "\ninterrupted: %s missing, in %s\n", plural(m.Missing, "cell"), strings.Join(missing(m), ", "))
 	}
@@ -196,6 +201,15 @@ func percent(n, of int) string { return fmt.Sprintf("%.0f %%", 100*float64(n)/fl
 type proof struct {
 	Row, Question, Column string
 	compare.Finding
+}
+
+// command returns the command that repeats the proof. Its first argument is a path.
+func (p proof) command(program string) string {
+	words, quote := []string{program, "check"}, shell.Path
+	for _, arg := range p.Check {
+		words, quote = append(words, quote(arg)), shell.Word
+	}
+	return strings.Join(words, " ")
 }
 
 // proofsOf returns a proof for each question that a row answers with no.

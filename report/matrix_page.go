@@ -88,7 +88,7 @@ func MatrixHTML(w io.Writer, m *compare.Matrix, path, program string) error {
 	for _, q := range compare.Questions {
 		v.Grids = append(v.Grids, newGrid(m, q, path))
 	}
-	return matrixPage.Execute(w, v)
+	return writePage(w, matrixPage, v)
 }
 
 // corners groups the targets by the two questions of the CAP theorem. Targets to which one of them
@@ -114,10 +114,10 @@ func corners(m *compare.Matrix) []corner {
 // link returns the address of a run's file, relative to the page at path.
 func link(path, run, name string) string {
 	rel, err := filepath.Rel(filepath.Dir(path), filepath.Join(run, name))
-	if err != nil { // one of them is absolute
+	if err != nil { // one of them is absolute, or path begins with ..
 		rel, _ = filepath.Abs(filepath.Join(run, name))
 	}
-	return filepath.ToSlash(rel)
+	return href(rel)
 }
 
 // class returns the colour of an answer.
@@ -163,7 +163,7 @@ func newLine(m *compare.Matrix, i int, path, program string) lineView {
 		v.Faults = append(v.Faults, line)
 	}
 	for _, p := range proofsOf(&compare.Matrix{Columns: m.Columns, Rows: []compare.Row{r}}) {
-		w := proofView{proof: p, Report: link(path, p.Run, "report.html"), Command: program + " check " + strings.Join(p.Check, " ")}
+		w := proofView{proof: p, Report: link(path, p.Run, "report.html"), Command: p.command(program)}
 		if p.Finding.Drawing != "" {
 			w.Drawing = link(path, p.Run, p.Finding.Drawing)
 		}

@@ -324,7 +324,7 @@ func (t text) heading(a checker.Anomaly) {
 	if a.Key != "" && !strings.HasPrefix(a.Why, strings.Trim(a.Key, `"`)+": ") { // else the reason begins with the key
 		fmt.Fprintf(t, " %s", t.paint(bold, "key "+plain(clip(a.Key, 60))))
 	}
-	for i, line := range strings.SplitN(clip(a.Why, 600), "\n", whyLines+1) {
+	for i, line := range strings.SplitN(clip(whyOf(t.in.History, a), 600), "\n", whyLines+1) {
 		switch i {
 		case 0:
 			fmt.Fprintf(t, ": %s\n", plain(line))

@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
@@ -99,11 +100,11 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 	defer func() { _ = log.Sync() }()
 	log.Info("run begins", zap.Any("manifest", m))
 
-	check := fmt.Sprintf("%s check %s judges the recorded history", c.program(), Quoted(dir))
+	check := fmt.Sprintf("%s check %s judges the recorded history", c.program(), shell.Path(dir))
 	defer c.leaves("")
 	ifKilled := check
 	if !tr.Place.InProcess() {
-		ifKilled = fmt.Sprintf("%s clean %s removes the leftovers on the engine, and %s", c.program(), Quoted(dir), check)
+		ifKilled = fmt.Sprintf("%s clean %s removes the leftovers on the engine, and %s", c.program(), shell.Path(dir), check)
 	}
 	c.leaves(ifKilled)
 	runErr := c.play(ctx, tr, r, same, log)
@@ -137,7 +138,7 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 		runErr = nil // it is not torture's failure, and part of the outcome
 	}
 	if errors.Is(err, context.Canceled) {
-		c.say(fmt.Sprintf("interrupted: the run is recorded but not judged. Judge it: %s check %s", c.program(), Quoted(dir)))
+		c.say(fmt.Sprintf("interrupted: the run is recorded but not judged. Judge it: %s check %s", c.program(), shell.Path(dir)))
 		err = ErrNotJudged
 	}
 	if runErr == nil {
@@ -235,7 +236,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 
 // remains returns an error that tells the user how to remove the rest of a run.
 func (c *Conductor) remains(dir store.Dir) error {
-	return fmt.Errorf("containers, networks or volumes of the run may be left on the docker engine. Remove them: %s clean %s", c.program(), Quoted(string(dir)))
+	return fmt.Errorf("containers, networks or volumes of the run may be left on the docker engine. Remove them: %s clean %s", c.program(), shell.Path(string(dir)))
 }
 
 // interruption returns ErrInterrupted if err only reports that ctx was cancelled, else

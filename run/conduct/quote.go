@@ -1,17 +1,6 @@
 package conduct
 
-import (
-	"strings"
-	"unicode"
-)
+import "github.com/torture-harness/torture/internal/shell"
 
 // Quoted returns s as one word of a shell command.
-func Quoted(s string) string {
-	special := func(r rune) bool {
-		return !(r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r)) || strings.ContainsRune("-_./,:=+@", r))
-	}
-	if s != "" && !strings.ContainsFunc(s, special) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
+func Quoted(s string) string { return shell.Word(s) }

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/shell"
 )
 
 // hangLimit returns how long a run may record nothing before it counts as hung: two
@@ -77,7 +78,7 @@ func (c *Conductor) hangs(limit time.Duration, dir string, world io.Closer, log 
 	case <-closed:
 	case <-time.After(30 * time.Second):
 	}
-	c.say(fmt.Sprintf("torture failed: the run hangs: nothing was recorded for %v. Its goroutines are in %s. Remove leftover containers: %s clean %s", limit, path, c.program(), Quoted(dir)))
+	c.say(fmt.Sprintf("torture failed: the run hangs: nothing was recorded for %v. Its goroutines are in %s. Remove leftover containers: %s clean %s", limit, path, c.program(), shell.Path(dir)))
 	if c.Exit == nil {
 		os.Exit(255)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -35,7 +36,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	if path == "-" {
 		name = "standard input"
 	} else if dir := filepath.Dir(path); IsRun(dir) && strings.TrimSuffix(filepath.Base(path), ".zst") == store.HistoryName {
-		runDir, ofRun = dir, judge.Program+" check "+conduct.Quoted(dir)
+		runDir, ofRun = dir, judge.Program+" check "+shell.Path(dir)
 	}
 	w, err := judge.choose(j.history, f.Options)
 	if err != nil {
@@ -44,7 +45,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 			return j, nil
 		}
 		return j, fmt.Errorf("%s: %w. Pass --checker, for example: %s check %s --checker linearizable. Checkers: %s",
-			name, err, judge.Program, conduct.Quoted(path), strings.Join(judge.Checkers.Names(), ", "))
+			name, err, judge.Program, shell.Path(path), strings.Join(judge.Checkers.Names(), ", "))
 	}
 	j.choice = w.Fits[0]
 	j.guess = &Guess{Workload: w.Name, Flags: flagsOf(j.choice)}

@@ -18,8 +18,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 var notInFileNames = regexp.MustCompile(`[^A-Za-z0-9-]+`)
@@ -49,7 +49,7 @@ func (judge *Judge) saveMinimal(ctx context.Context, j job, r checker.Result, di
 			saved[i].Why, warned = "it could not be written to "+filepath.Dir(path), true
 			continue
 		}
-		saved[i] = report.Minimal{File: path, Ops: m.ops, Command: judge.Program + " check " + conduct.Quoted(path) + " " + flagsOf(j.choice) + m.flags}
+		saved[i] = report.Minimal{File: path, Ops: m.ops, Command: judge.Program + " check " + shell.Path(path) + " " + flagsOf(j.choice) + m.flags}
 	}
 	return saved
 }
