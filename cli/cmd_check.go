@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 )
 
@@ -64,6 +66,9 @@ See also:
 			if err := a.fileJudge().AddShortOptions(&f, short); err != nil {
 				return err
 			}
+			if f.ReportDir != "" && exists(filepath.Join(f.ReportDir, store.ManifestName)) && filepath.Clean(f.ReportDir) != filepath.Clean(path) {
+				return fmt.Errorf("--report %s: this is the directory of a run, whose result.json records how it ended. Name another folder", f.ReportDir)
+			}
 			ctx := cmd.Context()
 			if path == "-" {
 				return a.checkFile(ctx, path, cmd.InOrStdin(), f)
@@ -78,6 +83,9 @@ See also:
 					if cmd.Flag(flag).Value.String() != "" {
 						return fmt.Errorf("--%s: the target defines the checkers for a run's directory. To use another one, pass the run's history.jsonl instead of the directory", flag)
 					}
+				}
+				if f.ReportDir != "" {
+					a.warn("note: --report is for files. The report of a run is %s", filepath.Join(path, store.ReportName))
 				}
 				c := a.conductor()
 				tr, opened, err := c.Open(path)

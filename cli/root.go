@@ -76,6 +76,14 @@ func internalCommand(args []string) bool {
 	return len(args) > 0 && slices.Contains([]string{"node", "agent", "hunt-worker"}, args[0])
 }
 
+// asksForHelp reports whether args only ask for help, or for the completion of a command line.
+func asksForHelp(args []string) bool {
+	if len(args) > 0 && (args[0] == "help" || strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)) {
+		return true
+	}
+	return slices.Contains(args, "--help") || slices.Contains(args, "-h")
+}
+
 // supervised calls work in a child process, see process.Run. For an internal command it
 // calls work in this process, with a nil Process, since another torture watches that.
 func supervised(args []string, work func(*process.Process) int) int {
@@ -103,6 +111,9 @@ func (a *app) execute() (code int) {
 			code = exitFailed
 		}
 	}()
+	if !internalCommand(a.args) && !asksForHelp(a.args) {
+		jobfiles.RemoveOlder(a.args)
+	}
 	a.separateSystems()
 	root := newTopLevel(a)
 	a.subcommands.addFor(root, a.args)

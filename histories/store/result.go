@@ -2,7 +2,10 @@ package store
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 )
 
 // ResultVersion is the version of result.json that this package writes. It also reads older
@@ -33,8 +36,40 @@ type ResultHead struct {
 // ReadResult reads the fields of a ResultHead from result.json in d. If there is no such
 // file, the error is fs.ErrNotExist.
 func (d Dir) ReadResult(l Limits) (ResultHead, error) {
-	path := d.Path(ResultName)
-	b, err := d.readDocument(ResultName, l.record())
+	head, err := d.readResult(ResultName, l)
+	if errors.Is(err, fs.ErrNotExist) {
+		if old, lost := d.readResult(withdrawnName, l); lost == nil {
+			old.Verdict = ""
+			return old, nil
+		}
+	}
+	return head, err
+}
+
+// withdrawnName is the name of a result.json whose verdict no longer holds. It still says how the
+// run ended, until a new result is saved.
+const withdrawnName = ".result.withdrawn"
+
+// ReplaceResult calls save, which writes result.json and report.html with this verdict to d. If the
+// old files have another verdict, it withdraws them first, which needs no room on the disk. So they
+// do not remain in place of the new ones if save fails or is killed.
+func (d Dir) ReplaceResult(verdict string, save func() error) error {
+	var unwithdrawn error
+	if old, err := d.ReadResult(Limits{}); err != nil || old.Verdict != verdict {
+		unwithdrawn = ignoreMissing(os.Remove(d.Path(ReportName)))
+		if old.Verdict != "" {
+			unwithdrawn = errors.Join(unwithdrawn, os.Rename(d.Path(ResultName), d.Path(withdrawnName)))
+		}
+	}
+	if err := save(); err != nil {
+		return errors.Join(err, unwithdrawn)
+	}
+	return ignoreMissing(os.Remove(d.Path(withdrawnName)))
+}
+
+func (d Dir) readResult(name string, l Limits) (ResultHead, error) {
+	path := d.Path(name)
+	b, err := d.readDocument(name, l.record())
 	if err != nil {
 		return ResultHead{}, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -51,13 +52,13 @@ type Outcome struct {
 // that cut the run short (see CutShort), or nil. If ctx ends, Judge returns at once and
 // leaves the files as they were.
 func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut error) (*Outcome, error) {
-	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + Quoted(dir)}
+	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + shell.Path(dir)}
 	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
 	page, err := promptly(ctx, func() ([]byte, error) { return o.weigh(ctx, tr, c.Limits) })
 	if err != nil {
 		return nil, err
 	}
-	err = errors.Join(o.unmerged, o.save(page))
+	err = errors.Join(o.unmerged, store.Dir(dir).ReplaceResult(o.Verdict.String(), func() error { return o.save(page) }))
 	o.Unsaved = err != nil
 	return o, err
 }

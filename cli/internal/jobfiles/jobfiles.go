@@ -59,10 +59,16 @@ func (j *Files) Check() error {
 	return nil
 }
 
-// Begin fails if a file cannot be written, so that c need not start its work. It writes a JUnit
-// file that reports an unfinished command. That file remains if the process is killed before End.
+// Begin fails if a file cannot be written, so that c need not start its work. It removes the old
+// files, and writes a JUnit file that reports an unfinished command. That file remains if the
+// process is killed before End.
 func (j *Files) Begin(c Command) error {
 	j.command, j.job = c, report.Job{Name: c.Name, Class: c.Class, Began: time.Now()}
+	for _, path := range []string{j.JUnit, j.Summary} {
+		if path != "" && replaceable(path) && !shared(path) {
+			remove(path)
+		}
+	}
 	if j.Summary != "" {
 		if err := trySummary(j.Summary); err != nil {
 			return fmt.Errorf("--summary: %w", err)

@@ -43,7 +43,7 @@ func shared(path string) bool {
 	return filepath.Clean(path) == filepath.Clean(named) || errA == nil && errB == nil && os.SameFile(a, b)
 }
 
-// trySummary fails if writeSummary would fail. It does not change existing files.
+// trySummary fails if writeSummary would fail. It changes no file.
 func trySummary(path string) error {
 	switch {
 	case shared(path):
