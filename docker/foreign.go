@@ -45,6 +45,7 @@ type foreign struct {
 	probing sync.Mutex    // held during a probe for the leader, so that no older answer replaces a newer one
 	refused bool          // the log has a wrong answer to that probe; guarded by probing
 	pool    clientPool
+	writes  writeCount
 }
 
 func newForeign(m *member, n system.Node) *foreign {

@@ -58,10 +58,13 @@ func (m *foreign) mountVolatile(ctx context.Context) (all []mount.Mount, err err
 }
 
 // syncDisks makes all writes so far durable. Scripts that set a node up rarely sync, and a real
-// machine would have written their files long before a power loss.
+// machine would have written their files long before a power loss. Later writes are counted.
 func (m *foreign) syncDisks(ctx context.Context) error {
 	if _, err := m.link.ask(ctx, agent.Request{Sync: true}); err != nil {
 		return m.errorf("sync the disks: %w", err)
+	}
+	if err := m.countWrites(ctx, m.currentLife()); err != nil {
+		return m.errorf("count the writes to the disks: %w", err)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ func (w *World) countToll(ctx context.Context, f nemesis.Fault, inject bool, e *
 		for _, name := range f.Targets {
 			*e.Lost += w.byName[name].guest.(*foreign).lost.Load()
 		}
+		return w.addWrites(ctx, e)
 	case f.Kind == nemesis.Partition && !inject:
 		n, err := w.dropped(ctx, f)
 		if err != nil {

@@ -22,6 +22,9 @@ type guest interface {
 	greet(context.Context, agent.Hello) error
 	// launch creates and starts the node's container. It returns when the node serves.
 	launch(context.Context) error
+	// restarting is called before the start of each process but the first. life is its number.
+	// cause is the kind of the crash by which torture ended the one before, or "".
+	restarting(ctx context.Context, life int, cause string)
 
 	// alive returns an error unless the process answers its agent within timeout.
 	alive(ctx context.Context, timeout time.Duration) error

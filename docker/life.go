@@ -18,9 +18,12 @@ import (
 func (m *member) start(ctx context.Context) (err error) {
 	m.mu.Lock()
 	m.life++
-	life := m.life
+	life, cause := m.life, m.exitCause
 	m.exitCause, m.exited = "", make(chan struct{})
 	m.mu.Unlock()
+	if life > 1 {
+		m.guest.restarting(ctx, life, cause)
+	}
 	alive, abandon := context.WithCancel(m.w.ctx)
 	forget := func() {}
 	defer func() {

@@ -175,3 +175,6 @@ func (m native) checkUnsynced(ctx context.Context, inForce bool) nemesis.Check {
 	}
 	return c
 }
+
+// restarting has nothing to prepare, since the node's host finds all that it needs on its disk.
+func (native) restarting(context.Context, int, string) {}

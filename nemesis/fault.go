@@ -165,6 +165,11 @@ type Evidence struct {
 	// Lost is the number of a foreign system's unsynced bytes that a power loss has discarded.
 	// Only its injection has it.
 	Lost *int64 `json:"lost,omitempty"`
+	// Written is the number of bytes that a foreign system has so far written to its data
+	// directories under load. Only the injection of a power loss has it.
+	Written *int64 `json:"written,omitempty"`
+	// Elsewhere has, by node, some files that were written instead, if Written is 0.
+	Elsewhere map[string][]string `json:"elsewhere,omitempty"`
 }
 
 // Check is one observation at a victim of a fault. It shows whether the fault is in force

@@ -46,9 +46,15 @@ func storyRun(in Input) story.Run {
 	return r
 }
 
+// syncCaveat ends each explanation of a run whose disks can lose power.
+const syncCaveat = "On torture's disks, sync and syncfs have no effect, unlike fsync. If the system relies on them, a loss after a power fault may be false."
+
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	sentences := story.Explain(storyRun(in), anomalies)
+	if in.Manifest.Writeback != "" {
+		sentences = append(sentences, story.Sentence{Text: syncCaveat})
+	}
 	for i, s := range sentences {
 		sentences[i].Text = plain(s.Text)
 		for j, step := range s.Steps {

@@ -39,7 +39,8 @@ type StatsOptions struct {
 //	final-never-ok:F      no operation F succeeded in the final phase, after the faults,
 //	                      though some were tried
 //	fault-not-verified:K  no fault of kind K was observed in force, though K is in o.Faults
-//	                      or was injected; or partitions dropped no packet of a foreign system
+//	                      or was injected; or partitions dropped no packet of a foreign system;
+//	                      or such a system wrote to no disk that lost power
 //	fault-not-cured:K     the harness undid a fault of kind K, but did not observe its end
 //	few-operations:K      fewer than MinOps operations succeeded during faults of kind K
 //	few-operations        fewer than MinOps operations succeeded in the run

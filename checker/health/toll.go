@@ -3,19 +3,40 @@ package health
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 )
 
+// tollEvidence is the part of a fault's evidence that only a foreign system has.
+type tollEvidence struct {
+	Dropped, Lost, Written *int64
+	Elsewhere              map[string][]string
+}
+
+// instead returns a sentence about the files that nodes wrote outside of their data directories.
+func (e tollEvidence) instead() string {
+	nodes := slices.Sorted(maps.Keys(e.Elsewhere))
+	if len(nodes) == 0 {
+		return "no other file was seen to change either"
+	}
+	files := slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(e.Elsewhere))...))))
+	return fmt.Sprintf("%s wrote to %s instead", strings.Join(nodes, ", "), strings.Join(files, ", "))
+}
+
 // toll reports what faults have cost a foreign system, as far as their evidence says. Partitions
-// that dropped none of its packets have tested nothing.
+// that dropped none of its packets have tested nothing, and neither have power losses of disks
+// that it does not use.
 func (s *stats) toll(h histories.History) {
 	var partitions, outages int
 	var dropped, lost int64
+	var latest tollEvidence // of the power loss that counted the written bytes last
+	latestAt := -1
 	for _, v := range h.Intervals() {
-		var e struct{ Dropped, Lost *int64 }
+		var e tollEvidence
 		for _, i := range []int{v.InForce, v.Over} {
 			if v.Verified && i >= 0 {
 				_ = json.Unmarshal(h.Value(i), &e) // other evidence has no toll
@@ -27,9 +48,17 @@ func (s *stats) toll(h histories.History) {
 		if e.Lost != nil {
 			outages, lost = outages+1, lost+*e.Lost
 		}
+		if e.Written != nil && v.InForce > latestAt {
+			latest, latestAt = e, v.InForce
+		}
 	}
 	if outages > 0 {
 		s.Stats["lost-bytes"] = lost
+	}
+	if latest.Written != nil && *latest.Written == 0 {
+		s.With(fact.NoWrites.Holds()).
+			Emptyf("fault-not-verified:power", "no node wrote to a data directory under load, so a power loss could discard no data; %s", latest.instead())
+	} else if outages > 0 {
 		s.Looked(fmt.Sprintf("power losses discarded %d unsynced bytes", lost))
 	}
 	if partitions == 0 {

@@ -3,6 +3,7 @@ package health
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,12 +47,15 @@ func TestToll(t *testing.T) {
 		{"partition", `,"dropped":7`, StatsOptions{}, checker.Valid, "partitions dropped 7 packets of the system"},
 		{"power", `,"lost":0`, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Valid, "power losses discarded 0 unsynced bytes"},
 		{"power", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2", "n3"}}, checker.Vacuous, ""},
+		{"power", `,"lost":0,"written":9`, StatsOptions{}, checker.Valid, "power losses discarded 0 unsynced bytes"},
+		{"power", `,"lost":5,"written":0`, StatsOptions{}, checker.Vacuous, "no other file was seen to change either"},
+		{"power", `,"lost":0,"written":0,"elsewhere":{"n2":["/db/a"],"n1":["/db/b","/db/a"]}`, StatsOptions{}, checker.Vacuous, "n1, n2 wrote to /db/a, /db/b instead"},
 		{"power", ``, StatsOptions{MinOps: 1}, checker.Vacuous, ""},
 		{"kill", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n4"}}, checker.Valid, ""},
 		{"loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Vacuous, ""},
 	} {
 		r := Stats(c.o).Check(t.Context(), afterFault(t, c.kind, c.toll))
-		if r.Verdict != c.want || c.looked != "" && !slices.Contains(r.Checked, c.looked) {
+		if r.Verdict != c.want || c.looked != "" && !slices.Contains(r.Checked, c.looked) && !strings.HasSuffix(r.Why, c.looked) {
 			t.Errorf("%+v: %s %s %q", c, r.Verdict, r.Why, r.Checked)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
@@ -52,9 +53,10 @@ func (d *disks) losePower() (lost int64, err error) {
 func (d *disks) state() *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	var s Disk
+	s := Disk{Time: time.Now()}
 	for _, disk := range d.all {
 		s.Unsynced += int(disk.Unsynced())
+		s.Written += disk.Written()
 	}
 	return &s
 }

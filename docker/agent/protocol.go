@@ -226,6 +226,11 @@ type File struct {
 type Disk struct {
 	Unsynced int  `json:"unsynced"` // number of writes that are not synced; bytes for a foreign node
 	Doomed   bool `json:"doomed"`   // the node will discard these writes at its next start
+
+	// Written is the number of bytes that a foreign node had written to its disks at Time, by the
+	// agent's clock.
+	Written int64     `json:"written,omitempty"`
+	Time    time.Time `json:"time,omitzero"`
 }
 
 // Tail requests the complete lines of a file in the shared directory, from byte Offset

@@ -46,6 +46,8 @@ const (
 	Succeeded Value[int] = "succeeded"
 	// NoTraffic means that partitions dropped no packet, since the nodes sent none.
 	NoTraffic Flag = "no-traffic"
+	// NoWrites means that power losses could discard no data, since no node wrote to a data directory.
+	NoWrites Flag = "no-writes"
 	// NoLeader means that faults were aimed at the leader, but no node passed the probe for it.
 	NoLeader Flag = "no-leader"
 )

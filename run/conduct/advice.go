@@ -71,6 +71,8 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 			if len(m.Nemesis) > 1 {
 				more = append(more, fmt.Sprintf("fewer kinds of faults in --nemesis (now %d): they take turns", len(m.Nemesis)))
 			}
+		case fact.NoWrites.In(a.Facts):
+			more = append(more, "a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
 		case fact.NoTraffic.In(a.Facts):
 			more = append(more, "the nodes' logs, which may show why they do not talk to each other")
 		case a.Kind == "fault-not-verified:stop" && m.Services != nil:

@@ -31,6 +31,7 @@ func (fs *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 		}
 		return err
 	})
+	fs.written.Add(size)
 	return uint32(size), status
 }
 

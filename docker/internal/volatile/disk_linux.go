@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
@@ -16,6 +17,7 @@ import (
 type Disk struct {
 	backing, at string
 	model       system.Writeback
+	written     atomic.Int64
 
 	mu     sync.Mutex
 	rand   *rand.Rand
@@ -104,8 +106,22 @@ func (d *Disk) Unsynced() (bytes int64) {
 	return bytes
 }
 
-// Sync makes the content of the backing directory durable, as after a long idle time.
-func (d *Disk) Sync() { d.each((*inode).sync) }
+// Written returns the number of bytes written since Mount, whether they were synced or not.
+// Changes of a mapping count once the kernel has written them back.
+func (d *Disk) Written() int64 { return d.written.Load() }
+
+// Sync makes all changes so far durable, as after a long idle time.
+func (d *Disk) Sync() {
+	var ids []uint64
+	var server *fuse.Server
+	d.each(func(n *inode) { ids, server = append(ids, n.id), d.server })
+	// Changes of mappings are still in the kernel, which writes a file's pages back before it
+	// drops them. Its writes need the locks. An error means that it has forgotten the file.
+	for _, id := range ids {
+		_ = server.InodeNotify(id, 0, 0)
+	}
+	d.each((*inode).sync)
+}
 
 // Close unmounts the disk, even if it is in use. The backing directory keeps unsynced data.
 func (d *Disk) Close() error {
@@ -134,6 +150,7 @@ func (d *Disk) mount() error {
 	if err != nil {
 		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
 	}
+	fs.written = &d.written
 	server, err := fuse.NewServer(fs, d.at, &fuse.MountOptions{
 		Name:                     "volatile",
 		DirectMountStrict:        true,

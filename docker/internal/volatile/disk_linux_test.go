@@ -89,6 +89,25 @@ func TestUnsyncedMapping(t *testing.T) {
 	r.want("f", "old")
 }
 
+func TestSyncCoversAMapping(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	mem := r.mapped(r.synced("f", "old"), []byte("new"), 0)
+	r.Sync()
+	r.ok(unix.Munmap(mem))
+	r.powerLoss()
+	r.want("f", "new")
+}
+
+func TestWrittenCountsAcrossPowerLosses(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.write(r.synced("a", "abc"), []byte("12345"), 1)
+	r.powerLoss()
+	r.synced("b", "de")
+	if got := r.Written(); got != 10 {
+		t.Errorf("%d bytes written, want 10", got)
+	}
+}
+
 func TestLateWrites(t *testing.T) {
 	r := newRig(t, system.WritebackNone, 1)
 	var started, ended sync.WaitGroup

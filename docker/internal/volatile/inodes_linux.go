@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,6 +24,7 @@ const cacheTime = time.Hour
 type fileSystem struct {
 	fuse.RawFileSystem // answers ENOSYS, upon which the kernel uses its generic code
 	model              system.Writeback
+	written            *atomic.Int64 // bytes, also those of earlier mounts
 
 	mu       sync.Mutex
 	lastID   uint64                     // of inodes and directory handles

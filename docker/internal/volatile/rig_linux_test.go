@@ -88,9 +88,15 @@ func (r *rig) read(name string) []byte {
 	return got
 }
 
-// store writes through a shared mapping. The kernel copies, because a page fault in Go code would
-// block the garbage collector, and with it the server.
+// store writes through a shared mapping, and removes the mapping.
 func (r *rig) store(fd int, data []byte, at, msync int) {
+	mem := r.mapped(fd, data, at)
+	r.ok(errors.Join(unix.Msync(mem, msync), unix.Munmap(mem)))
+}
+
+// mapped returns a shared mapping through which it has written. The kernel copies, because a page
+// fault in Go code would block the garbage collector, and with it the server.
+func (r *rig) mapped(fd int, data []byte, at int) []byte {
 	mem, err := unix.Mmap(fd, 0, at+len(data), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	r.ok(err)
 	source, err := unix.MemfdCreate("source", unix.MFD_CLOEXEC)
@@ -98,5 +104,6 @@ func (r *rig) store(fd int, data []byte, at, msync int) {
 	defer unix.Close(source)
 	r.write(source, data, 0)
 	_, err = unix.Pread(source, mem[at:], 0)
-	r.ok(errors.Join(err, unix.Msync(mem, msync), unix.Munmap(mem)))
+	r.ok(err)
+	return mem
 }
