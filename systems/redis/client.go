@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	redigo "github.com/gomodule/redigo/redis"
@@ -55,13 +56,13 @@ redis.call('SET', KEYS[1], ARGV[2])
 return 1`
 
 // command returns the command for op. A replica would answer GET and SMEMBERS with stale data.
-// It refuses GETEX and SORT, although they only read if they have no options.
+// It refuses GETEX and SORT, although they only read with these arguments.
 func command(op histories.Op) (name string, args []any, err error) {
 	key, value := strings.Trim(string(op.Key), `"`), string(op.Value)
 	switch op.F {
 	case "read":
 		if key == "" {
-			return "SORT", []any{"elements"}, nil
+			return "SORT", []any{"elements", "ALPHA"}, nil // as numbers, a corrupt element would fail the read
 		}
 		return "GETEX", []any{key}, nil
 	case "write":
@@ -83,11 +84,26 @@ func result(op histories.Op, reply any) (any, error) {
 	case op.F != "read":
 		return op.Value, nil
 	case len(op.Key) == 0:
-		return redigo.Int64s(reply, nil)
-	case reply == nil:
-		return nil, nil
+		elements, err := redigo.Values(reply, nil)
+		for i, e := range elements {
+			elements[i] = stored(e)
+		}
+		return elements, err
 	}
-	return redigo.Int64(reply, nil)
+	return stored(reply), nil
+}
+
+// stored returns a value of the server as a number. No client wrote any other text, which is for
+// the checker to report.
+func stored(reply any) any {
+	text, ok := reply.([]byte)
+	if !ok {
+		return reply
+	}
+	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil && strconv.FormatInt(n, 10) == string(text) {
+		return n
+	}
+	return string(text)
 }
 
 // classify returns a NoEffect for the errors that a server gives before it executes a command,

@@ -8,6 +8,7 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/clienttest"
 )
 
@@ -27,6 +28,27 @@ func TestClient(t *testing.T) {
 			"MISCONF Errors writing to the AOF file: No space left on device": histories.Info,
 		},
 	})
+}
+
+func TestACorruptValueReachesTheChecker(t *testing.T) {
+	register, set := histories.Op{F: "read", Key: []byte(`"k0"`)}, histories.Op{F: "read"}
+	for _, c := range []struct {
+		op    histories.Op
+		reply any
+		want  string
+	}{
+		{register, []byte("7"), `7`},
+		{register, nil, `null`},
+		{register, []byte("7\x00"), `"7\u0000"`},
+		{register, []byte("07"), `"07"`},
+		{set, []any{[]byte("1"), []byte("x")}, `[1,"x"]`},
+		{set, []any{}, `[]`},
+	} {
+		value, err := result(c.op, c.reply)
+		if done, _ := system.Complete(c.op, value, err); done.Type != histories.OK || string(done.Value) != c.want {
+			t.Errorf("%q: %s %s %s, want ok %s", c.reply, done.Type, done.Value, done.Error, c.want)
+		}
+	}
 }
 
 // serve answers each command as script says.
