@@ -93,7 +93,7 @@ func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, err := parse(line, c.requests[i])
+	a, err := parse(line, op, c.requests[i])
 	if err != nil {
 		return nil, c.broken(err.Error(), line)
 	}

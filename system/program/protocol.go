@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -96,9 +98,9 @@ func object(line []byte) (members map[string]json.RawMessage, err error) {
 	return members, nil
 }
 
-// parse returns the answer to r in line. It has a Value only if r has a result. The text of an
+// parse returns the answer in line to op, a request r. It has a Value only if r has a result. The text of an
 // error continues a sentence about the program.
-func parse(line []byte, r system.Request) (a answer, err error) {
+func parse(line []byte, op histories.Op, r system.Request) (a answer, err error) {
 	members, err := object(line)
 	if err != nil {
 		return a, err
@@ -108,6 +110,9 @@ func parse(line []byte, r system.Request) (a answer, err error) {
 	}
 	if text := members["error"]; json.Unmarshal(text, &a.Error) != nil {
 		a.Error = string(text) // such as a number
+	}
+	if err := a.contradiction(members, op, r); err != nil {
+		return a, err
 	}
 	if a.Type != "ok" || len(r.Results) == 0 {
 		return a, nil
@@ -119,6 +124,33 @@ func parse(line []byte, r system.Request) (a answer, err error) {
 		return a, fmt.Errorf(`answered %s with a "value" of the wrong JSON type. Return one like %s`, r.F, alternatives(r.Results))
 	}
 	return a, nil
+}
+
+// noErrors are the values with which programs say that there is no error.
+var noErrors = []string{"", `null`, `""`, `false`, `0`, `[]`}
+
+// registerName matches the keys of registers. An answer may have the system's own name for a key.
+var registerName = regexp.MustCompile(`^"k\d+"$`)
+
+// contradiction returns an error if the members of a contradict its type, or op. A
+// checker would blame the system for the client's mistake.
+func (a answer) contradiction(members map[string]json.RawMessage, op histories.Op, r system.Request) error {
+	value, key := string(members["value"]), members["key"]
+	compares := slices.Contains(r.Refusals, system.Mismatch) && len(r.Results) == 0
+	refuses := func(e system.NoEffect) bool { return value == strconv.Quote(string(e)) }
+	switch ok := a.Type == "ok"; {
+	case ok && !slices.Contains(noErrors, string(members["error"])):
+		return fmt.Errorf(`answered %s with "ok" and an "error". Use "fail" if it had no effect, "info" if it may have one, and else leave the error out`, r.F)
+	case ok && compares && (value == `false` || value == `"false"`):
+		return fmt.Errorf(`answered %s with "ok" and false. Answer {"type":"fail","error":%q} if the comparison fails`, r.F, system.Mismatch)
+	case ok && len(r.Results) == 0 && (refuses(system.NotLeader) || slices.ContainsFunc(r.Refusals, refuses)):
+		return fmt.Errorf(`answered %s with "ok" and a refusal as its "value". Answer {"type":"fail","error":%s}`, r.F, value)
+	case a.Type == "fail" && compares && value == `true`:
+		return fmt.Errorf(`answered %s with "fail" and true. Use "ok" if it has set the value`, r.F)
+	case registerName.Match(key) && registerName.Match(op.Key) && !bytes.Equal(key, op.Key):
+		return fmt.Errorf(`answered %s with the "key" of another request. Give each request its own answer`, r.F)
+	}
+	return nil
 }
 
 // outcome returns a as the results of system.Client.Do.

@@ -23,6 +23,7 @@ var read = returning("read", `7`, `null`)
 func TestAnswers(t *testing.T) {
 	write, set, lock := returning("write"), returning("read", `[7,2]`, `[]`), returning("acquire", `{"token":7}`)
 	txn := returning("txn", `[["append",1,7],["r",1,[4,7]],["r",2,[]]]`)
+	cas := system.Request{F: "cas", Refusals: []system.NoEffect{system.Mismatch}}
 	ok := func(value string) string { return `{"type":"ok","value":` + value + `}` }
 	for _, c := range []struct {
 		request    system.Request
@@ -33,6 +34,25 @@ func TestAnswers(t *testing.T) {
 		{read, `{"type":"fail","error":"not-leader"}`, "fail 5 not-leader"},
 		{read, `{"type":"fail","error":null}`, "fail 5 no reason given"},
 		{read, `{"type":"info","error":503}`, "info 5 503"},
+		{read, `{"type":"ok","value":null,"error":"timeout"}`, `with "ok" and an "error"`},
+		{write, `{"type":"ok","error":{}}`, `with "ok" and an "error"`},
+		{write, `{"type":"ok","error":503}`, `with "ok" and an "error"`},
+		{cas, `{"type":"ok","error":"mismatch"}`, `with "ok" and an "error"`},
+		{write, `{"type":"ok","error":null}`, "ok 5 "},
+		{write, `{"type":"ok","error":""}`, "ok 5 "},
+		{write, `{"type":"ok","error":0}`, "ok 5 "},
+		{cas, ok(`false`), `with "ok" and false`},
+		{cas, ok(`true`), "ok 5 "},
+		{cas, ok(`0`), "ok 5 "},
+		{write, ok(`false`), "ok 5 "},
+		{cas, ok(`"mismatch"`), "a refusal as its"},
+		{write, ok(`"not-leader"`), "a refusal as its"},
+		{cas, `{"type":"fail","value":true}`, `with "fail" and true`},
+		{cas, `{"type":"fail","value":false,"error":"mismatch"}`, "fail 5 mismatch"},
+		{read, `{"type":"ok","value":7,"key":"k2"}`, `the "key" of another request`},
+		{read, `{"type":"ok","value":7,"key":"k1"}`, "ok 7 "},
+		{read, `{"type":"ok","value":7,"key":"/kv/k1"}`, "ok 7 "},
+		{write, `{"type":"fail","type":"ok"}`, "not a JSON object"},
 		{read, ok(`7.0`), "ok 7 "},
 		{read, ok(`9007199254740993`), "ok 9007199254740993 "},
 		{read, ok(`null`), "ok null "},
@@ -53,10 +73,10 @@ func TestAnswers(t *testing.T) {
 		{lock, ok(`{"token":1}`), `ok {"token":1} `},
 		{lock, ok(`{"token":"1"}`), "wrong JSON type"},
 	} {
-		a, err := parse([]byte(c.line), c.request)
+		op := histories.Op{Key: json.RawMessage(`"k1"`), Value: json.RawMessage(`5`)}
+		a, err := parse([]byte(c.line), op, c.request)
 		got := fmt.Sprint(err)
 		if err == nil {
-			op := histories.Op{Value: json.RawMessage(`5`)}
 			result, err := a.outcome(op)
 			op, _ = system.Complete(op, result, err)
 			got = fmt.Sprintf("%v %s %s", op.Type, op.Value, op.Error)
