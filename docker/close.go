@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,9 +44,13 @@ func (w *World) Close() error {
 		saved := parallel.Each(w.members, func(m *member) error {
 			return w.jobs.Do(func() error { return m.finish(ctx) })
 		})
+		var astray error
+		if saved == nil && w.failure() == nil {
+			astray = w.askRemovedNodes(ctx) // while the agents still hold the nodes' ports
+		}
 		err := w.removeAll(ctx)
 		w.working.Wait()
-		broken := w.closeClients()
+		broken := cmp.Or(astray, w.closeClients())
 		if saved != nil || err != nil {
 			cancel()
 		}

@@ -21,6 +21,8 @@ const (
 	// silencesMax is the number of final operations in a row that a client program may leave
 	// unanswered at one node.
 	silencesMax = 5
+	// removedTimeout limits an operation at a node that has been removed.
+	removedTimeout = 300 * time.Millisecond
 )
 
 // A clientPool has the clients of one node that have no operation in progress.
@@ -68,6 +70,17 @@ func (s *clientPool) retire(p histories.Process) system.Client {
 	return c
 }
 
+// takeUsed removes and returns the client of the latest process, or nil.
+func (s *clientPool) takeUsed() (histories.Process, system.Client) {
+	s.mu.Lock()
+	latest := histories.Process(0)
+	for p := range s.bound {
+		latest = max(latest, p)
+	}
+	s.mu.Unlock()
+	return latest, s.retire(latest)
+}
+
 // close closes all clients, and returns the error of one that turns out to be broken.
 func (s *clientPool) close() error {
 	s.mu.Lock()
@@ -99,6 +112,33 @@ func (w *World) closeClients() (broken error) {
 		broken = cmp.Or(broken, m.pool.close())
 	}
 	return broken
+}
+
+// askRemovedNodes returns an error that wraps system.ErrBroken if a read still succeeds after the
+// containers of all nodes have been removed. This finds a client that talks to another cluster,
+// whatever the run's faults were, and it cannot disturb the system. It uses clients of the run,
+// since they may have learned other addresses from the nodes.
+func (w *World) askRemovedNodes(ctx context.Context) error {
+	all := w.foreigners()
+	errs := make([]error, len(all))
+	_ = parallel.N(len(all), func(i int) error {
+		m, op := all[i], w.cfg.Foreign.First
+		var c system.Client
+		if op.Process, c = m.pool.takeUsed(); c == nil {
+			return nil
+		}
+		op.Type, op.Node = histories.Invoke, m.name
+		limited, cancel := context.WithTimeout(ctx, removedTimeout)
+		defer cancel()
+		_, err := c.Do(limited, op)
+		_ = c.Close() // a client need not cope with a node that is gone
+		if err == nil {
+			errs[i] = fmt.Errorf("%w: a %s at %s succeeded after all nodes had been removed, so it talks to something else than these nodes. "+
+				"Make it connect only to the addresses in its requests, and not to one that the system advertises. Turn its cache off", system.ErrBroken, op.F, m.name)
+		}
+		return nil
+	})
+	return cmp.Or(errs...)
 }
 
 // connect returns a new client of the node. If there is none, the run ends with an error.

@@ -53,3 +53,17 @@ func TestClientLifetime(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASuccessAtRemovedNodesIsAnError(t *testing.T) {
+	for _, answer := range []error{nil, system.NoEffect("refused"), system.ErrSilent, system.ErrBroken} {
+		w, err := newWorld(Config{Dir: t.TempDir(), Nodes: []string{"n1"}, Foreign: &Foreign{System: system.System{Nodes: []system.Node{{Name: "n1"}}}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		client := &answering{err: answer}
+		w.foreigners()[0].pool.keep(4, client)
+		if err := w.askRemovedNodes(t.Context()); errors.Is(err, system.ErrBroken) != (answer == nil) || client.closed != 1 {
+			t.Errorf("the client answers %v, and is closed %d times: %v", answer, client.closed, err)
+		}
+	}
+}

@@ -73,15 +73,20 @@ type span struct {
 	fault nemesis.Fault
 }
 
-// exposureIn returns the situations that the verified faults of h caused. If hasLeader is true, reads
-// and writes count only at a node that led when it was cut off: followers may just forward them.
-func exposureIn(h histories.History, nodes []string, hasLeader bool) (c exposure) {
-	var spans []span
+// faultSpans returns the faults of h in the order of their injection.
+func faultSpans(h histories.History) (spans []span) {
 	for _, v := range h.Intervals() {
 		if s := (span{Interval: v}); json.Unmarshal(v.Value, &s.fault) == nil {
 			spans = append(spans, s)
 		}
 	}
+	return spans
+}
+
+// exposureIn returns the situations that the verified faults of h caused. If hasLeader is true, reads
+// and writes count only at a node that led when it was cut off: followers may just forward them.
+func exposureIn(h histories.History, nodes []string, hasLeader bool) (c exposure) {
+	spans := faultSpans(h)
 	for _, s := range spans {
 		if !s.Verified {
 			continue
