@@ -124,6 +124,9 @@ func TestContainerStranger(t *testing.T) {
 			if c.class != "" && !slices.Contains(o.Finds, c.class) {
 				t.Errorf("the run claims to find only %q", o.Finds)
 			}
+			if c.defect == "no-sync" && !strings.Contains(strings.Join(o.Explanation, " "), "syncfs") {
+				t.Errorf("the explanation does not mention syncfs: %q", o.Explanation)
+			}
 			if c.defect == "local-reads" {
 				s.stored(t, dir)
 			}
@@ -148,7 +151,27 @@ func TestContainerStranger(t *testing.T) {
 			t.Errorf("misleading advice, or the log lacks the answer: %s", d)
 		}
 	})
+	s.disks(t)
 	s.failures(t)
+}
+
+// disks tests one node whose data is not where torture expects it.
+func (s strangers) disks(t *testing.T) {
+	s.part(t, "volume misses the data", func(t *testing.T) {
+		var schedule strings.Builder
+		for i, at := range []string{"1s", "1.1s", "3s", "3.1s"} { // the second process writes a pid file too
+			fmt.Fprintf(&schedule, `{"time":%q,"process":"nemesis/power","f":%q,"value":{"id":"f%d","kind":"power","targets":["n1"]}}`+"\n", at, []string{"inject", "cure"}[i%2], i/2)
+		}
+		file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, user: '0', command: [-defect=no-sync, -log=/kept]}}", s.image))
+		d, _ := s.run(t, "--compose", file, "--schedule", write(t, "faults.jsonl", schedule.String()), "--time-limit", "4s")
+		d.want(t, exitVacuous, "no node wrote to a data directory", "n1 wrote to /kept instead", "x-torture.data")
+	})
+	s.part(t, "old data at the image's volume", func(t *testing.T) {
+		old := write(t, "lock", "1")
+		file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, command: [-defect=stale-lock], volumes: ['%s:/data']}}", s.image, filepath.Dir(old)))
+		d, _ := s.run(t, "--compose", file, "--nemesis", "none", "--time-limit", "2s")
+		d.want(t, exitValid, "/data is a volume of the image, so it gets a fresh volume")
+	})
 }
 
 // stored tries the commands that read the invalid run in dir.
@@ -174,6 +197,9 @@ func (s strangers) failures(t *testing.T) {
 	}{
 		"node ends": {[]string{"--", "-defect", "typo"}, `unknown defect "typo"`},
 		"no hello":  {[]string{"--client", "echo no $((6*7)) >&2"}, "no 42"},
+		"client talks to no node": {
+			[]string{"--client", `while read r; do echo '{"type":"ok","value":[]}'; done`, "--time-limit", "1s"}, "succeeded after all nodes had been removed",
+		},
 		// This client loses every add before it crashes.
 		"client crashes": {[]string{"--client", `for i in $(seq 30); do read r || exit; echo '{"type":"ok","value":[]}'; done; echo oops $i >&2`, "--time-limit", "20s"}, "oops 30"},
 	} {

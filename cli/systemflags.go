@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
@@ -110,7 +111,9 @@ func (f systemFlags) check(cmd *cobra.Command, args []string) error {
 func (a *app) declareOwn(ctx context.Context, flags *runFlags, command []string) (s system.System, err error) {
 	f := flags.system
 	if f.compose != "" {
-		s, notes, err := compose.Read(ctx, f.compose)
+		s, notes, err := compose.ReadWithVolumes(ctx, f.compose, func(image system.Image) []string {
+			return containers.Volumes(ctx, image, a.inform)
+		})
 		for _, note := range notes {
 			a.warn("%s", note)
 		}

@@ -56,6 +56,16 @@ func resolve(ctx context.Context, tr *run.Trial, say func(string)) (system.Syste
 	return s, realsystem.CheckDisks(s, tr.Manifest.Writeback)
 }
 
+// Volumes returns the directories that an image declares as volumes. It gets the image if the engine
+// lacks it. The result is nil if that fails, which the run then reports.
+func Volumes(ctx context.Context, image system.Image, say func(string)) []string {
+	s, err := docker.Resolve(ctx, system.System{Nodes: []system.Node{{Image: image, Port: 1}}}, say)
+	if err != nil {
+		return nil
+	}
+	return s.Nodes[0].Data
+}
+
 func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error) {
 	m, t := tr.Manifest, tr.Target
 	patterns, _ := t.LogPatterns() // NewTrial has compiled them before

@@ -2,9 +2,9 @@
 // of a user's system: it has its own protocol, log and client program, and imports only the
 // standard library.
 //
-//	stranger [-defect NAME]    a node
-//	stranger client            the client program
-//	stranger ready             exits with 0 if the local node has a quorum
+//	stranger [-defect NAME] [-log FILE]    a node
+//	stranger client                        the client program
+//	stranger ready                         exits with 0 if the local node has a quorum
 //
 // The store has grow-only sets of numbers, by key. An add is synced at a majority. A read
 // collects the sets of a majority, and writes them back (Attiya, Bar-Noy and Dolev).
@@ -17,6 +17,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -36,7 +37,10 @@ const (
 	noStop      = "no-stop"      // a node ignores SIGTERM
 )
 
-var defect = flag.String("defect", "", "the defect to introduce")
+var (
+	defect  = flag.String("defect", "", "the defect to introduce")
+	logPath = flag.String("log", "/data/log", "the file of the data")
+)
 
 func main() {
 	flag.Parse()
@@ -59,10 +63,10 @@ func runNode() {
 	if _, err := os.Stat(lock); err == nil && *defect == staleLock {
 		log.Fatal(lock, " exists")
 	}
-	check(os.WriteFile(lock, nil, 0o644))
+	check(os.WriteFile(lock, []byte(strconv.Itoa(os.Getpid())), 0o644))
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
-	s := &server{replica: openReplica("/data/log"), nodes: strings.Split(os.Getenv("TORTURE_NODES"), ",")}
+	s := &server{replica: openReplica(*logPath), nodes: strings.Split(os.Getenv("TORTURE_NODES"), ",")}
 	l, err := net.Listen("tcp", ":"+port)
 	check(err)
 	log.Print("listening; corruption checks are off") // a word that must alarm no checker

@@ -10,18 +10,30 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
 
-const replicasMax = 100
-
 // nodes returns a node for each replica of the services.
 func (r *reader) nodes(services []*service) (nodes []system.Node) {
 	r.checkNetworks(services)
-	roles := rolesOf(services)
-	for _, s := range r.number(services) {
+	ordered := r.number(services)
+	if r.excess != nil {
+		return nil
+	}
+	roles, bytes := rolesOf(services), 0
+	for _, s := range ordered {
 		n := r.container(s)
+		for _, word := range slices.Concat(n.Entrypoint, n.Command, n.Env, s.names()) {
+			bytes += len(s.nodes) * len(word)
+		}
+		if bytes > bytesMax {
+			r.exceeds(s.at().file, s.at().line, "the commands and variables of all nodes have more than %d MiB. Mount large content from a file", bytesMax>>20)
+		}
+		if r.excess != nil {
+			return nil
+		}
 		n.Role, n.After = roles[s.Name], r.dependencies(s, services)
 		if n.Role != s.Name && len(s.nodes) > 0 && s.nodes[0] != s.Name {
 			r.note(s.at(), "service %s has the role %s in --aim and in reports", s.Name, n.Role)
@@ -57,8 +69,8 @@ func (s *service) names() (names []string) {
 func (r *reader) replicas(s *service) int {
 	at, count := cmp.Or(s.get("scale"), s.at("deploy", "replicas")), s.GetScale()
 	switch {
-	case count < 0 || count > replicasMax:
-		r.wrong(at, "%s is %d: want a number from 0 to %d", at.key, count, replicasMax)
+	case count < 0 || count > store.NodesMax:
+		r.wrong(at, "%s is %d: want a number from 0 to %d", at.key, count, store.NodesMax)
 		return 1
 	case s.Deploy != nil && s.Deploy.Replicas != nil && *s.Deploy.Replicas != count:
 		r.wrong(at, "scale and deploy.replicas differ. Remove one of them")
@@ -76,6 +88,10 @@ func (r *reader) number(services []*service) (ordered []*service) {
 		s.nodes = make([]string, r.replicas(s))
 		for range s.nodes {
 			free = append(free, fmt.Sprintf("n%d", len(free)+1))
+		}
+		if len(free) > store.NodesMax {
+			r.exceeds(s.at().file, s.at().line, "with service %s, the file has more than %d nodes. Declare fewer services or replicas", s.Name, store.NodesMax)
+			return nil
 		}
 	}
 	claims, claimed := map[*service][]string{}, map[string]bool{}

@@ -19,13 +19,14 @@ const (
 	filesMax = 2000
 )
 
-var errTooMuch = fmt.Errorf("the limit for a service is %d MiB in %d files. Mount only what it needs, or put the files into its image", bytesMax>>20, filesMax)
+var errTooMuch = fmt.Errorf("the limit for a service is %d MiB in %d files. Mount only what it needs, put the files into its image, or list a data directory in x-torture.data", bytesMax>>20, filesMax)
 
 // copier reads the files of one service from the host.
 type copier struct {
-	mounts map[string]bool // the targets of all mounts, which hide what an outer mount has there
-	files  []system.File
-	bytes  int
+	mounts   map[string]bool         // the targets of all mounts, which hide what an outer mount has there
+	contents map[string]system.Bytes // of the files that any service has read, by path
+	files    []system.File
+	bytes    int
 }
 
 func (c *copier) add(f system.File) error {
@@ -59,7 +60,7 @@ func (c *copier) walk(root, source, target string) error {
 	case err != nil:
 		return err
 	case info.Mode().IsRegular():
-		return c.read(source, target, info.Mode())
+		return c.read(source, target, info)
 	case info.Mode()&fs.ModeSymlink != 0:
 		// A container could not follow a link out of the mount to the host's file either.
 		to, err := filepath.EvalSymlinks(source)
@@ -84,15 +85,21 @@ func (c *copier) walk(root, source, target string) error {
 
 func inside(dir, file string) bool { return strings.HasPrefix(file, dir+string(filepath.Separator)) }
 
-func (c *copier) read(source, target string, mode fs.FileMode) error {
-	f, err := os.Open(source)
-	if err != nil {
-		return err
+func (c *copier) read(source, target string, info fs.FileInfo) error {
+	if info.Size() > int64(bytesMax-c.bytes) {
+		return errTooMuch
 	}
-	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, bytesMax+1))
-	if err != nil {
-		return err
+	if _, known := c.contents[source]; !known {
+		f, err := os.Open(source)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		content, err := io.ReadAll(io.LimitReader(f, bytesMax+1))
+		if err != nil {
+			return err
+		}
+		c.contents[source] = system.Bytes(content)
 	}
-	return c.add(system.File{Path: target, Mode: uint32(mode.Perm()), Content: system.Bytes(content)})
+	return c.add(system.File{Path: target, Mode: uint32(info.Mode().Perm()), Content: c.contents[source]})
 }

@@ -9,44 +9,77 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
+const projectName = "COMPOSE_PROJECT_NAME"
+
 // environment returns the variables for interpolation: torture's own, and then those of .env in dir.
-func environment(dir string) (types.Mapping, error) {
+func (r *reader) environment(dir string) (types.Mapping, error) {
 	env := types.NewMapping(os.Environ())
 	path := filepath.Join(dir, ".env")
 	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
 		return env, nil
 	}
-	more, err := readEnv(path, env)
+	more, err := r.readEnv(path, env)
 	return env.Merge(more), err
 }
 
-func readEnv(path string, known types.Mapping) (types.Mapping, error) {
+// assignment matches the next statement of a file of variables, as package dotenv reads it.
+var assignment = regexp.MustCompile(`(?s)\A(?:[\s\v\x{85}\p{Z}]|#[^\n]*)*([^=:\n]*(?:[=:][ \t\v\f\x{85}\x{a0}]*(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\n]*))?\n?)`)
+
+// readEnv returns the variables of a file. Its values may refer to those in known, of which the
+// first one counts. Package dotenv gets one statement at a time, since it would hide how much the
+// file's own variables expand.
+func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, error) {
 	text, err := readText(path)
 	if err != nil {
 		return nil, err
 	}
-	env, err := dotenv.UnmarshalWithLookup(text, known.Resolve)
-	if err == nil {
-		return env, nil
+	env, line := types.Mapping{}, 1
+	known = append(known, env)
+	lookup := func(name string) (string, bool) {
+		for _, m := range known {
+			if value, ok := m[name]; ok && r.spend(path, line, weight{bytes: len(value)}) {
+				return value, true
+			}
+		}
+		return "", r.excess != nil // dotenv would warn of a variable that is not set
 	}
-	if m := lineInError.FindStringSubmatch(err.Error()); m != nil {
-		return nil, fmt.Errorf("%s:%s: %s. Write NAME=value", path, m[1], m[2])
+	const perStatement = 64
+	for r.spend(path, line, weight{bytes: len(text)}); text != "" && r.excess == nil; {
+		at := assignment.FindStringSubmatchIndex(text)
+		statement := text[at[2]:at[3]]
+		line += strings.Count(text[:at[2]], "\n")
+		if !r.spend(path, line, weight{bytes: perStatement + effort(statement)}) {
+			break
+		}
+		one, err := dotenv.UnmarshalWithLookup(statement, lookup)
+		if err != nil && r.excess == nil {
+			if m := lineInError.FindStringSubmatch(err.Error()); m != nil {
+				return nil, fmt.Errorf("%s:%d: %s. Write NAME=value", path, line, m[2])
+			}
+			return nil, fmt.Errorf("%s:%d: %w", path, line, err)
+		}
+		maps.Copy(env, one)
+		text, line = text[at[3]:], line+strings.Count(statement, "\n")
 	}
-	return nil, fmt.Errorf("%s: %w", path, err)
+	return env, r.excess
 }
 
 // variables returns the environment of a service's process.
 func (r *reader) variables(s *service) (all []string) {
 	own := s.Environment.Resolve(r.env.Resolve)
-	env := types.Mapping{}
+	env, set := types.Mapping{}, own.ToMapping()
 	for _, file := range s.EnvFiles {
-		more, err := readEnv(file.Path, r.env.Clone().Merge(own.ToMapping()).Merge(env))
+		more, err := r.readEnv(file.Path, r.env, set, env)
+		if r.excess != nil {
+			return nil
+		}
 		if err != nil && (bool(file.Required) || !errors.Is(err, fs.ErrNotExist)) {
 			r.wrong(r.item(s, "env_file", filepath.Base(file.Path)), "env_file cannot be read: %v", err)
 		}
@@ -63,24 +96,64 @@ func (r *reader) variables(s *service) (all []string) {
 	return all
 }
 
-func substitute(text string, lookup template.Mapping) (string, error) {
-	return template.SubstituteWithOptions(text, lookup, template.WithoutLogging)
+// A substitution is the result of interpolating a text.
+type substitution struct {
+	text  string
+	added int // bytes of the values of its variables
+	err   error
+}
+
+// substitute returns text with the values of its variables. It interpolates each text once, since
+// aliases repeat it, and compose-go reads it several times. Only the project's name can change
+// between two calls. The result is cut short if the variables add more than growthMax bytes.
+func (r *reader) substitute(text string, lookup template.Mapping) substitution {
+	if !strings.Contains(text, "$") {
+		return substitution{text: text}
+	}
+	key := [2]string{text}
+	if strings.Contains(text, projectName) {
+		key[1], _ = lookup(projectName)
+	}
+	s, ok := r.substituted[key]
+	if !ok {
+		s.text, s.err = template.SubstituteWithOptions(text, func(name string) (string, bool) {
+			value, set := lookup(name)
+			if s.added += len(value); s.added > growthMax {
+				return "", true
+			}
+			return value, set
+		}, template.WithoutLogging)
+		r.substituted[key] = s
+	}
+	return s
+}
+
+// interpolate returns the interpolated value of e, and a bound of the bytes that this adds. It spends
+// the effort of doing so.
+func (r *reader) interpolate(e *entry) (text string, added int) {
+	text = e.node.Value
+	_, known := r.substituted[[2]string{text}]
+	if !strings.Contains(text, "$") || !known && !r.spend(e.file, e.line, weight{bytes: effort(text)}) {
+		return text, 0
+	}
+	s := r.substitute(text, r.env.Resolve)
+	return s.text, s.added + nameMax*strings.Count(text, projectName)
 }
 
 // text returns the interpolated value of e. Mistakes in it are reported by sift.
-func (r *reader) text(e *entry) string {
-	text, _ := substitute(e.node.Value, r.env.Resolve)
-	return text
-}
+func (r *reader) text(e *entry) string { return r.substitute(e.node.Value, r.env.Resolve).text }
 
 var reference = regexp.MustCompile(`\$(?:\$|([A-Za-z_]\w*)|\{(\w+)\})`)
 
 // noteUnset notes the variables in and below e that have neither a value nor a default.
 func (r *reader) noteUnset(e *entry) {
-	for _, m := range reference.FindAllStringSubmatch(e.node.Value, -1) {
-		name := m[1] + m[2]
-		if _, set := r.env[name]; !set && name != "" {
-			r.note(e, "variable %s is not set, so it is empty. For a variable of the container, write $$%[1]s", name)
+	if !r.noted[e.node] { // aliases repeat it
+		r.noted[e.node] = true
+		for _, m := range reference.FindAllStringSubmatch(e.node.Value, -1) {
+			name := m[1] + m[2]
+			if _, set := r.env[name]; !set && name != "" {
+				r.note(e, "variable %s is not set, so it is empty. For a variable of the container, write $$%[1]s", name)
+			}
 		}
 	}
 	for _, c := range e.children {

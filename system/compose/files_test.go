@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/torture-harness/torture/system"
 )
 
 func TestEncodings(t *testing.T) {
@@ -94,5 +97,34 @@ func TestBindMounts(t *testing.T) {
 				t.Error("Read has created the missing directory on the host")
 			}
 		})
+	}
+}
+
+func TestOldDataIsNotCopied(t *testing.T) {
+	for _, c := range []struct {
+		service, imageVolume string
+		copied               []string
+		note                 string
+	}{
+		{"volumes: [./app/old:/data], x-torture: {data: /data/}", "", nil, "/data is in x-torture.data, so it gets a fresh volume"},
+		{"volumes: [./app/old:/data:ro], x-torture: {data: /data}", "", nil, "/data is in x-torture.data"},
+		{"volumes: [./app/old:/data], scale: 2", "/data", nil, "/data is a volume of the image, so it gets a fresh volume"},
+		{"volumes: [./app:/app:ro], x-torture: {data: /app/old}", "", []string{"/app/", "/app/conf/", "/app/conf/c"}, "/app/old is in x-torture.data"},
+		{"volumes: [./app:/app]", "/app/old", []string{"/app/", "/app/conf/", "/app/conf/c"}, "/app/old is a volume of the image"},
+		{"volumes: [./app/old:/data, ./app/conf/c:/data/c]", "/data", []string{"/data/c"}, "/data is a volume of the image"},
+		{"volumes: [./app/conf:/conf:ro]", "/conf", []string{"/conf/", "/conf/c"}, ""},
+		{"volumes: [./app/conf:/conf]", "/data", []string{"/conf/", "/conf/c"}, "each node gets its own copy"},
+	} {
+		enter(t, "services: {a: {image: i, "+c.service+"}}\n-- app/old/log --\n-- app/conf/c --\n", nil)
+		must(t, os.Truncate("app/old/log", 2*bytesMax))
+		s, notes, err := ReadWithVolumes(t.Context(), "compose.yaml", func(system.Image) []string { return strings.Fields(c.imageVolume) })
+		must(t, err)
+		var copied []string
+		for _, f := range s.Nodes[0].Files {
+			copied = append(copied, f.Path)
+		}
+		if !slices.Equal(copied, c.copied) || !strings.Contains(strings.Join(notes, "\n"), c.note) {
+			t.Errorf("%s: copies %q, want %q; notes %q, want %q", c.service, copied, c.copied, notes, c.note)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/loader"
+	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
 	"go.yaml.in/yaml/v3"
 )
@@ -25,6 +26,9 @@ func (r *reader) load(ctx context.Context) (services []*service) {
 		if !e.invalid {
 			services = append(services, &service{layers: r.layers(ctx, e)})
 		}
+		if r.excess != nil {
+			return nil
+		}
 	}
 	project, err := r.parse(ctx, r.root, true)
 	if err != nil {
@@ -34,7 +38,7 @@ func (r *reader) load(ctx context.Context) (services []*service) {
 		return services
 	}
 	r.project = project
-	r.env["COMPOSE_PROJECT_NAME"] = project.Name
+	r.env[projectName] = project.Name
 	for _, s := range services {
 		s.ServiceConfig = project.Services[s.layers[0].key]
 	}
@@ -56,10 +60,13 @@ func (r *reader) parse(ctx context.Context, root *entry, whole bool) (p *types.P
 	file := types.ConfigFile{Filename: filepath.Join(r.dir, filepath.Base(r.root.file)), Content: text}
 	details := types.ConfigDetails{WorkingDir: r.dir, ConfigFiles: []types.ConfigFile{file}, Environment: maps.Clone(r.env)}
 	return loader.LoadWithContext(ctx, details, func(o *loader.Options) {
-		name := loader.NormalizeProjectName(r.env["COMPOSE_PROJECT_NAME"])
+		name := loader.NormalizeProjectName(r.env[projectName])
 		o.SetProjectName(cmp.Or(name, loader.NormalizeProjectName(filepath.Base(r.dir)), "compose"), name != "")
 		o.Profiles = strings.Fields(strings.ReplaceAll(r.env["COMPOSE_PROFILES"], ",", " "))
-		o.Interpolate.Substitute = substitute
+		o.Interpolate.Substitute = func(text string, lookup template.Mapping) (string, error) {
+			s := r.substitute(text, lookup)
+			return s.text, s.err
+		}
 		o.SkipExtends = !whole
 		// This package does these steps itself, to name lines and to read other encodings.
 		o.SkipConsistencyCheck, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true
@@ -99,11 +106,23 @@ func (r *reader) base(ctx context.Context, extends *entry) (*entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	if root.weight.values == 0 {
+		r.spendVariables(root, "")
+	}
 	base := root.get("services", name)
 	if base == nil {
 		return nil, fmt.Errorf("%s has no service %q. Check the name", file, name)
 	}
-	if root != r.root {
+	copied := base.weight
+	if extends.get("file") != nil {
+		const cheaper = 16 // compose-go copies all services of that file, but does no more with them
+		copied.values += root.weight.values / cheaper
+	}
+	if !r.spend(extends.file, extends.line, copied) {
+		return nil, r.excess
+	}
+	if root != r.root && !base.sifted {
+		base.sifted = true
 		r.sift(ctx, base, root, root.get("services"))
 	}
 	return base, nil

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,7 +18,7 @@ import (
 
 // mount adds the volumes, tmpfs, configs and secrets of s to n.
 func (r *reader) mount(s *service, n *system.Node) {
-	c := &copier{mounts: map[string]bool{}}
+	c := &copier{mounts: map[string]bool{}, contents: r.contents}
 	target := func(at *entry, dir string) string {
 		if dir = path.Clean(dir); !path.IsAbs(dir) || dir == "/" {
 			r.wrong(at, "the target %q is invalid: want an absolute path below /", dir)
@@ -52,8 +54,12 @@ func (r *reader) mount(s *service, n *system.Node) {
 		attach("secrets", "/run/secrets", types.FileReferenceConfig(ref), types.FileObjectConfig(r.project.Secrets[ref.Source]))
 		r.note(r.root.near("secrets", ref.Source), "the run's directory will hold secret %s in plain text", ref.Source)
 	}
+	fresh := r.freshDirectories(s, n)
+	for dir := range fresh {
+		c.mounts[dir] = true
+	}
 	for _, v := range s.Volumes {
-		r.volume(s, v, n, c)
+		r.volume(s, v, n, c, fresh)
 	}
 	slices.Sort(n.Data)
 	n.Data = slices.Compact(n.Data)
@@ -65,7 +71,34 @@ func (r *reader) mount(s *service, n *system.Node) {
 	n.Files = slices.SortedFunc(slices.Values(c.files), func(a, b system.File) int { return cmp.Compare(a.Path, b.Path) })
 }
 
-func (r *reader) volume(s *service, v types.ServiceVolumeConfig, n *system.Node, c *copier) {
+// An origin is the reason why a directory gets a fresh volume.
+type origin string
+
+const (
+	listed  origin = "is in x-torture.data"
+	ofImage origin = "is a volume of the image"
+)
+
+// freshDirectories returns the directories of n that must not get the host's files, since an earlier
+// docker compose up may have left its data there.
+func (r *reader) freshDirectories(s *service, n *system.Node) map[string]origin {
+	fresh := map[string]origin{}
+	bindsFiles := func(v types.ServiceVolumeConfig) bool { return v.Type == types.VolumeTypeBind && filled(v.Source) }
+	if n.Image.Ref != "" && slices.ContainsFunc(s.Volumes, bindsFiles) {
+		for _, dir := range r.volumes(n.Image) {
+			fresh[dir] = ofImage
+		}
+	}
+	for _, dir := range n.Data {
+		fresh[dir] = listed
+	}
+	return fresh
+}
+
+func (r *reader) volume(s *service, v types.ServiceVolumeConfig, n *system.Node, c *copier, fresh map[string]origin) {
+	// A node cannot have written to a read-only mount. Some images have a volume for their configuration.
+	why := fresh[v.Target]
+	oldData := why == listed || why == ofImage && !v.ReadOnly
 	switch at := r.item(s, "volumes", v.Target); {
 	case v.Type == types.VolumeTypeTmpfs:
 		n.Scratch = append(n.Scratch, v.Target)
@@ -84,11 +117,23 @@ func (r *reader) volume(s *service, v types.ServiceVolumeConfig, n *system.Node,
 		n.Data = append(n.Data, v.Target)
 		r.own(at, s, v.Source, "the missing or empty directory "+v.Source, v.Target)
 		r.note(at, "%s is missing or empty, so %s is a new data directory", v.Source, v.Target)
+	case oldData && filled(v.Source):
+		n.Data = append(n.Data, v.Target)
+		remedy := "remove it from that list"
+		if why == ofImage {
+			remedy = "add :ro"
+		}
+		r.note(at, "%s %s, so it gets a fresh volume without the files of %s. If the node needs them, %s", v.Target, why, v.Source, remedy)
 	default:
+		for _, dir := range slices.Sorted(maps.Keys(fresh)) {
+			if below, ok := strings.CutPrefix(dir, v.Target+"/"); ok && filled(filepath.Join(v.Source, below)) && !s.mounts(dir) {
+				r.note(at, "%s %s, so it gets a fresh volume without the files of %s", dir, fresh[dir], filepath.Join(v.Source, below))
+			}
+		}
 		first := len(c.files)
 		if err := c.copy(v.Source, v.Target); err != nil {
 			r.wrong(at, "%v", err)
-		} else if !v.ReadOnly && strings.HasSuffix(c.files[first].Path, "/") && !slices.Contains(n.Data, v.Target) {
+		} else if !v.ReadOnly && strings.HasSuffix(c.files[first].Path, "/") {
 			r.note(at, "each node gets its own copy of %s, which a power loss spares. Add :ro, or list %[1]s in x-torture.data", v.Target)
 		}
 	}
@@ -110,6 +155,17 @@ func vacant(dir string) bool {
 		return errors.Is(err, fs.ErrNotExist)
 	}
 	return len(entries) == 0
+}
+
+// filled reports whether dir is a directory that has files, or that cannot be listed.
+func filled(dir string) bool {
+	info, err := os.Stat(dir)
+	return err == nil && info.IsDir() && !vacant(dir)
+}
+
+// mounts reports whether s has a mount at dir.
+func (s *service) mounts(dir string) bool {
+	return slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return v.Target == dir })
 }
 
 // attach adds a config or a secret to the files.

@@ -7,10 +7,16 @@ import (
 	"strings"
 )
 
+// siftedMax is the work of sift, in values, after which it reports whole parts of the file instead
+// of the mistakes in them.
+const siftedMax = 2 * valuesMax
+
 // sift reports the invalid parts of e, whose ancestors are above. compose-go stops at the first
 // mistake and knows no lines, so it is shown ever smaller parts of the file.
 func (r *reader) sift(ctx context.Context, e *entry, above ...*entry) {
 	try := func(part *entry) error {
+		const perParse, bytesPerValue = 20, 256
+		r.sifted += perParse + part.weight.values + part.weight.bytes/bytesPerValue
 		for _, parent := range slices.Backward(above) {
 			part = parent.with(part)
 		}
@@ -23,7 +29,9 @@ func (r *reader) sift(ctx context.Context, e *entry, above ...*entry) {
 	path := append(slices.Clip(above), e)
 	if len(above) == 0 || divisible(path) && try(&entry{key: e.key, node: e.node}) == nil {
 		for _, c := range e.children {
-			r.sift(ctx, c, path...)
+			if r.sifted < siftedMax {
+				r.sift(ctx, c, path...)
+			}
 		}
 	}
 	if err := try(e); err != nil && len(above) > 0 {

@@ -17,8 +17,9 @@ import (
 // service is an active service of the file.
 type service struct {
 	types.ServiceConfig
-	layers []*entry // its own entry, and those that it extends
-	nodes  []string // the names of its replicas
+	layers []*entry                     // its own entry, and those that it extends
+	nodes  []string                     // the names of its replicas
+	items  map[string]map[string]*entry // results of reader.mentions, by key
 }
 
 // get returns the entry at a path of keys in s, or nil.
@@ -41,19 +42,32 @@ func (s *service) at(path ...string) *entry {
 
 // item returns the element of a key of s that mentions word, or else the key.
 func (r *reader) item(s *service, key, word string) *entry {
-	mentions := func(e *entry) bool {
-		return slices.ContainsFunc(strings.Split(r.text(e), ":"), func(part string) bool {
-			return path.Clean(part) == word || path.Base(part) == word
-		})
+	if s.items == nil {
+		s.items = map[string]map[string]*entry{}
 	}
+	if s.items[key] == nil {
+		s.items[key] = r.mentions(s, key)
+	}
+	return cmp.Or(s.items[key][word], s.at(key))
+}
+
+// mentions returns, for each word, the first element of a key of s that mentions it.
+func (r *reader) mentions(s *service, key string) map[string]*entry {
+	first := map[string]*entry{}
 	for _, layer := range s.layers {
 		for _, e := range layer.get(key).all() {
-			if e.key == word || mentions(e) || slices.ContainsFunc(e.children, mentions) {
-				return e
+			words := []string{e.key}
+			for _, value := range append([]*entry{e}, e.children...) {
+				for part := range strings.SplitSeq(r.text(value), ":") {
+					words = append(words, path.Clean(part), path.Base(part))
+				}
+			}
+			for _, word := range words {
+				first[word] = cmp.Or(first[word], e)
 			}
 		}
 	}
-	return s.at(key)
+	return first
 }
 
 // container returns what all replicas of s have in common.

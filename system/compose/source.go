@@ -24,7 +24,9 @@ type entry struct {
 	key      string // "" in a list
 	node     *yaml.Node
 	children []*entry
-	invalid  bool // it has been reported, and compose-go does not see it
+	invalid  bool   // it has been reported, and compose-go does not see it
+	sifted   bool   // it is a service of another file, and has been checked
+	weight   weight // with its parts; 0 before spendVariables
 }
 
 // get returns the entry at a path of keys below e, or nil.
@@ -118,6 +120,9 @@ func (r *reader) open(path string) (*entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.checkMarks(path, text); r.excess != nil {
+		return nil, r.excess
+	}
 	var doc, second yaml.Node
 	d := yaml.NewDecoder(strings.NewReader(text))
 	for _, n := range []*yaml.Node{&doc, &second} {
@@ -130,6 +135,9 @@ func (r *reader) open(path string) (*entry, error) {
 	}
 	if len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
 		return nil, fmt.Errorf("%s:1: this is not a compose file: want a mapping with the key services", path)
+	}
+	if r.spendAliases(path, doc.Content[0], 0, map[*yaml.Node]bool{}); r.excess != nil {
+		return nil, r.excess
 	}
 	// Decode finds repeated keys, and aliases that are cyclic or too many.
 	if err := doc.Decode(new(any)); err != nil {
@@ -179,9 +187,10 @@ func readText(path string) (string, error) {
 	if len(b) > bytesMax {
 		return "", fmt.Errorf("%s has more than %d MiB. Check that it is the right file", path, bytesMax>>20)
 	}
-	for i, line := range bytes.Split(b, []byte("\n")) {
-		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
-			return "", fmt.Errorf("%s:%d: the encoding is unknown. Save the file as UTF-8", path, i+1)
+	number := 0
+	for line := range bytes.Lines(b) {
+		if number++; !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
+			return "", fmt.Errorf("%s:%d: the encoding is unknown. Save the file as UTF-8", path, number)
 		}
 	}
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(b)), nil
