@@ -83,6 +83,12 @@ func BenchmarkCASRegister(b *testing.B) {
 	}
 }
 
+func BenchmarkEvident(b *testing.B) {
+	for _, n := range []int{5e4, 5e5} {
+		benchRegister(b, fmt.Sprintf("calls=%d", n), "", checker.Invalid, func() histories.History { return forgetful(b, n) })
+	}
+}
+
 func BenchmarkWorstCases(b *testing.B) {
 	for _, anomaly := range []string{"stale-read", "lost-write", "aborted-read"} {
 		benchRegister(b, anomaly+"-at-the-end", "", checker.Invalid, func() histories.History {

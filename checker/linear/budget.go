@@ -7,6 +7,7 @@ import "context"
 const (
 	budgetBase    = 1 << 20 // default budget for an object without calls
 	budgetPerCall = 64      // what each call adds to the default budget
+	kindPerCall   = 8       // the same for a search that only tells the kind of a violation, if that needed no search
 
 	stepsPerConfig = 128 // a step takes about as long as a look into a hash table
 	bytesPerConfig = 256

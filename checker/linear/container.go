@@ -42,6 +42,7 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 			}
 			return k.model(held), nil
 		},
+		evident: func(part []span[ObjectCall]) *witness { return k.overdrawn(part, init) },
 		values: &values[ObjectCall]{
 			initial: append([]string{"null"}, init...),
 			finds: func(to []string, c ObjectCall) []string {

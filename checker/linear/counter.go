@@ -99,6 +99,12 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			writes: func(to []string, c ObjectCall) []string { return append(to, c.arg) },
 		},
 		fast: func(part []span[ObjectCall]) (decision, bool) { return decideCounter(part, init) },
+		evident: tally{init: init, of: func(c ObjectCall) (by, found int64, finds bool) {
+			if c.f == "read" {
+				return 0, c.number, true
+			}
+			return c.number, 0, false
+		}}.outOfRange,
 	}
 }
 

@@ -54,6 +54,10 @@ func fetchAndAddFrom(init int64) Model[int64, ObjectCall] {
 		},
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
+		evident: tally{init: init, of: func(c ObjectCall) (by, found int64, finds bool) {
+			found, finds = jsontext.Integer([]byte(c.result))
+			return c.number, found, finds
+		}}.outOfRange,
 		withInit: func(raw json.RawMessage) (Model[int64, ObjectCall], error) {
 			n, ok := jsontext.Integer(raw)
 			if !ok {

@@ -18,7 +18,7 @@ func (v verdict[S]) valid() bool   { return v.decided && v.found == nil && v.stu
 func (v verdict[S]) invalid() bool { return v.decided && !v.valid() }
 
 // decide returns the verdict on the calls of part. It looks for values that nobody wrote, then
-// tries the model's polynomial algorithm, and then searches.
+// tries the model's polynomial algorithm, looks for other evident violations, and then searches.
 func (m Model[S, C]) decide(part []span[C], t *meter) verdict[S] {
 	t.steps += len(part)
 	d, fits := decision{}, false
@@ -28,6 +28,10 @@ func (m Model[S, C]) decide(part []span[C], t *meter) verdict[S] {
 	}
 	if !fits && m.fast != nil {
 		d, fits = m.fast(part)
+	}
+	if !fits && m.evident != nil {
+		d.found = m.evident(part)
+		fits = d.found != nil
 	}
 	if !fits {
 		return verdict[S]{outcome: m.search(part, t)}
@@ -91,6 +95,9 @@ func (m Model[S, C]) classify(ctx context.Context, part []span[C], budget int) j
 	stale, unwritten := false, v.found != nil && v.found.missing != ""
 	if !unwritten {
 		if late := withStaleReads(part); late != nil {
+			if budget <= 0 && v.fast {
+				budget = budgetBase + kindPerCall*len(part)
+			}
 			t = newMeter(ctx, budget, len(part))
 			again := m.decide(late, t)
 			if j.visited, stale, j.late = j.visited+t.visited, again.valid(), again.invalid(); j.late {

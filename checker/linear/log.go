@@ -41,6 +41,23 @@ func logFrom(init []string) Model[string, ObjectCall] {
 		Reads:         func(c ObjectCall) bool { return c.f == "read" },
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,
+		values: &values[ObjectCall]{
+			initial: init,
+			finds: func(to []string, c ObjectCall) []string {
+				if c.f == "read" {
+					jsontext.Elements([]byte(c.result), func(e []byte) { to = append(to, string(e)) })
+				}
+				return to
+			},
+			writes: func(to []string, c ObjectCall) []string { return append(to, c.arg) },
+		},
+		evident: tally{init: int64(len(init)), noun: "the length ", of: func(c ObjectCall) (by, found int64, finds bool) {
+			if c.f == "append" {
+				return 1, c.number, true
+			}
+			jsontext.Elements([]byte(c.result), func([]byte) { found++ })
+			return 0, found, true
+		}}.outOfRange,
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string
 			if !jsontext.Elements(raw, func(e []byte) { held = append(held, jsontext.Text(e)) }) {

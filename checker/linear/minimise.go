@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 const (
@@ -96,6 +98,10 @@ func (e *explainer[S, C]) complete(w *witness, same func(sub []span[C]) bool) {
 		if try(calls, plain) || plain != nil && try(e.m.withWriters(e.part, e.writers, core, len(e.part))) {
 			return
 		}
+		// If values repeat, the writers of a long line may contradict each other.
+		if e.m.values.plain != nil && !e.searched && try(e.m.withWriters(e.part, e.writers, core, -1)) {
+			return
+		}
 	}
 	all := indices(len(e.part))
 	w.support = without(all, core)
@@ -155,6 +161,7 @@ func (e *explainer[S, C]) explainSearch() {
 		listed = lastOf(core, witnessMax-1)
 	}
 	w.spans, w.support = append([]int{stuck}, listed...), without(before, listed)
+	w.facts.Add(fact.Unplaced.Is(e.part[stuck].op()))
 	w.why = e.m.sentence(e.part, stuck, lastOf(listed, namedMax), len(before), out.states)
 }
 

@@ -94,6 +94,10 @@ type Model[S comparable, C any] struct {
 	// The calls are in the order of their invocations, with one exception. To tell a stale
 	// read from other violations, fast is asked again with the begin of reads moved to -1.
 	fast func(part []span[C]) (d decision, fits bool)
+
+	// evident returns the proof of a violation that needs no search, or nil. It is asked if fast
+	// does not apply, about calls in the same order. It need not find every violation.
+	evident func(part []span[C]) *witness
 }
 
 // values describes a model in which a call can only find a value that the object initially
@@ -111,6 +115,8 @@ type values[C any] struct {
 	// failed calls, if Decode accepts them.
 	writes func(to []string, c C) []string
 
+	// found returns the text of a value after the word "found", if that differs. It is optional.
+	found func(value string) string
 	// plain returns an update that writes what c writes but finds nothing, and its operation
 	// and argument. It ends a long line of updates in a witness. It is optional.
 	plain func(c C) (_ C, f, argument string)

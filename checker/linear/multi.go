@@ -69,7 +69,9 @@ func multiRegister(init map[string]string) Model[string, MultiCall] {
 			return multiRegister(held), nil
 		},
 		guessInit: guessMulti,
+		evident:   multiCells(first).replaced,
 		values: &values[MultiCall]{
+			found: func(v string) string { return strings.Replace(v, " to ", " in ", 1) },
 			finds: func(to []string, c MultiCall) []string {
 				for _, m := range c.mops {
 					if !m.write && m.value != first(m.key) {

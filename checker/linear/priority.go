@@ -25,6 +25,14 @@ func declarePriorityQueue() NamedModel {
 // priorityQueueFrom returns the model of a priority queue with initial elements.
 func priorityQueueFrom(init []string) Model[string, ObjectCall] {
 	m := queueOf("priority-queue", stepPriority, nil, nil).model(init)
+	// Each order that a priority queue allows is one of an unordered queue too.
+	overdrawn, unordered := m.evident, queueOf("unordered-queue", stepUnordered, replayUnordered, decideUnordered).model(init)
+	m.evident = func(part []span[ObjectCall]) *witness {
+		if d, fits := unordered.fast(part); fits {
+			return d.found
+		}
+		return overdrawn(part)
+	}
 	decode := m.Decode
 	m.Decode = func(c histories.Call) (ObjectCall, error) {
 		o, err := decode(c)

@@ -82,6 +82,7 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 		reduce:        func(p *plan[string, RegisterCall]) { reduceRegister(p, initial) },
 		repeats:       func(part []span[RegisterCall]) []repeat { return repeatedWrites(part, initial) },
 		fast:          func(part []span[RegisterCall]) (decision, bool) { return decideRegister(part, initial) },
+		evident:       registerCells(initial).replaced,
 		values: &values[RegisterCall]{
 			initial: []string{initial},
 			finds: func(to []string, c RegisterCall) []string {

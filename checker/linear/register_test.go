@@ -138,6 +138,9 @@ func TestDenseRegistersAgreeWithDefinition(t *testing.T) {
 		init, mismatch := []string{"null", "0"}[r.IntN(2)], []Mismatch{"", "", "mismatch", AnyError}[r.IntN(4)]
 		calls, ops := denseRegister(r, 3+r.IntN(7), init)
 		h, m := checkertest.History(t, ops), Register(RegisterOptions{Init: checkertest.Raw("%s", init), Mismatch: mismatch})
+		if r.IntN(2) == 0 {
+			m.evident = nil // or few violations would be left for the search
+		}
 		want, unique := registerKindOf(calls, init, mismatch)
 		got := enginesAgree(t, m, h)
 		if seen[got]++; got != "empty" && (!strings.HasPrefix(got, want) || unique && !strings.HasSuffix(got, "by shape")) {

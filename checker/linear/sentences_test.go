@@ -25,7 +25,11 @@ func TestSentences(t *testing.T) {
 				options, lines = lines[0], lines[1:]
 			}
 			c := VersionedBy(VersionedOptions{IfVersion: d.HasArg("if-version")})
-			if d.Cmd != "versioned" {
+			if d.Cmd == "search" { // of a register that begins with 0
+				m := Register(RegisterOptions{Init: []byte("0")})
+				m.evident = nil
+				c = Linearizable(m, Options{})
+			} else if d.Cmd != "versioned" {
 				c = withOptions(t, options)
 			}
 			for _, line := range lines {

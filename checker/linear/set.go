@@ -149,7 +149,8 @@ func setFrom(init []string) Model[string, SetCall] {
 				return to
 			},
 		},
-		fast: func(part []span[SetCall]) (decision, bool) { return decideSet(part, init) },
+		fast:    func(part []span[SetCall]) (decision, bool) { return decideSet(part, init) },
+		evident: func(part []span[SetCall]) *witness { return setCells(part, init).replaced(part) },
 	}
 }
 

@@ -75,7 +75,7 @@ func checkShapeOf[S comparable, C any](t *testing.T, m Model[S, C], o optionsByN
 		t.Fatal(err)
 	}
 	c, plain := shapeCheck{fits: true}, m
-	plain.fast, plain.values = nil, nil
+	plain.fast, plain.values, plain.evident = nil, nil, nil
 	for _, part := range parts {
 		for i, part := range [][]span[C]{part, withStaleReads(part)} {
 			d, fits := m.fast(part)

@@ -163,6 +163,9 @@ func objectSpecs() []objectSpec {
 		{name: "set/grow-results", options: `"model":"set","init":[10,2]`, init: []int{10, 2}, fs: append(grow, "contains"), arg: argBelow(3), effects: setEffects, fast: 100},
 		{name: "set/reads", options: `"model":"set"`, fs: append(set, "read"), arg: argBelow(2), effects: setEffects, silent: 30},
 		{name: "fetch-and-add", options: `"model":"fetch-and-add","init":5`, init: []int{5}, fs: []string{"fetch-and-add", "read"}, arg: signed, effects: numberEffects},
+		{name: "fetch-and-add/grows", options: `"model":"fetch-and-add"`, init: []int{0}, fs: []string{"fetch-and-add", "read"}, arg: argBelow(3), effects: numberEffects},
+		{name: "counter/grows", options: `"model":"counter"`, init: []int{0}, fs: counter, arg: argBelow(4), effects: numberEffects},
+		{name: "priority-queue/distinct", options: `"model":"priority-queue"`, fs: queue, arg: distinctArg, effects: least},
 		{name: "log", options: `"model":"log","init":[1]`, init: []int{1}, fs: []string{"append", "read"}, arg: argBelow(3), effects: logEffects},
 	}
 }

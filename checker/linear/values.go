@@ -38,7 +38,11 @@ func (m Model[S, C]) unwritten(part []span[C]) *witness {
 		all = m.values.finds(all[:0], part[i].call)
 		for _, v := range all {
 			if int(known.number(v)) == n {
-				w := &witness{spans: []int{i}, missing: v, why: fmt.Sprintf("%s, but nobody wrote %s", m.describeSpan(part[i]), v)}
+				found := v
+				if m.values.found != nil {
+					found = m.values.found(v)
+				}
+				w := &witness{spans: []int{i}, missing: v, why: fmt.Sprintf("%s found %s, but nobody wrote %s", caller(part[i]), found, v)}
 				w.facts.Add(fact.Unwritten.Is(fact.Text(v)))
 				return w
 			}
@@ -145,7 +149,7 @@ func (m Model[S, C]) withWriters(part []span[C], x *writerIndex, calls []int, de
 				if has[v] {
 					continue
 				}
-				if depth < 0 && m.values.plain != nil {
+				if depth < 0 && m.values.plain != nil && !m.Reads(part[i].call) {
 					plain = append(plain, i)
 				} else if w := x.writer(v, began); w >= 0 {
 					all = append(all, w)

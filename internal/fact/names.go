@@ -26,6 +26,8 @@ const (
 	Unwritten Value[Text] = "unwritten"
 	// NoLinearization means that the ops are calls on one object that fit no sequential order.
 	NoLinearization Flag = "no-linearization"
+	// Unplaced is the op of the call whose result no order of the other calls allows.
+	Unplaced Value[int] = "unplaced"
 	// Contested is the value that two compare-and-set calls both replaced.
 	Contested Value[Text] = "contested"
 	// CounterMin is the least value that a counter had when a read of a smaller one began.
