@@ -81,6 +81,9 @@ func steps(txn json.RawMessage) string {
 	return clip(strings.Join(all, ", "), 120)
 }
 
+// client returns the name of the client of op i.
+func (c *cluster) client(i int) string { return "client " + clip(c.h.Process(i).String(), 30) }
+
 // call returns a clause about the client's op i: its node, request, outcome and time.
 func (s *scene) call(i int) string {
 	told := i
@@ -89,7 +92,7 @@ func (s *scene) call(i int) string {
 	}
 	who, request, result := s.actor(told), s.request(i), s.h.Value(i)
 	if s.node(i) == "" || null(s.h.Value(s.begin(i))) && s.h.F(i) != "read" && !s.acknowledges(i) { // such as the requests for a lock
-		request += " of client " + clip(s.h.Process(i).String(), 30)
+		request += " of " + s.client(i)
 	}
 	switch t := s.h.Type(i); {
 	case t == histories.Invoke:
@@ -140,23 +143,6 @@ func (s *scene) after(i, j int) string {
 		return ", although it was asked only afterwards"
 	}
 	return ", although it was asked " + brief(gap) + " after that earlier answer"
-}
-
-// sequence tells the calls on one object that fit no order. Other anomalies of the same kinds rest
-// on more than their calls, such as versions, so the checker's sentence says more about them.
-func sequence(s *scene) []string {
-	if !s.onlyClients() || len(s.ops) < 2 || len(s.ops) > callsMax || !fact.NoLinearization.In(s.Facts) {
-		return nil
-	}
-	earlier := s.ops[:len(s.ops)-1]
-	previous := earlier[len(earlier)-1]
-	first, second := capital(s.calls(earlier)), "Then "+s.call(s.last)
-	if old, ok := fact.Contested.In(s.Facts); ok {
-		second += ", but only one of the two cas can have found " + value(json.RawMessage(old))
-	} else if v := s.found(s.last); (s.reads(s.last) || v != nil) && value(v) != value(s.left(previous)) {
-		second += s.after(previous, s.last)
-	}
-	return []string{first, second}
 }
 
 // missing tells which node acknowledged or showed an element, and which answered a read without it.

@@ -82,7 +82,7 @@ func revived(s *scene) []string {
 	s.first, s.last, s.nodes = min(s.first, s.begin(f.write)), s.ops[1], appendSome(s.nodes, s.node(f.write))
 	return []string{
 		capital(s.call(f.write)),
-		fmt.Sprintf("Yet %s on %s found %s %s", s.request(f.read), s.actor(f.read), f.value, s.at(f.read)),
+		fmt.Sprintf("Yet %s %s found %s %s", s.request(f.read), s.party(f.read, "on"), f.value, s.at(f.read)),
 	}
 }
 

@@ -20,7 +20,7 @@ var (
 	nameFirst = regexp.MustCompile(`^(\S+)( of \S+)?: `)
 	quotation = regexp.MustCompile(`"[^"]*"`)
 	// token matches a reference to an op with the words around it, or a word.
-	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b|\))?|` + word.String())
+	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by|[Tt]he (?:strong|final) \w+) |\()?\bop (\d+)\b( read\b| told\b|(?: had)? delivered\b| acknowledged it\b| of the same client\b|\))?|` + word.String())
 )
 
 // witnesses returns a sentence about the clients' ops of the anomaly, or "" if told has them.
@@ -150,12 +150,27 @@ func (s *scene) reference(m []string) string {
 		return lead + "the " + clip(s.h.F(i), 30) + " recorded by " + s.actor(i) + " " + s.at(i) + tail
 	case tail == " acknowledged it":
 		return lead + s.actor(i) + " acknowledged it (" + s.request(i) + ") " + s.at(i)
+	case strings.HasPrefix(lead, "the "): // the sentence has a noun for the op
+		return m[1] + s.party(i, "on") + " " + s.at(i) + tail
+	case tail == " read" && s.node(i) == "":
+		return lead + s.client(i) + " " + s.at(i) + tail
 	case tail == " read":
 		return lead + "a client of " + s.actor(i) + " " + s.at(i) + tail
+	case tail == " of the same client" && s.node(i) == "":
+		return lead + "the " + s.request(i) + tail + " " + s.at(i)
 	case s.h.Type(i) == histories.Invoke:
-		return lead + "the " + s.request(i) + " sent to " + s.actor(i) + " " + s.at(i) + tail
+		return lead + "the " + s.request(i) + " " + s.party(i, "sent to") + " " + s.at(i) + tail
 	}
-	return lead + "the " + s.request(i) + " on " + s.actor(i) + " " + s.at(i) + tail
+	return lead + "the " + s.request(i) + " " + s.party(i, "on") + " " + s.at(i) + tail
+}
+
+// party returns the node of a client's op i after a preposition, such as "on n1". If the history
+// names no node, it returns the client instead: "of client 3".
+func (s *scene) party(i int, preposition string) string {
+	if s.node(i) == "" {
+		return "of " + s.client(i)
+	}
+	return preposition + " " + s.actor(i)
 }
 
 // where returns the node of op i, if Why does not name it.

@@ -142,7 +142,7 @@ func (s *scene) events(t template) []Sentence {
 	if retold {
 		told = appendSome(told, s.witnesses(told[0]))
 	}
-	return sentences(told...)
+	return append(sentences(told...), s.otherCalls()...)
 }
 
 // sentences returns a sentence for each text that is not empty.
