@@ -160,7 +160,7 @@ var bugs = []targets.Bug{{
 	Explored: targets.Scope{Beyond: "a node must leave the chain, copy the log and join again"},
 }, {
 	Name: "short-grace", Workload: "register", Flags: leased, Under: []nemesis.Kind{nemesis.Kill, nemesis.Partition},
-	Anomalies: []string{"lease-forgotten", "overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 1000, Clients: &targets.Symptom{Flags: map[string]string{"reads": "craq"}, Within: 500},
+	Anomalies: []string{"lease-forgotten", "overlapping-leases", "stale-epoch-answer", "stale-read"}, Within: 50, Clients: &targets.Symptom{Flags: map[string]string{"reads": "craq"}, Within: 500},
 	Doc:      "A restarted configuration node does not wait until old leases have expired. It removes an isolated node that still answers reads.",
 	Explored: targets.Scope{Ops: new(0)},
 }, {

@@ -98,7 +98,7 @@ var Target = targets.Target{
 		// Found by 56 of 5,000 seeds under all faults. A process must die between a write and
 		// its sync, and the power must fail before the next sync.
 		Name: "start-before-sync", Workload: "updates", Under: []nemesis.Kind{nemesis.Kill, nemesis.Power},
-		Anomalies: []string{"dot-reused", "wrong-value", "strong-convergence", "wrong-total"}, Within: 1000,
+		Anomalies: []string{"dot-reused", "wrong-value", "strong-convergence", "wrong-total"}, Within: 200,
 		Doc: "A restarted replica treats updates that it had not synced as durable, and sends them to its peers. After a power loss, other updates get the same names.",
 	}},
 
