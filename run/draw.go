@@ -213,11 +213,18 @@ func (d drawing) faults(m *store.Manifest) {
 		m.Nemesis = []string{able[r.IntN(len(able))]}
 	}
 	m.Nemesis = d.bothCrashes(m.Nemesis, able)
-	if m.Interval == 0 {
+	switch r := d.rand("interval"); {
+	case m.Interval != 0:
+	case d.longOutages(m.Nemesis):
+		m.Interval = time.Duration(magnitude(r, 3, 5) * float64(time.Second))
+		m.Nemesis = slices.DeleteFunc(m.Nemesis, func(k string) bool {
+			return slices.Contains(degrading, nemesis.Kind(k)) && !slices.Contains(keep, k)
+		})
+	default:
 		// Half a second to one and a half, each ratio as likely; longer where
 		// many kinds at once would leave the cluster no time to do anything.
 		crowd := max(1, float64(len(m.Nemesis))/4)
-		m.Interval = time.Duration(magnitude(d.rand("interval"), 0.5, 1.5) * crowd * float64(time.Second))
+		m.Interval = time.Duration(magnitude(r, 0.5, 1.5) * crowd * float64(time.Second))
 	}
 }
 
@@ -230,6 +237,17 @@ func (d drawing) bothCrashes(drawn, able []string) []string {
 	}
 	return slices.DeleteFunc(slices.Clone(able), func(k string) bool { return !crash(k) && !slices.Contains(drawn, k) })
 }
+
+// longOutages reports whether a run with these kinds of faults has long outages. Progress during a
+// fault is judged only after an election or some dozen rounds of gossip, which take up to five
+// seconds. Two in five runs have long outages, of those with any and without brief restarts.
+func (d drawing) longOutages(kinds []string) bool {
+	disables := slices.ContainsFunc(kinds, func(k string) bool { return nemesis.Kind(k).Disabling() })
+	return disables && !drawsBrief(d.seed) && d.rand("outages").IntN(5) < 2
+}
+
+// degrading are the kinds of faults under which no time limit holds for the nodes in contact.
+var degrading = []nemesis.Kind{nemesis.Loss, nemesis.Delay, nemesis.Bandwidth}
 
 // budget draws how many nodes may be out of service at once, from none to a minority.
 // able holds the kinds of m.Nemesis that are possible within this budget. It has all

@@ -292,3 +292,18 @@ func TestMoreClientsIfTheyWaitLonger(t *testing.T) {
 		t.Errorf("by default %d clients, which wait for %v, %v", tr.Manifest.Clients, tr.Manifest.Timeout, err)
 	}
 }
+
+// Some runs have outages that outlast an election by far, and most have short ones.
+func TestDrawHasLongOutages(t *testing.T) {
+	long := map[string]int{}
+	for seed := range uint64(200) {
+		for _, kind := range []string{"kill", "loss"} {
+			if run.Draw(raft.Target, store.Manifest{Seed: seed, Nemesis: []string{kind}}).Interval >= 3*time.Second {
+				long[kind]++
+			}
+		}
+	}
+	if long["kill"] < 40 || long["kill"] > 80 || long["loss"] > 0 {
+		t.Errorf("runs with long faults among 200: %v, want about 60 with kill and none with loss", long)
+	}
+}
