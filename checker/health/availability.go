@@ -37,6 +37,9 @@ type Service struct {
 	// Answers are further errors that answer these requests, beside those of
 	// AvailabilityOptions.
 	Answers []string `json:"answers,omitempty"`
+	// Transient are errors that answer these requests only until the time Settles has passed,
+	// such as that of a node which is not ready yet.
+	Transient []string `json:"transient,omitempty"`
 	// Settles is the time that nodes may take after a change, for example for an
 	// election. 0 means half a second. Once some of them serve requests, the others
 	// in contact with these must do so, too, even before that time.
@@ -151,7 +154,7 @@ func declareAvailability() checker.Declaration {
 		New:     checker.Bind(Availability),
 		Options: map[string]string{
 			"nodes":    "the declared role of each node",
-			"services": "the requests that must be served: doc, and optionally ops, at, needs, holder and settles",
+			"services": "the requests that must be served: doc, and optionally ops, at, needs, holder, answers, transient and settles",
 			"answers":  "errors that answer a request; a node that gives another error refuses it",
 			"lossy":    "true if links lose messages even without a fault, so that single requests may stay unanswered",
 		},
@@ -222,7 +225,11 @@ func (a *availability) read(i int, s Service) {
 		if !d.settled(r.duty, a.h.F(r.Begin), a.h.Time(r.Begin)) {
 			continue
 		}
-		if d.rested(r.duty, a.h.Time(r.Begin)) && !a.contact.Lossy(r.Begin, r.End) {
+		rested := d.rested(r.duty, a.h.Time(r.Begin))
+		if !rested && r.Outcome == histories.Fail && slices.Contains(s.Transient, a.h.Error(r.End)) {
+			continue
+		}
+		if rested && !a.contact.Lossy(r.Begin, r.End) {
 			if r.Outcome != histories.Info || !connections.mayBeStale(r.node, r.Begin) {
 				a.silence.add(station{i, r.node}, a.h, r.Span)
 			}

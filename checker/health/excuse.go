@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -60,29 +61,11 @@ func lateBetween(h histories.History, from, to int, margin time.Duration) bool {
 		from = i - 1
 	}
 	for i := from; i < h.Len(); i++ { // a record covers the time before it
-		if d := lateTime(h, i); d > 0 && h.Time(i).Add(-d) <= end {
+		if d := contact.Late(h, i); d > 0 && h.Time(i).Add(-d) <= end {
 			return true
 		}
 	}
 	return false
-}
-
-// lateTime returns the length of the overload or stall that op i records, or 0.
-func lateTime(h histories.History, i int) time.Duration {
-	if h.Process(i) != histories.World {
-		return 0
-	}
-	switch h.F(i) {
-	case histories.LoadRecord:
-		if l, err := histories.Decode[histories.Load](h.At(i)); err == nil && l.Overloaded() {
-			return l.For
-		}
-	case histories.StallRecord:
-		if s, err := histories.Decode[histories.Stall](h.At(i)); err == nil {
-			return s.For
-		}
-	}
-	return 0
 }
 
 // succeededBetween reports whether a client's operation succeeded between the ops from and to. A

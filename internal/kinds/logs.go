@@ -52,6 +52,7 @@ var primaryReplica = []Kind{
 	kind("back-at-failover", "a node must not show an older state than before, even after a failover has cut its log").note(mayLose),
 	kind("no-truncate", "after a failover, a node must discard the entries that the new primary does not have").note("A final log has such an entry."),
 	noConvergence,
+	stalled.note("A replica gets no entries from its primary, or the `monitor` promotes no member, within `progress`."),
 	staleRead.note("Permitted with `reads=replica`."),
 	kind("stale-at-failover", "a replaced primary must not serve a value that is older than a write acknowledged before the read"),
 }
@@ -79,6 +80,7 @@ var chain = []Kind{
 	wrongValue.note("A client got another result than the log gives up to the position that the answer names."),
 	noConvergence,
 	kind("no-rejoin", "once the faults are over, every running node must return to the chain in time").note("That time is `rejoin`."),
+	stalled.note("A node in contact with the whole chain does not join it within `progress`."),
 }
 
 var broadcast = []Kind{
@@ -105,4 +107,6 @@ var broadcast = []Kind{
 	kind("agreement", "a message that one correct node delivers must be delivered by all correct nodes"),
 	kind("uniform-agreement", "a message that any node delivers, even one that then crashes, must be delivered by all correct nodes"),
 	kind("validity", "a node that stays up must deliver its own messages"),
+	misclassified.note("A sender gives up a connection that has carried messages within `patience`."),
+	stalled.note("A node does not get a message within `progress` from nodes that have delivered it."),
 }

@@ -19,6 +19,7 @@ var gossip = []Kind{
 	strongConvergence,
 	undelivered,
 	divergence,
+	stalled.note("A replica does not get an update within `progress` from replicas that have it."),
 	staleRead.note(always),
 }
 
@@ -45,5 +46,6 @@ var crdt = []Kind{
 	nonMonotonicRead,
 	undelivered,
 	divergence,
+	stalled.note("A replica does not get an update within `progress` from replicas that have it."),
 	staleRead.note(always),
 }

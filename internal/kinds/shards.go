@@ -18,6 +18,8 @@ var atomicCommit = []Kind{
 	kind("AC5-undecided", "a participant that voted yes must remember the transaction, even across restarts, and finally commit or abort it").note("At the end, such a participant has no decision, or a node has an old transaction."),
 	kind("AC4-needless-abort", "a transaction must commit if all participants voted yes, no fault was in force and no answer was late"),
 	unavailable.note("A node refuses transactions on lists, although it is in contact with all participants that they need."),
+	misclassified.note("A transaction fails as `expired` too early, or as `overdrawn` although the payer had enough."),
+	stalled.note("A coordinator does not decide, or a participant in contact with it does not finish a transaction, within `progress`."),
 	narrow("blocked", "a participant should not have to keep its locks for a second or more while it waits for the decision").note(always),
 }
 

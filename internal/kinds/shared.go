@@ -51,6 +51,8 @@ var (
 	noConvergence      = kind("no-convergence", "once the faults are over, all nodes must arrive at the same log")
 	divergence         = kind("divergence", "replicas may lag behind each other, but must arrive at the same state")
 	unavailable        = kind("unavailable", "a node must serve requests while it can reach the nodes that it needs")
+	stalled            = narrow("stalled", "a node must make progress while it can reach the nodes that it needs, even during a fault")
+	misclassified      = narrow("misclassified", "an outcome or a reason that a node reports must agree with what other nodes and clients saw")
 )
 
 // Kinds that both checkers of replicas without a leader report.

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/internal/timing"
 	"github.com/torture-harness/torture/targets/shard"
 )
 
@@ -186,7 +187,11 @@ func coordinated(w targets.Workload) targets.Workload {
 	w.Clients = func(p targets.Params) checker.Checker { return checker.Without("final", clients(p)) }
 	w.Checker = w.Clients
 	return w.Beside(func(p targets.Params) checker.Checker {
-		return commit.Check(commit.Options{Patience: min(lockTime, voteTime), Bound: p.Recovery / 2, PreventsDeadlocks: true, Answers: []string{overdrawn, tooLate}})
+		return commit.Check(commit.Options{
+			Patience: min(lockTime, voteTime), Bound: p.Recovery / 2, PreventsDeadlocks: true,
+			Progress: lockTime + voteTime + timing.Pull(tick, 1), // each heartbeat of a participant asks for the outcome
+			Answers:  []string{overdrawn, tooLate}, Expired: tooLate, Overdrawn: overdrawn, Opening: opening,
+		})
 	})
 }
 

@@ -32,8 +32,8 @@ var Target = targets.Target{
 	WriteAhead:   true,
 
 	Serves: []targets.Service{{Service: health.Service{Doc: "every request at a node that is up"}}},
-	Workloads: []targets.Workload{group.Workload(func(targets.Params) broadcast.Options {
-		return broadcast.Options{Order: "causal"}
+	Workloads: []targets.Workload{group.Workload(func(p targets.Params) broadcast.Options {
+		return broadcast.Options{Order: "causal", Progress: group.Progress(p)}
 	})},
 
 	Promises: []targets.Promise{{

@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/internal/timing"
 )
 
 // Target declares chain replication to the harness: its nodes, workloads, guarantees and
@@ -104,7 +105,8 @@ func chained(w targets.Workload) targets.Workload {
 		return all
 	}
 	return w.Beside(func(p targets.Params) checker.Checker {
-		o := chain.Options{Reads: p.Options.Flag("reads"), Rejoin: p.Recovery}
+		// A node learns the chain, copies the log, and then asks to join: three exchanges, each repeated in every tick.
+		o := chain.Options{Reads: p.Options.Flag("reads"), Rejoin: p.Recovery, Progress: 3 * timing.Pull(tick, 1)}
 		if p.Options.Flag("leases") == "true" {
 			o.Lease = leaseSpan
 		}

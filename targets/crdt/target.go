@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/internal/timing"
 )
 
 // Target declares conflict-free replicated data types to the harness: their nodes,
@@ -40,7 +41,7 @@ var Target = targets.Target{
 		},
 		Final: targets.Asked(gen.Op{F: "read"}),
 		Checker: func(p targets.Params) checker.Checker {
-			return crdt.Check(crdt.Options{Kind: kindOf(p.Options), Durable: true})
+			return crdt.Check(crdt.Options{Kind: kindOf(p.Options), Durable: true, Progress: timing.Pull(tick, len(p.Nodes)-1)})
 		},
 		Grows: true, // the types g-set and rga
 	}},

@@ -28,7 +28,10 @@ var Target = targets.Target{
 
 	Serves: []targets.Service{{Service: health.Service{Doc: "every request at a node that is up"}}},
 	Workloads: []targets.Workload{group.Workload(func(p targets.Params) broadcast.Options {
-		return broadcast.Options{Order: "fifo", Connections: p.Options.Flag("by") == "tcp"}
+		if p.Options.Flag("by") == "tcp" { // within patience, a connection carries its next message or ends
+			return broadcast.Options{Order: "fifo", Connections: true, Patience: patience, Progress: patience + 2*tick}
+		}
+		return broadcast.Options{Order: "fifo", Progress: group.Progress(p)}
 	})},
 
 	Promises: []targets.Promise{{

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/internal/timing"
 )
 
 const keys = 10 // number of keys; some are written so rarely that their tombstones are collected in between
@@ -56,6 +57,7 @@ var Target = targets.Target{
 			rounds := 2*math.Log2(float64(len(p.Cast.Of("replica")))) + 10
 			return gossip.Check(gossip.Options{
 				Resolve: p.Options.Flag("resolve"), Durable: true, Round: round, Bound: time.Duration(rounds * float64(round)),
+				Progress:  timing.Pull(round, len(p.Cast.Of("replica"))-1),
 				Remembers: recentMax / 2, // what comes in one exchange is not counted one by one
 			})
 		},

@@ -1,10 +1,13 @@
 package group
 
 import (
+	"time"
+
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/pattern/broadcast"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/internal/timing"
 )
 
 // Unordered are the records that the checker of broadcasts compares only with ops of the same node.
@@ -30,3 +33,7 @@ func Workload(options func(targets.Params) broadcast.Options) targets.Workload {
 		Grows:   true,
 	}
 }
+
+// Progress returns the time within which a node of NewFIFO or NewCausal fetches a missing message
+// from a peer that has it.
+func Progress(p targets.Params) time.Duration { return timing.Pull(tick, len(p.Nodes)-1) }

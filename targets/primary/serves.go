@@ -38,7 +38,8 @@ var serves = []targets.Service{
 		When: map[string]string{"failover": "monitor"},
 		Service: health.Service{
 			Doc: "every request at a node in contact with the monitor and a majority", At: []string{"primary", "replica"},
-			Needs: map[string]string{"primary+replica": "majority", "monitor": "all"}, Answers: []string{notReady}, Settles: failoverTime,
+			Needs:   map[string]string{"primary+replica": "majority", "monitor": "all"},
+			Answers: []string{notPrimary}, Transient: []string{notReady}, Settles: failoverTime,
 		},
 	},
 }

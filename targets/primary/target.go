@@ -9,6 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/internal/timing"
 )
 
 // Target declares primary–replica replication to the harness: its nodes, workloads,
@@ -37,7 +38,7 @@ var Target = targets.Target{
 	Primary:      "primary",
 
 	Serves:  serves,
-	Answers: []string{"mismatch", notPrimary, "the monitor keeps no data"},
+	Answers: []string{"mismatch", "the monitor keeps no data"},
 	Workloads: []targets.Workload{
 		replicated(targets.Registers(100)), replicated(targets.CAS(40)), replicated(targets.Set(0.05)),
 		replicated(targets.Appends(gen.Exponential(10, 3), 128)),
@@ -140,7 +141,14 @@ func replicated(w targets.Workload) targets.Workload {
 // this, one mistake could affect both.
 func replicationChecker(p targets.Params) checker.Checker {
 	logs := len(p.Nodes) - len(p.Cast.Of("monitor"))
+	// A replica refuses a heartbeat, and then gets its entries. A monitor notices the silence,
+	// collects the members' consent, and then names the primary.
+	progress, monitor := 2*timing.Pull(tick, 1), ""
+	if failsOver(p) {
+		progress, monitor = progress+silentMax*tick, p.Cast.Of("monitor")[0]
+	}
 	return primary.Check(primary.Options{
+		Progress: progress, Monitor: monitor,
 		Reads:   p.Options.Flag("reads"),
 		Copies:  map[string]int{"one": min(1, logs-1), "quorum": logs / 2}[p.Options.Flag("sync")],
 		MayLose: mayLose(p),

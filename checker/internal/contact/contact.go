@@ -24,14 +24,16 @@ type State struct {
 	From int            // index of the op with which it begins
 	At   histories.Time // time at which it begins
 
-	Turns int    // number of crashes and restarts so far; a fault may end a process later than it begins
-	Out   []bool // by node: it is down, paused or removed from the group
-	Mute  []bool // by node: it is cut off from clients
-	Lossy bool   // messages are lost, at least now and then
-	Rough bool   // many messages are lost, or wait for long
-	Admin bool   // an administrator is changing the cluster
-	Moved bool   // an administrator has changed the cluster, now or before
-	Cut   []bool // by i*len(nodes)+j: node i does not hear node j
+	Turns  int    // number of crashes and restarts so far; a fault may end a process later than it begins
+	Out    []bool // by node: it is down, paused or removed from the group
+	Mute   []bool // by node: it is cut off from clients
+	Drifts []bool // by node: its clock runs too fast or too slowly
+	Narrow bool   // the bandwidth of links is limited
+	Lossy  bool   // messages are lost, at least now and then
+	Rough  bool   // many messages are lost, or wait for long
+	Admin  bool   // an administrator is changing the cluster
+	Moved  bool   // an administrator has changed the cluster, now or before
+	Cut    []bool // by i*len(nodes)+j: node i does not hear node j
 
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
@@ -108,6 +110,7 @@ type fault struct {
 		Probability float64             `json:"probability"`
 		Delay       histories.Duration  `json:"delay"`
 		Rate        float64             `json:"rate"`
+		Shape       string              `json:"shape"`
 	} `json:"params"`
 }
 
@@ -115,7 +118,7 @@ type fault struct {
 // that quality are ordinary.
 func (f *fault) harmless() bool {
 	switch f.kind {
-	case "clock", "duplicate", "reorder":
+	case "duplicate", "reorder":
 		return true
 	case "loss":
 		return f.Params.Probability <= 0.05
@@ -130,7 +133,7 @@ func (f *fault) harmless() bool {
 // add adds the state that begins with op from, while the given faults are in force.
 func (c *Contact) add(from int, at histories.Time, down []bool, faults []*fault) {
 	n := len(c.Nodes)
-	s := State{From: from, At: at, Out: slices.Clone(down), Mute: make([]bool, n), Cut: make([]bool, n*n)}
+	s := State{From: from, At: at, Out: slices.Clone(down), Mute: make([]bool, n), Drifts: make([]bool, n), Cut: make([]bool, n*n)}
 	for _, f := range faults {
 		switch f.kind {
 		case "kill", "stop", "power", "pause", "membership":
@@ -146,7 +149,12 @@ func (c *Contact) add(from int, at histories.Time, down []bool, faults []*fault)
 			}
 		case "maintenance":
 			s.Admin = true
+		case "clock":
+			if f.Params.Shape == "drift" {
+				c.mark(s.Drifts, f.Targets)
+			}
 		default:
+			s.Narrow = s.Narrow || f.kind == "bandwidth"
 			s.Lossy = s.Lossy || f.kind == "loss"
 			s.Rough = s.Rough || !f.harmless()
 		}
@@ -262,4 +270,22 @@ func Quick(h histories.History) bool {
 		}
 	}
 	return 2*soon >= all
+}
+
+// Late returns the length of the overload or stall that op i records, or 0.
+func Late(h histories.History, i int) time.Duration {
+	if h.Process(i) != histories.World {
+		return 0
+	}
+	switch h.F(i) {
+	case histories.LoadRecord:
+		if l, err := histories.Decode[histories.Load](h.At(i)); err == nil && l.Overloaded() {
+			return l.For
+		}
+	case histories.StallRecord:
+		if s, err := histories.Decode[histories.Stall](h.At(i)); err == nil {
+			return s.For
+		}
+	}
+	return 0
 }

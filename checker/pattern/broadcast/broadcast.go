@@ -5,6 +5,7 @@ package broadcast
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
@@ -36,6 +37,18 @@ type Options struct {
 	// Connections: nodes send each message once, over a connection to each other node. With
 	// order fifo, messages that have not arrived when the connection ends are then lost.
 	Connections bool `json:"connections,omitempty"`
+	// Progress is the time within which a node must get a message while it is in contact with
+	// a node that has it. The times with several such nodes add up. 0: not judged.
+	Progress time.Duration `json:"progress,omitempty"`
+	// Patience is the time without an acknowledgement after which a sender may give up a
+	// connection. It needs Connections and Progress. 0: not judged.
+	Patience time.Duration `json:"patience,omitempty"`
+}
+
+// UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
+func (o *Options) UnmarshalJSON(b []byte) error {
+	type plain Options
+	return option.Decode(b, (*plain)(o))
 }
 
 // orders are the values that Options.Order can have.
@@ -88,6 +101,7 @@ func Check(o Options) checker.Checker {
 		}
 		g.agreement()
 		g.total()
+		g.checkProgress(h)
 		c := clientLogs{Findings: f, o: o, end: end, uncaused: g.uncaused}
 		if err := c.read(h); err != nil {
 			return f.Unknown(err)
@@ -122,7 +136,7 @@ func declare() checker.Declaration {
 		Name:    "broadcast",
 		Doc:     "every node delivers every message once, in the promised order",
 		Kinds:   kinds.Names("broadcast"),
-		Timely:  []string{"agreement", "uniform-agreement", "validity"},
+		Timely:  []string{"agreement", "uniform-agreement", "validity", "stalled"},
 		Looks:   "broadcast: delivery order, lost and duplicate messages",
 		Records: true,
 		Fields:  []string{"id"},
@@ -132,6 +146,8 @@ func declare() checker.Declaration {
 			"volatile":    "true if nodes forget their deliveries at a restart",
 			"acks":        "true if a node acknowledges a message only after it has delivered it",
 			"connections": "true if nodes rely on connections, and messages on their way are lost when one ends",
+			"progress":    `time within which a node must get a message from nodes in contact with it, even during faults, such as "5s"`,
+			"patience":    "time without an acknowledgement after which a sender may give up a connection; needs connections and progress",
 		},
 		Example: "--option order=total",
 	}
@@ -164,18 +180,18 @@ type message struct {
 
 // A member is a node with its delivery log.
 type member struct {
-	down     bool           // crashed and not restarted
-	crashes  []int          // indices of its crash records
-	held     int64          // length of its log, as its last held record tells
-	heldIn   int            // index of that record
-	sent     []int32        // messages that it broadcast, in order
-	ended    map[string]int // by node: 1 + index of the last record that the connection to it ended
-	log      []int32        // numbers of the delivered messages, in order
-	ops      []int          // by index in log: index of the deliver record
-	seqs     []int64        // by index in log: field seq of the record, or 0 without it
-	position []int32        // by message: 1 + its index in log, or 0 if it is not delivered
-	early    [][]int32      // by sender: numbers of messages delivered before an earlier message of that sender
-	inOrder  []int32        // by sender: the greatest n for which its messages 1 to n are delivered
+	down     bool             // crashed and not restarted
+	crashes  []int            // indices of its crash records
+	held     int64            // length of its log, as its last held record tells
+	heldIn   int              // index of that record
+	sent     []int32          // messages that it broadcast, in order
+	ended    map[string][]int // by node: indices of the records that a connection to it ended
+	log      []int32          // numbers of the delivered messages, in order
+	ops      []int            // by index in log: index of the deliver record
+	seqs     []int64          // by index in log: field seq of the record, or 0 without it
+	position []int32          // by message: 1 + its index in log, or 0 if it is not delivered
+	early    [][]int32        // by sender: numbers of messages delivered before an earlier message of that sender
+	inOrder  []int32          // by sender: the greatest n for which its messages 1 to n are delivered
 }
 
 // read reads the records of the nodes and judges each delivery against those before it.
@@ -231,9 +247,10 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 				return records.Missing(op, "want an object with to, the node at the other end")
 			}
 			if m.ended == nil {
-				m.ended = map[string]int{}
+				m.ended = map[string][]int{}
 			}
-			m.ended[display.Name(jsontext.Text(to))] = i + 1
+			name := display.Name(jsontext.Text(to))
+			m.ended[name] = append(m.ended[name], i)
 		}
 	}
 	return nil

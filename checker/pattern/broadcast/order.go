@@ -43,8 +43,8 @@ func (g *group) pass(op int, n int32, msg message) {
 // node n has ended. It returns -1 if there is none, or without the option Connections.
 func (g *group) lostAt(n, id int32) int {
 	msg := g.messages[id]
-	if ended := g.members[msg.sender].ended[g.nodes.Names[n]] - 1; g.o.Connections && ended > msg.op {
-		return ended
+	if ends := g.members[msg.sender].ended[g.nodes.Names[n]]; g.o.Connections && len(ends) > 0 && ends[len(ends)-1] > msg.op {
+		return ends[len(ends)-1]
 	}
 	return -1
 }

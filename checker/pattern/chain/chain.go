@@ -38,9 +38,13 @@ type Options struct {
 	// leases that it has granted. After its restart it must then remove no node for that long. 0:
 	// not judged.
 	Lease time.Duration `json:"lease,omitempty"`
+	// Progress is the time within which a node must join the chain while it is in contact with
+	// all of its nodes and with the node that defines it. The node has as long again for each
+	// 10,000 updates that it may have to copy. 0: not judged.
+	Progress time.Duration `json:"progress,omitempty"`
 }
 
-// UnmarshalJSON accepts a duration as a number of nanoseconds or as text such as "5s".
+// UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
 func (o *Options) UnmarshalJSON(b []byte) error {
 	type plain Options
 	return option.Decode(b, (*plain)(o))
@@ -95,6 +99,7 @@ func Check(o Options) checker.Checker {
 			c.Skipped("logs of the chain: no node recorded its entries")
 		}
 		c.finish()
+		c.checkProgress()
 		c.checkValues()
 		c.Stats["chains"], c.Stats["updates"], c.Stats["appends"], c.Stats["answers"] = len(c.chains), len(c.ops.Texts), c.appends, c.answers
 		if c.answers > 0 {
@@ -114,14 +119,15 @@ func declare() checker.Declaration {
 		Name:    "chain",
 		Doc:     "each node's log is a prefix of its predecessor's, and the tail answers",
 		Kinds:   kinds.Names("chain"),
-		Timely:  []string{"no-convergence", "no-rejoin"},
+		Timely:  []string{"no-convergence", "no-rejoin", "stalled"},
 		Records: true,
 		Fields:  []string{"epoch", "op", "seq", "by"},
 		New:     checker.Bind(Check),
 		Options: map[string]string{
-			"reads":  "tail if only the tail answers reads, craq if every node of the chain does",
-			"rejoin": `time after the last cure in which every node must be back in the chain, such as "10s"; without it, not judged`,
-			"lease":  `duration of a lease, such as "700ms"; a restarted configuration node must remove no node for that long; without it, not judged`,
+			"reads":    "tail if only the tail answers reads, craq if every node of the chain does",
+			"rejoin":   `time after the last cure in which every node must be back in the chain, such as "10s"; without it, not judged`,
+			"lease":    `duration of a lease, such as "700ms"; a restarted configuration node must remove no node for that long; without it, not judged`,
+			"progress": "time within which a node in contact with the whole chain must join it, even during faults; as long again for each 10,000 updates",
 		},
 		Example: "--option reads=craq",
 	}

@@ -34,6 +34,15 @@ type Options struct {
 	// Answers are errors that answer a request, such as "the balance is too low". A node
 	// that gives another error refuses the request.
 	Answers []string `json:"answers,omitempty"`
+	// Progress is the time within which a coordinator must decide, and a participant in contact
+	// with it must finish the transaction. 0: not judged.
+	Progress time.Duration `json:"progress,omitempty"`
+	// Expired is the error of a transaction that the system has aborted after Patience.
+	Expired string `json:"expired,omitempty"`
+	// Overdrawn is the error of an operation transfer {"from", "to", "amount"} whose payer has too
+	// little. Opening is the balance of each account at first.
+	Overdrawn string `json:"overdrawn,omitempty"`
+	Opening   int64  `json:"opening,omitempty"`
 }
 
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
@@ -82,13 +91,17 @@ func declare() checker.Declaration {
 		Name:    "atomic-commit",
 		Doc:     "all participants of a transaction decide alike, and commit only if all of them can",
 		Kinds:   kinds.Names("atomic-commit"),
-		Timely:  []string{"AC5-undecided", "AC4-needless-abort", "unavailable"},
+		Timely:  []string{"AC5-undecided", "AC4-needless-abort", "unavailable", "stalled"},
 		Records: true,
 		Fields:  []string{"tx"},
 		New:     checker.Bind(Check),
 		Options: map[string]string{
 			"patience":           `time after which the coordinator may abort a transaction because an answer is missing, such as "1s"; without it, only failures excuse an abort`,
 			"prevents-deadlocks": "true if transactions never wait for each other in a circle; otherwise, the system may resolve deadlocks later",
+			"progress":           "time within which a coordinator must decide, and a participant in contact with it must finish the transaction, even during faults",
+			"expired":            "error of a transaction that was aborted after patience",
+			"overdrawn":          "error of a transfer whose payer has too little",
+			"opening":            "balance of each account at first, for overdrawn",
 			"answers":            "errors that answer a transaction; a node that gives another error refuses it",
 			"bound":              `time after the last fault in which participants must learn decisions, such as "5s"`,
 		},

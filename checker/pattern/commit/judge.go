@@ -43,6 +43,9 @@ func (c *check) judge() {
 	}
 	c.checkFinals(f)
 	c.checkUnserved()
+	c.checkProgress()
+	c.checkExpired()
+	c.checkOverdrawn()
 	c.Stats["transactions"], c.Stats["decided"] = len(c.txns), decided
 	c.countBlocked()
 }

@@ -5,6 +5,7 @@ package crdt
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/option"
@@ -27,6 +28,15 @@ type Options struct {
 	// included before. Otherwise they may lack updates of other nodes, but never those
 	// that the node acknowledged itself.
 	Durable bool `json:"durable,omitempty"`
+	// Progress is the time within which a replica must get an update while it is in contact with
+	// a replica that has it. The times with several such replicas add up. 0: not judged.
+	Progress time.Duration `json:"progress,omitempty"`
+}
+
+// UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
+func (o *Options) UnmarshalJSON(b []byte) error {
+	type plain Options
+	return option.Decode(b, (*plain)(o))
 }
 
 // dataTypes are the values that Options.Kind can have.
@@ -99,6 +109,7 @@ func Check(o Options) checker.Checker {
 			f.Key = x.key
 			x.judgeClients(f)
 			x.judgeVectors(f)
+			x.judgeProgress(f, h, o.Progress)
 			updates += len(x.updates)
 			reads += len(x.reads)
 			for _, r := range x.reads {
@@ -148,14 +159,15 @@ func declare() checker.Declaration {
 		Name:    "crdt",
 		Doc:     "replicas with the same updates are equal, and all receive every update",
 		Kinds:   kinds.Names("crdt"),
-		Timely:  []string{"undelivered", "divergence"},
+		Timely:  []string{"undelivered", "divergence", "stalled"},
 		Looks:   "values read against values written",
 		Records: true,
 		Fields:  []string{"dot", "vv", "observed", "ts", "ctx"},
 		New:     checker.Bind(Check),
 		Options: map[string]string{
-			"kind":    "data type: g-counter (default), pn-counter, lww-counter, g-set, or-set, lww-register, mv-register or rga",
-			"durable": "true if a node still knows after a crash what it had shown",
+			"kind":     "data type: g-counter (default), pn-counter, lww-counter, g-set, or-set, lww-register, mv-register or rga",
+			"progress": `time within which a replica must get an update from replicas in contact with it, even during faults, such as "5s"`,
+			"durable":  "true if a node still knows after a crash what it had shown",
 		},
 		Example: "--option kind=or-set",
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -49,6 +50,9 @@ type Options struct {
 	// included before. Otherwise they may lack updates of other replicas, but never those
 	// that the replica acknowledged itself.
 	Durable bool `json:"durable,omitempty"`
+	// Progress is the time within which a replica must get an update while it is in contact with
+	// a replica that has it. The times with several such replicas add up. 0: not judged.
+	Progress time.Duration `json:"progress,omitempty"`
 }
 
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
@@ -165,6 +169,7 @@ func Check(o Options) checker.Checker {
 		}
 		g.Key = ""
 		g.measureDelivery()
+		g.spread.Judge(g.Findings, h, g.replicas.Texts, o.Progress)
 		g.conclude()
 		return g.Result()
 	})
@@ -175,7 +180,7 @@ func declare() checker.Declaration {
 		Name:    "gossip",
 		Doc:     "replicas exchange all updates, lose none and become equal",
 		Kinds:   kinds.Names("gossip"),
-		Timely:  []string{"undelivered", "divergence"},
+		Timely:  []string{"undelivered", "divergence", "stalled"},
 		Looks:   "uniqueness of dots",
 		Records: true,
 		Fields:  []string{"dot", "dots", "ctx", "ts", "by"},
@@ -183,6 +188,7 @@ func declare() checker.Declaration {
 		Options: map[string]string{
 			"resolve":   "concurrent versions: siblings keeps all (default), lww the one with the greatest timestamp, lww-wall the same with wall clocks",
 			"bound":     `time in which an update must reach all replicas, such as "5s"; without it, not judged`,
+			"progress":  `time within which a replica must get an update from replicas in contact with it, even during faults, such as "5s"`,
 			"remembers": "updates after which a replica may forget that it applied a forwarded request; without it, repeated requests are not judged",
 			"durable":   "true if a replica still knows after a crash what it had shown",
 			"round":     `time between two rounds of anti-entropy, such as "100ms", to count convergence in rounds, too`,
@@ -218,6 +224,7 @@ type gossip struct {
 	from         int                   // index of the first op of the final phase
 	byVersions   map[string]firstView  // by key and known versions: the first state or read that knew exactly these
 	reported     map[reportKey]bool
+	spread       progress.Vectors // what the state records show of each replica, if the option Progress is set
 
 	updates, reads, contexts, states int             // numbers of ops; contexts counts the reads with the field ctx
 	forwarded                        int             // number of forwarded writes that were judged

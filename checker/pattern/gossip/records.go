@@ -155,6 +155,13 @@ func (g *gossip) parseView(k *key, i int, replica int32, live, covered json.RawM
 			return v, records.Missing(g.h.At(i), "want covered to be {replica: n} or a list of dots")
 		}
 	}
+	if g.Progress > 0 && len(vector) > 0 {
+		// The field covered may include updates that only the writer of a version had seen.
+		g.spread.HasOnly(i, replica, slices.Clone(vector))
+		for _, d := range v.live {
+			g.spread.Has(i, replica, d)
+		}
+	}
 	v.versions, v.incomplete = g.normalize(k, vector, slices.Concat(dots, v.live))
 	return v, nil
 }

@@ -4,6 +4,7 @@ package primary
 
 import (
 	"context"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
@@ -41,6 +42,18 @@ type Options struct {
 	// does not wait for a quorum of replicas. Three anomalies are then permitted, which
 	// Check explains: lost-at-failover, split-brain and back-at-failover.
 	MayLose bool `json:"may-lose,omitempty"`
+	// Progress is the time within which a replica in contact with the primary must get its
+	// next entry. 0: not judged.
+	Progress time.Duration `json:"progress,omitempty"`
+	// Monitor is the node that replaces a silent primary, if there is one. While it is in
+	// contact with a majority of the members, it must do so within Progress.
+	Monitor string `json:"monitor,omitempty"`
+}
+
+// UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
+func (o *Options) UnmarshalJSON(b []byte) error {
+	type plain Options
+	return option.Decode(b, (*plain)(o))
 }
 
 // Check returns the checker of primary–replica replication. The primary orders all
@@ -126,6 +139,7 @@ func Check(o Options) checker.Checker {
 		p.splitBrain()
 		p.lost()
 		p.converged()
+		p.checkProgress()
 		p.Stats["ops"], p.Stats["nodes"], p.Stats["records"] = len(p.ops.Texts), len(p.nodes.Names), p.records
 		p.Stats["answers-by-log"] = p.judged
 		p.Undecided(p.undecided())
@@ -141,7 +155,7 @@ func declare() checker.Declaration {
 		Name:    "primary-replica",
 		Doc:     "every replica's log is a prefix of the primary's, and answers agree with it",
 		Kinds:   kinds.Names("primary-replica"),
-		Timely:  []string{"no-truncate", "no-convergence"},
+		Timely:  []string{"no-truncate", "no-convergence", "stalled"},
 		Looks:   "agreement of the replicas' logs with the primary's",
 		Records: true,
 		Fields:  []string{"at", "idx", "op", "term"},
@@ -151,6 +165,8 @@ func declare() checker.Declaration {
 			"copies":    "number of replicas that must have a write on disk before it is acknowledged",
 			"committed": "true if nodes serve only entries that copies + 1 nodes have",
 			"unsynced":  "true if nodes serve entries that are not on disk yet",
+			"progress":  `time within which a replica in contact with the primary must get its next entry, even during faults, such as "5s"`,
+			"monitor":   "node that must replace a silent primary within progress, if it is in contact with a majority",
 			"may-lose":  "true if a failover may lose acknowledged writes",
 		},
 		Example: "--option reads=primary",

@@ -1,0 +1,92 @@
+package commit
+
+import (
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/progress"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// checkProgress reports transactions that stay unfinished for too long at a node in contact with
+// their coordinator. No other node is needed: a coordinator can abort without a participant.
+func (c *check) checkProgress() {
+	line := progress.Of(c.Findings, "end of transactions during faults", c.h, c.nodes.Names, c.Progress)
+	if line == nil {
+		return
+	}
+	type part struct {
+		t    *transaction
+		node int32
+	}
+	reported := map[part]bool{}
+	// judge judges a transaction that was unfinished at a node from op since to op until.
+	judge := func(p part, since, until int, what string) {
+		if p.t.coordinator == number.NotNode || reported[p] {
+			return
+		}
+		if waited := line.Together(since, until, int(p.node), int(p.t.coordinator)); waited > c.Progress {
+			reported[p] = true
+			c.With(fact.Nodes.Are(c.nodes.Names[p.node])).
+				Addf("stalled", []int{since, until}, "%s %s %s from op %d to op %d, although it could reach the coordinator %s for %v",
+					c.nodes.Names[p.node], what, p.t.name, since, until, c.nodes.Names[p.t.coordinator], waited.Round(time.Millisecond))
+		}
+	}
+
+	// A late message or a restart can bring back a finished transaction. So the time for which a
+	// transaction has blocked others counts from its latest record, and from the latest crash.
+	latest, crashes := map[part]int{}, make([][]int, len(c.nodes.Names))
+	for i := range c.h.Len() {
+		n := c.nodes.Of(c.h.Process(i))
+		switch f := c.h.F(i); {
+		case n == number.NotNode:
+		case f == histories.CrashRecord:
+			crashes[n] = append(crashes[n], i)
+		case f == "wait" || f == "locked" || f == "vote":
+			latest[part{c.txn(jsontext.Field(c.h.Value(i), "tx")), n}] = i
+			if f != "wait" {
+				continue
+			}
+			blocker := part{c.txn(jsontext.Field(c.h.Value(i), "for")), n}
+			if since, known := latest[blocker]; known {
+				if k := len(crashes[n]); k > 0 {
+					since = max(since, crashes[n][k-1])
+				}
+				judge(blocker, since, i, "kept the locks of")
+			}
+		}
+	}
+
+	orEnd := func(op int) int {
+		if op < 0 {
+			return c.h.Len() - 1
+		}
+		return op
+	}
+	for _, t := range c.txns {
+		decided, writes := -1, false
+		for _, m := range t.members {
+			if m.vote == "yes" {
+				judge(part{t, m.node}, m.voted, orEnd(m.decided), "had no decision on")
+			}
+			if m.node == t.coordinator {
+				decided = m.decided
+			}
+			writes = writes || m.participant && m.vote != "read-only"
+		}
+		if t.begin < 0 || !writes { // a transaction that only reads needs no decision
+			continue
+		}
+		until := orEnd(decided)
+		if k, _ := slices.BinarySearch(crashes[t.coordinator], t.begin); k < len(crashes[t.coordinator]) {
+			until = min(until, crashes[t.coordinator][k]) // the abort is presumed then
+		}
+		if waited := line.Together(t.begin, until, int(t.coordinator)); waited > c.Progress {
+			c.With(fact.Nodes.Are(c.nodes.Names[t.coordinator])).
+				Addf("stalled", []int{t.begin}, "%s began %s in op %d, and ran for %v without a decision", c.nodes.Names[t.coordinator], t.name, t.begin, waited.Round(time.Millisecond))
+		}
+	}
+}
