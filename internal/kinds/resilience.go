@@ -16,6 +16,8 @@ var breaker = []Kind{
 	kind("stayed-half-open", "a half-open circuit breaker must open again once a trial call (probe) has failed"),
 	kind("did-not-close", "a half-open circuit breaker must close once enough trial calls (probes) have succeeded"),
 	kind("refused-when-closed", "a closed circuit breaker must let every call pass"),
+	misclassified.note("A result contradicts the dependency's reply, such as a timeout that is ignored. Or a client gets an error without a cause."),
+	stalled.note("A call that passed has no result long after `timeout`."),
 	kind("refused-after-recovery", "an open circuit breaker should not reject calls while the dependency serves those of others").note(always),
 }
 
@@ -45,6 +47,8 @@ var retry = []Kind{
 	kind("uneven-jitter", "waits before retries must be distributed uniformly over the range that the jitter allows").
 		note("Chance explains this anomaly once in a million histories."),
 	kind("thundering-herd", "attempts that failed together must not be retried together").note("Reported for 30 attempts or more."),
+	misclassified.note("The end of an attempt contradicts the dependency's reply. Or a client gets an error without a cause, or the dependency is `busy` although it has room."),
+	stalled.note("An attempt ends long after `timeout`."),
 }
 
 var idempotency = []Kind{
@@ -66,6 +70,7 @@ var idempotency = []Kind{
 	kind("stuck-in-progress", "an abandoned request must stop blocking its idempotency key in time").note("That time is `takeover`."),
 	kind("unrelated-error", "a duplicate of a request in progress must get its result, or be told that it is in progress").note("It got an error that is none of `conflict`, `progress` and `errors`."),
 	kind("cached-error", "a repeated request must be tried anew if the earlier one failed without an effect").note("A request got the error `overdrawn`, although the payer had enough all the time. Needs records of `effect`."),
+	misclassified.note("A request got the error `contended`, although no other transfer changed its accounts. Needs records of `effect`."),
 	kind("error-not-repeated", "a service that stores errors must answer a repeated request with the error of the first one").
 		note("The repeated request succeeded, or got another error."),
 	kind("expired-early", "an idempotency key must be remembered until its retention time is over"),

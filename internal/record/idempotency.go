@@ -2,6 +2,11 @@ package record
 
 import "time"
 
+// TransferClaim records that the service has stored a key without an effect, as for a request in progress.
+type TransferClaim struct {
+	Key string `json:"key"` // the idempotency key
+}
+
 // TransferExecute records that a server begins to execute a request.
 type TransferExecute struct {
 	Key string `json:"key"` // the idempotency key
@@ -19,6 +24,7 @@ type TransferExpire struct {
 	Age time.Duration `json:"age"` // optional: after how many nanoseconds, by the service's own clock
 }
 
+func (TransferClaim) Name() string   { return "claim" }
 func (TransferExecute) Name() string { return "execute" }
 func (TransferEffect) Name() string  { return "effect" }
 func (TransferExpire) Name() string  { return "expire" }

@@ -33,6 +33,14 @@ type RetrySuccess struct {
 	Call string `json:"call"` // the name of the call
 }
 
+// Reply records that the dependency answers an attempt.
+type Reply struct {
+	Call  string        `json:"call"`            // the name of the call
+	N     int           `json:"n,omitempty"`     // optional: the number of the attempt, by default 0
+	Error string        `json:"error,omitempty"` // optional: why the attempt had no effect
+	After time.Duration `json:"after,omitempty"` // optional: the delay that the dependency requests
+}
+
 // RetryEffect records that a call takes effect at the dependency.
 type RetryEffect struct {
 	Call   string          `json:"call"`   // the name of the call
@@ -44,4 +52,5 @@ func (Attempt) Name() string      { return "attempt" }
 func (AttemptEnd) Name() string   { return "attempt-end" }
 func (RetryGiveUp) Name() string  { return "give-up" }
 func (RetrySuccess) Name() string { return "success" }
+func (Reply) Name() string        { return "reply" }
 func (RetryEffect) Name() string  { return "effect" }

@@ -80,7 +80,7 @@ const slack = 10 * time.Millisecond
 
 // judge returns the checkers of the breakers and of the calls' effects.
 func judge(p targets.Params) checker.Checker {
-	effects := retry.Check(retry.Options{})
+	effects := retry.Check(retry.Options{Busy: dependency.Busy, Parallel: p.Options.Int("parallel")})
 	if !p.Options.Bool("breaker") {
 		return effects
 	}
@@ -89,6 +89,7 @@ func judge(p targets.Params) checker.Checker {
 		Threshold: cmp.Or(float64(o.Int("threshold"))/100, breaker.AnyFailure),
 		Volume:    o.Int("volume"), Window: o.Duration("window"), Sustain: o.Duration("sustain"),
 		Cooldown: o.Duration("cooldown"), Probes: o.Int("probes"), Slack: slack,
+		Timeout: o.Duration("attempt-timeout"), Failures: []string{dependency.Busy}, Ignored: []string{dependency.Invalid},
 	}))
 }
 

@@ -10,8 +10,8 @@
 //
 // # Records
 //
-// The node adds the records hit and effect to the history, which docs/patterns.md describes. Each
-// attempt of a call is a hit. The result of an effect is the number of effects so far.
+// The node adds the records hit, reply and effect to the history, which docs/patterns.md describes.
+// Each attempt of a call is a hit. The result of an effect is the number of effects so far.
 package dependency
 
 import (
@@ -155,6 +155,7 @@ func (s *service) tell(env *node.Env, to node.ID, told Told) {
 	if told.Attempt == s.answers[told.Call].Attempt {
 		s.answers[told.Call] = answer{told, true}
 	}
+	record.Add(env, record.Reply{Call: told.Call, N: told.Attempt, Error: told.Error, After: told.After})
 	env.Send(to, told)
 }
 

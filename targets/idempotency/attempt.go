@@ -3,6 +3,7 @@ package idempotency
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 
 	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
@@ -128,7 +129,7 @@ func number(n int) json.RawMessage { return strconv.AppendInt(nil, int64(n), 10)
 // empty.
 func (o origin) reply(env *node.Env, value any, name string, field any) {
 	if o.caller != "" {
-		env.Send(o.caller, told{Call: o.call, Value: text(value), Field: name, Extra: text(field)})
+		o.tell(env, told{Call: o.call, Value: text(value), Field: name, Extra: text(field)})
 		return
 	}
 	var more []node.Ext
@@ -141,10 +142,18 @@ func (o origin) reply(env *node.Env, value any, name string, field any) {
 // refuse answers a request: it had no effect.
 func (o origin) refuse(env *node.Env, why string) {
 	if o.caller != "" {
-		env.Send(o.caller, told{Call: o.call, Error: why})
+		o.tell(env, told{Call: o.call, Error: why})
 		return
 	}
 	env.Fail(o.Request, why)
+}
+
+// tell answers the attempt of a caller.
+func (o origin) tell(env *node.Env, t told) {
+	call, number, _ := strings.Cut(o.call, "/")
+	n, _ := strconv.Atoi(number) // a caller wrote it
+	record.Add(env, record.Reply{Call: call, N: n, Error: t.Error})
+	env.Send(o.caller, t)
 }
 
 // text returns v as JSON.

@@ -21,8 +21,8 @@
 //
 // # Records
 //
-// Servers add the record execute to the history, and the store adds effect and expire, which
-// docs/patterns.md describes.
+// Servers add the records execute and reply to the history, and the store adds claim, effect and
+// expire, which docs/patterns.md describes.
 //
 // Callers add the records of package resilience.
 package idempotency

@@ -117,6 +117,9 @@ func (s *store) commit(env *node.Env, m commit) committed {
 		r := versioned{Value: p.Value, Version: s.version}
 		s.set(env, p.Key, r)
 		if strings.HasPrefix(p.Key, keyPrefix) {
+			if len(m.Entries) == 0 {
+				changes = append(changes, record.Note(record.TransferClaim{Key: p.Key[len(keyPrefix):]}))
+			}
 			size += len(p.Key) + len(node.Marshal(r))
 			if s.bug == "cache-in-memory" {
 				continue

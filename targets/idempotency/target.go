@@ -110,7 +110,7 @@ func permits() []targets.Permit {
 func judge(p targets.Params) checker.Checker {
 	o := idempotency.Options{
 		Initial: accounts * opening, Opening: opening, Retention: p.Options.Duration("retention"), Takeover: claimFor,
-		Conflict: mismatch, Progress: inProgress, Errors: []string{overdrawn, busy}, Overdrawn: overdrawn,
+		Conflict: mismatch, Progress: inProgress, Errors: []string{overdrawn, busy}, Overdrawn: overdrawn, Contended: busy,
 	}
 	if p.Options.Flag("store") == "atomic" { // otherwise the store has no keys
 		o.Sweep, o.Repeats = sweep+slack, p.Options.Flag("errors") == "repeat"
@@ -125,11 +125,13 @@ func judgeCallers(p targets.Params) checker.Checker {
 		judge(p),
 		checker.Without("effect", retry.Check(retry.Options{
 			Base: o.Base, Cap: o.Cap, Kind: o.Kind, Jitter: o.Jitter, Limit: o.Attempts, Deadline: o.Deadline, Tokens: o.Tokens, Slack: slack,
+			Timeout: o.Timeout, Transient: []string{inProgress, busy},
 		})),
 	}
 	if p.Options.Bool("breaker") {
 		all = append(all, breaker.Check(breaker.Options{
 			Threshold: float64(r.Threshold) / 100, Volume: r.Volume, Window: r.Window, Sustain: r.Sustain, Cooldown: r.Cooldown, Probes: r.Probes, Slack: 10 * time.Millisecond,
+			Timeout: o.Timeout, Deadline: o.Deadline, // every reply of a server is a success
 		}))
 	}
 	return checker.All("service", all...)

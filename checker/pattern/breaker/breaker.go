@@ -10,6 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/progress"
+	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -38,6 +40,16 @@ type Options struct {
 	Probes int `json:"probes"`
 	// Slack is the time that a breaker may take to change its state.
 	Slack time.Duration `json:"slack,omitempty"`
+	// Timeout is the time after which a call without a reply is a failure. With it, results are
+	// compared with the replies that the dependency has recorded.
+	Timeout time.Duration `json:"timeout,omitempty"`
+	// Deadline is the time after a call's first attempt, with the id "call/0", at which any of its
+	// attempts without a reply is a failure, too. 0: there is none.
+	Deadline time.Duration `json:"deadline,omitempty"`
+	// Failures are the errors of the dependency that count as failures, and Ignored those that do
+	// not count. Every other reply is a success.
+	Failures []string `json:"failures,omitempty"`
+	Ignored  []string `json:"ignored,omitempty"`
 }
 
 // AnyFailure is the Threshold of a breaker that opens at any share of failures above 0.
@@ -83,9 +95,10 @@ func (o Options) withDefaults() Options {
 //	result {"id", "ok", "ignored"?, "at"?}
 //	                                    the call ended; an ignored result does not count
 //
-// and this one of the dependency:
+// and these of the dependency:
 //
-//	hit {"id"}                          the call arrived
+//	hit   {"id"}                        the call arrived
+//	reply {"call", "n"?, "error"?}      it answers the call with the id "call", or "call/n"
 //
 // Times are in nanoseconds. The field at is the breaker's monotonic clock; without it, the time
 // of the op counts. A breaker changes its state at a call or a result, not between them.
@@ -94,8 +107,12 @@ func Check(o Options) checker.Checker {
 		f := checker.Find(declare())
 		f.Permit("refused-after-recovery")
 		j := judge{Findings: f, o: o.withDefaults(), h: h, calls: map[string]*call{}, recovered: -1}
+		j.prepareOutcomes()
 		if err := j.read(ctx); err != nil {
 			return f.Unknown(err)
+		}
+		if j.replies != nil {
+			j.replies.JudgeErrors(f)
 		}
 		f.Stats["calls"], f.Stats["rejected"], f.Stats["opened"] = len(j.calls), j.rejected, j.opened
 		if len(j.calls) == 0 {
@@ -110,6 +127,7 @@ func declare() checker.Declaration {
 		Name:    "breaker",
 		Doc:     "a circuit breaker stops calls of a failing dependency, and only those",
 		Kinds:   kinds.Names("breaker"),
+		Timely:  []string{"stalled"},
 		Looks:   "circuit breakers: transitions, and calls that pass",
 		Records: true,
 		New:     checker.Bind(Check),
@@ -120,6 +138,10 @@ func declare() checker.Declaration {
 			"sustain":   "time for which the share must have been above the threshold",
 			"cooldown":  "time for which an open breaker lets no call pass",
 			"probes":    "calls that a half-open breaker lets pass; it closes when all have succeeded",
+			"timeout":   "time after which a call without a reply is a failure; without it, results are not compared with the dependency's replies",
+			"deadline":  "time after a call's first attempt at which a later one may fail before its timeout",
+			"failures":  "errors of the dependency that count as failures",
+			"ignored":   "errors of the dependency that do not count; all others count as successes",
 			"slack":     "time that a breaker may take to change its state",
 		},
 		Example: "--option window=10s --option volume=20 --option cooldown=5s",
@@ -137,6 +159,9 @@ type judge struct {
 	// index of the latest decision to admit a call that then succeeded, or -1
 	recovered int
 
+	replies  *replies.Log       // nil: results are taken as recorded
+	timeline *progress.Timeline // nil: late results are not judged
+
 	rejected, opened int
 }
 
@@ -152,6 +177,11 @@ func (j *judge) read(ctx context.Context) error {
 		}
 		for int(n) >= len(j.breakers) {
 			j.breakers = append(j.breakers, newBreaker(j.o))
+		}
+		if j.replies != nil {
+			if err := j.replies.Read(i); err != nil {
+				return err
+			}
 		}
 		var rule func(*breaker, record)
 		switch j.h.F(i) {
@@ -173,6 +203,7 @@ func (j *judge) read(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		j.overdue(j.breakers[n], rec)
 		rule(j.breakers[n], rec)
 	}
 	return nil

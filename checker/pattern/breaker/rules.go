@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/internal/fact"
 )
 
@@ -13,6 +14,7 @@ type breaker struct {
 	since record // the record of its latest change; op is -1 if there is none
 	round int    // number of changes so far
 	window
+	running   []*call       // calls that passed, from the oldest one without a result on
 	probes    []*call       // calls that passed in this round, if it is half-open; without ignored results
 	succeeded int           // those that succeeded
 	late      []int         // successes in this round of calls that had passed before
@@ -61,9 +63,9 @@ func (j *judge) state(b *breaker, now record) {
 	if now.to == open {
 		j.opened++
 	}
-	round := b.round + 1
+	round, running := b.round+1, b.running
 	*b = *newBreaker(j.o)
-	b.state, b.since, b.round = now.to, now, round
+	b.state, b.since, b.round, b.running = now.to, now, round, running
 }
 
 // call judges whether a breaker lets a call pass.
@@ -74,6 +76,10 @@ func (j *judge) call(b *breaker, now record) {
 		j.rejected++
 		j.reject(b, now)
 		return
+	}
+	if j.replies != nil {
+		j.replies.Begin(replies.Named(c.id), c.op)
+		b.running = append(b.running, c)
 	}
 	switch b.state {
 	case open:
@@ -130,6 +136,7 @@ func (j *judge) result(b *breaker, now record) {
 	if c == nil || c.of != b {
 		return // of an earlier process
 	}
+	j.classified(c, now)
 	if now.ok {
 		j.recovered = max(j.recovered, c.op)
 	}

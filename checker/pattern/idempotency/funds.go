@@ -38,6 +38,35 @@ func (c *history) refused() {
 	}
 }
 
+// contended judges requests that failed because others had changed their accounts. A service that
+// stores errors may repeat that of the key's first request.
+func (c *history) contended() {
+	if c.o.Contended == "" || len(c.reads) == 0 {
+		return
+	}
+	moved, until := c.movements()
+	for _, k := range c.order {
+		for _, r := range k.requests {
+			if r.Outcome != histories.Fail || r.err != c.o.Contended || r.End > until {
+				continue
+			}
+			since := r.Begin
+			if c.o.Repeats {
+				since = k.requests[0].Begin
+			}
+			changed := func(member string) bool {
+				all := moved[display.Name(string(jsontext.Field(c.h.Value(r.Begin), member)))]
+				i, _ := slices.BinarySearchFunc(all, since, func(m movement, op int) int { return m.op - op })
+				return i < len(all) && all[i].op < r.End
+			}
+			if !changed("from") && !changed("to") {
+				c.With(keyIs(k.name)).
+					Addf("misclassified", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error %q, although no transfer changed its accounts meanwhile", display.Name(k.name), r.Begin, r.End, r.err)
+			}
+		}
+	}
+}
+
 // movements returns how the balance of each account changed, and the op until which this is known.
 // The ledger tells what was transferred, and records of effects tell when.
 func (c *history) movements() (all map[string][]movement, until int) {

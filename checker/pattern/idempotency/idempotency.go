@@ -43,6 +43,8 @@ type Options struct {
 	Repeats bool `json:"repeats,omitempty"`
 	// Overdrawn is the error for a transfer of more than the payer has. It needs Opening.
 	Overdrawn string `json:"overdrawn,omitempty"`
+	// Contended is the error for a transfer whose accounts others have changed meanwhile.
+	Contended string `json:"contended,omitempty"`
 
 	zeroInitial, zeroOpening bool // the JSON options gave that amount as 0
 }
@@ -66,6 +68,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 // Members of a transfer beside its key are its payload. If a reply is an object with the member
 // id, that is the unique name of the transfer. A service can also record:
 //
+//	claim   {"key"}          it has stored the key without an effect
 //	execute {"key"}          it begins to execute a transfer
 //	effect  {"key"}          a transfer took effect
 //	expire  {"key", "age"?}  the service has forgotten a key, after so many nanoseconds
@@ -102,6 +105,7 @@ func Check(o Options) checker.Checker {
 		}
 		if agree { // otherwise the ledger does not tell what payers had
 			c.refused()
+			c.contended()
 		}
 		f.Stats["keys"], f.Stats["requests"] = len(c.order), c.requests
 		if c.requests == 0 {
@@ -133,6 +137,7 @@ func declare() checker.Declaration {
 			"takeover":  "time after which an abandoned request no longer blocks its key",
 			"errors":    "errors with which the execution of a transfer can end",
 			"repeats":   "the service stores these errors, and repeats them until it forgets the key",
+			"contended": "error for a transfer whose accounts others have changed meanwhile",
 			"overdrawn": "error for a transfer of more than the payer has; needs opening",
 		},
 		Example: `--option initial=1000 --option retention=24h`,

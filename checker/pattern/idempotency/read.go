@@ -33,6 +33,7 @@ type history struct {
 type key struct {
 	name     string
 	requests []request
+	claimed  []int // ops that record a claim
 	executed []int // ops that record an execution
 	done     []int // ops that record an effect
 	expired  []int // ops that record that the service has forgotten the key
@@ -86,7 +87,7 @@ func (c *history) read(ctx context.Context) error {
 			continue
 		}
 		f := c.h.F(i)
-		if f != "execute" && f != "effect" && f != "expire" {
+		if f != "claim" && f != "execute" && f != "effect" && f != "expire" {
 			continue
 		}
 		name := jsontext.Field(c.h.Value(i), "key")
@@ -94,6 +95,8 @@ func (c *history) read(ctx context.Context) error {
 			return records.Missing(c.h.At(i), "want an object with key, the idempotency key")
 		}
 		switch k := c.of(name); f {
+		case "claim":
+			k.claimed = append(k.claimed, i)
 		case "execute":
 			k.executed = append(k.executed, i)
 		case "effect":

@@ -130,7 +130,9 @@ func (c *history) refusals(k *key) {
 			c.With(keyIs(k.name)).
 				Addf("false-progress", []int{r.End}, "%s: the request was refused in op %d, as if another one with the key were in progress", name, r.End)
 		case r.err == c.o.Progress:
-			c.stuck(k, i)
+			if !c.unclaimed(k, r) {
+				c.stuck(k, i)
+			}
 		case !slices.Contains(c.o.Errors, r.err) && len(c.o.Errors) > 0 && rival >= 0:
 			other := k.requests[rival].Begin
 			c.With(keyIs(k.name)).

@@ -15,6 +15,7 @@ type call struct {
 	began    time.Duration // time of the first attempt
 	attempts int
 	running  int           // op of the attempt under way
+	tried    time.Duration // time at which the latest attempt began
 	last     record        // end of the last attempt
 	delay    time.Duration // before the last attempt, as planned
 	window   window        // allowed delays after the last attempt
@@ -33,9 +34,10 @@ func (r *retries) attempt(by *caller, now record) error {
 	r.attempts++
 	c := by.calls[now.call]
 	if c == nil {
-		c = &call{name: now.call, first: now.op, began: now.at, attempts: 1, running: now.op, others: -1, gaveUp: -1}
+		c = &call{name: now.call, first: now.op, began: now.at, attempts: 1, others: -1, gaveUp: -1}
 		by.calls[now.call], by.order = c, append(by.order, c)
 		r.calls++
+		r.begin(c, now)
 		return nil
 	}
 	if c.delay = now.at - c.last.at; c.last.planned {
@@ -54,7 +56,7 @@ func (r *retries) attempt(by *caller, now record) error {
 		r.retry(by, c, now)
 	}
 	c.attempts++
-	c.running = now.op
+	r.begin(c, now)
 	return nil
 }
 
@@ -93,6 +95,7 @@ func (r *retries) end(by *caller, now record) error {
 		r.Addf("ended-twice", []int{c.last.op, now.op}, "%s: op %d ends an attempt that had ended in op %d", r.name(now), now.op, c.last.op)
 		return nil
 	}
+	r.classified(c, now)
 	c.running, c.last, c.others = -1, now, by.failed
 	if c.succeeded() {
 		by.succeeded, by.tokens = now.op, max(0, by.tokens-1)

@@ -10,6 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/progress"
+	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -39,6 +41,15 @@ type Options struct {
 	Tokens int `json:"tokens,omitempty"`
 	// Slack is the time by which timers may be late.
 	Slack time.Duration `json:"slack,omitempty"`
+	// Timeout is the time after which an attempt without a reply has failed. With it, the ends of
+	// attempts are compared with the replies that the dependency has recorded.
+	Timeout time.Duration `json:"timeout,omitempty"`
+	// Transient are the errors of the dependency that allow a retry. Its others are permanent.
+	Transient []string `json:"transient,omitempty"`
+	// Busy is the error of a dependency that has Parallel other attempts under way. If Parallel
+	// is 0, the dependency is never busy.
+	Busy     string `json:"busy,omitempty"`
+	Parallel int    `json:"parallel,omitempty"`
 }
 
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
@@ -68,7 +79,11 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 //
 //	effect {"call", "value"?, "result"?}
 //
-// With value, the checker compares them with the clients' operations call value → result.
+// With value, the checker compares them with the clients' operations call value → result. The
+// dependency can also record each attempt that arrives, and its answer:
+//
+//	hit   {"id"}
+//	reply {"call", "n"?, "error"?, "after"?}
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := checker.Find(declare())
@@ -80,6 +95,10 @@ func Check(o Options) checker.Checker {
 			return f.Unknown(err)
 		}
 		r.abandoned()
+		r.busy()
+		if r.replies != nil {
+			r.replies.JudgeErrors(f)
+		}
 		r.spread.judge(f)
 		e := effects{Findings: f, h: h, of: map[string]int{}}
 		if err := e.read(); err != nil {
@@ -101,19 +120,23 @@ func declare() checker.Declaration {
 		Name:    "retry",
 		Doc:     "callers repeat failed calls by the rules of exponential backoff",
 		Kinds:   kinds.Names("retry"),
-		Timely:  []string{"abandoned", "delay-too-long"},
+		Timely:  []string{"abandoned", "delay-too-long", "stalled"},
 		Looks:   "retries: their number and order, final errors, effects",
 		Records: true,
 		New:     checker.Bind(Check),
 		Options: map[string]string{
-			"base":     `delay before the first retry, such as "100ms"; without it, delays are not judged`,
-			"cap":      "longest delay, without additive jitter; 0: none",
-			"kind":     "kind of jitter: additive (the default), none, equal, full or decorrelated",
-			"jitter":   "longest time that additive jitter adds to a delay",
-			"limit":    "attempts of a call, the first included; 0: no limit",
-			"deadline": "time after a call's first attempt in which others may begin; 0: no limit",
-			"tokens":   "size of a caller's token bucket, the retry budget; 0: no budget",
-			"slack":    "time by which timers may be late",
+			"base":      `delay before the first retry, such as "100ms"; without it, delays are not judged`,
+			"cap":       "longest delay, without additive jitter; 0: none",
+			"kind":      "kind of jitter: additive (the default), none, equal, full or decorrelated",
+			"jitter":    "longest time that additive jitter adds to a delay",
+			"limit":     "attempts of a call, the first included; 0: no limit",
+			"deadline":  "time after a call's first attempt in which others may begin; 0: no limit",
+			"tokens":    "size of a caller's token bucket, the retry budget; 0: no budget",
+			"timeout":   "time after which an attempt without a reply has failed; without it, attempts are not compared with the dependency's replies",
+			"transient": "errors of the dependency that allow a retry; its others are permanent",
+			"busy":      "error of a dependency that has too many attempts under way",
+			"parallel":  "that number of attempts; 0: the dependency is never busy",
+			"slack":     "time by which timers may be late",
 		},
 		Example: "--option base=100ms --option cap=400ms --option jitter=100ms --option limit=5",
 	}
@@ -128,6 +151,9 @@ type retries struct {
 	contact *contact.Contact
 	callers []*caller // by number of the node
 	spread  spread
+
+	replies  *replies.Log       // nil: the ends of attempts are taken as recorded
+	timeline *progress.Timeline // nil: late ends are not judged
 
 	calls, attempts int
 }
@@ -153,6 +179,7 @@ func (r *retries) read(ctx context.Context) error {
 		r.callers = append(r.callers, newCaller())
 	}
 	r.spread = newSpread(r.o)
+	r.prepareOutcomes()
 	for i := range r.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -160,6 +187,11 @@ func (r *retries) read(ctx context.Context) error {
 		n := r.nodes.Of(r.h.Process(i))
 		if n == number.NotNode {
 			continue
+		}
+		if r.replies != nil {
+			if err := r.replies.Read(i); err != nil {
+				return err
+			}
 		}
 		var rule func(*caller, record) error
 		switch r.h.F(i) {

@@ -1,0 +1,106 @@
+package retry
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/progress"
+	"github.com/torture-harness/torture/checker/internal/replies"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// prepareOutcomes begins to judge how callers classify attempts, if the options and records allow it.
+func (r *retries) prepareOutcomes() {
+	if r.o.Timeout == 0 {
+		return
+	}
+	if r.replies = replies.New(r.h); r.replies == nil {
+		r.Skipped("ends of attempts against the dependency's replies: it recorded none")
+		return
+	}
+	r.Looked("ends of attempts against the dependency's replies")
+	r.timeline = progress.Of(r.Findings, "timeouts of attempts", r.h, r.nodes.Names, r.o.Timeout)
+}
+
+// begin notes that the record now begins the latest attempt of c.
+func (r *retries) begin(c *call, now record) {
+	if c.running, c.tried = now.op, now.at; r.replies != nil {
+		r.replies.Begin(replies.Attempt{Call: c.name, N: c.attempts - 1}, now.op)
+	}
+}
+
+// classified compares the end of the running attempt of c with the dependency's replies.
+func (r *retries) classified(c *call, now record) {
+	if r.replies == nil {
+		return
+	}
+	a, took := replies.Attempt{Call: c.name, N: c.attempts - 1}, (now.at - c.tried).Round(time.Microsecond)
+	if claim := r.unfounded(c, a, now); claim != "" {
+		ops, account := r.replies.Account(a)
+		r.Addf("misclassified", slices.Concat([]int{c.running}, ops, []int{now.op}), "%s: the attempt of op %d ended after %v in op %d %s, but %s",
+			r.name(now), c.running, took, now.op, claim, account)
+	}
+	if r.timeline != nil && r.timeline.Together(c.running, now.op, now.node) > r.o.Timeout {
+		r.Addf("stalled", []int{c.running, now.op}, "%s: the attempt of op %d ended after %v in op %d, but its timeout is %v", r.name(now), c.running, took, now.op, r.o.Timeout)
+	}
+}
+
+// unfounded returns the part of the record now that the replies to attempt a do not bear out, or "".
+func (r *retries) unfounded(c *call, a replies.Attempt, now record) (claim string) {
+	if now.result == "ok" {
+		for ; a.N >= 0; a.N-- { // a late success of an earlier attempt is as good
+			if slices.ContainsFunc(r.replies.To(a), func(x replies.Reply) bool { return x.Error == "" }) {
+				return ""
+			}
+		}
+		return "with a success"
+	}
+	if r.replies.Rejected(a) {
+		return ""
+	}
+	// Without a reply, an attempt may end with its time or with its connection. It may then be repeated.
+	transient, after := true, time.Duration(0)
+	timedOut := now.at-c.tried >= r.o.Timeout || r.o.Deadline > 0 && now.at >= c.began+r.o.Deadline
+	replied := r.replies.To(a)
+	switch k := slices.IndexFunc(replied, func(x replies.Reply) bool { return x.Error == now.result }); {
+	case k >= 0:
+		transient, after = slices.Contains(r.o.Transient, now.result), replied[k].After
+	case r.replies.Gives(now.result) || !timedOut && !r.replies.MayBeReset(a):
+		return fmt.Sprintf("with the error %q", now.result)
+	}
+	switch {
+	case transient && now.permanent:
+		return fmt.Sprintf("with the error %q as a permanent one", now.result)
+	case !transient && !now.permanent:
+		return fmt.Sprintf("with the error %q as one that allows a retry", now.result)
+	case now.after != after:
+		return fmt.Sprintf("with a requested delay of %v instead of %v", now.after, after)
+	}
+	return ""
+}
+
+// busy reports a dependency that refuses an attempt as busy although it has room for it. Each
+// attempt is under way from its record hit to its record reply.
+func (r *retries) busy() {
+	if r.o.Busy == "" {
+		return
+	}
+	underWay := map[histories.Process]int{}
+	for i := range r.h.Len() {
+		switch p := r.h.Process(i); r.h.F(i) {
+		case histories.CrashRecord, histories.RestartRecord:
+			underWay[p] = 0
+		case "hit":
+			underWay[p]++
+		case "reply":
+			underWay[p]--
+			hasRoom := underWay[p] >= 0 && (r.o.Parallel == 0 || underWay[p] < r.o.Parallel)
+			if hasRoom && display.Name(string(jsontext.Field(r.h.Value(i), "error"))) == r.o.Busy {
+				r.Addf("misclassified", []int{i}, "%s refused an attempt in op %d with the error %q, although only %d others were under way", p, i, r.o.Busy, underWay[p])
+			}
+		}
+	}
+}
