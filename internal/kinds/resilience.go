@@ -67,7 +67,7 @@ var idempotency = []Kind{
 	kind("different-reply", "a repeated request must get the reply of the first one"),
 	kind("false-conflict", "a request may be refused as a conflict only if a different request has used its idempotency key"),
 	kind("false-progress", "a request may be refused as in progress only while another with its idempotency key is"),
-	kind("stuck-in-progress", "an abandoned request must stop blocking its idempotency key in time").note("That time is `takeover`."),
+	kind("stuck-in-progress", "an abandoned request must stop blocking its idempotency key in time").note("That time is `takeover`. With records of `claim`, it is judged during faults, too."),
 	kind("unrelated-error", "a duplicate of a request in progress must get its result, or be told that it is in progress").note("It got an error that is none of `conflict`, `progress` and `errors`."),
 	kind("cached-error", "a repeated request must be tried anew if the earlier one failed without an effect").note("A request got the error `overdrawn`, although the payer had enough all the time. Needs records of `effect`."),
 	misclassified.note("A request got the error `contended`, although no other transfer changed its accounts. Needs records of `effect`."),

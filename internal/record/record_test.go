@@ -145,21 +145,25 @@ var valid = map[string]sample{
 		by("n1", BreakerState{From: "CLOSED", To: "OPEN", At: time.Minute}),
 		by("n1", BreakerCall{ID: "c", Decision: "reject", At: time.Minute}),
 	}},
-	"retry": {`{"base":"1s","kind":"none"}`, slices.Concat(
+	"retry": {`{"base":"1s","kind":"none","timeout":"1s","transient":["busy"]}`, slices.Concat(
 		around(call("call", 7, op{"value": 1}),
 			by("n1", Attempt{Call: "a"}),
+			by("n2", Reply{Call: "a", Error: "busy", After: time.Minute}),
 			by("n1", AttemptEnd{Attempt: Attempt{Call: "a"}, Result: "busy", Retryable: new(true), After: time.Minute, Wait: new(time.Minute)}),
 			by("n1", Attempt{Call: "a", N: 1, At: time.Minute}),
 			by("n2", RetryEffect{Call: "a", Value: raw("7"), Result: 1}),
+			by("n2", Reply{Call: "a", N: 1}),
 			by("n1", AttemptEnd{Attempt: Attempt{Call: "a", N: 1, At: time.Minute}, Result: "ok"}),
 			by("n1", RetrySuccess{Call: "a"})),
 		[]op{
 			by("n1", Attempt{Call: "b"}),
+			by("n2", Reply{Call: "b", Error: "denied"}),
 			by("n1", AttemptEnd{Attempt: Attempt{Call: "b"}, Result: "denied", Retryable: new(false)}),
 			by("n1", RetryGiveUp{Call: "b", Error: "denied"}),
 		})},
 	"idempotency": {"{}", append(
 		around(call("transfer", op{"key": "k", "from": "a", "to": "b", "amount": 1}, nil),
+			by("n2", TransferClaim{Key: "k"}),
 			by("n1", TransferExecute{Key: "k"}),
 			by("n2", TransferEffect{Key: "k", Bytes: 9})),
 		by("n2", TransferExpire{Key: "k", Age: time.Minute}))},

@@ -146,7 +146,7 @@ func (m *caller) Timer(env *node.Env, name string) {
 		return
 	case now >= m.timeout && !c.failed:
 		c.failed = true
-		m.finish(env, name, false, false)
+		m.finish(env, name, false, m.Bug == "ignores-timeouts")
 	}
 	m.send(env, c)
 }

@@ -120,6 +120,9 @@ var bugs = []targets.Bug{{
 	Name: "overlooks-breaks", Workload: "calls", Under: []nemesis.Kind{nemesis.Loss, nemesis.Partition}, Anomalies: []string{"opened-without-cause", "did-not-open"}, Within: 20,
 	Doc: "The breaker looks at the percentage of failures only when a call ends. It overlooks that the percentage fell for a moment, as an old failure left the window.",
 }, {
+	Name: "ignores-timeouts", Workload: "calls", Under: failures, Anomalies: []string{"misclassified"}, Within: 10,
+	Doc: "A call without an answer counts like an invalid one. So the breaker stays closed while the dependency is silent.",
+}, {
 	Name: "stale-result-counts", Workload: "calls", Flags: map[string]string{"cooldown": "250ms"}, Under: []nemesis.Kind{nemesis.Pause, nemesis.Kill},
 	Anomalies: []string{"opened-without-cause", "late-reply-closed", "too-many-probes"}, Within: 3000,
 	Doc: "The breaker counts results of calls that passed before it last changed its state. This matters if the cooldown is hardly longer than the time that a call may take. The circuit breaker of failsafe-go 0.9.8 has this defect.",

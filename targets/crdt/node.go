@@ -208,6 +208,9 @@ func (m *replica) deltaFor(v vector) delta {
 func (m *replica) Timer(env *node.Env, _ string) {
 	if others := len(env.Peers) - 1; others > 0 {
 		i := env.Rand("peer").IntN(others)
+		if m.bug == "one-peer" {
+			i = 0
+		}
 		if env.Peers[i] == env.ID {
 			i = others
 		}

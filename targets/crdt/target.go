@@ -90,6 +90,9 @@ var Target = targets.Target{
 		Anomalies: []string{"wrong-value"}, Within: 20,
 		Doc: "A restarted replica's clock may be behind timestamps that it had seen. Its next write is then older than the one that it replaces.",
 	}, {
+		Name: "one-peer", Workload: "updates", Under: []nemesis.Kind{nemesis.Partition, nemesis.Kill}, Anomalies: []string{"stalled"}, Within: 100,
+		Doc: "All replicas exchange updates with the first one only. While it is down or cut off, no update spreads.",
+	}, {
 		// Found by 31 of 5,000 seeds under all faults. A replica must be away until its peers
 		// discard updates that it lacks, and the last discarded one must be the first it lacks.
 		Name: "interval-too-long", Workload: "updates", Under: []nemesis.Kind{nemesis.Partition, nemesis.Pause, nemesis.Stop},

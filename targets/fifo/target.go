@@ -59,6 +59,11 @@ var Target = targets.Target{
 		Name: "counts-on-receipt", Workload: "broadcast", Under: []nemesis.Kind{nemesis.Loss}, Anomalies: []string{"agreement"}, Within: 20, Clients: &targets.Symptom{Within: 20},
 		Doc: "A node counts a message when it arrives, not when it is delivered. A missing message before it then counts as a duplicate when it is sent again.",
 	}, {
+		Name: "relays-only-own", Workload: "broadcast", Under: []nemesis.Kind{nemesis.Partition, nemesis.Kill}, Anomalies: []string{"stalled"}, Within: 100,
+		Clients:  &targets.Symptom{Hidden: "All messages arrive once their senders are back."},
+		Doc:      "A node passes on only its own messages. A node that has missed a message does not get it while the sender is down or cut off.",
+		Explored: targets.Scope{Beyond: "a message is overdue only after seconds of a fault that the history shows"},
+	}, {
 		// Found by 4 of 400 seeds. The receiver must be down when it is asked for a connection,
 		// and die again after it has delivered the message.
 		Name: "data-in-request", Workload: "broadcast", Flags: overTCP, Under: []nemesis.Kind{nemesis.Kill}, Anomalies: []string{"duplicate-delivery", "applied-twice"}, Within: 3000, Clients: &targets.Symptom{Within: 3000},

@@ -148,7 +148,7 @@ func (m *member) Receive(env *node.Env, from node.ID, message any) {
 	case news:
 		m.learn(env, from, message)
 	case have:
-		if n := m.missing(message.Known); len(n.Entries) > 0 {
+		if n := m.missing(env.ID, message.Known); len(n.Entries) > 0 {
 			env.Send(from, n)
 		}
 	}
@@ -233,7 +233,7 @@ func (m *member) ready(e entry) bool {
 }
 
 // missing returns messages for a node that has delivered only those in known.
-func (m *member) missing(known kit.Vector) (n news) {
+func (m *member) missing(self node.ID, known kit.Vector) (n news) {
 	var wanted []kit.Dot // of each sender, the first message that the node lacks
 	for _, d := range m.known {
 		if last := known.Last(d.By); last < d.N {
@@ -247,7 +247,7 @@ func (m *member) missing(known kit.Vector) (n news) {
 		wanted = slices.DeleteFunc(wanted, func(d kit.Dot) bool { return d.By == e.By && e.N <= d.N })
 	}
 	for _, e := range m.log.All()[first:] {
-		if known.Has(e.dot()) {
+		if known.Has(e.dot()) || m.bug == "relays-only-own" && e.By != self {
 			continue
 		}
 		if len(n.Entries) == batchMax {

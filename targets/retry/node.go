@@ -142,6 +142,7 @@ func (m *caller) succeed(env *node.Env, c *call, result int) {
 // fail ends an attempt with an error. It plans the next one, or gives up.
 func (m *caller) fail(env *node.Env, c *call, told dependency.Told) {
 	c.lastFail = told.Error
+	told.Permanent = told.Permanent || m.Bug == "timeout-is-permanent" && told.Error == "timeout"
 	end := record.AttemptEnd{Attempt: c.now(env), Result: told.Error, After: told.After, Retryable: new(!told.Permanent)}
 	wait, again := m.Again(env.Rand("jitter"), &c.Call, env.Now, told.After, told.Permanent)
 	if !again {

@@ -116,6 +116,9 @@ var bugs = []targets.Bug{{
 	Name: "retry-non-retryable", Workload: "calls", Anomalies: []string{"retried-non-retryable"}, Within: 5,
 	Doc: "A caller repeats calls that the dependency has rejected as invalid.",
 }, {
+	Name: "timeout-is-permanent", Workload: "calls", Under: failures, Anomalies: []string{"misclassified"}, Within: 10,
+	Doc: "A caller takes a timeout for an error that every retry would get, and gives up.",
+}, {
 	Name: "reset-on-any-success", Workload: "calls", Under: failures, Anomalies: []string{"reset-too-often"}, Within: 20,
 	Doc: "All calls of a caller share one backoff. A success of one of them resets it for the others.",
 }, {

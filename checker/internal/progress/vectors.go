@@ -70,7 +70,7 @@ func (v *Vectors) Judge(f *checker.Findings, h histories.History, replicas []str
 			}
 			if w.Total > limit {
 				reported[s.replica] = true
-				f.With(fact.Nodes.Are(replicas[s.replica])).
+				f.With(fact.Nodes.Are(replicas[s.replica], replicas[origin], replicas[w.Peer])).
 					Addf("stalled", []int{w.Since, s.op}, "%s still lacked update %d of %s at op %d, although %s had it by op %d, and the two were in contact for %v",
 						replicas[s.replica], have+1, replicas[origin], s.op, replicas[w.Peer], w.Since, w.Longest.Round(time.Millisecond))
 			}

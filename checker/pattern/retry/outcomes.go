@@ -99,7 +99,7 @@ func (r *retries) busy() {
 			underWay[p]--
 			hasRoom := underWay[p] >= 0 && (r.o.Parallel == 0 || underWay[p] < r.o.Parallel)
 			if hasRoom && display.Name(string(jsontext.Field(r.h.Value(i), "error"))) == r.o.Busy {
-				r.Addf("misclassified", []int{i}, "%s refused an attempt in op %d with the error %q, although only %d others were under way", p, i, r.o.Busy, underWay[p])
+				r.Addf("misclassified", []int{i}, "%s refused an attempt in op %d with the error %q, although it had room: it was busy with %d", p, i, r.o.Busy, underWay[p])
 			}
 		}
 	}
