@@ -41,6 +41,7 @@ var worldAware = map[string]struct {
 	"Options.launch":    {1, "it starts the containers"},
 	"Target":            {1, "it restores the declaration"},
 	"leaderless":        {1, "it reads the probes"},
+	"strayClient":       {1, "only the client of a real system chooses its addresses"},
 	"Outcome.weigh":     {1, "the nodes of a real system have no files of records"},
 
 	// These word a refusal or an advice, or choose flags.

@@ -116,8 +116,8 @@ func (w *World) closeClients() (broken error) {
 
 // askRemovedNodes returns an error that wraps system.ErrBroken if a read still succeeds after the
 // containers of all nodes have been removed. This finds a client that talks to another cluster,
-// whatever the run's faults were, and it cannot disturb the system. It uses clients of the run,
-// since they may have learned other addresses from the nodes.
+// even if no fault has halted all nodes, and it cannot disturb the system. It uses clients
+// of the run, since they may have learned other addresses from the nodes.
 func (w *World) askRemovedNodes(ctx context.Context) error {
 	all := w.foreigners()
 	errs := make([]error, len(all))

@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -21,6 +22,7 @@ import (
 type single struct {
 	kit.Objects
 	defect string
+	late   []node.Request // reads that wait for their answers
 }
 
 func (s *single) Start(env *node.Env) {
@@ -29,7 +31,12 @@ func (s *single) Start(env *node.Env) {
 }
 
 func (s *single) Timer(env *node.Env, _ string) {
-	s.save(env)
+	for _, r := range s.late {
+		env.Reply(r, s.Read(string(r.Key)))
+	}
+	if s.late = nil; s.defect == "saves each second" {
+		s.save(env)
+	}
 	env.After(time.Second, "save")
 }
 
@@ -44,8 +51,10 @@ func (s *single) Request(env *node.Env, r node.Request) {
 	op, _ := kit.ParseOp(r)
 	changes, result, err := s.Do(op)
 	switch {
-	case s.defect == "refuses an old key" && env.Now > 5*time.Second && strings.Contains(op.Key+op.Value, `"k7"`):
+	case s.defect == "refuses one key" && strings.Contains(op.Key+op.Value, `"k7"`):
 		env.Fail(r, "not here")
+	case s.defect == "answers after a second" && r.F == "read":
+		s.late = append(s.late, r)
 	case err != nil:
 		env.Fail(r, err.Error())
 	default:
@@ -68,7 +77,7 @@ func outage(t *testing.T, w targets.Workload, defect string, m store.Manifest) (
 		value := json.RawMessage(`{"id":"kill-1","kind":"kill","targets":["n1"]}`)
 		return histories.Op{Time: histories.Time(at), Type: histories.Invoke, Process: nemesis.Kill.Process(), F: f, Value: value}
 	}
-	m.Clients, m.TimeLimit, m.Timeout, m.Recovery = 10, max(m.TimeLimit, 7*time.Second), 100*time.Millisecond, time.Second
+	m.Clients, m.TimeLimit, m.Timeout, m.Recovery = cmp.Or(m.Clients, 10), 7*time.Second, cmp.Or(m.Timeout, 100*time.Millisecond), time.Second
 	tr, err := run.NewTrial(target, m, []histories.Op{fault(2900*time.Millisecond, histories.Inject), fault(6*time.Second, histories.Cure)})
 	if err != nil {
 		t.Fatal(err)
@@ -124,6 +133,15 @@ func TestKeysStayInAnOutageAndAreReadAtTheEnd(t *testing.T) {
 	}
 }
 
+// The reads of many keys at a slow node take longer than a run without them may last.
+func TestTheReadBackHasTimeForEveryKey(t *testing.T) {
+	m := store.Manifest{Keys: "uniform:100000", Rate: 200, Clients: 200, Timeout: 1100 * time.Millisecond}
+	h, r := outage(t, targets.Registers(0), "answers after a second", m)
+	if took := h.Time(h.Len() - 1).Duration(); r.Verdict != checker.Valid || took < 5*time.Minute {
+		t.Errorf("%s after %v, want a valid run of 5 minutes or more: %s", r.Verdict, took, r.Why)
+	}
+}
+
 func TestAKeyWithoutAFinalRead(t *testing.T) {
 	refusable := targets.CAS(10)
 	final := refusable.Final
@@ -142,7 +160,7 @@ func TestAKeyWithoutAFinalRead(t *testing.T) {
 		"the node must answer":     {targets.CAS(10), store.Manifest{}, checker.Invalid, "no-recovery"},
 		"a run of an earlier time": {refusable, store.Manifest{Version: store.ManifestVersion}, checker.Valid, ""},
 	} {
-		_, r := outage(t, c.w, "refuses an old key", c.m)
+		_, r := outage(t, c.w, "refuses one key", c.m)
 		if why := r.Why + strings.Join(run.Kinds(r), " "); r.Verdict != c.want || !strings.Contains(why, c.why) {
 			t.Errorf("%s: %s: %s; want %s: %s", name, r.Verdict, why, c.want, c.why)
 		}

@@ -137,7 +137,7 @@ func (tr *Trial) complete() store.Manifest {
 	m, t := &tr.Manifest, tr.Target
 	m.Target, m.System = t.Name, t.System != nil
 	if m.Version == 0 {
-		m.Version, m.ReadsBack = store.ManifestVersion, m.Explored == nil
+		m.Version, m.ReadsBack = store.ManifestVersion, true
 	}
 	m.Workload = t.WorkloadOf(m.Workload, m.Bug)
 	m.Flags = t.FlagsApart(m.Latency, m.Bug, m.Flags)

@@ -8,7 +8,16 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
+	"github.com/torture-harness/torture/run"
 )
+
+// strayClient returns why the client of a real system cannot have talked to its nodes, or "".
+func strayClient(tr *run.Trial, h histories.History) string {
+	if !tr.Manifest.System {
+		return ""
+	}
+	return talksElsewhere(h, tr.Nodes)
+}
 
 // talksElsewhere returns why the clients of h cannot have talked to the run's nodes, or "". The
 // proof is an operation that began and succeeded while every node was verified as halted.

@@ -96,10 +96,8 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	if o.State == store.Failed && strings.Contains(o.Error, system.ErrBroken.Error()) {
 		o.Result = checker.Result{Checker: o.Result.Checker, Why: "the answers of a broken client prove nothing about the system"}
 	}
-	if tr.Manifest.System {
-		if why := talksElsewhere(h, tr.Nodes); why != "" {
-			o.Result = checker.Result{Checker: o.Result.Checker, Verdict: checker.Unknown, Why: why}
-		}
+	if why := strayClient(tr, h); why != "" {
+		o.Result = checker.Result{Checker: o.Result.Checker, Verdict: checker.Unknown, Why: why}
 	}
 	// What was not done to the end may have had an anomaly there, and nobody
 	// has looked: it is never valid.
