@@ -108,6 +108,7 @@ func TestUnsupported(t *testing.T) {
 		{"jepsen.log", "2024-05-05 12:00:00,123{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 0\t:invoke\t:read\tnil\n", "it is a log of Jepsen"},
 		{"jepsen.log from its start", "2026-01-02 03:04:05,678{GMT}\tINFO\t[jepsen test runner] jepsen.core: Test version 1\nlein run\n", "(history.txt, jepsen.log)"},
 		{"Porcupine", "INFO  jepsen.util - 2\t:invoke\t:cas\t[1 4]\n", "Porcupine's test data, which torture does not read. Pass"},
+		{"vectors", "([2 :invoke :read nil]\n", "a history of early Knossos"},
 		{"Plume", "r(1,0,0,0)\nw(1,5,0,0)\n", "the text format of Plume and PolySI"},
 		{"Fressian", "\xc0\xed\xca\xf7\xcd\xde", "it is in Fressian"},
 		{"Cobra", "S\x00\x00\x00\x00\x00\x10\x00\x01W\x00\x00", "a binary log of Cobra"},

@@ -9,13 +9,13 @@ import (
 
 // Advice on files that torture does not read.
 const (
-	unpackIt      = ": unpack it, and pass the history inside"
-	recompressIt  = ", which torture does not support: unpack it, or use gzip, bzip2 or zstd"
-	passEDN       = ": pass the history.edn in the same folder"
-	notRead       = ", which torture does not read. "
-	rewriteOps    = `Write each op as a line such as {"process":1,"type":"invoke","f":"write","value":7}, in the order of the events`
-	rewriteTxns   = `Write each transaction as a line such as {"process":1,"type":"ok","f":"txn","value":[["w",7,21],["r",7,21]]}, with its session as the process, and pass --compact`
-	porcupineHint = `Write each line as an op such as {:process 1, :type :invoke, :f :write, :value 7}`
+	unpackIt     = ": unpack it, and pass the history inside"
+	recompressIt = ", which torture does not support: unpack it, or use gzip, bzip2 or zstd"
+	passEDN      = ": pass the history.edn in the same folder"
+	notRead      = ", which torture does not read. "
+	rewriteOps   = `Write each op as a line such as {"process":1,"type":"invoke","f":"write","value":7}, in the order of the events`
+	rewriteTxns  = `Write each transaction as a line such as {"process":1,"type":"ok","f":"txn","value":[["w",7,21],["r",7,21]]}, with its session as the process, and pass --compact`
+	ednOp        = `{:process 1, :type :invoke, :f :write, :value 7}`
 )
 
 // magics are the first bytes of files that are not histories, with their kind and advice.
@@ -38,7 +38,7 @@ var texts = []struct {
 	what    string
 }{
 	{regexp.MustCompile(`^INFO\s+jepsen\.util\s+-\s+\S+\s+:(invoke|ok|fail|info)\s`),
-		"a log of Jepsen in the form of Porcupine's test data" + notRead + "Pass Jepsen's history.edn if you have it. " + porcupineHint},
+		"a log of Jepsen in the form of Porcupine's test data" + notRead + "Pass Jepsen's history.edn if you have it, or write each line as an op such as " + ednOp},
 	{regexp.MustCompile(`^[^\n]*\s:(invoke|ok|fail|info)[ \t]+:|(?m)^[^\n]*\b(INFO|WARN|ERROR|DEBUG)\b[^\n]*\b(jepsen|maelstrom)[. ]`),
 		"a log of Jepsen (history.txt, jepsen.log), in which long values are cut" + passEDN},
 	{regexp.MustCompile(`^[rw]\(-?\d+(, ?-?\d+){3}\)`),
@@ -48,6 +48,9 @@ var texts = []struct {
 	{regexp.MustCompile(`^([^\n,]*,){2}[^\n]*\n([^\n,]*,){2}|^([^\n\t]*\t){2}[^\n]*\n([^\n\t]*\t){2}|^([^\n;]*;){2}[^\n]*\n([^\n;]*;){2}`),
 		"a table, as in CSV" + notRead + rewriteOps},
 }
+
+// vectorOp matches a first op such as [0 :invoke :read nil], which may be within a list of ops.
+var vectorOp = regexp.MustCompile(`^[\[(]?\s*\[(\d+|:nemesis),?\s+:(invoke|ok|fail|info)\b`)
 
 // unsupported recognises files that are not histories, by their name and their first bytes. It
 // returns the kind of file and advice for the user, or "".
@@ -64,6 +67,9 @@ func unsupported(name string, head []byte) string {
 		return "a binary history of dbcop" + notRead + rewriteTxns
 	}
 	text := bytes.TrimLeft(bytes.TrimPrefix(head, []byte(byteOrderMark)), " \t\r\n")
+	if vectorOp.Match(text) {
+		return "a history of early Knossos, with a vector for each op" + notRead + "Write each op as a map such as " + ednOp
+	}
 	if _, wide := isUTF16(head); wide || mayBeHistory(text) {
 		return ""
 	}
