@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
@@ -31,6 +32,42 @@ func BenchmarkSession(b *testing.B) {
 			checkertest.Bench(b, Session(SessionOptions{}), h.History(), checker.Valid)
 		})
 	}
+}
+
+// BenchmarkManySessions has 100 clients that often begin a new session, and many very old reads.
+func BenchmarkManySessions(b *testing.B) {
+	for _, n := range []int{50_000, 500_000} {
+		b.Run(fmt.Sprintf("calls=%d", n), func(b *testing.B) {
+			checkertest.Bench(b, Session(SessionOptions{}), manySessions(b, rand.New(rand.NewPCG(1, 1)), n), checker.Invalid)
+		})
+	}
+}
+
+// manySessions returns n calls on three registers. A tenth of the reads return any older version.
+func manySessions(tb testing.TB, r *rand.Rand, n int) histories.History {
+	h := histories.Builder{Compact: true}
+	var versions [3]int
+	var lives [100]int
+	for range n {
+		client, key := r.IntN(len(lives)), r.IntN(len(versions))
+		op := histories.Op{Process: histories.Process(client + len(lives)*lives[client]), Type: histories.OK, F: "read", Key: histories.Encode(key)}
+		version := versions[key]
+		if version == 0 || r.IntN(2) == 0 {
+			versions[key]++
+			op.F, version = "write", versions[key]
+		} else if r.IntN(10) == 0 {
+			version = 1 + r.IntN(version)
+		}
+		op.Value = histories.Encode(version)
+		op.Ext = map[string]json.RawMessage{"version": op.Value}
+		if err := h.Add(op); err != nil {
+			tb.Fatal(err)
+		}
+		if r.IntN(7) == 0 {
+			lives[client]++
+		}
+	}
+	return h.History()
 }
 
 func BenchmarkStaleness(b *testing.B) {

@@ -2,7 +2,7 @@ package object
 
 import (
 	"context"
-	"slices"
+	"math"
 	"sort"
 
 	"github.com/torture-harness/torture/checker"
@@ -18,6 +18,7 @@ type sessions struct {
 	inValues number.Dictionary // keys from values [key, value, version]; their numbers follow those of the history's keys
 	promised [4]bool           // for each guarantee: it was promised
 	tested   [4]bool           // for each guarantee: an answer could have broken it
+	missed   [4]int            // for each guarantee: number of violations that checkKnown has found
 
 	answers []answer             // answers sorted by their ends, then the writes of unknown outcome
 	count   int                  // number of answers without the writes of unknown outcome
@@ -27,9 +28,10 @@ type sessions struct {
 	all     []session
 	keys    [][2]lines // for each key: progress of all sessions, by their writes and by their reads
 
-	now   int32    // index of the answer that is being judged
-	next  []int32  // for each answer: the next write of its session; 0 if none is known
-	pasts []*clock // for each write: everything that came before it
+	now    int32   // index of the answer that is being judged
+	next   []int32 // for each answer: the next write of its session; 0 if none is known
+	pasts  []clock // for each write: everything that came before it
+	clocks *clocks
 }
 
 // session is what one client knows: what it has written and read so far. This limits
@@ -37,8 +39,8 @@ type sessions struct {
 type session struct {
 	own   map[int][2]*line // for each key: the session's progress, by its writes and by its reads
 	since []int32          // answers since the session's last write
-	past  *clock           // everything that comes before the session's next write
-	shown *clock           // everything that the session's next read must reflect
+	past  clock            // everything that comes before the session's next write
+	shown clock            // everything that the session's next read must reflect
 	steps []step           // past and shown after each earlier answer that changed them, for explanations
 	ended int              // op of the session's last answer
 }
@@ -47,13 +49,18 @@ type session struct {
 // answer. It serves to explain a later violation.
 type step struct {
 	after       int32
-	past, shown *clock
+	past, shown clock
 }
 
 // judge checks every answer against what its session has written and read before, and
 // then adds the answer to that.
 func (s *sessions) judge(ctx context.Context) error {
-	s.next, s.pasts = make([]int32, len(s.answers)), make([]*clock, len(s.answers))
+	s.next, s.pasts = make([]int32, len(s.answers)), make([]clock, len(s.answers))
+	lasts := make([]int32, len(s.all))
+	for i, a := range s.answers[:s.count] {
+		lasts[a.session] = int32(i)
+	}
+	s.clocks = newClocks(lasts)
 	s.keys = make([][2]lines, 1+len(s.h.Keys())+len(s.inValues.Texts))
 	for i := range int32(s.count) {
 		if i%4096 == 0 && ctx.Err() != nil {
@@ -79,8 +86,8 @@ func (s *sessions) checkAnswer(i int32) {
 	for which, own := range c.own[a.key] {
 		least = max(least, s.checkOwn(first+guarantee(which), own, i))
 	}
-	for which, others := range s.keys[a.key] {
-		s.checkKnown(monotonicWrites+guarantee(which), others, known, least, i)
+	for which := range s.keys[a.key] {
+		s.checkKnown(which, known, least, i)
 	}
 }
 
@@ -108,32 +115,81 @@ func (s *sessions) checkOwn(g guarantee, own *line, i int32) int64 {
 // another session. For example, its client read a write of another client, but now misses
 // what that client wrote before.
 //
-// The parameter others has the writes or the reads of the key by all sessions. The
+// The parameter which selects the writes (0) or the reads (1) of the key by all sessions. The
 // parameter known is everything that the answer must reflect. Only versions newer than
 // least are reported: the others were compared already.
-func (s *sessions) checkKnown(g guarantee, others lines, known *clock, least int64, i int32) {
-	if !s.promised[g] || known == nil {
+//
+// It looks at the lines from the newest on, and reports the first that was missed. If that takes
+// long, it turns to the sessions in known from time to time, which may be far fewer.
+func (s *sessions) checkKnown(which int, known clock, least int64, i int32) {
+	g, others := monotonicWrites+guarantee(which), &s.keys[s.answers[i].key][which]
+	if !s.promised[g] || known == 0 || !others.followed {
 		return
 	}
-	for _, l := range slices.Backward(others) {
-		newer := l.newest > least
-		if !newer && s.tested[g] {
+	seen, patience := 0, firstPatience
+	for l := range others.backward {
+		if l.newest <= least && s.tested[g] {
 			return
 		}
-		by := l.answers[0]
-		if newer {
-			by = l.answers[sort.Search(len(l.answers), func(n int) bool { return s.answers[l.answers[n]].version > least })]
+		by := s.missedIn(g, l, known, least, i)
+		if seen++; by < 0 && seen == patience {
+			var all bool
+			if by, all = s.missedAmong(which, known, least, i, patience/4); all {
+				return
+			}
+			if patience *= 4; by >= 0 && s.missed[g] < 4*checker.CasesMax { // the Result may list it
+				by, patience = -1, math.MaxInt
+			}
 		}
-		next, session := s.next[by], int32(s.answers[by].session)
-		if next == 0 || !known.has(session, next) {
-			continue
-		}
-		s.tested[g] = s.tested[g] || newer || int(session) != s.answers[i].session
-		if newer {
+		if by >= 0 {
+			s.missed[g]++
 			s.report(g, by, i)
 			return
 		}
 	}
+}
+
+// firstPatience is the number of lines after which checkKnown first turns to the sessions in a clock.
+const firstPatience = 32
+
+// missedIn returns the first answer of l that is newer than least, if known includes it, or else -1.
+// It notes whether l tests the guarantee g for answer i.
+func (s *sessions) missedIn(g guarantee, l *line, known clock, least int64, i int32) int32 {
+	by, newer := l.answers[0], l.newest > least
+	if newer {
+		by = s.firstAbove(l, least)
+	}
+	next, session := s.next[by], s.answers[by].session
+	if next == 0 || !s.clocks.has(known, int32(session), next) {
+		return -1
+	}
+	if s.tested[g] = s.tested[g] || newer || session != s.answers[i].session; !newer {
+		return -1
+	}
+	return by
+}
+
+// missedAmong calls missedIn for the lines of at most n sessions in known, until it returns an answer.
+// all reports whether there is surely none.
+func (s *sessions) missedAmong(which int, known clock, least int64, i int32, n int) (by int32, all bool) {
+	g, key, since := monotonicWrites+guarantee(which), s.answers[i].key, int32(0)
+	if record := &s.keys[key][which].record; s.tested[g] && record.newest > least {
+		since = s.firstAbove(record, least)
+	}
+	by = -1
+	all = s.clocks.each(known, since, func(session int32) bool {
+		if l := s.all[session].own[key][which]; l != nil {
+			by = s.missedIn(g, l, known, least, i)
+		}
+		n--
+		return by < 0 && n > 0
+	})
+	return by, all
+}
+
+// firstAbove returns the first answer of l with a version above least. There must be one.
+func (s *sessions) firstAbove(l *line, least int64) int32 {
+	return l.answers[sort.Search(len(l.answers), func(n int) bool { return s.answers[l.answers[n]].version > least })]
 }
 
 // report reports that answer i has an older version than its client had to see. For
@@ -147,7 +203,7 @@ func (s *sessions) report(g guarantee, missed, i int32) {
 		if a.write {
 			known = steps[n].past
 		}
-		return known.has(int32(b.session), s.next[missed])
+		return s.clocks.has(known, int32(b.session), s.next[missed])
 	})].after]
 	s.Key = s.name(a.key)
 	if shows == next {
@@ -166,15 +222,15 @@ func (s *sessions) learn(i int32) {
 	past, shown := c.past, c.shown
 	if a.write {
 		if s.promised[readYourWrites] {
-			c.shown = c.shown.and(s.past(i))
+			c.shown = s.clocks.and(c.shown, s.past(i))
 		}
 	} else if w, ok := s.writer(i); ok {
 		before, by := s.past(w), int32(s.answers[w].session)
-		if s.promised[monotonicReads] && !c.shown.has(by, w) {
-			c.shown = c.shown.and(before)
+		if s.promised[monotonicReads] && !s.clocks.has(c.shown, by, w) {
+			c.shown = s.clocks.and(c.shown, before)
 		}
-		if s.promised[writesFollowReads] && !c.past.has(by, w) {
-			c.past = c.past.and(before)
+		if s.promised[writesFollowReads] && !s.clocks.has(c.past, by, w) {
+			c.past = s.clocks.and(c.past, before)
 		}
 	}
 	if c.past != past || c.shown != shown {
@@ -187,10 +243,7 @@ func (s *sessions) learn(i int32) {
 	if c.own == nil {
 		c.own = map[int][2]*line{}
 	}
-	own, which := c.own[a.key], 1
-	if a.write {
-		which = 0
-	}
+	own, which := c.own[a.key], a.which()
 	if own[which] == nil {
 		own[which] = &line{newest: nothing}
 		c.own[a.key] = own
@@ -201,18 +254,20 @@ func (s *sessions) learn(i int32) {
 // past returns everything that came before write i, according to the promised guarantees.
 // If another client reads the value before the write is answered, past is called early.
 // It then assumes that the write is the next one of its session.
-func (s *sessions) past(i int32) *clock {
+func (s *sessions) past(i int32) clock {
 	if i < s.now {
 		return s.pasts[i]
 	}
 	c := &s.all[s.answers[i].session]
 	if len(c.since) > 0 {
 		for _, by := range c.since {
+			b := s.answers[by]
 			s.next[by] = i
+			s.keys[b.key][b.which()].followed = true
 		}
 		c.since = c.since[:0]
 		if s.promised[monotonicWrites] || s.promised[writesFollowReads] {
-			c.past = c.past.with(int32(s.answers[i].session), i)
+			c.past = s.clocks.with(c.past, int32(s.answers[i].session), i)
 		}
 	}
 	s.pasts[i] = c.past
@@ -241,41 +296,4 @@ func (s *sessions) writer(i int32) (w int32, ok bool) {
 		s.Addf("version-conflict", []int{a.end, b.end}, "op %d %s before op %d, which wrote it, began", a.end, a, b.end)
 	}
 	return w, b.begin <= a.end
-}
-
-// line is the progress of one session on one key, either by its writes or by its reads.
-// It has only the answers with a newer version than all answers before.
-type line struct {
-	answers []int32 // indices in sessions.answers, ascending
-	newest  int64   // version of the last answer
-}
-
-// last returns the newest answer of the line, as an index in sessions.answers.
-func (l *line) last() int32 { return l.answers[len(l.answers)-1] }
-
-// lines has the progress of all sessions on one key, either by writes or by reads. It is
-// sorted by the newest version of each session.
-type lines []*line
-
-// extend adds answer i to l, the progress of one session, if its version is newer than
-// those there. An empty l is inserted into the lines.
-func (all *lines) extend(l *line, i int32, version int64) {
-	if len(l.answers) > 0 && version <= l.newest {
-		return
-	}
-	to := len(*all)
-	for to > 0 && (*all)[to-1].newest > version {
-		to--
-	}
-	if len(l.answers) == 0 {
-		*all = slices.Insert(*all, to, l)
-	} else {
-		from := to - 1
-		for (*all)[from] != l {
-			from--
-		}
-		copy((*all)[from:], (*all)[from+1:to])
-		(*all)[to-1] = l
-	}
-	l.answers, l.newest = append(l.answers, i), version
 }

@@ -32,6 +32,14 @@ func (a answer) String() string {
 	return fmt.Sprintf("read version %d", a.version)
 }
 
+// which returns 0 for a write and 1 for a read: the place of the answer's line in a pair of lines.
+func (a answer) which() int {
+	if a.write {
+		return 0
+	}
+	return 1
+}
+
 // keyVersion identifies a version of a key.
 type keyVersion struct {
 	key     int
