@@ -265,6 +265,9 @@ func (e *Env) Rand(name string) *rand.Rand { return e.host.Rand(name) }
 //
 // A *[]byte receives the stored bytes without a copy. Do not change them.
 func (e *Env) Read(key string, v any) bool {
+	if all, ok := v.(reloader); ok {
+		return e.reload(key, all)
+	}
 	b, ok := e.read(key)
 	if ok {
 		if err := Unmarshal(b, v); err != nil {

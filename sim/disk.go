@@ -129,7 +129,7 @@ func (d *disk) Keys(prefix string) []string {
 	return slices.Clone(d.keys(prefix))
 }
 
-// Decoded serves node.ReadAll. It returns the keys that begin with prefix, and a place that keeps
+// Decoded serves package targets/internal/reload. It returns the keys that begin with prefix, and a place that keeps
 // their decoded values until the next call. The first keys, as many as unchanged, have not been
 // written since the last call. The caller must not change or keep keys.
 func (d *disk) Decoded(prefix string) (keys []string, values *any, unchanged int) {

@@ -51,11 +51,17 @@ func TestDiskAgreesWithItsJournal(t *testing.T) {
 				for _, key := range keys {
 					want = append(want, data[key])
 				}
-				got := node.ReadAll[int](node.NewEnv(node.Host{Disk: &d}), prefix)
+				listed, kept, unchanged := d.Decoded(prefix)
+				got, _ := (*kept).([]int)
+				got = got[:unchanged]
+				for _, key := range listed[unchanged:] {
+					got = append(got, 0)
+					node.NewEnv(node.Host{Disk: &d}).Read(key, &got[len(got)-1])
+				}
+				*kept = got
 				if !slices.Equal(got, want) || !slices.Equal(d.Keys(prefix), keys) {
 					t.Fatalf("seed %d, step %d: %q are %v, want %q as %v", seed, step, d.Keys(prefix), got, keys, want)
 				}
-				clear(got) // it belongs to the node
 			default:
 				d.write([]node.Change{{Key: key, Value: node.Marshal(step)}})
 			}

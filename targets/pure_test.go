@@ -73,6 +73,8 @@ var pureImports = strings.Fields(`
 	github.com/torture-harness/torture/node
 	github.com/torture-harness/torture/targets/group
 	github.com/torture-harness/torture/targets/dependency
+	github.com/torture-harness/torture/targets/internal/inplace
+	github.com/torture-harness/torture/targets/internal/reload
 	github.com/torture-harness/torture/targets/kit
 	github.com/torture-harness/torture/targets/resilience`)
 
@@ -133,11 +135,11 @@ func targetDirs(t *testing.T) (dirs []string) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if e.IsDir() && e.Name() != "all" && e.Name() != "testdata" && len(nodeFiles(t, e.Name())) > 0 {
+		if e.IsDir() && e.Name() != "all" && e.Name() != "testdata" && e.Name() != "internal" && len(nodeFiles(t, e.Name())) > 0 {
 			dirs = append(dirs, e.Name())
 		}
 	}
-	return dirs
+	return append(dirs, "internal/inplace", "internal/reload")
 }
 
 // nodeFiles returns the files of a target's package that implement its nodes.

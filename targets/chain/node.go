@@ -42,6 +42,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets/internal/inplace"
 	"github.com/torture-harness/torture/targets/kit"
 )
 
@@ -79,6 +80,9 @@ type entry struct {
 	Name string `json:"name"`
 	kit.Op
 }
+
+// NeverChangedInMemory implements reload.Immutable.
+func (entry) NeverChangedInMemory() {}
 
 // These are the messages between nodes. Nodes ignore those of another epoch, except beat
 // and word.
@@ -159,7 +163,7 @@ type replica struct {
 	log       kit.Log[entry]
 	names     map[string]bool // names of the updates in log
 	committed int             // number of updates that are known to be committed
-	objects   kit.Objects     // state after all committed updates
+	objects   inplace.Objects // state after all committed updates
 	tailLen   int             // number of updates that the tail of this epoch is known to have
 
 	confirmedAt  time.Duration // time of the latest beat whose answer confirmed the chain

@@ -22,6 +22,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets/internal/reload"
 )
 
 const (
@@ -56,7 +57,7 @@ func New(o node.Options) node.Node {
 }
 
 func (m *replica) Start(env *node.Env) {
-	for _, i := range node.ReadAll[item](env, "item/") {
+	for _, i := range reload.All[item](env, "item/") {
 		m.add(i)
 		if m.bug != "clock-starts-anew" {
 			m.clock = max(m.clock, i.Time)

@@ -24,6 +24,9 @@ type item struct {
 	Gone  bool            // tombstone: Value was an element of a sequence, and is deleted
 }
 
+// NeverChangedInMemory implements reload.Immutable.
+func (item) NeverChangedInMemory() {}
+
 // state is the state of an object of any type: a dot store with its causal context. It
 // has the items that no known update has superseded, and the known updates. States form a
 // lattice, and merge computes the join. The order and number of merges therefore do not

@@ -30,11 +30,17 @@ func New(o node.Options) node.Node {
 	return group.NewFIFO(o)
 }
 
+// entry is a message in the log of a streamer.
+type entry struct{ group.Message }
+
+// NeverChangedInMemory implements reload.Immutable.
+func (entry) NeverChangedInMemory() {}
+
 // streamer is a node that relies on its connections for the order of messages, and for their
 // arrival.
 type streamer struct {
 	bug string
-	log group.Log[group.Message]
+	log group.Log[entry]
 	in  map[node.ID]incoming // connections from other nodes
 	out map[node.ID]outgoing // connections to other nodes
 	// opened is the number of connections that this process has opened.
@@ -59,7 +65,7 @@ func (m *streamer) Request(env *node.Env, r node.Request) {
 // broadcast delivers a client's message at this node, and passes it to all connections.
 func (m *streamer) broadcast(env *node.Env, r node.Request) {
 	e := group.Message{ID: kit.Name(env, r), Value: r.Value}
-	env.Batch(append([]node.Change{e.Accepted()}, m.log.Add(e, m.log.Len())...)...)
+	env.Batch(append([]node.Change{e.Accepted()}, m.log.Add(entry{e}, m.log.Len())...)...)
 	env.Sync()
 	env.Reply(r, r.Value, node.Ext{Name: "id", Value: e.ID})
 	for _, p := range env.Peers {
@@ -73,7 +79,7 @@ func (m *streamer) broadcast(env *node.Env, r node.Request) {
 func (m *streamer) deliver(env *node.Env, all []group.Message) {
 	var changes []node.Change
 	for _, e := range all {
-		changes = append(changes, m.log.Add(e, m.log.Len())...)
+		changes = append(changes, m.log.Add(entry{e}, m.log.Len())...)
 	}
 	env.Batch(changes...)
 	env.Sync() // before clients read them

@@ -23,6 +23,9 @@ type entry struct {
 	After kit.Vector `json:"after,omitempty"`
 }
 
+// NeverChangedInMemory implements reload.Immutable.
+func (entry) NeverChangedInMemory() {}
+
 // dot returns the name of e in version vectors.
 func (e entry) dot() kit.Dot { return kit.Dot{By: e.By, N: e.N} }
 

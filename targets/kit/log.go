@@ -1,6 +1,9 @@
 package kit
 
-import "github.com/torture-harness/torture/node"
+import (
+	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets/internal/reload"
+)
 
 // Place returns the disk key of the log entry with this number: log/ and 16 hexadecimal
 // digits. Therefore the keys sort in the order of the numbers.
@@ -35,7 +38,7 @@ type Log[E any] struct {
 
 // Load reads the entries from disk. Call it when the node starts.
 func (l *Log[E]) Load(env *node.Env) {
-	l.entries = node.ReadAll[E](env, l.Under+"log/")
+	l.entries = reload.All[E](env, l.Under+"log/")
 }
 
 // Add appends e to the log in memory. The caller must write the returned change to disk.

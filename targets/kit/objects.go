@@ -147,19 +147,18 @@ func (o *Objects) Do(op Op) (changes []Change, result json.RawMessage, err error
 func (o *Objects) Read(key string) json.RawMessage {
 	switch list, ok := o.Lists[key]; {
 	case ok:
-		return slices.Clone(list)
+		return list
 	case key == "null":
 		return json.RawMessage("[]")
 	}
 	return orNull(o.Registers[key])
 }
 
-// Apply makes the changes in their order. It extends the values of o.Lists in place, so copy one
-// in order to keep it. Results of Do and Read never change.
+// Apply makes the changes in their order.
 func (o *Objects) Apply(changes ...Change) {
 	for _, c := range changes {
 		if c.Append {
-			set(&o.Lists, c.Key, extend(o.Lists[c.Key], c.Value))
+			set(&o.Lists, c.Key, longer(o.Lists[c.Key], c.Value))
 		} else {
 			set(&o.Registers, c.Key, c.Value)
 		}
@@ -175,17 +174,8 @@ func set(m *map[string]json.RawMessage, key string, value json.RawMessage) {
 	(*m)[key] = value
 }
 
-// extend returns list with v at its end. It reuses the memory of list if that has room.
-func extend(list, v json.RawMessage) json.RawMessage {
-	if list == nil {
-		return longer(nil, v)
-	}
-	list = slices.Grow(list, len(v)+1)
-	list[len(list)-1] = ','
-	return append(append(list, v...), ']')
-}
-
-// longer returns a new list that also has v at its end. It never changes list.
+// longer returns a new list that also has v at its end. It never changes list, because
+// earlier answers may share its memory.
 func longer(list, v json.RawMessage) json.RawMessage {
 	if list == nil {
 		return slices.Concat([]byte{'['}, v, []byte{']'})

@@ -39,6 +39,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/targets/internal/inplace"
 	"github.com/torture-harness/torture/targets/kit"
 )
 
@@ -67,9 +68,9 @@ type member struct {
 	followers   []*follower // replicas, if this node is the primary
 	waiting     []waiter    // clients without an answer, in the order of the log
 
-	objects  kit.Objects    // state from which reads are answered
-	applied  int            // number of log entries that objects contains
-	versions map[string]int // for each key, the index of the applied entry that wrote it last
+	objects  inplace.Objects // state from which reads are answered
+	applied  int             // number of log entries that objects contains
+	versions map[string]int  // for each key, the index of the applied entry that wrote it last
 }
 
 // entry is the effect of one operation. Replicas apply effects instead of operations, so
@@ -79,6 +80,9 @@ type entry struct {
 	Changes []kit.Change `json:"c,omitempty"`
 	Term    uint64       `json:"t"` // term of the primary that ordered it
 }
+
+// NeverChangedInMemory implements reload.Immutable.
+func (entry) NeverChangedInMemory() {}
 
 // waiter is a client whose answer waits until the log entries on which it relies are
 // committed.
@@ -189,7 +193,7 @@ func (m *member) applyLog() {
 		n = m.log.Len()
 	}
 	if n < m.applied {
-		m.objects, m.versions, m.applied = kit.Objects{}, map[string]int{}, 0
+		m.objects, m.versions, m.applied = inplace.Objects{}, map[string]int{}, 0
 	}
 	for _, e := range m.log.All()[m.applied:n] {
 		m.applied++

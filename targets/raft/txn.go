@@ -2,7 +2,6 @@ package raft
 
 import (
 	"encoding/json"
-	"slices"
 
 	"github.com/torture-harness/torture/targets/kit"
 )
@@ -32,7 +31,7 @@ func (m *machine) readNextList(w *waiter) (r reply, done bool) {
 		if len(w.copied.Lists) > before {
 			return r, false
 		}
-		w.copied.Lists[key] = slices.Clone(m.Lists[key])
+		w.copied.Lists[key] = m.Lists[key]
 	}
 	_, result, err := w.copied.Do(w.Op)
 	must(err)

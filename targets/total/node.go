@@ -41,6 +41,9 @@ type entry struct {
 	Early bool `json:"early,omitempty"`
 }
 
+// NeverChangedInMemory implements reload.Immutable.
+func (entry) NeverChangedInMemory() {}
+
 // These are the messages between nodes.
 type (
 	// submit is a message that asks the sequencer to number the entries in it. The
