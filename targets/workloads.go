@@ -177,7 +177,9 @@ func Bank(o BankOptions) Workload {
 		},
 		Menu:  bankMenu(o.Opening),
 		Final: Asked(gen.Op{F: "read"}),
-	}.judged(func() checker.Checker { return txn.Bank(txn.BankOptions{Accounts: names, Total: &total}) })
+	}.judged(func() checker.Checker {
+		return txn.Bank(txn.BankOptions{Accounts: names, Total: &total, AllAccounts: true})
+	})
 }
 
 // ClientsChecker returns the checker that judges only what clients saw, or nil if there is

@@ -20,7 +20,8 @@ import (
 
 // BankOptions describes the accounts of a bank.
 type BankOptions struct {
-	// Accounts are the names of all accounts. Empty: those of the first successful read.
+	// Accounts are the names of all accounts. Empty: those of the first successful read, and
+	// without AllAccounts also those that transfers name.
 	Accounts []json.RawMessage `json:"accounts,omitempty"`
 	// Total is the sum of all balances. nil: that of the first successful read.
 	Total *int64 `json:"total,omitempty"`
@@ -28,6 +29,9 @@ type BankOptions struct {
 	TotalAmount *int64 `json:"total-amount,omitempty"`
 	// NegativeBalances means that balances may be negative.
 	NegativeBalances bool `json:"negative-balances,omitempty"`
+	// AllAccounts means that a read must return empty accounts too. Otherwise an account that a
+	// read lacks has the balance 0, since some banks delete their empty accounts.
+	AllAccounts bool `json:"all-accounts,omitempty"`
 }
 
 // Bank returns a checker of transfers between the accounts of a bank, one for each key:
@@ -36,7 +40,7 @@ type BankOptions struct {
 // This is Jepsen's workload bank. Of each read, the first of these anomalies is reported:
 //
 //	unexpected-key  it returned an account that does not exist
-//	missing-key     it did not return an account
+//	missing-key     it did not return an account; only with AllAccounts
 //	nil-balance     an account has no balance
 //	wrong-total     the sum of the balances is wrong: a transfer took effect in part, or was
 //	                seen in part
@@ -46,18 +50,21 @@ type BankOptions struct {
 // Total, the verdict is Vacuous unless a bank was read twice.
 func Bank(o BankOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		b := banks{Findings: checker.Find(declareBank()), BankOptions: o, h: h, byKey: map[int]*bank{}}
+		b := banks{Findings: checker.Find(declareBank()), BankOptions: o, h: h, byKey: map[int]*bank{}, opened: map[account]bool{}}
 		if o.Total != nil && o.TotalAmount != nil && *o.Total != *o.TotalAmount {
 			return b.Unknown(errors.New("the options total and total-amount differ: want one of them"))
 		}
 		b.Total = cmp.Or(o.Total, o.TotalAmount)
 		for _, a := range o.Accounts {
-			b.given.Of([]byte(display.Name(string(a))))
+			b.given.Of([]byte(accountName(a)))
 		}
 		transfers := 0
 		for i := range h.Len() {
 			if i%4096 == 0 && ctx.Err() != nil {
 				return b.Unknown(ctx.Err())
+			}
+			if h.Process(i).Client() && h.F(i) == "transfer" && len(o.Accounts) == 0 && !o.AllAccounts {
+				b.open(i)
 			}
 			if !h.Process(i).Client() || h.Type(i) != histories.OK || slices.Contains(checker.OwnOperations, h.F(i)) {
 				continue
@@ -79,7 +86,7 @@ func Bank(o BankOptions) checker.Checker {
 		case b.reads == 0:
 			b.Vacuous("no read succeeded")
 		case !b.compared:
-			b.Vacuous("no total had another to be compared with: give the right one by --option total")
+			b.Vacuous("no total had another to be compared with: give the right one by --option total=N")
 		}
 		return b.Result()
 	})
@@ -93,7 +100,8 @@ func declareBank() checker.Declaration {
 		Kinds: kinds.Names("bank"),
 		New:   checker.Bind(Bank),
 		Options: map[string]string{
-			"accounts":          "the names of all accounts; without it, those of the first read",
+			"accounts":          "the names of all accounts; without it, those of the first read and of transfers",
+			"all-accounts":      "true if reads must return empty accounts too; otherwise a missing account has the balance 0",
 			"total":             "the sum of all balances; without it, that of the first read",
 			"total-amount":      "Jepsen's name of total",
 			"negative-balances": "true if balances may be negative",
@@ -109,6 +117,7 @@ type banks struct {
 	h        histories.History
 	given    number.Dictionary // BankOptions.Accounts
 	byKey    map[int]*bank     // by History.KeyID
+	opened   map[account]bool  // accounts that the transfers so far have named
 	reads    int
 	compared bool // a total was compared with the option, or with that of another read
 	measures bankMeasures
@@ -124,6 +133,25 @@ type bank struct {
 	total             *int64
 	namedBy, summedBy []int // the reads that the accounts and the total are from; empty for options
 }
+
+// account is an account of the bank with a key, by its History.KeyID.
+type account struct {
+	bank int
+	name string
+}
+
+// open notes the accounts that op i of a transfer names. A transfer may create them.
+func (b *banks) open(i int) {
+	jsontext.Members(b.h.Value(i), func(member, name []byte) bool {
+		if string(member) != "amount" {
+			b.opened[account{b.h.KeyID(i), accountName(name)}] = true
+		}
+		return true
+	})
+}
+
+// accountName returns the name that an account, given as JSON, has as a member of a read.
+func accountName(text []byte) string { return strings.TrimPrefix(display.Name(string(text)), ":") }
 
 type balance struct {
 	account []byte
@@ -187,7 +215,7 @@ func (b *banks) read(i int) error {
 	for _, v := range b.balances {
 		if at, exists := k.place[string(v.account)]; exists {
 			b.seen.Set(at)
-		} else {
+		} else if !b.opened[account{b.h.KeyID(i), string(v.account)}] {
 			unexpected = append(unexpected, string(v.account))
 		}
 		if v.null {
@@ -195,7 +223,7 @@ func (b *banks) read(i int) error {
 		}
 	}
 	for at, name := range k.accounts {
-		if !b.seen.Has(int32(at)) {
+		if b.AllAccounts && !b.seen.Has(int32(at)) {
 			missing = append(missing, name)
 		}
 	}

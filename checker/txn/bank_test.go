@@ -24,7 +24,7 @@ type plainBank struct {
 	accounts          []string
 	total             *int64
 	namedBy, summedBy []int
-	negative          bool
+	negative, all     bool
 
 	sums     []int64
 	compared bool
@@ -49,7 +49,7 @@ func (b *plainBank) read(op int, read map[string]*int64) (kind string, ops []int
 	switch {
 	case int(known) < len(read):
 		return "unexpected-key", append(b.namedBy, op), float64(len(read) - int(known))
-	case int(known) < len(b.accounts):
+	case b.all && int(known) < len(b.accounts):
 		return "missing-key", append(b.namedBy, op), float64(len(b.accounts) - int(known))
 	case null > 0:
 		return "nil-balance", []int{op}, float64(null)
@@ -92,8 +92,8 @@ func TestBankAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
 	checkertest.Sample(t, 15000, func(t *testing.T, r *rand.Rand) {
 		total := []int64{10, 10, 0, -4}[r.IntN(4)]
-		o := BankOptions{NegativeBalances: r.IntN(2) == 0}
-		given := plainBank{negative: o.NegativeBalances}
+		o := BankOptions{NegativeBalances: r.IntN(2) == 0, AllAccounts: r.IntN(3) > 0}
+		given := plainBank{negative: o.NegativeBalances, all: o.AllAccounts}
 		if r.IntN(2) == 0 {
 			o.Accounts, given.accounts = []json.RawMessage{checkertest.Raw("2"), checkertest.Raw(`"0"`), checkertest.Raw("1")}, []string{"0", "1", "2"}
 		}
@@ -120,9 +120,9 @@ func TestBankAgreesWithDefinition(t *testing.T) {
 			case 1:
 				op.F = checker.OwnOperations[r.IntN(len(checker.OwnOperations))]
 			case 2:
-				op.F, transfers = "transfer", transfers+1
+				op.F, op.Value, transfers = "transfer", nil, transfers+1
 			case 3:
-				op.F, op.Type = "transfer", []histories.Type{histories.Fail, histories.Info}[r.IntN(2)]
+				op.F, op.Value, op.Type = "transfer", nil, []histories.Type{histories.Fail, histories.Info}[r.IntN(2)]
 			case 4:
 				op.Process = histories.Named("nemesis")
 			default:
@@ -195,10 +195,15 @@ func TestWhatBankSays(t *testing.T) {
 		{`{}`, `0 read null`, ": unknown: op 0 (read): value null: want an object"},
 		{`{}`, `0 deposit 7`, `: unknown: op 0: f "deposit": want transfer or read`},
 		{`{}`, `0 read [1,2]; 0 read [1,2,0,0]`, "op 1 read account 2, which does not exist. The accounts are 0, 1"},
-		{`{}`, `0 read [1,2,3]; 0 read [6]`, "op 1 did not read account 1"},
+		{`{"all-accounts":true}`, `0 read [1,2,3]; 0 read [6]`, "op 1 did not read account 1"},
+		{`{}`, `0 read [1,2,3]; 0 read [6]`, ": valid"},
+		{`{}`, `0 read [1,2,3]; 0 read [1,2]`, "op 1 read balances of 3 in total, but op 0 read 6"},
+		{`{}`, `0 read {":a":5}; 0 transfer {":from":":a",":to":":b",":amount":2}; 0 read {":a":3,":b":2}`, ": valid"},
+		{`{}`, `0 read {"0":5}; 0 transfer {"from":0,"to":1,"amount":2}; 0 read {"0":3,"2":2}`, "op 2 read account 2, which does not exist"},
+		{`{"accounts":[0]}`, `0 transfer {"from":0,"to":1,"amount":2}; 0 read {"0":3,"1":2}`, "op 1 read account 1, which does not exist"},
 		{`{}`, `0 read [1,null,null]`, "op 0 read no balance of account 1"},
 		{`{}`, `0 read [9,-1,-2]`, "op 0 read the balance -1 of account 1"},
-		{`{}`, `0 read {}; 0 read [0,0]; 0 read [0]`, "[1 2]"},
+		{`{"all-accounts":true}`, `0 read {}; 0 read [0,0]; 0 read [0]`, "[1 2]"},
 		{`{"accounts":[0]}`, `0 read [1,2]`, "op 0 read account 1, which does not exist"},
 		{`{"accounts":[0,1]}`, `0 read {"1":1,"0":2}; 0 read [2,1]`, ": valid"},
 		{`{"total":3}`, `0 read [1,2]`, ": valid"},
@@ -208,7 +213,7 @@ func TestWhatBankSays(t *testing.T) {
 			`{"errors":{"wrong-total":{"count":4,"first":0,"last":3,"worst":1,"size":3}},"first-error":0,"highest-total":3,"lowest-total":-3,"reads":4,"totals":{"any":[[0,2],[0,-3],[0,3]]}`},
 		{`{}`, `0 read [0,3,0]; 0 read [0,5,-2]; 0 read [-2,7,-2]; 0 read [3]`, `"negative-value":{"count":2,"first":1,"last":2,"worst":2,"size":4}},"first-error":1`},
 		{`{}`, `0 read [0,5,-2]`, "op 0 read the balance -2 of account 2"},
-		{`{}`, `0 read [0,3,0]; 0 read [3]`, `"missing-key":{"count":1,"first":1,"last":1,"worst":1,"size":2}`},
+		{`{"all-accounts":true}`, `0 read [0,3,0]; 0 read [3]`, `"missing-key":{"count":1,"first":1,"last":1,"worst":1,"size":2}`},
 	} {
 		var o BankOptions
 		if err := json.Unmarshal([]byte(test.options), &o); err != nil {

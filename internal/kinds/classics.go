@@ -43,7 +43,7 @@ var uniqueIDs = []Kind{
 var bank = []Kind{
 	wrongTotal.reword("the balances of all accounts must add up to the same total in every read"),
 	narrow("negative-value", "no account may have a negative balance").note("Not reported with `negative-balances=true`."),
-	narrow("missing-key", "a read must return every account").note("Jepsen notices only the total."),
+	narrow("missing-key", "a read must return every account").note("Reported only with `all-accounts=true`."),
 	kind("nil-balance", "every account must have a balance"),
 	narrow("unexpected-key", "a read may only return accounts that exist"),
 }
