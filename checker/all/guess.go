@@ -228,7 +228,7 @@ func guessCollection(s sample) Workload {
 	case s.within("enqueue", "dequeue"):
 		return workload("a queue", "linearizable model=queue", "linearizable model=unordered-queue", "queue", "total-queue")
 	case s.within("enqueue", "dequeue", "drain"):
-		return workload("a queue that is drained", "total-queue", "total-queue exactly-once=true")
+		return workload("a queue that is drained", "total-queue", "total-queue exactly-once=true", "total-queue exactly-once=false")
 	case s.within("push", "pop"):
 		return workload("a stack", "linearizable model=stack")
 	}
@@ -243,7 +243,7 @@ func guessLock(s sample) Workload {
 	switch {
 	case !s.within("acquire", "release", "write") || !s.has("acquire"):
 	case fenced, s.has("release") && s.has("write") && acquire.answered.is(integer):
-		return workload("a lock with fencing tokens", "lock fenced=true", "lock fenced=true lease=true")
+		return workload("a lock with fencing tokens", "lock fenced=true", "lock fenced=true lease=true", "lock fenced=true reentrant=true")
 	case s.within("acquire", "write") && s.has("write") && acquire.answered.is(integer):
 		return workload("writes under a lock", "lock-holders")
 	case !s.has("write"):
@@ -260,7 +260,7 @@ func (s sample) lacksKey(c sampledCall) bool {
 
 func guessOthers(s sample) Workload {
 	switch {
-	case s.within("transfer", "read") && s.of("read").answered.only(mapping) && s.has("transfer"):
+	case s.within("transfer", "read") && s.of("read").answered.only(mapping|lists) && s.has("transfer"):
 		return workload("transfers between accounts", "bank", "bank negative-balances=true")
 	case s.within("inc", "read") && s.of("read").answered.is(mapping) && s.has("inc"):
 		return workload("numbers that only grow", "monotonic-keys order=realtime", "monotonic-keys")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -21,9 +22,11 @@ import (
 //	unexpected           a read returned a value that no client had written
 //
 // A serializable database may have missing predecessors, a strictly serializable one may not.
-func CausalReverse() checker.Checker {
+func CausalReverse() checker.Checker { return causalReverseFrom(initial.Option{}) }
+
+func causalReverseFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		c := causalReverse{check: begin(ctx, declareCausalReverse(), h)}
+		c := causalReverse{check: begin(ctx, declareCausalReverse(), h).from(o)}
 		if err := c.objects(c.judge, "write", "read"); err != nil {
 			return c.Unknown(err)
 		}
@@ -38,11 +41,13 @@ func CausalReverse() checker.Checker {
 
 func declareCausalReverse() checker.Declaration {
 	return checker.Declaration{
-		Name:  "causal-reverse",
-		Doc:   "a read that returns a write also returns those that succeeded before it began: write v, read → [v, …]",
-		Kinds: kinds.Names("causal-reverse"),
-		Looks: "each read against the real-time order of the writes",
-		New:   checker.Plain(CausalReverse),
+		Name:    "causal-reverse",
+		Doc:     "a read that returns a write also returns those that succeeded before it began: write v, read → [v, …]",
+		Kinds:   kinds.Names("causal-reverse"),
+		Looks:   "each read against the real-time order of the writes",
+		New:     checker.Bind(causalReverseFrom),
+		Options: map[string]string{"init": "the values of the initial rows, which are not judged"},
+		Example: "--option init=[1,2]",
 	}
 }
 
@@ -83,7 +88,7 @@ func (c *causalReverse) read(op int, w *writes, acked []int32) error {
 	c.seen.Empty(len(w.of))
 	newest := int32(none)
 	written := len(w.of)
-	err := c.elements(op, func(value []byte) {
+	err := c.elements(op, c.withoutInitial(func(value []byte) {
 		c.sawValue = true
 		id := w.id(value)
 		switch v := w.of[id]; {
@@ -97,7 +102,7 @@ func (c *causalReverse) read(op int, w *writes, acked []int32) error {
 		if int(id) < written {
 			c.seen.Set(id)
 		}
-	})
+	}))
 	if err != nil || newest == none {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -31,10 +32,38 @@ type check struct {
 	ctx   context.Context
 	h     histories.History
 	steps int
+	init  initial.Values
+	key   []byte // of the current object
 }
 
 func begin(ctx context.Context, d checker.Declaration, h histories.History) *check {
 	return &check{Findings: witness.Find(d, h), ctx: ctx, h: h}
+}
+
+// from sets the initial values of the objects, and returns c.
+func (c *check) from(o initial.Option) *check {
+	c.init = o.Init
+	return c
+}
+
+const initialElements = "the initial elements: a list, or an object with a list for each key"
+
+// withoutInitial returns a function that passes to yield all values but the initial elements of
+// the current object.
+func (c *check) withoutInitial(yield func(value []byte)) func([]byte) {
+	elements := c.init.Elements(c.key)
+	if len(elements) == 0 {
+		return yield
+	}
+	isInitial := map[string]bool{}
+	for _, e := range elements {
+		isInitial[string(e)] = true
+	}
+	return func(value []byte) {
+		if !isInitial[string(value)] {
+			yield(value)
+		}
+	}
 }
 
 // interrupted returns the error of the context. It looks at the context only now and
@@ -81,7 +110,8 @@ func (c *check) objects(judge func(calls []histories.Span) error, fs ...string) 
 		if to == from {
 			continue
 		}
-		c.Key = display.Name(string(h.Key(witness.Op(calls[from]))))
+		c.key = h.Key(witness.Op(calls[from]))
+		c.Key = display.Name(string(c.key))
 		if err := judge(calls[from:to]); err != nil {
 			return err
 		}

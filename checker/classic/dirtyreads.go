@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -26,9 +27,11 @@ import (
 // Without strong reads, it reports only aborted-read. A strong read need not have a value
 // that was neither acknowledged nor read before it began. If strong reads differ in such a
 // value, and its write has an unknown outcome, the verdict is Unknown.
-func DirtyReads() checker.Checker {
+func DirtyReads() checker.Checker { return dirtyReadsFrom(initial.Option{}) }
+
+func dirtyReadsFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		d := dirtyReads{check: begin(ctx, declareDirtyReads(), h)}
+		d := dirtyReads{check: begin(ctx, declareDirtyReads(), h).from(o)}
 		if err := d.objects(d.judge, "write", "read", "strong-read"); err != nil {
 			return d.Unknown(err)
 		}
@@ -53,11 +56,13 @@ func DirtyReads() checker.Checker {
 
 func declareDirtyReads() checker.Declaration {
 	return checker.Declaration{
-		Name:  "dirty-reads",
-		Doc:   "reads return only values that were committed: write v, read → v or [v, …], in the end strong-read → [v, …]",
-		Kinds: kinds.Names("dirty-reads"),
-		Looks: "values read against the writes that failed",
-		New:   checker.Plain(DirtyReads),
+		Name:    "dirty-reads",
+		Doc:     "reads return only values that were committed: write v, read → v or [v, …], in the end strong-read → [v, …]",
+		Kinds:   kinds.Names("dirty-reads"),
+		Looks:   "values read against the writes that failed",
+		New:     checker.Bind(dirtyReadsFrom),
+		Options: map[string]string{"init": "the values of the initial rows, which are not judged"},
+		Example: "--option init=-1",
 	}
 }
 
@@ -105,22 +110,22 @@ func (d *dirtyReads) judge(calls []histories.Span) error {
 		switch d.h.F(s.Begin) {
 		case "read":
 			d.reads++
-			read := func(value []byte) {
+			read := d.withoutInitial(func(value []byte) {
 				if !jsontext.Null(value) {
 					v := sight(value)
 					v.read = min(v.read, s.End)
 				}
-			}
+			})
 			if value := d.h.Value(s.End); !jsontext.Elements(value, read) {
 				read(value)
 			}
 		case "strong-read":
-			err := d.elements(s.End, func(value []byte) {
+			err := d.elements(s.End, d.withoutInitial(func(value []byte) {
 				v := sight(value)
 				if v.strong = min(v.strong, s.End); v.streak == len(strong) {
 					v.streak++
 				}
-			})
+			}))
 			if err != nil {
 				return err
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
@@ -39,8 +40,18 @@ type LongForkOptions struct {
 // Only a read that returns some writes of its group, but not all, can be part of a fork.
 // The verdict is Vacuous unless such a read has another to be compared with.
 func LongFork(o LongForkOptions) checker.Checker {
+	return longForkFrom(longForkFlags{LongForkOptions: o})
+}
+
+// longForkFlags are the options of the checker long-fork, as --option names them.
+type longForkFlags struct {
+	LongForkOptions
+	initial.Option
+}
+
+func longForkFrom(o longForkFlags) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		l := longFork{check: begin(ctx, declareLongFork(), h), size: o.GroupSize, sizedBy: none}
+		l := longFork{check: begin(ctx, declareLongFork(), h).from(o.Option), size: o.GroupSize, sizedBy: none}
 		if o.GroupSize < 0 {
 			return l.Unknown(fmt.Errorf("group-size %d: want a positive number", o.GroupSize))
 		}
@@ -64,12 +75,15 @@ func LongFork(o LongForkOptions) checker.Checker {
 
 func declareLongFork() checker.Declaration {
 	return checker.Declaration{
-		Name:    "long-fork",
-		Doc:     `all reads see writes in the same order: write [["w", k, 1]], each k once; read [["r", k, 1 or null], …]`,
-		Kinds:   kinds.Names("long-fork"),
-		Looks:   "the reads of each group of registers against each other",
-		New:     checker.Bind(LongFork),
-		Options: map[string]string{"group-size": "how many registers each read returns; without it, as many as the first read"},
+		Name:  "long-fork",
+		Doc:   `all reads see writes in the same order: write [["w", k, 1]], each k once; read [["r", k, 1 or null], …]`,
+		Kinds: kinds.Names("long-fork"),
+		Looks: "the reads of each group of registers against each other",
+		New:   checker.Bind(longForkFrom),
+		Options: map[string]string{
+			"group-size": "how many registers each read returns; without it, as many as the first read",
+			"init":       "what a read returns for a register that is not written yet (default null)",
+		},
 		Example: "--option group-size=3",
 	}
 }
@@ -198,6 +212,9 @@ func (l *longFork) read(op int) error {
 	from := len(l.seen)
 	l.ids = l.ids[:0]
 	for _, m := range l.mops {
+		if l.init.Is(m.Key, m.Value) {
+			m.Value = nil
+		}
 		id, err := l.register(op, m)
 		if err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
@@ -18,9 +19,11 @@ import (
 //
 // Enqueues that failed do not count. A dequeue that returns null found the queue empty.
 // Each element is reported once.
-func Queue() checker.Checker {
+func Queue() checker.Checker { return queueFrom(initial.Option{}) }
+
+func queueFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		c := begin(ctx, declareQueue(), h)
+		c := begin(ctx, declareQueue(), h).from(o)
 		enqueues, dequeues := 0, 0
 		err := c.objects(func(calls []histories.Span) error {
 			q, err := c.readQueue(calls)
@@ -47,11 +50,13 @@ func Queue() checker.Checker {
 
 func declareQueue() checker.Declaration {
 	return checker.Declaration{
-		Name:  "queue",
-		Doc:   "every element dequeued was enqueued before, in any order: enqueue v, dequeue → v, drain → [v, …]",
-		Kinds: kinds.Names("queue"),
-		Looks: "each dequeue against the enqueues that had begun",
-		New:   checker.Plain(Queue),
+		Name:    "queue",
+		Doc:     "every element dequeued was enqueued before, in any order: enqueue v, dequeue → v, drain → [v, …]",
+		Kinds:   kinds.Names("queue"),
+		Looks:   "each dequeue against the enqueues that had begun",
+		New:     checker.Bind(queueFrom),
+		Options: map[string]string{"init": initialElements},
+		Example: "--option init=[1,2]",
 	}
 }
 
@@ -86,6 +91,7 @@ type queue struct {
 	drain        histories.Span // the successful drain that began last; its Outcome is 0 if there is none
 	unknownDrain int            // a drain of unknown outcome, or none
 	unknown      []int          // dequeues of unknown outcome
+	last         int            // names the call that began last
 }
 
 // element has the operations on one value in a queue.
@@ -106,7 +112,11 @@ func (q *queue) element(value []byte) *element {
 
 // readQueue sorts the calls on a queue by their elements.
 func (c *check) readQueue(calls []histories.Span) (*queue, error) {
-	q := &queue{unknownDrain: none, elements: make([]element, 0, len(calls)/2)}
+	q := &queue{unknownDrain: none, elements: make([]element, 0, len(calls)/2), last: witness.Op(calls[len(calls)-1])}
+	for _, value := range c.init.Elements(c.key) {
+		e := q.element(value)
+		e.in = append(e.in, histories.Span{Begin: initial.Op, End: initial.Op, Outcome: histories.OK})
+	}
 	for _, s := range calls {
 		if err := c.interrupted(); err != nil {
 			return nil, err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -25,9 +26,11 @@ import (
 // If a write names the subkey that a read found, the writes decide which subkeys precede
 // it: those before it in the same call, and those that the same client had written with
 // success. Otherwise all subkeys after it in the read do, as in Jepsen's form, the second.
-func SequentialSubkeys() checker.Checker {
+func SequentialSubkeys() checker.Checker { return subkeysFrom(initial.Option{}) }
+
+func subkeysFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		c := subkeys{check: begin(ctx, declareSubkeys(), h)}
+		c := subkeys{check: begin(ctx, declareSubkeys(), h).from(o)}
 		if err := c.objects(c.judge, "write", "read"); err != nil {
 			return c.Unknown(err)
 		}
@@ -41,11 +44,13 @@ func SequentialSubkeys() checker.Checker {
 
 func declareSubkeys() checker.Declaration {
 	return checker.Declaration{
-		Name:  "sequential-subkeys",
-		Doc:   "subkeys become visible in the order of their writes: write key, read → [key, [subkey or null, …]], the last subkey first",
-		Kinds: kinds.Names("sequential-subkeys"),
-		Looks: "each read against the order of its subkeys",
-		New:   checker.Plain(SequentialSubkeys),
+		Name:    "sequential-subkeys",
+		Doc:     "subkeys become visible in the order of their writes: write key, read → [key, [subkey or null, …]], the last subkey first",
+		Kinds:   kinds.Names("sequential-subkeys"),
+		Looks:   "each read against the order of its subkeys",
+		New:     checker.Bind(subkeysFrom),
+		Options: map[string]string{"init": "what a read returns for a subkey that is not written yet (default null)"},
+		Example: "--option init=0",
 	}
 }
 
@@ -117,7 +122,7 @@ func (c *subkeys) read(op int) error {
 		}
 		w, written := c.writes[string(name)]
 		switch {
-		case !jsontext.Null(value):
+		case !jsontext.Null(value) && !c.init.Is(name, value):
 			present++
 			if !written && unwritten == nil {
 				unwritten = name

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -36,9 +37,17 @@ type TotalQueueOptions struct {
 // unknown outcome may have removed one, and such a drain all. An element may still be in
 // the queue if its enqueue had not ended when the last drain began. If the history has no
 // drain, its dequeues must have emptied the queue.
-func TotalQueue(o TotalQueueOptions) checker.Checker {
+func TotalQueue(o TotalQueueOptions) checker.Checker { return totalQueueFrom(o, initial.Option{}) }
+
+// totalQueueFlags are the options of the checker total-queue, as --option names them.
+type totalQueueFlags struct {
+	TotalQueueOptions
+	initial.Option
+}
+
+func totalQueueFrom(o TotalQueueOptions, init initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		t := totalQueue{check: begin(ctx, declareTotalQueue(), h), TotalQueueOptions: o}
+		t := totalQueue{check: begin(ctx, declareTotalQueue(), h).from(init), TotalQueueOptions: o}
 		if o.ExactlyOnce == nil || !*o.ExactlyOnce {
 			t.Permit("duplicated")
 		}
@@ -63,8 +72,9 @@ func declareTotalQueue() checker.Declaration {
 		Doc:   "every element enqueued comes out, and no other: enqueue v, dequeue → v, drain → [v, …]",
 		Kinds: kinds.Names("total-queue"),
 		Looks: "how often each element was enqueued and dequeued",
-		New:   checker.Bind(TotalQueue),
+		New:   checker.Bind(func(o totalQueueFlags) checker.Checker { return totalQueueFrom(o.TotalQueueOptions, o.Option) }),
 		Options: map[string]string{
+			"init":         initialElements,
 			"exactly-once": "true forbids duplicates, false permits them; without it, only the same client may get an element again",
 		},
 		Example: "--option exactly-once=false",
@@ -171,7 +181,10 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 	}
 	if len(q.unknown) == 0 {
 		for _, s := range short {
-			if n := len(s.out); n == 0 {
+			if n := len(s.out); s.due[n] == initial.Op {
+				t.Reportf("lost", sorted([]int{q.last}, s.out, drain), t.Only(s.name).With(fact.AtEnd.Holds()),
+					"%s is an initial element, but it did not come out, %s", s.name, end)
+			} else if n == 0 {
 				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name).With(fact.AtEnd.Holds()),
 					"op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
 			} else {

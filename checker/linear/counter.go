@@ -15,7 +15,7 @@ import (
 )
 
 // Counter returns the model of a number, initially 0: add(n) and read() → n. It has 64
-// bits and wraps around on overflow.
+// bits and wraps around on overflow. A read of null counts as 0.
 func Counter() Model[int64, ObjectCall] { return counterFrom(0) }
 
 func declareCounter() NamedModel {
@@ -63,6 +63,7 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			}
 			raw, ok := []byte(o.arg), true
 			if o.f == "read" {
+				o.result = zeroIfNull(o.result)
 				raw = []byte(o.result)
 			}
 			if o.number, ok = jsontext.Integer(raw); !ok && !(o.f == "read" && o.unknown) {
@@ -106,6 +107,15 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			return c.number, 0, false
 		}}.outOfRange,
 	}
+}
+
+// zeroIfNull returns the number that a counter answered. Many stores create a counter with its
+// first add, and answer null before that.
+func zeroIfNull(result string) string {
+	if result == "null" {
+		return "0"
+	}
+	return result
 }
 
 // decideCounter decides a counter in O(n log n) time if each add is of 1. With other amounts

@@ -10,6 +10,7 @@ import (
 
 // FetchAndAdd returns the model of a number, initially 0: fetch-and-add(n) → [n, the number
 // before] and read() → the number. It has 64 bits and wraps around on overflow.
+// The number null counts as 0.
 func FetchAndAdd() Model[int64, ObjectCall] { return fetchAndAddFrom(0) }
 
 func declareFetchAndAdd() NamedModel {
@@ -43,6 +44,7 @@ func fetchAndAddFrom(init int64) Model[int64, ObjectCall] {
 				part, n := jsontext.Parts([]byte(o.result))
 				o.result, ok = string(part[1]), ok && (o.unknown || n == 2 && string(part[0]) == o.arg)
 			}
+			o.result = zeroIfNull(o.result)
 			if _, whole := jsontext.Integer([]byte(o.result)); !ok || !whole && !o.unknown {
 				return o, fmt.Errorf("op %d (%s): value %s: want %s of 64 bits", c.Complete.Index, o.f, jsontext.Text(c.Complete.Value), want)
 			}

@@ -67,11 +67,12 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		shown, truncated := firstViolations(all)
 		inParallel(len(shown), func(i int) { m.explain(ctx, &all[shown[i]]) })
 		failed := m.failedWrites(h, keys, all, shown)
-		inParallel(len(shown), func(i int) {
-			if j := &all[shown[i]]; o.noInit && failed[shown[i]] == nil { // a failed write is the likelier cause
-				j.found.why += m.suggestInit(ctx, j.part, o.Budget)
+		tried := map[string]string{}
+		for _, i := range shown {
+			if j := &all[i]; o.noInit && failed[i] == nil { // a failed write is the likelier cause
+				j.found.why += m.suggestInit(ctx, j.part, parts, o.Budget, tried)
 			}
-		})
+		}
 		if err := ctx.Err(); err != nil {
 			return f.Unknown(err)
 		}
@@ -163,7 +164,7 @@ func summarize[C any](f *checker.Findings, o Options, keys []string, all []judge
 			more++
 		default:
 			undecided = append(undecided, fmt.Sprintf("%snot decided: the search of %d calls exceeded its budget of %d configurations%s",
-				display.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(keys, len(j.part))))
+				display.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(len(j.part))))
 		}
 	}
 	if more > 0 {
@@ -194,38 +195,32 @@ func declareLinearizable() checker.Declaration {
 	}
 }
 
-// advice suggests flags of the command line for a search that exceeded its budget. keys
-// are the keys of all objects. If there is only one object, without a key, one of the
-// flags splits the history by key.
-func (o Options) advice(keys []string, calls int) string {
+// advice suggests a flag of the command line for a search that exceeded its budget.
+func (o Options) advice(calls int) string {
 	if !o.advise {
 		return ""
 	}
-	s := fmt.Sprintf(". Raise it with --option budget=%d", 16*o.budget(calls))
-	if len(keys) == 1 && keys[0] == "" {
-		s += ", or pass --independent if values are [key value]: then each key is judged by itself, which is faster"
-	}
-	return s
+	return fmt.Sprintf(". Raise it with --option budget=%d", 16*o.budget(calls))
 }
 
-// suggestInit returns a suggestion for calls that are not linearizable: an initial value
-// with which they are. It returns "" if it finds none.
-func (m Model[S, C]) suggestInit(ctx context.Context, part []span[C], budget int) string {
+// suggestInit returns a suggestion for the calls of a part that are not linearizable: an initial
+// value with which all parts are. It returns "" if it finds none. tried has the earlier
+// suggestions by their values.
+func (m Model[S, C]) suggestInit(ctx context.Context, part []span[C], parts [][]span[C], budget int, tried map[string]string) string {
 	if m.withInit == nil || m.guessInit == nil {
 		return ""
 	}
-	init := m.guessInit(part)
-	if init == nil {
-		return ""
+	init := string(m.guessInit(part))
+	if suggestion, known := tried[init]; known || init == "" {
+		return suggestion
 	}
-	other, err := m.withInit(init)
-	if err != nil {
-		return ""
+	tried[init] = ""
+	other, err := m.withInit([]byte(init))
+	fails := func(part []span[C]) bool { return !other.decide(part, sideMeter(ctx, budget, len(part))).valid() }
+	if err == nil && (len(parts) == 1 || !fails(part)) && !slices.ContainsFunc(parts, fails) {
+		tried[init] = fmt.Sprintf("; with the initial value %s the history is linearizable: if that is right, pass --option init='%s'", init, strings.ReplaceAll(init, "'", `'\''`))
 	}
-	if !other.decide(part, sideMeter(ctx, budget, len(part))).valid() {
-		return ""
-	}
-	return fmt.Sprintf("; with the initial value %s the history is linearizable: if that is right, pass --option init='%s'", init, init)
+	return tried[init]
 }
 
 // drawingName returns the name of the drawing of object i, which is not yet in files.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -14,8 +15,8 @@ import (
 
 // MultiRegister returns the model of a map of registers, which transactions read and
 // write atomically: txn [["r", key, value], ["w", key, value], …]. All registers
-// initially hold null.
-func MultiRegister() Model[string, MultiCall] { return multiRegister(nil) }
+// initially hold null. Ops with different keys have different maps.
+func MultiRegister() Model[string, MultiCall] { return multiRegister(initial.Values{}) }
 
 func declareMultiRegister() NamedModel {
 	return NamedModel{
@@ -26,19 +27,18 @@ func declareMultiRegister() NamedModel {
 	}
 }
 
-// multiRegister returns MultiRegister with initial values. init has them by key, without
-// quotes.
-func multiRegister(init map[string]string) Model[string, MultiCall] {
+// multiRegister returns MultiRegister with initial values.
+func multiRegister(init initial.Values) Model[string, MultiCall] {
 	first := func(key string) string {
-		if v, ok := init[strings.TrimPrefix(display.Name(key), ":")]; ok {
-			return v
+		if v := init.Of([]byte(key)); v != nil {
+			return string(v)
 		}
 		return "null"
 	}
 	return Model[string, MultiCall]{
 		Name:   "multi-register",
 		Decode: decodeMulti,
-		Part:   func(histories.Op) string { return "" },
+		Part:   func(op histories.Op) string { return string(op.Key) },
 		Step: func(s string, c MultiCall) (string, bool) {
 			for _, m := range c.mops {
 				from, to := findRegister(s, m.key)
@@ -58,15 +58,11 @@ func multiRegister(init map[string]string) Model[string, MultiCall] {
 			return "{" + strings.ReplaceAll(strings.TrimSuffix(strings.ReplaceAll(s, "\t", ": "), "\n"), "\n", ", ") + "}"
 		},
 		withInit: func(init json.RawMessage) (Model[string, MultiCall], error) {
-			var values map[string]json.RawMessage
-			if err := json.Unmarshal(init, &values); err != nil {
-				return Model[string, MultiCall]{}, fmt.Errorf(`init %s: want initial values by key, such as {"x":0,"y":0}`, init)
+			var values initial.Values
+			if err := json.Unmarshal(init, &values); err != nil || init[0] == '[' {
+				return Model[string, MultiCall]{}, fmt.Errorf(`init %s: want one initial value for all keys, such as 0, or values by key, such as {"x":0,"y":0}`, init)
 			}
-			held := map[string]string{}
-			for name, v := range values {
-				held[name] = jsontext.Text(v)
-			}
-			return multiRegister(held), nil
+			return multiRegister(values), nil
 		},
 		guessInit: guessMulti,
 		evident:   multiCells(first).replaced,

@@ -211,7 +211,8 @@ func TestMultiRegisterAgreesWithDefinition(t *testing.T) {
 			}
 			return histories.Encode(mops), true
 		})
-		h, m := checkertest.History(t, ops), multiRegister(map[string]string{"b": "1"})
+		h := checkertest.History(t, ops)
+		m, _ := MultiRegister().withInit([]byte(`{"b":1}`))
 		var calls []checkertest.Call[MultiCall]
 		for _, c := range h.Calls() {
 			call, _ := decodeMulti(c)

@@ -111,7 +111,7 @@ func TestSummaryOfObjects(t *testing.T) {
 func TestViolationBesideUndecidedObject(t *testing.T) {
 	c, ops := withOptions(t, `"budget":1`), manyWrites(6)
 	const advice = "the search of 12 calls exceeded its budget of 1 configurations. Raise it with --option budget=16"
-	if r := c.Check(t.Context(), checkertest.History(t, ops)); r.Verdict != checker.Unknown || !strings.Contains(r.Why, advice+", or pass --independent") {
+	if r := c.Check(t.Context(), checkertest.History(t, ops)); r.Verdict != checker.Unknown || !strings.HasSuffix(r.Why, advice) {
 		t.Errorf("%v %s", r.Verdict, r.Why)
 	}
 	for i := range ops {

@@ -29,8 +29,9 @@ type CounterOptions struct {
 }
 
 // Counter returns a checker of counters, one for each key, with the operations add(n) and
-// read() → n. The n of an add may be negative. The checker computes the least and the
-// greatest value that a counter can have during each read. It reports
+// read() → n. The n of an add may be negative. A read of null counts as 0, since many stores
+// create a counter with its first add. The checker computes the least and the greatest value
+// that a counter can have during each read. It reports
 //
 //	out-of-bounds  a read of a number outside these bounds
 //	not-a-sum      a read of the final phase is within them, but not the sum of the adds that
@@ -232,7 +233,7 @@ func (s *counters) read(i int) error {
 		return nil
 	}
 	n, ok := jsontext.Integer(s.h.Value(i))
-	if !ok {
+	if !ok && s.h.Value(i) != nil {
 		return fmt.Errorf("op %d (read): value %.80s: want a whole number", i, jsontext.Text(s.h.Value(i)))
 	}
 	s.reads++

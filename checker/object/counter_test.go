@@ -174,7 +174,9 @@ func TestCounterSaysWhatItNeeds(t *testing.T) {
 		{"0 add 1 @a; 0 read 0 @b", 0, checker.Vacuous, "no read had to reflect an add"},
 		{"0 add 1; 0 add! 1; 0 read? null", 0, checker.Vacuous, "no read succeeded"},
 		{"0 add 1.5; 0 read 1", 0, checker.Unknown, "op 0 (add): value 1.5: want a whole number"},
-		{"0 add 1; 0 read null", 0, checker.Unknown, "op 1 (read): value null: want a whole number"},
+		{"0 add 1; 0 read 0.5", 0, checker.Unknown, "op 1 (read): value 0.5: want a whole number"},
+		{"0 add 1; 0 read null", 0, checker.Invalid, "op 1 read 0, but the adds up to op 0 make it at least 1"},
+		{"0 read null; 0 add 1; 0 read 1", 0, checker.Valid, ""},
 		{"0 add 9000000000000000000; 0 read 0", 0, checker.Unknown, "op 0 (add): all that was added is more than 2305843009213693951, which is as far as this counts"},
 	} {
 		r := Counter(CounterOptions{Init: test.init}).Check(t.Context(), checkertest.Compactly(t, test.calls))

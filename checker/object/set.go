@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
@@ -35,10 +36,13 @@ import (
 //
 // This is Jepsen's checker set with three differences. Jepsen's accepts revived elements
 // and those applied twice, and judges only the last read.
-func Set() checker.Checker {
+func Set() checker.Checker { return setFrom(initial.Option{}) }
+
+// setFrom returns the checker Set for sets with initial elements.
+func setFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(declareSet(), h)
-		sets, err := readSets(ctx, f, h)
+		sets, err := readSets(ctx, f, h, o.Init)
 		if err != nil {
 			return f.Unknown(err)
 		}
@@ -127,10 +131,26 @@ func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, 
 				which = "a final"
 			}
 			f.Reportf("lost", []int{a.end, r.end}, f.Only(s.ids.Texts[id]).With(fact.Missing.Is(fact.Text(s.ids.Texts[id]))),
-				"op %d added %s, but op %d, %s read, did not return it", a.end, s.ids.Texts[id], r.end, which)
+				"%s, but op %d, %s read, did not return it", s.origin(id), r.end, which)
 		}
 	}
 	return acknowledged, recovered, twice
+}
+
+// origin says how an element whose add succeeded came into the set.
+func (s *setHistory) origin(id int32) string {
+	if end := s.adds[id].end; end != initial.Op {
+		return fmt.Sprintf("op %d added %s", end, s.ids.Texts[id])
+	}
+	return s.ids.Texts[id] + " is an initial element"
+}
+
+// since names the op from which on an element is known to be in a set.
+func since(op int) string {
+	if op == initial.Op {
+		return "the start"
+	}
+	return fmt.Sprintf("op %d", op)
 }
 
 // incompleteRead describes a read that lacked an element although all adds had ended, or returns
@@ -155,7 +175,7 @@ func (s *setHistory) incompleteRead() string {
 			seen.Set(id)
 		}
 		for _, id := range s.order {
-			if a := s.adds[id]; a.outcome == histories.OK && !seen.Has(id) {
+			if a := s.adds[id]; a.outcome == histories.OK && a.end != initial.Op && !seen.Has(id) {
 				return fmt.Sprintf("reads before the last: op %d lacked %s, which op %d had added (--checker set-full judges every read)", r.end, s.ids.Texts[id], a.end)
 			}
 		}
@@ -165,13 +185,17 @@ func (s *setHistory) incompleteRead() string {
 
 func declareSet() checker.Declaration {
 	return checker.Declaration{
-		Name:  "set",
-		Doc:   "the last read and every final read return all elements added: add v, read → [v, …]; one set for each key",
-		Kinds: kinds.Names("set"),
-		Looks: "the last read and the final reads of each set, against all adds",
-		New:   checker.Plain(Set),
+		Name:    "set",
+		Doc:     "the last read and every final read return all elements added: add v, read → [v, …]; one set for each key",
+		Kinds:   kinds.Names("set"),
+		Looks:   "the last read and the final reads of each set, against all adds",
+		New:     checker.Bind(setFrom),
+		Options: map[string]string{"init": initialElements},
+		Example: "--option init=[1,2]",
 	}
 }
+
+const initialElements = "the initial elements: a list, or an object with a list for each key"
 
 // setHistory has the operations on one set.
 type setHistory struct {
@@ -254,7 +278,7 @@ func (s *setHistory) add(id int32, a setAdd) {
 
 // readSets collects the operations on each set. The sets are sorted by their first
 // operation. There is at least one, even if the history has none.
-func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]*setHistory, error) {
+func readSets(ctx context.Context, f *witness.Findings, h histories.History, init initial.Values) ([]*setHistory, error) {
 	byKey := map[int]*setHistory{}
 	var sets []*setHistory
 	others := map[string]bool{}
@@ -277,6 +301,9 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History) ([]
 			s = &setHistory{key: display.Name(string(h.Key(begin))), failed: map[int32]setAdd{}}
 			byKey[h.KeyID(begin)] = s
 			sets = append(sets, s)
+			for _, e := range init.Elements(h.Key(begin)) {
+				s.add(s.id(e), setAdd{initial.Op, initial.Op, histories.OK})
+			}
 		}
 		switch {
 		case name == "add":

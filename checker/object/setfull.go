@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
@@ -45,10 +46,18 @@ type SetFullOptions struct {
 //
 // This is Jepsen's checker set-full with two differences. Jepsen's accepts revived
 // elements and, because of a bug, never reports duplicates.
-func SetFull(o SetFullOptions) checker.Checker {
+func SetFull(o SetFullOptions) checker.Checker { return setFullFrom(setFullFlags{SetFullOptions: o}) }
+
+// setFullFlags are the options of the checker set-full, as --option names them.
+type setFullFlags struct {
+	SetFullOptions
+	initial.Option
+}
+
+func setFullFrom(o setFullFlags) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(declareSetFull(), h)
-		sets, err := readSets(ctx, f, h)
+		sets, err := readSets(ctx, f, h, o.Init)
 		if err != nil {
 			return f.Unknown(err)
 		}
@@ -81,8 +90,9 @@ func declareSetFull() checker.Declaration {
 		Doc:   "every element added is in all reads from some time on: add v, read → [v, …]; one set for each key",
 		Kinds: kinds.Names("set-full"),
 		Looks: "every read of each set, against all adds",
-		New:   checker.Bind(SetFull),
+		New:   checker.Bind(setFullFrom),
 		Options: map[string]string{
+			"init":         initialElements,
 			"linearizable": "true if every read after an add must return its element",
 			"settles":      "true if reads may lack elements while faults last: only final reads show a loss",
 		},
@@ -259,12 +269,12 @@ func (t *timelines) judge() {
 			}
 			t.stale++
 			t.Reportf("stale", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin, there).With(fact.Missing.Is(fact.Text(name))),
-				"op %d lacks %s, known to be present since op %d; later reads return it", t.reads[t.absent[i]].end, name, known)
+				"op %d lacks %s, known to be present since %s; later reads return it", t.reads[t.absent[i]].end, name, since(known))
 		case known != histories.Never && gone != noRead && there < gone && known < gone && (!t.settles || t.h.Final(gone)):
 			t.lost++
 			t.lostLatency = append(t.lostLatency, t.latency(there, known))
 			t.Reportf("lost", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin).With(fact.Missing.Is(fact.Text(name))),
-				"op %d and all later reads lack %s, known to be present since op %d", t.reads[t.absent[i]].end, name, known)
+				"op %d and all later reads lack %s, known to be present since %s", t.reads[t.absent[i]].end, name, since(known))
 		default:
 			t.unread++
 		}
@@ -277,7 +287,7 @@ func (t *timelines) judge() {
 // parameters are indices of ops, and the element was known from op known on. The result
 // is 0 if the read came first.
 func (t *timelines) latency(read, known int) int64 {
-	if read < known {
+	if known = max(known, 0); read < known { // an initial element is known from the first op on
 		return 0
 	}
 	return int64(t.h.Time(read)-t.h.Time(known)) + 1

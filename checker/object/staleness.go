@@ -1,13 +1,16 @@
 package object
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -71,8 +74,22 @@ func (o *StalenessOptions) UnmarshalJSON(b []byte) error {
 //	visible                  for each of 0s, 1ms, 10ms, 100ms, 1s and 10s: the share of
 //	                         reads whose delta was at most that long
 func Staleness(o StalenessOptions) checker.Checker {
+	return stalenessFrom(stalenessFlags{StalenessOptions: o})
+}
+
+// stalenessFlags are the options of the checker staleness, as --option names them.
+type stalenessFlags struct {
+	StalenessOptions
+	initial.Option
+}
+
+func (o *stalenessFlags) UnmarshalJSON(b []byte) error {
+	return cmp.Or(o.StalenessOptions.UnmarshalJSON(b), json.Unmarshal(b, &o.Option))
+}
+
+func stalenessFrom(o stalenessFlags) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		s := staleness{Findings: checker.Find(declareStaleness()), h: h, o: o}
+		s := staleness{Findings: checker.Find(declareStaleness()), h: h, o: o.StalenessOptions, init: o.Init}
 		if o.K < 0 || o.MaxDelta < 0 {
 			return s.Unknown(fmt.Errorf("k %d, max-delta %v: want no negative bound", o.K, o.MaxDelta))
 		}
@@ -97,8 +114,9 @@ func declareStaleness() checker.Declaration {
 		Kinds:  kinds.Names("staleness"),
 		Looks:  "how far reads are behind writes",
 		Fields: []string{"version", "idx"},
-		New:    checker.Bind(Staleness),
+		New:    checker.Bind(stalenessFrom),
 		Options: map[string]string{
+			"init":      "the initial value, or an object with one for each key (default null)",
 			"k":         "a read must return one of the k newest values; 1: the newest",
 			"max-delta": "how long reads may miss a write that is already known, such as 500ms; 0 is the same as k=1",
 		},
@@ -110,6 +128,8 @@ type staleness struct {
 	*checker.Findings
 	h         histories.History
 	o         StalenessOptions
+	init      initial.Values
+	doubt     string      // why the first read that was not measured has no staleness
 	registers []*register // registers in the order of their first calls
 	measured  []distance  // all reads that could be measured
 	unsure    int         // first read for which only the upper bound exceeds a limit; 0: there is none

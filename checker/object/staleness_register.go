@@ -65,8 +65,8 @@ func (s *staleness) read() error {
 		r := registers[key]
 		if r == nil {
 			r = &register{key: string(s.h.Key(c.Begin)), versioned: versioned[key], byValue: map[string]int32{}}
-			r.of("null", "null", nothing) // the initial value
-			r.values[0] = registerValue{text: "null", version: nothing, written: true, begin: -1, known: -1, last: -1}
+			first := jsontext.Text(s.init.Of(s.h.Key(c.Begin)))
+			r.values = []registerValue{{text: first, version: nothing, written: true, begin: -1, known: -1, last: -1}}
 			registers[key] = r
 			s.registers = append(s.registers, r)
 		}
@@ -106,12 +106,13 @@ func (s *staleness) take(r *register, f string, c histories.Span) error {
 		text = jsontext.Text(part[1])
 	}
 	i, version, named := int32(0), int64(0), false
+	isInitial := text == r.values[0].text
 	if r.versioned {
-		if version, named = s.version(c); !named && text != "null" {
+		if version, named = s.version(c); !named && !isInitial {
 			return nil // its version is unknown
 		}
 	}
-	if text != "null" || named {
+	if !isInitial || named {
 		name := text
 		if named {
 			name = fmt.Sprint(version)
@@ -139,10 +140,15 @@ func (s *staleness) dropAmbiguous(r *register) {
 		if r.versioned || v.written && !v.twice {
 			return false
 		}
+		why := "which nobody wrote: if that is the initial value, pass it as the option init"
 		if v.twice {
 			s.twice++
+			why = "which was written more than once: give each answer the field version"
 		} else {
 			s.unwritten++
+		}
+		if s.doubt == "" {
+			s.doubt = fmt.Sprintf("op %d may exceed the bounds. It read %.80s, %s", read.end, v.text, why)
 		}
 		return true
 	})

@@ -29,6 +29,9 @@ func (s *staleness) summarize() {
 	if s.unwritten > 0 {
 		s.Skipped(fmt.Sprintf("%d reads of values that nobody wrote", s.unwritten))
 	}
+	if s.o != (StalenessOptions{}) {
+		s.Undecided(s.doubt)
+	}
 	if s.unsure > 0 {
 		s.Undecided(fmt.Sprintf("op %d may be within the bounds or not, depending on the order in which concurrent writes took effect", s.unsure))
 	}

@@ -67,6 +67,7 @@ func (c *check) prepare(h histories.History, lists bool) (err error) {
 	if err := c.analyseKeys(); err != nil {
 		return err
 	}
+	c.reportUprooted()
 	if c.o.Timestamps {
 		if err := c.checkTimestamps(); err != nil {
 			return err

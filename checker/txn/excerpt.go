@@ -124,8 +124,9 @@ func (p *proof) cut(i int, mops []int32) histories.Op {
 			value = null
 		case p.lists:
 			var elements [][]byte
-			eachElement(parsed.Value, func(element []byte, _ int) {
-				if p.texts[text{p.mops[m].key, string(element)}] {
+			added, _ := p.afterInitial(p.mops[m].key, parsed.Value)
+			eachElement(parsed.Value, func(element []byte, end int) {
+				if isInitial := end <= len(parsed.Value)-len(added); isInitial || p.texts[text{p.mops[m].key, string(element)}] {
 					elements = append(elements, element)
 				}
 			})

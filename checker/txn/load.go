@@ -17,11 +17,13 @@ type table struct {
 	h     histories.History
 	lists bool // the objects are lists, not registers
 
-	txns   []cycles.Txn
-	about  []txnInfo // one more than txns, which ends the last one's micro-operations
-	mops   []mop
-	values [][]byte // of each micro-operation, until the keys are analysed
-	keys   []string // as JSON
+	txns     []cycles.Txn
+	about    []txnInfo // one more than txns, which ends the last one's micro-operations
+	mops     []mop
+	values   [][]byte // of each micro-operation, until the keys are analysed
+	keys     []string // as JSON
+	inits    [][]byte // initial value of each key; nil is null. Of a list, its elements without the brackets
+	uprooted []int32  // reads of lists that do not begin with the initial elements
 
 	byKey    []int32 // micro-operations, sorted by key and then by number
 	keyStart []int32 // where those of each key begin in byKey
@@ -168,6 +170,12 @@ func (l *loader) call(s histories.Span) error {
 		if !l.lists || p.Kind != histories.ReadMop {
 			value = valueOf(p)
 		}
+		if l.inits[key] != nil {
+			var err error
+			if value, err = l.fromInitial(m, value); err != nil {
+				return err
+			}
+		}
 		l.mops, l.values = append(l.mops, m), append(l.values, value)
 	}
 	return nil
@@ -210,7 +218,7 @@ func (l *loader) parse(s histories.Span) error {
 		switch {
 		case m.Kind != histories.ReadMop && m.Kind != write, m.Kind == histories.ReadMop && l.lists && !m.List && m.Value != nil:
 			return wrong(". The checker " + other + " may fit")
-		case m.Kind == histories.WriteMop && m.Value == nil:
+		case m.Kind == histories.WriteMop && m.Value == nil && l.o.init.Of(m.Key) == nil:
 			return fmt.Errorf("op %d (txn): it writes null to %s, the initial value: values must be unique", op, m.Key)
 		}
 	}
@@ -237,14 +245,15 @@ func (l *loader) source(s histories.Span) int {
 }
 
 // key returns the number of a key. Ops with the field key, object, have keys of their own.
-func (l *loader) key(object, key []byte) int32 {
+func (l *loader) key(object, name []byte) int32 {
+	key := name
 	if object != nil {
 		key = slices.Concat([]byte("["), object, []byte(","), key, []byte("]"))
 	}
 	id, ok := l.ids[string(key)]
 	if !ok {
 		id = int32(len(l.keys))
-		l.keys = append(l.keys, string(key))
+		l.keys, l.inits = append(l.keys, string(key)), append(l.inits, l.initialOf(name))
 		l.ids[l.keys[id]] = id
 	}
 	return id

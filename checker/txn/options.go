@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	start "github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -39,6 +40,8 @@ type Options struct {
 	EachList bool
 	// Sources order the values of a register. ListAppend ignores them.
 	Sources
+
+	init start.Values
 }
 
 // Sources are facts that order the values of each register. The checker trusts them.
@@ -66,12 +69,13 @@ type flags struct {
 	Instant    *bool  `json:"instant"`
 	Timestamps bool   `json:"timestamps"`
 	Budget     int    `json:"budget"`
+	start.Option
 }
 
 func (f flags) options() Options {
 	return Options{
 		Model: f.Model, Models: f.Models, Anomalies: f.Anomalies, Lattice: f.Lattice,
-		Instant: f.Instant != nil && *f.Instant, Timestamps: f.Timestamps, Budget: f.Budget,
+		Instant: f.Instant != nil && *f.Instant, Timestamps: f.Timestamps, Budget: f.Budget, init: f.Init,
 	}
 }
 
@@ -97,9 +101,12 @@ func (f registerFlags) all() Options {
 	return o
 }
 
+const initialValues = "the initial value of all keys, or an object with one for each key (default null)"
+
 // describe adds the descriptions of the options of both checkers to own, and returns it.
 func describe(own map[string]string) map[string]string {
 	maps.Copy(own, map[string]string{
+		"init":       initialValues,
 		"model":      "the consistency model, from read-uncommitted to strict-serializable (default)",
 		"models":     "several models, separated by commas; [] for none",
 		"anomalies":  "further anomalies to prohibit, separated by commas",

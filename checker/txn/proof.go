@@ -105,7 +105,8 @@ func bracket(elements []string) string {
 // element returns the element at index i of a list read.
 func (p *proof) element(read int32, i int) (element string) {
 	p.needs(read)
-	eachElement(p.parsed(read).Value, func(text []byte, _ int) {
+	added, _ := p.afterInitial(p.mops[read].key, p.parsed(read).Value)
+	eachElement(added, func(text []byte, _ int) {
 		if i--; i == -1 {
 			element = string(text)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/checker/internal/graph"
+	start "github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -40,9 +41,17 @@ type WeakIsolationOptions struct {
 // 2019), for the transactions of RWRegister. It needs no order of the values. In each level
 // commits follow the order of each process, so that read committed is stronger than Adya's.
 // If o is invalid, the verdict is Unknown.
-func WeakIsolation(o WeakIsolationOptions) checker.Checker { return orUnknown(newWeakIsolation(o)) }
+func WeakIsolation(o WeakIsolationOptions) checker.Checker {
+	return orUnknown(newWeakIsolation(weakFlags{WeakIsolationOptions: o}))
+}
 
-func newWeakIsolation(o WeakIsolationOptions) (checker.Checker, error) {
+// weakFlags are the options of the checker weak-isolation, as --option names them.
+type weakFlags struct {
+	WeakIsolationOptions
+	start.Option
+}
+
+func newWeakIsolation(o weakFlags) (checker.Checker, error) {
 	a, name := axiom{"CC-violation", causalPast, cycles.ProcessLevel}, "transactional causal consistency"
 	switch o.Level {
 	case "RC":
@@ -58,7 +67,7 @@ func newWeakIsolation(o WeakIsolationOptions) (checker.Checker, error) {
 		d := declareWeakIsolation()
 		f := checker.Find(d)
 		f.Looked(name)
-		c := newCheck(ctx, d, Options{Budget: max(o.Budget, 0)}, goal{lattice: elle(), prohibited: set{a.kind: true}})
+		c := newCheck(ctx, d, Options{Budget: max(o.Budget, 0), init: o.Init}, goal{lattice: elle(), prohibited: set{a.kind: true}})
 		if err := c.prepare(h, false); err != nil {
 			return f.Unknown(err)
 		}
@@ -79,7 +88,7 @@ func declareWeakIsolation() checker.Declaration {
 		Doc:     "read committed, read atomic or causal transactions on registers, as Biswas and Enea define them",
 		Kinds:   kinds.Names("weak-isolation"),
 		New:     checker.BindChecked(newWeakIsolation),
-		Options: map[string]string{"level": "RC, RA or TCC (default)", "budget": "how often the search may pass over the history (default 256)"},
+		Options: map[string]string{"level": "RC, RA or TCC (default)", "init": initialValues, "budget": "how often the search may pass over the history (default 256)"},
 		Example: "--option level=RA",
 	}
 }

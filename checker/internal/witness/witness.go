@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -62,7 +63,8 @@ func Find(d checker.Declaration, h histories.History) *Findings {
 	return &Findings{Findings: checker.Find(d), h: h, kinds: map[string]*kind{}}
 }
 
-// Reportf adds an anomaly like Addf. ops must not be empty. detail may be nil.
+// Reportf adds an anomaly like Addf. It leaves initial.Op out of ops, which must have another op.
+// detail may be nil.
 func (f *Findings) Reportf(name string, ops []int, detail Detail, format string, args ...any) {
 	k := f.kinds[name]
 	if k == nil {
@@ -70,7 +72,7 @@ func (f *Findings) Reportf(name string, ops []int, detail Detail, format string,
 		f.kinds[name] = k
 	}
 	k.count++
-	d := draft{ops, f.Key, format, args, detail}
+	d := draft{slices.DeleteFunc(ops, isInitial), f.Key, format, args, detail}
 	at := len(k.first)
 	for at > 0 && compare(d, k.first[at-1]) < 0 {
 		at--
@@ -79,6 +81,8 @@ func (f *Findings) Reportf(name string, ops []int, detail Detail, format string,
 		k.first = slices.Insert(k.first[:min(len(k.first), checker.CasesMax-1)], at, d)
 	}
 }
+
+func isInitial(op int) bool { return op == initial.Op }
 
 // Result returns the verdict and the findings. It must be called only once.
 func (f *Findings) Result() checker.Result {
@@ -140,8 +144,8 @@ func (f *Findings) Only(element string, also ...int) Detail {
 // Calls returns the invocations and completions of the calls to which ops belong, in the
 // order of h.
 func Calls(h histories.History, ops []int) []histories.Op {
-	all := slices.Clone(ops)
-	for _, i := range ops {
+	all := slices.DeleteFunc(slices.Clone(ops), isInitial)
+	for _, i := range all {
 		if other := h.Pair(i); other >= 0 {
 			all = append(all, other)
 		}
