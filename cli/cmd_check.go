@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -21,6 +23,7 @@ import (
 
 func newCheckCommand(a *app) *cobra.Command {
 	f := filecheck.Options{}
+	var renames []string
 	cmd := &cobra.Command{
 		Use:   "check FILE|DIR",
 		Short: "Judge a history file, also one of Jepsen, or a recorded run again",
@@ -31,6 +34,9 @@ the operations, and prints the flags that the guess stands for. The file holds J
 and may be compressed. - is standard input. For a directory of Jepsen's store, check reads its
 history.edn. Each anomaly is saved as a minimal history that reproduces it: in the folder anomalies
 of --report, or else of --store.
+
+If the checker skips operations or fields that could change the verdict, or if values have other
+shapes than it expects, the verdict is unknown. The reason then names a flag, such as --rename.
 
 For the directory of a run, check uses the run's own checkers. It replaces the run's result.json and
 report.html.` + exitStatus + `
@@ -69,6 +75,10 @@ See also:
 			if f.ReportDir != "" && exists(filepath.Join(f.ReportDir, store.ManifestName)) && filepath.Clean(f.ReportDir) != filepath.Clean(path) {
 				return fmt.Errorf("--report %s: this is the directory of a run, whose result.json records how it ended. Name another folder", f.ReportDir)
 			}
+			var err error
+			if f.Renames, err = shapes.ParseRenames(renames); err != nil {
+				return err
+			}
 			ctx := cmd.Context()
 			if path == "-" {
 				return a.checkFile(ctx, path, cmd.InOrStdin(), f)
@@ -86,6 +96,9 @@ See also:
 				}
 				if f.ReportDir != "" {
 					a.warn("note: --report is for files. The report of a run is %s", filepath.Join(path, store.ReportName))
+				}
+				if len(renames) > 0 {
+					return errors.New("--rename: the target defines the operations of a run. To rename them, pass the run's history.jsonl instead of the directory")
 				}
 				c := a.conductor()
 				tr, opened, err := c.Open(path)
@@ -112,6 +125,7 @@ See also:
 	cmd.Flags().String("lattice", "", "short for --option lattice=NAME: elle for Elle's names and rules of consistency models")
 	complete(cmd, "lattice", "elle")
 	cmd.Flags().BoolVar(&f.Read.Independent, "independent", false, "values are Jepsen's [key value] tuples; each key is an object of its own")
+	cmd.Flags().StringArrayVar(&renames, "rename", nil, "give an operation or a field the name that the checker knows, such as last-read=final-read or epoch=token; OLD= leaves it out; can be repeated")
 	cmd.Flags().BoolVar(&f.Read.Compact, "compact", false, "accept completions without an invocation, as operations that took no time")
 	cmd.Flags().StringVar(&f.Order, "order", filecheck.OrderBoth, "order of the ops if the times contradict the order of the file: file, time, or both: judge both orders")
 	a.addLimitFlags(cmd)
@@ -119,7 +133,7 @@ See also:
 	cmd.Flags().StringVar(&f.ReportDir, "report", "", "write report.html about a file to this folder, with result.json, the checker's drawings and minimal histories")
 	complete(cmd, "order", filecheck.OrderBoth, filecheck.OrderFile, filecheck.OrderTime)
 	help.Group(cmd, "Main flags", "checker model option=NAME=VALUE report=DIR")
-	help.Group(cmd, "Reading and judging a file", "independent compact order lattice "+limitFlags)
+	help.Group(cmd, "Reading and judging a file", "rename=OLD=NEW independent compact order lattice "+limitFlags)
 	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
 	help.Rare(cmd, "max-ratio max-record lattice")
 	return cmd

@@ -50,6 +50,17 @@ var fieldWords = []struct {
 	{"132-unknown-write-ends-at-the-end-of-time.jsonl", -1, []string{"1 info"}},
 	{"134-put-if-version.jsonl", -1, []string{"--option if-version=true"}},
 	{"135-one-record-for-each-call.jsonl", -1, []string{"a call time and a return time"}},
+	{"224-queue-fifo-by-knossos-name.edn check FILE --model fifo-queue", exitUsage, []string{"Did you mean queue?"}},
+	{"226-bank-read-skew-with-sparse-accounts.edn", -1, []string{"wrong-total"}},
+	{"263-rw-initial-zero-ok.edn check FILE --model snapshot-isolation", -1, []string{"--option init=0"}},
+	{"269-register-values-under-another-name.edn", -1, []string{"--rename name=value"}},
+}
+
+// expectedFailures are the files of cases that need a checker which torture lacks: for causal or
+// sequential consistency of plain reads and writes, or for snapshot isolation with an open order
+// of writes. The test fails once such a case passes.
+var expectedFailures = []string{
+	"256-causal-plain-reads-ok.edn", "258-sequential-stale-ok.edn", "272-rw-snapshot-two-writers-of-one-key.edn",
 }
 
 // TestFieldCases requires a correct exit code for every field case.
@@ -65,7 +76,10 @@ func TestFieldCases(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			d := do(t, append(c.args, "--store", t.TempDir())...)
-			if wrong := c.wrong(d); wrong != "" {
+			switch wrong, expected := c.wrong(d), slices.Contains(expectedFailures, c.file); {
+			case wrong == "" && expected:
+				t.Errorf("the case passes now: remove it from expectedFailures\n%s", d)
+			case wrong != "" && !expected:
 				t.Errorf("%s\nright is: %s\n%s", wrong, c.why, d)
 			}
 		})
@@ -79,6 +93,7 @@ func TestFieldCases(t *testing.T) {
 
 // fieldCase is a row of cases.csv.
 type fieldCase struct {
+	file   string
 	name   string // the file; and the arguments, where they differ for one file
 	args   []string
 	accept []string // the exit codes that are right
@@ -120,7 +135,7 @@ func readFieldCases(t *testing.T, folder string) (cases []fieldCase) {
 	}
 	for _, row := range rows[1:] {
 		file, arguments := row[0], row[1]
-		c := fieldCase{name: file, accept: strings.Fields(row[2]), why: row[3]}
+		c := fieldCase{file: file, name: file, accept: strings.Fields(row[2]), why: row[3]}
 		if times[file] > 1 {
 			c.name += " " + arguments
 		}

@@ -69,6 +69,6 @@ func TestCheckOfAPipe(t *testing.T) {
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	go os.WriteFile(path, []byte(`{"process":0,"type":"invoke","f":"read"}`+"\n"+`{"process":0,"type":"ok","f":"read"}`+"\n"), 0)
+	go os.WriteFile(path, []byte(`{"process":0,"type":"invoke","f":"write","value":1}`+"\n"+`{"process":0,"type":"ok","f":"write"}`+"\n"), 0)
 	do(t, "check", path, "--checker", "linearizable").want(t, exitValid)
 }

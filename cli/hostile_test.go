@@ -51,7 +51,7 @@ func TestNumbersOutOfBounds(t *testing.T) {
 
 // Flags can raise the limits on input files.
 func TestLimitFlags(t *testing.T) {
-	file := write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"read"`+strings.Repeat(" ", 2000)+"}\n"+`{"process":0,"type":"ok","f":"read"}`+"\n")
+	file := write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"write","value":1`+strings.Repeat(" ", 2000)+"}\n"+`{"process":0,"type":"ok","f":"write"}`+"\n")
 	check := []string{"check", file, "--checker", "linearizable", "--store", t.TempDir()}
 	do(t, append(check, "--max-record", "1kB")...).want(t, exitUsage, file+":1: the line is longer than 1024 bytes: raise the limit with --max-record")
 	do(t, append(check, "--max-record", "1MB")...).want(t, exitValid)

@@ -183,7 +183,8 @@ func historiesTopic() *cobra.Command {
 	)+`
 
 A file holds JSON Lines, a JSON array, a sequence of JSON objects, or Jepsen's EDN. It may be
-compressed by gzip, bzip2 or zstd. If it has only completions, pass --compact.
+compressed by gzip, bzip2 or zstd. If it has only completions, pass --compact. If its operations or
+fields have other names than a checker knows, pass --rename OLD=NEW.
 
 The order of the file is the order of events. If the times contradict it, check judges both orders.
 The verdict is the one that both give, else unknown. --order file and --order time select one.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -36,6 +37,7 @@ type Options struct {
 	Checker        string   // "": guess it
 	Options        []string // of the checker, each as name=value
 	Read           histories.ReadOptions
+	Renames        shapes.Renames
 	IndependentSet bool   // --independent was given, as true or false
 	Order          string // in which order to judge the ops: OrderFile, OrderTime or OrderBoth
 	ReportDir      string // folder for the report; "": no report
@@ -75,6 +77,11 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 	if j.info.Torn > 0 {
 		j.skipped = append(j.skipped, "ops after the last complete one: the file ends in the middle of an op")
 	}
+	for _, rename := range f.Renames {
+		if rename.New == "" {
+			j.skipped = append(j.skipped, rename.Old+", which --rename leaves out")
+		}
+	}
 	r.Unchecked = slices.Concat(r.Unchecked, j.skipped)
 	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir}
 	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
@@ -87,29 +94,49 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 type job struct {
 	history histories.History
 	info    store.ReadInfo
-	checker checker.Checker
-	choice  all.Choice // name and options of the checker; empty for the checkers of a run
-	guess   *Guess     // nil if the user chose the checker
-	skipped []string   // parts of the file that the checker does not see
+	checker checker.Checker // a shapes.Guard, except for the checkers of a run
+	choice  all.Choice      // name and options of the checker; empty for the checkers of a run
+	guess   *Guess          // nil if the user chose the checker
+	skipped []string        // parts of the file that the checker does not see
 }
 
 // readForChecker reads a file for the checker that --checker names.
 func (judge *Judge) readForChecker(path string, stdin io.Reader, f Options) (j job, err error) {
 	j.choice = all.Choice{Checker: f.Checker, Options: f.Options}
-	if j.checker, err = judge.makeChecker(j.choice); err != nil {
+	if j.checker, err = judge.guarded(j.choice, f); err != nil {
 		return j, err
 	}
-	o, known := f.Read, judge.Checkers
-	if f.ReportDir == "" { // a report needs all records of the nodes, the checker only some
-		o.Fields, o.Bare = known.Fields(), !known.LooksAtRecords(f.Checker)
-	}
-	if j.history, j.info, err = judge.Read(path, stdin, o); err != nil {
+	f.Read.Bare = f.ReportDir == "" && !judge.Checkers.LooksAtRecords(f.Checker) // a report needs all records
+	if j.history, j.info, err = judge.readRenamed(path, stdin, f); err != nil {
 		return j, err
 	}
 	if j.info.Tuples && !f.IndependentSet {
 		return j, fmt.Errorf("%s: all values are [key value] pairs. Pass --independent if each key is an object of its own, else --independent=false", path)
 	}
 	return j, nil
+}
+
+// guarded creates a checker that gives a verdict only on operations that it understands.
+func (judge *Judge) guarded(c all.Choice, f Options) (checker.Checker, error) {
+	_, err := judge.makeChecker(c)
+	flags := func(c all.Choice) string { return flagsOf(c) + f.readFlags() }
+	return shapes.Guard{Choice: c, Make: judge.makeChecker, Flags: flags, NoTuples: f.IndependentSet && !f.Read.Independent}, err
+}
+
+// readFlags returns the flags with which the file is read, each after a space.
+func (f Options) readFlags() (flags string) {
+	if f.Read.Independent {
+		flags += " --independent"
+	} else if f.IndependentSet {
+		flags += " --independent=false"
+	}
+	if f.Read.Compact {
+		flags += " --compact"
+	}
+	if len(f.Renames) > 0 {
+		flags += " " + f.Renames.String()
+	}
+	return flags
 }
 
 // makeChecker creates a checker by its name and options.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/shell"
@@ -32,6 +33,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	if err != nil {
 		return j, err
 	}
+	f.Read.Independent = independent
 	name, runDir, ofRun := path, "", ""
 	if path == "-" {
 		name = "standard input"
@@ -40,20 +42,21 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	}
 	w, err := judge.choose(j.history, f.Options)
 	if err != nil {
-		if runDir != "" && len(f.Options) == 0 && judge.takeRunCheckers(&j, runDir) {
+		if runDir != "" && len(f.Options) == 0 && len(f.Renames) == 0 && judge.takeRunCheckers(&j, runDir) {
 			j.guess = &Guess{Workload: "the workload that run.json names", Flags: ofRun}
 			return j, nil
 		}
-		return j, fmt.Errorf("%s: %w. Pass --checker, for example: %s check %s --checker linearizable. Checkers: %s",
-			name, err, judge.Program, shell.Path(path), strings.Join(judge.Checkers.Names(), ", "))
+		advice := "Pass --checker, or give the operations the names of a checker with --rename"
+		if renames := shapes.RenamesToGuess(j.history); renames != nil {
+			f.Renames = slices.Concat(f.Renames, renames)
+			advice += fmt.Sprintf(", for example: %s check %s%s", judge.Program, shell.Path(path), f.readFlags())
+		}
+		return j, fmt.Errorf("%s: %w. %s. Checkers: %s", name, err, advice, strings.Join(judge.Checkers.Names(), ", "))
 	}
 	j.choice = w.Fits[0]
-	j.guess = &Guess{Workload: w.Name, Flags: flagsOf(j.choice)}
-	if independent {
-		j.guess.Flags += " --independent"
-	}
+	j.guess = &Guess{Workload: w.Name, Flags: flagsOf(j.choice) + f.readFlags()}
 	for _, c := range w.Fits[1:] {
-		j.guess.Others = append(j.guess.Others, flagsOf(c))
+		j.guess.Others = append(j.guess.Others, flagsOf(c)+f.readFlags())
 	}
 	if runDir != "" {
 		j.guess.Others = append(j.guess.Others, ofRun+", for the guarantees of the run's own target")
@@ -61,7 +64,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	if w.Records && !judge.Checkers.LooksAtRecords(j.choice.Checker) {
 		j.skipped = append(j.skipped, "the records of nodes, which checkers such as raft judge")
 	}
-	if j.checker, err = judge.makeChecker(j.choice); err != nil {
+	if j.checker, err = judge.guarded(j.choice, f); err != nil {
 		return j, fmt.Errorf("%s: guessed %s: %w. To choose another checker, pass --checker", name, w.Name, err)
 	}
 	return j, nil
@@ -70,13 +73,9 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 // readTuples reads a file for any checker. Unless the user gave --independent, it recognises
 // Jepsen's [key value] tuples. independent reports whether the values were split.
 func (judge *Judge) readTuples(path string, stdin io.Reader, f Options) (j job, independent bool, err error) {
-	o := f.Read
-	if f.ReportDir == "" {
-		o.Fields = judge.Checkers.Fields()
-	}
-	early := !f.IndependentSet && judge.beginsWithTuples(path, o)
-	o.Independent = o.Independent || early
-	j.history, j.info, err = judge.Read(path, stdin, o)
+	early := !f.IndependentSet && len(f.Renames) == 0 && judge.beginsWithTuples(path, f.Read)
+	f.Read.Independent = f.Read.Independent || early
+	j.history, j.info, err = judge.readRenamed(path, stdin, f)
 	switch {
 	case uninvoked(err):
 		err = fmt.Errorf("%w. The workload is then guessed, unless --checker names it", err)
@@ -84,9 +83,9 @@ func (judge *Judge) readTuples(path string, stdin io.Reader, f Options) (j job, 
 		err = fmt.Errorf("%w. The file was read with --independent, since it begins with [key value] pairs; --independent=false turns that off", err)
 	case err == nil && j.info.Tuples && !f.IndependentSet:
 		j.history, err = splitTuples(j.history)
-		o.Independent = true
+		f.Read.Independent = true
 	}
-	return j, o.Independent, err
+	return j, f.Read.Independent, err
 }
 
 // takeRunCheckers gives j the history and the checkers of the run in dir, and reports whether
@@ -104,8 +103,8 @@ func (judge *Judge) takeRunCheckers(j *job, dir string) bool {
 // choose returns the workload of h, with the checkers that this program has. The first of
 // them is the best that has the user's options, and includes them.
 func (judge *Judge) choose(h histories.History, options []string) (all.Workload, error) {
-	w, err := all.Guess(h)
-	model, _ := optionOf(options, "model")
+	w, err := shapes.Guess(h)
+	model, _ := shapes.OptionOf(options, "model")
 	if slices.Contains(objectModels(), model) { // that is a choice, whatever the operations suggest
 		w.Fits = slices.DeleteFunc(w.Fits, func(c all.Choice) bool { return slices.Equal(c.Options, []string{"model=" + model}) })
 		w.Name, w.Fits = "a linearizable "+model, slices.Insert(w.Fits, 0, all.Choice{Checker: "linearizable", Options: options})

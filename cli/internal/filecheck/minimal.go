@@ -15,6 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/excerpt"
+	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
@@ -30,12 +31,14 @@ var notInFileNames = regexp.MustCompile(`[^A-Za-z0-9-]+`)
 // A file's name is the anomaly's kind and a hash of the content. So a second check prints the
 // same names, and checks of different histories can share the folder.
 func (judge *Judge) saveMinimal(ctx context.Context, j job, r checker.Result, dir string) []report.Minimal {
-	cutter := excerpt.New(j.checker, j.history, r)
+	guard, _ := j.checker.(shapes.Guard)
+	guard.Brief = true
+	cutter := excerpt.New(guard, j.history, r)
 	saved := make([]report.Minimal, len(r.Anomalies))
 	warned := false
 	for _, i := range firstsFirst(r.Anomalies) {
 		anomaly := r.Anomalies[i]
-		m, err := judge.cutMinimal(ctx, cutter, anomaly)
+		m, err := judge.cutMinimal(ctx, cutter, anomaly, guard.NoTuples)
 		if err != nil {
 			saved[i].Why = err.Error()
 			continue
@@ -77,7 +80,7 @@ type minimalFile struct {
 
 // cutMinimal returns the minimal history of an anomaly. It reads the content as check would,
 // and fails unless that reproduces the anomaly.
-func (judge *Judge) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly checker.Anomaly) (m minimalFile, err error) {
+func (judge *Judge) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anomaly checker.Anomaly, noTuples bool) (m minimalFile, err error) {
 	h, err := cutter.Cut(ctx, anomaly)
 	if err != nil {
 		return m, err
@@ -101,7 +104,7 @@ func (judge *Judge) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anom
 	if o.Compact {
 		m.flags += " --compact"
 	}
-	if info.Tuples {
+	if info.Tuples || noTuples {
 		m.flags += " --independent=false"
 	}
 	if info.Backwards.Ops > 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/checker/txn"
+	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/targets"
 )
@@ -31,7 +32,7 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 		if value == "" {
 			return fmt.Errorf("--%s is empty: name one, or leave out the flag", name)
 		}
-		if other, ok := optionOf(f.Options, name); ok && other != value {
+		if other, ok := shapes.OptionOf(f.Options, name); ok && other != value {
 			return fmt.Errorf("--%s %s and --option %[1]s=%[3]s contradict each other: pass one of them", name, value, other)
 		}
 		if with := judge.checkersWith(name); slices.Contains(judge.Checkers.Names(), f.Checker) && !slices.Contains(with, f.Checker) {
@@ -39,7 +40,7 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 		}
 		f.Options = withOptions(f.Options, []string{name + "=" + value})
 	}
-	if model, ok := optionOf(f.Options, "model"); ok {
+	if model, ok := shapes.OptionOf(f.Options, "model"); ok {
 		return judge.knownModel(f.Checker, model)
 	}
 	return nil
@@ -68,7 +69,11 @@ func (judge *Judge) knownModel(name, model string) error {
 	switch {
 	case len(owners) == 0 && name == "":
 		meant := ""
-		if best := targets.Closest(model, ModelsOf("")); best != "" {
+		best := targets.Closest(model, ModelsOf(""))
+		if model == "fifo-queue" { // Knossos' name
+			best = "queue"
+		}
+		if best != "" {
 			meant = " Did you mean " + best + "?"
 		}
 		return fmt.Errorf("model %q is unknown.%s Models of transactions: %s. Models of linearizable: %s", model, meant, strings.Join(txn.Models(), ", "), strings.Join(objectModels(), ", "))
@@ -97,25 +102,11 @@ func objectModels() (names []string) {
 	return names
 }
 
-// optionOf returns the value of the last option called name in a list of name=value. A JSON
-// string loses its quotes.
-func optionOf(options []string, name string) (value string, ok bool) {
-	for _, o := range slices.Backward(options) {
-		if value, ok := strings.CutPrefix(o, name+"="); ok {
-			if len(value) > 1 && value[0] == '"' && value[len(value)-1] == '"' {
-				value = value[1 : len(value)-1]
-			}
-			return value, true
-		}
-	}
-	return "", false
-}
-
 // withOptions returns the options of base that more does not replace, and then more.
 func withOptions(base, more []string) []string {
 	return append(slices.DeleteFunc(slices.Clone(base), func(o string) bool {
 		name, _, _ := strings.Cut(o, "=")
-		_, replaced := optionOf(more, name)
+		_, replaced := shapes.OptionOf(more, name)
 		return replaced
 	}), more...)
 }

@@ -55,6 +55,23 @@ func (judge *Judge) Read(path string, stdin io.Reader, o histories.ReadOptions) 
 	return h, info, nil
 }
 
+// readRenamed is Read with the renames of f. They come before the splitting of tuples, since a
+// renamed field may hold those.
+func (judge *Judge) readRenamed(path string, stdin io.Reader, f Options) (h histories.History, info store.ReadInfo, err error) {
+	if len(f.Renames) == 0 {
+		return judge.Read(path, stdin, f.Read)
+	}
+	whole := f.Read
+	whole.Independent = false
+	if h, info, err = judge.Read(path, stdin, whole); err != nil {
+		return h, info, err
+	}
+	if h, info.Tuples, err = f.Renames.Apply(h, f.Read.Independent); err != nil {
+		err = fmt.Errorf("%s: %w", path, err)
+	}
+	return h, info, err
+}
+
 // uninvoked reports whether err is about a completion without an invocation.
 func uninvoked(err error) bool {
 	var bad *histories.Malformed

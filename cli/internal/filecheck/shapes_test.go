@@ -1,0 +1,262 @@
+package filecheck
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/shapes"
+)
+
+// jsonLines returns a history of calls that follow each other, separated by semicolons. A call is
+// "f argument [answer]", and may begin with its process. f? has an unknown outcome, and f! fails.
+// A word +name=value is a field of both ops, and >name=value one of the completion.
+func jsonLines(calls string) string {
+	var b strings.Builder
+	for call := range strings.SplitSeq(calls, ";") {
+		process, both, last := "0", "", ""
+		var words []string
+		for i, word := range strings.Fields(call) {
+			name, value, _ := strings.Cut(word[1:], "=")
+			switch {
+			case word[0] == '+':
+				both += fmt.Sprintf(",%q:%s", name, value)
+			case word[0] == '>':
+				last += fmt.Sprintf(",%q:%s", name, value)
+			case i == 0 && word[0] <= '9':
+				process = word
+			default:
+				words = append(words, word)
+			}
+		}
+		f := strings.TrimRight(words[0], "?!")
+		outcome := map[string]string{"": "ok", "?": "info", "!": "fail"}[words[0][len(f):]]
+		const line = `{"process":%s,"type":%q,"f":%q,"value":%s%s}` + "\n"
+		fmt.Fprintf(&b, line+line, process, "invoke", f, words[1], both, process, outcome, f, words[len(words)-1], both+last)
+	}
+	return b.String()
+}
+
+// run checks a file with the flags of a command line. The verdict of an error is "refused". said has
+// the reasons and the flags of other checkers.
+func (b *bench) run(path, flags string) (verdict, said string, o Outcome) {
+	var f Options
+	var renames []string
+	for words := strings.Fields(strings.ReplaceAll(flags, "'", "")); len(words) > 0; words = words[1:] {
+		switch flag := words[0]; flag {
+		case "--independent", "--independent=false":
+			f.IndependentSet, f.Read.Independent = true, flag == "--independent"
+			continue
+		case "--compact":
+			f.Read.Compact = true
+			continue
+		case "--checker":
+			f.Checker = words[1]
+		case "--model":
+			f.Options = append(f.Options, "model="+words[1])
+		case "--option":
+			f.Options = append(f.Options, words[1])
+		case "--rename":
+			renames = append(renames, words[1])
+		default:
+			b.t.Fatalf("unknown flag %s in %s", flag, flags)
+		}
+		words = words[1:]
+	}
+	var err error
+	if f.Renames, err = shapes.ParseRenames(renames); err == nil {
+		o, err = b.Check(b.t.Context(), path, nil, f)
+	}
+	if err != nil {
+		return "refused", err.Error(), o
+	}
+	said = o.Result.Why + "; "
+	for _, a := range o.Result.Anomalies {
+		said += a.Kind + ": " + a.Why + "; "
+	}
+	return o.Result.Verdict.String(), said, o
+}
+
+// hint matches the flags that a message suggests. Those after "use" and after a file replace the
+// flags of the command, and the others add to them.
+var hint = regexp.MustCompile(`(add|pass|use|\.jsonl) (--(?:rename|option|checker|independent)[^;]*?)(?:;|\. |$)`)
+
+// Each verdict is right, and each hint gives a verdict when it is pasted. So do the command of a
+// minimal history, and the flags of a guess.
+func TestShapesAndHints(t *testing.T) {
+	const (
+		set, counter, register, queue = "--checker set", "--checker counter", "--checker linearizable", "--checker total-queue"
+		lock, fenced, mutex           = "--checker lock", "--checker lock --option fenced=true", "--checker linearizable --model mutex"
+
+		fenceGoesBack = `acquire null {"NAME":9}; release null; 1 acquire null {"NAME":4}`
+		newProcess    = `acquire null {"NAME":"a"}; release? null; 5 release null {"NAME":"a"}; 1 acquire null {"NAME":"b"}`
+		twoHolders    = `acquire null {"NAME":"a"}; 1 acquire null {"NAME":"b"}`
+		transfer      = `transfer {"from":0,"to":1,"amount":2}; `
+	)
+	named := func(calls, name string) string { return strings.ReplaceAll(calls, "NAME", name) }
+	// verdicts has that of the flags, and then that of each hint.
+	for _, test := range []struct{ flags, calls, verdicts, says string }{
+		// Operations that the checker lacks.
+		{counter, `add 3; read null 3; add 4; final-read null 3`, "invalid", "out-of-bounds"},
+		{counter, `add 3; read null 0; finalRead null 3`, "invalid", "out-of-bounds"},
+		{"", `add 3; final_read null []; 1 final_read null [3]`, "invalid", "lost"},
+		{"--checker dirty-reads", `write 1; write 2; read 1; final-read null [1]`, "invalid", "lost"},
+		{"--checker list-append", `txn [["append",1,1]]; final-read [["r",1,null]] [["r",1,[]]]`, "invalid", "G-single"},
+		{counter, `add 3; read null 3; add 4; total null 3`, "unknown invalid valid", "--rename total=final-read"},
+		{set, `add 1; read null [1]; add 2; final null [1]`, "unknown invalid valid", `"final"`},
+		{set, `add 1; read null []; check null [1]`, "unknown valid invalid", "taken as they are, the ops show lost"},
+		{set, `add 1; insert 2; read null [1,2]`, "unknown valid invalid", "--rename insert=add"},
+		{set, `add 1; add 2; evict! 2; read null [1,2]`, "valid", ""},
+		{set, `add 1; add 2; clear? null; read null []`, "unknown invalid", `"clear"`},
+		{set, `add 1; size null 1; read null []`, "invalid", "lost"},
+		{counter, `add 1; read null 5; reset null`, "invalid", "out-of-bounds"},
+		{counter, `read null 5; write 6; read null 6`, "unknown invalid", "those of registers"},
+		{queue, `enqueue 1; enqueue 2; dequeue null 1; take null 2`, "unknown valid invalid", "--rename take=dequeue"},
+		{queue, `enqueue 1; drain null [1]; rest null [1,7]`, "unknown invalid valid", "--rename rest=drain"},
+		{lock, `acquire null; unlock null; 1 acquire null`, "unknown valid invalid", "--rename unlock=release"},
+		{register, `put 1; get null 2`, "unknown invalid vacuous", "--rename put=write --rename get=read"},
+		{"", `put 1; get null 1`, "refused valid", "--rename put=write --rename get=read"},
+		{"", `add 1; members null []`, "refused invalid", "--rename members=final-read"},
+		{"", `frobnicate 1`, "refused", "no known workload"},
+		{"--checker versioned-register", `put 5 [5,1]; read null [5,1]`, "valid", ""},
+		{"--checker versioned-register", `write 5 [5,1]; get null [5,1]`, "unknown valid valid", "--rename get=read"},
+		{"", `write 1; sync null; compact 7 "done"; setup null; read null 1`, "valid", ""},
+		{"--checker bank", `read null [2,0]; rejoin null; read null [1,0]`, "invalid", "wrong-total"},
+		{register, `setup 5; read null 5`, "unknown valid invalid", `"setup"`},
+
+		// Fields that the checker skips.
+		{register, `write null +name=1; read null >name=2`, "unknown invalid", "--rename name=value"},
+		{register, `read null`, "unknown", "no successful call has a value"},
+		{set, `add null 1; read null [1]`, "unknown", "no add is invoked with a value"},
+		{register, `write 1; read null >result=1`, "unknown valid invalid", "--rename result=value"},
+		{set, `add 1; read null "ok" >rows=[]`, "unknown invalid", "--rename rows=value"},
+		{register, `read null >retries=1 >found=false; write 1; read null 1`, "valid", ""},
+		{register, `write 1 +k="a"; write 2 +k="b"; read null 1 +k="a"`, "unknown valid invalid", "--rename k=key"},
+		{register, `write 1 +k="a"; read null 1 +k="b"`, "unknown invalid valid", "--rename k=key"},
+		{register, `write 1 +who="a"; 1 read null +who="b"`, "invalid", ""},
+		{mutex, `acquire "a"; 1 acquire "b"; release "a"; 1 acquire "a"`, "unknown valid invalid", "--rename value=key"},
+		{set, `add 1; read null [] +last?=true; 1 read null [1] +last?=true`, "unknown invalid valid", "last?=final"},
+		{"--checker session", `write 1 >rev=1; write 2 >rev=2; read null 1 >rev=1`, "unknown invalid", "--rename rev=version"},
+		{"--checker leader-election", `leader null {"term":1,"node":"a"}; leader null {"term":2,"node":"b"}; write 1 >epoch=2; write 2 >epoch=1`, "unknown invalid valid", "--rename epoch=term"},
+
+		// Tokens and owners.
+		{"", named(fenceGoesBack, "fence"), "invalid", "token-not-monotonic"},
+		{fenced, `acquire null >fencingToken=9; release null; 1 acquire null >fencingToken=4`, "invalid", "token-not-monotonic"},
+		{lock, named(fenceGoesBack, "fence"), "unknown invalid valid", "--option fenced=true"},
+		{lock + " --option fenced=false", named(fenceGoesBack, "fence"), "valid", ""},
+		{mutex, named(fenceGoesBack, "token"), "unknown invalid valid", "--checker lock"},
+		{"", named(fenceGoesBack, "ticket"), "unknown invalid valid", "--rename ticket=token"},
+		{fenced, named(fenceGoesBack, "ticket"), "unknown invalid", "--rename ticket=token"},
+		{"", named(fenceGoesBack, "retries"), "valid", ""},
+		{"", `acquire null {"fence":0}; release null; 1 acquire null {"fence":0}`, "valid", ""},
+		{lock, named(newProcess, "client"), "valid", ""},
+		{register + " --model owner-mutex", named(newProcess, "owner"), "valid", ""},
+		{lock, named(newProcess, "who"), "unknown valid invalid", "--rename who=owner"},
+		{lock, named(twoHolders, "client"), "invalid", "mutual-exclusion"},
+		{lock, `acquire null +owner="a"; release null +owner="b"`, "invalid", "release-not-held"},
+		{lock, `acquire null {"client":"a"}; 5 release? null; 1 acquire null {"client":"b"}`, "unknown invalid", "op 2 (release) may belong to another owner"},
+		{mutex, `acquire null true; 1 acquire null false`, "unknown", "answers false"},
+
+		// Shapes.
+		{set, `add [1,2]; read null [1,2]`, "unknown", "another shape"},
+		{set, `add 1; add [2,3]; read null [1,2,3]`, "unknown", "a part of the value of op 2"},
+		{queue, `enqueue 1; enqueue 2; enqueue 3; dequeue null 1; dequeue null [2,3]`, "unknown", "want no batches"},
+		{set, `add 1; add 2; read null [{"at":7,"id":1}]`, "unknown invalid", "--rename id=value"},
+		{register, `write {"k":"a","v":1}; write {"k":"b","v":2}; read {"k":"a"} 1`, "unknown valid", "--rename k=key --rename v=value"},
+		{register, `write {"a":1}; write {"b":2}; read null {"a":1,"b":2}`, "unknown", "several writes"},
+		{register, `write 1; read null 1; final-read null {"v":1}`, "unknown valid", "--rename v=value"},
+		{register, `write 1; write 2; read null [1,2]`, "unknown valid", "--checker causal-reverse"},
+		{register, `write 1; read null "1"; write 2; read null "2"`, "unknown", "the same type"},
+		{"", `add [0,0]; add [0,1]; add [0,2]; read [0,null] [0,1,2]`, "unknown", "as if that were a key"},
+		{"", `add [0,5]; sync "all"; read [0,null] [0,[5]]`, "unknown valid", "--independent --rename sync="},
+		{register, `write 1 +key="a"; read null 1`, "unknown", "op 2 (read null) has no key"},
+		{register, `write 1 +key="a"; write 2 +key="b"; read null 1 >key="a"`, "valid", ""},
+		{"--checker list-append", `txn [["append",1,[1,2]]]; txn [["r",1,null]] [["r",1,[1,2]]]`, "unknown", "another shape"},
+		{"--checker dirty-reads", `write! 1; read null [{"v":1}]`, "unknown invalid", "--rename v=value"},
+		{"--checker unique-ids", `generate null [1,2]; generate null [2,3]`, "unknown", "batches of ids"},
+		{"--checker unique-ids", `generate null [1,2]; generate null [1,3]; generate null [2,2]`, "valid", ""},
+		{"--checker bank", transfer + `read 0 {"0":3}; read 1 {"1":7}`, "unknown", "asks for some accounts"},
+		{"--checker bank", transfer + `read null {"balance":3}; read null {"balance":7}`, "unknown", "none of the accounts"},
+		{"--checker monotonic-keys", transfer + `read null {"0":3,"1":7}; read null {"0":7,"1":3}`, "unknown valid", "--checker bank"},
+		{register + " --model multi-register", `txn [["w","x",1]] +key=1; txn [["r","x",null]] +key=2`, "valid", ""},
+
+		// A strange value among ordinary ones is an anomaly.
+		{register, `write 1; read null "garbage"`, "invalid", "nobody wrote"},
+		{register, `write 1; read null "1"`, "invalid", "nobody wrote"},
+		{register, `write 1; read null 1; read null {"error":1}`, "invalid", "nobody wrote"},
+		{register, `write {"a":1,"b":1}; read null {"a":1}`, "invalid", "nobody wrote"},
+		{set, `add 1; read null [1,{"x":null}]`, "invalid valid", "unexpected"},
+
+		// Initial values.
+		{counter, `read null; add 1; read null 1`, "valid", ""},
+		{counter, `add 1; read null`, "invalid", "out-of-bounds"},
+		{register + " --model counter", `read null; add 1; read null 1`, "valid", ""},
+		{register + " --model fetch-and-add", `read null; fetch-and-add 1 [1,null]; read null 1`, "valid", ""},
+		{counter, `add 1; read null 11`, "invalid valid", "init=10"},
+		{set, `add 1; read null [1,7,8]`, "invalid valid", "init=[7,8]"},
+		{set + " --option init=[7]", `add 1; read null [1]`, "invalid", "7 is an initial element"},
+		{`--checker set-full --option init={"a":[7]}`, `add 1 +key="a"; read null [1] +key="a"`, "invalid", "lack 7, known to be present since the start"},
+		{queue, `enqueue 1; drain null [7,1]`, "invalid valid", "init=[7]"},
+		{queue + " --option init=[7]", `enqueue 1; dequeue null 1`, "invalid", "7 is an initial element"},
+		{"--checker queue", `enqueue 1; dequeue null 7`, "invalid valid", "init=[7]"},
+		{"--checker causal-reverse", `write 1; read null [0,1]`, "invalid valid", "init=[0]"},
+		{"--checker dirty-reads", `read null -1; write 1; strong-read null [1]`, "invalid valid", "init=[-1]"},
+		{"--checker sequential-subkeys --option init=0", `write 4; read 4 [4,["4_1",0]]`, "invalid", "missing-predecessor"},
+		{"--checker staleness --option k=1", `write 1; read null 1; read null 0`, "unknown invalid", "init=0"},
+		{"--checker rw-register", `txn [["r",1,0],["w",1,1]]`, "invalid valid", "init=0"},
+		{"--checker weak-isolation", `txn [["r",1,0],["w",1,1]]`, "invalid valid", "init=0"},
+		{"--checker rw-register --option init=0", `txn [["w",1,1]]; txn [["r",1,0]]`, "invalid", "G-single"},
+		{"--checker rw-register --option init=0", `txn [["r",1,null]]`, "invalid", "read null, which nobody wrote"},
+		{"--checker rw-register --option init=0", `txn [["w",1,0]]`, "unknown", "the initial value"},
+		{"--checker long-fork", `txn [["w",1,1]]; txn [["w",2,1]]; txn [["r",1,1],["r",2,0]]; txn [["r",1,0],["r",2,1]]`, "unknown invalid", "init=0"},
+		{"--checker list-append", `txn [["append",1,1]]; txn [["r",1,[0,1]]]`, "invalid valid", "init=[0]"},
+		{"--checker list-append --option init=[0]", `txn [["append",1,1]]; txn [["r",1,[0]]]`, "invalid", "G-single"},
+		{"--checker list-append --option init=[0]", `txn [["append",1,1]]; txn [["r",1,[1]]]`, "invalid", "does not begin with the initial elements [0]"},
+		{register + " --model multi-register --option init=0", `txn [["r","x",0],["r","y",0]]`, "valid", ""},
+		{register, `read null 7 +key=1; read null 8 +key=2`, "invalid", ""},
+
+		// The flag itself.
+		{"--rename fetch=r --rename :store=w", `txn [["store",1,1]]; txn [["fetch",1,null]] [["fetch",1,1]]`, "valid", ""},
+		{"--rename op=f", `x 1 +op="write"; x null 2 +op="read"`, "invalid", "nobody wrote"},
+		{"--rename data=value", `write null +data=["a",1]; read null +data=["b",null]`, "valid", ""},
+		{"--checker bank --rename get-all=read --rename balance=value --option total=5", `get-all null {"balance":[1,3],"version":[1,1]}`, "invalid", "wrong-total"},
+		{"--rename raed=read", `write 1`, "refused", `no op has an operation or a field called "raed"`},
+		{"--rename a=b --rename a=c", `write 1`, "refused", "contradict"},
+		{"--rename read", `write 1`, "refused", "want OLD=NEW"},
+		{"--rename who=process", `write 1 +who=1`, "refused", "no other field can replace process"},
+		{"", `enqueue [0,1]; dequeue [0,null] [0,1]; drain [0,null] [0,[]]`, "valid", ""},
+	} {
+		b := newBench(t)
+		file := b.put("h.jsonl", jsonLines(test.calls))
+		verdict, said, o := b.run(file, test.flags)
+		verdicts := []string{verdict}
+		for _, m := range hint.FindAllStringSubmatch(said, -1) {
+			flags := m[2]
+			if m[1] == "add" || m[1] == "pass" {
+				flags = test.flags + " " + flags
+			}
+			pasted, _, _ := b.run(file, flags)
+			verdicts = append(verdicts, pasted)
+		}
+		if got := strings.Join(verdicts, " "); got != test.verdicts || !strings.Contains(said, test.says) {
+			t.Errorf("%s, with %q: %s: %s\nwant %s: %s", test.calls, test.flags, got, said, test.verdicts, test.says)
+		}
+		for _, m := range o.Input.Minimal {
+			_, flags, _ := strings.Cut(m.Command, ".jsonl ")
+			if again, said, _ := b.run(m.File, flags); again != "invalid" {
+				t.Errorf("%s, with %q: the minimal history is %s: %s", test.calls, test.flags, again, cmp.Or(m.Why, said))
+			}
+		}
+		if g := o.Result.Guess; g != nil && verdict != checker.Unknown.String() {
+			for _, flags := range slices.Concat([]string{g.Flags}, g.Others) {
+				if again, said, _ := b.run(file, flags); again == "refused" || flags == g.Flags && again != verdict {
+					t.Errorf("%s, with the guess %q: %s: %s", test.calls, flags, again, said)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,95 @@
+package shapes
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Names of operations and fields that the test suites of other systems use. All are in the
+// spelling that normal returns.
+var (
+	// administrative operations neither read nor change the data of a workload.
+	administrative = strings.Fields(`sync fsync flush refresh barrier checkpoint backup compact compaction vacuum analyze defrag
+		defragment gc repair rebalance reconfigure topology split join rejoin leave grow shrink add-node remove-node add-member
+		remove-member transfer-leadership step-down stepdown connect reconnect disconnect ping heartbeat keep-alive keepalive
+		health health-check status stats metrics debug debug-topic-partitions sleep wait await noop no-op create-table
+		create-index add-index drop-index start stop kill crash pause resume restart heal recover teardown`)
+	// bareAdministrative operations are administrative only if they have no values.
+	bareAdministrative = strings.Fields(`init initialize setup open close snapshot log`)
+
+	// observing are words in the names of operations that only read, unless the name has a word of updating too.
+	observing = strings.Fields(`read get scan query select lookup peek list size count length contains exists check verify`)
+	updating  = strings.Fields(`and then write set put add remove delete inc incr increment update modify reset clear`)
+
+	// synonyms has, for an operation of a checker, the names that suites give it instead. They
+	// are only suggested, since a suite may mean something else by them.
+	synonyms = []struct{ name, others string }{
+		{"read", "get r load scan select query read-all get-all"},
+		{"write", "put set w store"},
+		{"cas", "compare-and-set compare-and-swap"},
+		{"delete", "del remove"},
+		{"add", "insert inc incr increment"},
+		{"remove", "delete"},
+		{"enqueue", "enq push put offer send publish produce"},
+		{"dequeue", "deq pop get take poll receive consume"},
+		{"acquire", "lock try-lock try-acquire"},
+		{"release", "unlock"},
+		{"txn", "transaction tx transact"},
+	}
+
+	ownerNames = strings.Fields(`owner owner-id holder client client-id session session-id`)
+	keyNames   = strings.Fields(`k register reg object obj queue topic set counter lock lock-name lock-id resource table path doc row`)
+	// incidental are words in the names of fields that describe a call, and not its data.
+	incidental = strings.Fields(`original exception stacktrace trace debug note message msg reason retries retry attempt attempts tries
+		latency duration elapsed timeout ttl lease expires deadline time ms ns at call return node server host port thread pid uid uuid`)
+)
+
+// normal returns a name in lower case, with hyphens between its words: finalRead and final_read?
+// become final-read.
+func normal(name string) string {
+	var b strings.Builder
+	last := ' '
+	for _, r := range strings.TrimRight(name, "?!") {
+		if unicode.IsUpper(r) && unicode.IsLower(last) {
+			b.WriteByte('-')
+		}
+		if last = r; r == '_' || r == ' ' {
+			r = '-'
+		}
+		b.WriteRune(unicode.ToLower(r))
+	}
+	return b.String()
+}
+
+func among(names []string, name string) bool { return slices.Contains(names, normal(name)) }
+
+// hasWord reports whether one of the words of a name is in words.
+func hasWord(name string, words ...string) bool {
+	return slices.ContainsFunc(strings.Split(normal(name), "-"), func(w string) bool { return slices.Contains(words, w) })
+}
+
+// onlyReads reports whether the name of an operation says that it changes nothing.
+func onlyReads(name string) bool { return hasWord(name, observing...) && !hasWord(name, updating...) }
+
+// finalOf returns the operation of which a name such as final-read or read-final is the final form.
+func finalOf(name string) (f string, ok bool) {
+	if f, ok = strings.CutPrefix(normal(name), "final-"); !ok {
+		f, ok = strings.CutSuffix(f, "-final")
+	}
+	return f, ok
+}
+
+// namesToken reports whether a field has the name of a fencing token.
+func namesToken(name string) bool { return hasWord(name, "token", "fence", "fencing") }
+
+// meanings returns the operations of checkers for which a name is a synonym, or another spelling.
+func meanings(name string) []string {
+	names := []string{normal(name)}
+	for _, s := range synonyms {
+		if among(strings.Fields(s.others), name) {
+			names = append(names, s.name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,192 @@
+package shapes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// renamesMax is the number of operations up to which a reason has a flag for each.
+const renamesMax = 5
+
+// strangers returns the operations that the workload lacks, and of which a call may have had an
+// effect or has an answer.
+func (j *judgement) strangers() (all []*calls) {
+	for _, c := range j.ops {
+		own := (j.ofRun || j.w.is(judgesRecords)) && slices.Contains(checker.OwnOperations, c.name)
+		matters := c.succeeded || c.first >= 0 && j.result.Verdict != checker.Valid
+		if !j.w.has(c.name) && !own && matters && !j.judgedAsWrite(c) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// judgedAsWrite reports whether the checker takes the calls of another operation for writes, and
+// may be right.
+func (j *judgement) judgedAsWrite(c *calls) bool {
+	if onlyReads(c.name) && j.w.is(othersWrite) {
+		return false
+	}
+	return !slices.ContainsFunc(c.sample, func(call histories.Span) bool {
+		switch j.Choice.Checker {
+		case "session":
+			return j.h.Ext(call.End, "version") == nil && j.h.Ext(call.End, "idx") == nil
+		case "lock":
+			return j.w.number == "" || j.fieldsOf(call)["token"] == nil || hasWord(c.name, "acquire", "release", "lock", "unlock")
+		}
+		return !j.w.is(othersWrite)
+	}) && (c.succeeded || j.w.is(othersWrite))
+}
+
+// doubtOperations returns why operations that the workload lacks could change the verdict, or "".
+func (j *judgement) doubtOperations() string {
+	strangers := j.strangers()
+	if len(strangers) == 0 {
+		return ""
+	}
+	var names []string
+	var skipping Renames
+	for _, c := range strangers[:min(len(strangers), renamesMax)] {
+		names, skipping = append(names, fmt.Sprintf("%.40q", c.name)), append(skipping, Rename{Old: c.name})
+	}
+	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.names(), strings.Join(names, ", "), strangers[0].first)
+	if j.w.is(judgesAnyName) {
+		if advice := j.otherWorkload(); advice != "" && j.result.Verdict == checker.Invalid && j.w.number == "" {
+			return why + advice
+		}
+		return ""
+	}
+	if len(strangers) > renamesMax {
+		return fmt.Sprintf("%s and %d more; --rename gives each another name, or leaves it out", why, len(strangers)-renamesMax)
+	}
+	including := j.likelyRenames(strangers)
+	var included checker.Result
+	if len(including) > 0 {
+		included = j.try(j.Choice, including)
+	}
+	if j.result.Verdict == checker.Invalid && !j.mayExcuse(strangers) && included.Verdict != checker.Valid {
+		return ""
+	}
+	if advice := j.otherWorkload(); advice != "" {
+		return why + advice
+	}
+	if decides(included) {
+		why += "; to judge these calls too, add " + including.String()
+	}
+	if strangers[0].name == "" {
+		return why + "; if another field names the operation, --rename can move it to f"
+	}
+	return why + "; if they neither read nor change the data, add " + skipping.String()
+}
+
+// mayExcuse reports whether each anomaly may be the effect of an update that the checker skipped.
+func (j *judgement) mayExcuse(strangers []*calls) bool {
+	updated := slices.ContainsFunc(j.w.ops, func(o operation) bool { return !o.observes() && j.of(o.name).first >= 0 })
+	from := histories.Never // the first call that may be an update
+	for _, c := range strangers {
+		if !onlyReads(c.name) || j.w.is(othersWrite) {
+			from = min(from, c.first)
+		}
+	}
+	return from != histories.Never && !slices.ContainsFunc(j.result.Anomalies, func(a checker.Anomaly) bool {
+		return updated && len(a.Ops) > 0 && slices.Max(a.Ops) < from && !fact.AtEnd.In(a.Facts)
+	})
+}
+
+// likelyRenames returns a rename for each of the operations that resembles one of the workload.
+func (j *judgement) likelyRenames(strangers []*calls) (rs Renames) {
+	for _, c := range strangers {
+		name := j.likelyName(c, j.w)
+		if name == "read" && j.w.is(judgesFinals) && j.followsUpdates(c, j.w) {
+			name = "final-read"
+		}
+		if name != "" && c.name != "" {
+			rs = append(rs, Rename{c.name, name})
+		}
+	}
+	return rs
+}
+
+// followsUpdates reports whether the calls c begin after all calls that change the object.
+func (s *survey) followsUpdates(c *calls, w workload) bool {
+	return !slices.ContainsFunc(w.ops, func(o operation) bool { return !o.observes() && s.of(o.name).last > c.first })
+}
+
+// likelyName returns the operation of a workload that the calls c resemble most, or "".
+func (s *survey) likelyName(c *calls, w workload) string {
+	returns := c.answered != 0 && (c.asked == 0 || onlyReads(c.name))
+	removes := hasWord(c.name, "remove", "delete", "del", "clear", "reset", "dec", "decr", "decrement", "sub", "subtract")
+	best, most := "", 0
+	for _, o := range w.ops {
+		known, score := s.of(o.name), 0
+		switch o.role {
+		case returnsOne, returnsAny:
+			score = count(returns)
+		case returnsAll:
+			score = 2 * count(returns && c.answered == list)
+		case writes:
+			score = count(c.asked != 0 && !returns && !removes)
+		case transacts:
+			score = count(c.answered == list && s.namesMops(c))
+		case plain:
+			score = count(len(w.ops) == 1 || o.name == "read" && onlyReads(c.name))
+		}
+		if alike := known.succeeded && known.asked == c.asked && known.answered == c.answered; alike && !removes && (score > 0 || !w.is(locks) && o.role == plain && c.answered != 0) {
+			score += 2
+		}
+		if resembles := slices.Contains(meanings(c.name), o.name) || hasWord(c.name, o.name); resembles && (score > 0 || o.role == plain || o.role == swaps || c.answered == 0) {
+			score += 4
+		}
+		if o.name == "strong-read" && score > 0 && s.of("read").answered&list == 0 {
+			score += 8
+		}
+		if score > most {
+			best, most = o.name, score
+		}
+	}
+	return best
+}
+
+// namesMops reports whether the first successful call has a list of micro-operations.
+func (s *survey) namesMops(c *calls) bool {
+	part, _ := jsontext.Parts(s.h.Value(c.sample[0].End))
+	return kindOf(part[0]) == list
+}
+
+func count(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// RenamesToGuess returns renames with which Guess finds a workload for h, or nil if it finds none.
+// Of several workloads it takes that which needs the fewest.
+func RenamesToGuess(h histories.History) (best Renames) {
+	a, err := adapt(h, workload{})
+	if err != nil || len(a.ops) > renamesMax {
+		return nil
+	}
+	for _, name := range []string{"linearizable/register", "set", "counter", "total-queue", "dirty-reads", "bank", "linearizable/mutex", "list-append"} {
+		j := judgement{w: workloads[name], adapted: a}
+		strangers := slices.DeleteFunc(slices.Clone(a.ops), func(c *calls) bool { return j.w.has(c.name) })
+		rs := j.likelyRenames(strangers)
+		byNameAlone := !slices.ContainsFunc(rs, func(r Rename) bool { return !slices.Contains(meanings(r.Old), r.New) })
+		recognised := byNameAlone || len(strangers) == 1 && len(a.ops) > 1 && a.of(strangers[0].name).asked == 0
+		if len(rs) == 0 || len(rs) < len(strangers) || !recognised || best != nil && len(rs) >= len(best) {
+			continue
+		}
+		if renamed, _, err := rs.Apply(h, false); err == nil {
+			if _, err := Guess(renamed); err == nil {
+				best = rs
+			}
+		}
+	}
+	return best
+}
