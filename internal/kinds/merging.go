@@ -46,6 +46,7 @@ var crdt = []Kind{
 	nonMonotonicRead,
 	undelivered,
 	divergence,
+	misclassified.note("A replica of a sequence refuses an update with the error `missing`, although it has the element."),
 	stalled.note("A replica does not get an update within `progress` from replicas that have it."),
 	staleRead.note(always),
 }

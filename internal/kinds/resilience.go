@@ -17,7 +17,7 @@ var breaker = []Kind{
 	kind("did-not-close", "a half-open circuit breaker must close once enough trial calls (probes) have succeeded"),
 	kind("refused-when-closed", "a closed circuit breaker must let every call pass"),
 	misclassified.note("A result contradicts the dependency's reply, such as a timeout that is ignored. Or a client gets an error without a cause."),
-	stalled.note("A call that passed has no result long after `timeout`."),
+	stalled.note("A call that passed has no result long after `timeout`. Or many calls end after it, and none on time."),
 	kind("refused-after-recovery", "an open circuit breaker should not reject calls while the dependency serves those of others").note(always),
 }
 
@@ -48,7 +48,8 @@ var retry = []Kind{
 		note("Chance explains this anomaly once in a million histories."),
 	kind("thundering-herd", "attempts that failed together must not be retried together").note("Reported for 30 attempts or more."),
 	misclassified.note("The end of an attempt contradicts the dependency's reply. Or a client gets an error without a cause, or the dependency is `busy` although it has room."),
-	stalled.note("An attempt ends long after `timeout`."),
+	stalled.note("An attempt ends long after `timeout`. Or many end after it, and none on time."),
+	narrow("no-failover", "a caller must turn to another server if one does not reply").note("Reported only with `rotates`, for 30 retries or more."),
 }
 
 var idempotency = []Kind{

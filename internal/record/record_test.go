@@ -145,7 +145,7 @@ var valid = map[string]sample{
 		by("n1", BreakerState{From: "CLOSED", To: "OPEN", At: time.Minute}),
 		by("n1", BreakerCall{ID: "c", Decision: "reject", At: time.Minute}),
 	}},
-	"retry": {`{"base":"1s","kind":"none","timeout":"1s","transient":["busy"]}`, slices.Concat(
+	"retry": {`{"base":"1s","kind":"none","timeout":"1s","transient":"busy"}`, slices.Concat(
 		around(call("call", 7, op{"value": 1}),
 			by("n1", Attempt{Call: "a"}),
 			by("n2", Reply{Call: "a", Error: "busy", After: time.Minute}),

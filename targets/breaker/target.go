@@ -89,7 +89,7 @@ func judge(p targets.Params) checker.Checker {
 		Threshold: cmp.Or(float64(o.Int("threshold"))/100, breaker.AnyFailure),
 		Volume:    o.Int("volume"), Window: o.Duration("window"), Sustain: o.Duration("sustain"),
 		Cooldown: o.Duration("cooldown"), Probes: o.Int("probes"), Slack: slack,
-		Timeout: o.Duration("attempt-timeout"), Failures: []string{dependency.Busy}, Ignored: []string{dependency.Invalid},
+		Timeout: o.Duration("attempt-timeout"), Failures: dependency.Busy, Ignored: dependency.Invalid,
 	}))
 }
 

@@ -41,7 +41,7 @@ var Target = targets.Target{
 		},
 		Final: targets.Asked(gen.Op{F: "read"}),
 		Checker: func(p targets.Params) checker.Checker {
-			return crdt.Check(crdt.Options{Kind: kindOf(p.Options), Durable: true, Progress: timing.Pull(tick, len(p.Nodes)-1)})
+			return crdt.Check(crdt.Options{Kind: kindOf(p.Options), Durable: true, Missing: errNoElement.Error(), Progress: timing.Pull(tick, len(p.Nodes)-1)})
 		},
 		Grows: true, // the types g-set and rga
 	}},

@@ -125,7 +125,7 @@ func judgeCallers(p targets.Params) checker.Checker {
 		judge(p),
 		checker.Without("effect", retry.Check(retry.Options{
 			Base: o.Base, Cap: o.Cap, Kind: o.Kind, Jitter: o.Jitter, Limit: o.Attempts, Deadline: o.Deadline, Tokens: o.Tokens, Slack: slack,
-			Timeout: o.Timeout, Transient: []string{inProgress, busy},
+			Timeout: o.Timeout, Transient: inProgress + "|" + busy, Rotates: true,
 		})),
 	}
 	if p.Options.Bool("breaker") {

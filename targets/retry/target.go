@@ -93,7 +93,7 @@ func judge(p targets.Params) checker.Checker {
 	return retry.Check(retry.Options{
 		Base: o.Base, Cap: o.Cap, Kind: o.Kind, Jitter: o.Jitter,
 		Limit: o.Attempts, Deadline: o.Deadline, Tokens: o.Tokens, Slack: slack,
-		Timeout: o.Timeout, Transient: []string{dependency.Busy, dependency.Changed}, Busy: dependency.Busy, Parallel: p.Options.Int("parallel"),
+		Timeout: o.Timeout, Transient: dependency.Busy + "|" + dependency.Changed, Busy: dependency.Busy, Parallel: p.Options.Int("parallel"),
 	})
 }
 

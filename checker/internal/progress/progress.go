@@ -1,5 +1,5 @@
-// Package progress measures for how long nodes could work together, whatever faults kept other
-// nodes away. Checkers use it to judge progress during faults: a node is stalled if a step is
+// Package progress measures for how long nodes could work together, even while faults kept
+// other nodes away. Checkers use it to judge progress during faults: a node is stalled if a step is
 // still missing after enough of that time.
 package progress
 

@@ -33,6 +33,9 @@ func Named(id string) Attempt {
 	return Attempt{Call: id}
 }
 
+// Among reports whether err is one of the errors in a list that separates them by "|".
+func Among(list, err string) bool { return err != "" && slices.Contains(strings.Split(list, "|"), err) }
+
 // A Reply is the dependency's answer to an attempt. It may have been lost on its way.
 type Reply struct {
 	Op    int
@@ -141,6 +144,12 @@ func (l *Log) reply(i int) error {
 func (l *Log) Begin(a Attempt, i int) {
 	l.began[a] = i
 	l.caller(l.h.Process(i))
+}
+
+// Began returns the record with which the attempt began, and whether there is one.
+func (l *Log) Began(a Attempt) (i int, known bool) {
+	i, known = l.began[a]
+	return i, known
 }
 
 // To returns the replies to an attempt so far.

@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
-	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -47,9 +46,9 @@ type Options struct {
 	// attempts without a reply is a failure, too. 0: there is none.
 	Deadline time.Duration `json:"deadline,omitempty"`
 	// Failures are the errors of the dependency that count as failures, and Ignored those that do
-	// not count. Every other reply is a success.
-	Failures []string `json:"failures,omitempty"`
-	Ignored  []string `json:"ignored,omitempty"`
+	// not count. Each list is separated by "|". Every other reply is a success.
+	Failures string `json:"failures,omitempty"`
+	Ignored  string `json:"ignored,omitempty"`
 }
 
 // AnyFailure is the Threshold of a breaker that opens at any share of failures above 0.
@@ -113,6 +112,7 @@ func Check(o Options) checker.Checker {
 		}
 		if j.replies != nil {
 			j.replies.JudgeErrors(f)
+			j.timeouts.Judge(f)
 		}
 		f.Stats["calls"], f.Stats["rejected"], f.Stats["opened"] = len(j.calls), j.rejected, j.opened
 		if len(j.calls) == 0 {
@@ -140,8 +140,8 @@ func declare() checker.Declaration {
 			"probes":    "calls that a half-open breaker lets pass; it closes when all have succeeded",
 			"timeout":   "time after which a call without a reply is a failure; without it, results are not compared with the dependency's replies",
 			"deadline":  "time after a call's first attempt at which a later one may fail before its timeout",
-			"failures":  "errors of the dependency that count as failures",
-			"ignored":   "errors of the dependency that do not count; all others count as successes",
+			"failures":  "errors of the dependency that count as failures, separated by |",
+			"ignored":   "errors of the dependency that do not count, separated by |; all others count as successes",
 			"slack":     "time that a breaker may take to change its state",
 		},
 		Example: "--option window=10s --option volume=20 --option cooldown=5s",
@@ -159,8 +159,8 @@ type judge struct {
 	// index of the latest decision to admit a call that then succeeded, or -1
 	recovered int
 
-	replies  *replies.Log       // nil: results are taken as recorded
-	timeline *progress.Timeline // nil: late results are not judged
+	replies  *replies.Log // nil: results are taken as recorded
+	timeouts replies.Timeouts
 
 	rejected, opened int
 }

@@ -28,15 +28,16 @@ func (j *judge) prepareOutcomes() {
 	for i := range j.h.Len() {
 		j.nodes.Of(j.h.Process(i))
 	}
-	j.timeline = progress.Of(j.Findings, "a result for every call that passed", j.h, j.nodes.Names, j.o.Timeout)
+	j.timeouts.Timeout = j.o.Timeout
+	j.timeouts.Timeline = progress.Of(j.Findings, "a result for every call that passed", j.h, j.nodes.Names, j.o.Timeout)
 }
 
 // class returns how a breaker must count a reply.
 func (o Options) class(r replies.Reply) string {
 	switch {
-	case slices.Contains(o.Failures, r.Error):
+	case replies.Among(o.Failures, r.Error):
 		return failure
-	case slices.Contains(o.Ignored, r.Error):
+	case replies.Among(o.Ignored, r.Error):
 		return ignored
 	}
 	return success
@@ -55,6 +56,7 @@ func (j *judge) classified(c *call, now record) {
 		got = success
 	}
 	a, took := replies.Named(c.id), now.at-c.at
+	j.timeouts.Add(int(j.nodes.Named(now.by)), c.op, now.op, took)
 	first := j.calls[a.Call+"/0"]
 	timedOut := took >= j.o.Timeout || j.o.Deadline > 0 && first != nil && now.at >= first.at+j.o.Deadline
 	switch {
@@ -74,11 +76,11 @@ func (j *judge) overdue(b *breaker, now record) {
 	for len(b.running) > 0 && b.running[0].ended {
 		b.running = b.running[1:]
 	}
-	if j.timeline == nil || len(b.running) == 0 {
+	if j.timeouts.Timeline == nil || len(b.running) == 0 {
 		return
 	}
 	c := b.running[0]
-	if j.timeline.Together(c.op, now.op, int(j.nodes.Named(now.by))) > j.o.Timeout {
+	if j.timeouts.Timeline.Together(c.op, now.op, int(j.nodes.Named(now.by))) > j.o.Timeout {
 		j.Addf("stalled", []int{c.op, now.op}, "%s: call %s had no result before op %d, %v after it passed in op %d, but it must count as a failure after %v",
 			now.by, c.id, now.op, (now.at - c.at).Round(time.Millisecond), c.op, j.o.Timeout)
 		b.running = b.running[1:]

@@ -31,6 +31,9 @@ type Options struct {
 	// Progress is the time within which a replica must get an update while it is in contact with
 	// a replica that has it. The times with several such replicas add up. 0: not judged.
 	Progress time.Duration `json:"progress,omitempty"`
+	// Missing is the error with which a replica of an rga refuses an update of an element that it
+	// lacks. It is judged only with Durable.
+	Missing string `json:"missing,omitempty"`
 }
 
 // UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
@@ -104,6 +107,7 @@ func Check(o Options) checker.Checker {
 		if err != nil {
 			return f.Unknown(err)
 		}
+		judgeRefusals(f, h, o)
 		updates, reads, final, vectors, incomplete, late := 0, 0, 0, 0, 0, false
 		for _, x := range objects {
 			f.Key = x.key
@@ -166,6 +170,7 @@ func declare() checker.Declaration {
 		New:     checker.Bind(Check),
 		Options: map[string]string{
 			"kind":     "data type: g-counter (default), pn-counter, lww-counter, g-set, or-set, lww-register, mv-register or rga",
+			"missing":  "error with which a replica of an rga refuses an update of an element that it lacks; needs durable",
 			"progress": `time within which a replica must get an update from replicas in contact with it, even during faults, such as "5s"`,
 			"durable":  "true if a node still knows after a crash what it had shown",
 		},

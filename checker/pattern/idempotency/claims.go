@@ -10,7 +10,7 @@ import (
 // unclaimed compares request r, which was refused as in progress, with the records of the node that
 // stores the claims. It reports whether it found an anomaly.
 //
-// A claim ages while that node runs, whatever happens to the server that made it and to the network.
+// A claim ages while that node runs, even if the server that made it is down or cut off.
 func (c *history) unclaimed(k *key, r request) bool {
 	n, _ := slices.BinarySearch(k.claimed, r.End)
 	if n == 0 {

@@ -22,7 +22,8 @@ func (r *retries) prepareOutcomes() {
 		return
 	}
 	r.Looked("ends of attempts against the dependency's replies")
-	r.timeline = progress.Of(r.Findings, "timeouts of attempts", r.h, r.nodes.Names, r.o.Timeout)
+	r.timeouts.Timeout = r.o.Timeout
+	r.timeouts.Timeline = progress.Of(r.Findings, "timeouts of attempts", r.h, r.nodes.Names, r.o.Timeout)
 }
 
 // begin notes that the record now begins the latest attempt of c.
@@ -43,7 +44,11 @@ func (r *retries) classified(c *call, now record) {
 		r.Addf("misclassified", slices.Concat([]int{c.running}, ops, []int{now.op}), "%s: the attempt of op %d ended after %v in op %d %s, but %s",
 			r.name(now), c.running, took, now.op, claim, account)
 	}
-	if r.timeline != nil && r.timeline.Together(c.running, now.op, now.node) > r.o.Timeout {
+	if now.result != "ok" && !r.replies.Gives(now.result) {
+		r.unanswered = append(r.unanswered, a)
+	}
+	r.timeouts.Add(now.node, c.running, now.op, now.at-c.tried)
+	if t := r.timeouts.Timeline; t != nil && t.Together(c.running, now.op, now.node) > r.o.Timeout {
 		r.Addf("stalled", []int{c.running, now.op}, "%s: the attempt of op %d ended after %v in op %d, but its timeout is %v", r.name(now), c.running, took, now.op, r.o.Timeout)
 	}
 }
@@ -67,7 +72,7 @@ func (r *retries) unfounded(c *call, a replies.Attempt, now record) (claim strin
 	replied := r.replies.To(a)
 	switch k := slices.IndexFunc(replied, func(x replies.Reply) bool { return x.Error == now.result }); {
 	case k >= 0:
-		transient, after = slices.Contains(r.o.Transient, now.result), replied[k].After
+		transient, after = replies.Among(r.o.Transient, now.result), replied[k].After
 	case r.replies.Gives(now.result) || !timedOut && !r.replies.MayBeReset(a):
 		return fmt.Sprintf("with the error %q", now.result)
 	}
@@ -80,6 +85,45 @@ func (r *retries) unfounded(c *call, a replies.Attempt, now record) (claim strin
 		return fmt.Sprintf("with a requested delay of %v instead of %v", now.after, after)
 	}
 	return ""
+}
+
+// stickyMin is the least number of retries in the anomaly no-failover. With several calls under way,
+// the turn of a correct caller comes back to the same server in at most half of its retries.
+const stickyMin = 30
+
+// rotation reports callers that never turn to another server after an attempt without a reply. The
+// servers' records show where attempts went, if the replies were only late or lost.
+func (r *retries) rotation() {
+	var same [][]int
+	for _, a := range r.unanswered {
+		next := replies.Attempt{Call: a.Call, N: a.N + 1}
+		before, after := r.replies.To(a), r.replies.To(next)
+		if !r.o.Rotates || len(before) == 0 || len(after) == 0 {
+			continue
+		}
+		if r.h.Process(before[0].Op) != r.h.Process(after[0].Op) {
+			return
+		}
+		if begin, known := r.replies.Began(next); known && r.hadChoice(begin, r.h.Process(after[0].Op)) {
+			same = append(same, []int{before[0].Op, after[0].Op})
+		}
+	}
+	if len(same) >= stickyMin {
+		r.Addf("no-failover", same[0], "all %d retries after a missing reply went to the same server again, such as %s in op %d and in op %d",
+			len(same), r.h.Process(same[0][0]), same[0][0], same[0][1])
+	}
+}
+
+// hadChoice reports whether the caller of the attempt in op i could reach all nodes besides a server.
+// Otherwise the attempts at other servers may just have left no record.
+func (r *retries) hadChoice(i int, server histories.Process) bool {
+	s, caller := r.contact.States[r.contact.During(i)], int(r.nodes.Of(r.h.Process(i)))
+	for n, name := range r.nodes.Names {
+		if name != server.String() && !s.Hear(caller, n) {
+			return false
+		}
+	}
+	return true
 }
 
 // busy reports a dependency that refuses an attempt as busy although it has room for it. Each

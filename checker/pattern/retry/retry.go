@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
-	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -44,8 +43,11 @@ type Options struct {
 	// Timeout is the time after which an attempt without a reply has failed. With it, the ends of
 	// attempts are compared with the replies that the dependency has recorded.
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// Transient are the errors of the dependency that allow a retry. Its others are permanent.
-	Transient []string `json:"transient,omitempty"`
+	// Transient are the errors of the dependency that allow a retry, separated by "|". Its others
+	// are permanent.
+	Transient string `json:"transient,omitempty"`
+	// Rotates says that the dependency has several servers, and that callers ask them in turn.
+	Rotates bool `json:"rotates,omitempty"`
 	// Busy is the error of a dependency that has Parallel other attempts under way. If Parallel
 	// is 0, the dependency is never busy.
 	Busy     string `json:"busy,omitempty"`
@@ -98,6 +100,8 @@ func Check(o Options) checker.Checker {
 		r.busy()
 		if r.replies != nil {
 			r.replies.JudgeErrors(f)
+			r.timeouts.Judge(f)
+			r.rotation()
 		}
 		r.spread.judge(f)
 		e := effects{Findings: f, h: h, of: map[string]int{}}
@@ -133,7 +137,8 @@ func declare() checker.Declaration {
 			"deadline":  "time after a call's first attempt in which others may begin; 0: no limit",
 			"tokens":    "size of a caller's token bucket, the retry budget; 0: no budget",
 			"timeout":   "time after which an attempt without a reply has failed; without it, attempts are not compared with the dependency's replies",
-			"transient": "errors of the dependency that allow a retry; its others are permanent",
+			"transient": "errors of the dependency that allow a retry, separated by |; its others are permanent",
+			"rotates":   "true if callers ask several servers in turn; needs timeout",
 			"busy":      "error of a dependency that has too many attempts under way",
 			"parallel":  "that number of attempts; 0: the dependency is never busy",
 			"slack":     "time by which timers may be late",
@@ -152,8 +157,9 @@ type retries struct {
 	callers []*caller // by number of the node
 	spread  spread
 
-	replies  *replies.Log       // nil: the ends of attempts are taken as recorded
-	timeline *progress.Timeline // nil: late ends are not judged
+	replies    *replies.Log // nil: the ends of attempts are taken as recorded
+	timeouts   replies.Timeouts
+	unanswered []replies.Attempt // failed attempts whose callers had no reply
 
 	calls, attempts int
 }
