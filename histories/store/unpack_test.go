@@ -118,7 +118,6 @@ func TestUnsupported(t *testing.T) {
 		{"HTML", "<!DOCTYPE html>\n", "an HTML page"},
 		{"Git LFS", "version https://git-lfs.github.com/spec/v1\n", "git lfs pull"},
 		{"tar with gzip", gzipped(t, strings.Repeat("a", 257)+"ustar\x00"), "a tar archive"},
-		{"a program", "\x7fELF\x02\x01\x01\x00", "a binary file of an unknown kind"},
 	} {
 		_, _, err := Read(strings.NewReader(c.content), "h.edn", histories.ReadOptions{})
 		if err == nil || !strings.HasPrefix(err.Error(), "read h.edn: ") || !strings.Contains(err.Error(), c.want) {

@@ -79,7 +79,7 @@ func unsupported(name string, head []byte) string {
 	case isCobra(head):
 		return "a binary log of Cobra" + notRead + rewriteTxns
 	case bytes.IndexByte(text, 0) >= 0:
-		return "a binary file of an unknown kind: want a history in JSON or EDN"
+		return "" // a binary file of an unknown kind, in which the parser names the first wrong byte
 	}
 	for _, t := range texts {
 		if t.pattern.Match(text) {
