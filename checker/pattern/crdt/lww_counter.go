@@ -19,7 +19,7 @@ type lwwCounter struct {
 	finalFrom int                       // index of the first op of the final phase
 	logs      updateLogs                // updates with all fields, by replica
 	totals    map[*update]*writtenTotal // by update: the total that it wrote
-	reported  map[*update]bool          // updates that were reported as lost
+	reported  map[*update]bool          // updates that were reported as lost-to-concurrent
 }
 
 // A writtenTotal is the new total of a counter that one add operation wrote.
@@ -101,7 +101,7 @@ func (c *lwwCounter) reportLost(f *checker.Findings, r *read, last *update) {
 	slices.SortFunc(winners, func(a, b *update) int { return a.ts.Compare(b.ts) })
 	for replica, log := range c.logs.logs {
 		for _, u := range log.upTo(r.shows(replica)) {
-			if counted[u] || c.reported[u] || !u.ok || u.end >= c.finalFrom || u.amount == 0 {
+			if counted[u] || !u.ok || u.end >= c.finalFrom || u.amount == 0 {
 				continue
 			}
 			later := winners[sort.Search(len(winners), func(i int) bool { return winners[i].ts.Compare(u.ts) > 0 }):]
@@ -110,6 +110,9 @@ func (c *lwwCounter) reportLost(f *checker.Findings, r *read, last *update) {
 				f.With(fact.AtEnd.Holds()).
 					Addf("lost-add", []int{u.end, r.end}, "%s read a total without the %d of op %d at the end (op %d), but no concurrent update had replaced it",
 						r.node, u.amount, u.end, r.end)
+				continue
+			}
+			if c.reported[u] { // by another final read, whose total may rest on other updates
 				continue
 			}
 			c.reported[u] = true
