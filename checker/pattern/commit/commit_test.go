@@ -138,6 +138,12 @@ func randomRun(r *rand.Rand, mistakes int) (ops []histories.Op) {
 	for i := range 1 + r.IntN(3) {
 		open = append(open, transactionOps(r, i))
 	}
+	if len(open) > 1 && r.IntN(20) == 0 { // each begins and waits for the next, which chance seldom brings about
+		for i := range open {
+			ops = append(ops, open[i][0], record("p1", "wait", fmt.Sprint("t", i), fmt.Sprintf(`,"for":"t%d"`, (i+1)%len(open))))
+			open[i] = open[i][1:]
+		}
+	}
 	if r.IntN(2) == 0 {
 		open = append(open, failure(r, 1))
 	}
