@@ -15,7 +15,7 @@ func (a *app) topics() []*cobra.Command {
 	return []*cobra.Command{
 		faultsTopic(), timingTopic(), ownSystemTopic(),
 		checkersTopic(known), modelsTopic(), a.anomaliesTopic(known),
-		historiesTopic(), generatorsTopic(), runFilesTopic(), exitStatusTopic(),
+		historiesTopic(), generatorsTopic(), runFilesTopic(), limitsTopic(), exitStatusTopic(),
 	}
 }
 
@@ -189,7 +189,8 @@ fields have other names than a checker knows, pass --rename OLD=NEW.
 The order of the file is the order of events. If the times contradict it, check judges both orders.
 The verdict is the one that both give, else unknown. --order file and --order time select one.
 
---max-record and --max-ratio raise the limits on the length of a line and on the compression.`, "history", "format", "formats")
+--max-record and --max-ratio raise the limits on the length of a line and on the compression.
+torture help limits lists all limits.`, "history", "format", "formats")
 }
 
 func generatorsTopic() *cobra.Command {
