@@ -64,7 +64,7 @@ func Bank(o BankOptions) checker.Checker {
 				return b.Unknown(ctx.Err())
 			}
 			if h.Process(i).Client() && h.F(i) == "transfer" && len(o.Accounts) == 0 && !o.AllAccounts {
-				b.open(i)
+				b.open(h.KeyID(i), h.Value(i))
 			}
 			if !h.Process(i).Client() || h.Type(i) != histories.OK || slices.Contains(checker.OwnOperations, h.F(i)) {
 				continue
@@ -140,14 +140,26 @@ type account struct {
 	name string
 }
 
-// open notes the accounts that op i of a transfer names. A transfer may create them.
-func (b *banks) open(i int) {
-	jsontext.Members(b.h.Value(i), func(member, name []byte) bool {
-		if string(member) != "amount" {
-			b.opened[account{b.h.KeyID(i), accountName(name)}] = true
+// open notes the accounts that the value of a transfer names, since the transfer may create them.
+// The value is an object, a list of accounts and the amount, or a list of such transfers.
+func (b *banks) open(bank int, value []byte) {
+	note := func(part []byte) {
+		if !jsontext.Members(part, func(member, name []byte) bool {
+			if string(member) != "amount" {
+				b.opened[account{bank, accountName(name)}] = true
+			}
+			return true
+		}) {
+			b.opened[account{bank, accountName(part)}] = true
 		}
-		return true
-	})
+	}
+	if !jsontext.Elements(value, func(e []byte) {
+		if !jsontext.Elements(e, note) {
+			note(e)
+		}
+	}) {
+		note(value)
+	}
 }
 
 // accountName returns the name that an account, given as JSON, has as a member of a read.

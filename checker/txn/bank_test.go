@@ -200,6 +200,7 @@ func TestWhatBankSays(t *testing.T) {
 		{`{}`, `0 read [1,2,3]; 0 read [1,2]`, "op 1 read balances of 3 in total, but op 0 read 6"},
 		{`{}`, `0 read {":a":5}; 0 transfer {":from":":a",":to":":b",":amount":2}; 0 read {":a":3,":b":2}`, ": valid"},
 		{`{}`, `0 read {"0":5}; 0 transfer {"from":0,"to":1,"amount":2}; 0 read {"0":3,"2":2}`, "op 2 read account 2, which does not exist"},
+		{`{}`, `0 read {"0":5}; 0 transfer [{"from":0,"to":1,"amount":2},[0,3,1]]; 0 read {"0":2,"1":2,"3":1}`, ": valid"},
 		{`{"accounts":[0]}`, `0 transfer {"from":0,"to":1,"amount":2}; 0 read {"0":3,"1":2}`, "op 1 read account 1, which does not exist"},
 		{`{}`, `0 read [1,null,null]`, "op 0 read no balance of account 1"},
 		{`{}`, `0 read [9,-1,-2]`, "op 0 read the balance -1 of account 1"},

@@ -140,6 +140,10 @@ func TestShapesAndHints(t *testing.T) {
 		{register, `write 1 +who="a"; 1 read null +who="b"`, "invalid", ""},
 		{mutex, `acquire "a"; 1 acquire "b"; release "a"; 1 acquire "a"`, "unknown valid invalid", "--rename value=key"},
 		{set, `add 1; read null [] +last?=true; 1 read null [1] +last?=true`, "unknown invalid valid", "last?=final"},
+		{lock, `acquire {"lock":"a"}; 1 acquire {"lock":"b"}`, "unknown vacuous invalid", "--rename lock=key"},
+		{"--checker rw-register", `txn [["w",1,1]]; txn [["r",1,null]] >result=[["r",1,1]]`, "unknown valid invalid", "--rename result=value"},
+		{"--checker session", `write 1 >version=1; look null 1 >version=1`, "unknown valid vacuous", "--rename look=read"},
+		{"--checker monotonic-keys --option order=process", `read null {"x":1}; sync null; read null {"x":2}; final null {"x":1}`, "unknown invalid valid", "--rename final=read"},
 		{"--checker session", `write 1 >rev=1; write 2 >rev=2; read null 1 >rev=1`, "unknown invalid", "--rename rev=version"},
 		{"--checker leader-election", `leader null {"term":1,"node":"a"}; leader null {"term":2,"node":"b"}; write 1 >epoch=2; write 2 >epoch=1`, "unknown invalid valid", "--rename epoch=term"},
 
@@ -153,6 +157,8 @@ func TestShapesAndHints(t *testing.T) {
 		{fenced, named(fenceGoesBack, "ticket"), "unknown invalid", "--rename ticket=token"},
 		{"", named(fenceGoesBack, "retries"), "valid", ""},
 		{"", `acquire null {"fence":0}; release null; 1 acquire null {"fence":0}`, "valid", ""},
+		{fenced, `acquire null {"fence":"9"}; release null; 1 acquire null {"fence":"4"}`, "invalid", "token-not-monotonic"},
+		{"", `acquire null {"epoch":5}; release null; 1 acquire null {"epoch":5}`, "unknown invalid valid", "token-reused"},
 		{lock, named(newProcess, "client"), "valid", ""},
 		{register + " --model owner-mutex", named(newProcess, "owner"), "valid", ""},
 		{lock, named(newProcess, "who"), "unknown valid invalid", "--rename who=owner"},
@@ -182,6 +188,11 @@ func TestShapesAndHints(t *testing.T) {
 		{"--checker bank", transfer + `read 0 {"0":3}; read 1 {"1":7}`, "unknown", "asks for some accounts"},
 		{"--checker bank", transfer + `read null {"balance":3}; read null {"balance":7}`, "unknown", "none of the accounts"},
 		{"--checker monotonic-keys", transfer + `read null {"0":3,"1":7}; read null {"0":7,"1":3}`, "unknown valid", "--checker bank"},
+		{set, `add 1; add 2; read 1 [1]; read 2 [2]`, "unknown", "want reads of the whole object"},
+		{register, `write {"k":"a","v":1}; write {"k":"b","v":2}; read {"k":"a"} {"k":"a","v":1}`, "unknown valid", "--rename k=key --rename v=value"},
+		{queue, `enqueue 1; dequeue null 1; dequeue null []; drain null []`, "unknown", "want no batches"},
+		{"--checker dirty-reads", `write! 1; write 2; read null 2; read null {"v":1}`, "unknown invalid", "--rename v=value"},
+		{"--checker bank", transfer + `read null {"0":3,"1":7,"ts":1}; read null {"0":3,"1":7,"ts":2}`, "unknown valid", "--rename ts="},
 		{register + " --model multi-register", `txn [["w","x",1]] +key=1; txn [["r","x",null]] +key=2`, "valid", ""},
 
 		// A strange value among ordinary ones is an anomaly.

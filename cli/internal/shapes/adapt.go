@@ -26,7 +26,7 @@ func adapt(h histories.History, w workload) (a adapted, err error) {
 		case w.has(c.name):
 		case f != "":
 			finals[c.name] = f
-		case s.isAdministrative(c) && !w.is(judgesAnyName):
+		case s.isAdministrative(c) && w.number != "term": // any operation may show a term
 			a.hidden, hidden[c.name] = append(a.hidden, c.name), true
 		}
 	}

@@ -19,7 +19,8 @@ func (j *judgement) tryFields(names []string, role string) string {
 	for _, name := range names[:min(len(names), trialsMax)] {
 		rs := Renames{{name, role}}
 		r := j.try(j.Choice, rs)
-		if !decides(r) || r.Verdict == j.result.Verdict {
+		acquits := role == "key" && r.Verdict == checker.Vacuous && j.result.Verdict == checker.Invalid
+		if !decides(r) && !acquits || r.Verdict == j.result.Verdict {
 			continue
 		}
 		why := fmt.Sprintf("the checker skips the field %.40s. If that is the %s, the history is %s: then add %s", name, describe(role), r.Verdict, rs)
@@ -85,7 +86,7 @@ func (j *judgement) valueCandidates() (names []string) {
 		case !decides(j.result):
 		case o.role == plain:
 			continue
-		case o.role == returnsAll:
+		case o.role == returnsAll, o.role == transacts:
 			allowed = list
 		case written != 0 && o.role != swaps:
 			allowed = written | list
@@ -97,7 +98,7 @@ func (j *judgement) valueCandidates() (names []string) {
 				op = call.Begin
 			}
 			into := beside
-			if isBlank(j.h.Value(op)) {
+			if value := j.h.Value(op); isBlank(value) || o.role == transacts && bytes.Equal(value, j.h.Value(call.Begin)) {
 				into = instead
 			}
 			for name, value := range j.additional(op) {
@@ -156,7 +157,7 @@ func (j *judgement) doubtFields() string {
 	}
 	slices.Sort(names)
 	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		return decides(j.result) && !hasWord(name, "epoch", "ballot", "view", "generation", "gen", "round", j.w.number)
+		return decides(j.result) && !hasWord(name, growing...) && !hasWord(name, j.w.number)
 	})
 	return j.tryFields(names, j.w.number)
 }
@@ -203,8 +204,8 @@ func (j *judgement) keyCandidates() (names []string) {
 	return names
 }
 
-// numberCandidates returns the fields in which all sampled calls have whole numbers, and not all
-// the same. The name value stands for answers that are such numbers.
+// numberCandidates returns the fields in which all sampled calls have whole numbers. These must not
+// all be the same, unless the name suggests that they grow. The name value stands for answers that are such numbers.
 func (j *judgement) numberCandidates(c *calls) (names []string) {
 	var first fields
 	varies := map[string]bool{}
@@ -221,7 +222,7 @@ func (j *judgement) numberCandidates(c *calls) (names []string) {
 			if _, whole := jsontext.Integer(has[name]); !whole || asked[name] != nil && call.Begin != call.End { // the client chose it
 				delete(first, name)
 			}
-			varies[name] = varies[name] || !bytes.Equal(value, has[name])
+			varies[name] = varies[name] || !bytes.Equal(value, has[name]) || string(value) != "0" && hasWord(name, growing...)
 		}
 	}
 	names = slices.DeleteFunc(first.names(), func(name string) bool {

@@ -27,7 +27,7 @@ func (a *adapted) adaptLock(w workload) error {
 		has := a.fieldsOf(call)
 		for _, name := range has.names() {
 			// Hazelcast's suite records the fence 0 for a lock without tokens.
-			if n, ok := jsontext.Integer(has[name]); ok && n != 0 && namesToken(name) && (a.token == "" || name == "token") {
+			if n, ok := jsontext.Integer(bytes.Trim(has[name], `"`)); ok && n != 0 && namesToken(name) && (a.token == "" || name == "token") {
 				a.token = name
 			}
 			if among(ownerNames, name) {
@@ -50,6 +50,9 @@ func (a *adapted) adaptLock(w workload) error {
 			return nil
 		}
 		if token := a.fieldsOf(histories.Span{Begin: op.Index, End: histories.Never})[a.token]; token != nil {
+			if n, ok := jsontext.Integer(bytes.Trim(token, `"`)); ok { // 64 bits are often written as text
+				token = histories.Encode(n)
+			}
 			if op.Value = token; w.is(owned) || w.ops == nil {
 				op.Value = fmt.Appendf(nil, `{"token":%s}`, token)
 			}

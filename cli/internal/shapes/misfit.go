@@ -124,7 +124,8 @@ func (j *judgement) otherValues() misfit {
 		return misfit{}
 	}
 	if op := j.readOfKey(v); op >= 0 && !j.NoTuples {
-		return misfit{why: fmt.Sprintf("%s names a part of the values that %s writes, as if that were a key", j.show(op), j.h.F(v.example)), tuples: true}
+		why := fmt.Sprintf("%s names a part of the data, as if that were a key: want reads of the whole object", j.show(op))
+		return misfit{why: why, row: j.h.Value(v.example), tuples: true}
 	}
 	// Final reads may be an operation of their own, with other answers.
 	type group struct {
@@ -151,7 +152,7 @@ func (j *judgement) otherValues() misfit {
 		}
 		switch {
 		case len(fitting) == 0 && (j.result.Verdict == checker.Invalid || kindOf(s.value)&structured != 0 || isPart),
-			!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] && v.wraps(s.value):
+			(!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] || j.w.is(ignoresStrays)) && v.wraps(s.value):
 			m.why = fmt.Sprintf("%s, which has another shape than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
 		case isPart:
 			m.why = fmt.Sprintf("%s, a part of the value of %s: want one value in each write, and reads that return it whole", returns, j.show(whole))
@@ -167,18 +168,24 @@ func (j *judgement) otherValues() misfit {
 	return misfit{}
 }
 
-// readOfKey returns a read whose invocation names a part of the written values, or -1.
+// readOfKey returns a read whose invocation selects some of the data, or -1. It names a part of a
+// written value, a member of the written objects, or an element of the collection.
 func (j *judgement) readOfKey(v *values) int {
 	for _, o := range j.w.ops {
 		for _, call := range j.of(o.name).sample {
 			key := j.h.Value(call.Begin)
-			if !o.observes() || key == nil || bytes.Equal(key, j.h.Value(call.End)) || v.isWritten(key) {
+			if !o.observes() || key == nil || bytes.Equal(key, j.h.Value(call.End)) || v.isWritten(key) && o.role != returnsAll {
 				continue
 			}
+			sharesMember := false
+			jsontext.Members(key, func(name, _ []byte) bool {
+				sharesMember = jsontext.Field(j.h.Value(v.example), string(name)) != nil
+				return !sharesMember
+			})
 			if part, n := jsontext.Parts(key); n > 0 {
 				key = part[0]
 			}
-			if _, ok := v.parts[string(key)]; ok {
+			if _, isPart := v.parts[string(key)]; isPart || sharesMember || o.role == returnsAll && v.isWritten(key) {
 				return call.Begin
 			}
 		}
@@ -193,7 +200,7 @@ func (v *values) wraps(value []byte) (found bool) {
 }
 
 // joins reports whether value is a union of written objects. With lists, a list of written
-// values counts too.
+// values counts too, even an empty one.
 func (v *values) joins(value []byte, lists bool) bool {
 	parts, written := 0, 0
 	for name, member := range membersOf(value) {
@@ -203,7 +210,7 @@ func (v *values) joins(value []byte, lists bool) bool {
 	if lists {
 		jsontext.Elements(value, func(e []byte) { parts, written = parts+1, written+count(v.isWritten(e)) })
 	}
-	return parts > 0 && written == parts
+	return written == parts && (parts > 0 || lists && kindOf(value) == list)
 }
 
 // isRespelt reports whether a scalar is a written one in another type, such as "7" for 7.
@@ -234,7 +241,7 @@ func (j *judgement) otherAccounts() misfit {
 	for _, call := range j.of("transfer").sample {
 		for _, member := range []string{"from", "to"} {
 			if name := jsontext.Field(j.h.Value(call.Begin), member); accounts[strings.Trim(string(name), `":`)] {
-				return misfit{}
+				return j.besideAccounts(name, reads[0].End)
 			} else if name != nil {
 				named = call.Begin
 			}
@@ -244,6 +251,21 @@ func (j *judgement) otherAccounts() misfit {
 		return misfit{}
 	}
 	return misfit{why: fmt.Sprintf("%s has none of the accounts of transfers, such as those of %s: want the balance of each account", j.show(reads[0].End), j.show(named))}
+}
+
+// besideAccounts finds a member of the first read that has a word as its name, although accounts
+// are numbers, such as the given one.
+func (j *judgement) besideAccounts(account []byte, read int) (m misfit) {
+	if _, given := OptionOf(j.Choice.Options, "accounts"); given || kindOf(account) != number || j.result.Verdict != checker.Invalid {
+		return m
+	}
+	jsontext.Members(j.h.Value(read), func(name, _ []byte) bool {
+		if _, isNumber := jsontext.Integer(name); !isNumber {
+			m.why = fmt.Sprintf("%s has the member %.40s among numbered accounts; if that is no account, add %s", j.show(read), name, Renames{{Old: string(name)}})
+		}
+		return m.why == ""
+	})
+	return m
 }
 
 // namesAccounts reports whether the argument of a read is a list, or an account of its answer.

@@ -19,7 +19,7 @@ var (
 	bareAdministrative = strings.Fields(`init initialize setup open close snapshot log`)
 
 	// observing are words in the names of operations that only read, unless the name has a word of updating too.
-	observing = strings.Fields(`read get scan query select lookup peek list size count length contains exists check verify`)
+	observing = strings.Fields(`read get fetch scan query select lookup peek list size count length contains exists check verify`)
 	updating  = strings.Fields(`and then write set put add remove delete inc incr increment update modify reset clear`)
 
 	// synonyms has, for an operation of a checker, the names that suites give it instead. They
@@ -40,9 +40,11 @@ var (
 
 	ownerNames = strings.Fields(`owner owner-id holder client client-id session session-id`)
 	keyNames   = strings.Fields(`k register reg object obj queue topic set counter lock lock-name lock-id resource table path doc row`)
+	// growing are words in the names of fields with a number that each election or grant raises.
+	growing = strings.Fields(`epoch ballot view generation gen round ticket stamp seq sequence`)
 	// incidental are words in the names of fields that describe a call, and not its data.
 	incidental = strings.Fields(`original exception stacktrace trace debug note message msg reason retries retry attempt attempts tries
-		latency duration elapsed timeout ttl lease expires deadline time ms ns at call return node server host port thread pid uid uuid`)
+		latency duration elapsed timeout ttl expires deadline time ms ns at call return node server host port thread pid uid uuid`)
 )
 
 // normal returns a name in lower case, with hyphens between its words: finalRead and final_read?

@@ -30,7 +30,8 @@ func (j *judgement) strangers() (all []*calls) {
 // judgedAsWrite reports whether the checker takes the calls of another operation for writes, and
 // may be right.
 func (j *judgement) judgedAsWrite(c *calls) bool {
-	if onlyReads(c.name) && j.w.is(othersWrite) {
+	mayRead := onlyReads(c.name) || c.succeeded && c.asked == 0 && j.result.Verdict == checker.Invalid
+	if mayRead && j.w.is(othersWrite) {
 		return false
 	}
 	return !slices.ContainsFunc(c.sample, func(call histories.Span) bool {
@@ -56,7 +57,8 @@ func (j *judgement) doubtOperations() string {
 		names, skipping = append(names, fmt.Sprintf("%.40q", c.name)), append(skipping, Rename{Old: c.name})
 	}
 	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.names(), strings.Join(names, ", "), strangers[0].first)
-	if j.w.is(judgesAnyName) {
+	skipsOwn := j.w.number == "" && slices.ContainsFunc(strangers, func(c *calls) bool { return slices.Contains(checker.OwnOperations, c.name) })
+	if j.w.is(judgesAnyName) && !skipsOwn {
 		if advice := j.otherWorkload(); advice != "" && j.result.Verdict == checker.Invalid && j.w.number == "" {
 			return why + advice
 		}
@@ -135,7 +137,7 @@ func (s *survey) likelyName(c *calls, w workload) string {
 		case transacts:
 			score = count(c.answered == list && s.namesMops(c))
 		case plain:
-			score = count(len(w.ops) == 1 || o.name == "read" && onlyReads(c.name))
+			score = count(len(w.ops) == 1 || o.name == "read" && returns)
 		}
 		if alike := known.succeeded && known.asked == c.asked && known.answered == c.answered; alike && !removes && (score > 0 || !w.is(locks) && o.role == plain && c.answered != 0) {
 			score += 2
