@@ -82,7 +82,8 @@ func TestModels(t *testing.T) {
 		{"multi-register", `0 txn? [["r",1,7],["w",2,5]]; 1 txn [["r",2,5]]`, checker.Valid}, // what it read is not known
 		{"multi-register", `0 txn [["r",1,7]]`, checker.Invalid},
 		{"multi-register", `0 txn [["w",{"a":1,"b":2},1.0]]; 0 txn [["r",{"b":2,"a":1.0},1]]`, checker.Valid},
-		{"multi-register", `0 txn [["w",1,5]] @a; 0 txn [["r",1,5]] @b`, checker.Valid}, // keys are in the transaction
+		{"multi-register", `0 txn [["w",1,5]] @a; 0 txn [["r",1,5]] @b`, checker.Invalid},
+		{"multi-register", `0 txn [["w",1,5]] @a; 0 txn [["r",1,null]] @b`, checker.Valid},
 	} {
 		c, err := declareLinearizable().Make(map[string]json.RawMessage{"model": checkertest.Raw("%q", test.model)})
 		if err != nil {
@@ -196,14 +197,14 @@ func TestAdviceOnBudget(t *testing.T) {
 	for i := range 9 {
 		calls += fmt.Sprintf("; %d write? %d; %d cas? [%d,%d]", i, i%4, i, i%4, (i+1)%4)
 	}
-	for key, independent := range map[string]bool{"": true, " @a": false} {
+	for _, key := range []string{"", " @a"} {
 		text := strings.ReplaceAll(calls+"; 0 read 2; 0 read 3; 0 read 1; 0 read 0", ";", key+";") + key
 		c, err := declareLinearizable().Make(map[string]json.RawMessage{"budget": checkertest.Raw("2")})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := c.Check(t.Context(), checkertest.Compactly(t, text))
-		if r.Verdict != checker.Unknown || !strings.Contains(r.Why, "--option budget=32") || strings.Contains(r.Why, "--independent") != independent {
+		if r.Verdict != checker.Unknown || !strings.HasSuffix(r.Why, "--option budget=32") {
 			t.Errorf("%v %q", r.Verdict, r.Why)
 		}
 	}

@@ -15,20 +15,24 @@ import (
 
 // MultiRegister returns the model of a map of registers, which transactions read and
 // write atomically: txn [["r", key, value], ["w", key, value], …]. All registers
-// initially hold null. Ops with different keys have different maps.
-func MultiRegister() Model[string, MultiCall] { return multiRegister(initial.Values{}) }
+// initially hold null. Ops with different keys share the map.
+func MultiRegister() Model[string, MultiCall] {
+	return multiRegister(initial.Values{}, func(histories.Op) string { return "" })
+}
 
 func declareMultiRegister() NamedModel {
 	return NamedModel{
 		Name:    "multi-register",
-		Doc:     `txn [["w", k, v], ["r", k, v], …], atomic`,
+		Doc:     `txn [["w", k, v], ["r", k, v], …], atomic; one map of registers for each key of an op`,
 		Example: `--option init='{"x":0,"y":0}'`,
-		checker: modelByName(MultiRegister),
+		checker: modelByName(func() Model[string, MultiCall] {
+			return multiRegister(initial.Values{}, func(op histories.Op) string { return string(op.Key) })
+		}),
 	}
 }
 
-// multiRegister returns MultiRegister with initial values.
-func multiRegister(init initial.Values) Model[string, MultiCall] {
+// multiRegister returns MultiRegister with initial values. part is its Model.Part.
+func multiRegister(init initial.Values, part func(histories.Op) string) Model[string, MultiCall] {
 	first := func(key string) string {
 		if v := init.Of([]byte(key)); v != nil {
 			return string(v)
@@ -38,7 +42,7 @@ func multiRegister(init initial.Values) Model[string, MultiCall] {
 	return Model[string, MultiCall]{
 		Name:   "multi-register",
 		Decode: decodeMulti,
-		Part:   func(op histories.Op) string { return string(op.Key) },
+		Part:   part,
 		Step: func(s string, c MultiCall) (string, bool) {
 			for _, m := range c.mops {
 				from, to := findRegister(s, m.key)
@@ -62,7 +66,7 @@ func multiRegister(init initial.Values) Model[string, MultiCall] {
 			if err := json.Unmarshal(init, &values); err != nil || init[0] == '[' {
 				return Model[string, MultiCall]{}, fmt.Errorf(`init %s: want one initial value for all keys, such as 0, or values by key, such as {"x":0,"y":0}`, init)
 			}
-			return multiRegister(values), nil
+			return multiRegister(values, part), nil
 		},
 		guessInit: guessMulti,
 		evident:   multiCells(first).replaced,

@@ -74,7 +74,7 @@ func TestWrongOptions(t *testing.T) {
 		"model register has no option permits":                         {Permits: &two},
 		"option permits 0: want at least 1":                            {Model: "semaphore", Permits: &none},
 		"model queue has no option mismatch":                           {Model: "queue", RegisterOptions: RegisterOptions{Mismatch: "no"}},
-		"model multi-register: init 7: want initial values by key":     {Model: "multi-register", RegisterOptions: RegisterOptions{Init: []byte("7")}},
+		"model multi-register: init [7]: want one initial value":       {Model: "multi-register", RegisterOptions: RegisterOptions{Init: []byte("[7]")}},
 		"option init: ": {RegisterOptions: RegisterOptions{Init: []byte("{")}},
 	} {
 		if _, err := linearizableByName(o); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -205,10 +205,10 @@ func TestMalformedCallsOnObjects(t *testing.T) {
 		"owner-mutex":     {"0 ok lock"},
 		"reentrant-mutex": {"0 ok lock"},
 		"set":             {"0 ok insert 1", "0 ok contains [1,null]", "0 invoke remove 1; 0 ok remove 2"},
-		"counter":         {"0 ok write 1", "0 ok add 1.5", "0 info add null", "0 ok read null"},
+		"counter":         {"0 ok write 1", "0 ok add 1.5", "0 info add null", "0 ok read []"},
 		"log":             {"0 ok write [1,0]", `0 ok append [1,"a"]`, "0 ok append [1,0,0]", "0 ok read {}"},
 		"fetch-and-add": {
-			"0 ok add [1,0]", "0 ok read null", `0 ok fetch-and-add ["a",0]`, "0 ok fetch-and-add [1,null]", "0 info fetch-and-add null",
+			"0 ok add [1,0]", "0 ok read []", `0 ok fetch-and-add ["a",0]`, "0 ok fetch-and-add [1,0.5]", "0 info fetch-and-add null",
 			"0 invoke fetch-and-add 1; 0 ok fetch-and-add [1,0,0]",
 		},
 	} {

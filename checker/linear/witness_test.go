@@ -29,7 +29,7 @@ func TestValuesThatNobodyWrote(t *testing.T) {
 		{register, "1 read! 7; 1 cas! [7,8]; 0 read 7", []int{2}, "which nobody wrote"},
 		{register, "1 write! 7 @a; 0 read 7 @b", []int{1}, "which nobody wrote"},
 		{multi, `0 txn [["w","x",7]]; 0 txn [["r","y",7]]`, []int{1}, `but nobody wrote 7 to "y"`},
-		{multi, `1 txn! [["w","x",7]] @a; 0 txn [["r","x",7]] @b`, []int{0, 1}, `op 0 (process 1) tried to, but failed`},
+		{multi, `1 txn! [["w","x",7]] @a; 0 txn [["r","x",7]] @a`, []int{0, 1}, `op 0 (process 1) tried to, but failed`},
 		{multi, `1 txn! [["w","x",7]]; 0 txn [["r","x",7]]`, []int{0, 1}, `but nobody wrote 7 to "x": op 0 (process 1) tried to, but failed`},
 	} {
 		r := standAlone(t, test.c, checkertest.Compactly(t, test.calls))
