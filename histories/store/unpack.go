@@ -42,6 +42,9 @@ func unpack(r io.Reader, name string, l Limits) (in *bufio.Reader, compressed bo
 	head, _ = in.Peek(4 << 10)
 	if what := unsupported(name, head); what != "" {
 		done()
+		if at := bytes.IndexAny(head, "[("); at >= 0 && vectorOp.Match(head[at:]) { // EDN, so a line is at fault
+			name += fmt.Sprintf(":%d", 1+bytes.Count(head[:at], []byte("\n")))
+		}
 		return in, compressed, func() {}, fmt.Errorf("read %s: it is %s", name, what)
 	}
 	if order, is := isUTF16(head); is {

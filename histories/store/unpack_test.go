@@ -120,7 +120,7 @@ func TestUnsupported(t *testing.T) {
 		{"tar with gzip", gzipped(t, strings.Repeat("a", 257)+"ustar\x00"), "a tar archive"},
 	} {
 		_, _, err := Read(strings.NewReader(c.content), "h.edn", histories.ReadOptions{})
-		if err == nil || !strings.HasPrefix(err.Error(), "read h.edn: ") || !strings.Contains(err.Error(), c.want) {
+		if err == nil || !strings.HasPrefix(strings.Replace(err.Error(), "h.edn:1:", "h.edn:", 1), "read h.edn: ") || !strings.Contains(strings.Replace(err.Error(), "h.edn:1:", "h.edn:", 1), c.want) {
 			t.Errorf("%s: got %v, want %s", c.name, err, c.want)
 		}
 	}
