@@ -95,7 +95,7 @@ func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	plain := func(a checker.Anomaly) bool { return r.rule(a) != "" && !slices.Contains(sideKinds, a.Kind) }
 	best := max(0, slices.IndexFunc(anomalies, plain))
 	for i, a := range anomalies {
-		if !r.Foreign && plain(a) && a.Kind != "unavailable" && evident(a) < evident(anomalies[best]) {
+		if !r.Foreign && plain(a) && a.Kind != "unavailable" && a.Kind != "stalled" && evident(a) < evident(anomalies[best]) {
 			best = i
 		}
 	}

@@ -199,7 +199,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 	})
 	t.Log(seen)
 	for _, kind := range declare().Kinds {
-		if kind != "unavailable" && seen[kind] < checkertest.Due(200) { // golden histories show that
+		if !slices.Contains([]string{"unavailable", "stalled", "misclassified"}, kind) && seen[kind] < checkertest.Due(200) { // golden histories show these
 			t.Errorf("%s occurred %d times: want %d", kind, seen[kind], checkertest.Due(200))
 		}
 	}

@@ -48,11 +48,14 @@ func (p *check) checkShipping(t *progress.Timeline, members []int) {
 	}
 	for _, i := range appends {
 		primary, write := p.nodes.Of(p.h.Process(i)), p.ops.Of(jsontext.Field(p.h.Value(i), "op"))
+		idx, _ := jsontext.Integer(jsontext.Field(p.h.Value(i), "idx"))
 		deposed := p.copies[primary].deposed(i, p.h.Len()-1)
 		members = slices.DeleteFunc(members, func(n int) bool { // a member is reported once
 			from, until := i, deposed
 			if held := p.copies[n].held.Get(uint64(write)); held > 0 {
 				until = min(until, held-1)
+			} else if p.copies[n].longest >= uint64(idx) {
+				return false // its log has gone past the entry, which other rules judge
 			}
 			if k, _ := slices.BinarySearch(applies[n], until); k > 0 {
 				from = max(from, applies[n][k-1])
