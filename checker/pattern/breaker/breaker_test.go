@@ -128,7 +128,8 @@ func TestAgreesWithDefinition(t *testing.T) {
 			}
 		}
 	})
-	if all := len(declare().Kinds) - 1; checkertest.Many() && (len(seen) != all || opened < 1000) {
+	// One kind is permitted, and golden histories show misclassified and stalled.
+	if all := len(declare().Kinds) - 3; checkertest.Many() && (len(seen) != all || opened < 1000) {
 		t.Errorf("%d kinds of anomalies were seen, want %d: %v; correct breakers opened %d times", len(seen), all, seen, opened)
 	}
 }
