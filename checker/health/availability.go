@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -31,6 +32,9 @@ type Service struct {
 	// other and with the node that is asked: all, majority, third or one. "primary+replica"
 	// counts the nodes of two roles together. Without Needs, a node serves alone.
 	Needs map[string]string `json:"needs,omitempty"`
+	// Plays are roles that nodes take on while they run. If there are any, the node that is
+	// asked must be in contact with a node that has last announced one of them, or be one.
+	Plays []string `json:"plays,omitempty"`
 	// Holder is a field of answers, such as "by", that names the node which stores the
 	// key. That node must be in contact with the one that is asked.
 	Holder string `json:"holder,omitempty"`
@@ -78,7 +82,20 @@ type AvailabilityOptions struct {
 // "5s".
 func (o *AvailabilityOptions) UnmarshalJSON(b []byte) error {
 	type plain AvailabilityOptions
-	return option.Decode(b, (*plain)(o))
+	given := struct {
+		*plain
+		Services []json.RawMessage `json:"services"`
+	}{plain: (*plain)(o)}
+	if err := json.Unmarshal(b, &given); err != nil || given.Services == nil {
+		return err
+	}
+	o.Services = make([]Service, len(given.Services))
+	for i, text := range given.Services {
+		if err := option.Decode(text, &o.Services[i]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // needed returns how many of n nodes a service needs.
@@ -154,7 +171,7 @@ func declareAvailability() checker.Declaration {
 		New:     checker.Bind(Availability),
 		Options: map[string]string{
 			"nodes":    "the declared role of each node",
-			"services": "the requests that must be served: doc, and optionally ops, at, needs, holder, answers, transient and settles",
+			"services": "the requests that must be served: doc, and optionally ops, at, needs, plays, holder, answers, transient and settles",
 			"answers":  "errors that answer a request; a node that gives another error refuses it",
 			"lossy":    "true if links lose messages even without a fault, so that single requests may stay unanswered",
 		},
@@ -199,6 +216,9 @@ func (a *availability) read(i int, s Service) {
 	}
 	var all []request
 	d := duties{Service: s, roles: a.o.Nodes, contact: a.contact, starts: map[duty]int{}, served: map[group][]success{}}
+	if len(s.Plays) > 0 {
+		d.announced = announcements(a.h, a.nodes)
+	}
 	if s.Holder != "" {
 		d.holders = holders(a.h, a.nodes, s.Holder)
 	}

@@ -15,11 +15,12 @@ import (
 // duties says when nodes must serve the requests of one service.
 type duties struct {
 	Service
-	roles   map[string]string    // declared role of each node
-	holders map[string][]holding // for a service with a Holder: the answers that name one, by key
-	contact *contact.Contact
-	starts  map[duty]int // cached results of start
-	served  map[group][]success
+	roles     map[string]string    // declared role of each node
+	holders   map[string][]holding // for a service with a Holder: the answers that name one, by key
+	announced [][]announcement     // for a service with Plays: by node
+	contact   *contact.Contact
+	starts    map[duty]int // cached results of start
+	served    map[group][]success
 }
 
 // A duty is a state of the cluster in which a node must serve requests. If another node
@@ -53,7 +54,40 @@ func (d *duties) of(h histories.History, c histories.Span, node int) (duty, bool
 		}
 	}
 	start := d.start(k)
-	return k, start >= 0 && d.contact.States[start].From <= c.Begin
+	return k, start >= 0 && d.contact.States[start].From <= c.Begin && d.played(k, c.Begin)
+}
+
+// An announcement is a record by which a node takes on a role.
+type announcement struct {
+	op   int
+	role string
+}
+
+// announcements returns those of each node, in order.
+func announcements(h histories.History, nodes []string) [][]announcement {
+	all := make([][]announcement, len(nodes))
+	for i := range h.Len() {
+		if h.F(i) != histories.RoleRecord {
+			continue
+		}
+		r, err := histories.Decode[histories.Role](h.At(i))
+		if n := slices.Index(nodes, h.Process(i).String()); err == nil && n >= 0 {
+			all[n] = append(all[n], announcement{i, r.Role})
+		}
+	}
+	return all
+}
+
+// played reports whether the service needs no role in Service.Plays, or a node in contact with that
+// of k played one at op i.
+func (d *duties) played(k duty, i int) bool {
+	for n, all := range d.announced {
+		next := sort.Search(len(all), func(a int) bool { return all[a].op > i })
+		if next > 0 && slices.Contains(d.Plays, all[next-1].role) && d.contact.States[k.state].Hear(k.node, n) {
+			return true
+		}
+	}
+	return len(d.Plays) == 0
 }
 
 // start returns the first state since which nothing has changed that matters for k. It
