@@ -46,6 +46,7 @@ func Storm(o StormOptions) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		s := storm{Findings: checker.Find(declareStorm()), o: o, h: h}
 		s.read()
+		s.readHolds()
 		s.judge()
 		return s.Result()
 	})
@@ -73,7 +74,8 @@ type storm struct {
 	h            histories.History
 	sent         []sentRecord // records of sent messages, sorted by time
 	begins, ends []int64      // times at which operations began and ended, each sorted
-	ended        bool         // the world ended the run because of a storm
+	holds        []hold
+	ended        bool // the world ended the run because of a storm
 }
 
 // sentRecord is an op by which a node reports how many messages it sent since its
@@ -143,7 +145,8 @@ func (s *storm) judge() {
 			sum -= s.sent[first].messages
 			first++
 		}
-		w := window{first, i, sum, s.inProgress(p.at-stormWindow, p.at)}
+		from := s.backlog(p.at-stormWindow, p.at)
+		w := window{first, i, sum, s.inProgress(from, p.at), time.Duration(p.at - from)}
 		share := float64(w.messages) / s.most(w)
 		peak = max(peak, share)
 		switch {
@@ -160,9 +163,37 @@ func (s *storm) judge() {
 
 // window is a period of ten seconds with the messages that nodes sent in it.
 type window struct {
-	first, last int   // indices in storm.sent of the first and the last record in the window
-	messages    int64 // messages sent in the window
-	operations  int   // operations in progress during the window
+	first, last int           // indices in storm.sent of the first and the last record in the window
+	messages    int64         // messages sent in the window
+	operations  int           // operations in progress during the window, or while its backlog grew
+	period      time.Duration // ten seconds, and the time before in which that backlog grew
+}
+
+// A hold is a fault that keeps messages until its cure, with its times in nanoseconds.
+type hold struct{ inject, cure, over int64 }
+
+// readHolds collects the pauses, and the partitions that hold messages. In containers, TCP does
+// so in any partition.
+func (s *storm) readHolds() {
+	for _, v := range s.h.Intervals() {
+		held := s.h.Lamport(v.Inject) > 0 || string(jsontext.Field(jsontext.Field(v.Value, "params"), "held")) == "true"
+		if v.Over >= 0 && (v.Kind == "pause" || v.Kind == "partition" && held) {
+			s.holds = append(s.holds, hold{int64(s.h.Clock(v.Inject)), int64(s.h.Clock(v.Cure)), int64(s.h.Clock(v.Over))})
+		}
+	}
+}
+
+// backlog returns the time since which nodes have sent the messages that are answered in a period.
+// That is the period's start, unless the cure of an earlier fault releases messages in it. Nodes
+// report their answers up to a second later.
+func (s *storm) backlog(from, to int64) int64 {
+	since := from
+	for _, h := range s.holds {
+		if h.cure <= to && h.over+int64(time.Second) > from {
+			since = min(since, h.inject)
+		}
+	}
+	return since
 }
 
 // inProgress returns the number of operations that were in progress at some time in a
@@ -183,7 +214,7 @@ func (s *storm) most(w window) float64 {
 	if w.first < len(s.sent) {
 		early = s.sent[w.first].messages
 	}
-	return nodes * (s.o.Operations*float64(w.operations) + s.o.Seconds*time.Duration(stormWindow).Seconds() + float64(early))
+	return nodes * (s.o.Operations*float64(w.operations) + s.o.Seconds*w.period.Seconds() + float64(early))
 }
 
 // report reports w as a storm, unless no messages were sent in w.

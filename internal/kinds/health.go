@@ -22,7 +22,7 @@ var availability = []Kind{
 }
 
 var storm = []Kind{
-	kind("message-storm", "nodes must not send more messages than their operations and the passing time account for").note("Any ten seconds count."),
+	kind("message-storm", "nodes must not send more messages than their operations and the passing time account for").note("Any ten seconds count. If a cure releases held messages in them, the time and the operations since the fault began count, too."),
 }
 
 var logs = []Kind{
