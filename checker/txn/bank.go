@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -50,7 +51,7 @@ type BankOptions struct {
 // Total, the verdict is Vacuous unless a bank was read twice.
 func Bank(o BankOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		b := banks{Findings: checker.Find(declareBank()), BankOptions: o, h: h, byKey: map[int]*bank{}, opened: map[account]bool{}}
+		b := banks{Findings: checker.Find(declareBank()), BankOptions: o, h: h, byKey: map[int]*bank{}, opened: map[account]int{}}
 		if o.Total != nil && o.TotalAmount != nil && *o.Total != *o.TotalAmount {
 			return b.Unknown(errors.New("the options total and total-amount differ: want one of them"))
 		}
@@ -64,7 +65,7 @@ func Bank(o BankOptions) checker.Checker {
 				return b.Unknown(ctx.Err())
 			}
 			if h.Process(i).Client() && h.F(i) == "transfer" && len(o.Accounts) == 0 && !o.AllAccounts {
-				b.open(h.KeyID(i), h.Value(i))
+				b.open(i)
 			}
 			if !h.Process(i).Client() || h.Type(i) != histories.OK || slices.Contains(checker.OwnOperations, h.F(i)) {
 				continue
@@ -117,7 +118,7 @@ type banks struct {
 	h        histories.History
 	given    number.Dictionary // BankOptions.Accounts
 	byKey    map[int]*bank     // by History.KeyID
-	opened   map[account]bool  // accounts that the transfers so far have named
+	opened   map[account]int   // for each account that a transfer so far has named: the first such op
 	reads    int
 	compared bool // a total was compared with the option, or with that of another read
 	measures bankMeasures
@@ -140,17 +141,18 @@ type account struct {
 	name string
 }
 
-// open notes the accounts that the value of a transfer names, since the transfer may create them.
-// The value is an object, a list of accounts and the amount, or a list of such transfers.
-func (b *banks) open(bank int, value []byte) {
+// open notes the accounts that op i of a transfer names, since the transfer may create them. Its
+// value is an object, a list of accounts and the amount, or a list of such transfers.
+func (b *banks) open(i int) {
+	bank, value := b.h.KeyID(i), b.h.Value(i)
 	note := func(part []byte) {
 		if !jsontext.Members(part, func(member, name []byte) bool {
 			if string(member) != "amount" {
-				b.opened[account{bank, accountName(name)}] = true
+				b.opens(account{bank, accountName(name)}, i)
 			}
 			return true
 		}) {
-			b.opened[account{bank, accountName(part)}] = true
+			b.opens(account{bank, accountName(part)}, i)
 		}
 	}
 	if !jsontext.Elements(value, func(e []byte) {
@@ -159,6 +161,13 @@ func (b *banks) open(bank int, value []byte) {
 		}
 	}) {
 		note(value)
+	}
+}
+
+// opens notes that op i names an account, unless an earlier one did.
+func (b *banks) opens(a account, i int) {
+	if _, known := b.opened[a]; !known {
+		b.opened[a] = i
 	}
 }
 
@@ -227,7 +236,7 @@ func (b *banks) read(i int) error {
 	for _, v := range b.balances {
 		if at, exists := k.place[string(v.account)]; exists {
 			b.seen.Set(at)
-		} else if !b.opened[account{b.h.KeyID(i), string(v.account)}] {
+		} else if _, opened := b.opened[account{b.h.KeyID(i), string(v.account)}]; !opened {
 			unexpected = append(unexpected, string(v.account))
 		}
 		if v.null {
@@ -271,7 +280,12 @@ func (b *banks) sum(i int, k *bank) error {
 	}
 	switch off := deviation(sum, *k.total); {
 	case sum != *k.total && len(k.summedBy) > 0:
-		b.report("wrong-total", k.summedBy, i, off, "op %d read balances of %d in total, but op %d read %d", i, sum, k.summedBy[0], *k.total)
+		b.measures.anomaly("wrong-total", i, off)
+		ops := []int{k.summedBy[0], i}
+		b.Add(checker.Anomaly{
+			Kind: "wrong-total", Ops: ops, Key: b.Key, Excerpt: b.excerpt(k, ops),
+			Why: display.Object(b.Key) + fmt.Sprintf("op %d read balances of %d in total, but op %d read %d", i, sum, k.summedBy[0], *k.total),
+		})
 	case sum != *k.total:
 		b.report("wrong-total", nil, i, off, "op %d read balances of %d in total instead of %d", i, sum, *k.total)
 	case debts > 0 && !b.NegativeBalances:
@@ -279,6 +293,24 @@ func (b *banks) sum(i int, k *bank) error {
 		b.report("negative-value", nil, i, debts, "op %d read the balance %d of account %s", i, v.amount, v.account)
 	}
 	return nil
+}
+
+// excerpt returns the calls of two reads, and those that show that their accounts exist. It is nil
+// if every read must have all accounts, since the two reads then suffice.
+func (b *banks) excerpt(k *bank, reads []int) []histories.Op {
+	if b.AllAccounts || len(b.Accounts) > 0 {
+		return nil
+	}
+	ops := slices.Concat(k.namedBy, reads)
+	for _, read := range reads {
+		jsontext.Members(b.h.Value(read), func(name, _ []byte) bool {
+			if _, named := k.place[string(name)]; !named {
+				ops = append(ops, b.opened[account{b.h.KeyID(read), string(name)}])
+			}
+			return true
+		})
+	}
+	return witness.Calls(b.h, ops)
 }
 
 // report reports an anomaly of a read. standard has the earlier read that it contradicts,
