@@ -140,13 +140,14 @@ func (m *caller) answer(env *node.Env, told dependency.Told) {
 // Timer handles the timer of the call with that name: it fails if it has no answer in time.
 func (m *caller) Timer(env *node.Env, name string) {
 	c := m.calls[name]
-	switch now := env.Now - c.began; {
-	case now >= forgetAfter:
-		m.forget(env, name)
-		return
-	case now >= m.timeout && !c.failed:
+	age := env.Now - c.began
+	if age >= m.timeout && !c.failed {
 		c.failed = true
 		m.finish(env, name, false, m.Bug == "ignores-timeouts")
+	}
+	if age >= forgetAfter && c.failed { // without its result, a probe would keep the breaker half-open
+		m.forget(env, name)
+		return
 	}
 	m.send(env, c)
 }
