@@ -25,6 +25,9 @@ var (
 	containers = margins{settling: 3 * time.Second, transit: time.Second}
 )
 
+// explored is the first process of a history in which a search, not a clock, has ordered the events.
+var explored = histories.Named("nemesis/asynchrony")
+
 // A Timeline has the periods in which nodes were in contact. Its methods name nodes by their
 // positions in the list that Of got, and moments by the indices of ops.
 type Timeline struct {
@@ -40,11 +43,11 @@ type period struct{ from, to histories.Time }
 // Of returns the timeline of the nodes, and adds what the caller judges to the properties of f.
 // The limit is the time that the caller allows for a step.
 //
-// The result is nil if nothing can be judged: the limit is 0, the history is shorter, or the
-// cluster is so slow that no limit holds.
+// The result is nil if nothing can be judged: the limit is 0, the history is shorter or explored,
+// or the cluster is so slow that no limit holds.
 func Of(f *checker.Findings, what string, h histories.History, nodes []string, limit time.Duration) *Timeline {
 	last := h.Len() - 1
-	if limit == 0 || last < 0 || h.Clock(last) < h.Clock(0).Add(limit) {
+	if limit == 0 || last < 0 || h.Clock(last) < h.Clock(0).Add(limit) || h.Process(0) == explored {
 		return nil
 	}
 	t := &Timeline{margins: simulated, h: h, contact: contact.Of(h, nodes), periods: map[string][]period{}}
