@@ -43,6 +43,7 @@ func TestRules(t *testing.T) {
 	)
 	for _, test := range []struct{ name, ops, want string }{
 		{"a consumer that lags", two + one + `1 ok poll [["poll",{}]]`, "valid (unseen)"},
+		{"the second half of a transaction without offsets", torn + `1 ok poll [["poll",{"t":[[1,2]]}]]`, "invalid lost-write"},
 		{"a poll marked as final", two + one + `1 ok poll [["poll",null]] "final":true`, "invalid unseen"},
 		{"a final poll that fails", two + one + `1 fail poll [["poll"]] "final":true`, "vacuous (unseen)"},
 		{"a final poll without a value", two + one + `1 invoke poll [["poll"]] "final":true; 1 info poll null`, "vacuous (unseen)"},

@@ -164,9 +164,19 @@ func (o *oracle) count(kind string, found bool) {
 
 func (o *oracle) lost(r record) bool {
 	own := o.offsets(r)
-	return len(own) > 0 && !o.polled(r) && slices.ContainsFunc(o.log, func(u use) bool {
+	if len(own) == 0 {
+		return !o.polled(r) && len(o.polledSuccessors(r)) > 0
+	}
+	return !o.polled(r) && slices.ContainsFunc(o.log, func(u use) bool {
 		return u.key == r.key && o.polled(u.record) && o.offsets(u.record)[0] >= own[len(own)-1]
 	})
+}
+
+// polledSuccessors returns the sends to the key of r that follow it in its call, and were polled.
+func (o *oracle) polledSuccessors(r record) []use {
+	sends := filter(o.uses, func(u use) bool { return u.send && u.by == o.sender(r) && u.key == r.key })
+	at := slices.IndexFunc(sends, func(u use) bool { return u.same(r) })
+	return filter(sends[at+1:], func(u use) bool { return o.polled(u.record) })
 }
 
 func (o *oracle) judgeMessages() {

@@ -74,6 +74,11 @@ func (o *oracle) proveMessages() {
 			o.prove("precommitted-read", []use{u})
 		case u.send && len(polls) > 0:
 			o.prove("G1a", polls[:1])
+		case u.send && o.lost(u.record) && len(own) == 0:
+			successors := o.polledSuccessors(u.record)
+			poll := o.polls(func(v use) bool { return v.same(successors[len(successors)-1].record) })[0]
+			o.prove("lost-write", []use{u, poll})
+			o.prove("unseen", []use{u, poll})
 		case u.send && o.lost(u.record):
 			o.proveLoss(u, o.at(u.record, own[len(own)-1])[0])
 		}

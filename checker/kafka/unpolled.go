@@ -17,6 +17,7 @@ func (a *analysis) judgeUnpolled() {
 	finals, attempted := a.finalPolls()
 	var pending []int32 // unseen messages that a later poll might have returned
 	proven := false
+	lastPolled := map[int32]map[int32]int32{} // by call
 	for n, m := range a.messages {
 		sender := a.sender(int32(n))
 		if m.poll != none || sender == nil || !sender.committed() {
@@ -24,11 +25,29 @@ func (a *analysis) judgeUnpolled() {
 		}
 		acknowledged := sender.outcome == histories.OK
 		far, final := furthest[m.key], finals[m.key]
+		successor := int32(none) // a later send of the same call, whose message was polled
+		if m.last == none {
+			call := a.items[m.send].call
+			if lastPolled[call] == nil {
+				lastPolled[call] = a.lastPolledSends(sender)
+			}
+			if send := lastPolled[call][m.key]; send > m.send {
+				successor = send
+			}
+		}
+		var w witness
+		later := int32(none) // a poll that passed the message
 		switch {
+		case successor != none:
+			later = a.messages[a.items[successor].message].poll
+			w = a.witness(m.send, later)
 		case m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset:
-			w := a.witness(m.send, m.last, far.poll, far.first)
+			later, w = far.poll, a.witness(m.send, m.last, far.poll, far.first)
+		}
+		switch {
+		case later != none:
 			why := func() string {
-				return fmt.Sprintf("%s, and no successful poll returned it, although %s", a.tell(m.send), a.tell(far.poll))
+				return fmt.Sprintf("%s, and no successful poll returned it, although %s", a.tell(m.send), a.tell(later))
 			}
 			a.report("lost-write", m.key, w, why)
 			if acknowledged {
@@ -62,6 +81,18 @@ func (a *analysis) judgeUnpolled() {
 			a.reportUnseen(send)
 		}
 	}
+}
+
+// lastPolledSends returns for each key the last send of c whose message a committed call polled.
+// The earlier sends of c precede it in the log, even if their offsets are unknown.
+func (a *analysis) lastPolledSends(c *call) map[int32]int32 {
+	last := map[int32]int32{}
+	for i := c.items.from; i < c.items.to; i++ {
+		if it := a.items[i]; it.send && a.messages[it.message].poll != none {
+			last[it.key] = i
+		}
+	}
+	return last
 }
 
 func (a *analysis) reportUnseen(send int32) {
