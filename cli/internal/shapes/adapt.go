@@ -54,7 +54,34 @@ func adapt(h histories.History, w workload) (a adapted, err error) {
 	if w.is(locks) || w.ops == nil && a.of("acquire").succeeded {
 		err = a.adaptLock(w)
 	}
+	if w.is(hasSessions) && !a.ofRun {
+		err = a.adaptSessions()
+	}
 	return a, err
+}
+
+// adaptSessions gives all calls of a session one process, if reads name their session in a field.
+func (a *adapted) adaptSessions() error {
+	reads := a.of("read")
+	if !reads.succeeded {
+		return nil
+	}
+	names := a.additional(reads.latest.End).names()
+	i := slices.IndexFunc(names, func(name string) bool { return among([]string{"session", "session-id"}, name) })
+	if i < 0 {
+		return nil
+	}
+	a.owner = names[i]
+	processes := a.processesOfOwners()
+	if processes == nil {
+		return nil
+	}
+	h, _, err := rewrite(a.h, false, func(op *histories.Op) error {
+		moveTo(processes, op)
+		return nil
+	})
+	a.survey = a.ofEdited(h)
+	return err
 }
 
 // ofEdited returns the survey of an edited form of the history, whose hidden ops look like records.
@@ -82,7 +109,12 @@ func (s *survey) isAdministrative(c *calls) bool {
 	hasValues := slices.ContainsFunc(c.sample, func(call histories.Span) bool {
 		return !isBlank(s.h.Value(call.Begin)) || !isBlank(s.h.Value(call.End))
 	})
-	return among(administrative, c.name) || among(bareAdministrative, c.name) && !hasValues
+	if among(catchingUp, c.name) && c.asked == 0 && c.answered == list && s.of("read").answered == list {
+		return false
+	}
+	return among(administrative, c.name) ||
+		c.answered&list == 0 && consistsOf(c.name, administrative) ||
+		!hasValues && consistsOf(c.name, administrative, bareAdministrative)
 }
 
 // isBlank reports whether a value is null, or only says that a call succeeded.

@@ -23,7 +23,7 @@ func (j *judgement) tryFields(names []string, role string) string {
 		if !decides(r) && !acquits || r.Verdict == j.result.Verdict {
 			continue
 		}
-		why := fmt.Sprintf("the checker skips the field %.40s. If that is the %s, the history is %s: then add %s", name, describe(role), r.Verdict, rs)
+		why := fmt.Sprintf("the checker skips the field %.40s. If that is the %s, the history is %s: then add %s", name, roleInWords(role), r.Verdict, rs)
 		if decides(j.result) && j.valueless() == "" {
 			why += "; otherwise add " + rs.leftOut().String()
 		}
@@ -32,7 +32,7 @@ func (j *judgement) tryFields(names []string, role string) string {
 	return ""
 }
 
-func describe(role string) string {
+func roleInWords(role string) string {
 	if role == "final" {
 		return "mark of a final read"
 	}
@@ -139,9 +139,14 @@ func (j *judgement) doubtFields() string {
 	if why := j.tryFields(j.keyCandidates(), "key"); why != "" {
 		return why
 	}
+	if ids := j.of("generate"); j.w.is(distinguishes) && j.result.Verdict == checker.Valid && jsontext.Field(j.h.Value(ids.latest.End), "id") != nil {
+		if why := j.tryFields([]string{"id"}, "value"); why != "" { // other members may hide a repeated id
+			return why
+		}
+	}
 	if reads := j.of("read"); j.w.is(judgesFinals) && reads.succeeded {
 		marks := j.additional(reads.latest.Begin)
-		names := slices.DeleteFunc(marks.names(), func(name string) bool { return string(marks[name]) != "true" || !hasWord(name, "final", "last", "end") })
+		names := slices.DeleteFunc(marks.names(), func(name string) bool { return !marksFinal(name, marks[name]) })
 		if why := j.tryFields(names, "final"); why != "" {
 			return why
 		}
@@ -175,10 +180,9 @@ func (j *judgement) keyCandidates() (names []string) {
 	uses, calls := map[string][]use{}, 0
 	for _, o := range j.w.ops {
 		for _, call := range j.of(o.name).sample {
-			invoked := histories.Span{Begin: call.Begin, End: histories.Never}
 			has := j.additional(call.Begin)
 			if j.w.is(locks) {
-				has = j.fieldsAndValue(invoked)
+				has = j.fieldsAndValue(invocationOf(call.Begin))
 			}
 			for name, value := range has {
 				uses[name] = append(uses[name], use{j.h.Process(call.Begin), string(value)})
@@ -196,7 +200,8 @@ func (j *judgement) keyCandidates() (names []string) {
 			valueOf[u.process], processOf[u.value] = u.value, u.process
 		}
 		mayBeKey := shared && changed && j.result.Verdict == checker.Invalid && !j.describesCall(name) && !namesToken(name)
-		if len(all) == calls && len(processOf) > 1 && (among(keyNames, name) || mayBeKey) {
+		namesKey := among(keyNames, name) || hasWord(name, "key") && len(processOf) < calls && !hasWord(name, "idempotency")
+		if len(all) == calls && len(processOf) > 1 && (namesKey || mayBeKey) {
 			names = append(names, name)
 		}
 	}
@@ -217,7 +222,7 @@ func (j *judgement) numberCandidates(c *calls) (names []string) {
 		if first == nil {
 			first = has
 		}
-		asked := j.fieldsOf(histories.Span{Begin: call.Begin, End: histories.Never})
+		asked := j.fieldsOf(invocationOf(call.Begin))
 		for name, value := range first {
 			if _, whole := jsontext.Integer(has[name]); !whole || asked[name] != nil && call.Begin != call.End { // the client chose it
 				delete(first, name)
@@ -226,7 +231,8 @@ func (j *judgement) numberCandidates(c *calls) (names []string) {
 		}
 	}
 	names = slices.DeleteFunc(first.names(), func(name string) bool {
-		return !varies[name] || hasWord(name, incidental...) || among(ownerNames, name) || among(keyNames, name)
+		identifies := hasWord(name, "id") && !hasWord(name, growing...)
+		return !varies[name] || identifies || hasWord(name, incidental...) || among(ownerNames, name) || among(keyNames, name)
 	})
 	return names[:min(len(names), trialsMax)]
 }

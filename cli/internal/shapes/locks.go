@@ -49,7 +49,7 @@ func (a *adapted) adaptLock(w workload) error {
 		if !op.Process.Client() {
 			return nil
 		}
-		if token := a.fieldsOf(histories.Span{Begin: op.Index, End: histories.Never})[a.token]; token != nil {
+		if token := a.fieldsOf(invocationOf(op.Index))[a.token]; token != nil {
 			if n, ok := jsontext.Integer(bytes.Trim(token, `"`)); ok { // 64 bits are often written as text
 				token = histories.Encode(n)
 			}
@@ -57,15 +57,22 @@ func (a *adapted) adaptLock(w workload) error {
 				op.Value = fmt.Appendf(nil, `{"token":%s}`, token)
 			}
 		}
-		if p, ok := processes[op.Index]; ok {
-			op.Process = p
-		} else if processes != nil { // a call that failed
-			hide(op)
+		if processes != nil {
+			moveTo(processes, op)
 		}
 		return nil
 	})
 	a.survey = a.ofEdited(h)
 	return err
+}
+
+// moveTo gives op the process that processesOfOwners chose for it. It hides the op of a call that failed.
+func moveTo(processes map[int]histories.Process, op *histories.Op) {
+	if p, ok := processes[op.Index]; ok {
+		op.Process = p
+	} else if op.Process.Client() {
+		hide(op)
+	}
 }
 
 // processesOfOwners returns a process for each op of the calls that did not fail: the first one

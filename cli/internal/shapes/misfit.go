@@ -2,7 +2,6 @@ package shapes
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,8 +21,11 @@ type misfit struct {
 // doubtShapes returns why the checker has misread the values, with advice, or "".
 func (j *judgement) doubtShapes() string {
 	m := j.misfit()
-	if m.why == "" || j.Brief {
+	switch {
+	case j.Brief:
 		return m.why
+	case m.why == "":
+		return j.unwrappingAdvice()
 	}
 	if m.tuples {
 		skipping := Renames{}
@@ -38,6 +40,33 @@ func (j *judgement) doubtShapes() string {
 		return m.why + "; if the member " + rs[len(rs)-1].Old + " is the value, add " + rs.String()
 	}
 	return m.why + j.otherWorkload()
+}
+
+// unwrappingAdvice returns the flag with which a checker accepts reads whose objects it has refused,
+// or "". Only one member of the objects may be a candidate, since a wrong one can give a wrong verdict.
+func (j *judgement) unwrappingAdvice() string {
+	reads := j.of("read")
+	if j.result.Verdict != checker.Unknown || !reads.succeeded {
+		return ""
+	}
+	answer := j.h.Value(reads.latest.End)
+	if row, n := jsontext.Parts(answer); n > 0 && !j.w.is(matches) {
+		answer = row[0]
+	}
+	var names []string
+	jsontext.Members(answer, func(member, _ []byte) bool {
+		if name := string(member); !j.describesCall(name) && !among(keyNames, name) && !among(rowLabels, name) {
+			names = append(names, name)
+		}
+		return true
+	})
+	if len(names) != 1 {
+		return ""
+	}
+	if rs := (Renames{{names[0], "value"}}); decides(j.try(j.Choice, rs)) {
+		return "if the member " + names[0] + " is the value, add " + rs.String()
+	}
+	return ""
 }
 
 // likelyMembers returns the renames that make a member of rows their value, and perhaps another
@@ -68,10 +97,10 @@ func (j *judgement) likelyMembers(row []byte) (best Renames) {
 // misfit returns the first way in which the values differ from those of the workload. A single
 // strange value among ordinary ones is no misfit: the system under test may have returned it.
 func (j *judgement) misfit() misfit {
-	if j.result.Verdict == checker.Unknown && !j.w.is(ignoresStrays) {
+	if j.result.Verdict == checker.Unknown && !j.w.is(ignoresUnwritten) {
 		return misfit{}
 	}
-	for _, find := range []func() misfit{j.withoutKeys, j.deniedCalls, j.otherValues, j.otherAccounts, j.batchedIDs} {
+	for _, find := range []func() misfit{j.withoutKeys, j.retypedKeys, j.otherValues, j.otherAccounts, j.batchedIDs} {
 		if m := find(); m.why != "" {
 			return m
 		}
@@ -102,21 +131,33 @@ func (j *judgement) withoutKeys() misfit {
 	return misfit{why: fmt.Sprintf("%s has no key, but calls of %s have one: the checker cannot tell its object", j.show(j.of(keyless[0].name).keyless), keyed[0].name)}
 }
 
-// deniedCalls finds a successful call whose answer false may mean that it had no effect.
-func (j *judgement) deniedCalls() misfit {
-	for _, name := range []string{"cas", "acquire", "release", "enqueue", "push"} {
-		for _, call := range j.of(name).sample {
-			if j.result.Verdict == checker.Invalid && string(j.h.Value(call.End)) == "false" && string(j.h.Value(call.Begin)) != "false" {
-				return misfit{why: j.show(call.End) + " has the type ok, but answers false: a call without an effect must have the type fail"}
-			}
+// retypedKeys finds an anomaly of a key that only reads have, while other calls have that key in
+// another type, such as 7 for "7".
+func (j *judgement) retypedKeys() misfit {
+	if j.result.Verdict != checker.Invalid || len(j.result.Anomalies[0].Ops) == 0 {
+		return misfit{}
+	}
+	op := j.result.Anomalies[0].Ops[0]
+	key, twin := j.h.Key(op), -1
+	for call := range j.h.Spans() {
+		updates := slices.ContainsFunc(j.w.ops, func(o operation) bool { return o.name == j.h.F(call.Begin) && !o.observes() })
+		switch other := j.h.Key(call.Begin); {
+		case !updates:
+		case bytes.Equal(other, key):
+			return misfit{}
+		case bytes.Equal(bytes.Trim(other, `":`), bytes.Trim(key, `":`)):
+			twin = call.Begin
 		}
 	}
-	return misfit{}
+	if twin < 0 {
+		return misfit{}
+	}
+	return misfit{why: fmt.Sprintf("op %d has the key %s, but op %d has %s: want the same type in the keys of reads and writes", op, abridged(key), twin, abridged(j.h.Key(twin)))}
 }
 
 // otherValues finds reads and writes whose values cannot be compared: rows, batches and tuples.
 func (j *judgement) otherValues() misfit {
-	if !j.w.is(matches) || !j.mayHaveStrays() {
+	if !j.w.is(matches) || !j.mayHaveUnwritten() {
 		return misfit{}
 	}
 	v := j.values()
@@ -125,6 +166,9 @@ func (j *judgement) otherValues() misfit {
 	}
 	if op := j.readOfKey(v); op >= 0 && !j.NoTuples {
 		why := fmt.Sprintf("%s names a part of the data, as if that were a key: want reads of the whole object", j.show(op))
+		if namesMember(j.h.Value(op), j.h.Value(v.example)) { // each member is a register, so none is the value
+			return misfit{why: why}
+		}
 		return misfit{why: why, row: j.h.Value(v.example), tuples: true}
 	}
 	// Final reads may be an operation of their own, with other answers.
@@ -139,27 +183,34 @@ func (j *judgement) otherValues() misfit {
 		}
 		matched = matched || v.isWritten(s.value)
 	}
-	respelt := map[string]bool{}
-	for _, s := range v.strays {
+	retyped, reshaped := map[string]bool{}, map[string]bool{}
+	for _, s := range v.unwritten {
 		m := misfit{row: s.value}
 		if kindOf(s.value) != object {
 			m.row = j.h.Value(v.example)
 		}
 		returns := fmt.Sprintf("op %d (%s) returns %s", s.op, j.h.F(s.op), abridged(s.value))
 		whole, isPart := v.parts[string(s.value)]
-		if v.isRespelt(s.value) {
-			respelt[string(s.value)] = true
+		if v.isRetyped(s.value) {
+			retyped[string(s.value)] = true
+		}
+		if v.isReshaped(s.value) {
+			reshaped[string(s.value)] = true
 		}
 		switch {
 		case len(fitting) == 0 && (j.result.Verdict == checker.Invalid || kindOf(s.value)&structured != 0 || isPart),
-			(!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] || j.w.is(ignoresStrays)) && v.wraps(s.value):
+			(!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] || j.w.is(ignoresUnwritten)) && v.wraps(s.value):
 			m.why = fmt.Sprintf("%s, which has another shape than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
 		case isPart:
 			m.why = fmt.Sprintf("%s, a part of the value of %s: want one value in each write, and reads that return it whole", returns, j.show(whole))
 		case v.joins(s.value, j.w.is(collects)):
 			m = misfit{why: returns + ", the values of several writes in the place of one: want no batches"}
-		case len(respelt) > 1 && !matched:
+		case len(retyped) > 1 && !matched:
 			m.why = fmt.Sprintf("%s, and no read returns a value as it was written, such as that of %s: want the same type in reads and writes", returns, j.show(v.example))
+		case retyped[string(s.value)] && j.w.is(ignoresUnwritten) && j.result.Verdict == checker.Valid:
+			m.why = returns + ", a written value in another type, which the checker skips: want the same type in reads and writes"
+		case len(reshaped) > 1 && !matched:
+			m.why = fmt.Sprintf("%s, which has other members than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
 		default:
 			continue
 		}
@@ -169,7 +220,7 @@ func (j *judgement) otherValues() misfit {
 }
 
 // readOfKey returns a read whose invocation selects some of the data, or -1. It names a part of a
-// written value, a member of the written objects, or an element of the collection.
+// written value, a member of the written objects, or an element or a range of the collection.
 func (j *judgement) readOfKey(v *values) int {
 	for _, o := range j.w.ops {
 		for _, call := range j.of(o.name).sample {
@@ -182,15 +233,46 @@ func (j *judgement) readOfKey(v *values) int {
 				sharesMember = jsontext.Field(j.h.Value(v.example), string(name)) != nil
 				return !sharesMember
 			})
+			if o.role == returnsAll && isRange(key) {
+				return call.Begin
+			}
 			if part, n := jsontext.Parts(key); n > 0 {
 				key = part[0]
 			}
-			if _, isPart := v.parts[string(key)]; isPart || sharesMember || o.role == returnsAll && v.isWritten(key) {
+			if _, isPart := v.parts[string(key)]; isPart || sharesMember || namesMember(key, j.h.Value(v.example)) || o.role == returnsAll && v.isWritten(key) {
 				return call.Begin
 			}
 		}
 	}
 	return -1
+}
+
+// namesMember reports whether the argument of a read, or its first element, is the name of a member of object.
+func namesMember(argument, object []byte) bool {
+	if part, n := jsontext.Parts(argument); n > 0 {
+		argument = part[0]
+	}
+	return jsontext.Field(object, strings.Trim(string(argument), `":`)) != nil
+}
+
+// isRange reports whether the argument of a read is a pair of numbers, or has a member such as limit.
+func isRange(argument []byte) (found bool) {
+	jsontext.Members(argument, func(name, _ []byte) bool {
+		found = among(boundNames, string(name))
+		return !found
+	})
+	part, n := jsontext.Parts(argument)
+	return found || n == 2 && kindOf(part[0]) == number && kindOf(part[1]) == number
+}
+
+// isReshaped reports whether a list or object shares a part with a written value, although none
+// of those has its length or its members. A row may have more columns than its insert gave.
+func (v *values) isReshaped(value []byte) (shares bool) {
+	eachPart(value, func(part []byte) {
+		_, isPart := v.parts[string(part)]
+		shares = shares || isPart
+	})
+	return shares && !v.layouts[layoutOf(value)]
 }
 
 // wraps reports whether a written value is a part of value.
@@ -199,22 +281,23 @@ func (v *values) wraps(value []byte) (found bool) {
 	return found
 }
 
-// joins reports whether value is a union of written objects. With lists, a list of written
-// values counts too, even an empty one.
+// joins reports whether value is a union of written objects that have different members. With
+// lists, a list of written values counts too, even an empty one.
 func (v *values) joins(value []byte, lists bool) bool {
 	parts, written := 0, 0
-	for name, member := range membersOf(value) {
+	jsontext.Members(value, func(name, member []byte) bool {
 		parts++
-		written += count(v.isWritten([]byte(jsontext.Text(histories.Encode(map[string]json.RawMessage{name: member})))))
-	}
+		written += oneIf(len(v.layouts) > 1 && v.members[string(name)+":"+string(member)])
+		return true
+	})
 	if lists {
-		jsontext.Elements(value, func(e []byte) { parts, written = parts+1, written+count(v.isWritten(e)) })
+		jsontext.Elements(value, func(e []byte) { parts, written = parts+1, written+oneIf(v.isWritten(e)) })
 	}
 	return written == parts && (parts > 0 || lists && kindOf(value) == list)
 }
 
-// isRespelt reports whether a scalar is a written one in another type, such as "7" for 7.
-func (v *values) isRespelt(value []byte) bool {
+// isRetyped reports whether a scalar is a written one in another type, such as "7" for 7.
+func (v *values) isRetyped(value []byte) bool {
 	bare := strings.Trim(string(value), `":`)
 	return slices.ContainsFunc([]string{bare, `"` + bare + `"`, `":` + bare + `"`}, func(s string) bool { return v.isWritten([]byte(s)) })
 }
@@ -270,7 +353,7 @@ func (j *judgement) besideAccounts(account []byte, read int) (m misfit) {
 
 // namesAccounts reports whether the argument of a read is a list, or an account of its answer.
 func namesAccounts(argument, answer []byte) bool {
-	return kindOf(argument)&structured != 0 || jsontext.Field(answer, strings.Trim(string(argument), `":`)) != nil
+	return kindOf(argument)&structured != 0 || namesMember(argument, answer)
 }
 
 // batchedIDs finds answers that are lists of ids, and share one. An id may itself be a list, such as

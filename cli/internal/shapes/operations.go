@@ -14,9 +14,9 @@ import (
 // renamesMax is the number of operations up to which a reason has a flag for each.
 const renamesMax = 5
 
-// strangers returns the operations that the workload lacks, and of which a call may have had an
+// unknownOperations returns the operations that the workload lacks, and of which a call may have had an
 // effect or has an answer.
-func (j *judgement) strangers() (all []*calls) {
+func (j *judgement) unknownOperations() (all []*calls) {
 	for _, c := range j.ops {
 		own := (j.ofRun || j.w.is(judgesRecords)) && slices.Contains(checker.OwnOperations, c.name)
 		matters := c.succeeded || c.first >= 0 && j.result.Verdict != checker.Valid
@@ -47,32 +47,32 @@ func (j *judgement) judgedAsWrite(c *calls) bool {
 
 // doubtOperations returns why operations that the workload lacks could change the verdict, or "".
 func (j *judgement) doubtOperations() string {
-	strangers := j.strangers()
-	if len(strangers) == 0 {
+	unknownOps := j.unknownOperations()
+	if len(unknownOps) == 0 {
 		return ""
 	}
 	var names []string
 	var skipping Renames
-	for _, c := range strangers[:min(len(strangers), renamesMax)] {
+	for _, c := range unknownOps[:min(len(unknownOps), renamesMax)] {
 		names, skipping = append(names, fmt.Sprintf("%.40q", c.name)), append(skipping, Rename{Old: c.name})
 	}
-	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.names(), strings.Join(names, ", "), strangers[0].first)
-	skipsOwn := j.w.number == "" && slices.ContainsFunc(strangers, func(c *calls) bool { return slices.Contains(checker.OwnOperations, c.name) })
+	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.names(), strings.Join(names, ", "), unknownOps[0].first)
+	skipsOwn := j.w.number == "" && slices.ContainsFunc(unknownOps, func(c *calls) bool { return slices.Contains(checker.OwnOperations, c.name) })
 	if j.w.is(judgesAnyName) && !skipsOwn {
 		if advice := j.otherWorkload(); advice != "" && j.result.Verdict == checker.Invalid && j.w.number == "" {
 			return why + advice
 		}
 		return ""
 	}
-	if len(strangers) > renamesMax {
-		return fmt.Sprintf("%s and %d more; --rename gives each another name, or leaves it out", why, len(strangers)-renamesMax)
+	if len(unknownOps) > renamesMax {
+		return fmt.Sprintf("%s and %d more; --rename gives each another name, or leaves it out", why, len(unknownOps)-renamesMax)
 	}
-	including := j.likelyRenames(strangers)
+	including := j.likelyRenames(unknownOps)
 	var included checker.Result
 	if len(including) > 0 {
 		included = j.try(j.Choice, including)
 	}
-	if j.result.Verdict == checker.Invalid && !j.mayExcuse(strangers) && included.Verdict != checker.Valid {
+	if j.result.Verdict == checker.Invalid && !j.mayExcuse(unknownOps) && included.Verdict != checker.Valid {
 		return ""
 	}
 	if advice := j.otherWorkload(); advice != "" {
@@ -81,18 +81,18 @@ func (j *judgement) doubtOperations() string {
 	if decides(included) {
 		why += "; to judge these calls too, add " + including.String()
 	}
-	if strangers[0].name == "" {
+	if unknownOps[0].name == "" {
 		return why + "; if another field names the operation, --rename can move it to f"
 	}
 	return why + "; if they neither read nor change the data, add " + skipping.String()
 }
 
 // mayExcuse reports whether each anomaly may be the effect of an update that the checker skipped.
-func (j *judgement) mayExcuse(strangers []*calls) bool {
+func (j *judgement) mayExcuse(unknownOps []*calls) bool {
 	updated := slices.ContainsFunc(j.w.ops, func(o operation) bool { return !o.observes() && j.of(o.name).first >= 0 })
 	from := histories.Never // the first call that may be an update
-	for _, c := range strangers {
-		if !onlyReads(c.name) || j.w.is(othersWrite) {
+	for _, c := range unknownOps {
+		if !onlyReads(c.name) && !among(confirming, c.name) || j.w.is(othersWrite) {
 			from = min(from, c.first)
 		}
 	}
@@ -101,9 +101,36 @@ func (j *judgement) mayExcuse(strangers []*calls) bool {
 	})
 }
 
+// doubtAdministration returns why an administrative call may explain the anomalies, or "". The call
+// must lie between the ops of each: the first that prepares the data, a teardown, or one that
+// closes a session.
+func (j *judgement) doubtAdministration() string {
+	if j.result.Verdict != checker.Invalid || len(j.hidden) == 0 {
+		return ""
+	}
+	h, prepared := j.original, false
+	for call := range h.Spans() {
+		name := h.F(call.Begin)
+		replacesData := !prepared && hasWord(name, preparing...) || hasWord(name, "teardown")
+		closes := j.w.is(locks) && hasWord(name, closing...)
+		if call.Outcome == histories.Fail || !replacesData && !closes || !slices.Contains(j.hidden, name) {
+			continue
+		}
+		prepared = prepared || hasWord(name, preparing...)
+		unexplained := func(a checker.Anomaly) bool {
+			precedesCall := func(op int) bool { return op < call.End && (replacesData || h.Process(op) == h.Process(call.Begin)) }
+			return !slices.ContainsFunc(a.Ops, precedesCall) || slices.Max(a.Ops) < call.Begin || aboutTokens(a)
+		}
+		if !slices.ContainsFunc(j.result.Anomalies, unexplained) {
+			return fmt.Sprintf("the checker skips op %d (%.40s), which may have changed the object; if it did not, add %s", call.Begin, name, Renames{{Old: name}})
+		}
+	}
+	return ""
+}
+
 // likelyRenames returns a rename for each of the operations that resembles one of the workload.
-func (j *judgement) likelyRenames(strangers []*calls) (rs Renames) {
-	for _, c := range strangers {
+func (j *judgement) likelyRenames(unknownOps []*calls) (rs Renames) {
+	for _, c := range unknownOps {
 		name := j.likelyName(c, j.w)
 		if name == "read" && j.w.is(judgesFinals) && j.followsUpdates(c, j.w) {
 			name = "final-read"
@@ -122,6 +149,9 @@ func (s *survey) followsUpdates(c *calls, w workload) bool {
 
 // likelyName returns the operation of a workload that the calls c resemble most, or "".
 func (s *survey) likelyName(c *calls, w workload) string {
+	if hasWord(c.name, unparalleled...) || hasWord(c.name, "append") && !w.is(collects) {
+		return ""
+	}
 	returns := c.answered != 0 && (c.asked == 0 || onlyReads(c.name))
 	removes := hasWord(c.name, "remove", "delete", "del", "clear", "reset", "dec", "decr", "decrement", "sub", "subtract")
 	best, most := "", 0
@@ -129,15 +159,15 @@ func (s *survey) likelyName(c *calls, w workload) string {
 		known, score := s.of(o.name), 0
 		switch o.role {
 		case returnsOne, returnsAny:
-			score = count(returns)
+			score = oneIf(returns)
 		case returnsAll:
-			score = 2 * count(returns && c.answered == list)
+			score = 2 * oneIf(returns && c.answered == list)
 		case writes:
-			score = count(c.asked != 0 && !returns && !removes)
+			score = oneIf(c.asked != 0 && !returns && !removes)
 		case transacts:
-			score = count(c.answered == list && s.namesMops(c))
+			score = oneIf(c.answered == list && s.namesMops(c))
 		case plain:
-			score = count(len(w.ops) == 1 || o.name == "read" && returns)
+			score = oneIf(len(w.ops) == 1 || o.name == "read" && returns)
 		}
 		if alike := known.succeeded && known.asked == c.asked && known.answered == c.answered; alike && !removes && (score > 0 || !w.is(locks) && o.role == plain && c.answered != 0) {
 			score += 2
@@ -161,7 +191,7 @@ func (s *survey) namesMops(c *calls) bool {
 	return kindOf(part[0]) == list
 }
 
-func count(b bool) int {
+func oneIf(b bool) int {
 	if b {
 		return 1
 	}
@@ -177,11 +207,11 @@ func RenamesToGuess(h histories.History) (best Renames) {
 	}
 	for _, name := range []string{"linearizable/register", "set", "counter", "total-queue", "dirty-reads", "bank", "linearizable/mutex", "list-append"} {
 		j := judgement{w: workloads[name], adapted: a}
-		strangers := slices.DeleteFunc(slices.Clone(a.ops), func(c *calls) bool { return j.w.has(c.name) })
-		rs := j.likelyRenames(strangers)
+		unknownOps := slices.DeleteFunc(slices.Clone(a.ops), func(c *calls) bool { return j.w.has(c.name) })
+		rs := j.likelyRenames(unknownOps)
 		byNameAlone := !slices.ContainsFunc(rs, func(r Rename) bool { return !slices.Contains(meanings(r.Old), r.New) })
-		recognised := byNameAlone || len(strangers) == 1 && len(a.ops) > 1 && a.of(strangers[0].name).asked == 0
-		if len(rs) == 0 || len(rs) < len(strangers) || !recognised || best != nil && len(rs) >= len(best) {
+		recognised := byNameAlone || len(unknownOps) == 1 && len(a.ops) > 1 && a.of(unknownOps[0].name).asked == 0
+		if len(rs) == 0 || len(rs) < len(unknownOps) || !recognised || best != nil && len(rs) >= len(best) {
 			continue
 		}
 		if renamed, _, err := rs.Apply(h, false); err == nil {

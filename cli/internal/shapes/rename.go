@@ -155,7 +155,7 @@ func setField(op *histories.Op, name string, data json.RawMessage) error {
 	case name == "key":
 		op.Key = data
 	case name == "final":
-		op.Final = text != "false"
+		op.Final = text == "1" || marksFinal(name, data)
 	case name == "node":
 		op.Node = text
 	case name == "f":

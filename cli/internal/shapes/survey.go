@@ -169,6 +169,9 @@ func (s *survey) additional(op int) fields {
 	return all
 }
 
+// invocationOf returns a call that consists of one op.
+func invocationOf(op int) histories.Span { return histories.Span{Begin: op, End: histories.Never} }
+
 // fieldsOf returns the additional fields of a call's ops and the members of their values. Those
 // of the completion prevail.
 func (s *survey) fieldsOf(call histories.Span) fields {

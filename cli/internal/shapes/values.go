@@ -20,12 +20,14 @@ type sighting struct {
 
 // values compares what the clients of a history wrote with what they read. Null is no value.
 type values struct {
-	written map[string]int // the first op that tries to write each value; -1 for an initial one
-	example int            // an op that writes a value, or -1
-	shapes  map[shape]bool // of the written values
-	parts   map[string]int // the elements and members of written values, and an op that has each
-	read    []sighting     // of the sampled calls, and of those that anomalies name
-	strays  []sighting     // those of read that nobody wrote
+	written   map[string]int  // the first op that tries to write each value; -1 for an initial one
+	example   int             // an op that writes a value, or -1
+	shapes    map[shape]bool  // of the written values
+	layouts   map[string]bool // of the written values, by layoutOf
+	members   map[string]bool // of the written objects, each as name:value
+	parts     map[string]int  // the elements and members of written values, and an op that has each
+	read      []sighting      // of the sampled calls, and of those that anomalies name
+	unwritten []sighting      // those of read that nobody wrote
 }
 
 // shape is a list or an object with the depth of its nesting. The zero shape is that of all scalars,
@@ -52,6 +54,17 @@ func shapeOf(value []byte) shape {
 	return s
 }
 
+// layoutOf returns the names of an object's members, or a comma for each element of a list.
+func layoutOf(value []byte) string {
+	var layout []byte
+	jsontext.Elements(value, func([]byte) { layout = append(layout, ',') })
+	jsontext.Members(value, func(name, _ []byte) bool {
+		layout = append(append(layout, name...), ':')
+		return true
+	})
+	return string(layout)
+}
+
 // eachPart calls yield with the elements of a list, or with the values of an object's members.
 func eachPart(value []byte, yield func(part []byte)) {
 	if !jsontext.Elements(value, yield) {
@@ -64,7 +77,7 @@ func eachPart(value []byte, yield func(part []byte)) {
 
 // values returns the values that the operations of the workload wrote and read.
 func (j *judgement) values() *values {
-	v := &values{written: map[string]int{}, example: -1, shapes: map[shape]bool{}, parts: map[string]int{}}
+	v := &values{written: map[string]int{}, example: -1, shapes: map[shape]bool{}, layouts: map[string]bool{}, members: map[string]bool{}, parts: map[string]int{}}
 	roles := map[string]role{}
 	var reads []int
 	for _, o := range j.w.ops {
@@ -101,10 +114,15 @@ func (v *values) write(op int, value []byte) {
 	if _, known := v.written[string(value)]; known || jsontext.Null(value) {
 		return
 	}
-	if v.written[string(value)], v.shapes[shapeOf(value)] = op, true; v.example < 0 {
+	v.written[string(value)], v.shapes[shapeOf(value)], v.layouts[layoutOf(value)] = op, true, true
+	if v.example < 0 {
 		v.example = op
 	}
 	eachPart(value, func(part []byte) { v.parts[string(part)] = op })
+	jsontext.Members(value, func(name, member []byte) bool {
+		v.members[string(name)+":"+string(member)] = true
+		return true
+	})
 }
 
 func (v *values) see(op int, value []byte) {
@@ -113,7 +131,7 @@ func (v *values) see(op int, value []byte) {
 	}
 	v.read = append(v.read, sighting{op, value})
 	if !v.isWritten(value) {
-		v.strays = append(v.strays, sighting{op, value})
+		v.unwritten = append(v.unwritten, sighting{op, value})
 	}
 }
 
@@ -163,27 +181,38 @@ func (j *judgement) eachRead(r role, op int, yield func([]byte)) {
 func (s *survey) eachMop(op int, reads bool, yield func([]byte)) {
 	jsontext.Elements(s.h.Value(op), func(mop []byte) {
 		part, _ := jsontext.Parts(mop)
-		if isRead := bytes.HasPrefix(bytes.TrimLeft(part[0], `":`), []byte("r")); isRead == reads {
+		switch name := bytes.Trim(part[0], `":`); {
+		case string(name) == "poll" && reads: // {key: [[offset, message], …]}
+			eachPart(part[1], func(records []byte) { jsontext.Elements(records, func(record []byte) { yield(messageOf(record)) }) })
+		case string(name) == "send" && !reads && s.h.Type(op) == histories.OK:
+			yield(messageOf(part[2]))
+		case bytes.HasPrefix(name, []byte("r")) == reads:
 			yield(part[2])
 		}
 	})
 }
 
-// mayHaveStrays reports whether a value that nobody wrote can have decided the verdict. It saves
+// messageOf returns the message of a log's record, which is [offset, message].
+func messageOf(record []byte) []byte {
+	part, _ := jsontext.Parts(record)
+	return part[1]
+}
+
+// mayHaveUnwritten reports whether a value that nobody wrote can have decided the verdict. It saves
 // a pass over all transactions, whose checkers name such values.
-func (j *judgement) mayHaveStrays() bool {
+func (j *judgement) mayHaveUnwritten() bool {
 	if j.w.ops[0].role == transacts && j.Choice.Checker != "linearizable" {
 		return slices.ContainsFunc(j.result.Anomalies, func(a checker.Anomaly) bool {
 			return a.Kind == "garbage-read" || a.Kind == "ThinAirRead" || a.Kind == "illegal-history"
 		})
 	}
-	return j.result.Verdict == checker.Invalid || j.w.is(ignoresStrays)
+	return j.result.Verdict == checker.Invalid || j.w.is(ignoresUnwritten)
 }
 
 // suggestInit adds a suggestion to the result if an initial value explains the values that
 // nobody wrote.
 func (j *judgement) suggestInit() {
-	if _, given := OptionOf(j.Choice.Options, "init"); given || j.w.is(suggestsItsInit) || j.result.Verdict == checker.Valid || !j.mayHaveStrays() {
+	if _, given := OptionOf(j.Choice.Options, "init"); given || j.w.is(suggestsItsInit) || j.result.Verdict == checker.Valid || !j.mayHaveUnwritten() {
 		return
 	}
 	for _, init := range j.likelyInits() {
@@ -221,18 +250,18 @@ func (j *judgement) likelyInits() (inits [][]byte) {
 		}
 		return [][]byte{histories.Encode(n)}
 	}
-	var strays [][]byte
-	for _, s := range j.values().strays {
-		if len(strays) < initMax && !slices.ContainsFunc(strays, func(other []byte) bool { return bytes.Equal(other, s.value) }) {
-			strays = append(strays, s.value)
+	var unwritten [][]byte
+	for _, s := range j.values().unwritten {
+		if len(unwritten) < initMax && !slices.ContainsFunc(unwritten, func(other []byte) bool { return bytes.Equal(other, s.value) }) {
+			unwritten = append(unwritten, s.value)
 		}
 	}
 	switch {
-	case len(strays) == 0:
+	case len(unwritten) == 0:
 	case j.w.is(collects):
-		inits = append(inits, jsonList(strays))
+		inits = append(inits, jsonList(unwritten))
 	default:
-		inits = append(inits, strays[0])
+		inits = append(inits, unwritten[0])
 	}
 	return slices.DeleteFunc(inits, func(init []byte) bool { return len(init) > initMax || strings.Contains(string(init), "; ") })
 }

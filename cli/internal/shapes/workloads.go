@@ -35,19 +35,20 @@ func (o operation) observes() bool {
 type trait uint16
 
 const (
-	matches         trait = 1 << iota // a value that was read must equal one that was written
-	collects                          // the object holds many values
-	ignoresStrays                     // the checker skips a value that nobody wrote, so a wrong shape hides anomalies
-	lateValues                        // the checker accepts a written value that only the completion has
-	judgesFinals                      // reads of the final phase have a stricter rule than others
-	judgesAnyName                     // the checker does not look at the names of operations
-	othersWrite                       // the checker takes other operations for writes
-	locks                             // the operations are those of a lock, and may have fencing tokens
-	owned                             // only the holder releases the lock
-	distinguishes                     // the answers must differ from each other
-	keepsAccounts                     // the operations are those of a bank
-	suggestsItsInit                   // the checker itself suggests an initial value
-	judgesRecords                     // the checker is for torture's own nodes, but accepts a history of clients alone
+	matches          trait = 1 << iota // a value that was read must equal one that was written
+	collects                           // the object holds many values
+	ignoresUnwritten                   // the checker skips a value that nobody wrote, so a wrong shape hides anomalies
+	lateValues                         // the checker accepts a written value that only the completion has
+	judgesFinals                       // reads of the final phase have a stricter rule than others
+	judgesAnyName                      // the checker does not look at the names of operations
+	othersWrite                        // the checker takes other operations for writes
+	locks                              // the operations are those of a lock, and may have fencing tokens
+	owned                              // only the holder releases the lock
+	hasSessions                        // the checker takes each process for a session
+	distinguishes                      // the answers must differ from each other
+	keepsAccounts                      // the operations are those of a bank
+	suggestsItsInit                    // the checker itself suggests an initial value
+	judgesRecords                      // the checker is for torture's own nodes, but accepts a history of clients alone
 )
 
 // workload is what a checker expects of the operations of clients.
@@ -103,6 +104,10 @@ var (
 	drained      = container("enqueue", "dequeue", operation{"drain", returnsAll}).with(lateValues)
 	replicas     = workload{ops: named("read", "write", "cas", "delete", "add", "append", "txn"), traits: judgesRecords}
 	mutexes      = workload{ops: named("acquire", "release"), traits: locks}
+	logs         = workload{
+		ops:    append([]operation{{"send", transacts}, {"poll", transacts}, {"txn", transacts}}, named("assign", "subscribe", "crash", "debug-topic-partitions")...),
+		traits: matches,
+	}
 )
 
 // workloads has the checkers of clients' operations, each model of linearizable, and each data type
@@ -119,8 +124,8 @@ var workloads = map[string]workload{
 	"set":                sets,
 	"set-full":           sets,
 	"counter":            counters.with(judgesFinals),
-	"staleness":          {ops: registers.ops[:3], traits: matches | ignoresStrays},
-	"session":            {ops: named("write", "read"), traits: othersWrite, number: "version"},
+	"staleness":          {ops: registers.ops[:3], traits: matches | ignoresUnwritten},
+	"session":            {ops: named("write", "read"), traits: othersWrite | hasSessions, number: "version"},
 	"versioned-register": {ops: named("write", "read", "cas"), traits: othersWrite},
 
 	"queue":              drained,
@@ -128,12 +133,12 @@ var workloads = map[string]workload{
 	"unique-ids":         {ops: []operation{{"generate", returnsOne}}, traits: distinguishes},
 	"g2":                 {ops: named("insert")},
 	"causal-reverse":     {ops: []operation{{"write", writes}, {"read", returnsAll}}, traits: matches | collects | lateValues},
-	"dirty-reads":        {ops: []operation{{"write", writes}, {"read", returnsAny}, {"strong-read", returnsAll}}, traits: matches | collects | lateValues | ignoresStrays},
+	"dirty-reads":        {ops: []operation{{"write", writes}, {"read", returnsAny}, {"strong-read", returnsAll}}, traits: matches | collects | lateValues | ignoresUnwritten},
 	"monotonic":          {ops: []operation{{"add", plain}, {"read", returnsAll}}, traits: judgesFinals},
 	"sequential-subkeys": {ops: []operation{{"write", plain}, {"read", returnsAll}}},
 
-	"kafka":           {ops: named("send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions")},
-	"broadcast":       {ops: []operation{{"broadcast", plain}, {"read", returnsAll}}, traits: judgesFinals},
+	"kafka":           logs,
+	"broadcast":       {ops: []operation{{"broadcast", writes}, {"read", returnsAll}}, traits: matches | collects | lateValues | judgesFinals},
 	"lock":            {ops: named("acquire", "release", "write"), traits: locks | owned},
 	"lock-holders":    {ops: named("acquire", "release", "write"), traits: locks},
 	"leader-election": {ops: named("leader"), traits: judgesAnyName, number: "term"},
