@@ -3,6 +3,7 @@ package object
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
@@ -48,17 +49,37 @@ type CounterOptions struct {
 //
 // Counter is Jepsen's checker of the same name, extended to negative numbers. With final
 // reads, it is Maelstrom's checker of the eventual counters g-counter and pn-counter.
-func Counter(o CounterOptions) checker.Checker {
+func Counter(o CounterOptions) checker.Checker { return counterFrom(o, nil) }
+
+// namedCounterOptions are the options of the checker counter. Its init may be an object with a
+// number for each key.
+type namedCounterOptions struct {
+	CounterOptions
+	Init json.RawMessage `json:"init"`
+}
+
+func counterByName(o namedCounterOptions) (checker.Checker, error) {
+	var byKey map[string]int64
+	if o.Init != nil && json.Unmarshal(o.Init, &o.CounterOptions.Init) != nil && json.Unmarshal(o.Init, &byKey) != nil {
+		return nil, fmt.Errorf("option init: got %.80s, want a whole number, or an object with one for each key", o.Init)
+	}
+	return counterFrom(o.CounterOptions, byKey), nil
+}
+
+// counterFrom is Counter with initial values for single keys, by their names.
+func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(declareCounter(), h)
 		if o.Init != 0 && o.Initial != 0 && o.Init != o.Initial {
 			return f.Unknown(fmt.Errorf("init %d and initial %d: want one of them", o.Init, o.Initial))
 		}
 		o := CounterOptions{Init: cmp.Or(o.Init, o.Initial), Strict: o.Strict}
-		if o.Init < -sumMax || o.Init > sumMax {
-			return f.Unknown(fmt.Errorf("init %d: want a number between %d and %d", o.Init, int64(-sumMax), int64(sumMax)))
+		for _, init := range append(slices.Sorted(maps.Values(inits)), o.Init) {
+			if init < -sumMax || init > sumMax {
+				return f.Unknown(fmt.Errorf("init %d: want a number between %d and %d", init, int64(-sumMax), int64(sumMax)))
+			}
 		}
-		all := counters{Findings: f, h: h, init: o.Init, byKey: map[int]*counter{}, work: sumsWork + sumsWorkPerOp*h.Len()}
+		all := counters{Findings: f, h: h, init: o.Init, inits: inits, byKey: map[int]*counter{}, work: sumsWork + sumsWorkPerOp*h.Len()}
 		for i := range h.Len() {
 			all.final = all.final || h.Final(i) && h.F(i) == "read"
 		}
@@ -112,10 +133,10 @@ func declareCounter() checker.Declaration {
 		Doc:   "every read lies within the bounds that the adds allow: add n, read → n; one counter for each key",
 		Kinds: kinds.Names("counter"),
 		Looks: "each read against the bounds of its counter",
-		New:   checker.Bind(Counter),
+		New:   checker.BindChecked(counterByName),
 		Options: map[string]string{
-			"init":    "the initial value",
-			"initial": "another name of init",
+			"init":    "the initial value, or an object with one for each key",
+			"initial": "another name of init, for one value",
 			"strict":  "true if no read may lack adds, not even before the final reads",
 		},
 		Example: "--option init=10",
@@ -127,6 +148,7 @@ type counters struct {
 	*witness.Findings
 	h           histories.History
 	init        int64
+	inits       map[string]int64 // initial values in the place of init, by the names of keys
 	final       bool             // the history has reads of the final phase
 	late        bool             // reads that are not final may lack adds
 	byKey       map[int]*counter // counters by History.KeyID
@@ -175,12 +197,21 @@ type counter struct {
 // sumMax limits the sum of the adds, so that no addition overflows.
 const sumMax = math.MaxInt64 / 4
 
+// initOf returns the initial value of the counter to which an op belongs.
+func (s *counters) initOf(op int) int64 {
+	if init, ok := s.inits[strings.TrimPrefix(display.Name(string(s.h.Key(op))), ":")]; ok {
+		return init
+	}
+	return s.init
+}
+
 // of returns the counter to which an op belongs, by its key.
 func (s *counters) of(op int) *counter {
 	key := s.h.KeyID(op)
 	c := s.byKey[key]
 	if c == nil {
-		least, most := lowest{s.init, -1, histories.Never}, lowest{-s.init, -1, histories.Never}
+		init := s.initOf(op)
+		least, most := lowest{init, -1, histories.Never}, lowest{-init, -1, histories.Never}
 		c = &counter{low: bound{least}, high: bound{most}, least: least, most: most}
 		s.byKey[key] = c
 	}
@@ -272,10 +303,10 @@ func (s *counters) report(read int, n int64, by int, side string, limit int64) {
 	}
 	s.Reportf("out-of-bounds", []int{read, by}, func(a *checker.Anomaly) {
 		outcome := histories.Info // an add moves a bound outwards as soon as it begins
-		if limit > s.init == (n < limit) {
+		if limit > s.initOf(read) == (n < limit) {
 			outcome = histories.OK
 		}
-		a.Excerpt = append(s.oneAdd(read, limit-s.init, outcome), witness.Calls(s.h, []int{read})...)
+		a.Excerpt = append(s.oneAdd(read, limit-s.initOf(read), outcome), witness.Calls(s.h, []int{read})...)
 	}, "op %d read %d, but the adds up to op %d make it at %s %d", read, n, by, side, limit)
 }
 

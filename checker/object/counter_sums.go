@@ -63,7 +63,7 @@ func (s *counters) judgeSums(c *counter) bool {
 				return false
 			}
 		}
-		if !possible.has(r.n - s.init - certain) {
+		if !possible.has(r.n - s.initOf(r.end) - certain) {
 			s.notASum(r, certain, optional)
 		}
 	}
@@ -80,7 +80,7 @@ func (s *counters) notASum(r finalRead, certain int64, optional []counterAdd) {
 		a.Excerpt = append(s.oneAdd(r.end, certain, histories.OK), witness.Calls(s.h, ops)...)
 	}
 	s.Reportf("not-a-sum", []int{r.end}, detail, "op %d, a final read, returned %d, but the acknowledged adds make it %d, and no subset of the %d others amounts to %d",
-		r.end, r.n, s.init+certain, len(optional), r.n-s.init-certain)
+		r.end, r.n, s.initOf(r.end)+certain, len(optional), r.n-s.initOf(r.end)-certain)
 }
 
 // sums is the set of the sums of all subsets of some numbers. Its members are least +
