@@ -140,6 +140,8 @@ func TestShapesAndHints(t *testing.T) {
 		{set, `add 1; cluster-status null {"up":3}; wait-for-sync null; take-snapshot null; read null [1]`, "valid", ""},
 		{set, `add 1; read null [1]; take-snapshot null []`, "unknown invalid valid", `"take-snapshot"`},
 		{set, `add 1; leader null "n1"; read null []`, "invalid", "lost"},
+		{queue, `enqueue 1; dequeue null 1; flush null [7]`, "unknown invalid valid", "--rename flush=drain"},
+		{set, `add 1; status null ["n1"]; read null [1]`, "valid", ""},
 
 		// Calls of the type ok that had no effect.
 		{register, `write 1; cas [1,2] false; read null 2`, "unknown", "answers false"},
@@ -177,6 +179,8 @@ func TestShapesAndHints(t *testing.T) {
 		{"--checker leader-election", `leader null {"term":1,"node":"a"}; leader null {"term":2,"node":"b"}; write 1 >epoch=2; write 2 >epoch=1`, "unknown invalid valid", "--rename epoch=term"},
 
 		// Tokens and owners.
+		{lock, `acquire null [true,9]; release null; 1 acquire null [true,4]`, "unknown invalid valid", "token-not-monotonic"},
+		{lock, `acquire "lock-1"; 1 acquire "lock-2"`, "unknown vacuous invalid", "--rename value=key"},
 		{"", named(fenceGoesBack, "lease-id"), "valid", ""},
 		{"", named(fenceGoesBack, "fence"), "invalid", "token-not-monotonic"},
 		{fenced, `acquire null >fencingToken=9; release null; 1 acquire null >fencingToken=4`, "invalid", "token-not-monotonic"},
@@ -198,6 +202,12 @@ func TestShapesAndHints(t *testing.T) {
 		{mutex, `acquire null true; 1 acquire null false`, "unknown", "answers false"},
 
 		// Shapes.
+		{register, `write ["x",1]; write ["y",2]; read null ["x",1]`, "unknown valid invalid", "may have a key and a value"},
+		{register, `write [1,1]; write [2,2]; read null [1,1]`, "invalid", "stale-read"},
+		{"--checker rw-register", `txn [["w",[1,2],5]]; txn [["r",1,null]] [["r",1,5]]`, "unknown", "a list of keys"},
+		{"--checker sequential-subkeys", `write 4; read 4 [4,[{"found":true},{"found":false}]]`, "unknown", "in the place of a subkey"},
+		{"--checker bank", `read null {"0":9,"1":1}; read null {"0":10,"1":null}`, "unknown valid invalid", "deletes empty accounts"},
+		{"--checker bank", `read null {"0":9,"1":1}; read null {"0":9,"1":null}`, "invalid", "nil-balance"},
 		{register, `write {"x":1,"y":2}; read ["x"] {"x":1}`, "unknown", "want reads of the whole object"},
 		{register, `write {"x":1,"y":2}; write {"x":3}; read null {"x":3,"y":2}`, "unknown", "several writes"},
 		{register, `write {"x":1,"y":1}; write {"x":2,"y":2}; read null {"x":1,"y":2}`, "invalid", "nobody wrote"},
@@ -247,6 +257,10 @@ func TestShapesAndHints(t *testing.T) {
 		{set, `add 1; read null [1,{"x":null}]`, "invalid valid", "unexpected"},
 
 		// Initial values.
+		{counter + ` --option init={"a":5}`, `add 1 +key="a"; read null 6 +key="a"; add 1 +key="b"; read null 1 +key="b"`, "valid", ""},
+		{counter + ` --option init={"a":5}`, `add 1 +key="a"; read null 1 +key="a"`, "invalid", "at least 6"},
+		{counter + ` --option init=[5]`, `add 1`, "refused", "want a whole number, or an object"},
+		{register + ` --option init={"a":5}`, `read null 5 +key="a"`, "unknown", "all keys the same initial value"},
 		{counter, `read null; add 1; read null 1`, "valid", ""},
 		{counter, `add 1; read null`, "invalid", "out-of-bounds"},
 		{register + " --model counter", `read null; add 1; read null 1`, "valid", ""},

@@ -54,6 +54,9 @@ func adapt(h histories.History, w workload) (a adapted, err error) {
 	if w.is(locks) || w.ops == nil && a.of("acquire").succeeded {
 		err = a.adaptLock(w)
 	}
+	if w.is(nullIsEmpty) {
+		err = a.adaptBank()
+	}
 	if w.is(hasSessions) && !a.ofRun {
 		err = a.adaptSessions()
 	}
@@ -109,12 +112,25 @@ func (s *survey) isAdministrative(c *calls) bool {
 	hasValues := slices.ContainsFunc(c.sample, func(call histories.Span) bool {
 		return !isBlank(s.h.Value(call.Begin)) || !isBlank(s.h.Value(call.End))
 	})
-	if among(catchingUp, c.name) && c.asked == 0 && c.answered == list && s.of("read").answered == list {
+	if s.returnsData(c) {
 		return false
 	}
 	return among(administrative, c.name) ||
 		c.answered&list == 0 && consistsOf(c.name, administrative) ||
 		!hasValues && consistsOf(c.name, administrative, bareAdministrative)
+}
+
+// returnsData reports whether the calls c have no argument, and their last answer is a list that
+// may hold what other operations wrote.
+func (s *survey) returnsData(c *calls) bool {
+	if c.asked != 0 || c.answered != list {
+		return false
+	}
+	element, n := jsontext.Parts(s.h.Value(c.latest.End))
+	return slices.ContainsFunc([]string{"add", "write", "enqueue", "broadcast"}, func(update string) bool {
+		written := s.of(update).asked
+		return written&kindOf(element[0]) != 0 || n == 0 && written != 0
+	})
 }
 
 // isBlank reports whether a value is null, or only says that a call succeeded.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -201,6 +202,7 @@ func (j *judgement) keyCandidates() (names []string) {
 		}
 		mayBeKey := shared && changed && j.result.Verdict == checker.Invalid && !j.describesCall(name) && !namesToken(name)
 		namesKey := among(keyNames, name) || hasWord(name, "key") && len(processOf) < calls && !hasWord(name, "idempotency")
+		namesKey = namesKey || name == "value" && hasWord(strings.Trim(all[0].value, `":`), "lock", "mutex", "resource")
 		if len(all) == calls && len(processOf) > 1 && (namesKey || mayBeKey) {
 			names = append(names, name)
 		}

@@ -51,7 +51,10 @@ func (g Guard) check(ctx context.Context, h histories.History) checker.Result {
 	if j.w.ops == nil || ctx.Err() != nil {
 		return j.result
 	}
-	for _, doubt := range []func() string{j.doubtOperations, j.doubtAdministration, j.doubtValues, j.doubtOutcomes, j.doubtShapes, j.doubtOwners, j.doubtTokens, j.doubtFields} {
+	for _, doubt := range []func() string{
+		j.doubtOperations, j.doubtAdministration, j.doubtValues, j.doubtOutcomes, j.doubtShapes,
+		j.doubtTuples, j.doubtNullBalances, j.doubtOwners, j.doubtTokens, j.doubtFields,
+	} {
 		why := doubt()
 		if err := ctx.Err(); err != nil { // a trial may have ended early
 			why = err.Error()

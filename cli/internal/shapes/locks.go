@@ -42,7 +42,9 @@ func (a *adapted) adaptLock(w workload) error {
 		})
 		processes = a.processesOfOwners()
 	}
-	if a.token == "" && processes == nil {
+	acquires := a.of("acquire")
+	listed := a.token == "" && acquires.answered == list && acquires.asked&list == 0 && onlyNumber(a.h.Value(acquires.latest.End)) != nil
+	if a.token == "" && processes == nil && !listed {
 		return nil
 	}
 	h, _, err := rewrite(a.h, false, func(op *histories.Op) error {
@@ -57,6 +59,9 @@ func (a *adapted) adaptLock(w workload) error {
 				op.Value = fmt.Appendf(nil, `{"token":%s}`, token)
 			}
 		}
+		if listed && op.F == "acquire" && op.Type == histories.OK { // the number may be a token
+			op.Value = onlyNumber(op.Value)
+		}
 		if processes != nil {
 			moveTo(processes, op)
 		}
@@ -64,6 +69,20 @@ func (a *adapted) adaptLock(w workload) error {
 	})
 	a.survey = a.ofEdited(h)
 	return err
+}
+
+// onlyNumber returns the number in a list such as [true, 7], or nil if it has none or several.
+func onlyNumber(value []byte) []byte {
+	var numbers [][]byte
+	jsontext.Elements(value, func(e []byte) {
+		if kindOf(e) == number {
+			numbers = append(numbers, e)
+		}
+	})
+	if len(numbers) != 1 {
+		return nil
+	}
+	return numbers[0]
 }
 
 // moveTo gives op the process that processesOfOwners chose for it. It hides the op of a call that failed.

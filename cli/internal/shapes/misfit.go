@@ -100,59 +100,12 @@ func (j *judgement) misfit() misfit {
 	if j.result.Verdict == checker.Unknown && !j.w.is(ignoresUnwritten) {
 		return misfit{}
 	}
-	for _, find := range []func() misfit{j.withoutKeys, j.retypedKeys, j.otherValues, j.otherAccounts, j.batchedIDs} {
+	for _, find := range []func() misfit{j.withoutKeys, j.retypedKeys, j.listsOfKeys, j.initOfKeys, j.subkeyRows, j.otherValues, j.otherAccounts, j.batchedIDs} {
 		if m := find(); m.why != "" {
 			return m
 		}
 	}
 	return misfit{}
-}
-
-// withoutKeys finds calls without a key that are not about an object of their own.
-func (j *judgement) withoutKeys() misfit {
-	var keyed, keyless []operation
-	for _, o := range j.w.ops {
-		if j.of(o.name).keyed {
-			keyed = append(keyed, o)
-		}
-		if j.of(o.name).keyless >= 0 {
-			keyless = append(keyless, o)
-		}
-	}
-	changes := func(o operation) bool { return !o.observes() }
-	onlyReads := !slices.ContainsFunc(keyless, changes) && slices.ContainsFunc(keyed, changes)
-	oneSided := len(keyless) == 1 && slices.ContainsFunc(keyed, func(o operation) bool { return o != keyless[0] })
-	if i := slices.IndexFunc(keyless, func(o operation) bool { return !slices.Contains(keyed, o) }); i >= 0 && len(keyed) > 0 {
-		keyless[0], oneSided = keyless[i], true
-	}
-	if len(keyless) == 0 || !onlyReads && (!oneSided || j.result.Verdict != checker.Invalid || j.w.is(keepsAccounts)) {
-		return misfit{}
-	}
-	return misfit{why: fmt.Sprintf("%s has no key, but calls of %s have one: the checker cannot tell its object", j.show(j.of(keyless[0].name).keyless), keyed[0].name)}
-}
-
-// retypedKeys finds an anomaly of a key that only reads have, while other calls have that key in
-// another type, such as 7 for "7".
-func (j *judgement) retypedKeys() misfit {
-	if j.result.Verdict != checker.Invalid || len(j.result.Anomalies[0].Ops) == 0 {
-		return misfit{}
-	}
-	op := j.result.Anomalies[0].Ops[0]
-	key, twin := j.h.Key(op), -1
-	for call := range j.h.Spans() {
-		updates := slices.ContainsFunc(j.w.ops, func(o operation) bool { return o.name == j.h.F(call.Begin) && !o.observes() })
-		switch other := j.h.Key(call.Begin); {
-		case !updates:
-		case bytes.Equal(other, key):
-			return misfit{}
-		case bytes.Equal(bytes.Trim(other, `":`), bytes.Trim(key, `":`)):
-			twin = call.Begin
-		}
-	}
-	if twin < 0 {
-		return misfit{}
-	}
-	return misfit{why: fmt.Sprintf("op %d has the key %s, but op %d has %s: want the same type in the keys of reads and writes", op, abridged(key), twin, abridged(j.h.Key(twin)))}
 }
 
 // otherValues finds reads and writes whose values cannot be compared: rows, batches and tuples.
@@ -302,58 +255,24 @@ func (v *values) isRetyped(value []byte) bool {
 	return slices.ContainsFunc([]string{bare, `"` + bare + `"`, `":` + bare + `"`}, func(s string) bool { return v.isWritten([]byte(s)) })
 }
 
-// otherAccounts finds reads of a bank that do not return its accounts, or only those that they name.
-func (j *judgement) otherAccounts() misfit {
-	reads := j.of("read").sample
-	if !j.w.is(keepsAccounts) || len(reads) == 0 {
-		return misfit{}
-	}
-	accounts := map[string]bool{}
-	for _, call := range reads {
-		argument, answer := j.h.Value(call.Begin), j.h.Value(call.End)
-		selects := argument != nil && !bytes.Equal(argument, answer) && !bytes.Equal(argument, j.h.Value(reads[0].Begin))
-		if selects && j.result.Verdict == checker.Invalid && namesAccounts(argument, answer) {
-			return misfit{why: j.show(call.Begin) + " asks for some accounts: want reads of all balances"}
-		}
-		jsontext.Members(answer, func(name, _ []byte) bool {
-			accounts[string(name)] = true
-			return true
-		})
-	}
-	named := -1
-	for _, call := range j.of("transfer").sample {
-		for _, member := range []string{"from", "to"} {
-			if name := jsontext.Field(j.h.Value(call.Begin), member); accounts[strings.Trim(string(name), `":`)] {
-				return j.besideAccounts(name, reads[0].End)
-			} else if name != nil {
-				named = call.Begin
-			}
-		}
-	}
-	if named < 0 || len(accounts) == 0 || !accounts["balance"] && !accounts["total"] && j.result.Verdict != checker.Invalid {
-		return misfit{}
-	}
-	return misfit{why: fmt.Sprintf("%s has none of the accounts of transfers, such as those of %s: want the balance of each account", j.show(reads[0].End), j.show(named))}
-}
-
-// besideAccounts finds a member of the first read that has a word as its name, although accounts
-// are numbers, such as the given one.
-func (j *judgement) besideAccounts(account []byte, read int) (m misfit) {
-	if _, given := OptionOf(j.Choice.Options, "accounts"); given || kindOf(account) != number || j.result.Verdict != checker.Invalid {
+// subkeyRows finds a read of subkeys that returns rows. The checker takes all but null for a subkey
+// that was found, so a row can hide a missing one.
+func (j *judgement) subkeyRows() (m misfit) {
+	if j.Choice.Checker != "sequential-subkeys" || j.result.Verdict == checker.Invalid {
 		return m
 	}
-	jsontext.Members(j.h.Value(read), func(name, _ []byte) bool {
-		if _, isNumber := jsontext.Integer(name); !isNumber {
-			m.why = fmt.Sprintf("%s has the member %.40s among numbered accounts; if that is no account, add %s", j.show(read), name, Renames{{Old: string(name)}})
+	for _, call := range j.of("read").sample {
+		part, _ := jsontext.Parts(j.h.Value(call.End))
+		if kindOf(part[0]) == list { // [[subkey, value], …]
+			continue
 		}
-		return m.why == ""
-	})
+		jsontext.Elements(part[1], func(subkey []byte) {
+			if kindOf(subkey)&(structured|boolean) != 0 && m.why == "" {
+				m.why = fmt.Sprintf("%s has %s in the place of a subkey: want its name, or null if it is missing", j.show(call.End), abridged(subkey))
+			}
+		})
+	}
 	return m
-}
-
-// namesAccounts reports whether the argument of a read is a list, or an account of its answer.
-func namesAccounts(argument, answer []byte) bool {
-	return kindOf(argument)&structured != 0 || namesMember(argument, answer)
 }
 
 // batchedIDs finds answers that are lists of ids, and share one. An id may itself be a list, such as

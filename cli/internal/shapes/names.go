@@ -20,8 +20,6 @@ var (
 	bareAdministrative = strings.Fields(`init initialize setup open close snapshot log`)
 	// qualifiers may accompany an administrative word in a name, as in cluster-status and wait-for-sync.
 	qualifiers = strings.Fields(`cluster node nodes server replica replicas leader quorum wal force take trigger for until all convergence`)
-	// catchingUp operations are administrative unless they return a list, as the reads of the history do.
-	catchingUp = strings.Fields(`sync refresh barrier wait await recover`)
 	// Administrative operations may still change an object: preparing ones create its data, teardown
 	// removes it, and closing ones release the locks of their process.
 	preparing = strings.Fields(`init initialize setup`)

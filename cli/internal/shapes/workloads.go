@@ -47,6 +47,7 @@ const (
 	hasSessions                        // the checker takes each process for a session
 	distinguishes                      // the answers must differ from each other
 	keepsAccounts                      // the operations are those of a bank
+	nullIsEmpty                        // a balance of null is that of a deleted account
 	suggestsItsInit                    // the checker itself suggests an initial value
 	judgesRecords                      // the checker is for torture's own nodes, but accepts a history of clients alone
 )
@@ -187,6 +188,9 @@ func workloadOf(c all.Choice) (w workload, ok bool) {
 	w, ok = workloads[name]
 	if siblings, _ := OptionOf(c.Options, "siblings"); siblings == "true" {
 		w.ops = []operation{{"write", writes}, {"read", returnsAny}, {"cas", swaps}, {"delete", plain}}
+	}
+	if allAccounts, _ := OptionOf(c.Options, "all-accounts"); allAccounts == "false" {
+		w = w.with(nullIsEmpty)
 	}
 	if fenced, _ := OptionOf(c.Options, "fenced"); fenced == "true" || name == "lock-holders" {
 		w.number = "token"
