@@ -29,6 +29,7 @@ type call struct {
 	resilience.Call
 	name   string
 	round  int    // of the breaker, when the attempt passed
+	life   int    // of the server's process to which the attempt went; 0: the caller knew none
 	waits  bool   // for the time of the next attempt
 	why    string // error of the latest attempt
 	unsure bool   // an attempt had no answer, and may take effect
@@ -101,7 +102,8 @@ func (m *caller) try(env *node.Env, c *call) {
 
 // send sends the attempt under way to a server.
 func (m *caller) send(env *node.Env, c *call, to node.ID) {
-	env.Send(to, ask{Call: c.attempt(), Life: m.lives[to], F: c.F, Value: c.Value})
+	c.life = m.lives[to]
+	env.Send(to, ask{Call: c.attempt(), Life: c.life, F: c.F, Value: c.Value})
 }
 
 // Timer handles the timer of the request with that name: its attempt had no answer in time, or
@@ -132,7 +134,7 @@ func (m *caller) Receive(env *node.Env, from node.ID, message any) {
 	}
 	if t.Life > 0 {
 		// The server's earlier process may have executed the attempt before it ended.
-		c.unsure = c.unsure || c.F == "transfer" && m.lives[from] > 0 && m.lives[from] < t.Life
+		c.unsure = c.unsure || c.F == "transfer" && c.life > 0 && c.life < t.Life
 		m.lives[from] = max(m.lives[from], t.Life)
 		m.send(env, c, from)
 		return
