@@ -103,6 +103,8 @@ func (c *configuration) Receive(env *node.Env, from node.ID, message any) {
 	switch {
 	case b.Epoch != c.Epoch:
 		env.Send(from, word{view: c.view})
+	case b.Deaf: // it gets no lease until it hears an answer, and so counts as silent
+		env.Send(from, word{view: c.view})
 	case from == c.evicting || from == c.leaving:
 	case b.Complete && !slices.Contains(c.Chain, from) && c.New != c.tail():
 		c.leasedAt[from] = env.Now

@@ -131,6 +131,9 @@ type (
 		Complete bool `json:"complete,omitempty"`
 		// The sender has a predecessor but no longer hears from it.
 		Lost bool `json:"lost,omitempty"`
+		// The sender no longer hears from the configuration node. A deaf head would otherwise stay
+		// in the chain, because all other nodes still hear it.
+		Deaf bool `json:"deaf,omitempty"`
 	}
 	// word announces the current chain. It also answers the heartbeat of a node that
 	// knows this chain, and Beat is then a copy of the heartbeat. With this answer the
@@ -167,6 +170,7 @@ type replica struct {
 	tailLen   int             // number of updates that the tail of this epoch is known to have
 
 	confirmedAt  time.Duration // time of the latest beat whose answer confirmed the chain
+	unanswered   int           // ticks since the latest message from the configuration node
 	askedAt      time.Duration // time of the latest beat
 	recordedEnd  time.Duration // end of the lease according to the latest record
 	pendingReads []pendingRead // reads that wait until this node has verified that it is in the chain
@@ -236,6 +240,10 @@ func (m *replica) role() string {
 
 func (m *replica) Receive(env *node.Env, from node.ID, message any) {
 	if w, ok := message.(word); ok {
+		wasDeaf := m.deaf()
+		if m.unanswered = 0; wasDeaf && w.Epoch == m.Epoch {
+			m.beat(env) // for a lease
+		}
 		if w.Epoch > m.Epoch {
 			m.enterEpoch(env, w.view)
 		}
@@ -276,6 +284,7 @@ func (m *replica) Timer(env *node.Env, _ string) {
 	}
 	m.acknowledge(env, true)
 	m.beat(env)
+	m.unanswered++
 	env.After(tick, "tick")
 }
 
@@ -283,8 +292,12 @@ func (m *replica) Timer(env *node.Env, _ string) {
 // still valid.
 func (m *replica) beat(env *node.Env) {
 	m.askedAt = env.Now
-	env.Send(env.Nodes("configuration")[0], beat{dated{m.Epoch}, env.Life, env.Now, m.complete, env.Now-m.predecessorHeard >= failAfter})
+	lost := env.Now-m.predecessorHeard >= failAfter
+	env.Send(env.Nodes("configuration")[0], beat{dated{m.Epoch}, env.Life, env.Now, m.complete, lost, m.deaf()})
 }
+
+// deaf reports whether the configuration node has been silent for so long that it counts as failed.
+func (m *replica) deaf() bool { return m.unanswered >= int(failAfter/tick) }
 
 // append adds updates to the log on disk, and then passes them on.
 func (m *replica) append(env *node.Env, entries []entry) {

@@ -51,8 +51,10 @@ func (m *peer) yield(env *node.Env, from node.ID, t takeover) {
 		env.Send(from, stored{Epoch: m.promised})
 		return
 	}
-	m.obey(env, t.Epoch)
-	m.wait(env)
+	if t.Epoch > m.promised { // a deaf node repeats its request for ever, and must not keep others from taking over
+		m.obey(env, t.Epoch)
+		m.wait(env)
+	}
 	env.Sync()
 	p := promise{Epoch: t.Epoch, Stored: m.end.Epoch, Delivered: m.log.Len(), Len: m.len()}
 	if t.From < p.Len {
