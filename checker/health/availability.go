@@ -32,6 +32,17 @@ type Service struct {
 	// other and with the node that is asked: all, majority, third or one. "primary+replica"
 	// counts the nodes of two roles together. Without Needs, a node serves alone.
 	Needs map[string]string `json:"needs,omitempty"`
+	// Partial says under which one-way cuts and bridges the requests must be served, after one and
+	// a half times Settles. The node that is asked must be in direct contact with those in Needs.
+	//
+	//   - "": under none.
+	//   - direct: under all. The needed nodes need not hear each other.
+	//   - deaf: the needed nodes hear each other, and further nodes only if these hear no node.
+	//   - appointed: the nodes in contact with a monitor hear each other, and are enough. The
+	//     monitor is the node of a role of which Needs has "all".
+	//   - elected: some majority is in full contact. The node that is asked is in contact with
+	//     each node that could lead, which is each node in contact with a majority.
+	Partial string `json:"partial,omitempty"`
 	// Plays are roles that nodes take on while they run. If there are any, the node that is
 	// asked must be in contact with a node that has last announced one of them, or be one.
 	Plays []string `json:"plays,omitempty"`
@@ -50,8 +61,8 @@ type Service struct {
 	Settles time.Duration `json:"settles,omitempty"`
 }
 
-// Validate returns an error if s has no description, or if an amount in s.Needs is not
-// one of all, majority, third and one.
+// Validate returns an error if s has no description, if an amount in s.Needs is not
+// one of all, majority, third and one, or if s.Partial is unknown.
 func (s Service) Validate() error {
 	if s.Doc == "" {
 		return errors.New("a service needs a doc, which names its requests")
@@ -60,6 +71,9 @@ func (s Service) Validate() error {
 		if err := option.OneOf("needs of "+roles, s.Needs[roles], slices.Sorted(maps.Keys(needed))); err != nil {
 			return err
 		}
+	}
+	if s.Partial != "" {
+		return option.OneOf("partial", s.Partial, partials)
 	}
 	return nil
 }
@@ -124,7 +138,7 @@ const patience = time.Second
 //
 //   - The node that is asked runs, and clients reach it.
 //   - The nodes that it needs run, and hear each other. No further node disturbs them by
-//     hearing only some of them.
+//     hearing only some of them, except as Service.Partial allows.
 //   - They have had the time Service.Settles since the last change, or others of them
 //     served the same operation just before and just after.
 //   - If other nodes are needed, no fault is in force that can keep their messages away for
@@ -171,7 +185,7 @@ func declareAvailability() checker.Declaration {
 		New:     checker.Bind(Availability),
 		Options: map[string]string{
 			"nodes":    "the declared role of each node",
-			"services": "the requests that must be served: doc, and optionally ops, at, needs, plays, holder, answers, transient and settles",
+			"services": "the requests that must be served: doc, and optionally ops, at, needs, partial, plays, holder, answers, transient and settles",
 			"answers":  "errors that answer a request; a node that gives another error refuses it",
 			"lossy":    "true if links lose messages even without a fault, so that single requests may stay unanswered",
 		},
@@ -199,6 +213,10 @@ type pool struct {
 
 // others stands in a pool for any nodes that were out of contact.
 const others = "other nodes"
+
+// bridged stands in a pool for nodes that were out of contact with each other, but not with the
+// node that was asked.
+const bridged = "some of its peers"
 
 // refusals counts the requests of a pool, and those of them that were not served.
 type refusals struct {
@@ -249,7 +267,8 @@ func (a *availability) read(i int, s Service) {
 		if !rested && r.Outcome == histories.Fail && slices.Contains(s.Transient, a.h.Error(r.End)) {
 			continue
 		}
-		if rested && !a.contact.Lossy(r.Begin, r.End) {
+		partial := d.partial(r.duty)
+		if rested && !partial && !a.contact.Lossy(r.Begin, r.End) {
 			if r.Outcome != histories.Info || !connections.mayBeStale(r.node, r.Begin) {
 				a.silence.add(station{i, r.node}, a.h, r.Span)
 			}
@@ -259,6 +278,9 @@ func (a *availability) read(i int, s Service) {
 			if !a.contact.States[r.state].Hear(r.node, j) {
 				away = append(away, n)
 			}
+		}
+		if partial && len(away) == 0 {
+			away = []string{bridged}
 		}
 		p := pool{i, r.node, a.h.F(r.Begin), strings.Join(away, ", ")}
 		a.count(p, r.Span)
@@ -353,14 +375,14 @@ func (a *availability) usual(p pool) bool {
 func (a *availability) report(p pool) {
 	r, while := a.pools[p], "no other node was out of contact"
 	switch {
-	case strings.Contains(p.away, ",") || p.away == others:
+	case strings.Contains(p.away, ",") || p.away == others || p.away == bridged:
 		while = p.away + " were out of contact"
 	case p.away != "":
 		while = p.away + " was out of contact"
 	}
 	errors := strings.Join(slices.Sorted(maps.Keys(r.errors)), ", ")
 	involved := records.Blamed(a.nodes, errors)
-	if p.away != others {
+	if p.away != others && p.away != bridged {
 		involved = append(involved, strings.Split(p.away, ", ")...)
 	}
 	a.With(fact.Nodes.Are(involved...)).

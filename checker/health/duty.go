@@ -99,7 +99,7 @@ func (d *duties) start(k duty) int {
 	start := -1
 	if d.must(k) {
 		start = k.state
-		if before := (duty{k.node, k.holder, k.state - 1}); before.state >= 0 && (len(d.Needs) == 0 || d.contact.SameGroup(k.node, before.state, k.state)) {
+		if before := (duty{k.node, k.holder, k.state - 1}); before.state >= 0 && (len(d.Needs) == 0 || d.unchanged(before, k)) {
 			if s := d.start(before); s >= 0 {
 				start = s
 			}
@@ -107,6 +107,15 @@ func (d *duties) start(k duty) int {
 	}
 	d.starts[k] = start
 	return start
+}
+
+// unchanged reports whether the node has the same group in the successive states of a and b. In a
+// partial partition, all links must be the same.
+func (d *duties) unchanged(a, b duty) bool {
+	if !d.contact.SameGroup(b.node, a.state, b.state) || d.contact.States[a.state].Out[a.node] {
+		return false
+	}
+	return !d.partial(a) && !d.partial(b) || slices.Equal(d.contact.States[a.state].Cut, d.contact.States[b.state].Cut)
 }
 
 // must reports whether the node has to serve requests in the state k.state, once it has
@@ -120,16 +129,23 @@ func (d *duties) must(k duty) bool {
 		return false
 	case len(d.Needs) == 0:
 		return true
-	case s.Rough || s.Admin || !s.Whole[s.Group[k.node]]:
+	case s.Rough || s.Admin:
 		return false
+	case d.partial(k):
+		return d.survives(&s, k.node)
 	}
+	return d.enough(neighbours(&s, k.node))
+}
+
+// enough reports whether the nodes with these numbers include all that the service needs.
+func (d *duties) enough(nodes []int) bool {
 	for roles, amount := range d.Needs { // the order makes no difference
 		have, all := 0, 0
 		for i, n := range d.contact.Nodes {
 			if !slices.Contains(strings.Split(roles, "+"), d.roles[n]) {
 				continue
 			}
-			if all++; s.Group[i] == s.Group[k.node] {
+			if all++; slices.Contains(nodes, i) {
 				have++
 			}
 		}
@@ -163,7 +179,7 @@ func (d *duties) settled(k duty, f string, begin histories.Time) bool {
 	if d.rested(k, begin) {
 		return true
 	}
-	if len(d.Needs) == 0 {
+	if len(d.Needs) == 0 || d.partial(k) {
 		return false
 	}
 	all := d.served[d.group(k, f)]
@@ -181,7 +197,11 @@ func (d *duties) settled(k duty, f string, begin histories.Time) bool {
 // rested reports whether the time Service.Settles had passed since the last change when a
 // request began.
 func (d *duties) rested(k duty, begin histories.Time) bool {
-	return begin >= d.contact.States[d.start(k)].At.Add(cmp.Or(d.Settles, soon))
+	settles := cmp.Or(d.Settles, soon)
+	if d.partial(k) { // a deaf leader must first notice that no node answers
+		settles += settles / 2
+	}
+	return begin >= d.contact.States[d.start(k)].At.Add(settles)
 }
 
 func (d *duties) group(k duty, f string) group {

@@ -37,8 +37,8 @@ var Target = targets.Target{
 	Primary:      "head",
 
 	Serves: []targets.Service{{Service: health.Service{
-		Doc: "every request at a replica in contact with the configuration node and a majority that includes the head or a middle node", At: []string{"replica"},
-		Needs: map[string]string{"configuration": "all", "replica": "majority"}, Settles: spliceTime,
+		Doc: "every request at a replica in contact with the configuration node and a majority that includes the head or a middle node, unless the configuration node bridges a partition", At: []string{"replica"},
+		Needs: map[string]string{"configuration": "all", "replica": "majority"}, Partial: "appointed", Settles: spliceTime,
 		Plays: []string{"head", "middle"}, // a spare lacks committed updates, and so may a new tail
 	}}},
 	Answers: []string{"mismatch", notData},

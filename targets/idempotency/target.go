@@ -47,7 +47,7 @@ var Target = targets.Target{
 	Primary:      "store",
 
 	Serves: []targets.Service{{Service: health.Service{
-		Doc: "requests at every server in contact with the store", At: []string{"server"}, Needs: map[string]string{"store": "all"},
+		Doc: "requests at every server in contact with the store", At: []string{"server"}, Needs: map[string]string{"store": "all"}, Partial: "direct",
 	}}, {When: called, Service: health.Service{
 		Doc: "reads at every caller in contact with all servers and the store", Ops: []string{"balances", "ledger"}, At: []string{"caller"}, Needs: map[string]string{"store": "all", "server": "all"},
 	}}},

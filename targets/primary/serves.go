@@ -26,19 +26,19 @@ var serves = []targets.Service{
 		When: map[string]string{"failover": "off", "sync": "one"},
 		Service: health.Service{
 			Doc: "every request at a primary in contact with a replica", At: []string{"primary"},
-			Needs: map[string]string{"replica": "one"}, Settles: time.Second,
+			Needs: map[string]string{"replica": "one"}, Partial: "direct", Settles: time.Second,
 		},
 	}, {
 		When: map[string]string{"failover": "off", "sync": "quorum"},
 		Service: health.Service{
 			Doc: "every request at a primary in contact with a majority", At: []string{"primary"},
-			Needs: map[string]string{"primary+replica": "majority"}, Settles: time.Second,
+			Needs: map[string]string{"primary+replica": "majority"}, Partial: "direct", Settles: time.Second,
 		},
 	}, {
 		When: map[string]string{"failover": "monitor"},
 		Service: health.Service{
-			Doc: "every request at a node in contact with the monitor and a majority", At: []string{"primary", "replica"},
-			Needs:   map[string]string{"primary+replica": "majority", "monitor": "all"},
+			Doc: "every request at a node in contact with the monitor and a majority, unless the monitor bridges a partition", At: []string{"primary", "replica"},
+			Needs: map[string]string{"primary+replica": "majority", "monitor": "all"}, Partial: "appointed",
 			Answers: []string{notPrimary}, Transient: []string{notReady}, Settles: failoverTime,
 		},
 	},

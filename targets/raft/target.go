@@ -48,9 +48,12 @@ var Target = targets.Target{
 	},
 	Members: Members,
 
-	Serves: []targets.Service{{Service: health.Service{
-		Doc:   "every request at a node in contact with a majority",
-		Needs: map[string]string{"voter": "majority"}, Settles: 4 * time.Second, // for several elections
+	Serves: []targets.Service{{When: map[string]string{"pre-vote": "true"}, Service: health.Service{
+		Doc:   "every request at a node in contact with a majority, unless the leader may be a node that it does not reach",
+		Needs: map[string]string{"voter": "majority"}, Partial: "elected", Settles: electionsTime,
+	}}, {When: map[string]string{"pre-vote": "false"}, Service: health.Service{
+		Doc:   "every request at a node in contact with a majority, except under one-way cuts and bridges",
+		Needs: map[string]string{"voter": "majority"}, Settles: electionsTime,
 	}}},
 	Answers: []string{"mismatch"},
 	Workloads: []targets.Workload{
@@ -171,3 +174,6 @@ var bugs = []targets.Bug{{
 	Name: "misses-own-append", Workload: "append", Anomalies: []string{"internal"}, Within: 5, Clients: &targets.Symptom{Within: 5},
 	Doc: "A transaction buffers its appends until its end, and its reads bypass the buffer.",
 }}
+
+// electionsTime is enough for several elections.
+const electionsTime = 4 * time.Second

@@ -46,7 +46,7 @@ var Target = targets.Target{
 	Primary:      dependency.Role.Name,
 
 	Serves: []targets.Service{{Service: health.Service{
-		Doc: "calls at every caller in contact with the dependency", At: []string{"caller"}, Needs: map[string]string{dependency.Role.Name: "all"},
+		Doc: "calls at every caller in contact with the dependency", At: []string{"caller"}, Needs: map[string]string{dependency.Role.Name: "all"}, Partial: "direct",
 	}}},
 	Answers: dependency.Answers,
 	Workloads: []targets.Workload{{

@@ -39,9 +39,9 @@ var Target = targets.Target{
 
 	Serves: []targets.Service{
 		{Service: health.Service{Doc: "reads at every node that is up", Ops: []string{"read"}}},
-		{Service: health.Service{Doc: "broadcasts at every node in contact with the sequencer", Ops: []string{"broadcast"}, Needs: map[string]string{"sequencer": "all"}, Settles: time.Second}, When: fixed},
-		{Service: withMajority, When: replaced},
-		{Service: withMajority, When: agreed},
+		{Service: health.Service{Doc: "broadcasts at every node in contact with the sequencer", Ops: []string{"broadcast"}, Needs: map[string]string{"sequencer": "all"}, Partial: "direct", Settles: time.Second}, When: fixed},
+		{Service: withMajority("deaf", "except under bridges, or if several deaf nodes hear each other"), When: replaced},
+		{Service: withMajority("elected", "unless the leader may be a node that it does not reach"), When: agreed},
 	},
 	Workloads: []targets.Workload{{
 		Name: "broadcast",
@@ -108,10 +108,13 @@ var Target = targets.Target{
 	Compared: []map[string]string{{"order": "raft"}},
 }
 
-// withMajority is what nodes serve if another node can replace the sequencer.
-var withMajority = health.Service{
-	Doc: "broadcasts at every node in contact with a majority",
-	Ops: []string{"broadcast"}, Needs: map[string]string{"sequencer+member": "majority"}, Settles: 5 * time.Second,
+// withMajority is what nodes serve if another node can replace the sequencer. The exception
+// names the partial partitions under which they do not.
+func withMajority(partial, exception string) health.Service {
+	return health.Service{
+		Doc: "broadcasts at every node in contact with a majority, " + exception,
+		Ops: []string{"broadcast"}, Needs: map[string]string{"sequencer+member": "majority"}, Partial: partial, Settles: 5 * time.Second,
+	}
 }
 
 // These are the settings of the flag order. With fixed, no node replaces the sequencer. With
