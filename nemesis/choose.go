@@ -157,6 +157,11 @@ func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) can
 		d.pool, d.most, d.least = shuffled(r, without(s.Nodes, s.primaries())), 1, 1
 	case "one-way":
 		d.pool, d.most, d.least = shuffled(r, s.Nodes), 1+r.IntN(max(1, minority(n))), 1
+	case outageWord, deafWord, muteWord:
+		d.pool, d.most, d.least = s.vital(r), max(1, minority(n)), 1
+		if t.word == deafWord && r.IntN(2) == 0 {
+			d.most = 1
+		}
 	case "":
 		d.pool, d.most, d.least = t.names, len(t.names), len(t.names)
 	}
@@ -212,6 +217,12 @@ func (t term) cut(r *rand.Rand, d candidate, params Params, nodes []string) cand
 		params.Shape = "names"
 	case t.word == roleWord:
 		params.Shape = t.role
+	case t.word == outageWord:
+		params.Shape = "minority"
+	case t.word == deafWord:
+		params.Shape, isolate = "one-way", Deaf
+	case t.word == muteWord:
+		params.Shape, isolate = "one-way", Mute
 	case t.word == "one-way" && r.IntN(2) == 0:
 		isolate = Deaf
 	case t.word == "one-way":

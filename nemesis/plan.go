@@ -50,6 +50,10 @@ type Plan struct {
 	// TimeLimit. The budget of a small cluster otherwise has them strike the same node, which
 	// then cannot misbehave while it is cut off. It suits runs that are too costly to repeat often.
 	Separate bool
+	// Outages makes the faults that put nodes out of service take turns, and last almost 4 times
+	// Interval. Unless Aim selects the victims, these are a largest minority, mostly with a leader.
+	// Partitions are often one-way. It suits tests of the progress of a majority.
+	Outages bool
 	// Pace makes the faults follow a cluster that runs in real time. With nil, they do not.
 	Pace *Pace
 }
@@ -154,10 +158,14 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
-	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, pace: p.Pace, kinds: p.sorted(), mixesCrashes: p.mixesCrashes()}
+	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, outages: p.Outages, pace: p.Pace, kinds: p.sorted(), mixesCrashes: p.mixesCrashes()}
 	s := &schedule{rules: rules}
 	for _, k := range rules.kinds {
-		rules.terms = append(rules.terms, p.terms(k, rules.budget))
+		terms := p.terms(k, rules.budget)
+		if p.Outages && k.Disabling() && len(p.Aim.terms) == 0 && p.Budget.Of(len(p.Nodes)) > 0 {
+			terms = outageTerms(k)
+		}
+		rules.terms = append(rules.terms, terms)
 		rules.brief = append(rules.brief, p.Aim.briefTerms(k))
 		s.states = append(s.states, kindState{kind: k, process: k.Process()})
 	}

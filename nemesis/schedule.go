@@ -58,6 +58,7 @@ type rules struct {
 	containers bool
 	minOps     int
 	separate   bool
+	outages    bool
 	pace       *Pace
 	kinds      []Kind
 	terms      [][]term // for each kind: the aims from which it draws its victims
@@ -203,6 +204,8 @@ func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 		return max(shortest, longestFault*s.rules.interval/2)
 	case l.brief:
 		return s.briefDuration(s.rand(ctx, i, l.n, drawBriefDuration), l.fault)
+	case s.rules.outages && l.kind.Disabling():
+		return outageDuration(s.rand(ctx, i, l.n, drawDuration), scale)
 	}
 	return stratifiedDuration(s.rand(ctx, i, l.n-l.n%strata, drawFaults), s.rand(ctx, i, l.n, drawDuration), l.n,
 		shortest, scale, longestFault*scale)
@@ -337,8 +340,12 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 	return nil, nil, noVictims
 }
 
-// separated reports whether a fault of kind k must wait because of Plan.Separate.
+// separated reports whether a fault of kind k must wait because of Plan.Separate or
+// Plan.Outages.
 func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
+	if s.rules.outages && k.Disabling() {
+		return slices.ContainsFunc(sc.inForce, func(f Fault) bool { return f.Kind.Disabling() && !s.isSlow(f) })
+	}
 	return s.rules.separate && ctx.Time < s.rules.start.Add(s.rules.limit/3*2) && slices.ContainsFunc(sc.inForce, func(f Fault) bool {
 		return k == Partition && f.Kind.halting() && !s.isSlow(f) || k.halting() && f.Kind == Partition
 	})

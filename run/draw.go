@@ -33,12 +33,14 @@ func Draw(t targets.Target, m store.Manifest) store.Manifest {
 		m.Flags = d.cast(m)
 	}
 	d.given = t.With(t.FlagsOf(m.Bug, m.Flags))
+	given := m
 	if m.Nodes == 0 {
 		m.Nodes = d.nodes(m.Aim)
 	}
 	d.faults(&m)
 	if m.Bug == "" {
 		m.Flags = d.flags(m)
+		m = d.minorityOutages(m, given)
 	}
 	if m.Clients == 0 {
 		m.Clients = crowd(d.clients(m.Nodes), timeout(t, m, Simulator()), Simulator().Timeout)

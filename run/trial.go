@@ -102,7 +102,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	errs = append(errs, err)
 	tr.faults = tr.clock().pace(nemesis.Plan{
 		Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit,
-		MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil,
+		MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil, Outages: m.Outages,
 	}, m)
 	if script == nil && errors.Join(errs...) == nil {
 		errs = append(errs, tr.faults.Validate())
@@ -152,6 +152,9 @@ func (tr *Trial) complete() store.Manifest {
 	defaults(&m.Interval, p.Interval)
 	if m.TimeLimit == 0 {
 		m.TimeLimit = p.TimeLimit(m.Nemesis)
+		if m.Outages {
+			m.TimeLimit = max(m.TimeLimit, outageIntervals*m.Interval)
+		}
 		if tr.Script == nil && len(m.Nemesis) > 0 {
 			m.TimeLimitMax = cmp.Or(tr.clock().timeLimitMax(m.TimeLimit), m.TimeLimitMax)
 		}

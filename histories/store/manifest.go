@@ -57,6 +57,7 @@ type Manifest struct {
 	Aim        string        `json:"aim,omitempty"`        // expression that selects the victims of faults
 	Interval   time.Duration `json:"interval,omitempty"`   // typical duration of a fault, which may last up to 4 times as long, ns
 	Budget     string        `json:"budget,omitempty"`     // how many nodes may be out of service at once, such as "minority" or "2"
+	Outages    bool          `json:"outages,omitempty"`    // faults that put nodes out of service take turns, last long, and use up the budget
 	Swarm      bool          `json:"swarm,omitempty"`      // parameters that were not given were drawn from the seed
 	Conditions *Conditions   `json:"conditions,omitempty"` // simulated links and clocks; nil: those of a rack with little load
 	Schedule   bool          `json:"schedule,omitempty"`   // the run replayed the file schedule.jsonl
