@@ -219,7 +219,7 @@ func (d drawing) faults(m *store.Manifest) {
 	case m.Interval != 0:
 	case d.longOutages(m.Nemesis):
 		m.Interval = time.Duration(magnitude(r, 3, 5) * float64(time.Second))
-		m.Nemesis = slices.DeleteFunc(m.Nemesis, func(k string) bool {
+		m.Nemesis = slices.DeleteFunc(d.withMoves(m.Nemesis, able), func(k string) bool {
 			return slices.Contains(degrading, nemesis.Kind(k)) && !slices.Contains(keep, k)
 		})
 	default:

@@ -43,6 +43,10 @@ var Ring = target("ring", targets.Target{
 	Flags:  []targets.Flag{targets.Int("vnodes", "points of each owner on the ring; more points distribute the keys more evenly", 16, 1, 256, 1, 64)},
 })
 
+// handoverTime is the time for a hand-over between nodes in contact. An owner sends a parcel five
+// times in 34 ticks, and then needs a few more for the rest.
+const handoverTime = 40 * tick
+
 // keyStep divides the keys of the workload scan, and the first ones of the other workloads.
 const keyStep = 10_000
 
@@ -112,7 +116,7 @@ func target(kind string, t targets.Target) targets.Target {
 				moves.VNodes = p.Options.Int("vnodes")
 				moves.Excess = 1 + 4/math.Sqrt(float64(moves.VNodes)) // four standard deviations of an owner's share
 			}
-			parts := []checker.Checker{partition.Check(partition.Options{Ordered: true, Answers: t.Answers}), partition.Movement(moves)}
+			parts := []checker.Checker{partition.Check(partition.Options{Ordered: true, Answers: t.Answers, Progress: handoverTime}), partition.Movement(moves)}
 			if own != nil {
 				parts = append(parts, w.Clients(p))
 			}

@@ -40,7 +40,13 @@ type State struct {
 }
 
 // Of returns the state of the nodes throughout h.
-func Of(h histories.History, nodes []string) *Contact {
+func Of(h histories.History, nodes []string) *Contact { return of(h, nodes, "") }
+
+// WithLeavers is like Of, for a cluster whose nodes go on working after they have left the group.
+func WithLeavers(h histories.History, nodes []string) *Contact { return of(h, nodes, "membership") }
+
+// of returns the state of the nodes throughout h, without the faults of one kind.
+func of(h histories.History, nodes []string, without string) *Contact {
 	type change struct {
 		fault string // id of the fault that begins or ends; "": the node does
 		node  int
@@ -50,7 +56,7 @@ func Of(h histories.History, nodes []string) *Contact {
 	faults := map[string]*fault{}
 	for _, v := range h.Intervals() {
 		f := &fault{kind: v.Kind}
-		if json.Unmarshal(v.Value, f) != nil {
+		if without != "" && v.Kind == without || json.Unmarshal(v.Value, f) != nil {
 			continue
 		}
 		id := fmt.Sprintf("%s/%d", v.ID, v.Inject) // a fault can be injected again after its cure

@@ -46,11 +46,19 @@ type period struct{ from, to histories.Time }
 // The result is nil if nothing can be judged: the limit is 0, the history is shorter or explored,
 // or the cluster is so slow that no limit holds.
 func Of(f *checker.Findings, what string, h histories.History, nodes []string, limit time.Duration) *Timeline {
+	if limit == 0 {
+		return nil
+	}
+	return In(f, what, h, contact.Of(h, nodes), limit)
+}
+
+// In is like Of, for a caller that has worked out the contact between the nodes.
+func In(f *checker.Findings, what string, h histories.History, c *contact.Contact, limit time.Duration) *Timeline {
 	last := h.Len() - 1
 	if limit == 0 || last < 0 || h.Clock(last) < h.Clock(0).Add(limit) || h.Process(0) == explored {
 		return nil
 	}
-	t := &Timeline{margins: simulated, h: h, contact: contact.Of(h, nodes), periods: map[string][]period{}}
+	t := &Timeline{margins: simulated, h: h, contact: c, periods: map[string][]period{}}
 	if !slices.ContainsFunc(t.contact.States, calm) {
 		return nil
 	}

@@ -7,10 +7,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -34,6 +36,16 @@ type Options struct {
 	// Answers are errors that answer a request, such as "mismatch". A node that gives
 	// another error refuses the request.
 	Answers []string `json:"answers,omitempty"`
+	// Progress is the time within which a shard must reach its new owner while the nodes that this
+	// takes are in contact. A router has a quarter of it to learn a map. Old owners must then serve
+	// their keys until the new ones are ready. 0: none of this is judged.
+	Progress time.Duration `json:"progress,omitempty"`
+}
+
+// UnmarshalJSON accepts durations as numbers of nanoseconds or as text such as "5s".
+func (o *Options) UnmarshalJSON(b []byte) error {
+	type plain Options
+	return option.Decode(b, (*plain)(o))
 }
 
 // Check returns the checker of data that are divided into shards. A map assigns the
@@ -91,6 +103,7 @@ func Check(o Options) checker.Checker {
 				return p.Unknown(err)
 			}
 		}
+		p.checkProgress()
 		p.summarize()
 		return p.Result()
 	})
@@ -101,15 +114,16 @@ func declare() checker.Declaration {
 		Name:    "partitioning",
 		Doc:     "each shard has one owner at a time, and no key is lost or duplicated when shards move",
 		Kinds:   kinds.Names("partitioning"),
-		Timely:  []string{"unavailable"},
+		Timely:  []string{"unavailable", "stalled"},
 		Looks:   "ownership of shards",
 		Records: true,
 		Fields:  []string{"shard", "epoch", "at", "map", "by"},
 		New:     checker.Bind(Check),
 		Options: map[string]string{
-			"ordered": "true if scans return keys in ascending order",
-			"atomic":  "true if scans return the keys of one moment",
-			"answers": "errors that answer a request; a node that gives another error refuses it",
+			"ordered":  "true if scans return keys in ascending order",
+			"atomic":   "true if scans return the keys of one moment",
+			"answers":  "errors that answer a request; a node that gives another error refuses it",
+			"progress": "time within which a shard must reach its new owner while the nodes that this takes are in contact; also judges requests during faults",
 		},
 		Example: "--option ordered=true",
 	}

@@ -77,7 +77,7 @@ func (g *run) mistake(ops []histories.Op) {
 
 // ofOwnership are the kinds of anomalies of histories without values and answers to final.
 var ofOwnership = slices.DeleteFunc(declare().Kinds, func(kind string) bool {
-	return slices.Contains([]string{"handover-stuck", "shard-without-owner", "unavailable", "lost-at-handover", "durability-lost"}, kind)
+	return slices.Contains([]string{"handover-stuck", "shard-without-owner", "unavailable", "stalled", "lost-at-handover", "durability-lost"}, kind)
 })
 
 func TestAgreesWithDefinition(t *testing.T) {
