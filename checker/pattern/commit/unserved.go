@@ -23,12 +23,17 @@ const (
 
 // checkUnserved reports nodes that refuse transactions because of participants which these do
 // not need. A transaction counts if its node was in contact with all participants that have its
-// objects, but not with another node. Records of locks show where objects are, unless an
-// administrator has moved them.
+// objects, but not with another node. Records of locks show where objects are. Once an
+// administrator has moved them, the records map and own do.
 func (c *check) checkUnserved() {
 	owners := c.owners()
 	nodes := slices.Clone(c.nodes.Names)
-	state := contact.Of(c.h, nodes)
+	for i := range c.h.Len() {
+		if n := c.h.Process(i).String(); c.h.F(i) == "map" && !slices.Contains(nodes, n) {
+			nodes = append(nodes, n)
+		}
+	}
+	state, placements := contact.Of(c.h, nodes), placementsOf(c.h, nodes, owners)
 	type refusals struct {
 		all    int
 		ends   []int // completions of the refused ones
@@ -42,7 +47,11 @@ func (c *check) checkUnserved() {
 			continue
 		}
 		needed, known := participants(owners, c.h.Value(call.Begin))
-		if now := state.States[state.During(call.End)]; !known || now.Moved || !apart(now, asked) || !state.Steady(c.h, call, settling, asked, needed...) {
+		now := state.States[state.During(call.End)]
+		if now.Moved {
+			needed, known = placed(c.h, state, placements, call, asked)
+		}
+		if !known || !apart(now, asked) || !state.Steady(c.h, call, settling, asked, needed...) {
 			continue
 		}
 		r := &by[asked]
