@@ -148,7 +148,8 @@ const patience = time.Second
 // were out of contact with it. So a node that needs one certain peer is found, too.
 //
 // A node may leave requests unanswered that are its first since a needed node has restarted. It
-// learns only from them that its connection has ended, and cannot know their outcome.
+// learns only from them that its connection has ended, and cannot know their outcome. The same
+// holds for a request that a retrying caller gives up after a timeout.
 //
 // A slow cluster is not unavailable. So nothing is judged if most answers take over a tenth of a
 // second. A request does not count if its client gave up in less than a second. Nor do the
@@ -269,7 +270,7 @@ func (a *availability) read(i int, s Service) {
 		}
 		partial := d.partial(r.duty)
 		if rested && !partial && !a.contact.Lossy(r.Begin, r.End) {
-			if r.Outcome != histories.Info || !connections.mayBeStale(r.node, r.Begin) {
+			if r.Outcome != histories.Info || !connections.mayBeStale(r.node, r.Begin) && !gaveUp(a.h, r.Span) {
 				a.silence.add(station{i, r.node}, a.h, r.Span)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // silence finds single requests that a node never answers, for example because it dropped
@@ -60,6 +61,17 @@ func (s *silence) judge(a *availability, reported map[int]bool) {
 		a.Addf("unavailable", []int{first, last}, "op %d to op %d: %s never answered %d of %d requests, though the cluster was well and answered all others soon. It must serve %s",
 			first, last, a.nodes[at.node], len(r.ends), r.all, a.o.Services[at.service].Doc)
 	}
+}
+
+// gaveUp reports whether the node that was asked in c has meanwhile recorded that it gave a call up
+// after a timeout. The checker retry judges whether it had the right to.
+func gaveUp(h histories.History, c histories.Span) bool {
+	for i := c.Begin; i < c.End; i++ {
+		if h.F(i) == "give-up" && h.Process(i).String() == h.Node(c.Begin) && string(jsontext.Field(h.Value(i), "error")) == `"timeout"` {
+			return true
+		}
+	}
+	return false
 }
 
 // connections has, by node, the stretches of the history in which the node may still use a

@@ -16,9 +16,10 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 		latency time.Duration // of all others
 		patient time.Duration // time after which clients give up
 		lossy   bool
-		loss    bool // a fault makes a few messages get lost
-		crash   bool // n2 crashes during the first dropped request
-		restart int  // n2 restarts a second before the request with this number; 0: never
+		loss    bool   // a fault makes a few messages get lost
+		crash   bool   // n2 crashes during the first dropped request
+		restart int    // n2 restarts a second before the request with this number; 0: never
+		givesUp string // the error with which n1 gives up each dropped request
 		want    int
 	}{
 		{name: "two dropped requests", dropped: []int{10, 30}, want: 1},
@@ -30,6 +31,8 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 		{name: "a node crashed meanwhile", dropped: []int{10, 30}, crash: true},
 		{name: "the first requests after a peer's restart", dropped: []int{10, 11}, restart: 10},
 		{name: "a success follows the restart", dropped: []int{10, 11}, restart: 9, want: 1},
+		{name: "a caller gives up after timeouts", dropped: []int{10, 30}, givesUp: "timeout"},
+		{name: "a caller keeps an error to itself", dropped: []int{10, 30}, givesUp: "busy", want: 1},
 	} {
 		var ops []histories.Op
 		add := func(at histories.Time, p histories.Process, typ histories.Type, err string) {
@@ -57,6 +60,9 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 			}
 			if c.crash && i == c.dropped[0] {
 				ops = append(ops, histories.Op{Time: now, Process: histories.Named("n2"), Type: histories.Info, F: histories.CrashRecord})
+			}
+			if c.givesUp != "" {
+				ops = append(ops, histories.Op{Time: now, Process: histories.Named("n1"), Type: histories.Info, F: "give-up", Value: checkertest.Raw(`{"error":%q}`, c.givesUp)})
 			}
 			wait := time.Second
 			if c.patient > 0 {
