@@ -48,13 +48,10 @@ var Target = targets.Target{
 	},
 	Members: Members,
 
-	Serves: []targets.Service{{When: map[string]string{"pre-vote": "true"}, Service: health.Service{
-		Doc:   "every request at a node in contact with a majority, unless the leader may be a node that it does not reach",
-		Needs: map[string]string{"voter": "majority"}, Partial: "elected", Settles: electionsTime,
-	}}, {When: map[string]string{"pre-vote": "false"}, Service: health.Service{
-		Doc:   "every request at a node in contact with a majority, except under one-way cuts and bridges",
-		Needs: map[string]string{"voter": "majority"}, Settles: electionsTime,
-	}}},
+	Serves: []targets.Service{
+		{When: map[string]string{"pre-vote": "true"}, Service: withMajority("elected")},
+		{When: map[string]string{"pre-vote": "false"}, Service: withMajority("")},
+	},
 	Answers: []string{"mismatch"},
 	Workloads: []targets.Workload{
 		targets.Registers(0).Beside(properties),
@@ -175,5 +172,10 @@ var bugs = []targets.Bug{{
 	Doc: "A transaction buffers its appends until its end, and its reads bypass the buffer.",
 }}
 
-// electionsTime is enough for several elections.
-const electionsTime = 4 * time.Second
+// withMajority returns what nodes serve during faults. partial is its health.Service.Partial.
+func withMajority(partial string) health.Service {
+	return health.Service{
+		Doc:   "every request at a node in contact with a majority; under one-way cuts and bridges only with Pre-Vote, and if the node reaches every possible leader",
+		Needs: map[string]string{"voter": "majority"}, Partial: partial, Settles: 4 * time.Second, // for several elections
+	}
+}
