@@ -145,9 +145,9 @@ func eachInTurn(k nemesis.Kind) targets.Setup {
 const outages = 5
 
 // outage returns the setup of a run in which a coordinator is down again and again, for some
-// seconds each time.
+// seconds each time. It has more objects than the blocked transactions can lock.
 func outage(seconds int) targets.Setup {
-	s := targets.Setup{Clients: 20, Reads: new(0.0)}
+	s := targets.Setup{Clients: 20, Reads: new(0.0), Keys: "uniform:100"}
 	for range outages {
 		from := s.For + 2*time.Second
 		s.For = from + time.Duration(seconds)*time.Second
