@@ -21,8 +21,9 @@ const (
 	cureTimeout   = 15 * time.Second
 )
 
-// Kinds returns the kinds of faults that containers support, which are all. Doctor
-// reports whether a Docker engine and its kernel support them too.
+// Kinds returns the kinds of faults that containers support for any target. Real systems can
+// also be given nemesis.StorageKinds. Doctor reports whether a Docker engine and its kernel
+// support them too.
 func Kinds() []nemesis.Kind { return slices.Clone(nemesis.Kinds) }
 
 // nemesis begins to inject or cure a fault, or sends an administrative operation to a

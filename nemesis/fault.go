@@ -26,8 +26,9 @@ type Fault struct {
 
 // Params are the parameters of a fault. Each kind of fault uses only some of the fields.
 type Params struct {
-	// Shape is jump, strobe or drift for a clock fault. For a partition it only documents
-	// how Drop was chosen, for example as halves. Other kinds of faults have no shape.
+	// Shape is jump, strobe or drift for a clock fault. For disk it is slow, stall, fail-write,
+	// fail-sync or full, and for corrupt it is flip, truncate, older or misplace. For a partition
+	// it only documents how Drop was chosen, for example as halves. Other kinds have no shape.
 	Shape string `json:"shape,omitempty"`
 	// Drop describes a partition: it maps a node to the peers that it does not hear.
 	// Jepsen calls this a grudge.
@@ -74,6 +75,10 @@ type Params struct {
 	F     string          `json:"f,omitempty"`
 	Undo  string          `json:"undo,omitempty"`
 	Value json.RawMessage `json:"value,omitempty"`
+	// File is a pattern of the files that a disk or corrupt fault affects. "": any file.
+	File string `json:"file,omitempty"`
+	// Trigger is the event at which a fault of any kind falls. nil: it falls at once.
+	Trigger *Trigger `json:"trigger,omitempty"`
 }
 
 // ActsOn reports whether f affects messages on their way between two nodes. It is
@@ -170,6 +175,9 @@ type Evidence struct {
 	Written *int64 `json:"written,omitempty"`
 	// Elsewhere has, by node, some files that were written instead, if Written is 0.
 	Elsewhere map[string][]string `json:"elsewhere,omitempty"`
+	// Model describes the model of the disk or the clock with which the fault was injected into a
+	// foreign system. A reader needs it to judge whether real hardware could do the same.
+	Model string `json:"model,omitempty"`
 }
 
 // Check is one observation at a victim of a fault. It shows whether the fault is in force

@@ -33,6 +33,8 @@ const (
 	// or a shard split. The victim gets the request first. If it refuses, other nodes
 	// get it.
 	Maintenance Kind = "maintenance"
+	Disk        Kind = "disk"    // the node's disk is slow or full, or fails writes or syncs
+	Corrupt     Kind = "corrupt" // the process is killed, and one of its files is damaged before the restart
 )
 
 // traits are the properties of a kind of fault. They are the same in the simulator and in
@@ -80,6 +82,8 @@ var table = map[Kind]traits{
 	Pause:      {halts: true},
 	Client:     {aims: []string{"one", "minority", "primaries"}},
 	Membership: {halts: true, aims: []string{"one", "minority", "primaries"}},
+	Disk:       diskTraits,
+	Corrupt:    corruptTraits,
 	Maintenance: {
 		params: []string{"f", "undo", "value"},
 		aims:   []string{"one"},
@@ -158,15 +162,23 @@ var table = map[Kind]traits{
 	},
 }
 
-// Kinds lists every kind of fault, sorted by name.
-var Kinds = slices.Sorted(maps.Keys(table))
+// Kinds lists the kinds of faults that torture's own nodes can be given in both worlds, sorted
+// by name. These are all kinds but StorageKinds.
+var Kinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return slices.Contains(StorageKinds, k) })
+
+// StorageKinds lists the kinds of faults that act on files, sorted by name. Only real systems in
+// containers can be given them, since torture's own nodes have no files in the simulator.
+var StorageKinds = []Kind{Corrupt, Disk}
+
+// allKinds lists Kinds and StorageKinds, sorted by name.
+var allKinds = slices.Sorted(maps.Keys(table))
 
 // drawOrder lists the kinds in the order in which they were added to this package. The
 // index of a kind is part of the seed for its faults. A new kind goes last, so that
 // existing seeds still draw the same faults.
 var drawOrder = []Kind{
 	Bandwidth, Client, Clock, Delay, Duplicate, Kill, Loss, Membership, Partition, Pause, Power, Reorder, Stop,
-	Maintenance,
+	Maintenance, Disk, Corrupt,
 }
 
 // ParseKind returns the kind with the name s, or an error if there is none.
@@ -174,7 +186,7 @@ func ParseKind(s string) (Kind, error) {
 	if _, ok := table[Kind(s)]; ok {
 		return Kind(s), nil
 	}
-	return "", fmt.Errorf("fault %q is unknown: want one of %v", s, Kinds)
+	return "", fmt.Errorf("fault %q is unknown: want one of %v", s, allKinds)
 }
 
 // Asynchrony is the kind of the one fault in an explored run. While it is in force, messages may

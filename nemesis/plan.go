@@ -72,7 +72,7 @@ func (p Plan) Processes() []histories.Process {
 
 // sorted returns p.Kinds in alphabetical order, without duplicates.
 func (p Plan) sorted() []Kind {
-	return slices.DeleteFunc(slices.Clone(Kinds), func(k Kind) bool { return !slices.Contains(p.Kinds, k) })
+	return slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !slices.Contains(p.Kinds, k) })
 }
 
 // Validate returns all errors in p. Examples are an unknown kind, an aim that no kind

@@ -58,7 +58,7 @@ func ScriptProcesses(ops []histories.Op) []histories.Process {
 }
 
 func processesOf(parts []entry) (all []histories.Process) {
-	for _, k := range Kinds {
+	for _, k := range allKinds {
 		if slices.ContainsFunc(parts, func(e entry) bool { return e.fault.Kind == k && e.process == k.Process() }) {
 			all = append(all, k.Process())
 		}

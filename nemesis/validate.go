@@ -21,6 +21,7 @@ func (k Kind) checkParams(params []byte) error {
 	if _, err := ParseKind(string(k)); err != nil || json.Unmarshal(params, &given) != nil {
 		return nil // another error says what is wrong
 	}
+	delete(given, "trigger") // every kind can have one
 	names := without(slices.Sorted(maps.Keys(given)), table[k].params)
 	if len(names) == 0 {
 		return nil

@@ -30,6 +30,8 @@ type Manifest struct {
 	Services  []string `json:"services,omitempty"`  // service of each node, if a compose file or an image is the target
 	Writeback string   `json:"writeback,omitempty"` // model of a system's disks in a power loss; "": the run has none
 
+	Triggers []string `json:"triggers,omitempty"` // events at which faults fall, each as a value of --trigger
+
 	Rate      float64       `json:"rate"`            // operations per second, all clients together
 	TimeLimit time.Duration `json:"time-limit"`      // duration of the main phase, with clients and faults, ns
 	Quiet     time.Duration `json:"quiet,omitempty"` // length of the last part of TimeLimit, in which clients pause while faults continue, ns

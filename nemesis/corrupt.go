@@ -1,0 +1,3 @@
+package nemesis
+
+var corruptTraits = traits{params: []string{"file", "shape"}, halts: true}

@@ -1,0 +1,3 @@
+package nemesis
+
+var diskTraits = traits{params: []string{"delay", "file", "shape"}, halts: true}
