@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/image"
@@ -54,6 +55,12 @@ func TestNewImageReplaces(t *testing.T) {
 		}
 		return c.ID
 	}
+	young := ensure("young")
+	if ensure("younger"); !there(young) {
+		t.Errorf("the image %s was replaced at once, though another build may be about to use it", young)
+	}
+	defer func(d time.Duration) { engine.ReplaceAfter = d }(engine.ReplaceAfter)
+	engine.ReplaceAfter = 0
 	held := ensure("held")
 	holder := create(held)
 	unneeded := ensure("unneeded")

@@ -143,14 +143,18 @@ func importError(r io.Reader) error {
 	}
 }
 
-// replaceImages removes torture's images except the one named newest. It keeps images
-// that the Docker engine refuses to remove: those with a container, a second name, or
-// another image built upon them.
+// ReplaceAfter is the age from which an image is replaced. A younger one may belong to another
+// build of torture, which is about to create its containers. Tests change it.
+var ReplaceAfter = time.Hour
+
+// replaceImages removes torture's images that are older than ReplaceAfter, except the one named
+// newest. It keeps images that the Docker engine refuses to remove: those with a container, a
+// second name, or another image built upon them.
 func replaceImages(ctx context.Context, cli *client.Client, newest string) error {
 	images, err := madeImages(ctx, cli)
 	errs := []error{err}
 	for _, i := range images {
-		if i.name == newest {
+		if i.name == newest || time.Since(i.created) < ReplaceAfter {
 			continue
 		}
 		if _, err := cli.ImageRemove(ctx, i.id, image.RemoveOptions{PruneChildren: true}); !cerrdefs.IsConflict(err) {
@@ -161,7 +165,10 @@ func replaceImages(ctx context.Context, cli *client.Client, newest string) error
 }
 
 // A madeImage is an image that torture created.
-type madeImage struct{ id, name string }
+type madeImage struct {
+	id, name string
+	created  time.Time
+}
 
 // madeImages returns the images that torture created. It checks label and comment, since
 // images that users build upon torture's inherit the label, but not the comment.
@@ -171,7 +178,7 @@ func madeImages(ctx context.Context, cli *client.Client) (made []madeImage, err 
 	for _, i := range labelled {
 		c, err := cli.ImageInspect(ctx, i.ID)
 		if errs = append(errs, IgnoreNotFound(err)); err == nil && (c.Comment == madeComment || c.Comment == formerComment) {
-			made = append(made, madeImage{i.ID, append(i.RepoTags, i.ID)[0]})
+			made = append(made, madeImage{i.ID, append(i.RepoTags, i.ID)[0], time.Unix(i.Created, 0)})
 		}
 	}
 	return made, errors.Join(errs...)
