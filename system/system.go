@@ -87,10 +87,14 @@ type Node struct {
 	// A Boot of 0 then becomes the time that this check allows for a start, or DefaultBoot if that is longer.
 	Healthcheck bool `json:"healthcheck,omitempty"`
 	// Leader succeeds while the node considers itself the leader. It is polled, for
-	// --aim and for reports; no checker relies on it. It has no Exec.
+	// --aim and for reports; no checker relies on it.
 	Leader *Probe `json:"leader,omitempty"`
 	// FatalLogs are regular expressions. A line of the node's log that matches one is an anomaly.
 	FatalLogs []string `json:"fatal-logs,omitempty"`
+
+	// Members and Admin have the commands of the faults membership and maintenance.
+	Members *Members `json:"members,omitempty"`
+	Admin   []Admin  `json:"admin,omitempty"`
 
 	After []Dependency `json:"after,omitempty"` // conditions for the first start
 	// Restart means that the process may end by itself, and is started again. Otherwise

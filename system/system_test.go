@@ -61,7 +61,7 @@ func TestValidate(t *testing.T) {
 		`file "/run/x"`:                       func(_ *System, n *Node) { n.Files[0].Path = "/run/x" },
 		"only one of":                         func(_ *System, n *Node) { n.Alive.Path = "/" },
 		"begin with a slash":                  func(_ *System, n *Node) { n.Leader.Path = "x" },
-		"only the probe ready":                func(_ *System, n *Node) { n.Alive = *n.Ready },
+		"only the probes ready":               func(_ *System, n *Node) { n.Alive = *n.Ready },
 		`pattern "a("`:                        func(_ *System, n *Node) { n.FatalLogs = []string{"a("} },
 		`end of "n2", which is not a job`:     func(_ *System, n *Node) { n.After = []Dependency{{Node: "n2", Done: true}} },
 		`inherits /b from "n2"`:               func(_ *System, n *Node) { n.Inherits = []Inheritance{{"n2", "/a", "/b"}} },
@@ -72,6 +72,14 @@ func TestValidate(t *testing.T) {
 		"of the clients (x): it has no image": func(s *System, _ *Node) { s.Client.In = &Node{Role: "x"} },
 		"job keys (): it waits for its own start": func(s *System, n *Node) {
 			s.Jobs, n.Inherits = []Node{{Name: "keys", After: []Dependency{{Node: "n2"}}}}, []Inheritance{{"keys", "/a", "/b"}}
+		},
+		"the group has 1 members":  func(_ *System, n *Node) { n.Members = &Members{} },
+		"members.add: want either": func(_ *System, n *Node) { n.Members = &Members{Add: Command{Exec: []string{"add"}, Op: "add"}} },
+		`admin command "undo-x"`:   func(_ *System, n *Node) { n.Admin = []Admin{{Name: "undo-x"}} },
+		"two admin commands":       func(_ *System, n *Node) { n.Admin = []Admin{{Name: "x"}, {Name: "x"}} },
+		`undo-x runs at "n2"`:      func(_ *System, n *Node) { n.Admin = []Admin{{Name: "x", Undo: &Command{Op: "x", At: "n2"}}} },
+		"has no probe leader": func(_ *System, n *Node) {
+			n.Leader, n.Admin = nil, []Admin{{Name: "x", Run: Command{Op: "x", At: AtLeader}}}
 		},
 		"want path or send": func(_ *System, n *Node) { n.Leader = &Probe{} },
 	} {

@@ -30,7 +30,7 @@ func (s System) Validate() error {
 		if want := fmt.Sprintf("n%d", i+1); n.Name != want {
 			wrong = append(wrong, "want the name "+want)
 		}
-		report("node", n, wrong)
+		report("node", n, append(wrong, s.adminMistakes(n)...))
 	}
 	for _, n := range s.Jobs {
 		report("job", n, s.companionMistakes(n))
@@ -141,10 +141,10 @@ func (n Node) mistakes() (all []string) {
 			wrong("probe %s: want only one of path, send and exec", name)
 		case p.Path != "" && p.Path[0] != '/':
 			wrong("probe %s: the path %q must begin with a slash", name, p.Path)
-		case p.Exec != nil && name != "ready":
-			wrong("probe %s: only the probe ready can run a command", name)
-		case name == "leader" && !p.Speaks():
-			wrong("probe leader: want path or send")
+		case p.Exec != nil && name == "alive":
+			wrong("probe alive: only the probes ready and leader can run a command")
+		case name == "leader" && !p.Speaks() && len(p.Exec) == 0:
+			wrong("probe leader: want path or send, or a command")
 		}
 	}
 	return all

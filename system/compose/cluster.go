@@ -75,6 +75,7 @@ func (r *reader) system(services []*service) (all system.System) {
 		}
 	}
 	r.checkPorts(all.Nodes, members)
+	r.checkGroup(all, members)
 	return all
 }
 
@@ -89,6 +90,7 @@ func (r *reader) member(s *service, n system.Node) system.Node {
 // helper returns n without the settings that only a node has. An anchor may give them to all services.
 func helper(n system.Node) system.Node {
 	n.Port, n.Alive, n.Leader = 0, system.Probe{}, nil
+	n.Members, n.Admin = nil, nil
 	if n.Ready != nil && n.Ready.Exec == nil {
 		n.Ready = nil
 	}

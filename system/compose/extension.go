@@ -7,9 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/treat"
 	"github.com/torture-harness/torture/system"
 )
@@ -35,7 +33,7 @@ func (s *service) statedKind() (treat.Kind, string) {
 	if clients, err := strconv.ParseBool(fmt.Sprint(keys["clients"])); err == nil && !clients {
 		return treat.Internal, "clients: false"
 	}
-	for _, key := range []string{"clients", "port", "alive", "ready", "leader", "data"} {
+	for _, key := range []string{"clients", "port", "alive", "ready", "leader", "data", "members", "admin"} {
 		if keys[key] != nil {
 			return treat.Node, ""
 		}
@@ -49,7 +47,7 @@ func (r *reader) extend(s *service, n *system.Node) {
 	if all.value == nil {
 		return
 	}
-	for key, v := range all.members("port", "alive", "ready", "leader", "data", "clients", "treat", "boot", "fatal-log", "recipe") {
+	for key, v := range all.members("port", "alive", "ready", "leader", "data", "clients", "treat", "boot", "fatal-log", "recipe", "members", "admin") {
 		switch key {
 		case "port":
 			n.Port = v.port()
@@ -58,9 +56,11 @@ func (r *reader) extend(s *service, n *system.Node) {
 		case "ready":
 			n.Ready = v.probe()
 		case "leader":
-			before := len(r.mistakes)
-			n.Leader = v.probe()
-			v.want(n.Leader.Speaks() || n.Leader.Port != 0 || len(r.mistakes) > before, "a probe that succeeds only at the leader")
+			n.Leader = v.leader()
+		case "members":
+			n.Members = v.membership()
+		case "admin":
+			n.Admin = v.admin()
 		case "data":
 			n.Data = v.directories()
 		case "clients":
@@ -75,9 +75,7 @@ func (r *reader) extend(s *service, n *system.Node) {
 				v.want(err == nil, "regular expressions, such as 'panic:|FATAL'")
 			}
 		case "boot":
-			boot, err := time.ParseDuration(fmt.Sprint(v.value))
-			v.want(err == nil && boot > 0, "a positive duration, such as 90s")
-			n.Boot = histories.Duration(boot)
+			n.Boot = v.duration()
 		case "recipe":
 			n.Image.Recipe = v.recipe()
 		}

@@ -52,7 +52,7 @@ func (r *reader) summary(all system.System, services []*service) string {
 	for line := range strings.Lines(table.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	lines = append(lines, r.doubts(services)...)
+	lines = slices.Concat(lines, adminLines(all), r.doubts(services))
 	return strings.Join(append(lines,
 		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT, --data [SERVICE=]DIR"), "\n")
 }
