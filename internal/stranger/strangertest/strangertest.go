@@ -1,4 +1,4 @@
-// Package strangertest builds the commands stranger, depot and usher with their images, for tests.
+// Package strangertest builds the commands stranger, depot, usher and vault with their images, for tests.
 package strangertest
 
 import (
@@ -31,6 +31,12 @@ func BuildDepot(t *testing.T) (executable, image string) {
 func BuildUsher(t *testing.T) (executable, image string) {
 	t.Helper()
 	return buildCommand(t, "stranger/usher")
+}
+
+// BuildVault returns the same as Build for the command vault.
+func BuildVault(t *testing.T) (executable, image string) {
+	t.Helper()
+	return buildCommand(t, "stranger/vault")
 }
 
 // DepotExecutable returns the path of the command depot, for tests without an engine.
