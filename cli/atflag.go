@@ -15,7 +15,7 @@ import (
 
 // The flags of run that --at excludes.
 var (
-	faultFlags = []string{"nemesis", "schedule", "aim", "targets", "budget", "interval", "writeback", "latency", "quiet-time", "quiet"}
+	faultFlags = []string{"nemesis", "schedule", "trigger", "aim", "targets", "budget", "interval", "writeback", "latency", "quiet-time", "quiet"}
 	startFlags = []string{"compose", "image", "world", "nodes", "port", "alive", "data", "env", "cpus", "publish", "binary", "client-in", "fatal-log"}
 )
 

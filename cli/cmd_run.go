@@ -87,6 +87,8 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	complete(cmd, "world", append(a.worlds(), auto)...)
 	cmd.Flags().Uint64Var(&flags.seed, "seed", 0, "seed of the faults and load; in sim, of the whole run (default: random)")
 	cmd.Flags().StringVar(&flags.schedule, "schedule", "", "file of faults to inject, instead of drawn ones")
+	cmd.Flags().StringArrayVar(&flags.m.Triggers, "trigger", nil, "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), or log:REGEXP; can be repeated")
+	complete(cmd, "trigger", nemesis.OnDisk, nemesis.OnLeader, nemesis.OnLog+":")
 	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw all other settings from --seed: repeats that seed of a hunt")
 	help.General(cmd.Flags().Lookup("timeout"), "time limit of a client's operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)")
 	help.General(cmd.Flags().Lookup("nemesis"), "comma-separated faults, such as partition,kill,pause,clock; none; or all that the target's guarantees cover "+
@@ -129,6 +131,9 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 		if !place.Repeatable() || flags.schedule != "" {
 			return errors.New("--swarm works only in the simulator and without a schedule. Pass --world sim, and no --schedule")
 		}
+		if m.Triggers != nil {
+			return errors.New("--swarm repeats a seed of a hunt, whose faults have no triggers. Pass only one of --swarm and --trigger")
+		}
 		if _, err := a.conductor().Trial(t, m, nil); err != nil {
 			return err
 		}
@@ -165,7 +170,7 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 // readFaults reads the schedule at path, and notes its kinds of faults in m. size is the
 // number of nodes if m does not set it.
 func (a *app) readFaults(cmd *cobra.Command, path string, size int, m *store.Manifest) ([]histories.Op, error) {
-	for _, name := range []string{"nemesis", "interval", "aim", "budget"} {
+	for _, name := range []string{"nemesis", "interval", "aim", "budget", "trigger"} {
 		if cmd.Flags().Changed(name) {
 			return nil, fmt.Errorf("--schedule and --%s: a schedule already defines all faults, with their victims and times. Pass only one of the two flags", name)
 		}

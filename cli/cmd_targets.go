@@ -301,6 +301,7 @@ func join[S ~string](list []S) string { return strings.Join(texts(list), ", ") }
 // nothing.
 func (a *app) uncoveredFaults(m store.Manifest) (kinds []string) {
 	t, err := a.catalogue().Named(m.Target)
+	t.Faults = t.Offered()
 	for _, k := range m.Nemesis {
 		withKind := run.Place{Kinds: []nemesis.Kind{nemesis.Kind(k)}}
 		if err == nil && m.Services == nil && len(withKind.Promised(t, m)) == 0 {

@@ -17,13 +17,13 @@ import (
 // With two nodes, the budget becomes 1. With one node, only faults of its clock remain,
 // since other faults need links or leave no node to answer. If the user named the faults,
 // fitToCluster fails instead of removing one. A single node of a user's system keeps the
-// faults that halt it, since its operations after them count.
+// faults that halt it, since its operations after them count, and those of its clock and disk.
 func fitToCluster(m store.Manifest, named bool) (_ store.Manifest, note string, err error) {
 	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" {
 		return m, "", nil
 	}
 	if m.Nodes == 1 && m.Services != nil {
-		m.Budget, m.Nemesis = "all", slices.DeleteFunc(m.Nemesis, func(k string) bool { return !named && !halts(nemesis.Kind(k)) })
+		m.Budget, m.Nemesis = "all", slices.DeleteFunc(m.Nemesis, func(k string) bool { return !named && !suitsSingleNode(nemesis.Kind(k)) })
 		return m, "", nil
 	}
 	harmful := func(kind string) bool {
@@ -49,3 +49,8 @@ func fitToCluster(m store.Manifest, named bool) (_ store.Manifest, note string, 
 
 // halts reports whether faults of kind k end or suspend a process.
 func halts(k nemesis.Kind) bool { return ledger.TakesDown(k) || k == nemesis.Pause }
+
+// suitsSingleNode reports whether faults of kind k test a user's system that has only one node.
+func suitsSingleNode(k nemesis.Kind) bool {
+	return halts(k) || k == nemesis.Clock || k == nemesis.Disk || k == nemesis.Maintenance
+}

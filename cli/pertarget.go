@@ -69,11 +69,11 @@ func groupTrialFlags(cmd *cobra.Command, t targets.Target, main, search string) 
 	help.Group(cmd, "Main flags", main)
 	help.Group(cmd, "Flags of "+t.Name, ownFlags(t))
 	help.Group(cmd, "Search", search)
-	help.Group(cmd, "Faults", "nemesis=KINDS aim=VICTIMS budget=NODES interval schedule=FILE writeback=MODE")
+	help.Group(cmd, "Faults", "nemesis=KINDS aim=VICTIMS trigger=[KINDS=]EVENT budget=NODES interval schedule=FILE writeback=MODE")
 	help.Group(cmd, "Load and timing", "clients rate read-share keys latency timeout recovery quiet-time service-time sync-time")
 	help.Group(cmd, "Containers", "compose=FILE client=COMMAND client-in=SERVICE image=REF treat=NAME=KIND,… port=[NAME=]PORT,… alive=[NAME=]PATH data=[NAME=]DIR fatal-log=REGEXP env=NAME=VALUE cpus publish=ADDRESS binary=FILE")
 	help.Group(cmd, "Your own system", "at=HOST:PORT,… generator=COMMAND judge=COMMAND")
 	help.Group(cmd, "Input and output", jobFlags+" store=DIR json verbose "+limitFlags)
 	help.Rare(cmd, "max-ratio max-record binary publish heartbeat twice sync-time service-time cpus quiet-time writeback recovery seed-limit steady "+
-		"verbose env data alive fatal-log timeout keys interval read-share summary schedule budget swarm latency rate clients")
+		"verbose env data alive fatal-log timeout keys interval read-share summary schedule trigger budget swarm latency rate clients")
 }

@@ -34,6 +34,17 @@ func ownSystem() targets.Target {
 // ownFaults is the default of --nemesis for a user's system. These faults need nothing declared.
 const ownFaults = "kill,partition,pause"
 
+// declaredFaults returns the kinds of faults that the declaration s of the target t adds to ownFaults.
+func declaredFaults(t targets.Target, s system.System) (kinds []string) {
+	for _, k := range t.Faults {
+		named := slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return slices.Contains(n.Survives, string(k)) })
+		if named || !slices.Contains(targets.SystemFaults, k) {
+			kinds = append(kinds, string(k))
+		}
+	}
+	return kinds
+}
+
 // addSystemFlags adds the flags that all systems have, and hides those of the simulator.
 func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
@@ -72,7 +83,11 @@ func (a *app) acceptOwnSystem(cmd *cobra.Command) (f *runFlags) {
 			f.m.Services = append(f.m.Services, n.Role)
 		}
 		a.job.SetClass(s.Name)
-		return a.runTarget(cmd, targets.OfSystem(s), f)
+		t := targets.OfSystem(s)
+		if !cmd.Flags().Changed("nemesis") {
+			f.nemesis = strings.Join(append([]string{f.nemesis}, declaredFaults(t, s)...), ",")
+		}
+		return a.runTarget(cmd, t, f)
 	}
 	f = a.addRunFlags(cmd, ownSystem())
 	f.nemesis = ownFaults

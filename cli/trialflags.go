@@ -55,7 +55,7 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	fs.DurationVar(&f.m.SyncTime, "sync-time", 0, "in the simulator: time that a node needs for each sync of its disk")
 	fs.Float64Var(&f.m.CPUs, "cpus", 0, "in containers: CPU limit of each node, such as 0.1 (default: none)")
 	fs.StringVar(&f.m.Latency, "latency", "", latencyUsage)
-	fs.StringVar(&f.nemesis, "nemesis", "all", "comma-separated faults: "+join(append(texts(t.Faults), "none"))+"; all: those that the guarantees cover")
+	fs.StringVar(&f.nemesis, "nemesis", "all", "comma-separated faults: "+join(append(texts(t.Offered()), "none"))+"; all: those that the guarantees cover")
 	fs.DurationVar(&f.m.Interval, "interval", 0, "typical duration of a fault (default 3s in containers, 1.5s in sim)")
 	fs.StringVar(&f.m.Aim, "aim", "", aimUsage("a role ("+strings.Join(t.RoleNames(), ", ")+")"))
 	renamed(fs, "targets", "aim")
@@ -69,7 +69,7 @@ func addTrialFlags(cmd *cobra.Command, t targets.Target) *trialFlags {
 	} {
 		help.General(fs.Lookup(name), usage)
 	}
-	completeList(cmd, "nemesis", append([]string{"all", "none"}, texts(t.Faults)...)...)
+	completeList(cmd, "nemesis", append([]string{"all", "none"}, texts(t.Offered())...)...)
 	complete(cmd, "latency", run.Latencies...)
 	complete(cmd, "budget", "minority", "all", "1", "2")
 	complete(cmd, "aim", append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, t.RoleNames()...)...)
@@ -178,7 +178,7 @@ func (f *trialFlags) manifest(cmd *cobra.Command, t targets.Target, place run.Pl
 	if err != nil {
 		return m, fmt.Errorf("--nemesis: %w", err)
 	}
-	if t.System != nil && open("nemesis") { // with all kinds at once, three nodes rarely have a quorum
+	if t.System != nil && open("nemesis") && f.nemesis == "all" { // with all kinds at once, three nodes rarely have a quorum
 		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return k != nemesis.Partition && !halts(k) })
 	}
 	m.Nemesis = texts(kinds)

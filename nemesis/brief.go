@@ -45,6 +45,8 @@ func (s *schedule) briefRestart(ctx gen.Context, i int, sc clusterState) (f Faul
 	switch {
 	case !slices.Contains(briefKinds, l.kind), s.longestBrief(Fault{Kind: l.kind}) == 0:
 		return f, false
+	case s.trigger(l.kind) != nil: // its victims would not meet their events together
+		return f, false
 	case l.briefAt == l.n+1: // it was already
 		return f, false
 	case s.rand(ctx, i, group, drawBrief).IntN(briefEvery) != int(place):

@@ -128,6 +128,10 @@ func (f Fault) Renamed(name func(string) string) Fault {
 	if f.Params.From != "" {
 		f.Params.From, f.Params.To = name(f.Params.From), name(f.Params.To)
 	}
+	if t := f.Params.Trigger; t != nil && t.Node != "" {
+		f.Params.Trigger = new(*t)
+		f.Params.Trigger.Node = name(t.Node)
+	}
 	if f.Params.Value != nil {
 		f.Params.Value = quotedNode.ReplaceAllFunc(f.Params.Value, func(quoted []byte) []byte {
 			return []byte(`"` + name(string(quoted[1:len(quoted)-1])) + `"`)

@@ -26,6 +26,8 @@ type Plan struct {
 	Containers bool
 	Aim        Aim
 	Budget     Budget
+	// Triggers has the events at which the faults of some kinds fall, instead of at drawn times.
+	Triggers map[Kind]Trigger
 	// Cluster describes the nodes that the faults strike.
 	Cluster
 	// Start is the time at which the schedule begins. The generator cannot use the time
@@ -102,6 +104,9 @@ func (p Plan) Validate() error {
 	}
 	for _, k := range p.sorted() {
 		errs = append(errs, p.checkPossible(k))
+		if t, ok := p.Triggers[k]; ok {
+			errs = append(errs, t.validate(k))
+		}
 	}
 	return errors.Join(errs...)
 }
@@ -158,7 +163,7 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
-	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, outages: p.Outages, pace: p.Pace, kinds: p.sorted(), mixesCrashes: p.mixesCrashes()}
+	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, outages: p.Outages, pace: p.Pace, kinds: p.sorted(), mixesCrashes: p.mixesCrashes(), triggers: p.Triggers}
 	s := &schedule{rules: rules}
 	for _, k := range rules.kinds {
 		terms := p.terms(k, rules.budget)
@@ -200,7 +205,7 @@ func ParseKinds(s string, possible []Kind) ([]Kind, error) {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("nemesis %q: there is no fault %q: want all, none or some of %s", s, word, join(possible)))
 		case !slices.Contains(possible, k):
-			errs = append(errs, fmt.Errorf("nemesis %q: fault %q is not available for this target and --world: want all, none or some of %s", s, word, join(possible)))
+			errs = append(errs, fmt.Errorf("nemesis %q: fault %q is not available for this target and --world: want all, none or some of %s%s", s, word, join(possible), requirements[k]))
 		default:
 			named = append(named, k)
 		}
@@ -209,6 +214,14 @@ func ParseKinds(s string, possible []Kind) ([]Kind, error) {
 		return nil, errors.Join(errs...)
 	}
 	return Plan{Kinds: named}.sorted(), nil
+}
+
+// requirements has a sentence for each kind that not every target can be given.
+var requirements = map[Kind]string{
+	Disk:        ". Only a real system in containers has a disk with files",
+	Corrupt:     ". Only a real system in containers has a disk with files",
+	Membership:  ". It needs operations that remove and add a member, which a compose file declares in x-torture.members",
+	Maintenance: ". It needs an administrative operation, which a compose file declares in x-torture.admin",
 }
 
 func join(kinds []Kind) string {

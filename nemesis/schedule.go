@@ -61,6 +61,7 @@ type rules struct {
 	outages    bool
 	pace       *Pace
 	kinds      []Kind
+	triggers   map[Kind]Trigger
 	terms      [][]term // for each kind: the aims from which it draws its victims
 	brief      [][]term // the same for its brief restarts
 
@@ -303,6 +304,9 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
 		l.verified, l.brief, l.mild = false, brief, l.victim == "" && s.lacksOps(ctx, i)
 		f.Params.Then = s.series(ctx, i, l)
+		if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
+			f.Params.Trigger = t
+		}
 		l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
 		next := s.with(i, l)
 		next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()

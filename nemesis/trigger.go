@@ -1,11 +1,25 @@
 package nemesis
 
-import "github.com/torture-harness/torture/histories"
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// The values of Trigger.On.
+const (
+	OnDisk   = "disk"   // a call of the victim's disk
+	OnLeader = "leader" // a node becomes a leader
+	OnLog    = "log"    // a line of a node's log matches a pattern
+)
 
 // A Trigger is the event at which a fault falls.
 type Trigger struct {
-	// On is "disk" for a call of the victim's disk, "leader" for a node that becomes a leader, or
-	// "log" for a line of a node's log.
+	// On is OnDisk, OnLeader or OnLog.
 	On string `json:"on"`
 	// Call, File and Side name a crash point on the disk. Call is write, sync, rename or unlink.
 	// File is a pattern of paths, and Side is before or after. If all are empty, the points that
@@ -17,4 +31,155 @@ type Trigger struct {
 	Pattern string `json:"pattern,omitempty"`
 	// Within is the longest wait for the event. The fault then falls without it.
 	Within histories.Duration `json:"within,omitempty"`
+
+	// Node is the node that became the leader, or wrote the line. If the event of a replay occurs
+	// at another node, the two exchange their parts in the fault.
+	Node string `json:"node,omitempty"`
+	// Waited is the time for which the fault awaited that event, and Late the time from the event
+	// to the injection. A replay accepts an event that is up to Waited earlier.
+	Waited histories.Duration `json:"waited,omitempty"`
+	Late   histories.Duration `json:"late,omitempty"`
+}
+
+// String returns the event as the flag --trigger spells it, such as "log:snapshot".
+func (t Trigger) String() string {
+	if t.On == OnLog {
+		return OnLog + ":" + t.Pattern
+	}
+	return t.On
+}
+
+// suits reports whether a fault of kind k can fall at t. Only crashes can fall between two calls
+// of a disk.
+func (t Trigger) suits(k Kind) bool { return t.On != OnDisk || k == Kill || k == Power }
+
+// validate returns an error unless t names an event at which a fault of kind k can fall.
+func (t Trigger) validate(k Kind) error {
+	switch {
+	case t.On != OnDisk && t.On != OnLeader && t.On != OnLog:
+		return fmt.Errorf("the event %q is unknown: want disk, leader or log", t.On)
+	case !t.suits(k):
+		return fmt.Errorf("only kill and power can fall at a call of the disk, and %s cannot", k)
+	case t.On != OnDisk && t.Call+t.File+t.Side != "":
+		return fmt.Errorf("call, file and side belong to the event disk, not to %s", t.On)
+	case t.On == OnDisk && (t.Node != "" || t.Waited != 0 || t.Late != 0):
+		return errors.New("node, waited and late belong to the events leader and log, not to disk")
+	case t.On != OnLog && t.Pattern != "":
+		return fmt.Errorf("a pattern belongs to the event log, not to %s", t.On)
+	case t.On == OnLog && t.Pattern == "":
+		return errors.New("the event log needs a pattern: a regular expression for the line, such as 'saved snapshot'")
+	case !slices.Contains([]string{"", "write", "sync", "rename", "unlink"}, t.Call):
+		return fmt.Errorf("the call %q is unknown: want write, sync, rename or unlink", t.Call)
+	case !slices.Contains([]string{"", "before", "after"}, t.Side):
+		return fmt.Errorf("the side %q is unknown: want before or after", t.Side)
+	case min(t.Within, t.Waited, t.Late) < 0:
+		return errors.New("within, waited and late must not be negative")
+	}
+	_, err := regexp.Compile(t.Pattern)
+	return err
+}
+
+// ParseTriggers returns the trigger of each kind of fault that has one. Each of flags is a value of
+// --trigger, with the form [KINDS=]EVENT. kinds are the kinds of faults in the run.
+//
+// An event without KINDS applies to all kinds that can fall at it, and have no trigger of their own.
+// For kill and power, disk prevails over another such event.
+func ParseTriggers(flags []string, kinds []Kind) (map[Kind]Trigger, error) {
+	var parsed []triggerFlag
+	var errs []error
+	for _, text := range flags {
+		f, err := parseTriggerFlag(text)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("--trigger %q: %w", text, err))
+			continue
+		}
+		parsed = append(parsed, f)
+	}
+	slices.SortStableFunc(parsed, func(a, b triggerFlag) int { return a.rank() - b.rank() })
+	triggers, owners := map[Kind]Trigger{}, map[Kind]triggerFlag{}
+	for _, f := range parsed {
+		own, err := f.claim(kinds, owners)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("--trigger %q: %w", f.text, err))
+		}
+		for _, k := range own {
+			triggers[k], owners[k] = f.trigger, f
+		}
+	}
+	return triggers, errors.Join(errs...)
+}
+
+// A triggerFlag is one value of --trigger.
+type triggerFlag struct {
+	text    string
+	kinds   []Kind // nil: the flag names none
+	trigger Trigger
+}
+
+func parseTriggerFlag(text string) (triggerFlag, error) {
+	f, event := triggerFlag{text: text}, text
+	if names, rest, ok := strings.Cut(text, "="); ok && !strings.Contains(names, ":") { // else "=" is part of a pattern
+		for name := range strings.SplitSeq(names, ",") {
+			k, err := ParseKind(strings.TrimSpace(name))
+			if err != nil {
+				return f, err
+			}
+			f.kinds = append(f.kinds, k)
+		}
+		event = rest
+	}
+	on, pattern, _ := strings.Cut(event, ":")
+	f.trigger = Trigger{On: strings.TrimSpace(on), Pattern: pattern}
+	if err := f.trigger.validate(Kill); err != nil {
+		return f, fmt.Errorf("%w. The flag takes disk, leader or log:REGEXP, optionally after KINDS=", err)
+	}
+	for _, k := range f.kinds {
+		if err := f.trigger.validate(k); err != nil {
+			return f, err
+		}
+	}
+	return f, nil
+}
+
+// rank returns the precedence of f. A lower rank prevails.
+func (f triggerFlag) rank() int {
+	switch {
+	case f.kinds != nil:
+		return 0
+	case f.trigger.On == OnDisk:
+		return 1
+	}
+	return 2
+}
+
+// claim returns those of the run's kinds to which f applies. owners has the flags that have claimed
+// a kind before.
+func (f triggerFlag) claim(kinds []Kind, owners map[Kind]triggerFlag) (own []Kind, err error) {
+	if missing := slices.DeleteFunc(slices.Clone(f.kinds), func(k Kind) bool { return slices.Contains(kinds, k) }); len(missing) > 0 {
+		return nil, fmt.Errorf("the run has no fault %s: add it to --nemesis", join(missing))
+	}
+	for _, k := range kinds {
+		switch owner, taken := owners[k]; {
+		case !f.trigger.suits(k), f.kinds != nil && !slices.Contains(f.kinds, k):
+		case !taken:
+			own = append(own, k)
+		case owner.rank() == f.rank():
+			return nil, fmt.Errorf("%s already falls at --trigger %q. A kind has one trigger: name other kinds before the event, as in pause=leader", k, owner.text)
+		}
+	}
+	switch {
+	case own != nil:
+		return own, nil
+	case f.trigger.On == OnDisk && !slices.ContainsFunc(kinds, f.trigger.suits):
+		return nil, errors.New("only kill and power can fall at a call of the disk: add one of them to --nemesis")
+	}
+	return nil, errors.New("no fault of the run is left for this event: add a kind to --nemesis, or leave the flag out")
+}
+
+// trigger returns the trigger of kind k, or nil if its faults fall at drawn times.
+func (s *schedule) trigger(k Kind) *Trigger {
+	if t, ok := s.rules.triggers[k]; ok {
+		return &t
+	}
+	return nil
 }

@@ -81,6 +81,11 @@ func (f Fault) Validate() error {
 			wrong("params.%s is %s: want at most %s", d.name, d.d, histories.Duration(store.DurationMax))
 		}
 	}
+	if p.Trigger != nil {
+		if err := p.Trigger.validate(f.Kind); err != nil {
+			wrong("params.trigger: %w", err)
+		}
+	}
 	if check := table[f.Kind].validate; check != nil {
 		for _, text := range check(p) {
 			wrong("%s", text)
@@ -99,6 +104,9 @@ func (f Fault) On(nodes []string) error {
 	}
 	for _, n := range f.Targets {
 		check(n)
+	}
+	if t := f.Params.Trigger; t != nil && t.Node != "" {
+		check(t.Node)
 	}
 	if f.Params.From != "" {
 		check(f.Params.From)

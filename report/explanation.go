@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report/story"
 )
 
@@ -49,10 +51,13 @@ func storyRun(in Input) story.Run {
 // syncCaveat ends each explanation of a run whose disks can lose power.
 const syncCaveat = "On torture's disks, sync and syncfs have no effect, unlike fsync. If the system relies on them, a loss after a power fault may be false."
 
+// losesPower reports whether a run has power losses. Other faults need torture's disks too.
+func losesPower(m store.Manifest) bool { return slices.Contains(m.Nemesis, string(nemesis.Power)) }
+
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	sentences := story.Explain(storyRun(in), anomalies)
-	if in.Manifest.Writeback != "" {
+	if in.Manifest.Writeback != "" && losesPower(in.Manifest) {
 		sentences = append(sentences, story.Sentence{Text: syncCaveat})
 	}
 	for i, s := range sentences {

@@ -102,6 +102,9 @@ func (in Input) facts() [][2]string {
 	add("latency", m.Latency)
 	add("nemesis", strings.Join(m.Nemesis, ", "))
 	add("writeback", m.Writeback)
+	for _, t := range m.Triggers {
+		add("trigger", t)
+	}
 	add("aim", m.Aim)
 	add("interval", m.Interval)
 	add("budget", m.Budget)

@@ -104,7 +104,7 @@ func (t text) title() {
 			case n > 0:
 				facts = append(facts, strings.Join(kinds, ", "))
 			}
-		case "seed", "model", "bug", "writeback":
+		case "seed", "model", "bug", "writeback", "trigger":
 			facts = append(facts, f[0]+" "+f[1])
 		}
 	}

@@ -68,8 +68,9 @@ func Simulator() Place {
 
 // Faults returns the kinds of faults that both p and t support.
 func (p Place) Faults(t targets.Target) (kinds []nemesis.Kind) {
+	offered := t.Offered()
 	for _, k := range p.Kinds {
-		if slices.Contains(t.Faults, k) {
+		if slices.Contains(offered, k) {
 			kinds = append(kinds, k)
 		}
 	}
@@ -78,14 +79,16 @@ func (p Place) Faults(t targets.Target) (kinds []nemesis.Kind) {
 
 // Promised returns the kinds of faults under which a run with manifest m still has
 // guarantees to check. If the target promises nothing for its registers, m.Model takes the place of
-// a promise, and applies under all kinds.
+// a promise, and applies under all kinds. Kinds that are not in t.Faults are left out: a user asks
+// for them by name.
 func (p Place) Promised(t targets.Target, m store.Manifest) []nemesis.Kind {
+	kinds := slices.DeleteFunc(p.Faults(t), func(k nemesis.Kind) bool { return !slices.Contains(t.Faults, k) })
 	workload, flags := t.WorkloadOf(m.Workload, m.Bug), t.FlagsOf(m.Bug, m.Flags)
 	i := slices.Index(t.WorkloadNames(), workload)
 	if i >= 0 && holdsRegistersTo(t.Workloads[i], m.Model) && len(t.Guarantees(workload, flags, nil)) == 0 {
-		return p.Faults(t)
+		return kinds
 	}
-	return t.Promised(workload, flags, p.Faults(t))
+	return t.Promised(workload, flags, kinds)
 }
 
 // simulated returns the default duration of a simulated run with these kinds of faults.

@@ -11,6 +11,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
 )
 
 // A subject has the parts of a run that depend on whose nodes are tested.
@@ -27,6 +29,8 @@ type subject interface {
 	slowestRestart() time.Duration
 	// fatalLogs returns the expressions for one node's log, besides those of the target.
 	fatalLogs(node string) []string
+	// blindTo returns why torture cannot see the events of a trigger at the nodes, or "" if it can.
+	blindTo(on string) string
 }
 
 func (tr *Trial) subject() subject {
@@ -52,6 +56,18 @@ func (s ownNodes) health() []checker.Checker {
 	traffic := s.tr.Target.Traffic.OrDefault()
 	storm := health.StormOptions{Nodes: len(s.tr.Nodes), Operations: traffic.PerOperation, Seconds: traffic.PerSecond}
 	return []checker.Checker{health.Panics(), health.Contract(), s.tr.recovery(), health.Storm(storm)}
+}
+
+func (s ownNodes) blindTo(on string) string {
+	switch name := s.tr.Target.Name; {
+	case on == nemesis.OnDisk:
+		return name + " is not a real system, and has no files. In the simulator, its crashes fall next to writes and syncs without a trigger"
+	case on == nemesis.OnLog:
+		return name + " is not a real system, and torture follows only the logs of those"
+	case s.tr.Target.Primary == "":
+		return name + " has no leader"
+	}
+	return ""
 }
 
 // realSystem is the subject of a trial with a System.
@@ -85,6 +101,13 @@ func (s realSystem) fatalLogs(node string) []string {
 	return n.FatalLogs
 }
 
+func (s realSystem) blindTo(on string) string {
+	if on == nemesis.OnLeader && !slices.ContainsFunc(s.tr.System.Nodes, func(n system.Node) bool { return n.Leader != nil }) {
+		return "no node has a probe for the leader. Declare x-torture.leader in a compose file, or trigger on the leader's line in the log: log:REGEXP"
+	}
+	return ""
+}
+
 // LogPatterns returns the patterns of lines that show a defect in the log of the named node: those
 // of the target, followed by those of the node's declaration.
 func (tr *Trial) LogPatterns(node string) ([]*regexp.Regexp, error) {
@@ -108,7 +131,7 @@ func (tr *Trial) declare() error {
 		return err
 	}
 	tr.Target, tr.Workload = realsystem.Route(tr.Target, tr.Workload, s)
-	tr.Manifest.Writeback, err = realsystem.Writeback(tr.Manifest.Writeback, tr.kinds)
+	tr.Manifest.Writeback, err = realsystem.Writeback(tr.Manifest.Writeback, tr.kinds, tr.triggers)
 	return err
 }
 

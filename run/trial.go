@@ -37,6 +37,8 @@ type Trial struct {
 	params targets.Params
 	kinds  []nemesis.Kind
 	faults nemesis.Plan
+
+	triggers []nemesis.Trigger
 }
 
 // NewTrial completes m with the defaults of the target and the world, and returns all
@@ -73,8 +75,8 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	}
 	for _, s := range m.Nemesis {
 		k, err := nemesis.ParseKind(s)
-		if err == nil && !slices.Contains(t.Faults, k) {
-			err = fmt.Errorf("target %s does not offer fault %s: it offers %v", t.Name, k, t.Faults)
+		if err == nil && !slices.Contains(t.Offered(), k) {
+			err = fmt.Errorf("target %s does not offer fault %s: it offers %v", t.Name, k, t.Offered())
 		}
 		errs = append(errs, err)
 		tr.kinds = append(tr.kinds, k)
@@ -102,6 +104,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit,
 		MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil, Outages: m.Outages,
 	}, m)
+	errs = append(errs, tr.readTriggers())
 	if script == nil && errors.Join(errs...) == nil {
 		errs = append(errs, tr.faults.Validate())
 	}
@@ -128,10 +131,13 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	if err := errors.Join(errs...); err != nil {
 		return tr, err
 	}
-	if err := tr.chooseModel(); err != nil || !m.System {
+	if err = tr.chooseModel(); err == nil && m.System {
+		err = tr.declare()
+	}
+	if err != nil {
 		return tr, err
 	}
-	return tr, tr.declare()
+	return tr, tr.checkTriggers()
 }
 
 // complete sets the fields of the manifest that are zero to their defaults.

@@ -91,6 +91,9 @@ type Node struct {
 	Leader *Probe `json:"leader,omitempty"`
 	// FatalLogs are regular expressions. A line of the node's log that matches one is an anomaly.
 	FatalLogs []string `json:"fatal-logs,omitempty"`
+	// Survives are kinds of faults that the system promises to survive, such as clock. The promise
+	// of one node holds for all.
+	Survives []string `json:"survives,omitempty"`
 
 	// Members and Admin have the commands of the faults membership and maintenance.
 	Members *Members `json:"members,omitempty"`

@@ -13,8 +13,9 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// SystemFaults are the kinds of faults that any system can be given. Clock faults are not among
-// them, since all containers share the clock of their machine. The slice must not be changed.
+// SystemFaults are the kinds of faults that any system is expected to survive. Faults of clocks
+// and files are not among them, since many correct systems promise nothing under those. The slice
+// must not be changed.
 var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), func(k nemesis.Kind) bool { return k == nemesis.Clock })
 
 // EventualSet names the only workload of OfSystem that allows stale reads.
@@ -24,7 +25,7 @@ const EventualSet = "eventual-set"
 // of a compose file. The user states its guarantee by the choice of a workload.
 func OfSystem(s system.System) Target {
 	t := Target{
-		Name: s.Name, Doc: "Any system in containers, with a client program.", Faults: SystemFaults,
+		Name: s.Name, Doc: "Any system in containers, with a client program.",
 		System:  func(Params) system.System { return s },
 		Timeout: func(node.Options) time.Duration { return 2 * time.Second },
 	}
@@ -37,13 +38,14 @@ func OfSystem(s system.System) Target {
 			t.Primary, r.Plays = "leader", []string{"leader"}
 		}
 	}
+	t.Faults = promisedBy(s, t.Admin)
 	serving := len(s.Serving())
 	for _, o := range offers(serving) {
 		if w := &o.workload; w.ClientsPerNode > 2 && serving < len(s.Nodes) { // the clients of internal nodes would crowd the others
 			w.ClientsPerNode = max(2, (w.ClientsPerNode*serving+len(s.Nodes)-1)/len(s.Nodes))
 		}
 		t.Workloads = append(t.Workloads, o.workload.refusable(system.NotLeader))
-		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: SystemFaults})
+		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults})
 	}
 	return t
 }

@@ -61,7 +61,8 @@ type Target struct {
 	// waits for less than a round trip never gets an answer. nil: the defaults suit any distance.
 	Apart map[string]map[string]string
 
-	// Faults are the kinds of faults that the target can be run with. Others are usage errors.
+	// Faults are the kinds of faults that the target can be run with. A real system can be
+	// given more by name, see Offered. Others are usage errors.
 	Faults []nemesis.Kind
 	// BriefRestart is the longest restart that the target tolerates at any nodes at any time,
 	// even at all of them at once: the guarantees hold, and the cluster recovers by itself.

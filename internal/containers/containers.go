@@ -5,11 +5,13 @@ package containers
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -28,7 +30,7 @@ type Options struct {
 // Place returns the world that runs nodes in containers on a Docker Engine.
 func (o Options) Place() run.Place {
 	return run.Place{
-		Name: Name, Title: "containers", Kinds: docker.Kinds(),
+		Name: Name, Title: "containers", Kinds: slices.Sorted(slices.Values(append(docker.Kinds(), nemesis.StorageKinds...))),
 		Timeout: 5 * time.Second, Interval: 3 * time.Second, TimeLimit: func([]string) time.Duration { return time.Minute },
 		Ready: o.ready, Resolve: resolve, Launch: o.launch,
 	}
@@ -56,7 +58,7 @@ func resolve(ctx context.Context, tr *run.Trial, say func(string)) (system.Syste
 	if line := realsystem.Adopted(*tr.System, s); line != "" && tr.Manifest.Services != nil {
 		say(line)
 	}
-	return s, realsystem.CheckDisks(s, tr.Manifest.Writeback)
+	return s, realsystem.CheckDisks(s, tr.Manifest.Nemesis, tr.Triggers())
 }
 
 // Volumes returns the directories that an image declares as volumes. It gets the image if the engine

@@ -35,7 +35,7 @@ func OfSystem(s system.System) targets.Target {
 		},
 		Checker: func(targets.Params) checker.Checker { return unjudged },
 	}}
-	t.Promises = []targets.Promise{{Workload: OwnWorkload, Guarantee: "that of the judge", Under: targets.SystemFaults}}
+	t.Promises = []targets.Promise{{Workload: OwnWorkload, Guarantee: "that of the judge", Under: t.Faults}}
 	return t
 }
 

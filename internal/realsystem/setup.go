@@ -77,10 +77,11 @@ func Route(t targets.Target, w targets.Workload, s system.System) (targets.Targe
 	return t, sparingReadOnly(w, s)
 }
 
-// Writeback returns the model of the disks for a run with these kinds of faults, or "" if it has no
-// power losses. asked is the user's choice; "" stands for the default.
-func Writeback(asked string, kinds []nemesis.Kind) (string, error) {
-	if !slices.Contains(kinds, nemesis.Power) {
+// Writeback returns the model of the disks for a run with these kinds of faults and triggers. It
+// returns "" if the run does not need torture's own disks. asked is the user's choice; "" stands for
+// the default.
+func Writeback(asked string, kinds []nemesis.Kind, triggers []nemesis.Trigger) (string, error) {
+	if needsDisks(kinds, triggers) == "" {
 		if asked != "" {
 			return asked, errors.New("--writeback matters only in a power loss: add power to --nemesis")
 		}
@@ -93,13 +94,32 @@ func Writeback(asked string, kinds []nemesis.Kind) (string, error) {
 	return string(model), nil
 }
 
-// CheckDisks returns an error if a run has a model of the disks, but no node of s has a disk. The
-// volumes of the images must have been added to s.
-func CheckDisks(s system.System, writeback string) error {
-	if writeback != "" && !slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return len(n.Data) > 0 }) {
-		return errors.New("the fault power needs a data directory, but no node has one. Declare a volume in the compose file, pass --data with --image, or leave power out of --nemesis")
+// needsDisks returns a fault or a trigger that needs torture's own disks, as words for a message,
+// or "" if there is none.
+func needsDisks(kinds []nemesis.Kind, triggers []nemesis.Trigger) string {
+	for _, k := range kinds {
+		if k == nemesis.Power || slices.Contains(nemesis.StorageKinds, k) {
+			return "the fault " + string(k)
+		}
 	}
-	return nil
+	if slices.ContainsFunc(triggers, func(t nemesis.Trigger) bool { return t.On == nemesis.OnDisk }) {
+		return "the trigger disk"
+	}
+	return ""
+}
+
+// CheckDisks returns an error if one of the kinds of faults or of the triggers needs a disk, but no
+// node of s has one. The volumes of the images must have been added to s.
+func CheckDisks(s system.System, faults []string, triggers []nemesis.Trigger) error {
+	var kinds []nemesis.Kind
+	for _, name := range faults {
+		kinds = append(kinds, nemesis.Kind(name))
+	}
+	what := needsDisks(kinds, triggers)
+	if what == "" || slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return len(n.Data) > 0 }) {
+		return nil
+	}
+	return fmt.Errorf("%s needs a data directory, but no node has one. Declare a volume in the compose file, pass --data with --image, or run without %[1]s", what)
 }
 
 // Connect returns the source of clients for s: its client program, or else the client in Go of t.

@@ -1,0 +1,54 @@
+package run
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// Triggers returns the events at which the trial's faults fall, each once. They come from the flag
+// --trigger and from the script. Only the fields On and Pattern are set.
+func (tr *Trial) Triggers() []nemesis.Trigger { return tr.triggers }
+
+// readTriggers sets the triggers of the trial and of its plan of faults. It returns an error for each
+// one that the trial's nodes cannot have.
+func (tr *Trial) readTriggers() error {
+	byKind, err := nemesis.ParseTriggers(tr.Manifest.Triggers, tr.kinds)
+	if tr.Script != nil {
+		err = nil // the flags were those of the recorded run, which may have had more kinds
+	}
+	tr.faults.Triggers = byKind
+	add := func(t nemesis.Trigger) {
+		if t = (nemesis.Trigger{On: t.On, Pattern: t.Pattern}); !slices.Contains(tr.triggers, t) {
+			tr.triggers = append(tr.triggers, t)
+		}
+	}
+	for _, k := range tr.kinds {
+		if t, ok := byKind[k]; ok {
+			add(t)
+		}
+	}
+	for _, op := range tr.Script {
+		if op.F != histories.Inject || !op.Process.Nemesis() {
+			continue
+		}
+		if f, err := nemesis.Decode(op); err == nil && f.Params.Trigger != nil {
+			add(*f.Params.Trigger)
+		}
+	}
+	return err
+}
+
+// checkTriggers returns an error for each trigger whose event torture cannot see at the trial's nodes.
+func (tr *Trial) checkTriggers() error {
+	var errs []error
+	for _, t := range tr.triggers {
+		if why := tr.subject().blindTo(t.On); why != "" {
+			errs = append(errs, fmt.Errorf("trigger %s: %s", t, why))
+		}
+	}
+	return errors.Join(errs...)
+}
