@@ -1,7 +1,7 @@
 package system
 
 // Writeback is a model of a disk: it says which unsynced writes survive a power loss. In all
-// models, files and directories are created, renamed and removed durably at once.
+// models but WritebackStrict, files and directories are created, renamed and removed durably at once.
 type Writeback string
 
 // The models of a disk.
@@ -9,10 +9,13 @@ const (
 	WritebackNone    Writeback = "none"    // no unsynced write survives
 	WritebackOrdered Writeback = "ordered" // a random prefix of each file's unsynced writes survives
 	WritebackPages   Writeback = "pages"   // each unsynced page survives at random
+	// WritebackStrict is like WritebackNone. In addition, a creation, renaming or removal survives only
+	// after a sync of its directory.
+	WritebackStrict Writeback = "strict"
 )
 
 // Writebacks lists the models, the default first.
-var Writebacks = []Writeback{WritebackNone, WritebackOrdered, WritebackPages}
+var Writebacks = []Writeback{WritebackNone, WritebackOrdered, WritebackPages, WritebackStrict}
 
 // Doc returns the effect of a power loss under w, or "" if w is not a model.
 func (w Writeback) Doc() string {
@@ -20,5 +23,6 @@ func (w Writeback) Doc() string {
 		WritebackNone:    "no unsynced write survives",
 		WritebackOrdered: "a random prefix of each file's unsynced writes survives",
 		WritebackPages:   "each unsynced page survives at random",
+		WritebackStrict:  "no unsynced write survives, and no change of a name without a sync of its directory",
 	}[w]
 }

@@ -9,8 +9,15 @@ import (
 
 // Open needs no handle: all descriptors of a file share the inode's descriptor and log.
 func (fs *fileSystem) Open(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
-	out.OpenFlags = fuse.FOPEN_KEEP_CACHE | fuse.FOPEN_NOFLUSH
-	return fs.with(in.NodeId, func(*inode) error { return nil })
+	return fs.with(in.NodeId, func(n *inode) error {
+		if out.OpenFlags = fuse.FOPEN_NOFLUSH; !n.stale || n.opens > 0 {
+			out.OpenFlags |= fuse.FOPEN_KEEP_CACHE
+		} else {
+			n.stale = false
+		}
+		n.opens++
+		return nil
+	})
 }
 
 func (fs *fileSystem) Read(_ <-chan struct{}, in *fuse.ReadIn, buf []byte) (fuse.ReadResult, fuse.Status) {
@@ -25,7 +32,7 @@ func (fs *fileSystem) Read(_ <-chan struct{}, in *fuse.ReadIn, buf []byte) (fuse
 func (fs *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (uint32, fuse.Status) {
 	var size int64
 	status := fs.with(in.NodeId, func(n *inode) (err error) {
-		size, err = n.write(data, int64(in.Offset))
+		size, err = fs.writeFile(n, data, int64(in.Offset))
 		if size > 0 && in.WriteFlags&fuse.WRITE_CACHE == 0 {
 			return nil // A short write. For mapped pages, the kernel would take it for a whole one.
 		}
@@ -36,15 +43,20 @@ func (fs *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 }
 
 func (fs *fileSystem) Fsync(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
-	return fs.with(in.NodeId, func(n *inode) error {
-		n.sync()
-		return nil
-	})
+	if status := fs.holdSync(in.NodeId); !status.Ok() {
+		return status
+	}
+	return fs.with(in.NodeId, fs.syncFile)
 }
 
 func (fs *fileSystem) Fallocate(_ <-chan struct{}, in *fuse.FallocateIn) fuse.Status {
 	return fs.with(in.NodeId, func(n *inode) error {
 		from, to := int64(in.Offset), int64(in.Offset+in.Length)
+		if in.Mode != punchHole {
+			if _, err := fs.room(n, to); err != nil {
+				return err
+			}
+		}
 		switch in.Mode {
 		case 0:
 			return n.allocate(from, to)
@@ -61,6 +73,9 @@ func (fs *fileSystem) StatFs(_ <-chan struct{}, in *fuse.InHeader, out *fuse.Sta
 	return fs.with(in.NodeId, func(n *inode) error {
 		var st syscall.Statfs_t
 		err := syscall.Fstatfs(n.fd, &st)
+		if now, _ := fs.troubler.State(); now.Full {
+			st.Bfree, st.Bavail = 0, 0
+		}
 		out.FromStatfsT(&st)
 		return err
 	})
@@ -75,7 +90,9 @@ func (fs *fileSystem) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.A
 	out.SetTimeout(cacheTime)
 	return fs.with(in.NodeId, func(n *inode) (err error) {
 		if size, ok := in.GetSize(); ok {
-			err = n.truncate(int64(size))
+			if _, err = fs.room(n, int64(size)); err == nil {
+				err = n.truncate(int64(size))
+			}
 		}
 		if uid, ok := in.GetUID(); ok && err == nil {
 			err = unix.Fchownat(n.fd, "", int(uid), -1, unix.AT_EMPTY_PATH)

@@ -19,16 +19,18 @@ type Disk struct {
 	model       system.Writeback
 	written     atomic.Int64
 
-	mu     sync.Mutex
-	rand   *rand.Rand
-	fs     *fileSystem  // of the latest mount
-	server *fuse.Server // nil while unmounted
+	mu       sync.Mutex
+	rand     *rand.Rand
+	troubler *Troubler
+	fs       *fileSystem  // of the latest mount
+	server   *fuse.Server // nil while unmounted
 }
 
 // Loss is the effect of a power loss. Lost and Kept add up to what Unsynced returned before.
 type Loss struct {
-	Files      int   // files that lost bytes
-	Lost, Kept int64 // unsynced bytes
+	Files      int        // files that lost bytes
+	Lost, Kept int64      // unsynced bytes
+	Names      []LostName // only in the strict model
 }
 
 // Mount shows the directory backing at the directory at. The content of backing counts as synced.
@@ -40,7 +42,7 @@ func Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, erro
 	if model.Doc() == "" {
 		return nil, fmt.Errorf("mount %s: writeback is %q, want one of %v", at, model, system.Writebacks)
 	}
-	d := &Disk{backing: backing, at: at, model: model, rand: rand.New(rand.NewPCG(seed, 0))}
+	d := &Disk{backing: backing, at: at, model: model, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
 	if err := d.mount(); err != nil {
 		return nil, err
 	}
@@ -60,7 +62,12 @@ func (d *Disk) PowerLoss() (Loss, error) {
 	}
 	inodes := d.fs.stop()
 	defer closeAll(inodes)
+	names := d.fs.lostNames()
 	loss, err := d.lose(inodes)
+	if err == nil {
+		loss.Names = names
+		err = d.fs.undoNames(d.backing)
+	}
 	if err != nil {
 		return Loss{}, fmt.Errorf("power loss at %s: %w", d.at, err)
 	}
@@ -72,7 +79,7 @@ func (d *Disk) PowerLoss() (Loss, error) {
 func (d *Disk) lose(inodes []*inode) (loss Loss, err error) {
 	var again []*inode
 	for _, n := range inodes {
-		if !n.atStake() {
+		if !d.fs.atStake(n) {
 			continue
 		}
 		before := n.unsynced()
@@ -96,10 +103,10 @@ func (d *Disk) lose(inodes []*inode) (loss Loss, err error) {
 }
 
 // Unsynced returns the bytes written to files or cut from them since their last fsync. A byte that
-// was written twice counts twice. Removed files do not count.
+// was written twice counts twice. Removed files count only if a power loss brings them back.
 func (d *Disk) Unsynced() (bytes int64) {
 	d.each(func(n *inode) {
-		if n.atStake() {
+		if d.fs.atStake(n) {
 			bytes += n.unsynced()
 		}
 	})
@@ -120,7 +127,10 @@ func (d *Disk) Sync() {
 	for _, id := range ids {
 		_ = server.InodeNotify(id, 0, 0)
 	}
-	d.each((*inode).sync)
+	d.each(func(n *inode) {
+		n.log, n.failed = nil, nil
+		d.fs.syncNames()
+	})
 }
 
 // Close unmounts the disk, even if it is in use. The backing directory keeps unsynced data.
@@ -143,6 +153,7 @@ func (d *Disk) each(visit func(*inode)) {
 	for _, n := range d.fs.byID {
 		visit(n)
 	}
+	d.fs.sweep()
 }
 
 func (d *Disk) mount() error {
@@ -150,7 +161,7 @@ func (d *Disk) mount() error {
 	if err != nil {
 		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
 	}
-	fs.written = &d.written
+	fs.written, fs.troubler = &d.written, d.troubler
 	server, err := fuse.NewServer(fs, d.at, &fuse.MountOptions{
 		Name:                     "volatile",
 		DirectMountStrict:        true,
@@ -166,6 +177,7 @@ func (d *Disk) mount() error {
 		closeAll(fs.stop())
 		return fmt.Errorf("mount %s: %w (needs that directory, /dev/fuse and CAP_SYS_ADMIN)", d.at, err)
 	}
+	fs.server = server
 	go server.Serve()
 	d.fs, d.server = fs, server
 	return nil

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"sync"
 	"syscall"
@@ -74,7 +75,7 @@ func TestLoss(t *testing.T) {
 	r.write(r.synced("removed", "abc"), []byte("12345"), 1)
 	r.ok(unix.Ftruncate(r.synced("cut", "abc"), 1))
 	r.ok(os.Remove(r.path("removed")))
-	if got, want := r.powerLoss(), (Loss{Files: 2, Lost: 7}); got != want {
+	if got, want := r.powerLoss(), (Loss{Files: 2, Lost: 7}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

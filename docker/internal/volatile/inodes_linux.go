@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -25,8 +26,14 @@ type fileSystem struct {
 	fuse.RawFileSystem // answers ENOSYS, upon which the kernel uses its generic code
 	model              system.Writeback
 	written            *atomic.Int64 // bytes, also those of earlier mounts
+	root               *inode
+	stopped            chan struct{} // closed by stop
 
 	mu       sync.Mutex
+	server   *fuse.Server
+	troubler *Troubler
+	names    unsyncedNames
+	released []*inode                   // may have lost their last use during this request
 	lastID   uint64                     // of inodes and directory handles
 	byID     map[uint64]*inode          // by the kernel's node ID
 	byIno    map[uint64]*inode          // by the number in the backing file system
@@ -39,6 +46,8 @@ type inode struct {
 	file
 	id, ino uint64
 	lookups uint64 // references of the kernel
+	opens   int    // open files of the kernel
+	stale   bool   // the kernel may cache other content than the file has
 }
 
 func newFileSystem(backing string, model system.Writeback) (*fileSystem, error) {
@@ -46,10 +55,18 @@ func newFileSystem(backing string, model system.Writeback) (*fileSystem, error) 
 	if err != nil {
 		return nil, err
 	}
-	root := &inode{file: file{fd: fd}, id: fuse.FUSE_ROOT_ID, lookups: 1}
+	var st unix.Stat_t
+	if err := unix.Fstat(fd, &st); err != nil {
+		unix.Close(fd)
+		return nil, err
+	}
+	root := &inode{file: file{fd: fd}, id: fuse.FUSE_ROOT_ID, ino: st.Ino, lookups: 1}
 	return &fileSystem{
 		RawFileSystem: fuse.NewDefaultRawFileSystem(),
 		model:         model,
+		root:          root,
+		stopped:       make(chan struct{}),
+		names:         newUnsyncedNames(),
 		lastID:        root.id,
 		byID:          map[uint64]*inode{root.id: root},
 		byIno:         map[uint64]*inode{},
@@ -65,7 +82,23 @@ func (fs *fileSystem) with(id uint64, serve func(*inode) error) fuse.Status {
 	if n == nil {
 		return fuse.EIO
 	}
+	defer fs.sweep()
 	return fuse.ToStatus(serve(n))
+}
+
+// release closes n at the end of the request, unless the kernel or a power loss needs it then.
+func (fs *fileSystem) release(n *inode) { fs.released = append(fs.released, n) }
+
+// sweep closes the released inodes that nothing needs.
+func (fs *fileSystem) sweep() {
+	for _, n := range fs.released {
+		if fs.byID[n.id] == n && n.lookups == 0 && !fs.atStake(n) && !fs.names.need(n) {
+			delete(fs.byID, n.id)
+			delete(fs.byIno, n.ino)
+			unix.Close(n.fd)
+		}
+	}
+	fs.released = nil
 }
 
 // stop makes all later requests fail. It hands the inodes over to the caller, oldest first.
@@ -74,6 +107,7 @@ func (fs *fileSystem) stop() []*inode {
 	defer fs.mu.Unlock()
 	inodes := slices.SortedFunc(maps.Values(fs.byID), func(a, b *inode) int { return cmp.Compare(a.id, b.id) })
 	fs.byID, fs.byIno = nil, nil
+	close(fs.stopped)
 	return inodes
 }
 
@@ -83,11 +117,11 @@ func closeAll(inodes []*inode) {
 	}
 }
 
-// enter gives the kernel a reference to the inode that has the name in dir.
-func (fs *fileSystem) enter(dir *inode, name string, out *fuse.EntryOut) error {
+// find returns the inode that has the name in dir.
+func (fs *fileSystem) find(dir *inode, name string) (*inode, error) {
 	var st unix.Stat_t
 	if err := unix.Fstatat(dir.fd, name, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
-		return err
+		return nil, err
 	}
 	n := fs.byIno[st.Ino]
 	if n == nil {
@@ -97,11 +131,20 @@ func (fs *fileSystem) enter(dir *inode, name string, out *fuse.EntryOut) error {
 		}
 		fd, err := unix.Openat(dir.fd, name, access|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		fs.lastID++
 		n = &inode{file: file{fd: fd, model: fs.model}, id: fs.lastID, ino: st.Ino}
 		fs.byID[n.id], fs.byIno[n.ino] = n, n
+	}
+	return n, nil
+}
+
+// enter gives the kernel a reference to the inode that has the name in dir.
+func (fs *fileSystem) enter(dir *inode, name string, out *fuse.EntryOut) error {
+	n, err := fs.find(dir, name)
+	if err != nil {
+		return err
 	}
 	n.lookups++
 	out.NodeId = n.id
@@ -116,19 +159,21 @@ func (fs *fileSystem) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, 
 
 func (fs *fileSystem) Forget(id, lookups uint64) {
 	fs.with(id, func(n *inode) error {
-		if n.lookups -= lookups; n.lookups > 0 || n.atStake() {
-			return nil
-		}
-		delete(fs.byID, n.id)
-		delete(fs.byIno, n.ino)
-		return unix.Close(n.fd)
+		n.lookups -= lookups
+		fs.release(n)
+		return nil
 	})
 }
 
-// atStake reports whether n has unsynced changes and a name.
-func (n *inode) atStake() bool {
+// atStake reports whether n has changes that are not durable, and a name now or after a power loss.
+func (fs *fileSystem) atStake(n *inode) bool {
+	return (len(n.log) > 0 || n.failed != nil) && (!n.removed() || len(fs.names.byDurable[n.ino]) > 0)
+}
+
+// removed reports whether n has no name.
+func (n *inode) removed() bool {
 	var a fuse.Attr
-	return len(n.log) > 0 && (n.stat(&a) != nil || a.Nlink > 0)
+	return n.stat(&a) == nil && a.Nlink == 0
 }
 
 func (n *inode) stat(out *fuse.Attr) error {
@@ -139,7 +184,15 @@ func (n *inode) stat(out *fuse.Attr) error {
 }
 
 // path returns a path to n for the system calls that refuse an O_PATH descriptor.
-func (n *inode) path() string { return "/proc/self/fd/" + strconv.Itoa(n.fd) }
+func (n *inode) path() string { return fdPath(n.fd) }
+
+func fdPath(fd int) string { return "/proc/self/fd/" + strconv.Itoa(fd) }
+
+// relative returns the latest path of n within the disk. That of the root is "".
+func (fs *fileSystem) relative(n *inode) string {
+	name := strings.TrimPrefix(strings.TrimPrefix(n.name(), fs.root.name()), "/")
+	return strings.TrimSuffix(name, " (deleted)")
+}
 
 // name returns a path of n for messages.
 func (n *inode) name() string {

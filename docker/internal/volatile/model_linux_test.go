@@ -255,17 +255,22 @@ func TestAgainstModel(t *testing.T) {
 	}
 	for i, model := range system.Writebacks {
 		t.Run(string(model), func(t *testing.T) {
-			r := newRig(t, model, 1)
+			r, dirs := newRig(t, model, 1), dirs
+			if model == system.WritebackStrict {
+				dirs = 40 // for content, it has the code of none
+			}
 			var all []*sequence
 			for seed := range uint64(dirs) {
 				s := &sequence{rig: r, dir: fmt.Sprint(seed), draw: rand.New(rand.NewPCG(seed, uint64(i))), names: map[string]*modelFile{}}
 				r.ok(os.Mkdir(r.path(s.dir), 0o755))
 				all = append(all, s)
 			}
+			r.Sync()
 			survived := map[string]int{}
 			for range lives {
 				for _, s := range all {
 					s.live()
+					r.ok(fsync(r.path(s.dir))) // TestStrictAgainstModel has unsynced names
 				}
 				r.powerLoss()
 				for _, s := range all {
@@ -273,7 +278,7 @@ func TestAgainstModel(t *testing.T) {
 				}
 			}
 			t.Log(survived)
-			if survived["none"] < dirs/4 || model != system.WritebackNone && min(survived["some"], survived["all"]) < dirs/4 {
+			if survived["none"] < dirs/4 || (model == system.WritebackOrdered || model == system.WritebackPages) && min(survived["some"], survived["all"]) < dirs/4 {
 				t.Errorf("files by surviving changes: %v, want %d of each possible kind", survived, dirs/4)
 			}
 		})

@@ -20,7 +20,7 @@ func (fs *fileSystem) create(in *fuse.InHeader, name string, mode uint32, out *f
 				mode |= unix.S_ISGID
 			}
 		}
-		if err := mk(dir.fd); err != nil {
+		if err := fs.addName(dir, name, func() error { return mk(dir.fd) }); err != nil {
 			return err
 		}
 		if err := unix.Fchownat(dir.fd, name, int(in.Uid), int(gid), unix.AT_SYMLINK_NOFOLLOW); err != nil {
@@ -51,18 +51,27 @@ func (fs *fileSystem) Symlink(_ <-chan struct{}, in *fuse.InHeader, target, name
 }
 
 func (fs *fileSystem) Readlink(_ <-chan struct{}, in *fuse.InHeader) ([]byte, fuse.Status) {
-	target := make([]byte, unix.PathMax)
-	status := fs.with(in.NodeId, func(n *inode) error {
-		size, err := unix.Readlinkat(n.fd, "", target)
-		target = target[:max(size, 0)]
+	var target []byte
+	status := fs.with(in.NodeId, func(n *inode) (err error) {
+		target, err = n.target()
 		return err
 	})
 	return target, status
 }
 
+// target returns the content of a symbolic link.
+func (n *inode) target() ([]byte, error) {
+	target := make([]byte, unix.PathMax)
+	size, err := unix.Readlinkat(n.fd, "", target)
+	return target[:max(size, 0)], err
+}
+
 func (fs *fileSystem) Link(_ <-chan struct{}, in *fuse.LinkIn, name string, out *fuse.EntryOut) fuse.Status {
 	return fs.with(in.NodeId, func(dir *inode) error {
-		if err := unix.Linkat(unix.AT_FDCWD, fs.byID[in.Oldnodeid].path(), dir.fd, name, unix.AT_SYMLINK_FOLLOW); err != nil {
+		link := func() error {
+			return unix.Linkat(unix.AT_FDCWD, fs.byID[in.Oldnodeid].path(), dir.fd, name, unix.AT_SYMLINK_FOLLOW)
+		}
+		if err := fs.addName(dir, name, link); err != nil {
 			return err
 		}
 		return fs.enter(dir, name, out)
@@ -71,20 +80,34 @@ func (fs *fileSystem) Link(_ <-chan struct{}, in *fuse.LinkIn, name string, out 
 
 func (fs *fileSystem) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to string) fuse.Status {
 	return fs.with(in.NodeId, func(dir *inode) error {
-		return unix.Renameat2(dir.fd, from, fs.byID[in.Newdir].fd, to, uint(in.Flags))
+		newDir := fs.byID[in.Newdir]
+		rename := func() error { return unix.Renameat2(dir.fd, from, newDir.fd, to, uint(in.Flags)) }
+		return fs.changeNames(rename, place{dir, from}, place{newDir, to})
 	})
 }
 
 func (fs *fileSystem) Unlink(_ <-chan struct{}, in *fuse.InHeader, name string) fuse.Status {
-	return fs.with(in.NodeId, func(dir *inode) error { return unix.Unlinkat(dir.fd, name, 0) })
+	return fs.remove(in, name, 0)
 }
 
 func (fs *fileSystem) Rmdir(_ <-chan struct{}, in *fuse.InHeader, name string) fuse.Status {
-	return fs.with(in.NodeId, func(dir *inode) error { return unix.Unlinkat(dir.fd, name, unix.AT_REMOVEDIR) })
+	return fs.remove(in, name, unix.AT_REMOVEDIR)
+}
+
+func (fs *fileSystem) remove(in *fuse.InHeader, name string, flags int) fuse.Status {
+	return fs.with(in.NodeId, func(dir *inode) error {
+		return fs.changeNames(func() error { return unix.Unlinkat(dir.fd, name, flags) }, place{dir, name})
+	})
 }
 
 func (fs *fileSystem) FsyncDir(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
-	return fs.with(in.NodeId, func(*inode) error { return nil })
+	if status := fs.holdSync(in.NodeId); !status.Ok() {
+		return status
+	}
+	return fs.with(in.NodeId, func(dir *inode) error {
+		fs.syncDir(dir)
+		return nil
+	})
 }
 
 func (fs *fileSystem) OpenDir(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {

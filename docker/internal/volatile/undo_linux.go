@@ -24,9 +24,10 @@ const (
 
 // file is a backing file with its undo log.
 type file struct {
-	fd    int
-	model system.Writeback
-	log   []*record // oldest first: one a change in the ordered model, else at most one
+	fd     int
+	model  system.Writeback
+	log    []*record // oldest first: one a change in the ordered model, else at most one
+	failed *record   // restores the state before the syncs that failed; nil: the disk has all clean pages
 }
 
 // record restores an earlier state of a file.
@@ -43,11 +44,17 @@ type page struct {
 	end   int64  // the size of the file that these writes need
 }
 
-func (f *file) sync() { f.log = nil }
+func (f *file) sync() {
+	f.rewriteFailed()
+	f.log = nil
+}
 
 func (f *file) unsynced() (bytes int64) {
 	for _, r := range f.log {
 		bytes += r.bytes
+	}
+	if f.failed != nil {
+		bytes += f.failed.bytes
 	}
 	return bytes
 }
@@ -93,7 +100,12 @@ func (f *file) save(r *record, from, to int64) error {
 
 // saveTail saves the pages from an offset on. It skips holes, which may be terabytes long.
 func (f *file) saveTail(r *record, from int64) error {
-	for from < r.size {
+	return f.eachExtent(from, r.size, func(from, to int64) error { return f.save(r, from, to) })
+}
+
+// eachExtent visits the ranges between the holes that begin before the offset to.
+func (f *file) eachExtent(from, to int64, visit func(from, to int64) error) error {
+	for from < to {
 		data, err := unix.Seek(f.fd, from, unix.SEEK_DATA)
 		if errors.Is(err, unix.ENXIO) {
 			break
@@ -104,7 +116,7 @@ func (f *file) saveTail(r *record, from int64) error {
 		if from, err = unix.Seek(f.fd, data, unix.SEEK_HOLE); err != nil {
 			return err
 		}
-		if err := f.save(r, data, from); err != nil {
+		if err := visit(data, from); err != nil {
 			return err
 		}
 	}
@@ -179,6 +191,9 @@ func (f *file) truncate(to int64) error {
 	r.bytes += max(size-to, 0)
 	if durable {
 		r.resize(to)
+		if f.failed != nil {
+			f.failed.resize(to)
+		}
 	}
 	return nil
 }
@@ -194,8 +209,13 @@ func (f *file) allocate(from, to int64) error {
 }
 
 // writeBack chooses the unsynced changes that survive a power loss, by the file's model. It removes
-// their records from the undo log, so that undo reverts only the other changes.
+// their records from the undo log, so that undo reverts only the other changes. After a failed sync,
+// none survives.
 func (f *file) writeBack(rand *rand.Rand) {
+	if f.failed != nil {
+		f.doomFailed()
+		return
+	}
 	switch f.model {
 	case system.WritebackOrdered:
 		f.log = f.log[rand.IntN(len(f.log)+1):]

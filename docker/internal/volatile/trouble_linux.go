@@ -1,0 +1,185 @@
+package volatile
+
+import (
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
+)
+
+// Trouble is a malfunction of a disk. The zero Trouble is a disk that works.
+type Trouble struct {
+	Delay      time.Duration // each sync takes this much longer
+	Stall      bool          // syncs return only when the trouble changes
+	FailWrites bool          // writes fail with EIO, and have no effect
+	FailSyncs  bool          // syncs that have something to write fail with EIO
+	Full       bool          // no file can grow beyond its last page, or be created
+	Once       bool          // only the first write or sync fails
+	// Files is a pattern for the last elements of the paths of the affected files and directories; "": all.
+	Files string
+	// Interrupt makes the syncs that Delay or Stall would hold fail with EINTR, and without an effect.
+	// No signal ends a process that waits for an answer of FUSE, so a kill needs this.
+	Interrupt bool
+}
+
+// A Troubler causes trouble for the disks of one node. The zero value causes none. It is safe for concurrent use.
+type Troubler struct {
+	mu       sync.Mutex
+	now      Trouble
+	changed  chan struct{} // closed when now changes; nil: nobody waits
+	affected int64         // calls that failed or were held, under any trouble
+	spent    bool          // a call has failed under now
+}
+
+// Set replaces the trouble. Held syncs go on under the new one. Set returns the count of State,
+// at the instant of the change.
+func (t *Troubler) Set(next Trouble) (affected int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if next != t.now {
+		if t.changed != nil {
+			close(t.changed)
+		}
+		t.now, t.changed, t.spent = next, nil, false
+	}
+	return t.affected
+}
+
+// State returns the trouble, and the number of calls that have failed or were held so far.
+func (t *Troubler) State() (now Trouble, affected int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.now, t.affected
+}
+
+// strikes reports whether a call is affected, and counts it if so. applies tests whether a trouble
+// concerns that kind of call. file returns the path of its file.
+func (t *Troubler) strikes(applies func(Trouble) bool, file func() string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !applies(t.now) || t.spent || t.now.Files != "" && !matchesEnd(t.now.Files, file()) {
+		return false
+	}
+	t.affected, t.spent = t.affected+1, t.now.Once
+	return true
+}
+
+// matchesEnd reports whether the last elements of a path match the pattern.
+func matchesEnd(pattern, file string) bool {
+	elements := strings.Split(file, "/")
+	elements = elements[max(0, len(elements)-1-strings.Count(pattern, "/")):]
+	ok, _ := path.Match(pattern, strings.Join(elements, "/"))
+	return ok
+}
+
+func (t Trouble) holds() bool       { return t.Stall || t.Delay > 0 }
+func (t Trouble) failsWrites() bool { return t.FailWrites }
+func (t Trouble) failsSyncs() bool  { return t.FailSyncs }
+func (t Trouble) full() bool        { return t.Full }
+
+// wait returns when a held sync may go on, or when stopped is closed.
+func (t *Troubler) wait(stopped <-chan struct{}) error {
+	for begun := time.Now(); ; {
+		t.mu.Lock()
+		if t.changed == nil {
+			t.changed = make(chan struct{})
+		}
+		now, changed := t.now, t.changed
+		t.mu.Unlock()
+		var done <-chan time.Time
+		switch {
+		case !now.holds():
+			return nil
+		case now.Interrupt:
+			return unix.EINTR
+		case !now.Stall:
+			done = time.After(now.Delay - time.Since(begun))
+		}
+		select {
+		case <-done:
+			return nil
+		case <-stopped:
+			return unix.EIO
+		case <-changed:
+		}
+	}
+}
+
+// Attach makes t the source of the disk's trouble, also after a power loss.
+func (d *Disk) Attach(t *Troubler) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.fs.mu.Lock()
+	defer d.fs.mu.Unlock()
+	d.troubler, d.fs.troubler = t, t
+}
+
+// troubled reports whether a call about n is affected by trouble for which applies holds.
+func (fs *fileSystem) troubled(applies func(Trouble) bool, n *inode) bool {
+	return fs.troubler.strikes(applies, func() string { return fs.relative(n) })
+}
+
+// holdSync delays a sync of the inode id as the trouble demands. Other requests are served meanwhile.
+func (fs *fileSystem) holdSync(id uint64) fuse.Status {
+	var holder *Troubler
+	fs.with(id, func(n *inode) error {
+		if fs.troubled(Trouble.holds, n) {
+			holder = fs.troubler
+		}
+		return nil
+	})
+	if holder == nil {
+		return fuse.OK
+	}
+	return fuse.ToStatus(holder.wait(fs.stopped))
+}
+
+// syncFile syncs n, unless the trouble makes that fail.
+func (fs *fileSystem) syncFile(n *inode) error {
+	if len(n.log) > 0 && fs.troubled(Trouble.failsSyncs, n) {
+		n.failSync()
+		return unix.EIO
+	}
+	n.sync()
+	return nil
+}
+
+// writeFile writes as much of data as the trouble allows.
+func (fs *fileSystem) writeFile(n *inode, data []byte, at int64) (int64, error) {
+	if fs.troubled(Trouble.failsWrites, n) {
+		n.stale = true // the kernel keeps a mapped page that it could not write back
+		return 0, unix.EIO
+	}
+	end, full := fs.room(n, at+int64(len(data)))
+	if end <= at && full != nil {
+		return 0, full
+	}
+	size, err := n.write(data[:end-at], at)
+	if err != nil {
+		return size, err
+	}
+	return size, full
+}
+
+// room returns size if n may be that large. Otherwise it returns the largest size that n may have, and ENOSPC.
+func (fs *fileSystem) room(n *inode, size int64) (int64, error) {
+	if now, _ := fs.troubler.State(); !now.Full {
+		return size, nil
+	}
+	has, err := n.size()
+	if has = (has + pageSize - 1) / pageSize * pageSize; err == nil && size > has && fs.troubled(Trouble.full, n) {
+		return has, unix.ENOSPC
+	}
+	return size, nil
+}
+
+// addName runs mk, which creates a name in dir, unless the disk is full.
+func (fs *fileSystem) addName(dir *inode, name string, mk func() error) error {
+	if fs.troubler.strikes(Trouble.full, func() string { return path.Join(fs.relative(dir), name) }) {
+		return unix.ENOSPC
+	}
+	return fs.changeNames(mk, place{dir, name})
+}

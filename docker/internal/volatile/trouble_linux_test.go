@@ -1,0 +1,199 @@
+package volatile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/torture-harness/torture/system"
+)
+
+func (r *rig) fails(what string, got error, want unix.Errno) {
+	if !errors.Is(got, want) {
+		r.Helper()
+		r.Errorf("%s: got %v, want %v", what, got, want)
+	}
+}
+
+func pwrite(fd int, data string, at int64) error {
+	_, err := unix.Pwrite(fd, []byte(data), at)
+	return err
+}
+
+// awaitAffected waits until n calls have been affected.
+func (r *rig) awaitAffected(n int64) {
+	for _, affected := r.troubler.State(); affected < n; _, affected = r.troubler.State() {
+		runtime.Gosched()
+	}
+}
+
+func TestFailedSync(t *testing.T) {
+	for name, lose := range map[string]func(r *rig, fd int){
+		"power loss": func(r *rig, _ int) { r.powerLoss() },
+		"Evict":      func(r *rig, _ int) { r.ok(r.Evict()) },
+		"close": func(r *rig, fd int) {
+			r.ok(unix.Dup3(r.synced("other", ""), fd, unix.O_CLOEXEC))
+			for r.Unsynced() > 0 { // the kernel reports the close later
+				runtime.Gosched()
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, system.WritebackNone, 1)
+			fd := r.synced("f", "old")
+			r.troubler.Set(Trouble{FailSyncs: true})
+			r.write(fd, []byte("newer"), 0)
+			r.fails("sync", unix.Fsync(fd), unix.EIO)
+			r.ok(unix.Fsync(fd))
+			r.troubler.Set(Trouble{})
+			r.ok(unix.Fsync(fd))
+			r.want("f", "newer")
+			lose(r, fd)
+			r.want("f", "old")
+		})
+	}
+}
+
+// The stupid model has the content of the cache and of the disk, and a dirty bit for each page.
+func TestFailedSyncsAgainstModel(t *testing.T) {
+	for _, model := range system.Writebacks {
+		r := newRig(t, model, 1)
+		want := map[string][]byte{}
+		for seed := range uint64(100) {
+			name, draw := fmt.Sprint(seed), rand.New(rand.NewPCG(seed, 0))
+			fd := r.synced(name, "")
+			var cache, disk []byte
+			grow := func(b []byte, size int) []byte { return append(b, make([]byte, max(0, size-len(b)))...) }
+			for step := range 1 + draw.IntN(8) {
+				dirty := map[int]bool{}
+				for range 1 + draw.IntN(2) {
+					at, data := draw.IntN(3*pageSize), bytes.Repeat([]byte{byte(step + 1)}, 1+draw.IntN(pageSize))
+					r.write(fd, data, at)
+					cache = grow(cache, at+len(data))
+					copy(cache[at:], data)
+					dirty[at/pageSize], dirty[(at+len(data)-1)/pageSize] = true, true
+				}
+				r.troubler.Set(Trouble{FailSyncs: draw.IntN(2) == 0})
+				if unix.Fsync(fd) == nil {
+					disk = grow(disk, len(cache))
+					for p := range dirty {
+						copy(disk[p*pageSize:], cache[p*pageSize:min(len(cache), (p+1)*pageSize)])
+					}
+				}
+				r.ok(unix.Fsync(fd))
+			}
+			r.want(name, string(cache))
+			want[name] = disk
+		}
+		r.troubler.Set(Trouble{})
+		r.ok(fsync(r.at))
+		if loss := r.powerLoss(); loss.Files < len(want)/2 {
+			t.Errorf("%s: only %d files lost bytes", model, loss.Files)
+		}
+		for name, disk := range want {
+			r.want(name, string(disk))
+		}
+	}
+}
+
+// A store may cut its log back after a failed sync, and go on.
+func TestTruncationRepairsAFailedSync(t *testing.T) {
+	for _, model := range system.Writebacks {
+		r := newRig(t, model, 1)
+		fd := r.synced("f", "old")
+		r.Sync()
+		r.troubler.Set(Trouble{FailSyncs: true, Once: true})
+		r.write(fd, bytes.Repeat([]byte("x"), 2*pageSize), 3)
+		r.fails("sync", unix.Fsync(fd), unix.EIO)
+		r.ok(errors.Join(unix.Ftruncate(fd, 3), pwrite(fd, "new", 3), unix.Fsync(fd)))
+		r.powerLoss()
+		r.want("f", "oldnew")
+	}
+}
+
+func TestFailedWrite(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.ok(os.Mkdir(r.path("wal"), 0o755))
+	log, other := r.synced("wal/1.log", "old"), r.synced("1.log", "old")
+	r.troubler.Set(Trouble{FailWrites: true, Files: "wal/*.log"})
+	r.fails("first write", pwrite(log, "new", 0), unix.EIO)
+	r.fails("second write", pwrite(log, "new", 3), unix.EIO)
+	r.ok(pwrite(other, "new", 0))
+	r.want("wal/1.log", "old")
+	if n := r.troubler.Set(Trouble{FailWrites: true, Once: true}); n != 2 {
+		t.Errorf("%d calls were affected, want 2", n)
+	}
+	r.fails("first write", pwrite(other, "new", 0), unix.EIO)
+	r.ok(pwrite(other, "new", 0))
+}
+
+func TestNoSpace(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	fd := r.synced("f", "old")
+	r.troubler.Set(Trouble{Full: true})
+	r.ok(pwrite(fd, "newer", 0))
+	if n, err := unix.Pwrite(fd, []byte("torn"), pageSize-2); n != 2 || err != nil {
+		t.Errorf("a write across the last page's end: got %d, %v, want 2", n, err)
+	}
+	for what, err := range map[string]error{
+		"write": pwrite(fd, "x", pageSize), "truncate": unix.Ftruncate(fd, pageSize+1), "fallocate": unix.Fallocate(fd, 0, 0, pageSize+1),
+		"create": os.WriteFile(r.path("g"), nil, 0o644), "mkdir": os.Mkdir(r.path("g"), 0o755),
+		"link": os.Link(r.path("f"), r.path("g")), "symlink": os.Symlink("f", r.path("g")),
+	} {
+		r.fails(what, err, unix.ENOSPC)
+	}
+	var st unix.Statfs_t
+	if r.ok(unix.Statfs(r.at, &st)); st.Bavail != 0 || st.Bfree != 0 || st.Blocks == 0 {
+		t.Errorf("statfs: %+v", st)
+	}
+	r.ok(errors.Join(unix.Fsync(fd), os.Rename(r.path("f"), r.path("g")), unix.Ftruncate(fd, 5)))
+	r.troubler.Set(Trouble{})
+	r.ok(pwrite(fd, strings.Repeat("x", pageSize), 5))
+}
+
+func TestHeldSync(t *testing.T) {
+	for _, held := range []Trouble{{Stall: true}, {Delay: time.Hour}} {
+		r := newRig(t, system.WritebackNone, 1)
+		const files = 20 // more than the server has readers
+		var fds []int
+		for i := range files {
+			fds = append(fds, r.synced(fmt.Sprint(i), "old"))
+		}
+		done := make(chan error)
+		hold := func(content string, affected int64) {
+			r.troubler.Set(held)
+			for _, fd := range fds {
+				r.write(fd, []byte(content), 0)
+				go func() { done <- unix.Fsync(fd) }()
+			}
+			r.awaitAffected(affected)
+			r.ok(os.WriteFile(r.path("other"), []byte(content), 0o644))
+			select {
+			case err := <-done:
+				t.Fatalf("%+v: a sync has returned %v", held, err)
+			default:
+			}
+		}
+		hold("new", files)
+		r.troubler.Set(Trouble{Delay: time.Millisecond})
+		for range files {
+			r.ok(<-done)
+		}
+		hold("bad", 2*files)
+		r.powerLoss()
+		for i := range files {
+			if <-done == nil {
+				t.Errorf("%+v: a sync succeeds at a power loss", held)
+			}
+			r.want(fmt.Sprint(i), "new")
+		}
+	}
+}
