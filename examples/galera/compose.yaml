@@ -1,4 +1,4 @@
-# Three nodes of MariaDB 10.11 with Galera. The client is ../mariadb/client.go.
+# Three nodes of MariaDB 10.11 with Galera. The client is ../mariadb/client.go, and docs/examples.md has the commands.
 x-node: &node
   command:
     - sh
@@ -11,8 +11,11 @@ x-node: &node
           mariadb-install-db --defaults-file=/etc/galera.cnf --wsrep-on=OFF
           peers=
         fi
+      else # after a crash, only InnoDB knows the node's last commit
+        position=$$(mariadbd --defaults-file=/etc/galera.cnf --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
       fi
-      exec mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-node-address=$$TORTURE_NODE
+      exec mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-node-address=$$TORTURE_NODE \
+        $${position:+--wsrep-start-position=$$position} --wsrep-sync-wait=${SYNC_WAIT:-1} --innodb-flush-log-at-trx-commit=${FLUSH:-1}
   user: app
   expose: [3306]
   volumes: [/data, ./galera.cnf:/etc/galera.cnf:ro]

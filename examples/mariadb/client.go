@@ -1,8 +1,9 @@
 // Command mariadb is a client program for MariaDB and Galera. It serves the workloads list-append,
-// rw-register and long-fork. Its argument is the isolation level.
+// rw-register, long-fork and register. Its argument is the isolation level.
 package main
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -23,7 +24,7 @@ var levels = map[string]sql.IsolationLevel{
 
 type request struct {
 	F, Address, Workload string
-	Value                json.RawMessage
+	Key, Value           json.RawMessage
 	Timeout              float64
 }
 
@@ -54,8 +55,15 @@ func main() {
 			var steps [][3]json.RawMessage
 			must(json.Unmarshal(r.Value, &steps))
 			out.Encode(transact(ctx, db, steps, strings.HasSuffix(hello.Workload, "append")))
+		case "read", "write": // a transaction of one step, on the row 7 for the key "k7"
+			steps := [][3]json.RawMessage{{[]byte(`"` + r.F[:1] + `"`), bytes.Trim(r.Key, `"k`), r.Value}}
+			a := transact(ctx, db, steps, false)
+			if a["type"] == "ok" {
+				a["value"] = steps[0][2]
+			}
+			out.Encode(a)
 		default:
-			log.Fatalf("no operation %s: use the workload list-append, rw-register or long-fork", r.F)
+			log.Fatalf("no operation %s: use the workload list-append, rw-register, long-fork or register", r.F)
 		}
 		cancel()
 	}
