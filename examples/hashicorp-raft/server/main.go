@@ -1,0 +1,60 @@
+// Command server is a store of registers on hashicorp/raft. Its flags turn on two well-known
+// shortcuts. It keeps its files in /data, speaks Raft on port 7000, and serves HTTP on port 8000.
+package main
+
+import (
+	"flag"
+	"log"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+)
+
+const raftPort, httpPort = ":7000", ":8000"
+
+func main() {
+	name := flag.String("name", "", "this node's host name")
+	founders := flag.String("founders", "", "host names of the first members, separated by commas")
+	localReads := flag.Bool("local-reads", false, "answer reads from memory while this node believes that it leads")
+	noSync := flag.Bool("no-sync", false, "do not sync the log")
+	flag.Parse()
+
+	config := raft.DefaultConfig()
+	config.LocalID = raft.ServerID(*name)
+	config.LogLevel = "info"
+	config.HeartbeatTimeout, config.ElectionTimeout = 500*time.Millisecond, 500*time.Millisecond
+	config.ShutdownOnRemove = false
+	config.TrailingLogs = 16 // so a follower that lags soon needs a snapshot
+
+	db, err := raftboltdb.New(raftboltdb.Options{Path: "/data/raft.db", NoSync: *noSync})
+	must(err)
+	snapshots, err := raft.NewFileSnapshotStore("/data", 2, os.Stderr)
+	must(err)
+	transport, err := raft.NewTCPTransport(*name+raftPort, nil, 3, time.Second, os.Stderr)
+	must(err)
+
+	restarted, err := raft.HasExistingState(db, db, snapshots)
+	must(err)
+	if !restarted {
+		var members raft.Configuration
+		for founder := range strings.SplitSeq(*founders, ",") {
+			members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(founder), Address: raft.ServerAddress(founder + raftPort)})
+		}
+		must(raft.BootstrapCluster(config, db, db, snapshots, transport, members))
+	}
+
+	s := server{store: newStore(), localReads: *localReads}
+	s.raft, err = raft.NewRaft(config, s.store, db, db, snapshots, transport)
+	must(err)
+	log.Fatal(http.ListenAndServe(httpPort, s.routes()))
+}
+
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

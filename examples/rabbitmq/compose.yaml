@@ -1,0 +1,27 @@
+# Three nodes of RabbitMQ 3.10. docs/examples.md has the commands.
+services:
+  broker:
+    command:
+      - sh
+      - -ec
+      - exec /usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server
+    environment:
+      HOME: /data
+      RABBITMQ_MNESIA_BASE: /data/mnesia
+      RABBITMQ_LOG_BASE: /tmp
+      RABBITMQ_LOGS: "-"
+      RABBITMQ_ENABLED_PLUGINS_FILE: /tmp/plugins
+      # One scheduler that does not spin, since the nodes share a machine.
+      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: -setcookie example +S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none
+    user: app
+    expose: [5672]
+    volumes:
+      - /data
+      - ./rabbitmq.conf:/etc/rabbitmq/rabbitmq.conf:ro
+      - ./definitions.json:/etc/rabbitmq/definitions.json:ro
+    deploy: {replicas: 3}
+    x-torture:
+      # Autoheal closes the port for clients for a while, but not the one for peers.
+      alive: {port: 25672}
+      ready: {port: 5672}
+      recipe: {suite: bookworm, packages: [rabbitmq-server]}
