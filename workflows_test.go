@@ -20,7 +20,7 @@ func TestWorkflows(t *testing.T) {
 		t.Fatal(err)
 	}
 	host := regexp.MustCompile(`\w+://\S+|\b[\w.-]+\.(com|org|net|io|dev)\b`)
-	call := regexp.MustCompile(`(?m)(?:run:|^\s*step .*) make((?: [a-z-]+)+)`)
+	call := regexp.MustCompile(`(?m)(?:run:|command:.*|^\s*step .*) make((?: [a-z-]+)+)`)
 	calls := 0
 	for _, file := range append(workflows, ".ci/run") {
 		text, err := os.ReadFile(file)

@@ -109,12 +109,41 @@ jobs:
             ./torture reproduce "$id" || failed=1
           done
           exit $failed
-      - if: success() || failure()
-        run: examples/check ./torture
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
           name: failing-systems
+          path: runs/
+  # The findings and controls of docs/examples.md, and the container tests that are too long for CI.
+  long:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: examples
+            command: examples/check ./torture
+          - name: containers
+            command: TORTURE_NIGHTLY=1 make containers
+    env:
+      TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
+    steps:
+      - if: vars.DEBIAN_MIRROR == ''
+        run: |
+          echo "::error::Set the repository's variable DEBIAN_MIRROR to the URL of a Debian mirror."
+          exit 1
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26.x"
+      - run: sudo apt-get install -y debian-archive-keyring
+      - run: make build
+      - run: ${{ matrix.command }}
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: failing-${{ matrix.name }}
           path: runs/
   race:
     runs-on: ubuntu-latest
