@@ -43,6 +43,7 @@ var faultEffects = map[nemesis.Kind]string{
 	nemesis.Reorder:     "later messages overtake some messages to the node",
 	nemesis.Bandwidth:   "messages from the node pass at a limited rate",
 	nemesis.Client:      "the node is cut off from clients only",
+	nemesis.Corrupt:     "the node is killed, and one of its files is damaged; always in the same minority",
 	nemesis.Membership:  "the node leaves the group, and joins it again",
 	nemesis.Maintenance: "an administrator requests an operation, such as a leadership transfer or a shard split",
 }

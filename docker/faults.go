@@ -46,6 +46,9 @@ func (w *World) nemesis(op histories.Op) {
 	if inject {
 		timeout = injectTimeout + w.slack
 	}
+	if f.Kind == nemesis.Corrupt && !inject {
+		timeout += recoveryLimit(w.slack) // a victim that refuses to start is started once more
+	}
 	w.working.Go(func() {
 		ctx, cancel := context.WithTimeout(w.ctx, timeout)
 		defer cancel()
@@ -120,6 +123,11 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 	case f.Kind.Petitions():
 		e.Checks = w.awaitAccepted(ctx, f, inject)
 		return e, nil
+	case f.Kind == nemesis.Corrupt:
+		if inject {
+			e.Model = corruptModel
+		}
+		return e, w.enactCorruption(ctx, f, inject)
 	case ledger.TakesDown(f.Kind) || f.Kind == nemesis.Pause || f.Kind == nemesis.Clock:
 		return e, parallel.Each(w.faults.Struck(f), func(name string) error {
 			m := w.byName[name]

@@ -34,6 +34,8 @@ type Foreign struct {
 	// agents need fewer privileges.
 	Writeback system.Writeback
 	Seed      uint64 // decides which unsynced writes survive
+	// Corrupt gives the agents the privileges to damage the nodes' files.
+	Corrupt bool
 }
 
 // foreignProbePort and the next port carry the agents' probes of links. They lie above the
@@ -113,7 +115,7 @@ func (m *foreign) crashKind(_, code int, planned string) string {
 	switch {
 	case planned != "":
 		return planned
-	case restarts(m.node, code):
+	case restarts(m.node, code) && !m.loops():
 		return histories.CrashSupervised
 	case code == killed || code == terminated:
 		return histories.CrashExternal

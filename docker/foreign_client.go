@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"errors"
 
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
@@ -40,7 +41,7 @@ func (w *World) startClients(ctx context.Context) error {
 	if err := w.clients.Start(ctx); err != nil {
 		return err
 	}
-	return parallel.Each(w.foreigners(), func(m *foreign) error { return m.syncDisks(ctx) })
+	return parallel.Each(w.foreigners(), func(m *foreign) error { return errors.Join(m.noteFiles(ctx), m.syncDisks(ctx)) })
 }
 
 func (m *foreign) invoke(ctx context.Context, op histories.Op) (done histories.Op, _ uint64) {

@@ -50,6 +50,7 @@ func (m *foreign) equipAgent(ctx context.Context, host *container.HostConfig) er
 		v.Target = path.Join(disksDir, strconv.Itoa(i))
 		host.Mounts = append(host.Mounts, v)
 	}
+	m.equipForCorruption(host)
 	if m.w.cfg.Foreign.Writeback == "" || len(m.node.Data) == 0 {
 		return nil
 	}

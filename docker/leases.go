@@ -41,7 +41,7 @@ type intent struct {
 func (ls leases) intent(node string) intent {
 	return intent{
 		down:   len(ledger.On(ls, node, ledger.Ending...)) > 0,
-		gently: len(ledger.On(ls, node, nemesis.Kill, nemesis.Power)) == 0,
+		gently: len(ledger.On(ls, node, nemesis.Kill, nemesis.Power, nemesis.Corrupt)) == 0,
 		paused: len(ledger.On(ls, node, nemesis.Pause)) > 0,
 	}
 }

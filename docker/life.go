@@ -107,12 +107,12 @@ func (m *member) recordExit(life, code int) {
 	}
 	m.mu.Lock() // so that no restart is recorded before the crash
 	m.state = down
-	if planned == "" && kind != histories.CrashSupervised {
-		m.state = broken
-		m.w.setFailed(m.name, true)
-	}
 	m.w.setRole(m.name, histories.Role{})
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)
+	if planned == "" && kind != histories.CrashSupervised {
+		m.state = broken
+		m.noteEnd(kind)
+	}
 	m.mu.Unlock()
 	close(exited)
 	switch kind {

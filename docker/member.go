@@ -69,6 +69,7 @@ type member struct {
 	exited    chan struct{} // closed when the end of the current process is recorded
 	awaited   time.Time     // since when a cure waits for the node to answer; zero: none does
 	firstBoot time.Duration // time from the first start of a foreign node until it answered
+	harm      harm
 }
 
 func newMember(w *World, name string) *member {
@@ -225,7 +226,7 @@ func (m *member) invoke(ctx context.Context, op histories.Op) (done histories.Op
 	case down:
 		op.Error = histories.NotReceived
 	case broken:
-		op.Error = histories.NotReceived + ": the node ended by itself"
+		op.Error = m.endedError()
 	default:
 		return m.guest.invoke(ctx, op)
 	}

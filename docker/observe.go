@@ -71,6 +71,8 @@ func (w *World) observations(ctx context.Context, f nemesis.Fault, inForce bool)
 		switch f.Kind {
 		case nemesis.Kill, nemesis.Stop, nemesis.Power:
 			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkDown(ctx, f, inForce), nil }
+		case nemesis.Corrupt:
+			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkCorrupt(ctx, f, inForce), nil }
 		case nemesis.Pause:
 			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkPaused(ctx, inForce), nil }
 		case nemesis.Client:
@@ -102,6 +104,11 @@ func (w *World) checkUntilStable(ctx context.Context, f nemesis.Fault, inForce b
 			return nil, holders
 		}
 		bad := slices.ContainsFunc(checks, func(c nemesis.Check) bool { return !c.OK })
+		if bad {
+			if holders = w.keptDownBy(ctx, f, l.node); holders != nil {
+				return nil, holders
+			}
+		}
 		_, now, still := w.snapshot()
 		if !bad || calm && still && version == now || ctx.Err() != nil || time.Now().After(giveUp) {
 			return checks, nil

@@ -12,7 +12,9 @@ type clusterState struct {
 	inForce []Fault                    // including faults that are being injected or cured
 	counted []Fault                    // those of inForce that count against the budget: all but brief restarts
 	budget  Budget
-	brief   bool // the fault to choose is a brief restart
+	brief   bool     // the fault to choose is a brief restart
+	damaged []string // nodes that corruptions have struck
+	lasting []Fault  // those of inForce that never end: they stand for damaged nodes that stay down
 }
 
 // allows reports whether the budget has room for f.
@@ -65,7 +67,7 @@ func choose(r *rand.Rand, k Kind, terms []term, s clusterState) (Fault, outcome)
 	strict := r.IntN(2) == 0 && k.Disabling()
 	params := drawParams(r, k)
 	empty := s
-	empty.inForce, empty.counted = nil, nil
+	empty.inForce, empty.counted = s.lasting, s.lasting
 	result := impossible
 	for _, t := range terms {
 		d := t.candidate(r, k, params, s)
@@ -174,6 +176,9 @@ func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) can
 	}
 	if len(d.pool) == 0 {
 		return candidate{}
+	}
+	if k == Corrupt {
+		return s.corruption(d.pool)
 	}
 	if k == Maintenance {
 		return s.maintenance(r, d.pool)

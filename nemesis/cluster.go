@@ -18,6 +18,9 @@ type Cluster struct {
 	// BriefRestart is the longest restart that any nodes tolerate at any time, even all at
 	// once. Restarts up to this length do not count against the budget. 0: there are none.
 	BriefRestart time.Duration
+	// Replicas are the groups of nodes that hold copies of the same data. Corruptions strike a
+	// minority of each group, and no other node. nil: all nodes are one group.
+	Replicas [][]string
 }
 
 // declaredRoles returns the declared roles in the order of the nodes, each once.

@@ -77,6 +77,14 @@ type Params struct {
 	Value json.RawMessage `json:"value,omitempty"`
 	// File is a pattern of the files that a disk or corrupt fault affects. "": any file.
 	File string `json:"file,omitempty"`
+	// Byte, Bit, Length and Source place the damage of a corrupt fault. Byte is the offset of the
+	// flip, of the cut, or within the block. Bit counts from 0, the least significant. Length is the
+	// size of a block, and Source the offset of the block that is misplaced. Those that are missing,
+	// or beyond the end of the file, are drawn.
+	Byte   *int64 `json:"byte,omitempty"`
+	Bit    *int   `json:"bit,omitempty"`
+	Length int64  `json:"length,omitempty"`
+	Source *int64 `json:"source,omitempty"`
 	// Trigger is the event at which a fault of any kind falls. nil: it falls at once.
 	Trigger *Trigger `json:"trigger,omitempty"`
 }

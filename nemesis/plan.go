@@ -102,6 +102,9 @@ func (p Plan) Validate() error {
 			errs = append(errs, fmt.Errorf("aim %q: the part for %s applies to none of the faults of this run (%s). Change --aim or --nemesis", p.Aim, t.scope(), join(p.Kinds)))
 		}
 	}
+	if err := p.checkCorruptible(); err != nil {
+		return errors.Join(append(errs, err)...)
+	}
 	for _, k := range p.sorted() {
 		errs = append(errs, p.checkPossible(k))
 		if t, ok := p.Triggers[k]; ok {

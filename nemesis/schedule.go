@@ -118,6 +118,7 @@ const (
 	drawBriefDuration // part of the seed for the duration of a brief restart
 	drawHasty         // part of the seed; it decides which faults do not wait for the cluster to serve
 	drawSeries        // part of the seed; it decides which crashes begin a series of crashes
+	drawShape         // part of the seed; it decides with which shape the turns of a kind begin
 )
 
 func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -198,6 +199,9 @@ func (s *schedule) rand(ctx gen.Context, i int, n, draw uint64) *rand.Rand {
 func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 	l := s.states[i]
 	shortest, scale := minDuration(l.fault, s.rules.containers), s.scaleOf(l.kind)
+	if l.kind == Corrupt {
+		scale /= corruptBrevity
+	}
 	switch {
 	case s.turn.excludes(l.kind):
 		return shortest
@@ -304,6 +308,9 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
 		l.verified, l.brief, l.mild = false, brief, l.victim == "" && s.lacksOps(ctx, i)
 		f.Params.Then = s.series(ctx, i, l)
+		if l.kind == Corrupt {
+			f.Params.Shape = s.corruptShape(ctx, i)
+		}
 		if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
 			f.Params.Trigger = t
 		}
@@ -395,7 +402,8 @@ func (s *schedule) countSuccess() *schedule {
 	for i, l := range s.states {
 		// The checker counts no operations after the first cure, and overtime must agree with it.
 		uncounted := s.rules.pace != nil && l.tries > 0
-		if l.phase != inForce || !l.verified || uncounted || s.succeeded[i] >= s.rules.minOps {
+		underFault := l.phase == inForce && l.verified && !uncounted || l.kind == Corrupt && l.seen // damage outlasts its cure
+		if !underFault || s.succeeded[i] >= s.rules.minOps {
 			continue
 		}
 		if next == s {
@@ -419,7 +427,7 @@ func (s *schedule) cluster(ctx gen.Context) clusterState {
 			}
 		}
 	}
-	return c
+	return s.withDamage(ctx, c)
 }
 
 func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {

@@ -66,6 +66,9 @@ func (f *following) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 		return nil, &next, at
 	}
 	fault, err := nemesis.Decode(*op)
+	if fault.Kind == nemesis.Corrupt && op.F != histories.Inject {
+		return op, &next, at // the damage lasts, and another exchange could spread it to a majority
+	}
 	if err != nil || op.F != histories.Inject {
 		next.inForce = slices.DeleteFunc(slices.Clone(f.inForce), func(id string) bool { return id == fault.ID })
 		return op, &next, at

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/targets"
@@ -217,7 +218,7 @@ func (p *readBackPlan) reader(read targets.FinalOp, keys []string) gen.Generator
 			switch {
 			case done.Type == histories.OK:
 				return p.reader(read, keys[n:])
-			case read.AnsweredBy(done), first > 0 && done.Time >= first.Add(p.patience):
+			case read.AnsweredBy(done), done.Error == corruption.StaysDown, first > 0 && done.Time >= first.Add(p.patience):
 				return nil
 			}
 			return &afterPause{done.Time.Add(gap), attempt(cmp.Or(first, done.Time))}

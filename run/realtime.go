@@ -71,7 +71,7 @@ func (g *givingUp) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	}
 	var end histories.Time
 	switch {
-	case slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Failed }):
+	case slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Failed && !p.Damaged }):
 		end = next.began.Add(g.failed)
 	case !g.answered:
 		end = next.began.Add(g.silent)

@@ -168,7 +168,7 @@ func (r *recast) plays(part string) string {
 }
 
 // traces are the kinds of faults that leave a node changed after their cure.
-var traces = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.Clock, nemesis.Membership, nemesis.Maintenance}
+var traces = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.Clock, nemesis.Membership, nemesis.Maintenance, nemesis.Corrupt}
 
 // alike reports whether the schedule has treated a and b alike: no client used either,
 // and past faults would be the same with their names exchanged.

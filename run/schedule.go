@@ -42,6 +42,7 @@ func Schedule(h histories.History) []histories.Op {
 			ops[i].Value = histories.Encode(f)
 		}
 	}
+	pinDamage(ops, h)
 	return ops
 }
 

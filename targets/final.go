@@ -41,7 +41,11 @@ func (w Workload) FinalPhase(p Params) gen.Generator {
 			op.Node, op.Final = node, true
 			each = append(each, gen.Until(f.AnsweredBy, gen.Delay(100*time.Millisecond, gen.Repeat(gen.Of(op)))))
 		}
-		all = append(all, gen.Seq(each...))
+		if g := gen.Seq(each...); g != nil {
+			all = append(all, &unlessDeclined{final: g, node: node, patience: p.Recovery})
+		} else {
+			all = append(all, nil)
+		}
 	}
 	return gen.Any(all...)
 }

@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -70,6 +71,7 @@ func (r *rounds) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 func stallLimit(p Params) time.Duration { return 2*p.Recovery + time.Second }
 
 // refused reports whether a completion is the answer of a node that leaves the operation to another one.
+// A damaged node that stays down does so too.
 func refused(done gen.Op) bool {
-	return done.Type == histories.Fail && done.Error == string(system.NotLeader)
+	return done.Type == histories.Fail && (done.Error == string(system.NotLeader) || done.Error == corruption.StaysDown)
 }

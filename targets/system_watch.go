@@ -200,9 +200,8 @@ func (s watchState) follow(k int, after int64) gen.Generator {
 		if done.Type == histories.OK {
 			reach, _ = reachOf(done.Value, after)
 		}
-		refused := done.Type == histories.Fail && (done.Error == string(compacted) || done.Error == string(system.NotLeader))
 		switch {
-		case refused, done.Type == histories.OK && reach >= s.keys[k].greatest:
+		case refused(done), done.Type == histories.Fail && done.Error == string(compacted), done.Type == histories.OK && reach >= s.keys[k].greatest:
 			return nil
 		case reach > after:
 			return s.follow(k, reach)

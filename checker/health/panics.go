@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -26,12 +27,14 @@ import (
 //	panic              the node panicked
 //	external, oom      something outside the run ended the node: the verdict is Unknown
 //	other kinds        the node crashed for an unknown reason
+//
+// A node with a file that a fault has corrupted may end by itself.
 func Panics() checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		f := checker.Find(declarePanics())
 		f.Looked("panics and unplanned crashes")
 		reported := map[histories.Process]bool{} // of a node, that this life's panic was reported
-		crashes, foreign := 0, ""
+		crashes, foreign, damaged := 0, "", corruption.Read(h)
 		for i := range h.Len() {
 			if h.Process(i).Client() {
 				continue
@@ -60,12 +63,15 @@ func Panics() checker.Checker {
 						foreign = fmt.Sprintf("op %d: %s was killed by neither a fault nor itself: %s", i, op.Process, kind)
 					}
 				default:
+					if damaged.Damaged(op.Process.String(), i) {
+						break
+					}
 					f.Addf("unplanned-crash", []int{i}, "op %d: %s crashed without a fault: %s", i, op.Process, kind)
 				}
 			}
 		}
 		if crashes > 0 {
-			crashLoops(f, h)
+			crashLoops(f, h, damaged)
 		}
 		f.Stats["crashes"] = crashes
 		f.Undecided(foreign)
@@ -78,13 +84,13 @@ const loopMin = 3
 
 // crashLoops reports the supervised nodes that keep ending in the final phase, and serve no
 // operation afterwards.
-func crashLoops(f *checker.Findings, h histories.History) {
+func crashLoops(f *checker.Findings, h histories.History, damaged corruption.Accounts) {
 	ends := map[string][]int{}
 	for i := checker.EndingOf(h).From; i < h.Len(); i++ {
 		switch p := h.Process(i); {
 		case p.Client() && h.Type(i) == histories.OK:
 			delete(ends, h.Node(i))
-		case !p.Client() && supervised(h, i):
+		case !p.Client() && supervised(h, i) && !damaged.Damaged(p.String(), i):
 			ends[p.String()] = append(ends[p.String()], i)
 		}
 	}

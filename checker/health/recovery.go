@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -42,6 +43,7 @@ func (o *RecoveryOptions) UnmarshalJSON(b []byte) error {
 // A node is judged only if
 //
 //   - it is up and a member of the group at the end,
+//   - no fault has corrupted one of its files,
 //   - all faults had ended before the final phase,
 //   - clients tried for at least o.Recovery, not counting attempts that began within
 //     o.Recovery after the last fault, or that a client program left unanswered.
@@ -198,20 +200,23 @@ func (r *recovery) judge() {
 			a.until, a.why = r.h.Time(done), r.h.Error(done)
 		}
 	}
-	judged := map[string]bool{}
+	judged, damaged := map[string]bool{}, corruption.Read(r.h)
+	exempt := func(node string) bool {
+		return r.down[node] || r.removed[node] != "" || damaged.Damaged(node, r.h.Len())
+	}
 	for _, q := range order {
 		a := asked[q]
 		switch {
 		case a.answered:
 			judged[q.node] = true
-		case r.down[q.node] || r.removed[q.node] != "" || a.n == 0 || a.until-r.h.Time(a.first) < histories.Time(r.o.Recovery):
+		case exempt(q.node) || a.n == 0 || a.until-r.h.Time(a.first) < histories.Time(r.o.Recovery):
 		default:
 			judged[q.node] = true
 			r.unrecovered(q, a)
 		}
 	}
 	for _, n := range r.o.Nodes {
-		if !judged[n] && !r.down[n] && r.removed[n] == "" {
+		if !judged[n] && !exempt(n) {
 			r.Skipped("recovery of " + n + ": it was not asked for long enough")
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -211,7 +212,7 @@ func (s *stats) faults(h histories.History) {
 	for kind := range byKind {
 		kinds[kind] = true
 	}
-	table := map[string]any{}
+	table, damaged := map[string]any{}, corruption.Read(h)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		verified, cured, uncured, during := 0, 0, 0, 0
 		until := -1 // faults of a kind may overlap
@@ -228,7 +229,7 @@ func (s *stats) faults(h histories.History) {
 			}
 			verified++
 			end := v.Cure
-			if end < 0 || s.blackout(v) {
+			if end < 0 || s.blackout(v) || kind == "corrupt" { // damage outlasts its cure
 				end = h.Len()
 			}
 			during += s.between(max(v.InForce, until), end)
@@ -240,6 +241,7 @@ func (s *stats) faults(h histories.History) {
 		}
 		table[kind] = map[string]int{"injected": injected, "verified": verified, "cured": cured, "operations": during}
 		switch {
+		case (injected == 0 || verified > 0 && during < s.o.MinOps) && s.excusedKind(kind, damaged):
 		case injected == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
 		case verified == 0:

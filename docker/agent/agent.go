@@ -80,6 +80,8 @@ type agent struct {
 	tail     tail
 	listener listener
 	disks    disks
+
+	corrupter corrupter
 }
 
 func (a *agent) respond(r Response) error {
@@ -133,6 +135,8 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Dropped, err = a.ruler.dropped()
 	case r.Mount != nil:
 		err = a.disks.mount(*r.Mount)
+	case r.Corrupt != nil:
+		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
 	case r.Sync:
 		a.disks.sync()
 	case r.Power && !a.sabotaged:

@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/damage"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -37,6 +38,8 @@ type Request struct {
 	Sync bool `json:"sync,omitempty"`
 	// Power discards the unsynced writes of all mounted disks. The node must be down.
 	Power bool `json:"power,omitempty"`
+	// Corrupt is a step of a fault that damages a file.
+	Corrupt *damage.Request `json:"corrupt,omitempty"`
 	// Dropped requests the counters of a foreign system's packets that Rules.Deaf has dropped.
 	Dropped bool `json:"dropped,omitempty"`
 	// Inspect requests Response.Tampered.
@@ -60,6 +63,7 @@ type Response struct {
 	Refusal string            `json:"refusal,omitempty"` // result of an Ask that got a wrong answer
 	Lost    int64             `json:"lost,omitempty"`    // result of Request.Power, in bytes
 	Dropped map[string]int64  `json:"dropped,omitempty"` // result of Request.Dropped, by sender
+	Corrupt damage.Response   `json:"corrupt,omitzero"`  // result of Request.Corrupt
 	// Tampered means that the node has at some time changed or removed rules that were in force. It is a
 	// result of Request.Rules and Request.Inspect, and needs Hello.Guard.
 	Tampered bool `json:"tampered,omitempty"`

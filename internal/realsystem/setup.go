@@ -81,7 +81,8 @@ func Route(t targets.Target, w targets.Workload, s system.System) (targets.Targe
 // returns "" if the run does not need torture's own disks. asked is the user's choice; "" stands for
 // the default.
 func Writeback(asked string, kinds []nemesis.Kind, triggers []nemesis.Trigger) (string, error) {
-	if needsDisks(kinds, triggers) == "" {
+	mounting := slices.DeleteFunc(slices.Clone(kinds), func(k nemesis.Kind) bool { return k == nemesis.Corrupt }) // it works on plain volumes
+	if needsDisks(mounting, triggers) == "" {
 		if asked != "" {
 			return asked, errors.New("--writeback matters only in a power loss: add power to --nemesis")
 		}

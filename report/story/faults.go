@@ -149,6 +149,9 @@ func (s *scene) injected() (all []disturbance) {
 			s.outages[next].Kind == iv.Kind && s.outages[next].crash <= d.to && slices.Contains(f.Targets, s.outages[next].node)) {
 			continue
 		}
+		if toldAsDamage(iv) {
+			continue
+		}
 		d.mild = !iv.Verified || f.Kind != nemesis.Partition && f.Kind != nemesis.Pause
 		if f.Kind == nemesis.Maintenance && iv.Verified { // an event rather than a period
 			d.to, d.mild = iv.InForce, false

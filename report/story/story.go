@@ -74,7 +74,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 		explained.Kind = "revived"
 	}
 	told := s.events(templates[explained.Kind])
-	told = append(told, sentences(s.faults())...)
+	told = append(told, sentences(s.damages(), s.faults())...)
 	rule := r.rule(explained)
 	if rule != "" {
 		rule = "The broken rule (" + clip(s.Kind, 60) + "): " + rule

@@ -159,8 +159,10 @@ func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
 	if ctx.Err() != nil {
 		return ErrInterrupted
 	}
-	tr.System = &s
-	return err
+	if tr.System = &s; err != nil {
+		return err
+	}
+	return tr.Resolved(s)
 }
 
 // play runs the loop in a new world until it or ctx ends, and removes the world.
