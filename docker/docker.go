@@ -81,6 +81,9 @@ type Config struct {
 	Program string
 	// LogPatterns match lines of the nodes' logs that must be kept when a log exceeds its limit.
 	LogPatterns []*regexp.Regexp
+	// Triggers are events on which faults fall. The world adds a histories.TriggerRecord for each new
+	// leader and each matching line that they name.
+	Triggers []nemesis.Trigger
 	// Sabotage prevents faults from working as requested, to test that torture notices.
 	Sabotage Sabotage
 }
@@ -120,6 +123,7 @@ type World struct {
 	enacting    int                // changes of faults that are not carried out yet
 	changed     chan struct{}      // closed at the next change of faults
 	players     []histories.Player // roles of the nodes; replaced, never modified
+	led         bool               // some node has been a leader
 	unconfirmed []string           // objects that the engine may have created, but did not confirm
 
 	droppedBefore map[string]int64 // dropped packets on the links of each partition at its injection; guarded by mu
@@ -333,13 +337,17 @@ func (w *World) Roles() []histories.Player {
 	return w.players
 }
 
-// setRole stores the role that a node has reported. The zero Role means none.
-func (w *World) setRole(name string, role histories.Role) {
+// setRole stores the role that a node has reported. The zero Role means none. The result
+// reports whether the node has become a leader, and is not the first one of the run.
+func (w *World) setRole(name string, role histories.Role) (newLeader bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.players = slices.Clone(w.players) // generators may still use the old slice
 	p := &w.players[slices.Index(w.cfg.Nodes, name)]
+	elected := role.Role != "" && role.Role == w.cfg.Primary && p.Plays != role.Role
+	newLeader, w.led = elected && w.led, elected || w.led
 	p.Plays, p.Term = role.Role, role.Term
+	return newLeader
 }
 
 // Now returns the time since the cluster was up.

@@ -54,6 +54,7 @@ func (w *World) nemesis(op histories.Op) {
 		defer cancel()
 		begun := time.Now()
 		e, err := w.enact(ctx, f, inject)
+		e.Latency = w.latency(op, f)
 		if err == nil && !f.Kind.Petitions() {
 			w.observe(ctx, f, inject, &e)
 			err = w.countToll(ctx, f, inject, &e)

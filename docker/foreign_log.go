@@ -29,6 +29,7 @@ type fatalLog struct {
 	m        *member
 	logs     *runlog.Logs // of this node alone, since its patterns decide which lines survive a cut
 	patterns []*regexp.Regexp
+	watches  []*lineWatch // guarded by mu
 
 	mu      sync.Mutex
 	line    []byte // the line without an end so far; it outlives a process, as in the file
@@ -41,12 +42,12 @@ func newFatalLog(m *member, expressions []string) *fatalLog {
 	for _, text := range expressions {
 		patterns = append(patterns, regexp.MustCompile(text))
 	}
-	return &fatalLog{m: m, logs: runlog.New(store.Dir(m.w.cfg.Dir), patterns), patterns: patterns}
+	return &fatalLog{m: m, logs: runlog.New(store.Dir(m.w.cfg.Dir), patterns), patterns: patterns, watches: newLineWatches(m.w.cfg.Triggers)}
 }
 
 func (m *foreign) openLog() (io.WriteCloser, error) {
 	f, err := m.log.logs.Open(m.name, store.NodeLogName)
-	if err != nil || len(m.log.patterns) == 0 {
+	if err != nil || len(m.log.patterns)+len(m.log.watches) == 0 {
 		return f, err
 	}
 	return struct {
@@ -65,6 +66,9 @@ func (l *fatalLog) Write(b []byte) (int, error) {
 			break
 		}
 		line := bytes.TrimRight(l.line, "\r\n")
+		for _, watch := range l.watches {
+			watch.see(l.m, line)
+		}
 		if l.matched < loggedMax && slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) {
 			l.matched++
 			line = ansi.Strip(line)

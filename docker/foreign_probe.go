@@ -99,7 +99,11 @@ const leaderEvery = 250 * time.Millisecond
 
 // watchRole calls refreshRole until the run ends.
 func (m *foreign) watchRole() {
-	for m.refreshRole(m.w.ctx); m.w.rest(m.w.ctx, leaderEvery) == nil; {
+	pause := leaderEvery
+	if m.w.awaitsLeaders() && m.node.Leader.Exec == nil { // a command is too costly for that pace
+		pause = leaderSoon
+	}
+	for m.refreshRole(m.w.ctx); m.w.rest(m.w.ctx, pause) == nil; {
 		m.refreshRole(m.w.ctx)
 	}
 }
@@ -125,8 +129,11 @@ func (m *foreign) refreshRole(ctx context.Context) {
 	m.mu.Lock() // so that the record cannot follow that of the process's end
 	known := w.Roles()[slices.Index(w.cfg.Nodes, m.name)].Plays
 	if seen.Role != known && m.life == life && m.state == running {
-		w.setRole(m.name, seen)
+		newLeader := w.setRole(m.name, seen)
 		w.out.put(m.op(histories.SeenRoleRecord, seen), 0)
+		if newLeader {
+			w.announceLeader(m.name, 0)
+		}
 	}
 	m.mu.Unlock()
 }

@@ -72,8 +72,8 @@ func (k *recordKeeper) read(line []byte) {
 		k.panicLife = k.member.currentLife()
 	case histories.RoleRecord:
 		var v histories.Role
-		if json.Unmarshal(r.Value, &v) == nil {
-			k.member.w.setRole(k.member.name, v)
+		if json.Unmarshal(r.Value, &v) == nil && k.member.w.setRole(k.member.name, v) {
+			k.member.w.announceLeader(k.member.name, r.Lamport)
 		}
 	}
 	if f := k.member.w.cfg.Records; f != nil {

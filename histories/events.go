@@ -42,6 +42,7 @@ const (
 	StormRecord         = "message-storm"  // the run ended early, because the nodes sent too many messages (Op.Value: Storm)
 	LivelockRecord      = "livelock"       // an event handler of a node does not end (Op.Value: Livelock). A simulated run ends early then. In containers, the node writes the record itself, and the run goes on
 	AnsweredAmissRecord = "answered-amiss" // an operation received the answer to another one (Op.Value: Amiss)
+	TriggerRecord       = "trigger"        // an event on which faults may fall occurred at the node (Op.Value: Trigger)
 )
 
 // NotReceived is the beginning of Op.Error if it is certain that no node received the
@@ -133,6 +134,12 @@ type Livelock struct {
 type Amiss struct {
 	Op  int    `json:"op"`
 	Why string `json:"why"`
+}
+
+// Trigger describes an event on which faults may fall.
+type Trigger struct {
+	On   string `json:"on"`             // the event as the flag --trigger spells it: leader, or log: and a pattern
+	Line string `json:"line,omitempty"` // the start of the line of the log
 }
 
 // Stall is the time for which the harness made no progress, in ns.

@@ -177,6 +177,9 @@ func (a Aim) termsFor(k Kind) []term {
 	return mix
 }
 
+// selects reports whether the user's aim has a part that applies to faults of kind k.
+func (a Aim) selects(k Kind) bool { return len(a.unused([]Kind{k})) < len(a.terms) }
+
 // unused returns the parts of the user's aim that apply to none of the given kinds of
 // faults. For example, halves is the shape of a partition and cannot apply to kill.
 func (a Aim) unused(kinds []Kind) []term {

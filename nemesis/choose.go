@@ -15,6 +15,8 @@ type clusterState struct {
 	brief   bool     // the fault to choose is a brief restart
 	damaged []string // nodes that corruptions have struck
 	lasting []Fault  // those of inForce that never end: they stand for damaged nodes that stay down
+	// recovering is a node that can be struck although the cure of its last fault is not complete, or "".
+	recovering string
 }
 
 // allows reports whether the budget has room for f.
@@ -99,7 +101,7 @@ func (d candidate) fit(s clusterState, least int) (f Fault, n int, ok bool) {
 	}
 	pool := d.pool
 	if k := d.fault(nil).Kind; k.halting() || k == Clock || k == Maintenance {
-		pool = without(pool, halted(s.inForce)) // a fault of a halted node could not be observed
+		pool = without(pool, without(halted(s.inForce), []string{s.recovering})) // a fault of a halted node could not be observed
 		if s.budget.hasRoles() && k.Disabling() {
 			pool = s.exposed(pool, d.fault)
 		}

@@ -190,6 +190,9 @@ type Evidence struct {
 	// Model describes the model of the disk or the clock with which the fault was injected into a
 	// foreign system. A reader needs it to judge whether real hardware could do the same.
 	Model string `json:"model,omitempty"`
+	// Latency is the time from a new leader, or a line of a log, until the fault that fell on this
+	// event was in force. Only an injection in containers has it.
+	Latency histories.Duration `json:"latency,omitempty"`
 }
 
 // Check is one observation at a victim of a fault. It shows whether the fault is in force

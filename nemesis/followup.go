@@ -44,7 +44,7 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 	}
 	var able []int
 	for j, other := range s.states {
-		if other.phase == idle && !other.spare && other.victim == "" && slices.Contains(followUps[l.kind], other.kind) {
+		if other.phase == idle && !other.spare && other.victim == "" && !s.trigger(other.kind).recorded() && slices.Contains(followUps[l.kind], other.kind) {
 			able = append(able, j)
 		}
 	}

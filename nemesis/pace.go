@@ -129,22 +129,35 @@ func (r recovery) served(now histories.Time, limit time.Duration) recovery {
 // All faults wait for a respite.
 func (s *schedule) waitsForService(ctx gen.Context, i int) bool {
 	l := s.states[i]
-	if !l.kind.Disabling() || ctx.Time >= max(s.recovery.until, s.recovery.respiteTo) {
+	if !s.recovers(ctx, l.kind) {
 		return false
 	}
-	respite := s.recovery.owed > 0 || ctx.Time < s.recovery.respiteTo
-	if respite || s.recovery.struck || s.lacksOps(ctx, i) {
+	if s.owesService(ctx, i) || s.provokes(ctx, i) {
 		return true
 	}
 	hasty := s.rand(ctx, i, l.n/hastyEvery, drawHasty).IntN(hastyEvery) == int(l.n%hastyEvery)
 	return l.victim == "" && !hasty
 }
 
+// recovers reports whether a fault of kind k would disturb the recovery of the cluster after a cure.
+func (s *schedule) recovers(ctx gen.Context, k Kind) bool {
+	return k.Disabling() && ctx.Time < max(s.recovery.until, s.recovery.respiteTo)
+}
+
+// owesService reports whether even a follow-up or a triggered fault of kind i waits until the
+// cluster serves.
+func (s *schedule) owesService(ctx gen.Context, i int) bool {
+	respite := s.recovery.owed > 0 || ctx.Time < s.recovery.respiteTo
+	return s.recovers(ctx, s.states[i].kind) && (respite || s.recovery.struck || s.lacksOps(ctx, i))
+}
+
 // earliest returns the time from which on the idle kind i may inject a fault. ok is false if it
-// must wait for another turn, or for the cure of another fault.
+// must wait for its event, for another turn, or for the cure of another fault.
 func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool) {
 	l := s.states[i]
-	switch {
+	switch l.due, ok = s.fallbackTime(ctx, i); {
+	case !ok:
+		return 0, false
 	case s.rules.pace == nil:
 		return l.due, true
 	case l.spare, s.turn.excludes(l.kind) && l.victim == "":

@@ -62,6 +62,7 @@ type rules struct {
 	pace       *Pace
 	kinds      []Kind
 	triggers   map[Kind]Trigger
+	aim        Aim
 	terms      [][]term // for each kind: the aims from which it draws its victims
 	brief      [][]term // the same for its brief restarts
 
@@ -91,6 +92,11 @@ type kindState struct {
 	firstCure histories.Time // time of the first attempt to cure the current fault
 	slow      bool           // the cure of the current fault is slow, see setSlowAside
 	spare     bool           // the state injects nothing, and only takes over slow cures of its kind
+
+	vigil vigil         // only for a kind with the trigger leader or log
+	cause cause         // of the current fault
+	cut   bool          // the current fault ends as soon as it has been observed
+	long  time.Duration // duration of the current fault, if it is a provocation
 }
 
 type phase uint8
@@ -127,11 +133,16 @@ func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	if over && s.allCured(ctx) {
 		return nil, nil, 0
 	}
+	s, forgotten := s.forgetCues(ctx.Time)
 	op, rest, wake := s.cure(ctx, over)
-	wake = gen.Sooner(wake, change)
+	wake = gen.Sooner(gen.Sooner(wake, change), forgotten)
+	cueWaits := false
+	if op == nil && !over {
+		op, rest, cueWaits = s.injectOnCue(ctx)
+	}
 	if op == nil && !over {
 		var at histories.Time
-		op, rest, at = s.inject(ctx)
+		op, rest, at = s.inject(ctx, cueWaits)
 		wake = gen.Sooner(wake, at)
 	}
 	if op != nil {
@@ -203,8 +214,10 @@ func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 		scale /= corruptBrevity
 	}
 	switch {
-	case s.turn.excludes(l.kind):
+	case l.cut, s.turn.excludes(l.kind):
 		return shortest
+	case l.cause == provocation:
+		return max(shortest, l.long)
 	case l.mild:
 		return max(shortest, longestFault*s.rules.interval/2)
 	case l.brief:
@@ -266,11 +279,12 @@ func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Genera
 // after it. If none is possible, op is nil, and wake is the time of the next attempt.
 //
 // A fault may have to wait because too many nodes would be out of service. Later faults
-// that put nodes out of service then wait as well.
-func (s *schedule) inject(ctx gen.Context) (op *gen.Op, rest gen.Generator, wake histories.Time) {
+// that put nodes out of service then wait as well. cueWaits reports that a fault waits
+// in this way to fall on its event.
+func (s *schedule) inject(ctx gen.Context, cueWaits bool) (op *gen.Op, rest gen.Generator, wake histories.Time) {
 	var due []int
 	for i, l := range s.states {
-		if l.phase != idle {
+		if l.phase != idle || cueWaits && l.kind.Disabling() {
 			continue
 		}
 		switch at, ok := s.earliest(ctx, i); {
@@ -304,20 +318,12 @@ func (s *schedule) inject(ctx gen.Context) (op *gen.Op, rest gen.Generator, wake
 func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generator, noVictims []int) {
 	state := s.cluster(ctx)
 	inject := func(i int, f Fault, brief bool) (*gen.Op, gen.Generator, []int) {
-		l := s.states[i]
-		f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
-		l.verified, l.brief, l.mild = false, brief, l.victim == "" && s.lacksOps(ctx, i)
-		f.Params.Then = s.series(ctx, i, l)
-		if l.kind == Corrupt {
-			f.Params.Shape = s.corruptShape(ctx, i)
+		why := byTime
+		if s.provokes(ctx, i) {
+			why = provocation
 		}
-		if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
-			f.Params.Trigger = t
-		}
-		l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
-		next := s.with(i, l)
-		next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()
-		return ctx.FillFor(InjectOp(f), l.process), next, nil
+		op, next := s.injection(ctx, i, f, why, brief)
+		return op, next, nil
 	}
 	queue := false
 	for _, i := range due {
@@ -338,7 +344,11 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		if queue && l.kind.Disabling() {
 			continue
 		}
-		f, out := choose(s.rand(ctx, i, l.n, drawFault), l.kind, s.terms(ctx, i), sc)
+		terms := s.terms
+		if s.provokes(ctx, i) {
+			terms = s.provocationTerms
+		}
+		f, out := choose(s.rand(ctx, i, l.n, drawFault), l.kind, terms(ctx, i), sc)
 		switch {
 		case out == blocked && l.kind.Disabling():
 			queue = l.kind.keepsState() || !s.anySlow() // a crash that waits for a slow cure lets others pass
@@ -349,6 +359,29 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		}
 	}
 	return nil, nil, noVictims
+}
+
+// injection returns the injection of f as the next fault of kind i, and the schedule after it.
+func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief bool) (*gen.Op, *schedule) {
+	l := s.states[i]
+	f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
+	l.verified, l.brief, l.mild = false, brief, l.victim == "" && s.lacksOps(ctx, i)
+	if l.cause, l.cut = why, false; why == provocation {
+		l.long = s.provocationTime(l.kind, l.vigil.ignored)
+		l.vigil = vigil{since: cmp.Or(l.vigil.since, ctx.Time), ignored: true}
+	} else {
+		f.Params.Then = s.series(ctx, i, l)
+	}
+	if l.kind == Corrupt {
+		f.Params.Shape = s.corruptShape(ctx, i)
+	}
+	if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
+		f.Params.Trigger = t
+	}
+	l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
+	next := s.with(i, l)
+	next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()
+	return ctx.FillFor(InjectOp(f), l.process), next
 }
 
 // separated reports whether a fault of kind k must wait because of Plan.Separate or
@@ -438,6 +471,9 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		}
 		return s
 	}
+	if ev.Process == histories.World {
+		return s.noteEvent(ctx, ev)
+	}
 	if ev.Type < histories.OK || ev.Type > histories.Info {
 		return s
 	}
@@ -478,6 +514,9 @@ func (s *schedule) over(ctx gen.Context, i int, now histories.Time) kindState {
 	} else {
 		l.n++
 		l.due = now.Add(s.idleTime(ctx, i, l.n))
+	}
+	if l.cause == provocation { // its event may still come
+		l.due = now
 	}
 	return l
 }

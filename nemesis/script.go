@@ -18,6 +18,9 @@ import (
 // The argument until is the time at which injections end, and all faults in force are
 // cured. If it is 0, those faults are cured after the last operation of the script.
 //
+// A fault with the trigger leader or log falls at the next such event, and all later operations
+// move with it. The generator must then receive the records histories.TriggerRecord.
+//
 // Script panics if CheckScript returns an error.
 func Script(ops []histories.Op, until histories.Time) gen.Generator {
 	parts, err := readScript(ops)
@@ -31,7 +34,7 @@ func Script(ops []histories.Op, until histories.Time) gen.Generator {
 	for _, p := range processesOf(parts) {
 		s.queues = append(s.queues, queue{process: p, parts: slices.DeleteFunc(slices.Clone(parts), func(e entry) bool { return e.process != p })})
 	}
-	return s
+	return withCues(s, parts)
 }
 
 // CheckScript returns all errors that make ops unusable as a Script for a cluster of

@@ -50,14 +50,22 @@ func (s *schedule) setSlowAside(ctx gen.Context) (next *schedule, wake histories
 			s = s.with(i, l)
 			s.failed = &failedAttempt{}
 		}
-		j := slices.IndexFunc(s.states, func(o kindState) bool { return o.spare && o.kind == k })
-		if s.states[j].phase == idle {
-			free := s.over(ctx, i, ctx.Time)
-			free.process, l.spare = s.states[j].process, true
-			s = s.with(i, free).with(j, l)
-		}
+		s = s.moveAside(ctx, i)
 	}
 	return s, wake
+}
+
+// moveAside moves the current fault of kind i to the spare state of its kind, so that the kind can
+// inject the next one. It does nothing if there is no idle spare state.
+func (s *schedule) moveAside(ctx gen.Context, i int) *schedule {
+	l := s.states[i]
+	j := slices.IndexFunc(s.states, func(o kindState) bool { return o.spare && o.kind == l.kind })
+	if j < 0 || s.states[j].phase != idle {
+		return s
+	}
+	free := s.over(ctx, i, ctx.Time)
+	free.process, l.spare, l.vigil = s.states[j].process, true, vigil{}
+	return s.with(i, free).with(j, l)
 }
 
 // anySlow reports whether a slow cure is in progress.

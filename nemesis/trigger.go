@@ -179,7 +179,7 @@ func (f triggerFlag) claim(kinds []Kind, owners map[Kind]triggerFlag) (own []Kin
 // trigger returns the trigger of kind k, or nil if its faults fall at drawn times.
 func (s *schedule) trigger(k Kind) *Trigger {
 	if t, ok := s.rules.triggers[k]; ok {
-		return &t
+		return new(t)
 	}
 	return nil
 }

@@ -74,6 +74,9 @@ func (t text) footer() {
 		if len(parts) > 0 {
 			t.row("faults", strings.Join(parts, ", "))
 		}
+		for _, model := range models(h) {
+			t.row("model", model)
+		}
 	}
 	t.rows("checked", t.in.Result.Checked)
 	t.rows("skipped", t.in.Result.Unchecked)

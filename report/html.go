@@ -137,6 +137,9 @@ func newView(in Input) view {
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result), Unproven: unproven(in.Result),
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(asset("page.js")),
 	}
+	for _, model := range models(in.History) {
+		v.Facts = append(v.Facts, [2]string{"fault model", model})
+	}
 	v.Facts = append(v.Facts, in.troubles()...)
 	if in.Extended != "" {
 		v.Facts = append(v.Facts, [2]string{"longer", in.Extended})

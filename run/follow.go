@@ -77,6 +77,9 @@ func (f *following) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 		next.a, next.b = f.led[fault.ID], leading[0]
 	}
 	next.inForce = append(slices.Clip(f.inForce), fault.ID)
+	if t := fault.Params.Trigger; t != nil && t.Node != "" { // it has followed its event
+		return op, &next, at
+	}
 	aimed := *op
 	aimed.Value = histories.Encode(fault.Renamed(exchanging(next.a, next.b)))
 	return &aimed, &next, at

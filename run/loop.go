@@ -194,7 +194,7 @@ func (l *loop) happened(op histories.Op, ok bool) error {
 			return fmt.Errorf("op %d: World.Wait returned %s %s for process %s, which has no operation in flight", op.Index, op.Type, op.F, op.Process)
 		}
 		l.over = op.Process == histories.World && slices.Contains(endings, op.F)
-		return l.note(op, false)
+		return l.note(op, op.Process == histories.World && op.F == histories.TriggerRecord)
 	}
 	if op.Type == histories.Invoke {
 		return fmt.Errorf("op %d: World.Wait returned an invocation of %s by process %s: want a completion", op.Index, op.F, op.Process)
@@ -245,8 +245,8 @@ func (l *loop) amiss(invoked histories.Op, op *histories.Op) error {
 	return nil
 }
 
-// note records op. If tell is set, the generator learns of op too; it does not learn of
-// records.
+// note records op. If tell is set, the generator learns of op too; of the records, it learns
+// only those of triggers.
 func (l *loop) note(op histories.Op, tell bool) error {
 	l.events++
 	if tell {

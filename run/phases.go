@@ -28,7 +28,7 @@ func (tr *Trial) mainPhase(start histories.Time) gen.Generator {
 	faults := gen.Generator(nil)
 	switch {
 	case tr.Script != nil:
-		faults = tr.subject().aim(gen.Nemesis(nemesis.Script(tr.Script, start.Add(m.TimeLimit))))
+		faults = tr.subject().aim(nemesis.Script(tr.Script, start.Add(m.TimeLimit)))
 	case len(tr.kinds) > 0:
 		drawn := tr.faults
 		if drawn.Start = start; drawn.Pace != nil {

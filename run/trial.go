@@ -272,7 +272,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 // Stats returns the part of the trial's checker that judges whether enough operations succeeded,
 // and whether each kind of fault was observed.
 func (tr *Trial) Stats() checker.Checker {
-	return health.Stats(tr.subject().enough(health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: tr.minOps()}))
+	return health.Stats(tr.subject().enough(health.StatsOptions{Faults: tr.Manifest.Nemesis, Triggers: tr.recordedTriggers(), MinOps: tr.minOps()}))
 }
 
 // recovery returns the checker of whether every node answers after the last fault.
@@ -305,6 +305,7 @@ func (tr *Trial) Simulated() *sim.World {
 		Seed: tr.Manifest.Seed, Nodes: tr.Nodes, Roles: tr.Cast.Roles(), New: tr.Node, Messages: tr.Target.Messages,
 		Timeout: tr.Manifest.Timeout, Service: tr.Manifest.ServiceTime, Sync: tr.Manifest.SyncTime, Primary: tr.Target.Primary,
 		Members: tr.Target.Members, Far: tr.Far(), Sabotage: tr.Sabotage,
+		NewLeaders: slices.Contains(tr.triggers, nemesis.Trigger{On: nemesis.OnLeader}),
 	}
 	if t := tr.Target; t.WriteAhead && slices.Contains(tr.kinds, nemesis.Power) { // otherwise every write is as good as durable
 		cfg.MustSync = func(c node.Change) bool { return c.Kind == node.NoteChange || t.Lazy == nil || !t.Lazy(c) }

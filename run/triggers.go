@@ -31,6 +31,9 @@ func (tr *Trial) readTriggers() error {
 			add(t)
 		}
 	}
+	if tr.Replays() {
+		tr.Script = withoutEvents(tr.Script)
+	}
 	for _, op := range tr.Script {
 		if op.F != histories.Inject || !op.Process.Nemesis() {
 			continue
@@ -51,4 +54,30 @@ func (tr *Trial) checkTriggers() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// recordedTriggers returns the triggers whose events are records of the history, as the flag spells them.
+func (tr *Trial) recordedTriggers() (all []string) {
+	for _, t := range tr.triggers {
+		if t.On != nemesis.OnDisk {
+			all = append(all, t.String())
+		}
+	}
+	return all
+}
+
+// withoutEvents returns script without the triggers that name a recorded event. It is for a replay
+// with the operations of clients, in which all keep their times: no fault there awaits an event.
+func withoutEvents(script []histories.Op) []histories.Op {
+	script = slices.Clone(script)
+	for i, op := range script {
+		if op.F != histories.Inject || !op.Process.Nemesis() {
+			continue
+		}
+		if f, err := nemesis.Decode(op); err == nil && f.Params.Trigger != nil && f.Params.Trigger.On != nemesis.OnDisk {
+			f.Params.Trigger = nil
+			script[i].Value = histories.Encode(f)
+		}
+	}
+	return script
 }

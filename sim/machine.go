@@ -229,8 +229,12 @@ func (w *World) perform(m *machine, e *node.Effect) {
 	case node.Record:
 		w.emit(histories.Op{Process: m.process, Type: histories.Info, F: e.Name, Value: e.Value})
 	case node.Role:
+		elected := e.Name == w.cfg.Primary && w.players[m.index].Plays != e.Name
 		w.plays(m, e.Name, e.Term)
 		w.record(m.process, histories.RoleRecord, histories.Role{Role: e.Name, Term: e.Term})
+		if elected {
+			w.announceLeader(m)
+		}
 	default:
 		panic(fmt.Sprintf("sim: effect %d of %s is unknown", e.Kind, m.id))
 	}

@@ -48,6 +48,8 @@ type Config struct {
 	// answers a client. The world records a node that acts earlier, or before its first sync after
 	// a kill. nil: nodes may sync when they like.
 	MustSync func(node.Change) bool
+	// NewLeaders makes the world add a histories.TriggerRecord for each leader but the first.
+	NewLeaders bool
 	// Sabotage makes the world enact faults wrongly. Only tests set it.
 	Sabotage Sabotage
 }
@@ -67,6 +69,7 @@ type World struct {
 	onsets   map[victim]onset          // state of the victims when a fault was injected
 	acts     map[string][]bool         // results of actsOn, by the id of the fault
 	players  []histories.Player        // roles of the nodes; a change replaces the slice
+	led      bool                      // some node has been a leader
 	gaps     gaps                      // crash points where nodes have been
 	streams  map[string]*stream        // random numbers, by the name of the decision
 	lender   lender
@@ -181,6 +184,15 @@ func (w *World) plays(m *machine, role string, term uint64) {
 	w.players = slices.Clone(w.players) // a generator may still hold the old ones
 	p := &w.players[m.index]
 	p.Plays, p.Term = role, term
+}
+
+// announceLeader records that the node of m has become a leader, if Config.NewLeaders asks for that.
+func (w *World) announceLeader(m *machine) {
+	if w.cfg.NewLeaders && w.led {
+		event := histories.Encode(histories.Trigger{On: nemesis.OnLeader})
+		w.emit(histories.Op{Process: histories.World, Type: histories.Info, F: histories.TriggerRecord, Node: w.names[m.index], Value: event})
+	}
+	w.led = true
 }
 
 // Wait lets virtual time pass until there is a completion or a record, and returns it.

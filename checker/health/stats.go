@@ -20,6 +20,8 @@ import (
 type StatsOptions struct {
 	// Faults are the kinds of faults that must have taken effect.
 	Faults []string `json:"faults,omitempty"`
+	// Triggers are the events on which some fault must have fallen: leader, or log: and a pattern.
+	Triggers []string `json:"triggers,omitempty"`
 	// MinOps is the number of client operations that must succeed in the run. As many
 	// must succeed during each kind of fault.
 	MinOps int `json:"min-ops,omitempty"`
@@ -43,6 +45,7 @@ type StatsOptions struct {
 //	                      or was injected; or partitions dropped no packet of a foreign system;
 //	                      or such a system wrote to no disk that lost power
 //	fault-not-cured:K     the harness undid a fault of kind K, but did not observe its end
+//	trigger-not-fired:E   no verified fault fell on an event of a trigger E in o.Triggers
 //	few-operations:K      fewer than MinOps operations succeeded during faults of kind K
 //	few-operations        fewer than MinOps operations succeeded in the run
 //
@@ -54,6 +57,7 @@ func Stats(o StatsOptions) checker.Checker {
 		s.operations(h)
 		s.faults(h)
 		s.toll(h)
+		s.triggers(h)
 		s.gaps()
 		return s.Result()
 	})
@@ -70,6 +74,7 @@ func declareStats() checker.Declaration {
 		New:     checker.Bind(Stats),
 		Options: map[string]string{
 			"faults":     "kinds of fault that must have taken effect",
+			"triggers":   "events on which some fault must have fallen: leader, or log:REGEXP",
 			"min-ops":    "how many operations must succeed, in all and during each kind of fault",
 			"exempt":     "names of operations that need not succeed",
 			"require-ok": "true if an operation that never succeeded makes the history invalid, not vacuous",

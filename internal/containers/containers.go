@@ -76,7 +76,7 @@ func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.
 	patterns, _ := t.LogPatterns() // NewTrial has compiled them before
 	cfg := docker.Config{
 		RunID: m.ID, Dir: s.Dir, Nodes: tr.Nodes, Roles: tr.Cast.Roles(), Target: t.Name, Options: tr.Options(), Timeout: m.Timeout,
-		Primary: t.Primary, Members: t.Members, CPUs: m.CPUs, Far: tr.Far(), LogPatterns: patterns,
+		Primary: t.Primary, Members: t.Members, CPUs: m.CPUs, Far: tr.Far(), LogPatterns: patterns, Triggers: tr.Triggers(),
 		Binary: o.Binary, Publish: o.Publish, Sabotage: o.Sabotage, Log: s.Log, Say: s.Say, Program: s.Program,
 	}
 	if tr.System != nil {

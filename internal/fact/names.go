@@ -67,6 +67,8 @@ const (
 	Injected Value[int] = "injected"
 	// Succeeded is the number of operations that succeeded during faults of one kind, or of writes before a power loss.
 	Succeeded Value[int] = "succeeded"
+	// Events is the number of events of a trigger on which no fault fell.
+	Events Value[int] = "events"
 	// NoTraffic means that partitions dropped no packet, since the nodes sent none.
 	NoTraffic Flag = "no-traffic"
 	// NoWrites means that power losses could discard no data, since no node wrote to a data directory.

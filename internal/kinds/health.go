@@ -36,5 +36,6 @@ var stats = []Kind{
 	kind("final-never-ok", "each kind of operation that clients try in the final phase must succeed there at least once"),
 	kind("fault-not-verified", "each kind of fault in a run must be observed in force at least once"),
 	kind("fault-not-cured", "each fault that the harness undoes must be observed to end"),
+	kind("trigger-not-fired", "some verified fault must fall on an event of each trigger"),
 	kind("few-operations", "enough operations must succeed in a run, and during each kind of fault").note("That number is `min-ops`."),
 }

@@ -95,7 +95,7 @@ func Writeback(asked string, kinds []nemesis.Kind, triggers []nemesis.Trigger) (
 	return string(model), nil
 }
 
-// needsDisks returns a fault or a trigger that needs torture's own disks, as words for a message,
+// needsDisks returns a fault or a trigger that needs a data directory, as words for a message,
 // or "" if there is none.
 func needsDisks(kinds []nemesis.Kind, triggers []nemesis.Trigger) string {
 	for _, k := range kinds {

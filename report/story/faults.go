@@ -180,6 +180,9 @@ func (s *scene) fault(f nemesis.Fault, iv histories.Interval) string {
 		from = iv.Inject
 	}
 	what := s.effect(f, from)
+	if as := occasion(f); as != "" {
+		what += ", " + as + ","
+	}
 	early := slices.ContainsFunc(s.ops, func(i int) bool { return iv.Inject < i && i < iv.InForce })
 	switch {
 	case f.Kind == nemesis.Maintenance:
@@ -272,6 +275,9 @@ func (s *scene) outage(group []outage, d disturbance) string {
 		by = "by"
 	} else if p := decode[nemesis.Place](o.At); p.Before == "sync" && p.Handler != "start" {
 		when += ", just before a sync of its disk,"
+	}
+	if as := s.occasionOf(o); as != "" {
+		when = strings.TrimSuffix(when, ",") + ", " + as + ","
 	}
 	text := s.subject(d.nodes, o.crash-1, verb) + " " + when
 	if len(group) == 1 && o.again {

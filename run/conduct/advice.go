@@ -62,6 +62,8 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		switch {
 		case fact.NoLeader.In(a.Facts):
 			more = append(more, "another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
+		case family == "trigger-not-fired" && kind != nemesis.OnDisk:
+			more = append(append(more, triggerAdvice(m, kind, a)...), longer)
 		case family == "fault-not-cured" && tr.System != nil && ledger.TakesDown(nemesis.Kind(kind)):
 			more = append(more, "the nodes' logs, which may show why a node did not answer after its restart", "a longer boot time, if it restarts slowly")
 		case neverInjected(a) && !m.Schedule:
@@ -98,6 +100,20 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		}
 	}
 	return unique
+}
+
+// triggerAdvice returns advice for a run in which no fault fell on an event of the trigger leader or
+// log. a is the anomaly that says so.
+func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) []string {
+	switch events, _ := fact.Events.In(a.Facts); {
+	case m.Schedule:
+		return []string{"an earlier fault in the schedule that causes the event, or a longer params.trigger.within"}
+	case events > 0:
+		return []string{"pause or partition in --nemesis, which end fast enough to leave room at the event", fmt.Sprintf("a larger --budget (now %s), or more nodes", m.Budget)}
+	case on == nemesis.OnLeader:
+		return []string{"a fault in --nemesis that deposes the leader, such as kill or partition", fmt.Sprintf("a longer --interval (now %v), if a failover takes long", m.Interval)}
+	}
+	return []string{"another pattern: the nodes' logs are in nodes/NODE/" + store.NodeLogName + ", and lines before the first operation do not count"}
 }
 
 // noneSucceeded reports whether a has counted successful operations, and found none.

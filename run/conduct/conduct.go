@@ -198,7 +198,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	announce := c.announceExtension(tr.Manifest)
 
 	stuck, err := c.Loop(ctx, tr.Plan(world.Now()), world, func(op histories.Op) error {
-		if op.F != histories.LoadRecord { // which comes whatever the run does
+		if op.F != histories.LoadRecord && op.F != histories.TriggerRecord { // which come whatever the run does
 			dog.pat()
 		}
 		note(op)

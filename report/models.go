@@ -1,0 +1,27 @@
+package report
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// models returns the models of disks and clocks that the evidence of the faults in h names, each
+// once, in the order of their first use.
+func models(h histories.History) (all []string) {
+	const most = 8
+	for i := 0; i < h.Len() && len(all) < most; i++ {
+		if !h.Process(i).Nemesis() || h.Type(i) == histories.Invoke {
+			continue
+		}
+		var e struct{ Model string }
+		if json.Unmarshal(h.Value(i), &e) != nil || e.Model == "" {
+			continue
+		}
+		if model := plain(clip(e.Model, 300)); !slices.Contains(all, model) {
+			all = append(all, model)
+		}
+	}
+	return all
+}
