@@ -126,6 +126,8 @@ jobs:
             command: examples/check ./torture
           - name: containers
             command: TORTURE_NIGHTLY=1 make containers
+          - name: defects
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run 'TestVaultDefects|TestVaultControls'
     env:
       TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
     steps:
