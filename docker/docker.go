@@ -306,6 +306,9 @@ func (w *World) startNodes(ctx context.Context) error {
 		}
 	}
 	if w.cfg.Foreign != nil {
+		if err := w.tryClocks(ctx); err != nil {
+			return err
+		}
 		if err := w.startClients(ctx); err != nil {
 			return err
 		}

@@ -60,6 +60,9 @@ func doctor(ctx context.Context, cfg Config) (found []Capability, err error) {
 		}
 		pause := errors.Join(w.cli.ContainerPause(ctx, m.agentID), w.cli.ContainerUnpause(ctx, m.agentID))
 		found = capabilities(able.Able, pause, selinux)
+		if err := m.tryClock(ctx); err != nil {
+			found[slices.Index(nemesis.Kinds, nemesis.Clock)].Reason = "but not for real systems: " + err.Error()
+		}
 		return ctx.Err()
 	})
 	if err != nil {
@@ -130,8 +133,6 @@ func capabilities(able map[string]string, pause error, selinux bool) (found []Ca
 		switch {
 		case k == nemesis.Pause && pause != nil:
 			c.OK, c.Reason = false, pause.Error()
-		case k == nemesis.Clock:
-			c.Reason = "but not for real systems"
 		case k == nemesis.Membership:
 			c.Reason = "if the target has operations to join and leave"
 		case k == nemesis.Maintenance:

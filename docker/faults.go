@@ -120,6 +120,9 @@ func (w *World) held() (ls leases, version uint64, changed <-chan struct{}) {
 func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesis.Evidence, error) {
 	defer w.enacted()
 	e := nemesis.Evidence{ID: f.ID, Kind: f.Kind}
+	if f.Kind == nemesis.Clock && w.cfg.Foreign != nil {
+		e.Model = clockModel
+	}
 	switch {
 	case f.Kind.Petitions():
 		e.Checks = w.awaitAccepted(ctx, f, inject)

@@ -36,6 +36,8 @@ type Foreign struct {
 	Seed      uint64 // decides which unsynced writes survive
 	// Corrupt gives the agents the privileges to damage the nodes' files.
 	Corrupt bool
+	// Clocks allows faults of kind clock. New then returns an error if the engine cannot enact them.
+	Clocks bool
 }
 
 // foreignProbePort and the next port carry the agents' probes of links. They lie above the
@@ -61,6 +63,7 @@ type foreign struct {
 	refused   bool                 // the log has a wrong answer to that probe; guarded by probing
 	writes    writeCount
 	log       *fatalLog
+	clock     clockAgent
 
 	awaited atomic.Pointer[probeWait] // nil: the start waits for no probe of this node
 }

@@ -58,6 +58,9 @@ func (m *member) start(ctx context.Context) (err error) {
 		m.w.out.put(op, 0)
 	}
 	go m.watchExit(life, waiting, failed)
+	if life > 1 {
+		m.resumeClock(begin)
+	}
 	return nil
 }
 

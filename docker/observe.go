@@ -62,6 +62,8 @@ func (w *World) observations(ctx context.Context, f nemesis.Fault, inForce bool)
 	switch {
 	case f.Kind == nemesis.Partition:
 		return w.cutObservations(ctx, f, inForce)
+	case f.Kind == nemesis.Clock && w.cfg.Foreign != nil:
+		return w.clockObservations(ctx, f, inForce)
 	case linked(f.Kind):
 		return w.trafficObservations(ctx, f, inForce)
 	}

@@ -65,6 +65,9 @@ func (m *member) settle(ctx context.Context) error {
 
 // setClocks replaces the clock faults of the node by those in s.
 func (m *member) setClocks(ctx context.Context, s wire.ClockSetting) error {
+	if f, ok := m.guest.(*foreign); ok {
+		return f.shiftClock(ctx, s)
+	}
 	if err := m.healthy(ctx); err != nil {
 		return err
 	}

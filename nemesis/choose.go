@@ -68,6 +68,9 @@ const (
 func choose(r *rand.Rand, k Kind, terms []term, s clusterState) (Fault, outcome) {
 	strict := r.IntN(2) == 0 && k.Disabling()
 	params := drawParams(r, k)
+	if k == Clock && s.JumpsOnly {
+		params = drawJump(r)
+	}
 	empty := s
 	empty.inForce, empty.counted = s.lasting, s.lasting
 	result := impossible

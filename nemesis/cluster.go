@@ -21,6 +21,8 @@ type Cluster struct {
 	// Replicas are the groups of nodes that hold copies of the same data. Corruptions strike a
 	// minority of each group, and no other node. nil: all nodes are one group.
 	Replicas [][]string
+	// JumpsOnly means that the nodes' clocks can neither strobe nor drift, as in real systems.
+	JumpsOnly bool
 }
 
 // declaredRoles returns the declared roles in the order of the nodes, each once.

@@ -130,6 +130,10 @@ func (tr *Trial) declare() error {
 	if err := tr.checkAddresses(); err != nil {
 		return err
 	}
+	tr.faults.JumpsOnly = true
+	if err := realsystem.CheckClocks(tr.Script); err != nil {
+		return err
+	}
 	tr.Target, tr.Workload = realsystem.Route(tr.Target, tr.Workload, s)
 	tr.Manifest.Writeback, err = realsystem.Writeback(tr.Manifest.Writeback, tr.kinds, tr.triggers)
 	return err

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/torture-harness/torture/docker/internal/probe"
+	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/host"
 )
 
@@ -82,6 +83,7 @@ type agent struct {
 	disks    disks
 
 	corrupter corrupter
+	clocks    vdso.Keeper
 }
 
 func (a *agent) respond(r Response) error {
@@ -111,6 +113,10 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Load, err = measureLoad(ctx, r.Load)
 	case r.Listen != nil:
 		err = a.listener.set(*r.Listen)
+	case r.Clock != nil && a.sabotaged:
+		resp.Readings, err = a.clocks.Serve(ctx, vdso.Request{Read: r.Clock.Read})
+	case r.Clock != nil:
+		resp.Readings, err = a.clocks.Serve(ctx, *r.Clock)
 	case hello.Node == "":
 		err = errors.New("the agent has not been told whose it is")
 	case r.Rules != nil && !a.sabotaged:

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/damage"
+	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -46,6 +47,8 @@ type Request struct {
 	Inspect bool `json:"inspect,omitempty"`
 	// Load requests the processor load of the machine, measured for this time in ns.
 	Load time.Duration `json:"load,omitempty"`
+	// Clock concerns the time of day of the other processes in the agent's PID namespace.
+	Clock *vdso.Request `json:"clock,omitempty"`
 }
 
 // A Response is the result of a request, or contains new records.
@@ -67,6 +70,8 @@ type Response struct {
 	// Tampered means that the node has at some time changed or removed rules that were in force. It is a
 	// result of Request.Rules and Request.Inspect, and needs Hello.Guard.
 	Tampered bool `json:"tampered,omitempty"`
+	// Readings are the result of Request.Clock.
+	Readings []vdso.Reading `json:"readings,omitempty"`
 }
 
 // Ask is a probe of the agent's own node. No rule disturbs it.

@@ -84,6 +84,7 @@ func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.
 			System: *tr.System, Connect: realsystem.Connect(t, tr.Workload, *tr.System, store.Dir(s.Dir)),
 			Requests: tr.Workload.Requests, Workload: m.Workload, Clients: m.Clients, First: tr.First(), AskAll: m.Services != nil, Writeback: system.Writeback(m.Writeback), Seed: m.Seed,
 			Corrupt: slices.Contains(m.Nemesis, string(nemesis.Corrupt)),
+			Clocks:  realsystem.ShiftsClocks(m.Nemesis, tr.Script),
 		}
 	}
 	return docker.New(ctx, cfg)

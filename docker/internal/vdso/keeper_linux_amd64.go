@@ -128,6 +128,9 @@ func (k *Keeper) read() (all []Reading, err error) {
 				return err
 			}
 			r, err := p.read()
+			if err == nil && !p.has(0, p.header) { // a new program has answered, before its turn
+				err = errBusy
+			}
 			if err == nil {
 				all = append(all, r)
 			}
@@ -154,7 +157,7 @@ func (k *Keeper) visit(pid int, patience time.Duration, f func(*process) error) 
 		}
 		passing := ended(err) || errors.Is(err, errBusy) || errors.Is(err, errNoMapping)
 		switch {
-		case err == nil || isZombie(pid):
+		case err == nil || isOver(pid):
 			return nil
 		case !passing || time.Now().After(giveUp):
 			return fmt.Errorf("process %d (%s): %w", pid, program(pid), err)

@@ -45,6 +45,13 @@ func numbered(dir string) (ids []int, err error) {
 	return ids, err
 }
 
+// isOver reports whether all threads of a process have ended. During an exec, only its first one has.
+func isOver(pid int) bool {
+	status, _ := os.ReadFile(procFile(pid, "status"))
+	onlyZombie := bytes.Contains(status, []byte("\nState:\tZ")) && bytes.Contains(status, []byte("\nThreads:\t1\n"))
+	return onlyZombie || unix.Kill(pid, 0) == unix.ESRCH
+}
+
 // program returns the name of a process's program, or "" if the process has ended.
 func program(pid int) string {
 	name, _ := os.ReadFile(procFile(pid, "comm"))
