@@ -128,6 +128,9 @@ type World struct {
 
 	droppedBefore map[string]int64 // dropped packets on the links of each partition at its injection; guarded by mu
 
+	postponed map[string]bool // ids of active faults that wait for their crash points; guarded by mu
+	turns     *pointTurns     // of a foreign system; guarded by mu
+
 	failed    chan struct{} // closed when the run must end with an error
 	failedErr error         // error with which the run must end; set before failed is closed
 	failOnce  sync.Once
@@ -225,6 +228,9 @@ func newWorld(cfg Config) (*World, error) {
 	calls := &http.Transport{Proxy: nil, DialContext: new(net.Dialer).DialContext, MaxIdleConnsPerHost: 1024, DisableCompression: true}
 	w.watchDials(calls)
 	w.http = &http.Client{Transport: calls}
+	if w.postponed = map[string]bool{}; cfg.Foreign != nil {
+		w.turns = newPointTurns(cfg.Foreign.Seed)
+	}
 	w.addCompanions()
 	w.clientHost = w.newClientHost()
 	w.clients = w.newClients()

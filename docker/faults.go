@@ -50,6 +50,7 @@ func (w *World) nemesis(op histories.Op) {
 		timeout += recoveryLimit(w.slack) // a victim that refuses to start is started once more
 	}
 	w.working.Go(func() {
+		struck, unstruck := w.awaitPoint(f, inject)
 		ctx, cancel := context.WithTimeout(w.ctx, timeout)
 		defer cancel()
 		begun := time.Now()
@@ -57,8 +58,10 @@ func (w *World) nemesis(op histories.Op) {
 		e.Latency = w.latency(op, f)
 		if err == nil && !f.Kind.Petitions() {
 			w.observe(ctx, f, inject, &e)
+			w.addStrike(ctx, struck, &e)
 			err = w.countToll(ctx, f, inject, &e)
 		}
+		err = errors.Join(unstruck, err)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		done := w.faults.Complete(op, e, err)
@@ -78,10 +81,8 @@ func (w *World) begin(op histories.Op) (nemesis.Fault, error) {
 	if err != nil {
 		return f, err
 	}
-	if f.Kind == nemesis.Power && op.F == histories.Inject {
-		for _, name := range w.faults.Struck(f) {
-			w.byName[name].powerDue.Store(true)
-		}
+	if op.F == histories.Inject {
+		w.postpone(f)
 	}
 	w.change()
 	return f, nil
@@ -111,7 +112,7 @@ func (w *World) enacted() {
 func (w *World) held() (ls leases, version uint64, changed <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Concat(w.cfg.Far, w.faults.Enacted()), w.version, w.changed
+	return slices.Concat(w.cfg.Far, w.fallen(w.faults.Enacted())), w.version, w.changed
 }
 
 // enact adjusts the containers to the active faults, after f was injected or cured.

@@ -47,6 +47,7 @@ func (m *foreign) countWrites(ctx context.Context, life int) error {
 	r, err := m.link.ask(ctx, agent.Request{Disk: true})
 	if err == nil && m.currentLife() == life {
 		c.counting, c.seen, c.since = true, r.Disk.Written, r.Disk.Time
+		m.countCalls(ctx, true)
 	}
 	return err
 }

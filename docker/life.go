@@ -16,6 +16,9 @@ import (
 // start starts the node's process, and adds a restart record if it is not the first. It
 // returns when the process runs, which is before the node answers.
 func (m *member) start(ctx context.Context) (err error) {
+	if err := m.thaw(ctx); err != nil {
+		return err
+	}
 	m.mu.Lock()
 	m.life++
 	life, cause := m.life, m.exitCause
@@ -94,6 +97,7 @@ func (m *member) watchExit(life int, waiting <-chan container.WaitResponse, fail
 func (m *member) recordExit(life, code int) {
 	ctx, cancel := context.WithTimeout(m.w.ctx, engine.Timeout)
 	defer cancel()
+	go m.countCalls(m.w.ctx, false)
 	last, err := m.guest.drain(ctx)
 	if err != nil && m.w.ctx.Err() == nil {
 		m.w.log.Warn("the last records of a life may come late", zap.String("node", m.name), zap.Error(err))
@@ -164,7 +168,8 @@ func (m *member) op(f string, value any) histories.Op {
 func (m *member) kill(ctx context.Context, cause string) error {
 	exited := m.expectExit(cause)
 	// A conflict means that the process has already ended, and watchExit will record it.
-	if err := m.w.cli.ContainerKill(ctx, m.nodeID, "SIGKILL"); err != nil && !cerrdefs.IsConflict(err) {
+	err := m.releasing(ctx, func() error { return m.w.cli.ContainerKill(ctx, m.nodeID, "SIGKILL") })
+	if err != nil && !cerrdefs.IsConflict(err) {
 		return m.errorf("kill: %w", err)
 	}
 	return m.awaitExit(ctx, exited)
@@ -224,6 +229,7 @@ func (m *member) awaitExit(ctx context.Context, exited <-chan struct{}) error {
 // is closed when the active faults change.
 func (m *member) stop(ctx context.Context, changed <-chan struct{}) error {
 	exited := m.expectExit("stop")
+	m.countCalls(ctx, false)
 	if err := m.w.cli.ContainerKill(ctx, m.nodeID, m.guest.traits().stopSignal); err != nil && !cerrdefs.IsConflict(err) {
 		return m.errorf("stop: %w", err)
 	}

@@ -57,6 +57,7 @@ type member struct {
 	ackedClocks  *wire.ClockSetting
 	stateUnknown bool        // a request to the Docker engine failed, so that state may be wrong
 	powerDue     atomic.Bool // a power loss was injected, but not carried out yet
+	holds        atomic.Bool // the node's disks may hold calls, which a kill must release
 
 	// rulesLock is a lock, held while the agent's rules are changed.
 	rulesLock  chan struct{}
@@ -199,7 +200,9 @@ func (m *member) finish(ctx context.Context) error {
 	var errs []error
 	if m.nodeID != "" {
 		m.expectExit("close")
-		errs = append(errs, retry(ctx, func() error { return engine.RemoveContainer(ctx, m.w.cli, m.nodeID) }))
+		errs = append(errs, m.releasing(ctx, func() error {
+			return retry(ctx, func() error { return engine.RemoveContainer(ctx, m.w.cli, m.nodeID) })
+		}))
 	}
 	if m.link != nil {
 		m.link.close()

@@ -124,7 +124,7 @@ func (w *World) checkUntilStable(ctx context.Context, f nemesis.Fault, inForce b
 func (w *World) snapshot() (ls leases, version uint64, calm bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Concat(w.cfg.Far, w.faults.Active), w.version, w.enacting == 0
+	return slices.Concat(w.cfg.Far, w.fallen(w.faults.Active)), w.version, w.enacting == 0
 }
 
 // verdict returns a check that succeeds if seen equals inForce. want describes the effect

@@ -193,6 +193,8 @@ type Evidence struct {
 	// Latency is the time from a new leader, or a line of a log, until the fault that fell on this
 	// event was in force. Only an injection in containers has it.
 	Latency histories.Duration `json:"latency,omitempty"`
+	// Point is the crash point of a fault with a trigger on the disk. Only its injection has it.
+	Point *Point `json:"point,omitempty"`
 }
 
 // Check is one observation at a victim of a fault. It shows whether the fault is in force

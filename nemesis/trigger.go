@@ -72,6 +72,8 @@ func (t Trigger) validate(k Kind) error {
 		return fmt.Errorf("the call %q is unknown: want write, sync, rename or unlink", t.Call)
 	case !slices.Contains([]string{"", "before", "after"}, t.Side):
 		return fmt.Errorf("the side %q is unknown: want before or after", t.Side)
+	case malformed(t.File):
+		return fmt.Errorf("the file %q is no pattern of paths: want one such as wal/*.log, relative to the data directory", t.File)
 	case min(t.Within, t.Waited, t.Late) < 0:
 		return errors.New("within, waited and late must not be negative")
 	}

@@ -9,17 +9,17 @@ import (
 )
 
 // Schedule returns the invocations of a history, for a replay. If a fault crashed a
-// simulated node, its operation also names the crash point, so that the replay crashes
+// node at a chosen point, its operation also names the crash point, so that the replay crashes
 // the node there.
 func Schedule(h histories.History) []histories.Op {
 	var ops []histories.Op
 	deaths := map[string]map[string][]nemesis.Place{} // by fault, and by node
-	for _, op := range h.All() {
+	for i, op := range h.All() {
 		switch {
 		case nemesis.Cause(op) != "":
 		case op.Type == histories.Invoke:
 			op.Ext, op.Lamport = nil, 0
-			ops = append(ops, op)
+			ops = append(ops, pinPoint(h, i, op))
 		case op.F == histories.CrashRecord && !op.Process.Client():
 			d, err := histories.Decode[histories.Crash](op)
 			var at *nemesis.Place

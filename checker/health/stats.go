@@ -43,7 +43,7 @@ type StatsOptions struct {
 //	                      though some were tried
 //	fault-not-verified:K  no fault of kind K was observed in force, though K is in o.Faults
 //	                      or was injected; or partitions dropped no packet of a foreign system;
-//	                      or such a system wrote to no disk that lost power
+//	                      or such a system wrote to no disk that lost power, or reached no crash point
 //	fault-not-cured:K     the harness undid a fault of kind K, but did not observe its end
 //	trigger-not-fired:E   no verified fault fell on an event of a trigger E in o.Triggers
 //	few-operations:K      fewer than MinOps operations succeeded during faults of kind K
@@ -58,6 +58,7 @@ func Stats(o StatsOptions) checker.Checker {
 		s.faults(h)
 		s.toll(h)
 		s.triggers(h)
+		s.points(h)
 		s.gaps()
 		return s.Result()
 	})

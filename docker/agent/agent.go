@@ -81,6 +81,7 @@ type agent struct {
 	tail     tail
 	listener listener
 	disks    disks
+	traps    traps
 
 	corrupter corrupter
 	clocks    vdso.Keeper
@@ -141,6 +142,8 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Dropped, err = a.ruler.dropped()
 	case r.Mount != nil:
 		err = a.disks.mount(*r.Mount)
+	case r.Gate != nil:
+		resp.Gate = a.serveGate(ctx, *r.Gate)
 	case r.Corrupt != nil:
 		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
 	case r.Sync:

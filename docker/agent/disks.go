@@ -15,13 +15,15 @@ import (
 type disks struct {
 	mu  sync.Mutex
 	all []*volatile.Disk
+
+	gate volatile.Gate // before all of them
 }
 
 func (d *disks) mount(m Mount) error {
 	if err := os.MkdirAll(m.At, 0o755); err != nil {
 		return err
 	}
-	disk, err := volatile.Mount(m.Backing, m.At, m.Writeback, m.Seed)
+	disk, err := d.gate.Mount(m.Backing, m.At, m.Writeback, m.Seed)
 	if err != nil {
 		return err
 	}

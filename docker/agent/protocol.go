@@ -18,6 +18,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/damage"
 	"github.com/torture-harness/torture/docker/internal/vdso"
+	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -35,6 +36,8 @@ type Request struct {
 	Listen *Listen `json:"listen,omitempty"`
 	Ask    *Ask    `json:"ask,omitempty"`
 	Mount  *Mount  `json:"mount,omitempty"`
+	// Gate concerns the crash points of the mounted disks.
+	Gate *volatile.GateRequest `json:"gate,omitempty"`
 	// Sync makes all writes to the mounted disks durable.
 	Sync bool `json:"sync,omitempty"`
 	// Power discards the unsynced writes of all mounted disks. The node must be down.
@@ -67,6 +70,8 @@ type Response struct {
 	Lost    int64             `json:"lost,omitempty"`    // result of Request.Power, in bytes
 	Dropped map[string]int64  `json:"dropped,omitempty"` // result of Request.Dropped, by sender
 	Corrupt damage.Response   `json:"corrupt,omitzero"`  // result of Request.Corrupt
+	// Gate is the result of Request.Gate.
+	Gate *volatile.GateState `json:"gate,omitempty"`
 	// Tampered means that the node has at some time changed or removed rules that were in force. It is a
 	// result of Request.Rules and Request.Inspect, and needs Hello.Guard.
 	Tampered bool `json:"tampered,omitempty"`

@@ -73,6 +73,8 @@ const (
 	NoTraffic Flag = "no-traffic"
 	// NoWrites means that power losses could discard no data, since no node wrote to a data directory.
 	NoWrites Flag = "no-writes"
+	// Points is the number of crash points that were seen in a run that struck none.
+	Points Value[int] = "points"
 	// NoLeader means that faults were aimed at the leader, but no node passed the probe for it.
 	NoLeader Flag = "no-leader"
 )

@@ -279,6 +279,9 @@ func (s *scene) outage(group []outage, d disturbance) string {
 	if as := s.occasionOf(o); as != "" {
 		when = strings.TrimSuffix(when, ",") + ", " + as + ","
 	}
+	if point := s.point(group); point != "" {
+		when += ", " + point + ","
+	}
 	text := s.subject(d.nodes, o.crash-1, verb) + " " + when
 	if len(group) == 1 && o.again {
 		text = strings.TrimSuffix(text, ",") + ", and again during its next start,"

@@ -59,6 +59,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 	doctor := ""
 	for _, a := range r.Anomalies {
 		family, kind, _ := strings.Cut(a.Kind, ":")
+		points, pointless := fact.Points.In(a.Facts)
 		switch {
 		case fact.NoLeader.In(a.Facts):
 			more = append(more, "another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
@@ -73,7 +74,9 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 			}
 		case a.Kind == "fault-not-verified:power" && noneSucceeded(a):
 			more = append(more, "report.html, which shows why no write succeeded before the power loss", longer)
-		case fact.NoWrites.In(a.Facts):
+		case pointless && points > 0:
+			more = append(more, "report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+		case pointless, fact.NoWrites.In(a.Facts):
 			more = append(more, "a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
 		case fact.NoTraffic.In(a.Facts):
 			more = append(more, "the nodes' logs, which may show why they do not talk to each other")

@@ -18,6 +18,7 @@ type Disk struct {
 	backing, at string
 	model       system.Writeback
 	written     atomic.Int64
+	gate        *Gate
 
 	mu       sync.Mutex
 	rand     *rand.Rand
@@ -39,10 +40,15 @@ type Loss struct {
 // The process needs /dev/fuse, /proc, and the capabilities SYS_ADMIN, DAC_OVERRIDE, CHOWN, FOWNER
 // and FSETID. It should not use at itself: killed while it waits for its own answer, it never exits.
 func Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
+	return new(Gate).Mount(backing, at, model, seed)
+}
+
+// Mount is like the function Mount, for a disk behind g.
+func (g *Gate) Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
 	if model.Doc() == "" {
 		return nil, fmt.Errorf("mount %s: writeback is %q, want one of %v", at, model, system.Writebacks)
 	}
-	d := &Disk{backing: backing, at: at, model: model, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
+	d := &Disk{backing: backing, at: at, model: model, gate: g, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
 	if err := d.mount(); err != nil {
 		return nil, err
 	}
@@ -141,6 +147,7 @@ func (d *Disk) Close() error {
 		return nil
 	}
 	err := d.unmount()
+	d.gate.Release(0)
 	closeAll(d.fs.stop())
 	return err
 }
@@ -162,7 +169,7 @@ func (d *Disk) mount() error {
 		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
 	}
 	fs.written, fs.troubler = &d.written, d.troubler
-	server, err := fuse.NewServer(fs, d.at, &fuse.MountOptions{
+	server, err := fuse.NewServer(d.gate.guard(fs, fs), d.at, &fuse.MountOptions{
 		Name:                     "volatile",
 		DirectMountStrict:        true,
 		AllowOther:               true,

@@ -1,0 +1,153 @@
+package docker
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/docker/internal/volatile"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+const (
+	// A fault waits for its crash point for waitGaps times the usual time between two calls at that
+	// point, but from pointWaitMin to pointWaitMax. The minimum covers an election.
+	waitGaps                   = 4
+	pointWaitMin, pointWaitMax = 3 * time.Second, 10 * time.Second
+)
+
+// pointTurns chooses the crash points of a run. It is not safe for concurrent use.
+type pointTurns struct {
+	seed   uint64
+	seen   map[volatile.Site]bool
+	turns  map[pointTurn]int // how often each was chosen
+	waited time.Duration     // by all faults together
+}
+
+// A pointTurn is a crash point for one kind of fault. A kill there says nothing about a power loss.
+type pointTurn struct {
+	kind nemesis.Kind
+	volatile.Point
+}
+
+func newPointTurns(seed uint64) *pointTurns {
+	return &pointTurns{seed: seed, seen: map[volatile.Site]bool{}, turns: map[pointTurn]int{}}
+}
+
+// note adds the sites of a census to those that were seen.
+func (t *pointTurns) note(c volatile.Census) {
+	for _, s := range c.Sites {
+		t.seen[s.Site] = true
+	}
+}
+
+// points returns the number of crash points that were seen.
+func (t *pointTurns) points() int { return 2 * len(t.seen) }
+
+// next returns the crash point of f, and the longest wait for it. victims has the census of each
+// victim, and elapsed is the time since the run began.
+//
+// Of the points that the trigger allows, it takes the one that has had the fewest turns. A rare
+// point is put off while the faults would spend more than half of the run waiting.
+func (t *pointTurns) next(f nemesis.Fault, victims []volatile.Census, elapsed time.Duration) (volatile.Point, time.Duration) {
+	trigger, gaps := *f.Params.Trigger, gapsOf(victims)
+	limit := func(gap time.Duration) time.Duration {
+		return cmp.Or(time.Duration(trigger.Within), min(max(waitGaps*gap, pointWaitMin), pointWaitMax).Round(100*time.Millisecond))
+	}
+	named := volatile.Point{Site: volatile.Site{Call: trigger.Call, File: trigger.File}, After: trigger.Side == "after"}
+	candidates := allowed(trigger, gaps)
+	if complete := trigger.Call != "" && trigger.File != "" && trigger.Side != ""; complete || len(candidates) == 0 {
+		if trigger.Call == "" && trigger.File == "" {
+			return named, limit(0) // the victims may never write
+		}
+		return named, limit(pointWaitMax)
+	}
+	// 0: the run can afford to wait for p; otherwise the usual wait, so that the least rare point goes first
+	expense := func(p volatile.Point) time.Duration {
+		if gap := min(gaps[p.Site], pointWaitMax); gap > pointWaitMin/waitGaps && t.waited+gap > pointWaitMin+elapsed/2 {
+			return gap
+		}
+		return 0
+	}
+	p := slices.MinFunc(candidates, func(a, b volatile.Point) int {
+		return cmp.Or(
+			cmp.Compare(expense(a), expense(b)),
+			cmp.Compare(t.turns[pointTurn{f.Kind, a}], t.turns[pointTurn{f.Kind, b}]),
+			cmp.Compare(promise(f.Kind, b), promise(f.Kind, a)),
+			cmp.Compare(t.lot(a), t.lot(b)))
+	})
+	t.turns[pointTurn{f.Kind, p}]++
+	return p, limit(gaps[p.Site])
+}
+
+// giveBack returns the turn of p, if next has given it one. Another fault has cut the wait short.
+func (t *pointTurns) giveBack(k nemesis.Kind, p volatile.Point) {
+	turn := pointTurn{k, p}
+	t.turns[turn] = max(0, t.turns[turn]-1)
+}
+
+// gapsOf returns the mean time between two calls at each site, at the victim that gets there most often.
+// Replicas make their calls at about the same times, so their rates do not add up.
+func gapsOf(victims []volatile.Census) map[volatile.Site]time.Duration {
+	gaps := map[volatile.Site]time.Duration{}
+	for _, c := range victims {
+		for _, s := range c.Sites {
+			if gap, ok := gaps[s.Site]; !ok || c.For/time.Duration(s.Calls) < gap {
+				gaps[s.Site] = c.For / time.Duration(s.Calls)
+			}
+		}
+	}
+	return gaps
+}
+
+// allowed returns the crash points at the sites of gaps that agree with the trigger.
+func allowed(trigger nemesis.Trigger, gaps map[volatile.Site]time.Duration) (all []volatile.Point) {
+	for s := range gaps { // next orders them
+		if trigger.Call != "" && trigger.Call != s.Call || !volatile.Matches(trigger.File, s.File) {
+			continue
+		}
+		for _, p := range []volatile.Point{{Site: s}, {Site: s, After: true}} {
+			if trigger.Side == "" || trigger.Side == sideOf(p) {
+				all = append(all, p)
+			}
+		}
+	}
+	return all
+}
+
+func sideOf(p volatile.Point) string {
+	if p.After {
+		return "after"
+	}
+	return "before"
+}
+
+// promise ranks the points that have had equally many turns: the higher, the sooner. A short run has
+// fewer crashes than points, and many points leave the same files as their neighbours.
+func promise(k nemesis.Kind, p volatile.Point) int {
+	naming := p.Call == volatile.Rename || p.Call == volatile.Unlink
+	switch {
+	case p.After && p.Call == volatile.Rename: // a new file is in use, and an old one is gone
+		return 3
+	case k == nemesis.Power && !p.After && p.Call == volatile.Sync && !strings.HasSuffix(p.File, "/"): // the most data is at stake
+		return 3
+	case k == nemesis.Power && !p.After && p.Call == volatile.Sync, p.After && naming:
+		return 2
+	case k == nemesis.Kill && p.Call == volatile.Sync: // changes nothing that the next process could see
+		return 0
+	case k == nemesis.Kill && p.Call == volatile.Write: // a file is incomplete
+		return 2
+	}
+	return 1
+}
+
+// lot orders the points at random, and differently for each seed.
+func (t *pointTurns) lot(p volatile.Point) uint64 {
+	h := fnv.New64a()
+	fmt.Fprint(h, p)
+	return rand.NewPCG(t.seed, h.Sum64()).Uint64()
+}
