@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/filename"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -107,7 +108,7 @@ func gapsOf(victims []volatile.Census) map[volatile.Site]time.Duration {
 // allowed returns the crash points at the sites of gaps that agree with the trigger.
 func allowed(trigger nemesis.Trigger, gaps map[volatile.Site]time.Duration) (all []volatile.Point) {
 	for s := range gaps { // next orders them
-		if trigger.Call != "" && trigger.Call != s.Call || !volatile.Matches(trigger.File, s.File) {
+		if trigger.Call != "" && trigger.Call != s.Call || !filename.Matches(trigger.File, s.File) {
 			continue
 		}
 		for _, p := range []volatile.Point{{Site: s}, {Site: s, After: true}} {

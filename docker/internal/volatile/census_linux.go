@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/torture-harness/torture/docker/internal/filename"
 )
 
 const (
@@ -25,9 +27,9 @@ type census struct {
 	before   time.Duration // how long it had lasted until then
 }
 
-// kindOf is like KindOf, but bounds the number of kinds.
+// kindOf is like filename.KindOf, but bounds the number of kinds.
 func (c *census) kindOf(name string) string {
-	kind := KindOf(name)
+	kind := filename.KindOf(name)
 	dir, base := path.Split(strings.TrimSuffix(kind, "/"))
 	switch {
 	case c.kinds[kind]:
@@ -36,7 +38,7 @@ func (c *census) kindOf(name string) string {
 	case strings.HasSuffix(kind, "/"):
 		kind = dir + "*/"
 	default:
-		kind = wildcards.ReplaceAllString(dir+"*"+path.Ext(base), "*")
+		kind = filename.KindOf(dir + "*" + path.Ext(base))
 	}
 	if c.kinds[kind] {
 		return kind
@@ -58,7 +60,7 @@ func (c *census) kindOf(name string) string {
 // covers reports whether a pattern stands for the file at a path, which is of the given kind. A
 // pattern that is itself a kind stands only for that kind: wal/*.log then excludes wal/index.log.
 func (c *census) covers(pattern, kind, name string) bool {
-	return pattern == kind || !c.kinds[pattern] && Matches(pattern, name)
+	return pattern == kind || !c.kinds[pattern] && filename.Matches(pattern, name)
 }
 
 func (c *census) counting() bool { return !c.since.IsZero() }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
+	"github.com/torture-harness/torture/docker/internal/filename"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -113,7 +114,7 @@ func TestCrashPoints(t *testing.T) {
 			s.awaitSteps(c.steps)
 			time.Sleep(20 * time.Millisecond) // for a change that should not get through
 			s.kill()
-			if hit := trap.Hit(); hit.Path != c.path || hit.File != KindOf(c.path) || hit.After != c.point.After {
+			if hit := trap.Hit(); hit.Path != c.path || hit.File != filename.KindOf(c.path) || hit.After != c.point.After {
 				t.Errorf("hit %+v, want %s", hit, c.path)
 			}
 			if s.steps() != c.steps || r.files() != c.files || r.Unsynced() != c.unsynced {
@@ -199,7 +200,7 @@ func TestKindsAreBounded(t *testing.T) {
 		t.Error("want that a kind covers only itself, and another pattern every path that it matches")
 	}
 	for i := range 1000 {
-		if name := letters(i) + "/log"; !Matches(c.kindOf(name), name) {
+		if name := letters(i) + "/log"; !filename.Matches(c.kindOf(name), name) {
 			t.Fatalf("%s is of the kind %s", name, c.kindOf(name))
 		}
 	}

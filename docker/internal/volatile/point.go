@@ -13,8 +13,8 @@ const (
 // A Site is a call on a kind of file. It has two crash points, one before and one after the call.
 type Site struct {
 	Call string `json:"call"`
-	// File is a pattern of paths relative to the root of a disk, see KindOf. A directory ends in a
-	// slash, and the root is "./". The file of a rename is its new name.
+	// File is a pattern of paths relative to the root of a disk, see filename.KindOf. A directory ends
+	// in a slash, and the root is "./". The file of a rename is its new name.
 	File string `json:"file"`
 }
 

@@ -1,4 +1,5 @@
-package volatile
+// Package filename matches the paths of files with patterns, and groups them into kinds.
+package filename
 
 import (
 	"path"
@@ -19,8 +20,8 @@ var (
 	special = regexp.MustCompile(`[*?[\\]`)
 )
 
-// KindOf returns a pattern for the files that play the same part as the one at the relative path
-// name. Numbers, hexadecimal ids and the random suffixes of temporary files become *, so
+// KindOf returns a pattern for the files that play the same part as the one at the path name.
+// Numbers, hexadecimal ids and the random suffixes of temporary files become *, so
 // wal/000017.log becomes wal/*.log. The result matches name.
 func KindOf(name string) string {
 	name = special.ReplaceAllString(strings.ToValidUTF8(name, "*"), "*")
@@ -56,8 +57,9 @@ func looksRandom(w string) bool {
 	return len(w) >= 6 && changes >= 2 && changes >= len(w)/5
 }
 
-// Matches reports whether a pattern in the syntax of path.Match matches the relative path name, or
-// its last segments. So *.log matches wal/1.log. The empty pattern matches every path.
+// Matches reports whether a pattern in the syntax of path.Match matches the path name, or its last
+// segments. So *.log matches wal/1.log. An absolute pattern matches only a whole absolute path, and the
+// empty pattern matches every path.
 func Matches(pattern, name string) bool {
 	for more := true; more && name != ""; _, name, more = strings.Cut(name, "/") {
 		if ok, _ := path.Match(pattern, name); ok {

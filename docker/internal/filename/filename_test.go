@@ -1,4 +1,4 @@
-package volatile
+package filename
 
 import "testing"
 
