@@ -35,6 +35,7 @@ var faultEffects = map[nemesis.Kind]string{
 	nemesis.Kill:        "the process crashes by SIGKILL, and restarts later; the page cache survives",
 	nemesis.Stop:        "the process is asked to end, may finish its step, and restarts later",
 	nemesis.Power:       "a power loss: the node is killed, and loses all unsynced writes",
+	nemesis.Disk:        "syncs are slow or stall, writes or syncs fail, or the disk is full",
 	nemesis.Pause:       "the process is suspended, and keeps its memory",
 	nemesis.Clock:       "clock skew: the node's clocks jump, strobe or drift",
 	nemesis.Loss:        "messages to the node are lost",
@@ -189,6 +190,7 @@ The fault power needs a data directory. --writeback says which unsynced writes s
 		help.Row{"none", "no write; this is the default"},
 		help.Row{"ordered", "a random prefix of the writes to each file"},
 		help.Row{"pages", "each page of 4 KiB with probability ½"},
+		help.Row{"strict", "no write, and no creation, rename or removal without a sync of its directory"},
 	)+`
 
 See also: torture run --help, torture help faults, torture doctor.`, "compose", "image", "client")

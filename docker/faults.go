@@ -133,7 +133,7 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 			e.Model = corruptModel
 		}
 		return e, w.enactCorruption(ctx, f, inject)
-	case ledger.TakesDown(f.Kind) || f.Kind == nemesis.Pause || f.Kind == nemesis.Clock:
+	case ledger.TakesDown(f.Kind) || f.Kind == nemesis.Pause || f.Kind == nemesis.Disk || f.Kind == nemesis.Clock:
 		return e, parallel.Each(w.faults.Struck(f), func(name string) error {
 			m := w.byName[name]
 			if inject && f.Kind != nemesis.Clock {

@@ -52,15 +52,16 @@ const standInPort = foreignProbePort + 1
 type foreign struct {
 	*member
 	node      system.Node
-	settings  container.HostConfig // of the node's container, without mounts; equipAgent sets them
-	started   event                // the first process has started
-	listening event                // the probe Alive has succeeded
-	ready     event                // so has the probe Ready
-	finished  atomic.Bool          // the last process has ended by itself with exit code 0
-	mounts    string               // directory of the engine's machine in which the agent mounts volatile disks; "": none
-	lost      atomic.Int64         // unsynced bytes that the last power loss discarded
-	probing   sync.Mutex           // held during a probe for the leader, so that no older answer replaces a newer one
-	refused   bool                 // the log has a wrong answer to that probe; guarded by probing
+	settings  container.HostConfig              // of the node's container, without mounts; equipAgent sets them
+	started   event                             // the first process has started
+	listening event                             // the probe Alive has succeeded
+	ready     event                             // so has the probe Ready
+	finished  atomic.Bool                       // the last process has ended by itself with exit code 0
+	mounts    string                            // directory of the engine's machine in which the agent mounts volatile disks; "": none
+	lost      atomic.Int64                      // unsynced bytes that the last power loss discarded
+	lostNames atomic.Pointer[[]agent.LostNames] // of the last power loss, by data directory
+	probing   sync.Mutex                        // held during a probe for the leader, so that no older answer replaces a newer one
+	refused   bool                              // the log has a wrong answer to that probe; guarded by probing
 	writes    writeCount
 	log       *fatalLog
 	clock     clockAgent

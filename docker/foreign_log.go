@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/ansi"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/runlog"
 )
 
@@ -50,10 +51,10 @@ func (m *foreign) openLog() (io.WriteCloser, error) {
 	if err != nil || len(m.log.patterns)+len(m.log.watches) == 0 {
 		return f, err
 	}
-	return struct {
+	return m.excusing(struct {
 		io.Writer
 		io.Closer
-	}{io.MultiWriter(f, m.log), f}, nil
+	}{io.MultiWriter(f, m.log), f}), nil
 }
 
 // Write searches the lines that b completes.
@@ -69,7 +70,7 @@ func (l *fatalLog) Write(b []byte) (int, error) {
 		for _, watch := range l.watches {
 			watch.see(l.m, line)
 		}
-		if l.matched < loggedMax && slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) {
+		if l.matched < loggedMax && !diskfault.Excused(line) && slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) {
 			l.matched++
 			line = ansi.Strip(line)
 			text := strings.ToValidUTF8(string(line[:min(len(line), loggedTextMax)]), "?")

@@ -20,7 +20,7 @@ import (
 const mountsDir = "/mounts"
 
 // powerNeeds follows the errors of an engine that cannot provide volatile disks.
-const powerNeeds = "The fault power needs /dev/fuse, the capability SYS_ADMIN and shared mounts, which rootless engines and Docker Desktop may lack. Leave power out of --nemesis there"
+const powerNeeds = "The faults power and disk need /dev/fuse, the capability SYS_ADMIN and shared mounts, which rootless engines and Docker Desktop may lack. Leave them out of --nemesis there"
 
 // equipForPower lets the agent mount file systems that the node sees.
 func (m *foreign) equipForPower(ctx context.Context, host *container.HostConfig) error {
@@ -83,7 +83,28 @@ func (m *foreign) losePower(ctx context.Context) error {
 		return m.errorf("power: %w", err)
 	}
 	m.lost.Store(r.Lost)
+	m.lostNames.Store(&r.Names)
 	return nil
+}
+
+// addLostNames adds to e the changes of directories that the node's last power loss has undone.
+func (m *foreign) addLostNames(e *nemesis.Evidence) {
+	disks := m.lostNames.Load()
+	if disks == nil {
+		return
+	}
+	for i, names := range *disks {
+		e.LostNames += names.Count
+		for _, n := range names.Some {
+			change := "replacement"
+			if !n.Back {
+				change = "creation"
+			} else if !n.Gone {
+				change = "removal"
+			}
+			e.Names = append(e.Names, nemesis.LostName{Node: m.name, Path: path.Join(m.node.Data[i], n.Path), Change: change})
+		}
+	}
 }
 
 // checkUnsynced needs only an answer of the disk after a cure, since the new process writes again.

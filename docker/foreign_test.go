@@ -84,6 +84,14 @@ func TestForeign(t *testing.T) {
 			t.Errorf("the saved disk has %q", files)
 		}
 	})
+	t.Run("failing disk", func(t *testing.T) {
+		foreignFailingDisk(t, start(t, cluster(t, func(n *system.Node) { n.FatalLogs = []string{"input/output error"} })))
+	})
+	t.Run("stalled disk", func(t *testing.T) {
+		cfg := cluster(t, func(*system.Node) {})
+		cfg.Foreign.Writeback = system.WritebackStrict
+		foreignStalledDisk(t, start(t, cfg))
+	})
 	for _, s := range []Sabotage{Liar, Powerless} {
 		t.Run(string(s), func(t *testing.T) {
 			cfg := cluster(t, func(n *system.Node) { n.Command = []string{"-defect", "no-sync"} })
@@ -92,8 +100,8 @@ func TestForeign(t *testing.T) {
 			}
 			d := start(t, cfg)
 			d.do("n2", "add", 1)
-			for _, f := range oneOfEach {
-				if needs[f.Kind] != "" || f.Kind == nemesis.Power {
+			for _, f := range append(slices.Clip(oneOfEach), diskFaultAt("n1", nemesis.Params{Shape: "full"})) {
+				if needs[f.Kind] != "" || f.Kind == nemesis.Power || f.Kind == nemesis.Disk {
 					if e, _ := d.nemesis(nemesis.InjectOp(f)); e.Verified {
 						t.Errorf("%s is verified: %+v", f.ID, e)
 					}

@@ -13,11 +13,17 @@ func (w *World) countToll(ctx context.Context, f nemesis.Fault, inject bool, e *
 	switch {
 	case w.cfg.Foreign == nil:
 	case f.Kind == nemesis.Power && inject:
-		e.Lost = new(int64)
+		e.Lost, e.Model = new(int64), w.cfg.Foreign.Writeback.Doc()
 		for _, name := range f.Targets {
-			*e.Lost += w.byName[name].guest.(*foreign).lost.Load()
+			m := w.byName[name].guest.(*foreign)
+			*e.Lost += m.lost.Load()
+			m.addLostNames(e)
 		}
 		return w.addWrites(ctx, e)
+	case f.Kind == nemesis.Disk && inject:
+		e.Model = diskModels[f.Params.Shape]
+	case f.Kind == nemesis.Disk:
+		e.Affected = new(w.affectedBy(f))
 	case f.Kind == nemesis.Partition && !inject:
 		n, err := w.dropped(ctx, f)
 		if err != nil {

@@ -141,7 +141,7 @@ func (ls leases) holders(f nemesis.Fault, node string) (ids []string) {
 		return nil
 	}
 	for _, l := range ls {
-		silent := ledger.TakesDown(l.Kind) || l.Kind == nemesis.Pause
+		silent := ledger.TakesDown(l.Kind) || l.Kind == nemesis.Pause || l.Kind == nemesis.Disk
 		if l.ID != f.ID && (silent || l.Kind == f.Kind) && slices.Contains(l.Targets, node) {
 			ids = append(ids, l.ID)
 		}
@@ -162,7 +162,7 @@ func (ls leases) hidden(f nemesis.Fault, node string) (ids []string) {
 			hides = down && i < own
 		case nemesis.Pause:
 			hides = down || l.Kind == f.Kind && i < own
-		case nemesis.Client:
+		case nemesis.Client, nemesis.Disk:
 			hides = down || l.Kind == nemesis.Pause || l.Kind == f.Kind && i < own
 		case nemesis.Clock:
 			p, q := f.Params, l.Params

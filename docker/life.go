@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/diskfault"
 )
 
 // start starts the node's process, and adds a restart record if it is not the first. It
@@ -109,6 +110,8 @@ func (m *member) recordExit(life, code int) {
 	if kind != planned {
 		if c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
 			kind = histories.CrashOOM
+		} else if kind != histories.CrashExternal && m.diskExcuses(ctx, life) {
+			kind = diskfault.Exit
 		}
 		m.w.log.Warn("a node ended by itself", zap.String("node", m.name), zap.Int("life", life), zap.Int("code", code), zap.String("kind", kind))
 	}
@@ -116,14 +119,14 @@ func (m *member) recordExit(life, code int) {
 	m.state = down
 	m.w.setRole(m.name, histories.Role{})
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)
-	if planned == "" && kind != histories.CrashSupervised {
+	if planned == "" && kind != histories.CrashSupervised && kind != diskfault.Exit {
 		m.state = broken
 		m.noteEnd(kind)
 	}
 	m.mu.Unlock()
 	close(exited)
 	switch kind {
-	case histories.CrashSupervised:
+	case histories.CrashSupervised, diskfault.Exit:
 		m.restart()
 	case histories.CrashExternal:
 		m.w.fail(&Disturbed{fmt.Sprintf("%s was ended from outside, with exit code %d", m.name, code)})

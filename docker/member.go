@@ -48,6 +48,7 @@ type member struct {
 	findingCut sync.Mutex
 	link       *link
 	records    *recordKeeper
+	trouble    diskTrouble
 
 	// containerLock is a lock, held while the container's state or the node's clocks are
 	// changed.

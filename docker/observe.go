@@ -77,6 +77,8 @@ func (w *World) observations(ctx context.Context, f nemesis.Fault, inForce bool)
 			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkCorrupt(ctx, f, inForce), nil }
 		case nemesis.Pause:
 			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkPaused(ctx, inForce), nil }
+		case nemesis.Disk:
+			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkTrouble(ctx, f, inForce), nil }
 		case nemesis.Client:
 			l.check = func(leases) ([]nemesis.Check, []string) { return m.checkUnreachable(ctx, inForce), nil }
 		case nemesis.Clock:
@@ -110,6 +112,9 @@ func (w *World) checkUntilStable(ctx context.Context, f nemesis.Fault, inForce b
 			if holders = w.keptDownBy(ctx, f, l.node); holders != nil {
 				return nil, holders
 			}
+		}
+		if disk := ls.diskFault(l.node); bad && disk.ID != "" && f.Kind != nemesis.Disk && !linked(f.Kind) {
+			return nil, []string{disk.ID} // the node may have given up on its disk
 		}
 		_, now, still := w.snapshot()
 		if !bad || calm && still && version == now || ctx.Err() != nil || time.Now().After(giveUp) {

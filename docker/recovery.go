@@ -72,12 +72,12 @@ func (m *member) forgetRecovery() {
 	m.awaited = time.Time{}
 }
 
-// halted reports whether the active faults keep the node down or paused. changed is closed at
-// their next change.
+// halted reports whether the active faults keep the node down or paused, or its disk faulty. changed is
+// closed at their next change.
 func (m *member) halted() (_ bool, changed <-chan struct{}) {
 	ls, _, changed := m.w.held()
 	want := ls.intent(m.name)
-	return want.down || want.paused, changed
+	return want.down || want.paused || ls.diskFault(m.name).ID != "", changed
 }
 
 // awaitHalt waits until a fault keeps the node down or paused, or until ctx ends.

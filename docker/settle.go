@@ -30,9 +30,11 @@ func (m *member) settle(ctx context.Context) error {
 		}
 		ls, _, changed := m.w.held()
 		want := ls.intent(m.name)
-		switch s := m.now(); {
+		switch s, diskStep := m.now(), m.diskStep(ls); {
 		case s == broken:
 			return nil
+		case diskStep != nil:
+			err = diskStep(ctx)
 		case m.powerDue.CompareAndSwap(true, false):
 			if err = m.guest.losePower(ctx); err != nil {
 				m.powerDue.Store(true)
@@ -41,7 +43,7 @@ func (m *member) settle(ctx context.Context) error {
 			err = m.stop(ctx, changed)
 		case want.down && s != down:
 			err = m.kill(ctx, "kill")
-		case want.down:
+		case want.down, s == down && ls.diskFault(m.name).ID != "":
 			return nil
 		case s == down:
 			err = m.start(ctx)

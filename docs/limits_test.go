@@ -74,6 +74,7 @@ saved data of a node | {docker/native_disk.go diskMax bytes} | the rest is not s
 a file that a program's command names | {internal/realsystem/stored.go clientFileMax bytes} | the run keeps no copy
 files that the client's command names, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | refused
 a file's unsynced changes that a power loss undoes | {docker/internal/volatile/undo_linux.go recordsMax} | older ones become durable
+unsynced names of a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | all its names become durable
 checkers
 configurations of a search for a linearization, besides {checker/linear/budget.go budgetPerCall} for each call | {checker/linear/budget.go budgetBase} | UNKNOWN; '--option budget' raises it
 '--option budget' of other searches | {checker/txn/check.go budgetDefault} | UNKNOWN, or VALID without a proof

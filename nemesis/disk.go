@@ -1,3 +1,65 @@
 package nemesis
 
-var diskTraits = traits{params: []string{"delay", "file", "shape"}, halts: true}
+import (
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/internal/diskfault"
+)
+
+// diskBrevity is the factor by which faults of disks are shorter than others, so that a short run
+// sees each shape.
+const diskBrevity = 2
+
+var diskTraits = traits{params: []string{"delay", "file", "once", "shape"}, halts: true, validate: Params.checkDisk}
+
+// A LostName is a change of a directory that a power loss has undone, because the directory was not synced.
+type LostName struct {
+	Node   string `json:"node"`
+	Path   string `json:"path"`   // in the node's container
+	Change string `json:"change"` // creation, removal or replacement; a rename is a removal and one of the others
+}
+
+func (p Params) checkDisk() (all []string) {
+	wrong := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
+	switch {
+	case !slices.Contains(diskfault.Shapes, p.Shape):
+		wrong("disk needs params.shape slow, stall, fail-write, fail-sync or full, not %q", p.Shape)
+	case p.Shape == diskfault.Slow && p.Delay <= 0:
+		wrong("the shape slow needs params.delay: how much longer each sync takes")
+	case p.Shape != diskfault.Slow && p.Delay != 0:
+		wrong("params.delay is only for the shape slow, not for %s", p.Shape)
+	case p.Once && !diskfault.HasIOErrors(p.Shape):
+		wrong("params.once is only for the shapes fail-write and fail-sync, not for %s", p.Shape)
+	}
+	if _, err := path.Match(p.File, ""); err != nil {
+		wrong("params.file %q is no pattern: want one such as *.wal or wal/*", p.File)
+	}
+	return all
+}
+
+// diskParams draws the parameters of the current fault of the state with index i, whose kind is disk.
+// Each shape occurs once before any occurs again.
+func (s *schedule) diskParams(ctx gen.Context, i int) Params {
+	n, count := s.states[i].n, uint64(len(diskfault.Shapes))
+	p := Params{Shape: diskfault.Shapes[s.rand(ctx, i, n-n%count, drawShape).Perm(int(count))[n%count]]}
+	switch r := s.rand(ctx, i, n, drawSeverity); {
+	case p.Shape == diskfault.Slow:
+		p.Delay = randomDuration(r, 5*time.Millisecond, time.Second)
+	case diskfault.HasIOErrors(p.Shape):
+		p.Once = r.IntN(3) == 0
+	}
+	return p
+}
+
+// obstacles returns the faults in force whose victims a fault of kind k must spare. A power loss may
+// strike a node with a faulty disk: a stalled sync shows which answers do not wait for it.
+func obstacles(k Kind, inForce []Fault) []Fault {
+	if k != Power {
+		return inForce
+	}
+	return slices.DeleteFunc(slices.Clone(inForce), func(f Fault) bool { return f.Kind == Disk })
+}

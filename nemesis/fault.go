@@ -55,7 +55,7 @@ type Params struct {
 	Probability float64 `json:"probability,omitempty"`
 	// Delay and Jitter describe a delay fault: each message takes longer by a time drawn
 	// uniformly from Delay ± Jitter. In a reorder fault, some messages are held for the
-	// time Delay, so that later ones overtake them.
+	// time Delay, so that later ones overtake them. A slow disk adds Delay to each sync.
 	Delay  histories.Duration `json:"delay,omitempty"`
 	Jitter histories.Duration `json:"jitter,omitempty"`
 	// Rate is the throughput of a link in a bandwidth fault, in bytes per second.
@@ -75,6 +75,8 @@ type Params struct {
 	F     string          `json:"f,omitempty"`
 	Undo  string          `json:"undo,omitempty"`
 	Value json.RawMessage `json:"value,omitempty"`
+	// Once limits a disk fault with the shape fail-write or fail-sync to the first such call at each victim.
+	Once bool `json:"once,omitempty"`
 	// File is a pattern of the files that a disk or corrupt fault affects. "": any file.
 	File string `json:"file,omitempty"`
 	// Byte, Bit, Length and Source place the damage of a corrupt fault. Byte is the offset of the
@@ -182,6 +184,13 @@ type Evidence struct {
 	// Lost is the number of a foreign system's unsynced bytes that a power loss has discarded.
 	// Only its injection has it.
 	Lost *int64 `json:"lost,omitempty"`
+	// LostNames is the number of changes of directories that a power loss has undone. Names has some of
+	// them for each victim, first those that most likely held data. Only the model strict loses names.
+	LostNames int        `json:"lost-names,omitempty"`
+	Names     []LostName `json:"names,omitempty"`
+	// Affected is the number of a foreign system's own calls that a disk fault has failed or delayed. Only
+	// its cure has it.
+	Affected *int64 `json:"affected,omitempty"`
 	// Written is the number of bytes that a foreign system has so far written to its data
 	// directories under load. Only the injection of a power loss has it.
 	Written *int64 `json:"written,omitempty"`

@@ -125,6 +125,7 @@ const (
 	drawHasty         // part of the seed; it decides which faults do not wait for the cluster to serve
 	drawSeries        // part of the seed; it decides which crashes begin a series of crashes
 	drawShape         // part of the seed; it decides with which shape the turns of a kind begin
+	drawSeverity      // part of the seed for the parameters of a shape
 )
 
 func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -212,6 +213,9 @@ func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 	shortest, scale := minDuration(l.fault, s.rules.containers), s.scaleOf(l.kind)
 	if l.kind == Corrupt {
 		scale /= corruptBrevity
+	}
+	if l.kind == Disk {
+		scale /= diskBrevity
 	}
 	switch {
 	case l.cut, s.turn.excludes(l.kind):
@@ -374,6 +378,9 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 	}
 	if l.kind == Corrupt {
 		f.Params.Shape = s.corruptShape(ctx, i)
+	}
+	if l.kind == Disk {
+		f.Params = s.diskParams(ctx, i)
 	}
 	if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
 		f.Params.Trigger = t

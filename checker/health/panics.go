@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -22,6 +23,8 @@ import (
 // crash {"kind"}. The kind of a crash is one of
 //
 //	kill, power, stop  a fault ended the node
+//	failed-disk        the node gave up on a disk that a fault made fail or stall
+//	repaired-disk      the cure of such a fault restarted the node
 //	supervised         the node may end by itself, and is restarted; it must not
 //	                   keep ending in the final phase
 //	panic              the node panicked
@@ -53,7 +56,7 @@ func Panics() checker.Checker {
 					kind = strings.Trim(string(raw), `"`)
 				}
 				switch kind {
-				case "", "kill", "power", "stop", histories.CrashSupervised:
+				case "", "kill", "power", "stop", histories.CrashSupervised, diskfault.Exit, diskfault.Repair:
 				case histories.CrashPanic:
 					if !reported[op.Process] {
 						f.Addf("node-panic", []int{i}, "op %d: %s panicked", i, op.Process)

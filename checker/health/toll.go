@@ -13,8 +13,9 @@ import (
 
 // tollEvidence is the part of a fault's evidence that only a foreign system has.
 type tollEvidence struct {
-	Dropped, Lost, Written *int64
-	Elsewhere              map[string][]string
+	Dropped, Lost, Written, Affected *int64
+	LostNames                        int `json:"lost-names"`
+	Elsewhere                        map[string][]string
 }
 
 // instead returns a sentence about the files that nodes wrote outside of their data directories.
@@ -31,8 +32,8 @@ func (e tollEvidence) instead() string {
 // that dropped none of its packets have tested nothing, and neither have power losses of disks
 // that it does not use.
 func (s *stats) toll(h histories.History) {
-	var partitions, outages int
-	var dropped, lost int64
+	var partitions, outages, diskFaults, names int
+	var dropped, lost, affected int64
 	var latest tollEvidence // of the power loss that counted the written bytes last
 	latestAt := -1
 	for _, v := range h.Intervals() {
@@ -47,10 +48,21 @@ func (s *stats) toll(h histories.History) {
 		}
 		if e.Lost != nil {
 			outages, lost = outages+1, lost+*e.Lost
+			names += e.LostNames
+		}
+		if e.Affected != nil {
+			diskFaults, affected = diskFaults+1, affected+*e.Affected
 		}
 		if e.Written != nil && v.InForce > latestAt {
 			latest, latestAt = e, v.InForce
 		}
+	}
+	if diskFaults > 0 {
+		s.diskToll(diskFaults, affected)
+	}
+	if names > 0 {
+		s.Stats["lost-names"] = names
+		s.Looked(fmt.Sprintf("power losses undid %d unsynced changes of directories", names))
 	}
 	if outages > 0 {
 		s.Stats["lost-bytes"] = lost
@@ -75,6 +87,16 @@ func (s *stats) toll(h histories.History) {
 	s.Looked(fmt.Sprintf("partitions dropped %d packets of the system", dropped))
 }
 
+// diskToll reports how many calls of the system the faults of the kind disk have failed or delayed.
+func (s *stats) diskToll(faults int, calls int64) {
+	if s.Stats["affected-calls"] = calls; calls == 0 {
+		s.Emptyf("fault-not-verified:disk", "none of %d disk faults failed or delayed a call of the system: "+
+			"check that its nodes keep their data in a data directory, and that params.file matches", faults)
+		return
+	}
+	s.Looked(fmt.Sprintf("disk faults failed or delayed %d calls of the system", calls))
+}
+
 // fetching are the operations that give a system nothing new to store.
 var fetching = []string{"read", "dequeue", "drain", "poll"}
 
@@ -87,7 +109,7 @@ func (s *stats) wroteBefore(h histories.History, index int) bool {
 // operation before the final phase. In a system without failover, that is the primary.
 func (s *stats) blackout(v histories.Interval) bool {
 	var f struct{ Targets []string }
-	if len(s.o.Serving) == 0 || len(s.served) == 0 || !slices.Contains([]string{"kill", "stop", "power", "pause"}, v.Kind) || json.Unmarshal(v.Value, &f) != nil {
+	if len(s.o.Serving) == 0 || len(s.served) == 0 || !slices.Contains([]string{"kill", "stop", "power", "pause", "disk"}, v.Kind) || json.Unmarshal(v.Value, &f) != nil {
 		return false
 	}
 	return !slices.ContainsFunc(s.o.Serving, func(node string) bool { return s.served[node] && !slices.Contains(f.Targets, node) })

@@ -52,6 +52,9 @@ func TestToll(t *testing.T) {
 		{"power", `,"lost":5,"written":0`, StatsOptions{}, checker.Vacuous, "no other file was seen to change either"},
 		{"power", `,"lost":0,"written":0,"elsewhere":{"n2":["/db/a"],"n1":["/db/b","/db/a"]}`, StatsOptions{}, checker.Vacuous, "n1, n2 wrote to /db/a, /db/b instead"},
 		{"power", ``, StatsOptions{MinOps: 1}, checker.Vacuous, ""},
+		{"power", `,"lost":0,"lost-names":2`, StatsOptions{}, checker.Valid, "power losses undid 2 unsynced changes of directories"},
+		{"disk", `,"affected":0`, StatsOptions{}, checker.Vacuous, "params.file matches"},
+		{"disk", `,"affected":3`, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Valid, "disk faults failed or delayed 3 calls of the system"},
 		{"kill", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n4"}}, checker.Valid, ""},
 		{"loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Vacuous, ""},
 	} {

@@ -149,8 +149,10 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 	case r.Sync:
 		a.disks.sync()
 	case r.Power && !a.sabotaged:
-		resp.Lost, err = a.disks.losePower()
+		resp.Lost, resp.Names, err = a.disks.losePower()
 	case r.Power:
+	case r.Trouble != nil:
+		resp.Trouble, err = a.serveTrouble(*r.Trouble)
 	case r.Disk && hello.Foreign:
 		resp.Disk = a.disks.state()
 	case r.Disk:

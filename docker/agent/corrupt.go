@@ -51,6 +51,6 @@ func (a *agent) corrupt(h Hello, r damage.Request) (resp damage.Response, err er
 func (d *disks) changeBacking(change func() error) error {
 	d.sync()
 	err := change()
-	_, remount := d.losePower()
+	_, _, remount := d.losePower()
 	return errors.Join(err, remount)
 }

@@ -16,7 +16,8 @@ type disks struct {
 	mu  sync.Mutex
 	all []*volatile.Disk
 
-	gate volatile.Gate // before all of them
+	gate     volatile.Gate // before all of them
+	troubler volatile.Troubler
 }
 
 func (d *disks) mount(m Mount) error {
@@ -29,6 +30,7 @@ func (d *disks) mount(m Mount) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	disk.Attach(&d.troubler)
 	d.all = append(d.all, disk)
 	return nil
 }
@@ -41,15 +43,16 @@ func (d *disks) sync() {
 	}
 }
 
-// losePower returns how many unsynced bytes it has discarded.
-func (d *disks) losePower() (lost int64, err error) {
+// losePower returns how many unsynced bytes it has discarded, and the lost names of each disk.
+func (d *disks) losePower() (lost int64, names []LostNames, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, disk := range d.all {
 		loss, failed := disk.PowerLoss()
 		lost, err = lost+loss.Lost, errors.Join(err, failed)
+		names = append(names, summarize(loss.Names))
 	}
-	return lost, err
+	return lost, names, err
 }
 
 func (d *disks) state() *Disk {

@@ -46,6 +46,8 @@ type Request struct {
 	Corrupt *damage.Request `json:"corrupt,omitempty"`
 	// Dropped requests the counters of a foreign system's packets that Rules.Deaf has dropped.
 	Dropped bool `json:"dropped,omitempty"`
+	// Trouble concerns the malfunction of the mounted disks.
+	Trouble *volatile.TroubleRequest `json:"trouble,omitempty"`
 	// Inspect requests Response.Tampered.
 	Inspect bool `json:"inspect,omitempty"`
 	// Load requests the processor load of the machine, measured for this time in ns.
@@ -77,6 +79,16 @@ type Response struct {
 	Tampered bool `json:"tampered,omitempty"`
 	// Readings are the result of Request.Clock.
 	Readings []vdso.Reading `json:"readings,omitempty"`
+	// Trouble is the result of Request.Trouble.
+	Trouble *volatile.TroubleState `json:"trouble,omitempty"`
+	// Names is a result of Request.Power, with an element for each disk in the order of mounting.
+	Names []LostNames `json:"names,omitempty"`
+}
+
+// LostNames are the changes of a disk's directories that a power loss has undone.
+type LostNames struct {
+	Count int                 `json:"count"`
+	Some  []volatile.LostName `json:"some,omitempty"` // the first is the most likely to have held data
 }
 
 // Ask is a probe of the agent's own node. No rule disturbs it.

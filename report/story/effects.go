@@ -64,6 +64,8 @@ func (s *scene) effect(f nemesis.Fault, i int) string {
 		return s.subject(f.Targets, i, "was paused")
 	case nemesis.Kill, nemesis.Stop, nemesis.Power:
 		return s.subject(f.Targets, i, "was down ("+string(f.Kind)+")")
+	case nemesis.Disk:
+		return s.diskEffect(f, i)
 	case nemesis.Client:
 		return s.subject(f.Targets, i, "was cut off from clients")
 	case nemesis.Membership:

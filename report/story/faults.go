@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -153,6 +154,9 @@ func (s *scene) injected() (all []disturbance) {
 			continue
 		}
 		d.mild = !iv.Verified || f.Kind != nemesis.Partition && f.Kind != nemesis.Pause
+		if f.Kind == nemesis.Disk && iv.Verified {
+			d.mild, d.lasting = f.Params.Shape == diskfault.Slow, diskfault.Fails(f.Params.Shape)
+		}
 		if f.Kind == nemesis.Maintenance && iv.Verified { // an event rather than a period
 			d.to, d.mild = iv.InForce, false
 		}
@@ -212,6 +216,8 @@ var crashVerbs = map[string]string{
 	histories.CrashOOM:        "ran out of memory",
 	histories.CrashExternal:   "was ended from outside the run",
 	histories.CrashSupervised: "exited unprompted",
+	diskfault.Exit:            "exited because of the faulty disk",
+	diskfault.Repair:          "was killed for the repair of the disk",
 }
 
 // crashes returns the outages of nodes, except a crash that is the anomaly itself.
@@ -229,7 +235,7 @@ func (s *scene) crashes() (all []disturbance) {
 		for _, o := range g {
 			d.nodes, d.to = append(d.nodes, o.node), max(d.to, o.restart)
 		}
-		d.text = func() string { return s.outage(g, d) }
+		d.text = func() string { return s.outage(g, d) + s.lostName(g) }
 		all = append(all, d)
 	}
 	return all

@@ -42,8 +42,8 @@ func (fs *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 	return uint32(size), status
 }
 
-func (fs *fileSystem) Fsync(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
-	if status := fs.holdSync(in.NodeId); !status.Ok() {
+func (fs *fileSystem) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+	if status := fs.holdSync(cancel, in.NodeId); !status.Ok() {
 		return status
 	}
 	return fs.with(in.NodeId, fs.syncFile)

@@ -168,7 +168,7 @@ func (d *Disk) mount() error {
 	if err != nil {
 		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
 	}
-	fs.written, fs.troubler = &d.written, d.troubler
+	fs.written, fs.gate, fs.troubler = &d.written, d.gate, d.troubler
 	server, err := fuse.NewServer(d.gate.guard(fs, fs), d.at, &fuse.MountOptions{
 		Name:                     "volatile",
 		DirectMountStrict:        true,

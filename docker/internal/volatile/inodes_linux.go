@@ -27,6 +27,7 @@ type fileSystem struct {
 	model              system.Writeback
 	written            *atomic.Int64 // bytes, also those of earlier mounts
 	root               *inode
+	gate               *Gate
 	stopped            chan struct{} // closed by stop
 
 	mu       sync.Mutex

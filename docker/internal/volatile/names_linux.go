@@ -100,8 +100,8 @@ func (fs *fileSystem) remove(in *fuse.InHeader, name string, flags int) fuse.Sta
 	})
 }
 
-func (fs *fileSystem) FsyncDir(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
-	if status := fs.holdSync(in.NodeId); !status.Ok() {
+func (fs *fileSystem) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+	if status := fs.holdSync(cancel, in.NodeId); !status.Ok() {
 		return status
 	}
 	return fs.with(in.NodeId, func(dir *inode) error {

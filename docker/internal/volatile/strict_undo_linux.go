@@ -14,16 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A LostName is a change of a name that a power loss has undone.
-type LostName struct {
-	Path string // relative to the disk's root, before the power loss
-	// Gone means that the name led to a file or directory before the power loss. Back means that it
-	// leads to an earlier one afterwards. An undone replacement has both.
-	Gone, Back bool
-	Size       int64 // of the file that is gone, or else of the one that is back
-	Dir        bool  // that file is a directory
-}
-
 // lostNames returns the effect of undoNames, sorted by path.
 func (fs *fileSystem) lostNames() (all []LostName) {
 	for _, e := range fs.names.at {

@@ -2,28 +2,14 @@ package volatile
 
 import (
 	"path"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
-)
 
-// Trouble is a malfunction of a disk. The zero Trouble is a disk that works.
-type Trouble struct {
-	Delay      time.Duration // each sync takes this much longer
-	Stall      bool          // syncs return only when the trouble changes
-	FailWrites bool          // writes fail with EIO, and have no effect
-	FailSyncs  bool          // syncs that have something to write fail with EIO
-	Full       bool          // no file can grow beyond its last page, or be created
-	Once       bool          // only the first write or sync fails
-	// Files is a pattern for the last elements of the paths of the affected files and directories; "": all.
-	Files string
-	// Interrupt makes the syncs that Delay or Stall would hold fail with EINTR, and without an effect.
-	// No signal ends a process that waits for an answer of FUSE, so a kill needs this.
-	Interrupt bool
-}
+	"github.com/torture-harness/torture/docker/internal/filename"
+)
 
 // A Troubler causes trouble for the disks of one node. The zero value causes none. It is safe for concurrent use.
 type Troubler struct {
@@ -34,9 +20,8 @@ type Troubler struct {
 	spent    bool          // a call has failed under now
 }
 
-// Set replaces the trouble. Held syncs go on under the new one. Set returns the count of State,
-// at the instant of the change.
-func (t *Troubler) Set(next Trouble) (affected int64) {
+// Set replaces the trouble. Held syncs go on under the new one.
+func (t *Troubler) Set(next Trouble) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if next != t.now {
@@ -45,7 +30,6 @@ func (t *Troubler) Set(next Trouble) (affected int64) {
 		}
 		t.now, t.changed, t.spent = next, nil, false
 	}
-	return t.affected
 }
 
 // State returns the trouble, and the number of calls that have failed or were held so far.
@@ -60,19 +44,11 @@ func (t *Troubler) State() (now Trouble, affected int64) {
 func (t *Troubler) strikes(applies func(Trouble) bool, file func() string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !applies(t.now) || t.spent || t.now.Files != "" && !matchesEnd(t.now.Files, file()) {
+	if !applies(t.now) || t.spent || t.now.Files != "" && !filename.Matches(t.now.Files, file()) {
 		return false
 	}
 	t.affected, t.spent = t.affected+1, t.now.Once
 	return true
-}
-
-// matchesEnd reports whether the last elements of a path match the pattern.
-func matchesEnd(pattern, file string) bool {
-	elements := strings.Split(file, "/")
-	elements = elements[max(0, len(elements)-1-strings.Count(pattern, "/")):]
-	ok, _ := path.Match(pattern, strings.Join(elements, "/"))
-	return ok
 }
 
 func (t Trouble) holds() bool       { return t.Stall || t.Delay > 0 }
@@ -81,7 +57,7 @@ func (t Trouble) failsSyncs() bool  { return t.FailSyncs }
 func (t Trouble) full() bool        { return t.Full }
 
 // wait returns when a held sync may go on, or when stopped is closed.
-func (t *Troubler) wait(stopped <-chan struct{}) error {
+func (t *Troubler) wait(stopped <-chan struct{}) {
 	for begun := time.Now(); ; {
 		t.mu.Lock()
 		if t.changed == nil {
@@ -92,17 +68,15 @@ func (t *Troubler) wait(stopped <-chan struct{}) error {
 		var done <-chan time.Time
 		switch {
 		case !now.holds():
-			return nil
-		case now.Interrupt:
-			return unix.EINTR
+			return
 		case !now.Stall:
 			done = time.After(now.Delay - time.Since(begun))
 		}
 		select {
 		case <-done:
-			return nil
+			return
 		case <-stopped:
-			return unix.EIO
+			return
 		case <-changed:
 		}
 	}
@@ -123,7 +97,7 @@ func (fs *fileSystem) troubled(applies func(Trouble) bool, n *inode) bool {
 }
 
 // holdSync delays a sync of the inode id as the trouble demands. Other requests are served meanwhile.
-func (fs *fileSystem) holdSync(id uint64) fuse.Status {
+func (fs *fileSystem) holdSync(cancel <-chan struct{}, id uint64) fuse.Status {
 	var holder *Troubler
 	fs.with(id, func(n *inode) error {
 		if fs.troubled(Trouble.holds, n) {
@@ -134,7 +108,12 @@ func (fs *fileSystem) holdSync(id uint64) fuse.Status {
 	if holder == nil {
 		return fuse.OK
 	}
-	return fuse.ToStatus(holder.wait(fs.stopped))
+	over := make(chan struct{})
+	go func() {
+		defer close(over)
+		holder.wait(fs.stopped)
+	}()
+	return fs.gate.hold(cancel, over)
 }
 
 // syncFile syncs n, unless the trouble makes that fail.

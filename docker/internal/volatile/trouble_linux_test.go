@@ -128,7 +128,8 @@ func TestFailedWrite(t *testing.T) {
 	r.fails("second write", pwrite(log, "new", 3), unix.EIO)
 	r.ok(pwrite(other, "new", 0))
 	r.want("wal/1.log", "old")
-	if n := r.troubler.Set(Trouble{FailWrites: true, Once: true}); n != 2 {
+	r.troubler.Set(Trouble{FailWrites: true, Once: true})
+	if _, n := r.troubler.State(); n != 2 {
 		t.Errorf("%d calls were affected, want 2", n)
 	}
 	r.fails("first write", pwrite(other, "new", 0), unix.EIO)

@@ -1,0 +1,50 @@
+//go:build linux
+
+package agent
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/torture-harness/torture/docker/internal/volatile"
+)
+
+// serveTrouble performs a request about the malfunction of the disks. An agent that is sabotaged causes none.
+func (a *agent) serveTrouble(r volatile.TroubleRequest) (_ *volatile.TroubleState, err error) {
+	d := &a.disks
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if r.Set != nil && !a.sabotaged && len(d.all) > 0 {
+		d.troubler.Set(*r.Set)
+	}
+	for _, disk := range d.all {
+		if r.Evict {
+			err = errors.Join(err, disk.Evict())
+		}
+	}
+	var s volatile.TroubleState
+	s.Now, s.Affected = d.troubler.State()
+	return &s, err
+}
+
+// namedMax limits the lost names that a response has for a disk.
+const namedMax = 3
+
+// summarize returns the count of names, and those that most likely held data: directories and large
+// files that are gone.
+func summarize(names []volatile.LostName) LostNames {
+	rank := func(n volatile.LostName) int {
+		switch {
+		case n.Gone && n.Dir:
+			return 0
+		case n.Gone:
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(names, func(a, b volatile.LostName) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Size, a.Size))
+	})
+	return LostNames{Count: len(names), Some: names[:min(len(names), namedMax)]}
+}
