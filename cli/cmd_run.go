@@ -88,7 +88,6 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	cmd.Flags().Uint64Var(&flags.seed, "seed", 0, "seed of the faults and load; in sim, of the whole run (default: random)")
 	cmd.Flags().StringVar(&flags.schedule, "schedule", "", "file of faults to inject, instead of drawn ones")
 	cmd.Flags().StringArrayVar(&flags.m.Triggers, "trigger", nil, "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), or log:REGEXP; can be repeated")
-	complete(cmd, "trigger", nemesis.OnDisk, nemesis.OnLeader, nemesis.OnLog+":")
 	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw all other settings from --seed: repeats that seed of a hunt")
 	help.General(cmd.Flags().Lookup("timeout"), "time limit of a client's operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)")
 	help.General(cmd.Flags().Lookup("nemesis"), "comma-separated faults, such as partition,kill,pause,clock; none; or all that the target's guarantees cover "+
@@ -96,6 +95,8 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	if t.System != nil {
 		flags.addSystemFlags(cmd)
 		flags.world = containers.Name
+	} else {
+		complete(cmd, "trigger", nemesis.OnLeader)
 	}
 	a.addTargetFlags(cmd, t, flags.trialFlags)
 	return flags

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -80,6 +81,10 @@ type targetView struct {
 	Nodes  int        `json:"nodes"` // default of --nodes
 	Roles  []roleView `json:"roles"`
 	Faults []string   `json:"faults"`
+	// ByName are further kinds of faults, which --nemesis all leaves out.
+	ByName []string `json:"by-name,omitempty"`
+	// Writebacks are the models of the disks for which the promises hold; nil: all.
+	Writebacks []string `json:"writebacks,omitempty"`
 	// BriefRestart is the longest restart that does not count against the budget, ns.
 	BriefRestart time.Duration   `json:"brief-restart,omitempty"`
 	Admin        []nemesis.Admin `json:"admin,omitempty"`
@@ -132,7 +137,7 @@ func viewTarget(t targets.Target) targetView {
 		Promises: append([]targets.Promise{}, t.Promises...), Permits: t.Permits, Serves: t.Serves, Bugs: append([]targets.Bug{}, t.Bugs...),
 		Faults: append([]string{}, texts(t.Faults)...), BriefRestart: t.BriefRestart, Admin: t.Admin, Configurations: t.Configurations(),
 	}
-	v.Exploration = viewExploration(t)
+	v.Exploration, v.ByName, v.Writebacks = viewExploration(t), texts(byName(t)), texts(t.Writebacks)
 	for _, u := range t.Uses {
 		v.Uses = append(v.Uses, useView{u, t.Found(u.Measure)})
 	}
@@ -194,9 +199,16 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	section("WORKLOADS (--workload)")
 	fmt.Fprintln(out, "  So many operations must succeed in the whole run, and while each kind of fault is in force.")
 	for _, p := range t.Promises {
-		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(when(t.Spelled(p.When))+" "+under(p.Under, t.Faults)))})
+		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(when(t.Spelled(p.When))+" "+under(p.Under, t.Offered())))})
 	}
 	section("PROMISES")
+	if slices.Contains(t.Offered(), nemesis.Disk) {
+		models := t.Writebacks
+		if models == nil {
+			models = system.Writebacks
+		}
+		fmt.Fprintf(out, "  Promises under power hold with --writeback %s. Those under disk hold for all its shapes.\n", join(models))
+	}
 	for _, s := range t.Serves {
 		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(when(t.Spelled(s.When)))})
 	}
@@ -234,6 +246,9 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	if len(t.Faults) > 0 {
 		fmt.Fprintf(out, "\nFAULTS (--nemesis)\n  %s\n", join(t.Faults))
 	}
+	if kinds := byName(t); len(kinds) > 0 {
+		fmt.Fprintf(out, "  Only by name, and not in all: %s\n", join(kinds))
+	}
 	if t.BriefRestart > 0 {
 		fmt.Fprintf(out, "  Restarts of up to %s do not count against --budget: they may strike all nodes at once.\n", t.BriefRestart)
 	}
@@ -248,6 +263,11 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		rows = append(rows, [2]string{a.F, fmt.Sprintf("%s%s (--nemesis %s)", a.Doc, until, kind)})
 	}
 	section("ADMINISTRATION")
+}
+
+// byName returns the kinds of faults that t is offered, and that --nemesis all leaves out.
+func byName(t targets.Target) []nemesis.Kind {
+	return slices.DeleteFunc(t.Offered(), func(k nemesis.Kind) bool { return slices.Contains(t.Faults, k) })
 }
 
 // under returns the faults that a guarantee covers, as "under kill, pause". If fewer

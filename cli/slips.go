@@ -139,7 +139,7 @@ func (a *app) suggestHelp(help *cobra.Command, word string) string {
 	for _, name := range known.Names() {
 		add("checkers "+name, name)
 	}
-	add("faults", texts(nemesis.Kinds)...)
+	add("faults", texts(slices.Concat(nemesis.Kinds, nemesis.StorageKinds))...)
 	add("models", filecheck.ModelsOf("")...)
 	for _, name := range anomalyNames(known) {
 		add("anomalies "+name, name)

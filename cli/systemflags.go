@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/internal/treat"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
 	"github.com/torture-harness/torture/targets"
@@ -54,6 +55,7 @@ func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
 	fs.StringVar(&f.m.Writeback, "writeback", "", "unsynced writes that survive a power loss: "+join(system.Writebacks)+" (default none)")
 	fs.Lookup("clients").Usage = clientsOfSystems
 	fs.Lookup("rate").DefValue = rateOfSystems
+	complete(cmd, "trigger", nemesis.OnDisk, nemesis.OnLeader, nemesis.OnLog+":")
 	complete(cmd, "writeback", texts(system.Writebacks)...)
 	fs.Lookup("nemesis").DefValue = "kill,partition,pause,power,stop, as far as covered"
 	fs.Lookup("workload").Usage = strings.Replace(fs.Lookup("workload").Usage, workloadDefault, " (default: the first)", 1)

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker/object"
@@ -51,14 +53,18 @@ var faultEffects = map[nemesis.Kind]string{
 
 func faultsTopic() *cobra.Command {
 	var kinds []help.Row
-	for _, k := range nemesis.Kinds {
+	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
 		kinds = append(kinds, help.Row{string(k), faultEffects[k]})
 	}
-	return topic("faults", "Kinds of faults, their victims and limits: --nemesis, --aim, --budget, --schedule", `--nemesis selects the kinds of faults, separated by commas. none injects no fault. all, the
+	return topic("faults", "Kinds of faults, their victims and limits: --nemesis, --aim, --trigger, --budget", `--nemesis selects the kinds of faults, separated by commas. none injects no fault. all, the
 default, is every kind that the target's guarantees cover. torture targets show TARGET lists a
 target's faults and roles, and torture doctor the faults that this machine supports.
 
 `+help.Table(kinds...)+`
+
+corrupt and disk are for real systems. These get them, and clock, only by name, or if a compose
+file lists them in x-torture.survives. x-torture.members and x-torture.admin declare the commands
+of membership and maintenance.
 
 --aim selects the victims. Without it, they are drawn for each fault.
 
@@ -84,6 +90,14 @@ A partition separates the victims from the rest. It can have a shape instead:
 
 A kind and = limit an aim to that kind, and semicolons separate several aims:
   --nemesis kill,partition --aim "kill=primaries; partition=halves"
+
+--trigger [KINDS=]EVENT makes faults fall at an event instead of at a time. It can be repeated.
+
+`+help.Table(
+		help.Row{"disk", "just before or after a write, sync, rename or unlink; for kill and power of a real system"},
+		help.Row{"leader", "as a node becomes a new leader; without --aim, the fault strikes that node"},
+		help.Row{"log:REGEXP", "as a line of a real system's log matches; the same"},
+	)+`
 
 --budget limits the nodes that are out of service at once: none, minority (the default), all or a
 number. Brief restarts do not count. A hunt draws the budget, up to a minority. A role can have a

@@ -76,11 +76,12 @@ func TestDoctor(t *testing.T) {
 				t.Errorf("sabotage %q: %+v", cfg.Sabotage, c)
 			}
 			_, needy := needs[c.Kind]
+			needy = needy || c.Kind == nemesis.Disk
 			if want := cfg.Sabotage == "" || !needy; c.OK != want || !c.OK && c.Reason == "" {
 				t.Errorf("sabotage %q: %+v, want %v", cfg.Sabotage, c, want)
 			}
 		}
-		if len(kinds) != len(nemesis.Kinds) {
+		if len(kinds) != len(nemesis.Kinds)+len(nemesis.StorageKinds) {
 			t.Errorf("Doctor reports only kinds %v", kinds)
 		}
 	}

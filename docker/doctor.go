@@ -68,10 +68,13 @@ func doctor(ctx context.Context, cfg Config) (found []Capability, err error) {
 	if err != nil {
 		return nil, err
 	}
+	const needsData = "for a real system with a data directory"
+	disk := Capability{Kind: nemesis.Disk, OK: true, Reason: needsData}
 	if err := tryVolatile(ctx, cfg); err != nil {
 		found[slices.Index(nemesis.Kinds, nemesis.Power)].Reason = "but not for real systems: " + err.Error()
+		disk.OK, disk.Reason = false, err.Error()
 	}
-	return found, ctx.Err()
+	return append(found, Capability{Kind: nemesis.Corrupt, OK: true, Reason: needsData}, disk), ctx.Err()
 }
 
 // tryVolatile returns an error unless an agent can mount a disk that loses unsynced writes.
@@ -134,9 +137,9 @@ func capabilities(able map[string]string, pause error, selinux bool) (found []Ca
 		case k == nemesis.Pause && pause != nil:
 			c.OK, c.Reason = false, pause.Error()
 		case k == nemesis.Membership:
-			c.Reason = "if the target has operations to join and leave"
+			c.Reason = "if the target has operations to join and leave, or a compose file has x-torture.members"
 		case k == nemesis.Maintenance:
-			c.Reason = "if the target has other operations for administrators"
+			c.Reason = "if the target has other operations for administrators, or a compose file has x-torture.admin"
 		}
 		found = append(found, c)
 	}

@@ -51,12 +51,18 @@ func storyRun(in Input) story.Run {
 // syncCaveat ends each explanation of a run whose disks can lose power.
 const syncCaveat = "On torture's disks, sync and syncfs have no effect, unlike fsync. If the system relies on them, a loss after a power fault may be false."
 
+// unpromisedCaveat begins each explanation of a run with faults that its system need not survive.
+const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. So the anomaly shows a limit of its guarantees, and is no proof of a defect in %[1]s."
+
 // losesPower reports whether a run has power losses. Other faults need torture's disks too.
 func losesPower(m store.Manifest) bool { return slices.Contains(m.Nemesis, string(nemesis.Power)) }
 
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	sentences := story.Explain(storyRun(in), anomalies)
+	if len(in.Unpromised) > 0 {
+		sentences = slices.Insert(sentences, 0, story.Sentence{Text: fmt.Sprintf(unpromisedCaveat, in.Manifest.Target, strings.Join(in.Unpromised, ", "))})
+	}
 	if in.Manifest.Writeback != "" && losesPower(in.Manifest) {
 		sentences = append(sentences, story.Sentence{Text: syncCaveat})
 	}

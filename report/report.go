@@ -37,6 +37,9 @@ type Input struct {
 	Extended string   // why and for how long the run went on after its time limit, or ""
 	Colour   bool     // Text uses colours
 
+	// Unpromised are the faults of the run under which its system guarantees nothing.
+	Unpromised []string
+
 	// Of a file only:
 	Guess   string    // workload and flags, if the checker was guessed from the operations
 	Others  []string  // flags of other checkers that fit these operations
@@ -101,7 +104,9 @@ func (in Input) facts() [][2]string {
 	add("processors", m.CPUs)
 	add("latency", m.Latency)
 	add("nemesis", strings.Join(m.Nemesis, ", "))
-	add("writeback", m.Writeback)
+	if losesPower(m) {
+		add("writeback", m.Writeback)
+	}
 	for _, t := range m.Triggers {
 		add("trigger", t)
 	}

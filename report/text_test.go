@@ -178,12 +178,14 @@ func TestTextOfStalls(t *testing.T) {
 
 func TestVerdictNamesTheWriteback(t *testing.T) {
 	in := synthetic(t, 10)
-	in.Manifest.Writeback = "none"
-	var b strings.Builder
-	if err := Text(&b, in); err != nil {
-		t.Fatal(err)
-	}
-	if line, _, _ := strings.Cut(b.String(), "\n"); !strings.Contains(line, "writeback none") {
-		t.Errorf("the first line is %q", line)
+	for kind, matters := range map[string]bool{"power": true, "disk": false} {
+		in.Manifest.Writeback, in.Manifest.Nemesis = "none", []string{kind}
+		var b strings.Builder
+		if err := Text(&b, in); err != nil {
+			t.Fatal(err)
+		}
+		if line, _, _ := strings.Cut(b.String(), "\n"); strings.Contains(line, "writeback none") != matters {
+			t.Errorf("under %s, the first line is %q", kind, line)
+		}
 	}
 }

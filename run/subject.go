@@ -31,6 +31,8 @@ type subject interface {
 	fatalLogs(node string) []string
 	// blindTo returns why torture cannot see the events of a trigger at the nodes, or "" if it can.
 	blindTo(on string) string
+	// unpromised implements Trial.Unpromised.
+	unpromised() []string
 }
 
 func (tr *Trial) subject() subject {

@@ -64,6 +64,9 @@ type Target struct {
 	// Faults are the kinds of faults that the target can be run with. A real system can be
 	// given more by name, see Offered. Others are usage errors.
 	Faults []nemesis.Kind
+	// Writebacks are the models of a real system's disks for which its promises under power losses
+	// hold. nil: all models.
+	Writebacks []system.Writeback
 	// BriefRestart is the longest restart that the target tolerates at any nodes at any time,
 	// even at all of them at once: the guarantees hold, and the cluster recovers by itself.
 	// Restarts up to this length strike nodes that the budget would spare. 0: there are none.

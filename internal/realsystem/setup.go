@@ -82,14 +82,14 @@ func Route(t targets.Target, w targets.Workload, s system.System) (targets.Targe
 // the default.
 func Writeback(asked string, kinds []nemesis.Kind, triggers []nemesis.Trigger) (string, error) {
 	mounting := slices.DeleteFunc(slices.Clone(kinds), func(k nemesis.Kind) bool { return k == nemesis.Corrupt }) // it works on plain volumes
-	if needsDisks(mounting, triggers) == "" {
-		if asked != "" {
-			return asked, errors.New("--writeback matters only in a power loss: add power to --nemesis")
-		}
-		return "", nil
-	}
+	mounts := needsDisks(mounting, triggers) != ""
 	model := cmp.Or(system.Writeback(asked), system.Writebacks[0])
-	if model.Doc() == "" {
+	switch chosen := asked != "" && (!mounts || model != system.Writebacks[0]); { // a stored run names the default
+	case chosen && !slices.Contains(kinds, nemesis.Power):
+		return asked, errors.New("--writeback matters only in a power loss: add power to --nemesis")
+	case !mounts:
+		return "", nil
+	case model.Doc() == "":
 		return asked, fmt.Errorf("--writeback %s: want one of %v", asked, system.Writebacks)
 	}
 	return string(model), nil

@@ -67,6 +67,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 			more = append(append(more, triggerAdvice(m, kind, a)...), longer)
 		case family == "fault-not-cured" && tr.System != nil && ledger.TakesDown(nemesis.Kind(kind)):
 			more = append(more, "the nodes' logs, which may show why a node did not answer after its restart", "a longer boot time, if it restarts slowly")
+		case neverInjected(a) && has("trigger-not-fired"): // the kind has waited for its event
 		case neverInjected(a) && !m.Schedule:
 			more = append(more, longer, fmt.Sprintf("a shorter --interval (now %v)", m.Interval))
 			if len(m.Nemesis) > 1 {

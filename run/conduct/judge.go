@@ -34,6 +34,8 @@ type Outcome struct {
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
 	// for a run that went on after its time limit: a sentence that says for how long, and why
 	Extended string `json:"extended,omitempty"`
+	// for a named real system: the faults of the run under which it guarantees nothing
+	Unpromised []string `json:"unpromised,omitempty"`
 	// for an invalid run: sentences about one of its anomalies
 	Explanation []string `json:"explanation,omitempty"`
 	// for an explored run that was just performed: its events
@@ -125,6 +127,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	}
 	_, slow := report.Slow(o.Manifest, h)
 	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, !slow, o.Extended != "")
+	o.Unpromised = tr.Unpromised()
 	o.Explanation = report.Explanation(o.Input())
 	o.Finds, o.Misses = sensitivity(tr, h)
 	var b bytes.Buffer
@@ -149,6 +152,7 @@ func (o *Outcome) save(page []byte) error {
 // Input returns the data of the reports.
 func (o *Outcome) Input() report.Input {
 	in := report.Input{Manifest: o.Manifest, History: o.History, Result: o.Result, Dir: o.Run, Command: o.Repeat, Advice: o.Advice, Extended: o.Extended, Unsaved: o.Unsaved}
+	in.Unpromised = o.Unpromised
 	if o.spelled != nil {
 		in.Manifest.Flags = o.spelled
 	}

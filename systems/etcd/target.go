@@ -2,14 +2,22 @@
 package etcd
 
 import (
+	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
 )
 
-var faults = targets.SystemFaults
+// faults are the kinds under which etcd promises its guarantees. None of them rests on a clock. They
+// do not include corrupt: the pages of bbolt have no checksums, and the checks that compare members
+// are optional.
+var faults = append(slices.Clone(watchFaults), nemesis.Maintenance)
+
+// watchFaults lack maintenance, since a compaction ends the guarantees of a watch that lags behind it.
+var watchFaults = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Membership)
 
 // Target is a cluster of etcd. The defaults of its flags are the strongest setting.
 var Target = targets.Target{
@@ -32,7 +40,7 @@ var Target = targets.Target{
 	Logs:    []string{`^\{"level":"(fatal|panic)"`, `^panic: `, `^fatal error: `},
 	Timeout: func(node.Options) time.Duration { return 2 * time.Second },
 
-	Faults:       faults,
+	Faults:       targets.SystemFaults,
 	BriefRestart: time.Second,
 	Primary:      "leader",
 
@@ -50,7 +58,7 @@ var Target = targets.Target{
 		{Workload: "compact", Guarantee: "linearizable", When: linearizable, Under: faults},
 		{Workload: "list-append", Guarantee: "strict-serializable", When: linearizable, Under: faults},
 		{Workload: "list-append", Guarantee: "serializable", When: map[string]string{"reads": "serializable"}, Under: faults},
-		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", When: map[string]string{"release": "3.7.4"}, Under: faults},
+		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", When: map[string]string{"release": "3.7.4"}, Under: watchFaults},
 	},
 }
 

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -55,9 +54,9 @@ func model(workload string, flags map[string]string) string {
 func transactionPromises() (all []targets.Promise) {
 	for _, workload := range []string{listAppend, rwRegister, longFork} {
 		for _, commit := range commitLevels {
-			under := targets.SystemFaults
+			under := survived
 			if commit == "off" {
-				under = faultsExcept(nemesis.Kill, nemesis.Power)
+				under = faultsExcept(crashes...)
 			}
 			all = append(all, targets.Promise{
 				Workload: workload, Guarantee: "the default model of --isolation and --reads",
@@ -69,7 +68,7 @@ func transactionPromises() (all []targets.Promise) {
 	for _, level := range []string{serializable, repeatableRead} {
 		all = append(all, targets.Promise{
 			Workload: bank, Guarantee: "the balances of every read add up to 0",
-			When: map[string]string{"isolation": level}, Under: targets.SystemFaults,
+			When: map[string]string{"isolation": level}, Under: survived,
 		})
 	}
 	return all

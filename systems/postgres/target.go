@@ -64,9 +64,17 @@ func readers(flags map[string]string) []string {
 	return []string{primary}
 }
 
-// faultsExcept returns the kinds of faults that the target offers, without some.
+// survived are the kinds of faults that PostgreSQL promises to survive. After a failed write or sync
+// of its log it crashes and recovers. They do not include corrupt: data pages have no checksums by
+// default, and a damaged record of the log counts as its end.
+var survived = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk)
+
+// crashes are the kinds of faults that end a server without a checkpoint.
+var crashes = []nemesis.Kind{nemesis.Kill, nemesis.Power, nemesis.Disk}
+
+// faultsExcept returns survived without some kinds.
 func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
-	return slices.DeleteFunc(slices.Clone(targets.SystemFaults), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
+	return slices.DeleteFunc(slices.Clone(survived), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
 }
 
 // promises returns the conditions under which a guarantee holds.
@@ -76,16 +84,16 @@ func promises(workload, guarantee string) []targets.Promise {
 		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
 	}
 	all := []targets.Promise{
-		with("primary", "remote_apply", targets.SystemFaults),
-		with("primary", "on", targets.SystemFaults),
-		with("primary", "local", targets.SystemFaults),
-		with("primary", "off", faultsExcept(nemesis.Kill, nemesis.Power)),
+		with("primary", "remote_apply", survived),
+		with("primary", "on", survived),
+		with("primary", "local", survived),
+		with("primary", "off", faultsExcept(crashes...)),
 	}
 	if workload == "cas" { // a mismatch is a read at the primary, so two nodes would serve reads
 		return all
 	}
 	// A restarted standby can serve reads before it has replayed its log again.
-	return append(all, with("standby", "remote_apply", faultsExcept(nemesis.Kill, nemesis.Power, nemesis.Stop)))
+	return append(all, with("standby", "remote_apply", faultsExcept(append(slices.Clone(crashes), nemesis.Stop)...)))
 }
 
 // atReaders returns w with final reads that all nodes but the readers refuse.

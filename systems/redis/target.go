@@ -27,12 +27,14 @@ var Target = targets.Target{
 		targets.Enum("failover", "reaction to a silent primary; Sentinel promotes a replica, otherwise clients wait", "off", "sentinel"),
 		targets.Enum("appendfsync", "when a server syncs its append-only file", "always", "everysec", "no"),
 	},
-	Route:     route,
-	Timeout:   func(node.Options) time.Duration { return 2 * time.Second },
-	Faults:    targets.SystemFaults,
-	Primary:   primary,
-	Answers:   []string{string(system.Mismatch), string(system.NotLeader)},
-	Workloads: []targets.Workload{atPrimary(targets.Registers(100)), atPrimary(targets.CAS(40)), atPrimary(targets.Set(0.05))},
+	Route:   route,
+	Timeout: func(node.Options) time.Duration { return 2 * time.Second },
+	Faults:  targets.SystemFaults,
+	// Redis refuses an append-only file with a hole, and its manual promises no sync of a directory.
+	Writebacks: []system.Writeback{system.WritebackNone, system.WritebackOrdered},
+	Primary:    primary,
+	Answers:    []string{string(system.Mismatch), string(system.NotLeader)},
+	Workloads:  []targets.Workload{atPrimary(targets.Registers(100)), atPrimary(targets.CAS(40)), atPrimary(targets.Set(0.05))},
 	Promises: slices.Concat(
 		promises("register", "linearizable per key"),
 		promises("cas", "linearizable per key"),
@@ -46,9 +48,14 @@ const primary = "primary"
 // failsOver reports whether Sentinel may replace the primary.
 func failsOver(p targets.Params) bool { return p.Options.Flag("failover") == "sentinel" }
 
-// faultsExcept returns the kinds of faults that the target offers, without some.
+// survived are the kinds of faults that a primary survives if it syncs each write. It exits after a
+// failed write or sync, and no key of a workload expires. They do not include corrupt: the commands in
+// the append-only file have no checksums.
+var survived = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk)
+
+// faultsExcept returns survived without some kinds.
 func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
-	return slices.DeleteFunc(slices.Clone(targets.SystemFaults), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
+	return slices.DeleteFunc(slices.Clone(survived), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
 }
 
 // promises returns the conditions under which a guarantee holds. Sentinel has none: any
@@ -59,10 +66,10 @@ func promises(workload, guarantee string) []targets.Promise {
 		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
 	}
 	return []targets.Promise{
-		with("always", targets.SystemFaults),
+		with("always", survived),
 		// During a slow sync, the server keeps acknowledged writes in its own memory.
-		with("everysec", faultsExcept(nemesis.Power, nemesis.Kill)),
-		with("no", faultsExcept(nemesis.Power)),
+		with("everysec", faultsExcept(nemesis.Power, nemesis.Kill, nemesis.Disk)),
+		with("no", faultsExcept(nemesis.Power, nemesis.Disk)),
 	}
 }
 

@@ -1,0 +1,33 @@
+package run
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
+)
+
+// Unpromised returns the trial's faults under which a named real system guarantees nothing, such as
+// "corrupt" or "power with --writeback strict". An anomaly under them need not be a defect. A user's own
+// system has none, since the user claims each kind by naming it.
+func (tr *Trial) Unpromised() []string { return tr.subject().unpromised() }
+
+func (ownNodes) unpromised() []string { return nil }
+
+func (s realSystem) unpromised() (faults []string) {
+	t, m := s.tr.Target, s.tr.Manifest
+	if m.Services != nil {
+		return nil
+	}
+	t.Faults = t.Offered()
+	promised := Place{Kinds: s.tr.kinds}.Promised(t, m)
+	for _, k := range s.tr.kinds {
+		switch {
+		case !slices.Contains(promised, k):
+			faults = append(faults, string(k))
+		case k == nemesis.Power && t.Writebacks != nil && !slices.Contains(t.Writebacks, system.Writeback(m.Writeback)):
+			faults = append(faults, "power with --writeback "+m.Writeback)
+		}
+	}
+	return faults
+}
