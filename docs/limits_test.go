@@ -42,6 +42,8 @@ calls, clients and keys of 'gen' | 10⁹, 10⁶, 10⁷ | refused
 schedules
 bytes a second of a 'bandwidth' fault | {nemesis/kinds.go rateMax} | refused
 further crashes after a crash | {nemesis/series.go thenMax} | refused
+time from a new leader or a log line to its fault | 1 s | the event is given up
+a schedule's wait for such an event, without 'within' | 10 s | the fault falls without it
 compose
 a compose or env file | {system/compose/copy.go bytesMax bytes} | refused
 its line breaks, commas and brackets | {system/compose/limits.go marksMax} | refused
