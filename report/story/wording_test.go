@@ -123,7 +123,7 @@ func unquoted(explanation []Sentence, quotes bool) (all []string) {
 // without it. So a checker that stops stating a fact fails TestTranscripts.
 func TestTranscriptsCoverEveryFact(t *testing.T) {
 	// Advice reads the first six, and the excerpts of counters the last.
-	covered := map[string]bool{"injected": true, "succeeded": true, "no-traffic": true, "no-writes": true, "no-leader": true, "points": true, "counter-min": true}
+	covered := map[string]bool{"injected": true, "succeeded": true, "events": true, "no-traffic": true, "no-writes": true, "no-leader": true, "points": true, "counter-min": true}
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			r, anomalies := transcribed(t, d)
