@@ -23,6 +23,10 @@ func (w *World) administer(op histories.Op) {
 		w.out.put(op, 0)
 		return
 	}
+	if w.cfg.Foreign != nil {
+		w.administerForeign(op, sent)
+		return
+	}
 	w.working.Go(func() {
 		done, after := w.byName[op.Node].administer(w.ctx, sent)
 		if done.Type == histories.OK {

@@ -166,7 +166,11 @@ func (m *member) createNode(ctx context.Context, config *container.Config, host 
 	if w.noteUnconfirmed(w.name(m.name), err); err != nil {
 		return m.errorf("create: %w", err)
 	}
-	m.nodeID = created.ID
+	if !m.renewable() {
+		m.nodeID = created.ID
+	} else if m.nodeID == "" {
+		m.nodeID = w.name(m.name) // which outlasts the container
+	}
 	return w.checkWarnings(m.name, created.Warnings)
 }
 

@@ -106,6 +106,9 @@ type World struct {
 	members  []*member
 	byName   map[string]*member
 	clients  *clients.Group // of a foreign system
+	commands commands
+	admin    administration
+	group    group
 
 	companions   []*companion
 	clientHost   *clientHost    // nil: the clients run in this process, or beside it
@@ -216,7 +219,7 @@ func newWorld(cfg Config) (*World, error) {
 	cfg.Program = cmp.Or(cfg.Program, "torture")
 	w := &World{
 		cfg: cfg, log: cfg.Log, jobs: engine.NewThrottle(), upTimeout: engine.StartTimeout + largeClusterTime(len(cfg.Nodes)), clock: &wire.Clock{}, base: time.Now(), droppedBefore: map[string]int64{},
-		byName: map[string]*member{}, faults: ledger.New(cfg.Nodes, cfg.Members != "", cfg.Sabotage), changed: make(chan struct{}), failed: make(chan struct{}),
+		byName: map[string]*member{}, faults: ledger.New(cfg.Nodes, cfg.Members != "" || cfg.Foreign != nil && cfg.Foreign.System.Group() != nil, cfg.Sabotage), changed: make(chan struct{}), failed: make(chan struct{}),
 	}
 	var err error
 	if w.cli, err = engine.Connect(w.watchEngineDials); err != nil {
@@ -240,7 +243,7 @@ func newWorld(cfg Config) (*World, error) {
 			m.guest = newForeign(m, cfg.Foreign.System.Nodes[i])
 			t := m.guest.traits()
 			w.upTimeout += 2 * t.recovery // for both probes, and nodes may start one after the other
-			w.slack = max(w.slack, t.grace, t.recovery)
+			w.slack = max(w.slack, t.grace, t.recovery, longestCommand(cfg.Foreign.System.Nodes[i]))
 		}
 		w.members, w.byName[name] = append(w.members, m), m
 		w.players = append(w.players, histories.Player{Node: name})

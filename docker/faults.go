@@ -125,6 +125,10 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 		e.Model = clockModel
 	}
 	switch {
+	case f.Kind.Petitions() && w.cfg.Foreign != nil:
+		var err error
+		e.Checks, err = w.awaitCommands(ctx, f, inject)
+		return e, err
 	case f.Kind.Petitions():
 		e.Checks = w.awaitAccepted(ctx, f, inject)
 		return e, nil

@@ -101,7 +101,7 @@ func (m *foreign) create(ctx context.Context, n system.Node) (err error) {
 		}
 	}
 	host.Mounts = slices.Concat(disks, host.Mounts)
-	if err := m.createNode(ctx, containerConfig(m.node, m.w.cfg.Nodes), &host); err != nil {
+	if err := m.createNode(ctx, containerConfig(n, m.w.cfg.Nodes), &host); err != nil {
 		return err
 	}
 	if err := f.fillRoot(ctx, m.nodeID); err != nil {
@@ -119,6 +119,9 @@ func (m *foreign) crashKind(_, code int, planned string) string {
 	switch {
 	case planned != "":
 		return planned
+	case m.seat.mayEnd() && code != killed:
+		m.seat.parked.Store(true)
+		return histories.CrashRemoved
 	case restarts(m.node, code) && !m.loops():
 		return histories.CrashSupervised
 	case code == killed || code == terminated:

@@ -51,6 +51,9 @@ func (m *foreign) equipAgent(ctx context.Context, host *container.HostConfig) er
 		host.Mounts = append(host.Mounts, v)
 	}
 	m.equipForCorruption(host)
+	if m.renewable() { // the agent erases the files of other users
+		host.CapAdd = append(host.CapAdd, "DAC_OVERRIDE", "FOWNER")
+	}
 	if m.w.cfg.Foreign.Writeback == "" || len(m.node.Data) == 0 {
 		return nil
 	}

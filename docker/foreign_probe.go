@@ -99,12 +99,12 @@ const leaderEvery = 250 * time.Millisecond
 
 // watchRole calls refreshRole until the run ends.
 func (m *foreign) watchRole() {
-	pause := leaderEvery
-	if m.w.awaitsLeaders() && m.node.Leader.Exec == nil { // a command is too costly for that pace
-		pause = leaderSoon
-	}
-	for m.refreshRole(m.w.ctx); m.w.rest(m.w.ctx, pause) == nil; {
+	for {
+		begun := time.Now()
 		m.refreshRole(m.w.ctx)
+		if m.w.rest(m.w.ctx, m.leaderPause(time.Since(begun))) != nil {
+			return
+		}
 	}
 }
 
@@ -118,7 +118,7 @@ func (m *foreign) refreshRole(ctx context.Context) {
 	defer m.probing.Unlock()
 	w, life := m.w, m.currentLife()
 	var seen histories.Role
-	if err := m.ask(ctx, *m.node.Leader, leaderEvery); err == nil {
+	if err := m.askLeader(ctx); err == nil {
 		seen.Role = w.cfg.Primary
 	} else if !errors.As(err, new(probe.Refusal)) {
 		return

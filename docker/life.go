@@ -107,7 +107,7 @@ func (m *member) recordExit(life, code int) {
 	planned, exited := m.exitCause, m.exited
 	m.mu.Unlock()
 	kind := m.guest.crashKind(life, code, planned)
-	if kind != planned {
+	if kind != planned && kind != histories.CrashRemoved {
 		if c, err := engine.InspectContainer(ctx, m.w.cli, m.nodeID); err == nil && c.State.OOMKilled {
 			kind = histories.CrashOOM
 		} else if kind != histories.CrashExternal && m.diskExcuses(ctx, life) {
@@ -119,7 +119,7 @@ func (m *member) recordExit(life, code int) {
 	m.state = down
 	m.w.setRole(m.name, histories.Role{})
 	m.w.out.put(m.op(histories.CrashRecord, histories.Crash{Kind: kind}), last)
-	if planned == "" && kind != histories.CrashSupervised && kind != diskfault.Exit {
+	if planned == "" && kind != histories.CrashSupervised && kind != histories.CrashRemoved && kind != diskfault.Exit {
 		m.state = broken
 		m.noteEnd(kind)
 	}

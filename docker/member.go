@@ -38,7 +38,7 @@ type member struct {
 	guest     guest
 	process   histories.Process
 	agentID   string
-	nodeID    string
+	nodeID    string      // the name of the container instead, if the node is renewable
 	nics      []nic       // one for each of the node's networks
 	ip        string      // address in the first network
 	published nat.PortMap // ports of the engine's machine that lead to the node
@@ -49,6 +49,7 @@ type member struct {
 	link       *link
 	records    *recordKeeper
 	trouble    diskTrouble
+	seat       seat
 
 	// containerLock is a lock, held while the container's state or the node's clocks are
 	// changed.
@@ -226,10 +227,12 @@ func (w *World) Address(node string) string { return w.byName[node].address }
 func (m *member) invoke(ctx context.Context, op histories.Op) (done histories.Op, after uint64) {
 	// A published port accepts connections even if the node is down. So check the state
 	// first: an operation that is not sent certainly has no effect.
-	switch m.now() {
-	case down:
+	switch state, refusal := m.now(), m.refuseFinal(op); {
+	case refusal != "":
+		op.Error = refusal
+	case state == down:
 		op.Error = histories.NotReceived
-	case broken:
+	case state == broken:
 		op.Error = m.endedError()
 	default:
 		return m.guest.invoke(ctx, op)

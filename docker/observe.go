@@ -101,7 +101,7 @@ func (w *World) checkUntilStable(ctx context.Context, f nemesis.Fault, inForce b
 		if inForce {
 			holders = ls.hidden(f, l.node)
 		}
-		if len(holders) > 0 {
+		if holders = append(holders, w.absence(f, l.node)...); len(holders) > 0 {
 			return nil, holders
 		}
 		if checks, holders = l.check(ls); len(holders) > 0 {

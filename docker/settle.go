@@ -43,7 +43,7 @@ func (m *member) settle(ctx context.Context) error {
 			err = m.stop(ctx, changed)
 		case want.down && s != down:
 			err = m.kill(ctx, "kill")
-		case want.down, s == down && ls.diskFault(m.name).ID != "":
+		case want.down, s == down && ls.diskFault(m.name).ID != "", s == down && m.seat.parked.Load():
 			return nil
 		case s == down:
 			err = m.start(ctx)

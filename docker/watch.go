@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -81,6 +82,9 @@ func (w *World) disturbances(patience time.Duration) (map[string]string, error) 
 	states := map[string]string{}
 	for _, c := range found {
 		states[c.ID] = c.State
+		for _, name := range c.Names {
+			states[strings.TrimPrefix(name, "/")] = c.State
+		}
 	}
 	odd := map[string]string{}
 	for _, m := range w.members {

@@ -49,6 +49,10 @@ const (
 // request.
 const NotReceived = "connection refused"
 
+// NotSent is the beginning of Op.Error if torture has held back the command of an administrator, for
+// example because the node is down.
+const NotSent = "not sent"
+
 // QueueFull is Op.Error if the simulator dropped the request, because too many events waited for
 // a busy node.
 const QueueFull = "the node's queue is full"
@@ -89,6 +93,8 @@ const (
 	CrashOOM      = "oom"      // the process ran out of memory
 	// CrashSupervised is the end of a process whose declaration allows it to end. It is restarted.
 	CrashSupervised = "supervised"
+	// CrashRemoved is the end of a process of a real system while a fault has removed its node from the group.
+	CrashRemoved = "removed"
 )
 
 // Restart says how often a node's process has started since the run began, including this

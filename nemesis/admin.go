@@ -26,11 +26,25 @@ type Admin struct {
 	// Role is the declared role of the nodes for which faults may request the operation.
 	// If it is empty, they may request it for any node.
 	Role string `json:"role,omitempty"`
+	// Nodes, if not nil, are the only nodes for which faults may request the operation, and the
+	// only ones that get a request to remove a node.
+	Nodes []string `json:"nodes,omitempty"`
+	// Quorum means that the nodes for which the operation may be requested decide by majority. One of
+	// them leaves at a time, and only while a majority of at least two others is in service, whatever
+	// the budget allows.
+	Quorum bool `json:"quorum,omitempty"`
+	// At and UndoAt restrict the nodes that get the operation and Undo. With "target" only the victim
+	// does. With "leader" the leaders do, and the victim of a Maintenance fault is another node.
+	At     string `json:"at,omitempty"`
+	UndoAt string `json:"undo-at,omitempty"`
 	// Value draws the operation's argument at random. The parameter node is the fault's
 	// victim, and nodes has all nodes of the cluster. If Value is nil, or if Leaves is
 	// set, the argument is the victim's name.
 	Value func(r *rand.Rand, nodes []string, node string) any `json:"-"`
 }
+
+// Values of Admin.At.
+const atTarget, atLeader = "target", "leader"
 
 // Administrator is the process that invokes administrative operations in a history.
 var Administrator = histories.Named("nemesis/admin")
@@ -47,23 +61,42 @@ func (c Cluster) leaveOperation() (Admin, bool) {
 
 // eligible returns those of the given nodes for which a fault may request an
 // administrative operation, such as a shard split. These are the nodes with the declared
-// role a.Role, or all if a.Role is empty.
+// role a.Role, or all if a.Role is empty. They must also be among a.Nodes, unless that is nil.
 func (c Cluster) eligible(a Admin, nodes []string) []string {
+	if a.Nodes != nil {
+		nodes = without(nodes, without(c.Nodes, a.Nodes))
+	}
 	if a.Role == "" {
 		return nodes
 	}
 	return without(nodes, without(c.Nodes, c.declaredAs(a.Role)))
 }
 
+// keepsQuorum reports whether f leaves its group the quorum that Admin.Quorum demands.
+func (c clusterState) keepsQuorum(f Fault) bool {
+	leave, _ := c.leaveOperation()
+	if f.Kind != Membership || !leave.Quorum {
+		return true
+	}
+	group := c.eligible(leave, c.Nodes)
+	stayers := without(group, f.Targets)
+	oneMember := len(f.Targets) == 1 && len(stayers) == len(group)-1
+	doomed := Fault{Kind: Kill, Targets: c.damaged} // a node with a corrupt file may end for good at any time
+	return oneMember && len(stayers) >= 2 && Unable(stayers, append(slices.Clip(c.inForce), doomed)...) <= minority(len(stayers))
+}
+
 // maintenance returns a possible Maintenance fault. It requests an administrative
 // operation of c, drawn at random, for one node of pool. Operations by which a node
 // leaves the group are left out. If no other operation exists, the result is empty.
-func (c Cluster) maintenance(r *rand.Rand, pool []string) candidate {
+func (c clusterState) maintenance(r *rand.Rand, pool []string) candidate {
 	able := slices.DeleteFunc(slices.Clone(c.Admin), func(a Admin) bool { return a.Leaves })
 	if len(able) == 0 {
 		return candidate{}
 	}
 	a, seed := able[r.IntN(len(able))], r.Uint64()
+	if a.At == atLeader {
+		pool = without(pool, c.primaries())
+	}
 	return candidate{pool: c.eligible(a, pool), most: 1, least: 1, fault: func(victims []string) Fault {
 		f := Fault{Kind: Maintenance, Targets: victims, Params: Params{F: a.F, Undo: a.Undo}}
 		if len(victims) > 0 {

@@ -100,14 +100,43 @@ func (a *adminGenerator) operation(ctx gen.Context, p pendingRequest) *gen.Op {
 
 // receiver returns the node that gets the next attempt of the administrative request p.
 // For a Maintenance fault that is the victim first, then the leaders, then the other
-// nodes. For a Membership fault the victim is left out if there are other nodes.
+// nodes. For a Membership fault the victim is left out if there are other nodes. Admin.At
+// and Admin.Nodes restrict the choice.
 func (a *adminGenerator) receiver(ctx gen.Context, p pendingRequest) string {
 	victim, lead := []string{p.victim}, ctx.Playing(a.cluster.Primary)
+	op, at := a.cluster.operationOf(p)
+	if op.Leaves && op.Nodes != nil {
+		lead = a.cluster.eligible(op, lead)
+	}
+	switch {
+	case at == atTarget:
+		return p.victim
+	case at == atLeader && len(lead) > 0:
+		return lead[p.tries%len(lead)]
+	}
 	able := append(lead, without(a.cluster.Nodes, lead)...)
+	if op.Leaves && op.Nodes != nil {
+		able = a.cluster.eligible(op, able)
+	}
 	if able = without(able, victim); p.kind == Maintenance || len(able) == 0 {
 		able = append(victim, able...)
 	}
 	return able[p.tries%len(able)]
+}
+
+// operationOf returns the operation that p requests or undoes, and its At or UndoAt. Both are zero
+// if c has no such operation for the victim.
+func (c Cluster) operationOf(p pendingRequest) (_ Admin, at string) {
+	for _, a := range c.Admin {
+		switch {
+		case len(c.eligible(a, []string{p.victim})) == 0:
+		case a.F == p.f:
+			return a, a.At
+		case a.Undo == p.f:
+			return a, a.UndoAt
+		}
+	}
+	return Admin{}, ""
 }
 
 func (a *adminGenerator) Update(ctx gen.Context, ev gen.Op) gen.Generator {

@@ -21,6 +21,9 @@ type clusterState struct {
 
 // allows reports whether the budget has room for f.
 func (s clusterState) allows(f Fault) bool {
+	if !s.keepsQuorum(f) {
+		return false
+	}
 	all := append(slices.Clip(s.inForce), f)
 	if s.brief {
 		return s.budget.allowsBrief(s.Cluster, all...)

@@ -56,6 +56,7 @@ type Rejoin struct {
 // Admin is an operation of the fault maintenance, such as a compaction.
 type Admin struct {
 	Name string   `json:"name"` // in histories and schedules
+	Doc  string   `json:"doc,omitempty"`
 	Run  Command  `json:"run"`
 	Undo *Command `json:"undo,omitempty"` // for the cure; nil: there is nothing to undo
 }

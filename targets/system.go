@@ -28,6 +28,7 @@ func OfSystem(s system.System) Target {
 		Name: s.Name, Doc: "Any system in containers, with a client program.",
 		System:  func(Params) system.System { return s },
 		Timeout: func(node.Options) time.Duration { return 2 * time.Second },
+		Admin:   SystemAdmin(s),
 	}
 	for i, n := range s.Nodes {
 		if i == 0 || s.Nodes[i-1].Role != n.Role {

@@ -27,6 +27,7 @@ import (
 //	repaired-disk      the cure of such a fault restarted the node
 //	supervised         the node may end by itself, and is restarted; it must not
 //	                   keep ending in the final phase
+//	removed            the node was out of its group
 //	panic              the node panicked
 //	external, oom      something outside the run ended the node: the verdict is Unknown
 //	other kinds        the node crashed for an unknown reason
@@ -56,7 +57,7 @@ func Panics() checker.Checker {
 					kind = strings.Trim(string(raw), `"`)
 				}
 				switch kind {
-				case "", "kill", "power", "stop", histories.CrashSupervised, diskfault.Exit, diskfault.Repair:
+				case "", "kill", "power", "stop", histories.CrashSupervised, histories.CrashRemoved, diskfault.Exit, diskfault.Repair:
 				case histories.CrashPanic:
 					if !reported[op.Process] {
 						f.Addf("node-panic", []int{i}, "op %d: %s panicked", i, op.Process)

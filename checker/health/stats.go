@@ -59,6 +59,7 @@ func Stats(o StatsOptions) checker.Checker {
 		s.toll(h)
 		s.triggers(h)
 		s.points(h)
+		s.commands(h)
 		s.gaps()
 		return s.Result()
 	})

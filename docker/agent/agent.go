@@ -146,6 +146,8 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Gate = a.serveGate(ctx, *r.Gate)
 	case r.Corrupt != nil:
 		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
+	case r.Erase != nil:
+		err = a.disks.erase(r.Erase)
 	case r.Sync:
 		a.disks.sync()
 	case r.Power && !a.sabotaged:

@@ -21,6 +21,9 @@ type disks struct {
 }
 
 func (d *disks) mount(m Mount) error {
+	if known, err := d.remount(m); known {
+		return err
+	}
 	if err := os.MkdirAll(m.At, 0o755); err != nil {
 		return err
 	}

@@ -218,6 +218,7 @@ var crashVerbs = map[string]string{
 	histories.CrashSupervised: "exited unprompted",
 	diskfault.Exit:            "exited because of the faulty disk",
 	diskfault.Repair:          "was killed for the repair of the disk",
+	histories.CrashRemoved:    "ended after its removal from the cluster",
 }
 
 // crashes returns the outages of nodes, except a crash that is the anomaly itself.

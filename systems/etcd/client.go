@@ -47,10 +47,13 @@ func (c *client) Close() error {
 	return nil
 }
 
-// Do performs an operation of any workload.
+// Do performs an operation of any workload, or a command of the administrator.
 func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 	if !gen.ReadOnly(op) || !c.serializable() {
 		ctx = clientv3.WithRequireLeader(ctx) // a member without a leader refuses at once
+	}
+	if result, known, err := c.administer(ctx, op.F, strings.Trim(string(op.Value), `"`)); known {
+		return result, err
 	}
 	key := strings.Trim(string(op.Key), `"`)
 	switch c.workload + " " + op.F {

@@ -18,7 +18,7 @@ func cluster(p targets.Params) system.System {
 	recipe := &system.Recipe{Module: "go.etcd.io/etcd/server/v3", Version: "v" + p.Options.Flag("release"), Binary: "etcd"}
 	s := system.System{Name: "etcd"}
 	for _, member := range p.Cast {
-		s.Nodes = append(s.Nodes, system.Node{
+		s.Nodes = append(s.Nodes, administered(system.Node{
 			Name: member.Node, Role: member.Role, Image: system.Image{Recipe: recipe},
 			Command: []string{
 				"etcd", "--name=" + member.Node, "--data-dir=/data/etcd",
@@ -37,7 +37,7 @@ func cluster(p targets.Params) system.System {
 			// A member exits when it reads a value that a compaction has lost. Clients see
 			// the loss only after a restart.
 			Restart: p.Options.Bool("delete-first"),
-		})
+		}, len(p.Cast)))
 	}
 	return s
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -37,12 +38,13 @@ var Target = targets.Target{
 		targets.Bool("delete-first", "workload compact: a write deletes an open range with its key in the same transaction", false),
 		targets.Int("guards", "workload set: number of comparisons of all elements in each add; they always hold, but take time", 0, 0, 128),
 	},
-	Logs:    []string{`^\{"level":"(fatal|panic)"`, `^panic: `, `^fatal error: `},
+	Logs:    []string{fatalLine, `^\{"level":"panic"`, `^panic: `, `^fatal error: `},
 	Timeout: func(node.Options) time.Duration { return 2 * time.Second },
 
 	Faults:       targets.SystemFaults,
 	BriefRestart: time.Second,
 	Primary:      "leader",
+	Admin:        targets.SystemAdmin(system.System{Nodes: []system.Node{administered(system.Node{}, 3)}}),
 
 	Workloads: []targets.Workload{
 		targets.Registers(perKey), targets.CAS(perKey), targets.Set(0.05), lockWorkload(), compactWorkload(), listAppendWorkload(),

@@ -1,0 +1,180 @@
+package docker
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/pkg/stdcopy"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/ansi"
+	"github.com/torture-harness/torture/system"
+)
+
+const (
+	// outputMax limits the output of a command that is kept, and quotedMax the part in an error.
+	outputMax, quotedMax = 1 << 20, 400
+	// attemptVariable marks the processes of one attempt, so that endAttempt finds them.
+	attemptVariable = "TORTURE_ATTEMPT"
+	// endAttempt is a script that kills the processes whose environment contains $1. The engine cannot
+	// end a command. The script needs nothing but a shell, whose read skips the NULs between variables.
+	endAttempt = `for p in /proc/[0-9]*; do
+	while IFS= read -r l || [ -n "$l" ]; do case $l in *"$1"*) kill -9 "${p#/proc/}";; esac; done < "$p/environ"
+done`
+)
+
+// An unsent is the error of a command that torture did not start.
+type unsent string
+
+func (e unsent) Error() string { return histories.NotSent + ": " + string(e) }
+
+// An unusable is the error of a command that no further attempt can help.
+type unusable string
+
+func (e unusable) Error() string { return string(e) }
+
+// An exitError is the error of a command that has ended with another code than 0.
+type exitError struct {
+	code   int
+	output string // the end of both streams
+}
+
+func (e exitError) Error() string { return fmt.Sprintf("exit code %d: %q", e.code, e.output) }
+
+// notFound reports whether the shell or the engine may have failed to start the program.
+func (e exitError) notFound() bool {
+	says := func(text string) bool { return strings.Contains(strings.ToLower(e.output), text) }
+	return e.code == 127 || e.code == 126 && slices.ContainsFunc([]string{"no such file", "not found", "permission denied"}, says)
+}
+
+// ineffective reports whether a command that returned err has certainly had no effect.
+func ineffective(err error) bool {
+	return errors.As(err, new(unsent)) || errors.As(err, new(unusable)) || errors.As(err, new(system.NoEffect)) || errors.Is(err, system.ErrNoEffect)
+}
+
+// commands has the state of the commands that torture runs in the containers of a foreign system.
+type commands struct {
+	attempts atomic.Int64
+	// overdue has the engine's ID of a command that has outlived its time limit, by series. A series
+	// consists of the commands that must not overlap, such as those of one fault.
+	overdue sync.Map
+	said    sync.Map // topics about which the user was told
+}
+
+// sayOnce tells the user text, unless the topic has had a message.
+func (w *World) sayOnce(topic, text string) {
+	if _, said := w.commands.said.LoadOrStore(topic, true); !said {
+		w.cfg.Say(text)
+	}
+}
+
+// lingers reports whether a command of the series may still run, although its time is up.
+func (w *World) lingers(ctx context.Context, series string) bool {
+	id, ok := w.commands.overdue.Load(series)
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	// The engine forgets the commands of a container that has ended.
+	if state, err := w.cli.ContainerExecInspect(ctx, id.(string)); state.Running || err != nil && ctx.Err() != nil {
+		return true
+	}
+	w.commands.overdue.Delete(series)
+	return false
+}
+
+// perform makes one attempt of c at the node, and returns its standard output. name stands for c in
+// messages, and target is the node that c is about.
+func (m *foreign) perform(ctx context.Context, name string, c system.Command, target, series string) (string, error) {
+	switch state := m.now(); {
+	case state == paused:
+		return "", unsent(m.name + " is paused")
+	case state != running:
+		return "", unsent(m.name + " is down")
+	case m.w.lingers(ctx, series):
+		return "", unsent("an earlier attempt still runs")
+	}
+	limited, cancel := context.WithTimeout(ctx, c.TimeLimit())
+	defer cancel()
+	if c.Op != "" {
+		return m.w.clients.Administer(limited, histories.Op{Node: m.name, F: c.Op, Value: histories.Encode(target)})
+	}
+	life := m.currentLife()
+	mark := attemptVariable + "=" + strconv.FormatInt(m.w.commands.attempts.Add(1), 10) + "."
+	words := slices.Clone(c.Exec)
+	for i, word := range words {
+		words[i] = strings.NewReplacer("$TORTURE_TARGET", target, "${TORTURE_TARGET}", target).Replace(word)
+	}
+	id, output, err := m.execute(limited, words, "TORTURE_TARGET="+target, mark)
+	var exit exitError
+	switch {
+	case errors.As(err, &exit) && exit.notFound() && m.runs(ctx) == nil && m.currentLife() == life:
+		advice := "Check its path in the image"
+		if words[0] == "/bin/sh" && strings.Contains(exit.output, "OCI runtime") {
+			advice = "The image has no shell: write the command as a list"
+		}
+		err = unusable(fmt.Sprintf("the command %s cannot be started in %s: %v. %s", name, m.name, exit, advice))
+		m.w.sayOnce(name, err.Error())
+	case err != nil && id != "" && !errors.As(err, &exit):
+		m.w.commands.overdue.Store(series, id)
+		if limited.Err() != nil {
+			err = fmt.Errorf("timeout: the command has not ended within %v: %w", c.TimeLimit(), err)
+		}
+		ending, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		_, _, _ = m.execute(ending, []string{"/bin/sh", "-c", endAttempt, "sh", mark}) // lingers tells the result
+	}
+	return output, err
+}
+
+// execute runs a program in the node's container until it or ctx ends. id is "" if it was not started.
+func (m *foreign) execute(ctx context.Context, words []string, env ...string) (id, stdout string, err error) {
+	cli := m.w.cli
+	created, err := cli.ContainerExecCreate(ctx, m.nodeID, container.ExecOptions{Cmd: words, Env: env, AttachStdout: true, AttachStderr: true})
+	if err != nil {
+		return "", "", unsent(err.Error())
+	}
+	conn, err := cli.ContainerExecAttach(ctx, created.ID, container.ExecAttachOptions{})
+	if err != nil {
+		return created.ID, "", err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, conn.Close)()
+	var out, both bytes.Buffer
+	_, _ = stdcopy.StdCopy(io.MultiWriter(&out, &both), &both, io.LimitReader(conn.Reader, outputMax)) // the exit code counts
+	_, _ = io.Copy(io.Discard, conn.Reader)
+	for {
+		switch state, err := cli.ContainerExecInspect(ctx, created.ID); {
+		case ctx.Err() != nil:
+			return created.ID, "", fmt.Errorf("its output so far is %q", ending(both.String()))
+		case err != nil:
+			return created.ID, "", err
+		case state.Running: // it has closed its output
+			time.Sleep(askEvery)
+		case state.ExitCode != 0:
+			return created.ID, "", exitError{state.ExitCode, ending(both.String())}
+		default:
+			return created.ID, out.String(), nil
+		}
+	}
+}
+
+// ending returns the part of a command's output that an error quotes.
+func ending(output string) string {
+	output = string(bytes.TrimSpace(ansi.Strip([]byte(output))))
+	if len(output) > quotedMax {
+		output = "…" + output[len(output)-quotedMax:]
+	}
+	return strings.ToValidUTF8(output, "?")
+}
