@@ -265,6 +265,9 @@ func (w *World) endChange(c *change) {
 	w.group.change = nil
 	m.seat.vacatedBy.Store(nil)
 	m.recovered()
+	if !c.kept && m.seat.parked.Swap(false) { // it has ended since its last answer
+		w.working.Go(m.restart)
+	}
 }
 
 // watchDoubted ends the run if a removal takes effect after its cure. No fault would add the node
