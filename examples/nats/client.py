@@ -1,6 +1,12 @@
-"""A client of NATS JetStream for the workloads kafka and queue, in NATS's text protocol."""
+"""A client of NATS JetStream for the workloads kafka and queue, in NATS's text protocol.
+
+With the argument small-blocks, a log fills a block file within seconds instead of hours.
+"""
 import base64, json, os, socket, sys
 from typing import Any
+
+HARMLESS = "no message found", "stream name already in use with a different configuration"
+small_blocks = sys.argv[1:] == ["small-blocks"]
 
 
 class Refused(Exception):
@@ -20,7 +26,8 @@ class Nats:
 
     def call(self, subject: str, body: Any) -> tuple[Any, str]:
         """Returns the answer, or None for "no messages", and the subject that acknowledges it."""
-        self.write(f"PUB {subject} {self.inbox} {len(json.dumps(body))}\r\n{json.dumps(body)}")
+        text = json.dumps(body).ljust(1000 if small_blocks and subject.startswith("log") else 0)
+        self.write(f"PUB {subject} {self.inbox} {len(text)}\r\n{text}")
         while (words := self.lines.readline().decode().split())[0] not in ("MSG", "HMSG"):
             if words[0] == "PING":
                 self.write("PONG")
@@ -33,7 +40,7 @@ class Nats:
 
     def api(self, subject: str, body: Any) -> Any:
         answer, _ = self.call(subject, body)
-        if "error" in answer and answer["error"]["description"] != "no message found":
+        if "error" in answer and answer["error"]["description"] not in HARMLESS:
             raise OSError(answer["error"]["description"])
         return answer
 
@@ -42,7 +49,12 @@ def perform(nats: Nats, request: dict[str, Any]) -> Any:
     match request["f"], request["value"]:
         case "setup", _ if workload == "kafka":
             for key in range(request["first-key"], request["first-key"] + 4):
-                nats.api(f"$JS.API.STREAM.CREATE.log{key}", {"name": f"log{key}", "num_replicas": 3})
+                stream = {"name": f"log{key}", "num_replicas": 3}
+                # A stream that is created with low limits has blocks of 32 kB instead of 8 MB, and keeps them after an update.
+                limits = {"max_msgs": 10, "max_msg_size": 1000} if small_blocks else {}
+                nats.api(f"$JS.API.STREAM.CREATE.log{key}", stream | limits)
+                if small_blocks:
+                    nats.api(f"$JS.API.STREAM.UPDATE.log{key}", stream)
         case "setup", _:
             for queue in f"k{request['first-key']}", f"k{request['first-key'] + 1}":
                 nats.api(f"$JS.API.STREAM.CREATE.{queue}", {"name": queue, "num_replicas": 3, "retention": "workqueue"})
