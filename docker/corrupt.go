@@ -25,6 +25,7 @@ const corruptModel = "silent damage to one file of a node that is down; reads re
 // harm is what corruptions have done to a node. member.mu guards it.
 type harm struct {
 	latest   corruption.Damage // the zero value: the node was never damaged
+	present  int               // damages that no restore has undone
 	exits    int               // in quick succession, of a node that restarts by its own policy
 	exited   time.Time         // time of the last of these
 	lastExit string            // how the node last failed to run, such as "exit 1"
@@ -92,17 +93,6 @@ func (w *World) enactCorruption(ctx context.Context, f nemesis.Fault, inject boo
 	})
 }
 
-// whileDown calls do with the guarantee that no process of the node starts meanwhile.
-func (m *member) whileDown(ctx context.Context, do func() error) error {
-	select {
-	case m.containerLock <- struct{}{}:
-	case <-ctx.Done():
-		return m.errorf("gave up: another fault, start or stop of the node is still in progress: %w", ctx.Err())
-	}
-	defer func() { <-m.containerLock }()
-	return do()
-}
-
 // damage corrupts a file of the node as f asks, unless the node has ended for good.
 func (m *member) damage(ctx context.Context, f nemesis.Fault) error {
 	node, ok := m.guest.(*foreign)
@@ -116,7 +106,7 @@ func (m *member) damage(ctx context.Context, f nemesis.Fault) error {
 	fmt.Fprint(seed, m.w.cfg.Foreign.Seed, f.ID, m.name)
 	p := f.Params
 	order := damage.Order{Shape: p.Shape, Seed: seed.Sum64(), File: p.File, Byte: p.Byte, Bit: p.Bit, Source: p.Source, Length: p.Length}
-	return m.whileDown(ctx, func() error {
+	return m.withContainer(ctx, func() error {
 		if m.now() != down {
 			return nil // the evidence shows it
 		}
@@ -126,20 +116,20 @@ func (m *member) damage(ctx context.Context, f nemesis.Fault) error {
 		}
 		r.Damage.Fault = f.ID
 		m.mu.Lock()
-		m.harm = harm{latest: r.Damage, onTrial: true}
+		m.harm = harm{latest: r.Damage, present: m.harm.present + 1, onTrial: true}
+		m.w.setDamaged(m.name, true)
 		m.mu.Unlock()
-		m.w.setDamaged(m.name)
 		m.w.out.put(m.op(corruption.DamageRecord, r.Damage), 0)
 		_, err = m.askCorrupter(ctx, damage.Request{Listen: true})
 		return err
 	})
 }
 
-func (w *World) setDamaged(name string) {
+func (w *World) setDamaged(name string, damaged bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.players = slices.Clone(w.players) // generators may still use the old slice
-	w.players[slices.Index(w.cfg.Nodes, name)].Damaged = true
+	w.players[slices.Index(w.cfg.Nodes, name)].Damaged = damaged
 }
 
 // checkCorrupt tests whether the node is down and its disk has the damage of f. If inForce is

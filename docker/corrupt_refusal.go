@@ -48,31 +48,43 @@ func (m *member) judgeStart(ctx context.Context) (outcome string, err error) {
 	case !refused:
 		return "started with the damaged file", nil
 	}
-	restored := false
-	err = m.whileDown(ctx, func() error {
-		if s := m.now(); s == running || s == paused {
-			if err := m.kill(ctx, "kill"); err != nil {
-				return err
-			}
-		}
-		next := broken
-		if m.wasSilent(ctx) {
-			if _, err = m.askCorrupter(ctx, damage.Request{Restore: true}); err == nil {
-				next, restored = down, true
-			}
-		}
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		outcome, m.state, m.harm.exits = "refused ("+m.harm.lastExit+")", next, 0
-		if restored {
-			m.w.out.put(m.op(corruption.RefusalRecord, corruption.Refusal{Fault: m.harm.latest.Fault, How: m.harm.lastExit, Restored: true}), 0)
-		}
-		return err
-	})
-	if !restored {
-		return outcome + ", and stays down, since it may have sent data to a peer or a client", err
+	if err := m.withContainer(ctx, func() error { return m.withdraw(ctx) }); err != nil {
+		return "", err
+	}
+	if outcome = "refused (" + m.harmed().lastExit + ")"; m.now() == broken {
+		return outcome + ", and stays down, since it may have sent data to a peer or a client", nil
 	}
 	return outcome + ", and got its undamaged files back", m.settle(ctx)
+}
+
+// withdraw ends the process of a node that has refused to run, and restores its files if that is safe.
+// Otherwise the node is broken afterwards. The caller holds m.containerLock.
+func (m *member) withdraw(ctx context.Context) error {
+	if s := m.now(); s == running || s == paused {
+		if err := m.kill(ctx, "kill"); err != nil {
+			return err
+		}
+	}
+	m.mu.Lock()
+	m.state = broken
+	m.mu.Unlock()
+	if !m.wasSilent(ctx) {
+		return nil
+	}
+	if _, err := m.askCorrupter(ctx, damage.Request{Restore: true}); err != nil {
+		return err
+	}
+	select {
+	case <-m.logSaved: // the records of its complaints must precede that of the restore
+	case <-ctx.Done():
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	h := &m.harm
+	m.state, h.exits, h.present = down, 0, h.present-1
+	m.w.setDamaged(m.name, h.present > 0)
+	m.w.out.put(m.op(corruption.RefusalRecord, corruption.Refusal{Fault: h.latest.Fault, How: h.lastExit, Restored: true}), 0)
+	return nil
 }
 
 // awaitStart waits until the node has answered for the time probation, or has refused to run. A
@@ -123,7 +135,7 @@ func (m *member) loops() bool {
 		m.harm.exits = 0
 	}
 	m.harm.exits, m.harm.exited = m.harm.exits+1, time.Now()
-	return m.harm.latest.Fault != "" && m.harm.exits >= loopExits
+	return m.harm.present > 0 && m.harm.exits >= loopExits
 }
 
 // noteEnd notes that the node's process has ended by itself, as how says. The node has then failed,
@@ -133,8 +145,8 @@ func (m *member) noteEnd(how string) {
 		return
 	}
 	m.w.setFailed(m.name, true)
-	if id := m.harm.latest.Fault; id != "" {
-		m.w.out.put(m.op(corruption.RefusalRecord, corruption.Refusal{Fault: id, How: how}), 0)
+	if m.harm.present > 0 {
+		m.w.out.put(m.op(corruption.RefusalRecord, corruption.Refusal{Fault: m.harm.latest.Fault, How: how}), 0)
 	}
 }
 
@@ -152,7 +164,7 @@ func (m *member) staysDown() bool {
 // node, or nil. The node may have ended just now, so keptDownBy waits a moment for the record of that.
 func (w *World) keptDownBy(ctx context.Context, f nemesis.Fault, node string) []string {
 	m := w.byName[node]
-	if m == nil || linked(f.Kind) || m.harmed().latest.Fault == "" {
+	if m == nil || linked(f.Kind) || m.harmed().present == 0 {
 		return nil
 	}
 	for giveUp := time.Now().Add(probation); !m.staysDown(); {

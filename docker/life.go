@@ -39,7 +39,7 @@ func (m *member) start(ctx context.Context) (err error) {
 			m.mu.Unlock()
 		}
 	}()
-	if forget, _, err = m.w.followLog(ctx, m.nodeID, m.name, m.guest.openLog); err != nil {
+	if forget, m.logSaved, err = m.w.followLog(ctx, m.nodeID, m.name, m.guest.openLog); err != nil {
 		return m.errorf("follow the node's log: %w", err)
 	}
 	before := m.w.clock.Stamp() // before all events of the new process

@@ -57,9 +57,10 @@ type member struct {
 	// clock faults that the node last acknowledged, which outlive its process; nil:
 	// unknown
 	ackedClocks  *wire.ClockSetting
-	stateUnknown bool        // a request to the Docker engine failed, so that state may be wrong
-	powerDue     atomic.Bool // a power loss was injected, but not carried out yet
-	holds        atomic.Bool // the node's disks may hold calls, which a kill must release
+	logSaved     <-chan struct{} // closed when the output of the latest process has ended
+	stateUnknown bool            // a request to the Docker engine failed, so that state may be wrong
+	powerDue     atomic.Bool     // a power loss was injected, but not carried out yet
+	holds        atomic.Bool     // the node's disks may hold calls, which a kill must release
 
 	// rulesLock is a lock, held while the agent's rules are changed.
 	rulesLock  chan struct{}

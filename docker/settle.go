@@ -14,12 +14,22 @@ import (
 // active faults require. If the faults change meanwhile, it continues until the node's
 // state matches the latest ones.
 func (m *member) settle(ctx context.Context) error {
+	return m.withContainer(ctx, func() error { return m.settleLocked(ctx) })
+}
+
+// withContainer calls do while it holds m.containerLock, so that no other fault starts or ends the
+// node's process meanwhile.
+func (m *member) withContainer(ctx context.Context, do func() error) error {
 	select {
 	case m.containerLock <- struct{}{}:
 	case <-ctx.Done():
 		return m.errorf("gave up: another fault, start or stop of the node is still in progress: %w", ctx.Err())
 	}
 	defer func() { <-m.containerLock }()
+	return do()
+}
+
+func (m *member) settleLocked(ctx context.Context) error {
 	var err error
 	for refused := 0; ; {
 		if m.stateUnknown && m.now() != broken {

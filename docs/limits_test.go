@@ -77,6 +77,7 @@ a file that a program's command names | {internal/realsystem/stored.go clientFil
 files that the client's command names, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | refused
 a file's unsynced changes that a power loss undoes | {docker/internal/volatile/undo_linux.go recordsMax} | older ones become durable
 unsynced names of a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | all its names become durable
+data of a node, with '--nemesis corrupt' | {docker/internal/damage/snapshot_linux.go snapshotMax bytes} | refused
 checkers
 configurations of a search for a linearization, besides {checker/linear/budget.go budgetPerCall} for each call | {checker/linear/budget.go budgetBase} | UNKNOWN; '--option budget' raises it
 '--option budget' of other searches | {checker/txn/check.go budgetDefault} | UNKNOWN, or VALID without a proof

@@ -75,7 +75,7 @@ type Player struct {
 	// Failed means that the node is not expected to serve again. Its process has ended by itself,
 	// or has not answered long after a cure. Only containers set it.
 	Failed bool
-	// Damaged means that a fault has corrupted a file of the node. The node may then fail.
+	// Damaged means that the node has a file that a fault has corrupted. The node may then fail.
 	Damaged bool
 }
 

@@ -119,19 +119,11 @@ func (p Plan) checkCorruptible() error {
 func (s *schedule) withDamage(ctx gen.Context, c clusterState) clusterState {
 	var down []string
 	for _, p := range ctx.Roles() {
-		if p.Damaged {
-			c.damaged = append(c.damaged, p.Node)
-		}
 		if p.Damaged && p.Failed {
 			down = append(down, p.Node)
 		}
 	}
-	for _, f := range c.inForce {
-		if f.Kind == Corrupt {
-			c.damaged = append(c.damaged, f.Targets...)
-		}
-	}
-	if down != nil {
+	if c.damaged = s.damaged; down != nil {
 		c.lasting = []Fault{{Kind: Corrupt, Targets: down}}
 		c.inForce, c.counted = append(c.inForce, c.lasting...), append(c.counted, c.lasting...)
 	}

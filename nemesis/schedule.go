@@ -29,6 +29,7 @@ type schedule struct {
 	states    []kindState    // state of each of rules.kinds, followed by the spare states; copied before a change
 	succeeded []int          // client operations under faults of each kind, up to rules.minOps; copied before a change
 	failed    *failedAttempt // the last attempt to inject, if it failed; a cache that later schedules share
+	damaged   []string       // nodes that corruptions have struck; copied before a change
 
 	// The other fields stay zero unless the plan has a Pace.
 	turn     turn
@@ -387,6 +388,9 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 	}
 	l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
 	next := s.with(i, l)
+	if l.kind == Corrupt {
+		next.damaged = slices.Concat(s.damaged, without(f.Targets, s.damaged))
+	}
 	next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()
 	return ctx.FillFor(InjectOp(f), l.process), next
 }

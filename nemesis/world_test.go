@@ -52,6 +52,7 @@ func (w *world) run(g gen.Generator, until time.Duration) []histories.Op {
 	ctx := gen.NewContext(w.seed, w.nodes, w.clients, w.nemeses, nil)
 	var history, flying []histories.Op
 	var inForce []Fault
+	var damaged []string
 	cures := map[string]bool{}
 	for steps := 0; ; steps++ {
 		if steps > 1e5 {
@@ -59,7 +60,7 @@ func (w *world) run(g gen.Generator, until time.Duration) []histories.Op {
 		}
 		var players []histories.Player
 		for _, n := range w.nodes {
-			p := histories.Player{Node: n, Failed: w.failed != nil && w.failed(ctx.Time, n)}
+			p := histories.Player{Node: n, Failed: w.failed != nil && w.failed(ctx.Time, n), Damaged: slices.Contains(damaged, n)}
 			if slices.Contains(w.primaries(ctx.Time), n) {
 				p.Plays = w.primary
 			}
@@ -104,7 +105,9 @@ func (w *world) run(g gen.Generator, until time.Duration) []histories.Op {
 				if err := errors.Join(err, f.On(w.nodes)); err != nil {
 					w.Fatalf("seed %d: %v", w.seed, err)
 				}
-				inForce = append(inForce, f)
+				if inForce = append(inForce, f); f.Kind == Corrupt {
+					damaged = append(damaged, f.Targets...)
+				}
 			}
 			done := *op
 			done.Time, done.Type = op.Time.Add(w.latency(r, *op)), w.outcome(r, *op)

@@ -43,7 +43,7 @@ func (o *RecoveryOptions) UnmarshalJSON(b []byte) error {
 // A node is judged only if
 //
 //   - it is up and a member of the group at the end,
-//   - no fault has corrupted one of its files,
+//   - it has no file that a fault has corrupted,
 //   - all faults had ended before the final phase,
 //   - clients tried for at least o.Recovery, not counting attempts that began within
 //     o.Recovery after the last fault, or that a client program left unanswered.
@@ -216,7 +216,9 @@ func (r *recovery) judge() {
 		}
 	}
 	for _, n := range r.o.Nodes {
-		if !judged[n] && !exempt(n) {
+		if damaged.Damaged(n, r.h.Len()) {
+			r.Skipped("exits, fatal log lines and recovery of " + n + ": it has a damaged file")
+		} else if !judged[n] && !exempt(n) {
 			r.Skipped("recovery of " + n + ": it was not asked for long enough")
 		}
 	}

@@ -4,6 +4,7 @@ package corruption
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
@@ -45,15 +46,16 @@ type Damage struct {
 // String returns a clause about d, such as "bit 3 of byte 20 of /data/log was flipped".
 func (d Damage) String() string {
 	block := d.Byte - d.Byte%max(d.Length, 1)
+	length := min(d.Length, d.Size-block)
 	switch d.Shape {
 	case Flip:
 		return fmt.Sprintf("bit %d of byte %d of %s was flipped", d.Bit, d.Byte, d.File)
 	case Truncate:
 		return fmt.Sprintf("%s was truncated from %d to %d bytes", d.File, d.Size, d.Byte)
 	case Older:
-		return fmt.Sprintf("the block of %d bytes at offset %d of %s was replaced by an older version", d.Length, block, d.File)
+		return fmt.Sprintf("the block of %d bytes at offset %d of %s was replaced by an older version", length, block, d.File)
 	case Misplace:
-		return fmt.Sprintf("the block of %d bytes at offset %d of %s was overwritten with the one at offset %d", d.Length, block, d.File, d.Source)
+		return fmt.Sprintf("the block of %d bytes at offset %d of %s was overwritten with the one at offset %d", length, block, d.File, d.Source)
 	}
 	return d.File + " was damaged"
 }
@@ -68,13 +70,14 @@ type Refusal struct {
 
 // An Account has the damage to one node in a run.
 type Account struct {
-	First    int // index of the first DamageRecord
 	Damages  int
 	Restored int  // refusals after which the node got its files back
 	Down     bool // the node stays down
+	// spans has, for each damage, the index of its record and that of the restore, or histories.Never.
+	spans [][2]int
 }
 
-// Accounts has an Account for each damaged node.
+// Accounts has an Account for each node that was ever damaged.
 type Accounts map[string]Account
 
 // Read returns the accounts of h, or nil if no node was damaged.
@@ -88,15 +91,13 @@ func Read(h histories.History) (all Accounts) {
 		a, known := all[node]
 		switch {
 		case f == DamageRecord:
-			if a.Damages++; !known {
-				a.First = i
-			}
+			a.Damages, a.spans = a.Damages+1, append(a.spans, [2]int{i, histories.Never})
 		case !known:
 			continue
 		default:
 			r, _ := histories.Decode[Refusal](h.At(i))
 			if a.Down = !r.Restored; r.Restored {
-				a.Restored++
+				a.Restored, a.spans[len(a.spans)-1][1] = a.Restored+1, i
 			}
 		}
 		if all == nil {
@@ -107,11 +108,10 @@ func Read(h histories.History) (all Accounts) {
 	return all
 }
 
-// Damaged reports whether a file of the node was damaged before op i. The node may then end or
-// decline requests for the rest of the run, since it may read that file at any time.
+// Damaged reports whether the node had some damage at op i that no restore had undone. The node may
+// then end or decline requests, however old the damage is, since it may read the file at any time.
 func (all Accounts) Damaged(node string, i int) bool {
-	a, ok := all[node]
-	return ok && a.First < i
+	return slices.ContainsFunc(all[node].spans, func(span [2]int) bool { return span[0] < i && i < span[1] })
 }
 
 // Literal returns the pattern that matches only the file with that path.

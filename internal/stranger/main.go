@@ -2,7 +2,7 @@
 // of a user's system: it has its own protocol, log and client program, and imports only the
 // standard library.
 //
-//	stranger [-defect NAME] [-log FILE]    a node
+//	stranger [-defect NAME] [-log FILE]    a node; -damaged HOW makes it refuse a damaged log
 //	stranger client                        the client program
 //	stranger ready                         exits with 0 if the local node has a quorum
 //
@@ -40,6 +40,7 @@ const (
 var (
 	defect  = flag.String("defect", "", "the defect to introduce")
 	logPath = flag.String("log", "/data/log", "the file of the data")
+	damaged = flag.String("damaged", "", "what a node does at an invalid entry of its log: exit, hang, or tell its peers and exit; by default it cuts the log there")
 )
 
 func main() {

@@ -2,10 +2,13 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 )
 
 // replica is one node's copy of the sets.
@@ -23,7 +26,10 @@ func openReplica(path string) *replica {
 	var end int64
 	for d := json.NewDecoder(f); *defect != noDisk; end = d.InputOffset() {
 		var m message
-		if d.Decode(&m) != nil {
+		if err := d.Decode(&m); err != nil {
+			if errors.As(err, new(*json.SyntaxError)) {
+				refuse(err)
+			}
 			break
 		}
 		r.insert(m)
@@ -31,6 +37,21 @@ func openReplica(path string) *replica {
 	check(f.Truncate(end))
 	check(f.Sync()) // a killed process may have written an entry without syncing it
 	return r
+}
+
+// refuse reacts to an invalid entry of the log as the flag -damaged says.
+func refuse(err error) {
+	switch *damaged {
+	case "":
+		return
+	case "hang":
+		time.Sleep(time.Hour)
+	case "tell":
+		for peer := range strings.SplitSeq(os.Getenv("TORTURE_NODES"), ",") {
+			_, _ = call(peer+".:"+port, message{Do: "ping"}, time.Second) // it exits anyway
+		}
+	}
+	check(err)
 }
 
 // insert adds the elements of m to the set in memory, and returns those that it did not contain.

@@ -49,3 +49,8 @@ func (s *scene) damages() string {
 
 // toldAsDamage reports whether the records of its crash and its damage tell the fault iv.
 func toldAsDamage(iv histories.Interval) bool { return iv.Kind == "corrupt" && iv.Verified }
+
+// exitedDamaged reports whether o began with the exit of a node that had a damaged file.
+func (s *scene) exitedDamaged(o outage) bool {
+	return strings.HasPrefix(o.Kind, "exit ") && s.recorded[corruption.DamageRecord] && corruption.Read(s.h).Damaged(o.node, o.crash)
+}

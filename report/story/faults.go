@@ -274,6 +274,9 @@ func (s *scene) back(restart int) bool { return restart != histories.Never && s.
 func (s *scene) outage(group []outage, d disturbance) string {
 	o := group[0]
 	verb := cmp.Or(crashVerbs[o.Kind], strings.TrimSuffix("crashed ("+clip(o.Kind, 30)+")", " ()"))
+	if s.exitedDamaged(o) {
+		verb = "refused to run with a damaged file (" + clip(o.Kind, 30) + ")"
+	}
 	when, by := s.at(o.crash), "at"
 	if last := group[len(group)-1].crash; s.time(last) != s.time(o.crash) {
 		when = "between " + s.time(o.crash) + " and " + s.time(last)

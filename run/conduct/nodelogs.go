@@ -33,8 +33,8 @@ func nodeLogs(dir string, tr *run.Trial, h histories.History) checker.Checker {
 			var matched int
 			lines, matched, err = searchLog(dir, n, patterns)
 			dateLines(lines, n, h)
-			if a, ok := damaged[n]; ok { // it may well complain of a damaged file
-				lines = slices.DeleteFunc(lines, func(line checker.Anomaly) bool { return len(line.Ops) == 0 || line.Ops[0] > a.First })
+			if _, ok := damaged[n]; ok { // it may well complain of a damaged file
+				lines = slices.DeleteFunc(lines, func(line checker.Anomaly) bool { return len(line.Ops) == 0 || damaged.Damaged(n, line.Ops[0]) })
 				matched = len(lines)
 			}
 			found, more = append(found, lines...), more+matched-len(lines)

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/docker/internal/filename"
 )
 
 // A file is a regular file that may be damaged.
@@ -68,7 +70,7 @@ func candidates(now, baseline snapshot, pattern string) (files []file) {
 }
 
 // selected returns the names that pattern matches. If it is the path of a missing file, the result
-// has the files of the same kind, since a replay has other numbers in its names.
+// has the files of the same kind, if need be in other directories: a replay has other ids in its names.
 func selected(names []string, pattern string) []string {
 	where := func(keep func(string) bool) []string {
 		return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
@@ -76,39 +78,21 @@ func selected(names []string, pattern string) []string {
 	if pattern == "" {
 		return where(func(name string) bool { return !isLock(name) })
 	}
-	found := where(func(name string) bool { return matches(pattern, name) })
-	if len(found) == 0 && path.IsAbs(pattern) && !strings.ContainsAny(pattern, `*?[\`) {
-		return where(func(name string) bool { return kindOf(name) == kindOf(pattern) })
+	patterns := []string{pattern}
+	if literal := path.IsAbs(pattern) && !strings.ContainsAny(pattern, `*?[\`); literal {
+		kind := filename.KindOf(pattern)
+		patterns = append(patterns, kind, path.Join(path.Base(path.Dir(kind)), path.Base(kind)), path.Base(kind))
 	}
-	return found
-}
-
-func matches(pattern, name string) bool {
-	if elements := strings.Split(name, "/"); !path.IsAbs(pattern) {
-		name = strings.Join(elements[max(0, len(elements)-1-strings.Count(pattern, "/")):], "/")
+	for _, p := range patterns {
+		if found := where(func(name string) bool { return filename.Matches(p, name) }); len(found) > 0 {
+			return found
+		}
 	}
-	ok, _ := path.Match(pattern, name) // package nemesis has validated the pattern
-	return ok
+	return nil
 }
 
 // isLock reports whether the file is a pid or lock file by its name.
 func isLock(name string) bool {
 	base := strings.ToLower(path.Base(name))
 	return slices.Contains([]string{"pid", "lock", "lck"}, cmp.Or(strings.TrimPrefix(path.Ext(base), "."), base))
-}
-
-// kindOf returns name with a star for each part that has a digit, such as /data/wal/*.wal. Dots and
-// slashes separate the parts.
-func kindOf(name string) string {
-	elements := strings.Split(name, "/")
-	for i, element := range elements {
-		parts := strings.Split(element, ".")
-		for j, part := range parts {
-			if strings.ContainsAny(part, "0123456789") {
-				parts[j] = "*"
-			}
-		}
-		elements[i] = strings.Join(parts, ".")
-	}
-	return strings.Join(elements, "/")
 }

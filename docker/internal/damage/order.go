@@ -10,12 +10,11 @@ type Dir struct {
 	Name string `json:"name"` // at which the node has it
 }
 
-// An Order asks for damage to one file. Store.Damage chooses whatever it leaves open.
+// An Order asks for damage to one file. Store.Damage draws the values that are missing.
 type Order struct {
 	Shape string `json:"shape"`
 	Seed  uint64 `json:"seed"`
-	// File is a pattern for path.Match. An absolute one must match a whole path, and another one its
-	// last elements. "" matches every file but pid and lock files.
+	// File is a pattern for filename.Matches. "" matches every file but pid and lock files.
 	File   string `json:"file,omitempty"`
 	Byte   *int64 `json:"byte,omitempty"`
 	Bit    *int   `json:"bit,omitempty"`

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/filename"
 	"github.com/torture-harness/torture/internal/corruption"
 )
 
@@ -28,7 +29,7 @@ type Store struct {
 // A turn is a shape of damage to a kind of file. The shape "" stands for all.
 type turn struct{ kind, shape string }
 
-// Open returns the store of dirs. Whatever the node writes there from now on counts as its data. The
+// Open returns the store of dirs. The bytes that the node writes there from now on count as its data. The
 // node may run meanwhile.
 func Open(dirs []Dir) (*Store, error) {
 	baseline, err := take(dirs, nil)
@@ -86,8 +87,8 @@ func (s *Store) plan(o Order) (change, error) {
 			copy(before, c.content)
 			c.After = hex.EncodeToString(before)
 		}
-		s.struck[turn{kindOf(f.name), o.Shape}]++
-		s.struck[turn{kindOf(f.name), ""}]++
+		s.struck[turn{filename.KindOf(f.name), o.Shape}]++
+		s.struck[turn{filename.KindOf(f.name), ""}]++
 		return c, nil
 	}
 	switch {
@@ -106,7 +107,7 @@ func (s *Store) plan(o Order) (change, error) {
 func (s *Store) inTurn(files []file, shape string, r *rand.Rand) []file {
 	kind, pages, lot := map[string]string{}, map[string]int{}, map[string]float64{}
 	for _, f := range files {
-		kind[f.name], lot[f.name] = kindOf(f.name), r.ExpFloat64()/float64(len(f.data))
+		kind[f.name], lot[f.name] = filename.KindOf(f.name), r.ExpFloat64()/float64(len(f.data))
 		pages[kind[f.name]] += len(f.data)
 	}
 	slices.SortFunc(files, func(f, g file) int {
@@ -121,7 +122,7 @@ func (s *Store) inTurn(files []file, shape string, r *rand.Rand) []file {
 func kindsOf(files []file) (kinds []string) {
 	const most = 10
 	for _, f := range files {
-		if k := kindOf(f.name); len(kinds) < most && !slices.Contains(kinds, k) {
+		if k := filename.KindOf(f.name); len(kinds) < most && !slices.Contains(kinds, k) {
 			kinds = append(kinds, k)
 		}
 	}
