@@ -60,6 +60,7 @@ func TestForeign(t *testing.T) {
 			}
 		}
 	})
+	t.Run("points", func(t *testing.T) { foreignPoints(start(t, cluster(t, func(*system.Node) {}))) })
 	t.Run("life", func(t *testing.T) {
 		cfg := cluster(t, func(n *system.Node) {
 			n.Command, n.Restart = []string{"-defect", "no-sync"}, n.Name == "n3"
@@ -100,6 +101,7 @@ func TestForeign(t *testing.T) {
 			}
 			d := start(t, cfg)
 			d.do("n2", "add", 1)
+			d.unfrozen()
 			for _, f := range append(slices.Clip(oneOfEach), diskFaultAt("n1", nemesis.Params{Shape: "full"})) {
 				if needs[f.Kind] != "" || f.Kind == nemesis.Power || f.Kind == nemesis.Disk {
 					if e, _ := d.nemesis(nemesis.InjectOp(f)); e.Verified {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,9 @@ const (
 	// point, but from pointWaitMin to pointWaitMax. The minimum covers an election.
 	waitGaps                   = 4
 	pointWaitMin, pointWaitMax = 3 * time.Second, 10 * time.Second
+	// surveyMin is the time for which the calls of victims are counted before the first choice. It is
+	// also the longest wait of one fault for a better census.
+	surveyMin = 2 * time.Second
 )
 
 // pointTurns chooses the crash points of a run. It is not safe for concurrent use.
@@ -49,6 +53,22 @@ func (t *pointTurns) note(c volatile.Census) {
 // points returns the number of crash points that were seen.
 func (t *pointTurns) points() int { return 2 * len(t.seen) }
 
+// survey returns how long f should let its victims serve before next chooses its point. The census
+// must cover a fifth of the run. Nodes that crash in quick succession would never show their rare points.
+func survey(f nemesis.Fault, victims []volatile.Census, elapsed time.Duration) time.Duration {
+	if namesPoint(*f.Params.Trigger) {
+		return 0
+	}
+	var covered time.Duration
+	for _, c := range victims {
+		covered = max(covered, c.For)
+	}
+	return min(max(0, max(surveyMin, elapsed/5)-covered), surveyMin)
+}
+
+// namesPoint reports whether a trigger names one point, so that no turns are taken.
+func namesPoint(t nemesis.Trigger) bool { return t.Call != "" && t.File != "" && t.Side != "" }
+
 // next returns the crash point of f, and the longest wait for it. victims has the census of each
 // victim, and elapsed is the time since the run began.
 //
@@ -61,7 +81,7 @@ func (t *pointTurns) next(f nemesis.Fault, victims []volatile.Census, elapsed ti
 	}
 	named := volatile.Point{Site: volatile.Site{Call: trigger.Call, File: trigger.File}, After: trigger.Side == "after"}
 	candidates := allowed(trigger, gaps)
-	if complete := trigger.Call != "" && trigger.File != "" && trigger.Side != ""; complete || len(candidates) == 0 {
+	if namesPoint(trigger) || len(candidates) == 0 {
 		if trigger.Call == "" && trigger.File == "" {
 			return named, limit(0) // the victims may never write
 		}
@@ -78,7 +98,7 @@ func (t *pointTurns) next(f nemesis.Fault, victims []volatile.Census, elapsed ti
 		return cmp.Or(
 			cmp.Compare(expense(a), expense(b)),
 			cmp.Compare(t.turns[pointTurn{f.Kind, a}], t.turns[pointTurn{f.Kind, b}]),
-			cmp.Compare(promise(f.Kind, b), promise(f.Kind, a)),
+			cmp.Compare(rank(f.Kind, a, gaps), rank(f.Kind, b, gaps)),
 			cmp.Compare(t.lot(a), t.lot(b)))
 	})
 	t.turns[pointTurn{f.Kind, p}]++
@@ -127,23 +147,40 @@ func sideOf(p volatile.Point) string {
 	return "before"
 }
 
-// promise ranks the points that have had equally many turns: the higher, the sooner. A short run has
-// fewer crashes than points, and many points leave the same files as their neighbours.
-func promise(k nemesis.Kind, p volatile.Point) int {
-	naming := p.Call == volatile.Rename || p.Call == volatile.Unlink
-	switch {
-	case p.After && p.Call == volatile.Rename: // a new file is in use, and an old one is gone
-		return 3
-	case k == nemesis.Power && !p.After && p.Call == volatile.Sync && !strings.HasSuffix(p.File, "/"): // the most data is at stake
-		return 3
-	case k == nemesis.Power && !p.After && p.Call == volatile.Sync, p.After && naming:
-		return 2
-	case k == nemesis.Kill && p.Call == volatile.Sync: // changes nothing that the next process could see
-		return 0
-	case k == nemesis.Kill && p.Call == volatile.Write: // a file is incomplete
-		return 2
+// temporary matches the kinds of files that a recovery usually ignores.
+var temporary = regexp.MustCompile(`(?i)(^|[^a-z])(tmp|temp)([^a-z]|$)`)
+
+// rank orders the points that have had equally many turns, the lowest first. A short run has fewer
+// crashes than points, and many points leave the same files as their neighbours.
+func rank(k nemesis.Kind, p volatile.Point, gaps map[volatile.Site]time.Duration) int {
+	const first, second, third, last = 0, 1, 2, 3
+	write, sync := p.Call == volatile.Write, p.Call == volatile.Sync
+	inUse := !temporary.MatchString(p.File) && !strings.HasSuffix(p.File, "/")
+	if k == nemesis.Power {
+		switch {
+		case sync && !p.After && inUse, p.Call == volatile.Rename && p.After: // recovery may need unsynced data
+			return first
+		case sync && !p.After, p.Call == volatile.Unlink && p.After:
+			return second
+		}
+		return third
 	}
-	return 1
+	// The busiest file is usually a log, which a recovery expects to end anywhere.
+	busiest := true
+	for s, gap := range gaps {
+		busiest = busiest && (s.Call != volatile.Write || gap >= gaps[p.Site])
+	}
+	switch {
+	case sync: // changes nothing that the next process could see
+		return last
+	case write && !p.After && inUse && !busiest: // the file may just have been created or truncated
+		return first
+	case p.Call == volatile.Unlink && p.After, p.Call == volatile.Rename && !p.After: // old files may be gone, and new ones not yet in use
+		return first
+	case p.Call == volatile.Rename, write && inUse:
+		return second
+	}
+	return third
 }
 
 // lot orders the points at random, and differently for each seed.

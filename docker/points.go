@@ -81,7 +81,7 @@ func (w *World) awaitPoint(f nemesis.Fault, inject bool) (*strike, error) {
 			victims = append(victims, m)
 		}
 	}
-	ctx, cancel := context.WithTimeout(w.ctx, engine.Timeout+max(pointWaitMax, time.Duration(f.Params.Trigger.Within)))
+	ctx, cancel := context.WithTimeout(w.ctx, engine.Timeout+surveyMin+max(pointWaitMax, time.Duration(f.Params.Trigger.Within)))
 	defer cancel()
 	s, err := w.freezeAtPoint(ctx, f, victims)
 
@@ -104,8 +104,10 @@ func (w *World) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*m
 	if w.cfg.Foreign == nil || w.cfg.Foreign.Writeback == "" {
 		return nil, errors.New("a crash point needs a real system whose cluster was started with volatile disks")
 	}
-	begun := time.Now()
 	censuses, err := w.takeCensus(ctx, victims)
+	if d := survey(f, censuses, time.Duration(w.Now())); err == nil && d > 0 && w.outwait(ctx, f, victims, nil, d) {
+		censuses, err = w.takeCensus(ctx, victims)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -114,6 +116,7 @@ func (w *World) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*m
 	w.mu.Unlock()
 	s := &strike{point: nemesis.Point{Call: p.Call, File: p.File, Side: sideOf(p), Within: histories.Duration(limit)}}
 
+	begun := time.Now()
 	var first sync.Once
 	reached := make(chan struct{})
 	note := func(m *member, hit *volatile.Hit) {

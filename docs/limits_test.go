@@ -76,6 +76,8 @@ saved data of a node | {docker/native_disk.go diskMax bytes} | the rest is not s
 a file that a program's command names | {internal/realsystem/stored.go clientFileMax bytes} | the run keeps no copy
 files that the client's command names, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | refused
 a file's unsynced changes that a power loss undoes | {docker/internal/volatile/undo_linux.go recordsMax} | older ones become durable
+kinds of files with crash points, at a node and in a directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | further ones share a pattern
+wait for a crash point, unless a schedule sets it | 10 s | the victims crash elsewhere
 unsynced names of a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | all its names become durable
 data of a node, with '--nemesis corrupt' | {docker/internal/damage/snapshot_linux.go snapshotMax bytes} | refused
 checkers

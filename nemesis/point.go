@@ -19,7 +19,7 @@ type Point struct {
 	// empty if no victim reached the point, so that the victims crashed elsewhere.
 	Node string `json:"node,omitempty"`
 	Path string `json:"path,omitempty"`
-	// Waited is the time from the injection until the disks froze. Within was its limit.
+	// Waited is the time from the choice of the point until the disks froze. Within was its limit.
 	Waited histories.Duration `json:"waited"`
 	Within histories.Duration `json:"within"`
 	// Seen is the number of distinct crash points that the system's nodes were seen to reach so far.

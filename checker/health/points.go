@@ -13,7 +13,6 @@ import (
 func (s *stats) points(h histories.History) {
 	type point struct{ Call, File, Side string }
 	struck := map[point]bool{}
-	var kind string
 	var seen, crashes, missed int
 	for _, v := range h.Intervals() {
 		var e struct {
@@ -26,7 +25,7 @@ func (s *stats) points(h histories.History) {
 		if !v.Verified || v.InForce < 0 || json.Unmarshal(h.Value(v.InForce), &e) != nil || e.Point == nil {
 			continue
 		}
-		kind, seen, crashes = v.Kind, max(seen, e.Point.Seen), crashes+1
+		seen, crashes = max(seen, e.Point.Seen), crashes+1
 		if e.Point.Node == "" {
 			missed++
 		} else {
@@ -49,5 +48,5 @@ func (s *stats) points(h histories.History) {
 	if seen == 0 {
 		why = "no node was seen to write, sync, rename or unlink a file in a data directory"
 	}
-	s.With(fact.Points.Is(seen)).Emptyf("fault-not-verified:"+kind, "no crash fell at a crash point: %s", why)
+	s.With(fact.Points.Is(seen)).Emptyf("trigger-not-fired:disk", "no crash fell at a crash point: %s", why)
 }
