@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -83,7 +84,7 @@ func (m *member) startAgent(ctx context.Context) error {
 		return m.errorf("monitor the fault agent: %w", err)
 	}
 	if err := w.cli.ContainerStart(ctx, m.agentID, container.StartOptions{}); err != nil {
-		if len(host.Devices) > 0 {
+		if len(host.Devices) > 0 && !errors.Is(err, context.DeadlineExceeded) {
 			err = fmt.Errorf("%w. %s", err, powerNeeds)
 		}
 		return m.errorf("start the fault agent: %w", advisePublish(err))

@@ -21,7 +21,7 @@ func (w *World) countToll(ctx context.Context, f nemesis.Fault, inject bool, e *
 		}
 		return w.addWrites(ctx, e)
 	case f.Kind == nemesis.Disk && inject:
-		e.Model = diskModels[f.Params.Shape]
+		e.Model = diskModel
 	case f.Kind == nemesis.Disk:
 		e.Affected = new(w.affectedBy(f))
 	case f.Kind == nemesis.Partition && !inject:

@@ -27,14 +27,8 @@ const (
 	firstCallWait = 500 * time.Millisecond
 )
 
-// diskModels has the value of Evidence.Model for each shape.
-var diskModels = map[string]string{
-	diskfault.Slow:      "only syncs are slow",
-	diskfault.Stall:     "only syncs stall",
-	diskfault.FailWrite: "a failed write has no effect",
-	diskfault.FailSync:  "a failed sync leaves its pages clean and unwritten, as on ext4",
-	diskfault.Full:      "files cannot grow or be created on a full disk",
-}
+// diskModel is Evidence.Model for all shapes.
+const diskModel = "a failed write has no effect; a failed sync leaves its pages clean and unwritten, as on ext4"
 
 // diskTrouble is the state of the faults of the kind disk at one node. Only settle changes it.
 type diskTrouble struct {

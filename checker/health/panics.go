@@ -39,6 +39,7 @@ func Panics() checker.Checker {
 		f.Looked("panics and unplanned crashes")
 		reported := map[histories.Process]bool{} // of a node, that this life's panic was reported
 		crashes, foreign, damaged := 0, "", corruption.Read(h)
+		gaveUp := map[string]bool{}
 		for i := range h.Len() {
 			if h.Process(i).Client() {
 				continue
@@ -57,7 +58,9 @@ func Panics() checker.Checker {
 					kind = strings.Trim(string(raw), `"`)
 				}
 				switch kind {
-				case "", "kill", "power", "stop", histories.CrashSupervised, histories.CrashRemoved, diskfault.Exit, diskfault.Repair:
+				case "", "kill", "power", "stop", histories.CrashSupervised, histories.CrashRemoved, diskfault.Repair:
+				case diskfault.Exit:
+					gaveUp[op.Process.String()] = true
 				case histories.CrashPanic:
 					if !reported[op.Process] {
 						f.Addf("node-panic", []int{i}, "op %d: %s panicked", i, op.Process)
@@ -76,6 +79,9 @@ func Panics() checker.Checker {
 		}
 		if crashes > 0 {
 			crashLoops(f, h, damaged)
+		}
+		if len(gaveUp) > 0 {
+			f.Skipped("exits of " + strings.Join(slices.Sorted(maps.Keys(gaveUp)), ", ") + " under a failing disk: a node may give up on it")
 		}
 		f.Stats["crashes"] = crashes
 		f.Undecided(foreign)

@@ -84,3 +84,13 @@ func TestSilentClientBlamesNoNode(t *testing.T) {
 		}
 	}
 }
+
+func TestExitsUnderAFailingDisk(t *testing.T) {
+	crash := func(kind string) histories.Op {
+		return histories.Op{Process: histories.Named("n1"), Type: histories.Info, F: histories.CrashRecord, Value: histories.Encode(histories.Crash{Kind: kind})}
+	}
+	r := Panics().Check(t.Context(), inTurn(t, crash("failed-disk"), crash("repaired-disk"), crash("exit 1")))
+	if len(r.Anomalies) != 1 || r.Anomalies[0].Ops[0] != 2 || !slices.Equal(r.Unchecked, []string{"exits of n1 under a failing disk: a node may give up on it"}) {
+		t.Errorf("anomalies %v, unchecked %q: want only the last crash blamed, and the first named", r.Anomalies, r.Unchecked)
+	}
+}

@@ -13,8 +13,10 @@ import (
 func (s *scene) diskEffect(f nemesis.Fault, i int) string {
 	p, disk := f.Params, "the disk of "+s.names(f.Targets, i)
 	calls := func(call string) string {
-		if call += "s"; p.Once {
-			call = "one " + call[:len(call)-1]
+		if p.Once {
+			call = "one " + call
+		} else {
+			call += "s"
 		}
 		if p.File != "" {
 			call += " of " + clip(p.File, 60)
@@ -35,13 +37,15 @@ func (s *scene) diskEffect(f nemesis.Fault, i int) string {
 }
 
 // lostName returns a clause about a name that the power loss of a group of nodes has undone, or "".
+// It prefers the nodes of the anomaly.
 func (s *scene) lostName(group []outage) string {
 	for _, iv := range s.h.Intervals() {
 		if iv.Kind != string(nemesis.Power) || iv.InForce < 0 {
 			continue
 		}
 		e := decode[nemesis.Evidence](s.h.Value(iv.InForce))
-		for _, n := range e.Names {
+		aside := func(n nemesis.LostName) bool { return !slices.Contains(s.nodes, n.Node) }
+		for _, n := range slices.Concat(slices.DeleteFunc(slices.Clone(e.Names), aside), e.Names) {
 			if !slices.ContainsFunc(group, func(o outage) bool { return o.node == n.Node && iv.Inject < o.crash && o.crash < iv.InForce }) {
 				continue
 			}
