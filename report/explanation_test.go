@@ -72,3 +72,17 @@ func TestTimelineShowsSeenRoles(t *testing.T) {
 		t.Errorf("spans %v and marks %v, want only %v", got.Spans, got.Marks, want)
 	}
 }
+
+func TestClockCaveat(t *testing.T) {
+	for _, c := range []struct {
+		system bool
+		kind   string
+		want   bool
+	}{{true, "clock", true}, {true, "kill", false}, {false, "clock", false}} {
+		in := broken(t, 300)
+		in.Manifest.System, in.Manifest.Nemesis = c.system, []string{c.kind}
+		if got := slices.Contains(Explanation(in), clockCaveat); got != c.want {
+			t.Errorf("%+v: the explanation has the caveat: %v", c, got)
+		}
+	}
+}

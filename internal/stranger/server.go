@@ -62,6 +62,8 @@ func (s *server) answer(m message) message {
 	switch m.Do {
 	case "ping":
 		return message{Do: "pong", Key: os.Getenv("TORTURE_NODE")}
+	case "time":
+		return message{Elements: []int64{time.Now().Unix()}}
 	case "exit":
 		os.Exit(3)
 	case "merge":
