@@ -27,10 +27,14 @@ var plainRuntimes = []string{"", "runc", "crun", "youki", "oci", "nvidia", "io.c
 // kernel ends it together with the node's process 1.
 type clockAgent struct {
 	mu      sync.Mutex
-	link    *link // nil: no agent runs
-	life    int   // of the node, for which the agent was started
-	created int   // number of containers so far
+	link    *link // nil: there is no container yet
+	life    int   // of the node, for which the container was created
+	started bool
+	created int // number of containers so far
 }
+
+// noLife marks the container of a clockAgent as useless, so that the next request gets a new one.
+const noLife = -1
 
 // ask sends r to the agent beside the container with that ID, which belongs to m. It starts the agent if
 // there is none for the current process of m.
@@ -46,35 +50,56 @@ func (a *clockAgent) ask(ctx context.Context, m *member, id string, r vdso.Reque
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.link == l {
-			a.life = -1 // the next request gets a new agent
+			a.life = noLife
 		}
 		return nil, fmt.Errorf("the clock's agent has ended: %q", l.lastOutput())
 	}
 	return answer.Readings, err
 }
 
+// connect returns the link to the running agent for the current process of m.
 func (a *clockAgent) connect(ctx context.Context, m *member, id string) (*link, error) {
+	if err := a.prepare(ctx, m, id); err != nil {
+		return nil, err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.started {
+		return a.link, nil
+	}
+	if err := m.w.cli.ContainerStart(ctx, a.link.id, container.StartOptions{}); err != nil {
+		a.life = noLife
+		return nil, fmt.Errorf("start the clock's agent: %w", err)
+	}
+	a.started = true
+	return a.link, nil
+}
+
+// prepare creates the agent's container for the current process of m, unless it exists. That process
+// need not run yet.
+func (a *clockAgent) prepare(ctx context.Context, m *member, id string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	life := m.currentLife()
 	if a.link != nil && a.life == life {
-		return a.link, nil
+		return nil
 	}
 	if a.link != nil { // two agents must not undo each other's offsets
 		a.link.close()
 		if err := engine.RemoveContainer(ctx, m.w.cli, a.link.id); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	a.created++
-	var err error
-	a.life = life
-	a.link, err = m.w.startClockAgent(ctx, m.w.name(m.name, "clock", strconv.Itoa(a.created)), id)
-	return a.link, err
+	l, err := m.w.createClockAgent(ctx, m.w.name(m.name, "clock", strconv.Itoa(a.created)), id)
+	if err == nil {
+		a.link, a.life, a.started = l, life, false
+	}
+	return err
 }
 
-// startClockAgent starts an agent with this name in the PID namespace of the container with that ID.
-func (w *World) startClockAgent(ctx context.Context, name, id string) (*link, error) {
+// createClockAgent creates an agent with this name for the PID namespace of the container with that ID.
+func (w *World) createClockAgent(ctx context.Context, name, id string) (*link, error) {
 	c, err := engine.InspectContainer(ctx, w.cli, id)
 	if err != nil {
 		return nil, err
@@ -106,12 +131,8 @@ func (w *World) startClockAgent(ctx context.Context, name, id string) (*link, er
 	}
 	// The next request notices a connection that stays broken.
 	l := &link{cli: w.cli, id: created.ID, resume: func() {}, lost: func(error) {}}
-	if err = l.attach(creating); err == nil {
-		err = w.cli.ContainerStart(creating, created.ID, container.StartOptions{})
-	}
-	if err != nil {
-		l.close()
-		return nil, fmt.Errorf("start the clock's agent: %w", err)
+	if err := l.attach(creating); err != nil {
+		return nil, fmt.Errorf("attach to the clock's agent: %w", err)
 	}
 	context.AfterFunc(w.ctx, l.close)
 	return l, nil

@@ -83,26 +83,32 @@ func (m *foreign) shiftClock(ctx context.Context, s wire.ClockSetting) error {
 	return nil
 }
 
-// resumeClock gives a foreign node's new process the clock faults that are in force. The process is
-// frozen until then, since the clock's agent can only start after it. If that fails, settle tries again.
-func (m *member) resumeClock(ctx context.Context) {
+// prepareClock is called before the start of a node's process, and resume right after it. Together they
+// give a foreign node the clock faults that are in force. The process is frozen until it has them, since
+// the clock's agent can only start after it. If a step fails, settle tries again.
+func (m *member) prepareClock(ctx context.Context) (resume func()) {
 	f, ok := m.guest.(*foreign)
-	if !ok {
-		return
+	if !ok || m.currentLife() == 1 {
+		return func() {}
 	}
 	m.ackedClocks = &wire.ClockSetting{}
 	ls, _, _ := m.w.held()
 	s := ls.clockSetting(m.name)
-	if len(s.Leases) == 0 {
-		return
+	if len(s.Leases) == 0 || !m.w.cfg.Foreign.Clocks || f.clock.prepare(ctx, m, m.nodeID) != nil {
+		return func() {}
 	}
-	err := m.w.cli.ContainerPause(ctx, m.nodeID)
-	if err == nil {
-		err = errors.Join(f.shiftClock(ctx, s), m.w.cli.ContainerUnpause(ctx, m.nodeID))
-	}
-	if err != nil {
-		m.stateUnknown = true
-		m.w.log.Info("a new process has not got its clock at once", zap.String("node", m.name), zap.Error(err))
+	return func() {
+		// The process must not stay frozen if the caller's ctx ends.
+		ctx, cancel := context.WithTimeout(m.w.ctx, 2*engine.Timeout+clockTimeout)
+		defer cancel()
+		err := m.w.cli.ContainerPause(ctx, m.nodeID)
+		if err == nil {
+			err = errors.Join(f.shiftClock(ctx, s), m.w.cli.ContainerUnpause(ctx, m.nodeID))
+		}
+		if err != nil {
+			m.stateUnknown = true
+			m.w.log.Info("a new process has not got its clock at once", zap.String("node", m.name), zap.Error(err))
+		}
 	}
 }
 
@@ -112,7 +118,10 @@ func (w *World) clockObservations(ctx context.Context, f nemesis.Fault, inForce 
 	for _, name := range f.Targets {
 		m := w.byName[name].guest.(*foreign)
 		all = append(all, observation{node: name, check: func(ls leases) ([]nemesis.Check, []string) {
-			c, _ := m.checkOffset(ctx, totalOffset(ls.clockSetting(name)))
+			c, read := m.checkOffset(ctx, totalOffset(ls.clockSetting(name)))
+			if stalls := ledger.On(ls, name, nemesis.Disk); !read && len(stalls) > 0 { // all threads may wait for the disk
+				return nil, []string{stalls[0].ID}
+			}
 			return []nemesis.Check{c}, nil
 		}})
 	}

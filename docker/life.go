@@ -28,6 +28,7 @@ func (m *member) start(ctx context.Context) (err error) {
 	if life > 1 {
 		m.guest.restarting(ctx, life, cause)
 	}
+	resumeClock := m.prepareClock(ctx)
 	alive, abandon := context.WithCancel(m.w.ctx)
 	forget := func() {}
 	defer func() {
@@ -62,9 +63,7 @@ func (m *member) start(ctx context.Context) (err error) {
 		m.w.out.put(op, 0)
 	}
 	go m.watchExit(life, waiting, failed)
-	if life > 1 {
-		m.resumeClock(begin)
-	}
+	resumeClock()
 	return nil
 }
 

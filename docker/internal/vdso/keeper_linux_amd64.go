@@ -116,31 +116,45 @@ func (k *Keeper) shiftAll(patience time.Duration) error {
 	return err
 }
 
-// read returns the readings of the oldest processes.
+// read returns the readings of the oldest processes that can run. It waits until there is one.
 func (k *Keeper) read() (all []Reading, err error) {
-	pids, err := k.list()
-	for _, pid := range pids {
-		if err != nil || len(all) == readMax {
-			break
+	for giveUp := time.Now().Add(busyTimeout); time.Now().Before(giveUp); time.Sleep(watchEvery) {
+		pids, err := k.list()
+		if err != nil {
+			return nil, err
 		}
-		err = k.visit(pid, busyTimeout, func(p *process) error {
-			if err := p.shift(k.offset); err != nil { // it may be newer than the last search
+		for _, pid := range pids {
+			err := k.visit(pid, busyTimeout, func(p *process) error {
+				r, err := k.readShifted(p)
+				if err == nil {
+					all = append(all, r)
+				}
 				return err
+			})
+			if err != nil && !errors.Is(err, errAsleep) {
+				return nil, err
 			}
-			r, err := p.read()
-			if err == nil && !p.has(0, p.header) { // a new program has answered, before its turn
-				err = errBusy
+			if len(all) == readMax {
+				break
 			}
-			if err == nil {
-				all = append(all, r)
-			}
-			return err
-		})
+		}
+		if len(all) > 0 {
+			return all, nil
+		}
 	}
-	if err == nil && len(all) == 0 {
-		err = errors.New("the node has no process")
+	return nil, errors.New("no process of the node can run")
+}
+
+// readShifted returns the reading of a process, which may be newer than the last search.
+func (k *Keeper) readShifted(p *process) (Reading, error) {
+	if err := p.shift(k.offset); err != nil {
+		return Reading{}, err
 	}
-	return all, err
+	r, err := p.read()
+	if err == nil && !p.has(0, p.header) { // its next program has answered
+		err = errBusy
+	}
+	return r, err
 }
 
 // visit calls f with a process, and again while the moment is bad and patience lasts. It skips a

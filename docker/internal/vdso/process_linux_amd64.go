@@ -19,6 +19,8 @@ var (
 	errNoMapping = errors.New("the process has no vDSO or no stack")
 	// errBusy is the error of an attempt that has met the process at a bad moment.
 	errBusy = errors.New("its threads cannot be stopped")
+	// errAsleep is the error of a call in a process whose threads are all frozen, or wait for a disk.
+	errAsleep = errors.New("all its threads sleep in the kernel")
 )
 
 // ended reports whether err means that a process has ended, or has begun to run another program.

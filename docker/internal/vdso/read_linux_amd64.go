@@ -42,6 +42,9 @@ func (p *process) read() (Reading, error) {
 // pointer for the result. Afterwards, the thread's registers and the borrowed memory are as before.
 func (p *process) call(entry int64, arguments func(pointer uint64) (first, second uint64)) (r result, err error) {
 	err = hold(p.pid, func(threads []*thread) (err error) {
+		if len(threads) > 0 && !slices.ContainsFunc(threads, func(t *thread) bool { return t.stopped }) {
+			return errAsleep
+		}
 		t := idlest(threads)
 		if t == nil {
 			return errBusy
