@@ -39,7 +39,7 @@ var faultEffects = map[nemesis.Kind]string{
 	nemesis.Power:       "a power loss: the node is killed, and loses all unsynced writes",
 	nemesis.Disk:        "syncs are slow or stall, writes or syncs fail, or the disk is full",
 	nemesis.Pause:       "the process is suspended, and keeps its memory",
-	nemesis.Clock:       "clock skew: the node's clocks jump, strobe or drift",
+	nemesis.Clock:       "the node's clocks jump, strobe or drift; in a real system the time of day jumps",
 	nemesis.Loss:        "messages to the node are lost",
 	nemesis.Delay:       "messages to the node take longer",
 	nemesis.Duplicate:   "messages to the node arrive twice",

@@ -80,6 +80,7 @@ kinds of files with crash points, at a node and in a directory | {docker/interna
 wait for a crash point, unless a schedule sets it | 10 s | the victims crash elsewhere
 unsynced names of a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | all its names become durable
 data of a node, with '--nemesis corrupt' | {docker/internal/damage/snapshot_linux.go snapshotMax bytes} | refused
+processes of a real system's node that verify a clock fault | {docker/internal/vdso/keeper_linux_amd64.go readMax} | others are shifted, but not read
 checkers
 configurations of a search for a linearization, besides {checker/linear/budget.go budgetPerCall} for each call | {checker/linear/budget.go budgetBase} | UNKNOWN; '--option budget' raises it
 '--option budget' of other searches | {checker/txn/check.go budgetDefault} | UNKNOWN, or VALID without a proof

@@ -53,6 +53,7 @@ const syncCaveat = "On torture's disks, sync and syncfs have no effect, unlike f
 
 // unpromisedCaveat begins each explanation of a run with faults that its system need not survive.
 const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. So the anomaly shows a limit of its guarantees, and is no proof of a defect in %[1]s."
+
 // clockCaveat ends each explanation of a run in which the clock of a real system jumps.
 const clockCaveat = "A jump of torture's clocks does not move the kernel's timers. So during the fault, a wait until a time of day, as in pthread_cond_timedwait, " +
 	"ends late or at once. If the system relies on such waits, a stall or an exit under a clock fault may be false."

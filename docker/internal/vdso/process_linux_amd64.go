@@ -162,7 +162,7 @@ func (p *process) store(offset time.Duration) error {
 	if _, err := p.mem.ReadAt(data, p.base+p.patch); err != nil {
 		return err
 	}
-	current, want := data[selectorAt], slot(offset)
+	current, want := data[selectorAt]%(slots*slotSize), slot(offset) // the process may have written anything
 	if bytes.HasPrefix(data[slotsAt+current:], want) {
 		return nil
 	}
