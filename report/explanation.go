@@ -58,11 +58,6 @@ const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. 
 const clockCaveat = "A jump of torture's clocks does not move the kernel's timers. So during the fault, a wait until a time of day, as in pthread_cond_timedwait, " +
 	"ends late or at once. If the system relies on such waits, a stall or an exit under a clock fault may be false."
 
-// shiftsRealClocks reports whether a run has clock faults at a real system.
-func shiftsRealClocks(m store.Manifest) bool {
-	return m.System && slices.Contains(m.Nemesis, string(nemesis.Clock))
-}
-
 // losesPower reports whether a run has power losses. Other faults need torture's disks too.
 func losesPower(m store.Manifest) bool { return slices.Contains(m.Nemesis, string(nemesis.Power)) }
 
@@ -75,7 +70,7 @@ func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	if in.Manifest.Writeback != "" && losesPower(in.Manifest) {
 		sentences = append(sentences, story.Sentence{Text: syncCaveat})
 	}
-	if shiftsRealClocks(in.Manifest) {
+	if modelsClock(in.History) {
 		sentences = append(sentences, story.Sentence{Text: clockCaveat})
 	}
 	for i, s := range sentences {

@@ -75,12 +75,19 @@ func TestTimelineShowsSeenRoles(t *testing.T) {
 
 func TestClockCaveat(t *testing.T) {
 	for _, c := range []struct {
-		system bool
-		kind   string
-		want   bool
-	}{{true, "clock", true}, {true, "kill", false}, {false, "clock", false}} {
-		in := broken(t, 300)
-		in.Manifest.System, in.Manifest.Nemesis = c.system, []string{c.kind}
+		kind, model string
+		want        bool
+	}{{"clock", "jumps", true}, {"disk", "stalls", false}, {"clock", "", false}} {
+		h, err := histories.Of(
+			histories.Op{Process: histories.Named("nemesis/" + c.kind), Type: histories.Invoke, F: histories.Inject, Value: []byte(`{"id":"f","kind":"` + c.kind + `"}`)},
+			record("nemesis/"+c.kind, histories.Inject, `{"id":"f","model":"`+c.model+`"}`),
+			record("n1", histories.CrashRecord, `{"kind":"exit 1"}`),
+		)
+		if err != nil {
+			t.Fatal(err)
+		}
+		crash := checker.Anomaly{Kind: "unplanned-crash", Why: "n1 crashed", Ops: []int{2}}
+		in := Input{History: h, Result: checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{crash}}}
 		if got := slices.Contains(Explanation(in), clockCaveat); got != c.want {
 			t.Errorf("%+v: the explanation has the caveat: %v", c, got)
 		}

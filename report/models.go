@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/nemesis"
 )
 
 // models returns the models of disks and clocks that the evidence of the faults in h names, each
@@ -24,4 +25,16 @@ func models(h histories.History) (all []string) {
 		}
 	}
 	return all
+}
+
+// modelsClock reports whether the evidence of a clock fault in h names a model, as it does for a real system.
+func modelsClock(h histories.History) bool {
+	process := nemesis.Clock.Process()
+	for i := range h.Len() {
+		var e struct{ Model string }
+		if h.Process(i) == process && json.Unmarshal(h.Value(i), &e) == nil && e.Model != "" {
+			return true
+		}
+	}
+	return false
 }
