@@ -166,7 +166,11 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
-	rules := &rules{interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, containers: p.Containers, minOps: p.MinOps, separate: p.Separate, outages: p.Outages, pace: p.Pace, kinds: p.sorted(), mixesCrashes: p.mixesCrashes(), triggers: p.Triggers, aim: p.Aim}
+	rules := &rules{
+		interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, aim: p.Aim,
+		containers: p.Containers, minOps: p.MinOps, separate: p.Separate, outages: p.Outages, pace: p.Pace,
+		kinds: p.sorted(), triggers: p.Triggers, mixesCrashes: p.mixesCrashes(),
+	}
 	s := &schedule{rules: rules}
 	for _, k := range rules.kinds {
 		terms := p.terms(k, rules.budget)

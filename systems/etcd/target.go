@@ -15,10 +15,7 @@ import (
 // faults are the kinds under which etcd promises its guarantees. None of them rests on a clock. They
 // do not include corrupt: the pages of bbolt have no checksums, and the checks that compare members
 // are optional.
-var faults = append(slices.Clone(watchFaults), nemesis.Maintenance)
-
-// watchFaults lack maintenance, since a compaction ends the guarantees of a watch that lags behind it.
-var watchFaults = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Membership)
+var faults = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Membership, nemesis.Maintenance)
 
 // Target is a cluster of etcd. The defaults of its flags are the strongest setting.
 var Target = targets.Target{
@@ -60,7 +57,7 @@ var Target = targets.Target{
 		{Workload: "compact", Guarantee: "linearizable", When: linearizable, Under: faults},
 		{Workload: "list-append", Guarantee: "strict-serializable", When: linearizable, Under: faults},
 		{Workload: "list-append", Guarantee: "serializable", When: map[string]string{"reads": "serializable"}, Under: faults},
-		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", When: map[string]string{"release": "3.7.4"}, Under: watchFaults},
+		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", When: map[string]string{"release": "3.7.4"}, Under: faults},
 	},
 }
 
