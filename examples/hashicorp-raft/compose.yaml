@@ -12,5 +12,14 @@ services:
     deploy: {replicas: 3}
     x-torture:
       alive: /health
-      leader: {path: /role, want: Leader}
+      leader:
+        exec: curl -fsS localhost:8000/role | grep Leader
+      members: # a follower passes these requests on to the leader
+        list: curl -fsS localhost:8000/members
+        remove: curl -fsS -X DELETE localhost:8000/members/$$TORTURE_TARGET
+        add: curl -fsS -X PUT localhost:8000/members/$$TORTURE_TARGET
+      admin:
+        snapshot: curl -fsS -X POST localhost:8000/snapshot
+        transfer: {run: curl -fsS -X POST localhost:8000/transfer/$$TORTURE_TARGET, at: leader}
+      survives: [power, clock]
       recipe: {suite: bookworm, packages: [curl]}

@@ -27,11 +27,13 @@ func (s server) routes() http.Handler {
 	mux.Handle("GET /health", handler(func(*http.Request) (any, error) { return "up", nil }))
 	mux.Handle("GET /role", handler(func(*http.Request) (any, error) { return s.raft.State().String(), nil }))
 	mux.Handle("POST /snapshot", handler(s.snapshot))
-	mux.Handle("POST /transfer", s.atLeader(func(*http.Request) (any, error) { return nil, s.raft.LeadershipTransfer().Error() }))
+	mux.Handle("POST /transfer/{name}", handler(func(r *http.Request) (any, error) {
+		return nil, s.raft.LeadershipTransferToServer(member(r.PathValue("name"))).Error()
+	}))
 	mux.Handle("GET /members", s.atLeader(s.members))
 	mux.Handle("PUT /members/{name}", s.atLeader(func(r *http.Request) (any, error) {
-		name := r.PathValue("name")
-		return nil, s.raft.AddVoter(raft.ServerID(name), raft.ServerAddress(name+raftPort), 0, patience).Error()
+		id, address := member(r.PathValue("name"))
+		return nil, s.raft.AddVoter(id, address, 0, patience).Error()
 	}))
 	mux.Handle("DELETE /members/{name}", s.atLeader(func(r *http.Request) (any, error) {
 		return nil, s.raft.RemoveServer(raft.ServerID(r.PathValue("name")), 0, patience).Error()
@@ -75,8 +77,8 @@ func (s server) snapshot(*http.Request) (any, error) {
 // members returns the names in the leader's configuration, once that is committed.
 func (s server) members(*http.Request) (any, error) {
 	var names []raft.ServerID
-	for _, member := range s.raft.GetConfiguration().Configuration().Servers {
-		names = append(names, member.ID)
+	for _, m := range s.raft.GetConfiguration().Configuration().Servers {
+		names = append(names, m.ID)
 	}
 	return names, s.raft.Barrier(patience).Error()
 }

@@ -42,7 +42,8 @@ func main() {
 	if !restarted {
 		var members raft.Configuration
 		for founder := range strings.SplitSeq(*founders, ",") {
-			members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(founder), Address: raft.ServerAddress(founder + raftPort)})
+			id, address := member(founder)
+			members.Servers = append(members.Servers, raft.Server{ID: id, Address: address})
 		}
 		must(raft.BootstrapCluster(config, db, db, snapshots, transport, members))
 	}
@@ -51,6 +52,11 @@ func main() {
 	s.raft, err = raft.NewRaft(config, s.store, db, db, snapshots, transport)
 	must(err)
 	log.Fatal(http.ListenAndServe(httpPort, s.routes()))
+}
+
+// member returns the ID and the address of the node with that host name.
+func member(name string) (raft.ServerID, raft.ServerAddress) {
+	return raft.ServerID(name), raft.ServerAddress(name + raftPort)
 }
 
 func must(err error) {
