@@ -234,6 +234,7 @@ func newWorld(cfg Config) (*World, error) {
 	if w.postponed = map[string]bool{}; cfg.Foreign != nil {
 		w.turns = newPointTurns(cfg.Foreign.Seed)
 	}
+	w.admin.patience = refusalTimeouts * cfg.Timeout
 	w.addCompanions()
 	w.clientHost = w.newClientHost()
 	w.clients = w.newClients()

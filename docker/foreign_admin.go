@@ -19,6 +19,8 @@ const refusalTimeouts = 5
 
 // administration has the attempts of a foreign system's administrator.
 type administration struct {
+	patience time.Duration // see refusalTimeouts; guarded by World.mu
+
 	mu       sync.Mutex
 	attempts map[attemptKey]*attemptCount
 }
@@ -187,7 +189,9 @@ func (w *World) awaitCommands(ctx context.Context, f nemesis.Fault, inject bool)
 		}
 		return nil, fmt.Errorf("fault %s has the targets %v: a real system takes one at a time", f.ID, f.Targets)
 	}
-	giveUp := time.Now().Add(refusalTimeouts * w.cfg.Timeout)
+	w.mu.Lock()
+	giveUp := time.Now().Add(w.admin.patience)
+	w.mu.Unlock()
 	step := w.checkMaintenance
 	switch {
 	case f.Kind == nemesis.Membership && inject:
