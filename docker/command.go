@@ -22,8 +22,10 @@ import (
 )
 
 const (
-	// outputMax limits the output of a command that is kept, and quotedMax the part in an error.
-	outputMax, quotedMax = 1 << 20, 400
+	// outputMax limits the output of a command that is kept.
+	outputMax = 1 << 20
+	// quotedMax limits the part of that output in an error.
+	quotedMax = 400
 	// attemptVariable marks the processes of one attempt, so that endAttempt finds them.
 	attemptVariable = "TORTURE_ATTEMPT"
 	// endAttempt is a script that kills the processes whose environment contains $1. The engine cannot

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/logmark"
 	"github.com/torture-harness/torture/internal/runlog"
 )
 
@@ -70,7 +70,7 @@ func (l *fatalLog) Write(b []byte) (int, error) {
 		for _, watch := range l.watches {
 			watch.see(l.m, line)
 		}
-		if l.matched < loggedMax && !diskfault.Excused(line) && slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) {
+		if l.matched < loggedMax && !logmark.Excused(line) && slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) {
 			l.matched++
 			line = ansi.Strip(line)
 			text := strings.ToValidUTF8(string(line[:min(len(line), loggedTextMax)]), "?")

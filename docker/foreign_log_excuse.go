@@ -6,16 +6,16 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/logmark"
 )
 
-// An excusingLog marks the fatal lines of one process that a failing disk excuses. The mark is in the
+// An excusingLog marks the fatal lines of one process that a fault excuses. The mark is in the
 // file, so that it holds for any number of lines, and when a stored run is checked again.
 type excusingLog struct {
 	io.WriteCloser
 	patterns []*regexp.Regexp
-	excused  func() bool
-	line     []byte // the line without an end so far
+	mark     func() string // returns the mark of a fatal line that is written now, or ""
+	line     []byte        // the line without an end so far
 }
 
 // Write passes b on, with a mark before the end of each line that is fatal and excused.
@@ -25,8 +25,8 @@ func (l *excusingLog) Write(b []byte) (int, error) {
 		l.line = append(l.line, part[:min(len(part), logLineMax-len(l.line))]...)
 		if part[len(part)-1] == '\n' {
 			line := bytes.TrimRight(l.line, "\r\n")
-			if slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) && l.excused() {
-				part = slices.Concat(bytes.TrimRight(part, "\r\n"), []byte(diskfault.Excuse+"\n"))
+			if slices.ContainsFunc(l.patterns, func(p *regexp.Regexp) bool { return p.Match(line) }) {
+				part = slices.Concat(bytes.TrimRight(part, "\r\n"), []byte(l.mark()+"\n"))
 			}
 			l.line = l.line[:0]
 		}
@@ -40,9 +40,14 @@ func (l *excusingLog) Write(b []byte) (int, error) {
 
 // excusing returns log with marks for the node's current process.
 func (m *foreign) excusing(log io.WriteCloser) io.WriteCloser {
-	if m.mounts == "" || len(m.log.patterns) == 0 {
-		return log
-	}
 	life := m.currentLife()
-	return &excusingLog{WriteCloser: log, patterns: m.log.patterns, excused: func() bool { return m.diskExcuses(m.w.ctx, life) }}
+	return &excusingLog{WriteCloser: log, patterns: m.log.patterns, mark: func() string {
+		switch {
+		case m.seat.vacatedBy.Load() != nil: // a node that joins may give up on peers that it cannot reach
+			return logmark.OutOfGroup
+		case m.mounts != "" && m.diskExcuses(m.w.ctx, life):
+			return logmark.FailingDisk
+		}
+		return ""
+	}}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/internal/logmark"
 )
 
 func TestOnlyLinesUnderAFailingDiskAreExcused(t *testing.T) {
@@ -15,7 +16,7 @@ func TestOnlyLinesUnderAFailingDiskAreExcused(t *testing.T) {
 	l := &excusingLog{WriteCloser: struct {
 		io.Writer
 		io.Closer
-	}{Writer: &file}, patterns: patterns, excused: func() bool { return failing }}
+	}{Writer: &file}, patterns: patterns, mark: func() string { return map[bool]string{true: logmark.FailingDisk}[failing] }}
 	for _, chunk := range []string{"FATAL before\n", "FA", "TAL during\r\nwell\nI/O error\n", "FATAL after\n"} {
 		failing = !strings.Contains(chunk, "before") && !strings.Contains(chunk, "after")
 		if n, err := l.Write([]byte(chunk)); n != len(chunk) || err != nil {

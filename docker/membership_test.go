@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/logmark"
 	"github.com/torture-harness/torture/internal/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -79,6 +81,7 @@ func TestForeignMembership(t *testing.T) {
 	t.Run("empty", func(t *testing.T) {
 		d := cluster(t, func(n *system.Node) {
 			n.Members.Rejoin = &system.Rejoin{Env: []string{"STATE=existing"}}
+			n.FatalLogs = []string{"listening"} // the line of each start
 			n.Files = []system.File{{Path: "/data/given", Content: "given"}}
 			if n.Name == "n2" {
 				n.Members.Remove = vault("members") // succeeds, and removes no node
@@ -219,6 +222,10 @@ func foreignRejoin(d *driver) {
 	d.expectText(string(d.record(0, "n3", histories.CrashRecord).Value), histories.CrashRemoved)
 	d.administered(f, false, "n1", true)
 	d.expectText(state("n3"), "running [STATE=existing], old file: false, given file: true")
+	log, _ := os.ReadFile(store.Dir(d.w.cfg.Dir).NodePath("n3", store.NodeLogName))
+	if strings.Count(string(log), "listening") != 2 || strings.Count(string(log), logmark.OutOfGroup) != 1 {
+		d.t.Errorf("want an excuse for the second start alone:\n%s", log)
+	}
 
 	f = removal("unconfirmed", "n2")
 	d.hurried("", func() { d.administered(f, true, "n1", false) })

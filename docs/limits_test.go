@@ -60,6 +60,7 @@ jobs and bystanders, with their replicas | {histories/store/bounds.go NodesMax} 
 a node's further ports for clients | {system/compose/ports.go portsMax} | a note names those left out
 mounted content of a service | {system/compose/copy.go bytesMax bytes} | refused
 mounted files of a service | {system/compose/copy.go filesMax} | refused
+output of a command of 'members' or 'admin' | {docker/command.go outputMax bytes} | the rest is ignored
 runs
 a line of a client, generator or judge | {internal/child/process.go LineMax bytes} | the run fails
 time for a generator's answer, after the first | 10 s | the run fails

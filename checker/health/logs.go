@@ -12,9 +12,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/logmark"
 )
 
 // LogPatterns match log lines that show a defect of a node, such as a panic or a data
@@ -34,7 +34,7 @@ const logLineMax = 64 << 10
 // MatchLogs searches the log of a node, which it reads from r, for lines that match one
 // of the patterns. It returns an anomaly for each of the first CasesMax matching lines,
 // and the number of all matching lines. err is not nil if r could not be read to its end.
-// Lines that torture has marked as written under a failing disk do not count.
+// Lines that torture has marked as excused by a fault do not count.
 func MatchLogs(node string, r io.Reader, patterns []*regexp.Regexp) (found []checker.Anomaly, matched int, err error) {
 	in := bufio.NewReaderSize(r, logLineMax)
 	for n := 1; ; n++ {
@@ -42,7 +42,7 @@ func MatchLogs(node string, r io.Reader, patterns []*regexp.Regexp) (found []che
 		line = bytes.TrimRight(line, "\r\n") // so that $ matches
 		for _, p := range patterns {
 			at := p.FindIndex(line)
-			if at == nil || diskfault.Excused(line) {
+			if at == nil || logmark.Excused(line) {
 				continue
 			}
 			if matched++; len(found) < checker.CasesMax {

@@ -2,8 +2,6 @@
 // faults of the kind disk.
 package diskfault
 
-import "bytes"
-
 // The shapes of a fault.
 const (
 	Slow      = "slow"
@@ -29,9 +27,3 @@ const (
 	// Repair is the kill of a process, at the cure of a disk that has failed one of its calls.
 	Repair = "repaired-disk"
 )
-
-// Excuse is appended to a fatal line of a node's log, if the node wrote it under a failing disk.
-const Excuse = " [torture: the disk was failing]"
-
-// Excused reports whether a line of a log, without its end, has the Excuse.
-func Excused(line []byte) bool { return bytes.HasSuffix(line, []byte(Excuse)) }

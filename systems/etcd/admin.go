@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -21,19 +20,6 @@ const (
 	defragment  = "defragment"
 	moveLeader  = "move-leader"
 )
-
-// fatalLine matches the fatal lines of a log, except "discovery failed". A new member ends with that
-// message if it cannot reach the others. The end of any other member is an anomaly by itself.
-var fatalLine = `^\{"level":"fatal".*"msg":"` + otherThan("discovery failed")
-
-// otherThan returns an expression for text that does not begin with words, which has only letters and spaces.
-func otherThan(words string) string {
-	var alternatives []string
-	for i := range len(words) {
-		alternatives = append(alternatives, words[:i]+"[^"+words[i:i+1]+"]")
-	}
-	return "(" + strings.Join(alternatives, "|") + ")"
-}
 
 // administered returns n with its commands. A member can be removed only from a cluster of three or more.
 func administered(n system.Node, clusterSize int) system.Node {

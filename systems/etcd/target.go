@@ -35,7 +35,7 @@ var Target = targets.Target{
 		targets.Bool("delete-first", "workload compact: a write deletes an open range with its key in the same transaction", false),
 		targets.Int("guards", "workload set: number of comparisons of all elements in each add; they always hold, but take time", 0, 0, 128),
 	},
-	Logs:    []string{fatalLine, `^\{"level":"panic"`, `^panic: `, `^fatal error: `},
+	Logs:    []string{`^\{"level":"(fatal|panic)"`, `^panic: `, `^fatal error: `},
 	Timeout: func(node.Options) time.Duration { return 2 * time.Second },
 
 	Faults:       targets.SystemFaults,

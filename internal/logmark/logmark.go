@@ -1,0 +1,16 @@
+// Package logmark has the marks that torture appends to a fatal line of a node's log, if a fault excuses
+// that line.
+package logmark
+
+import "bytes"
+
+// The marks.
+const (
+	FailingDisk = " [torture: the disk was failing]"
+	OutOfGroup  = " [torture: the node was out of its group]"
+)
+
+// Excused reports whether a line of a log, without its end, has a mark.
+func Excused(line []byte) bool {
+	return bytes.HasSuffix(line, []byte(FailingDisk)) || bytes.HasSuffix(line, []byte(OutOfGroup))
+}
