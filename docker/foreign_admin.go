@@ -192,18 +192,22 @@ func (w *World) awaitCommands(ctx context.Context, f nemesis.Fault, inject bool)
 	w.mu.Lock()
 	giveUp := time.Now().Add(w.admin.patience)
 	w.mu.Unlock()
-	step := w.checkMaintenance
+	test := w.checkMaintenance
 	switch {
 	case f.Kind == nemesis.Membership && inject:
-		step = w.checkRemoval
+		test = w.checkRemoval
 	case f.Kind == nemesis.Membership:
-		step = w.checkReturn
+		test = w.checkReturn
 	}
 	for {
-		c, final := step(ctx, f, inject, giveUp)
+		c, final := test(ctx, f, inject, giveUp)
 		if c.OK || final || w.rest(ctx, acceptedEvery) != nil {
 			if c.OK && !inject {
 				w.admin.forget(f.ID)
+			}
+			if !c.OK && final { // the result of a busy machine leaves the reason out
+				step := map[bool]string{true: "injection", false: "cure"}[inject]
+				w.sayOnce(fmt.Sprint(step, f.Kind, f.Params.F), fmt.Sprintf("the %s of %s at %s is not verified: %s", step, f.ID, c.Node, c.Got))
 			}
 			return []nemesis.Check{c}, nil
 		}

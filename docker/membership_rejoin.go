@@ -3,9 +3,7 @@ package docker
 import (
 	"context"
 	"errors"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/torture-harness/torture/docker/agent"
@@ -51,12 +49,8 @@ func (m *foreign) renew(ctx context.Context) error {
 	if err := retry(ctx, func() error { return engine.RemoveContainer(ctx, m.w.cli, m.nodeID) }); err != nil {
 		return m.errorf("remove the container: %w", err)
 	}
-	var dirs []string
-	for i := range m.node.Data {
-		dirs = append(dirs, path.Join(disksDir, strconv.Itoa(i)))
-	}
-	if dirs != nil {
-		if _, err := m.link.ask(ctx, agent.Request{Erase: dirs}); err != nil {
+	if len(m.node.Data) > 0 {
+		if _, err := m.link.ask(ctx, agent.Request{Erase: disksDir}); err != nil {
 			return m.errorf("erase the data directories: %w", err)
 		}
 	}

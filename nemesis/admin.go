@@ -30,8 +30,8 @@ type Admin struct {
 	// only ones that get a request to remove a node.
 	Nodes []string `json:"nodes,omitempty"`
 	// Quorum means that the nodes for which the operation may be requested decide by majority. One of
-	// them leaves at a time, and only while a majority of at least two others is in service, whatever
-	// the budget allows.
+	// them leaves at a time, and only while a majority of at least two others is in service, even if
+	// the budget allows more.
 	Quorum bool `json:"quorum,omitempty"`
 	// At and UndoAt restrict the nodes that get the operation and Undo. With "target" only the victim
 	// does. With "leader" the leaders do, and the victim of a Maintenance fault is another node.

@@ -25,7 +25,7 @@ func TestFaultsRoundTrip(t *testing.T) {
 			case Partition:
 				f.Params.Drop = MajoritiesRing(r, nodes)
 			case Maintenance:
-				f = group(6).maintenance(r, nodes).fault(nodes[:1])
+				f = clusterState{Cluster: group(6)}.maintenance(r, nodes).fault(nodes[:1])
 				f.ID = "x"
 			}
 			op := InjectOp(f)

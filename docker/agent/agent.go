@@ -146,7 +146,7 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Gate = a.serveGate(ctx, *r.Gate)
 	case r.Corrupt != nil:
 		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
-	case r.Erase != nil:
+	case r.Erase != "":
 		err = a.disks.erase(r.Erase)
 	case r.Sync:
 		a.disks.sync()

@@ -7,10 +7,15 @@ import (
 	"path/filepath"
 )
 
-// erase unmounts all disks, and empties the directories. A Mount brings each disk back.
-func (d *disks) erase(dirs []string) error {
+// erase unmounts all disks, and empties each directory in parent. A Mount brings each disk back.
+func (d *disks) erase(parent string) error {
 	d.close()
-	for _, dir := range dirs {
+	volumes, err := os.ReadDir(parent)
+	if err != nil {
+		return err
+	}
+	for _, v := range volumes {
+		dir := filepath.Join(parent, v.Name())
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			return err

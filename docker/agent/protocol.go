@@ -44,8 +44,8 @@ type Request struct {
 	Power bool `json:"power,omitempty"`
 	// Corrupt is a step of a fault that damages a file.
 	Corrupt *damage.Request `json:"corrupt,omitempty"`
-	// Erase unmounts all disks, and empties these directories. The node must be down.
-	Erase []string `json:"erase,omitempty"`
+	// Erase unmounts all disks, and empties each directory in this one. The node must be down.
+	Erase string `json:"erase,omitempty"`
 	// Dropped requests the counters of a foreign system's packets that Rules.Deaf has dropped.
 	Dropped bool `json:"dropped,omitempty"`
 	// Trouble concerns the malfunction of the mounted disks.
