@@ -72,17 +72,23 @@ func (c Cluster) eligible(a Admin, nodes []string) []string {
 	return without(nodes, without(c.Nodes, c.declaredAs(a.Role)))
 }
 
-// keepsQuorum reports whether f leaves its group the quorum that Admin.Quorum demands.
+// keepsQuorum reports whether f leaves its group the quorum that Admin.Quorum demands. That concerns a
+// removal, and a brief restart during one, which the budget does not limit.
 func (c clusterState) keepsQuorum(f Fault) bool {
 	leave, _ := c.leaveOperation()
-	if f.Kind != Membership || !leave.Quorum {
+	if !leave.Quorum || f.Kind != Membership && !c.brief {
+		return true
+	}
+	doomed := Fault{Kind: Kill, Targets: c.damaged} // a node with a corrupt file may end for good at any time
+	all := append(slices.Clip(c.inForce), f, doomed)
+	i := slices.IndexFunc(all, func(f Fault) bool { return f.Kind == Membership })
+	if i < 0 {
 		return true
 	}
 	group := c.eligible(leave, c.Nodes)
-	stayers := without(group, f.Targets)
-	oneMember := len(f.Targets) == 1 && len(stayers) == len(group)-1
-	doomed := Fault{Kind: Kill, Targets: c.damaged} // a node with a corrupt file may end for good at any time
-	return oneMember && len(stayers) >= 2 && Unable(stayers, append(slices.Clip(c.inForce), doomed)...) <= minority(len(stayers))
+	stayers := without(group, all[i].Targets)
+	oneMember := len(all[i].Targets) == 1 && len(stayers) == len(group)-1
+	return oneMember && len(stayers) >= 2 && Unable(stayers, all...) <= minority(len(stayers))
 }
 
 // maintenance returns a possible Maintenance fault. It requests an administrative

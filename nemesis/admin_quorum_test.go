@@ -46,6 +46,15 @@ func TestRemovalsKeepAQuorum(t *testing.T) {
 	}
 }
 
+func TestBriefRestartsSpareAReducedGroup(t *testing.T) {
+	s := clusterState{Cluster: Cluster{Nodes: names(3), Admin: []Admin{{F: "leave", Leaves: true, Quorum: true}}}, brief: true}
+	restart := Fault{Kind: Kill, Targets: []string{"n1"}}
+	before := s.allows(restart)
+	if s.inForce = []Fault{{Kind: Membership, Targets: []string{"n3"}}}; !before || s.allows(restart) {
+		t.Errorf("a brief restart is allowed: %v before a removal, %v during it", before, s.allows(restart))
+	}
+}
+
 func TestPlaceOfAdmin(t *testing.T) {
 	town := Cluster{Nodes: names(3), Primary: "leader", Admin: []Admin{{F: "transfer", At: atLeader}, {F: "drain", At: atTarget, Undo: "resume", UndoAt: atTarget}}}
 	p := Plan{Kinds: []Kind{Maintenance}, Interval: time.Second, Cluster: town, TimeLimit: time.Minute}
