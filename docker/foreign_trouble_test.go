@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/logmark"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -66,7 +67,7 @@ func foreignFailingDisk(t *testing.T, d *driver) {
 	if log := savedDisk(t, d.w.cfg.Dir, "n1")["data/log"]; strings.Contains(log, "77") {
 		t.Errorf("the log of n1 has the entry whose sync failed: %q", log)
 	}
-	if log, err := os.ReadFile(store.Dir(d.w.cfg.Dir).NodePath("n1", store.NodeLogName)); !bytes.Contains(log, []byte("input/output error"+diskfault.Excuse)) {
+	if log, err := os.ReadFile(store.Dir(d.w.cfg.Dir).NodePath("n1", store.NodeLogName)); !bytes.Contains(log, []byte("input/output error"+logmark.FailingDisk)) {
 		t.Errorf("the output of n1 has no excused line: %q, %v", log, err)
 	}
 }
