@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
 
-// signalTimeout is the time after which a kill counts as delivered if the engine does not report it.
+// signalTimeout is the time after which a kill counts as delivered if the engine reports no events.
 const signalTimeout = 3 * time.Second
 
 // askGate sends r to the gate of the node's disks.
@@ -36,8 +36,7 @@ func (m *member) releasing(ctx context.Context, kill func() error) error {
 	}
 	watching, cancel := context.WithCancel(ctx)
 	defer cancel()
-	signals, _ := m.w.cli.Events(watching, events.ListOptions{Filters: filters.NewArgs(
-		filters.Arg("container", m.nodeID), filters.Arg("event", string(events.ActionKill)))})
+	signalled := m.watchSignal(watching)
 	requested, killed := time.Now(), make(chan error, 1)
 	go func() { killed <- kill() }()
 	select {
@@ -46,13 +45,32 @@ func (m *member) releasing(ctx context.Context, kill func() error) error {
 			return err
 		}
 		killed <- nil // some engines do not wait for the end
-	case <-signals:
-	case <-time.After(signalTimeout):
+	case <-signalled:
 	}
 	if _, err := m.askGate(ctx, volatile.GateRequest{Release: time.Since(requested)}); err != nil {
 		m.w.log.Warn("the calls that a node's disk holds are not released", zap.String("node", m.name), zap.Error(err))
 	}
 	return <-killed
+}
+
+// watchSignal returns a channel that is closed when the engine has sent the next signal to the node.
+func (m *member) watchSignal(ctx context.Context) <-chan struct{} {
+	kills := events.ListOptions{Filters: filters.NewArgs(filters.Arg("container", m.nodeID), filters.Arg("event", string(events.ActionKill)))}
+	// The engine confirms a subscription before it is in effect, but repeats the events since a time.
+	if state, err := m.askGate(ctx, volatile.GateRequest{}); err == nil {
+		kills.Since = state.Time.Format(time.RFC3339Nano)
+	}
+	sent, failed := m.w.cli.Events(ctx, kills)
+	signalled := make(chan struct{})
+	go func() {
+		defer close(signalled)
+		select {
+		case <-sent:
+		case <-failed: // also when ctx ends
+			_ = m.w.rest(ctx, signalTimeout)
+		}
+	}()
+	return signalled
 }
 
 // thaw lets the node's next process use its disks.

@@ -20,17 +20,18 @@ const (
 	// point, but from pointWaitMin to pointWaitMax. The minimum covers an election.
 	waitGaps                   = 4
 	pointWaitMin, pointWaitMax = 3 * time.Second, 10 * time.Second
-	// surveyMin is the time for which the calls of victims are counted before the first choice. It is
-	// also the longest wait of one fault for a better census.
-	surveyMin = 2 * time.Second
+	// surveyMin is the time for which the calls of victims are counted before the first choice.
+	// surveyMax is the time for which they are counted before points get a further turn.
+	surveyMin, surveyMax = 2 * time.Second, 4 * time.Second
 )
 
 // pointTurns chooses the crash points of a run. It is not safe for concurrent use.
 type pointTurns struct {
 	seed   uint64
 	seen   map[volatile.Site]bool
-	turns  map[pointTurn]int // how often each was chosen
-	waited time.Duration     // by all faults together
+	turns  map[pointTurn]int    // how often each was chosen
+	rounds map[nemesis.Kind]int // rounds of turns that have ended
+	waited time.Duration        // by all faults together
 }
 
 // A pointTurn is a crash point for one kind of fault. A kill there says nothing about a power loss.
@@ -40,7 +41,7 @@ type pointTurn struct {
 }
 
 func newPointTurns(seed uint64) *pointTurns {
-	return &pointTurns{seed: seed, seen: map[volatile.Site]bool{}, turns: map[pointTurn]int{}}
+	return &pointTurns{seed: seed, seen: map[volatile.Site]bool{}, turns: map[pointTurn]int{}, rounds: map[nemesis.Kind]int{}}
 }
 
 // note adds the sites of a census to those that were seen.
@@ -53,17 +54,34 @@ func (t *pointTurns) note(c volatile.Census) {
 // points returns the number of crash points that were seen.
 func (t *pointTurns) points() int { return 2 * len(t.seen) }
 
-// survey returns how long f should let its victims serve before next chooses its point. The census
-// must cover a fifth of the run. Nodes that crash in quick succession would never show their rare points.
-func survey(f nemesis.Fault, victims []volatile.Census, elapsed time.Duration) time.Duration {
+// survey returns how long f should let its victims serve before next chooses its point. Nodes that
+// crash in quick succession would never show their rare points. So the census must cover a fifth of the
+// run, and each round of turns ends with a longer wait.
+func (t *pointTurns) survey(f nemesis.Fault, victims []volatile.Census, elapsed time.Duration) time.Duration {
 	if namesPoint(*f.Params.Trigger) {
 		return 0
+	}
+	if round := t.round(f, victims); round > t.rounds[f.Kind] {
+		t.rounds[f.Kind] = round
+		return surveyMax
 	}
 	var covered time.Duration
 	for _, c := range victims {
 		covered = max(covered, c.For)
 	}
 	return min(max(0, max(surveyMin, elapsed/5)-covered), surveyMin)
+}
+
+// round returns the number of turns that all points of f have had.
+func (t *pointTurns) round(f nemesis.Fault, victims []volatile.Census) int {
+	var turns []int
+	for _, p := range allowed(*f.Params.Trigger, gapsOf(victims)) {
+		turns = append(turns, t.turns[pointTurn{f.Kind, p}])
+	}
+	if turns == nil {
+		return 0
+	}
+	return slices.Min(turns)
 }
 
 // namesPoint reports whether a trigger names one point, so that no turns are taken.

@@ -81,7 +81,7 @@ func (w *World) awaitPoint(f nemesis.Fault, inject bool) (*strike, error) {
 			victims = append(victims, m)
 		}
 	}
-	ctx, cancel := context.WithTimeout(w.ctx, engine.Timeout+surveyMin+max(pointWaitMax, time.Duration(f.Params.Trigger.Within)))
+	ctx, cancel := context.WithTimeout(w.ctx, engine.Timeout+surveyMax+max(pointWaitMax, time.Duration(f.Params.Trigger.Within)))
 	defer cancel()
 	s, err := w.freezeAtPoint(ctx, f, victims)
 
@@ -105,7 +105,10 @@ func (w *World) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*m
 		return nil, errors.New("a crash point needs a real system whose cluster was started with volatile disks")
 	}
 	censuses, err := w.takeCensus(ctx, victims)
-	if d := survey(f, censuses, time.Duration(w.Now())); err == nil && d > 0 && w.outwait(ctx, f, victims, nil, d) {
+	w.mu.Lock()
+	survey := w.turns.survey(f, censuses, time.Duration(w.Now()))
+	w.mu.Unlock()
+	if err == nil && survey > 0 && w.outwait(ctx, f, victims, nil, survey) {
 		censuses, err = w.takeCensus(ctx, victims)
 	}
 	if err != nil {

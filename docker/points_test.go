@@ -163,13 +163,20 @@ func TestTriggerLimitsThePoints(t *testing.T) {
 }
 
 func TestSurvey(t *testing.T) {
+	turns := newPointTurns(1)
 	f, covering := crashAt(nemesis.Kill, nemesis.Trigger{}), []volatile.Census{{For: time.Second}, {For: 1500 * time.Millisecond}}
 	for elapsed, want := range map[time.Duration]time.Duration{0: 500 * time.Millisecond, 15 * time.Second: 1500 * time.Millisecond, time.Hour: surveyMin} {
-		if got := survey(f, covering, elapsed); got != want {
+		if got := turns.survey(f, covering, elapsed); got != want {
 			t.Errorf("after %v: %v, want %v", elapsed, got, want)
 		}
 	}
-	if survey(f, snapshotting(), time.Minute) != 0 || survey(crashAt(nemesis.Kill, unreached), nil, 0) != 0 {
+	if turns.survey(f, snapshotting(), time.Minute) != 0 || turns.survey(crashAt(nemesis.Kill, unreached), nil, 0) != 0 {
 		t.Error("a fault waits for a census that it does not need")
+	}
+	for i := 1; i <= 30; i++ { // of 14 points
+		turns.next(f, snapshotting(), time.Minute)
+		if got := turns.survey(f, snapshotting(), time.Minute); (got == surveyMax) != (i%14 == 0) {
+			t.Errorf("after %d crashes: %v", i, got)
+		}
 	}
 }

@@ -5,6 +5,7 @@ package agent
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
@@ -42,7 +43,7 @@ func (a *agent) serveGate(ctx context.Context, r volatile.GateRequest) *volatile
 		a.traps.disarm(gate, r.Fault)
 		gate.Thaw()
 	}
-	s.Frozen = gate.Frozen()
+	s.Time, s.Frozen = time.Now(), gate.Frozen()
 	return &s
 }
 

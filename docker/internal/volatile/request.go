@@ -25,7 +25,8 @@ type GateRequest struct {
 
 // GateState is the result of a GateRequest.
 type GateState struct {
-	Frozen bool    `json:"frozen,omitempty"`
-	Census *Census `json:"census,omitempty"`
-	Hit    *Hit    `json:"hit,omitempty"` // result of Await and Freeze, if the node has reached the point
+	Time   time.Time `json:"time"` // by the clock of the engine's machine
+	Frozen bool      `json:"frozen,omitempty"`
+	Census *Census   `json:"census,omitempty"`
+	Hit    *Hit      `json:"hit,omitempty"` // result of Await and Freeze, if the node has reached the point
 }
