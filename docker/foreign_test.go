@@ -93,6 +93,11 @@ func TestForeign(t *testing.T) {
 		cfg.Foreign.Writeback = system.WritebackStrict
 		foreignStalledDisk(t, start(t, cfg))
 	})
+	t.Run("trigger", func(t *testing.T) {
+		cfg := cluster(t, func(n *system.Node) { n.Leader = &system.Probe{Send: n.Alive.Send, Want: "n2"} })
+		cfg.Foreign.Writeback, cfg.Triggers = "", []nemesis.Trigger{{On: nemesis.OnLeader}}
+		faultAtNewLeader(t, start(t, cfg))
+	})
 	for _, s := range []Sabotage{Liar, Powerless} {
 		t.Run(string(s), func(t *testing.T) {
 			cfg := cluster(t, func(n *system.Node) { n.Command = []string{"-defect", "no-sync"} })
