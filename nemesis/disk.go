@@ -42,10 +42,13 @@ func (p Params) checkDisk() (all []string) {
 }
 
 // diskParams draws the parameters of the current fault of the state with index i, whose kind is disk.
-// Each shape occurs once before any occurs again.
+// Each shape occurs once before any occurs again. Failed syncs come first, since programs mishandle them
+// most, and a run may have time for only two or three faults.
 func (s *schedule) diskParams(ctx gen.Context, i int) Params {
 	n, count := s.states[i].n, uint64(len(diskfault.Shapes))
-	p := Params{Shape: diskfault.Shapes[s.rand(ctx, i, n-n%count, drawShape).Perm(int(count))[n%count]]}
+	first := []string{diskfault.FailSync}
+	order := append(first, shuffled(s.rand(ctx, i, n-n%count, drawShape), without(diskfault.Shapes, first))...)
+	p := Params{Shape: order[n%count]}
 	switch r := s.rand(ctx, i, n, drawSeverity); {
 	case p.Shape == diskfault.Slow:
 		p.Delay = randomDuration(r, 5*time.Millisecond, time.Second)

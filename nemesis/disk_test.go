@@ -55,7 +55,7 @@ func TestDiskShapesTakeTurnsWithinTheBudget(t *testing.T) {
 				}
 			}
 		}
-		if first := slices.Sorted(slices.Values(shapes[:5])); !slices.Equal(first, slices.Sorted(slices.Values(diskfault.Shapes))) {
+		if first := slices.Sorted(slices.Values(shapes[:5])); shapes[0] != diskfault.FailSync || !slices.Equal(first, slices.Sorted(slices.Values(diskfault.Shapes))) {
 			t.Errorf("seed %d: the shapes are %v", seed, shapes)
 		}
 	}
