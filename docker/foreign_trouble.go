@@ -72,7 +72,7 @@ func (m *member) diskStep(ls leases) func(context.Context) error {
 	}
 	switch {
 	case t.fault.ID != "" && t.fault.ID != f.ID:
-		return func(ctx context.Context) error { return m.setTrouble(ctx, nemesis.Fault{}, volatile.Trouble{}) }
+		return m.repairDisk
 	case t.spoiled > 0 && s != down:
 		return func(ctx context.Context) error { return m.kill(ctx, diskfault.Repair) }
 	case t.spoiled > 0:
@@ -81,6 +81,21 @@ func (m *member) diskStep(ls leases) func(context.Context) error {
 		return func(ctx context.Context) error { return m.setTrouble(ctx, f, setting) }
 	}
 	return nil
+}
+
+// repairDisk ends the current fault. A process that has seen a call fail is killed first, since it could
+// hide a loss by rewriting its files on the repaired disk.
+func (m *member) repairDisk(ctx context.Context) error {
+	if diskfault.Fails(m.trouble.fault.Params.Shape) && m.now() != down {
+		_, calls, err := m.awaitAffected(ctx, false)
+		if err == nil && calls > 0 {
+			err = m.kill(ctx, diskfault.Repair)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return m.setTrouble(ctx, nemesis.Fault{}, volatile.Trouble{})
 }
 
 func (m *member) askTrouble(ctx context.Context, r volatile.TroubleRequest) (*volatile.TroubleState, error) {
