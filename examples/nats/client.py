@@ -26,7 +26,7 @@ class Nats:
 
     def call(self, subject: str, body: Any) -> tuple[Any, str]:
         """Returns the answer, or None for "no messages", and the subject that acknowledges it."""
-        text = json.dumps(body).ljust(1000 if small_blocks and subject.startswith("log") else 0)
+        text = json.dumps(body).ljust(4000 if small_blocks and subject.startswith("log") else 0)
         self.write(f"PUB {subject} {self.inbox} {len(text)}\r\n{text}")
         while (words := self.lines.readline().decode().split())[0] not in ("MSG", "HMSG"):
             if words[0] == "PING":
