@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,15 @@ import (
 func fitToCluster(m store.Manifest, named bool) (_ store.Manifest, note string, err error) {
 	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" {
 		return m, "", nil
+	}
+	// A budget that the user has not raised must not let a corruption destroy the only copy of some data.
+	if i := slices.Index(m.Nemesis, string(nemesis.Corrupt)); i >= 0 {
+		if named {
+			return m, "", errors.New("--nemesis corrupt damages a minority of the nodes, so it needs 3 or more. Add nodes, or pass --budget all to damage one node although its data may have no other copy")
+		}
+		m.Nemesis = slices.Delete(slices.Clone(m.Nemesis), i, i+1)
+		m, note, err = fitToCluster(m, named)
+		return m, strings.TrimSuffix("the run goes without corrupt, which needs 3 nodes or --budget all. "+note, ". "), err
 	}
 	if m.Nodes == 1 && m.Services != nil {
 		m.Budget, m.Nemesis = "all", slices.DeleteFunc(m.Nemesis, func(k string) bool { return !named && !suitsSingleNode(nemesis.Kind(k)) })
