@@ -43,3 +43,24 @@ func TestWorkflows(t *testing.T) {
 		t.Error("found no call of make")
 	}
 }
+
+// CI does not run these commands, so nothing else would notice that the nightly job has lost one.
+func TestNightlyRunsWhatContributingSays(t *testing.T) {
+	guide, err := os.ReadFile("CONTRIBUTING.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	nightly, err := os.ReadFile(".github/workflows/nightly.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\|.*only the nightly job").FindAllSubmatch(guide, -1)
+	if len(rows) == 0 {
+		t.Error("CONTRIBUTING.md leaves no command to the nightly job")
+	}
+	for _, row := range rows {
+		if command := string(row[1]); !strings.Contains(string(nightly), "command: "+command+"\n") {
+			t.Errorf("nightly.yml does not run %s", command)
+		}
+	}
+}
