@@ -67,13 +67,14 @@ func foreignPoints(d *driver) {
 	d.cure(f)
 	d.sabotaged(f)
 
-	// The run ends while a call is held.
-	m := d.w.byName["n1"]
-	if _, err := m.askGate(t.Context(), volatile.GateRequest{Freeze: true}); err != nil {
-		t.Fatal(err)
+	// The run ends while calls are held.
+	for _, m := range d.w.members {
+		if _, err := m.askGate(t.Context(), volatile.GateRequest{Freeze: true}); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if op := d.do("n1", "add", -1); op.Type == histories.OK {
-		t.Error("a frozen disk has taken a write")
+		t.Error("frozen disks have taken a write")
 	}
 }
 
