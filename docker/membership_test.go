@@ -58,7 +58,7 @@ func TestForeignMembership(t *testing.T) {
 			t.Fatal(err)
 		}
 		cfg.Members, cfg.Timeout = "", 2*time.Second
-		cfg.Foreign = &Foreign{System: s, First: histories.Op{F: "read"}, Writeback: system.WritebackNone}
+		cfg.Foreign = &Foreign{System: s, Workload: "set", First: histories.Op{F: "read"}, Writeback: system.WritebackNone}
 		cfg.Foreign.Connect = clients.Connect(system.Program{Command: executable + " client"}, targets.Set(0).Requests, func(node string) (io.WriteCloser, error) {
 			return store.Dir(cfg.Dir).NodeFile(node, store.ClientLogName)
 		})
