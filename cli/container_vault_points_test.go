@@ -17,7 +17,7 @@ import (
 
 var (
 	vaultTrials  = flag.Int("vault.trials", 10, "trials of TestVaultCrashPoints for each defect and timing")
-	vaultCrashes = flag.Int("vault.crashes", 100, "crashes after which a trial of TestVaultCrashPoints gives up")
+	vaultCrashes = flag.Int("vault.crashes", 50, "crashes after which a trial of TestVaultCrashPoints gives up")
 )
 
 // narrowWindows are the defects that only a crash between two close calls reveals. The high rate
