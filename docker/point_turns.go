@@ -32,6 +32,7 @@ type pointTurns struct {
 	turns  map[pointTurn]int    // how often each was chosen
 	rounds map[nemesis.Kind]int // rounds of turns that have ended
 	waited time.Duration        // by all faults together
+	missed bool                 // the latest fault has waited for its point in vain
 }
 
 // A pointTurn is a crash point for one kind of fault. A kill there says nothing about a power loss.
@@ -91,7 +92,8 @@ func namesPoint(t nemesis.Trigger) bool { return t.Call != "" && t.File != "" &&
 // victim, and elapsed is the time since the run began.
 //
 // Of the points that the trigger allows, it takes the one that has had the fewest turns. A rare
-// point is put off while the faults would spend more than half of the run waiting.
+// point is put off while the faults would spend more than half of the run waiting. After a miss, only
+// the busiest points are taken: a burst of calls, as at a new connection, can make many others look frequent.
 func (t *pointTurns) next(f nemesis.Fault, victims []volatile.Census, elapsed time.Duration) (volatile.Point, time.Duration) {
 	trigger, gaps := *f.Params.Trigger, gapsOf(victims)
 	limit := func(gap time.Duration) time.Duration {
@@ -104,6 +106,10 @@ func (t *pointTurns) next(f nemesis.Fault, victims []volatile.Census, elapsed ti
 			return named, limit(0) // the victims may never write
 		}
 		return named, limit(pointWaitMax)
+	}
+	if t.missed {
+		busiest := slices.MinFunc(candidates, func(a, b volatile.Point) int { return cmp.Compare(gaps[a.Site], gaps[b.Site]) })
+		candidates = slices.DeleteFunc(candidates, func(p volatile.Point) bool { return gaps[p.Site] > 2*gaps[busiest.Site] })
 	}
 	// 0: the run can afford to wait for p; otherwise the usual wait, so that the least rare point goes first
 	expense := func(p volatile.Point) time.Duration {

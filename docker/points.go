@@ -163,7 +163,7 @@ func (w *World) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*m
 	case cutShort:
 		w.turns.giveBack(f.Kind, p)
 	}
-	w.turns.waited += waited
+	w.turns.waited, w.turns.missed = w.turns.waited+waited, s.point.Node == "" && !cutShort
 	s.point.Seen, s.point.Waited = w.turns.points(), histories.Duration(waited.Round(time.Millisecond))
 	for _, m := range victims {
 		if m.now() == running {

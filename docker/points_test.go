@@ -145,6 +145,16 @@ func TestRarePointWaitsForItsShareOfTheRun(t *testing.T) {
 	}
 }
 
+func TestBusyPointFollowsAMiss(t *testing.T) {
+	turns := newPointTurns(1)
+	turns.missed = true
+	for range 6 {
+		if p, _ := turns.next(crashAt(nemesis.Kill, nemesis.Trigger{}), snapshotting(), time.Minute); p.File != "wal/*.log" {
+			t.Errorf("%s follows a miss", describePoint(p))
+		}
+	}
+}
+
 func TestTriggerLimitsThePoints(t *testing.T) {
 	for _, c := range []struct {
 		trigger nemesis.Trigger
