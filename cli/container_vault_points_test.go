@@ -119,6 +119,9 @@ func summarize(trials []trial) string {
 		}
 		each = append(each, r.String())
 	}
+	if crashes == 0 {
+		return "not measured"
+	}
 	mean := fmt.Sprintf("more than %d", crashes)
 	if finds > 0 {
 		mean = fmt.Sprintf("%.1f", float64(crashes)/float64(finds))
