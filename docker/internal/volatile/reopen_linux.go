@@ -11,5 +11,6 @@ func (d *Disk) Reopen() error {
 	if d.server != nil {
 		return nil
 	}
+	d.gate.Thaw() // since Close, the gate fails each call that it would hold
 	return d.mount()
 }

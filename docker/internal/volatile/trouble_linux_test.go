@@ -198,3 +198,13 @@ func TestHeldSync(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowSyncSucceedsAfterReopen(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.ok(r.Close())
+	r.ok(r.Reopen())
+	r.ok(r.server.WaitMount())
+	fd := r.synced("f", "old")
+	r.troubler.Set(Trouble{Delay: time.Millisecond})
+	r.ok(unix.Fsync(fd))
+}
