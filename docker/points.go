@@ -154,6 +154,11 @@ func (w *World) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*m
 	})
 	watching.Wait()
 	_ = w.rest(ctx, linger)
+	for _, m := range victims { // without w.mu, which holders of m.mu wait for
+		if m.now() == running {
+			s.frozen = append(s.frozen, m.name)
+		}
+	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -165,11 +170,6 @@ func (w *World) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*m
 	}
 	w.turns.waited, w.turns.missed = w.turns.waited+waited, s.point.Node == "" && !cutShort
 	s.point.Seen, s.point.Waited = w.turns.points(), histories.Duration(waited.Round(time.Millisecond))
-	for _, m := range victims {
-		if m.now() == running {
-			s.frozen = append(s.frozen, m.name)
-		}
-	}
 	return s, errors.Join(unarmed, unfrozen)
 }
 
