@@ -113,13 +113,13 @@ func (m *foreign) create(ctx context.Context, n system.Node) (err error) {
 // drain has nothing to save, since a foreign node keeps no records.
 func (m *foreign) drain(context.Context) (uint64, error) { return 0, nil }
 
-func (m *foreign) crashKind(_, code int, planned string) string {
+func (m *foreign) crashKind(life, code int, planned string) string {
 	const killed, terminated = 128 + 9, 128 + 15
 	m.finished.Store(planned == "" && code == 0)
 	switch {
 	case planned != "":
 		return planned
-	case m.seat.mayEnd() && code != killed:
+	case code != killed && m.removalExplains(life):
 		m.seat.parked.Store(true)
 		return histories.CrashRemoved
 	case restarts(m.node, code) && !m.loops():

@@ -27,8 +27,14 @@ type seat struct {
 	listing atomic.Bool // readLists is asking the node
 }
 
-// mayEnd reports whether a removal may be the reason if the node's process ends.
-func (s *seat) mayEnd() bool { return s.vacatedBy.Load() != nil || s.doubted.Load() }
+// removalExplains reports whether the end of the process with the number life is put down to a removal.
+// A doubted removal ends the run, so a damaged file or a failing disk prevails over it.
+func (m *member) removalExplains(life int) bool {
+	if m.seat.vacatedBy.Load() != nil {
+		return true
+	}
+	return m.seat.doubted.Load() && m.harmed().present == 0 && !m.diskExcuses(m.w.ctx, life)
+}
 
 // A group has the one change of a foreign system's members that is in progress.
 type group struct {

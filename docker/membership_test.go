@@ -239,3 +239,21 @@ func foreignRejoin(d *driver) {
 	}
 	d.expectText(fmt.Sprint(d.w.failure()), "it left the group after the cure of unconfirmed")
 }
+
+func TestOtherFaultsExplainAnExitAfterADoubtedRemoval(t *testing.T) {
+	for name, c := range map[string]struct {
+		strike func(*member)
+		want   string
+	}{
+		"none":    {func(*member) {}, histories.CrashRemoved},
+		"disk":    {func(m *member) { m.trouble.spoiled = 1 }, "exit 1"},
+		"corrupt": {func(m *member) { m.harm.present = 1 }, "exit 1"},
+	} {
+		m := &foreign{member: &member{w: &World{}}}
+		m.seat.doubted.Store(true)
+		c.strike(m.member)
+		if got, parked := m.crashKind(1, 1, ""), m.seat.parked.Load(); got != c.want || parked != (got == histories.CrashRemoved) {
+			t.Errorf("%s: the crash is %q, parked: %t; want %q", name, got, parked, c.want)
+		}
+	}
+}
