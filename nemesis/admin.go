@@ -73,10 +73,11 @@ func (c Cluster) eligible(a Admin, nodes []string) []string {
 }
 
 // keepsQuorum reports whether f leaves its group the quorum that Admin.Quorum demands. That concerns a
-// removal, and a brief restart during one, which the budget does not limit.
+// removal, and two faults during one: a brief restart, which the budget does not limit, and a
+// corruption, which outlasts its cure.
 func (c clusterState) keepsQuorum(f Fault) bool {
 	leave, _ := c.leaveOperation()
-	if !leave.Quorum || f.Kind != Membership && !c.brief {
+	if !leave.Quorum || f.Kind != Membership && f.Kind != Corrupt && !c.brief {
 		return true
 	}
 	doomed := Fault{Kind: Kill, Targets: c.damaged} // a node with a corrupt file may end for good at any time

@@ -92,3 +92,12 @@ func slowNemesis(_ *rand.Rand, op histories.Op) time.Duration {
 	}
 	return time.Second
 }
+
+func TestCorruptionsStayAMinorityOfAReducedGroup(t *testing.T) {
+	s := clusterState{Cluster: Cluster{Nodes: names(5), Admin: []Admin{{F: "leave", Leaves: true, Quorum: true}}}, damaged: []string{"n1"}}
+	allows := func(node string) bool { return s.allows(Fault{Kind: Corrupt, Targets: []string{node}}) }
+	before := allows("n2")
+	if s.inForce = []Fault{{Kind: Membership, Targets: []string{"n5"}}}; !before || allows("n2") || !allows("n1") {
+		t.Errorf("a second victim is allowed: %v before a removal, %v during it; the first one: %v", before, allows("n2"), allows("n1"))
+	}
+}
