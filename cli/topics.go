@@ -96,7 +96,7 @@ A kind and = limit an aim to that kind, and semicolons separate several aims:
 `+help.Table(
 		help.Row{"disk", "just before or after a write, sync, rename or unlink; for kill and power of a real system"},
 		help.Row{"leader", "as a node becomes a new leader; without --aim, the fault strikes that node"},
-		help.Row{"log:REGEXP", "as a line of a real system's log matches; the same"},
+		help.Row{"log:REGEXP", "as a line of a real system's log matches; without --aim, the fault strikes that node"},
 	)+`
 
 --budget limits the nodes that are out of service at once: none, minority (the default), all or a

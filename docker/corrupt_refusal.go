@@ -139,7 +139,7 @@ func (m *member) loops() bool {
 }
 
 // noteEnd notes that the node's process has ended by itself, as how says. The node has then failed,
-// unless a trial may still give it its files back. The caller holds m.mu.
+// unless tryDamaged may still give it its files back. The caller holds m.mu.
 func (m *member) noteEnd(how string) {
 	if m.harm.lastExit = how; m.harm.onTrial {
 		return
