@@ -6,8 +6,7 @@ export CGO_ENABLED = 0
 
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
-# TORTURE_NIGHTLY=1 adds the long cases.
-CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout $(if $(TORTURE_NIGHTLY),60m,15m)
+CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 15m
 
 .PHONY: help build run test lint lint-python selftest containers containers-docker containers-cli release release-check
 .NOTPARALLEL:

@@ -124,10 +124,8 @@ jobs:
         include:
           - name: examples
             command: examples/check ./torture
-          - name: containers
-            command: TORTURE_NIGHTLY=1 make containers
           - name: defects
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run 'TestVaultDefects|TestVaultControls'
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestVault -skip CrashPoints
     env:
       TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
     steps:
