@@ -91,7 +91,7 @@ var rules = []rule{
 	{dir: "internal/external", may: []string{"run", "system", "histories", "internal/clients", "internal/realsystem"}, why: "it joins a system that already runs to the loop, without an engine", world: true},
 	{dir: "internal/ownwork", may: []string{"run", "system", "targets", "checker", "generators", "histories", "node", "internal/child", "internal/kinds", "internal/realsystem"}, why: "it joins a user's programs to the loop, in any world", world: true},
 	{dir: "internal/testclient", may: []string{"system", "histories", "internal/shell"}, why: "every test that imports the root links it", world: true},
-	{dir: "internal/containers", may: []string{"docker", "run", "nemesis", "system", "nemesis", "histories", "internal/realsystem"}, why: "it joins the world of containers to the loop, for any caller", world: true},
+	{dir: "internal/containers", may: []string{"docker", "run", "nemesis", "system", "histories", "internal/realsystem"}, why: "it joins the world of containers to the loop, for any caller", world: true},
 	{dir: "run/conduct", may: []string{"…"}, not: []string{"docker", "host", "cli", "run/hunt"}, why: "it does trials in whatever places it is given", world: true},
 	{dir: "run/explore", may: []string{"…"}, not: []string{"docker", "host", "report", "cli", "run/conduct", "run/hunt"}, why: "it finds runs, and leaves it to others to keep them", world: true},
 	{dir: "run/hunt", may: []string{"…"}, not: []string{"docker", "host", "cli"}, why: "it is for whoever has a target, and no command line", world: true},

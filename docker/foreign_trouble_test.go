@@ -33,12 +33,18 @@ func (d *driver) crashed(from int, node, kind string) {
 
 // affect adds an element at a node, and waits until its disk has failed or held a call.
 func (d *driver) affect(node string, element int) {
+	d.t.Helper()
 	d.do(node, "add", element)
-	for d.t.Context().Err() == nil {
-		if _, calls, err := d.w.byName[node].awaitAffected(d.t.Context(), true); calls > 0 || err != nil {
+	for giveUp := time.Now().Add(time.Minute); time.Now().Before(giveUp); {
+		_, calls, err := d.w.byName[node].awaitAffected(d.t.Context(), true)
+		if err != nil {
+			d.t.Fatal(err)
+		}
+		if calls > 0 {
 			return
 		}
 	}
+	d.t.Fatalf("the disk of %s has neither failed nor held a call", node)
 }
 
 // A store that exits at a failed call is restarted at the cure, without the entry that it could not sync.

@@ -149,8 +149,10 @@ func TestExec(t *testing.T) {
 	for range 3 {
 		c.shift(allowed[1])
 		c.ask("exec")
-		for c.ask("") != allowed[1].String() { // no request is needed
-			runtime.Gosched()
+		for giveUp := time.Now().Add(time.Minute); c.ask("") != allowed[1].String(); runtime.Gosched() {
+			if time.Now().After(giveUp) {
+				t.Fatal("the new program does not get the offset without a request")
+			}
 		}
 		c.ask("exec")
 		c.shift(allowed[2]) // in the middle of the exec
@@ -170,8 +172,9 @@ func TestFunctions(t *testing.T) {
 	c := startChild(t)
 	for _, offset := range allowed[1:] {
 		c.shift(offset)
-		c.mu.Lock()
 		call := func(h hook, arguments func(uint64) (uint64, uint64)) (r result) {
+			c.mu.Lock()
+			defer c.mu.Unlock()
 			if err := c.visit(c.pid, time.Minute, func(p *process) (err error) { r, err = p.call(h.entry, arguments); return err }); err != nil {
 				t.Fatal(err)
 			}
@@ -213,7 +216,6 @@ func TestFunctions(t *testing.T) {
 		if got := clock(32 + unix.CLOCK_REALTIME).returned; got != -int64(unix.EINVAL) {
 			t.Errorf("an unknown clock returns %d", got)
 		}
-		c.mu.Unlock()
 	}
 }
 
