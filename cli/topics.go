@@ -237,7 +237,7 @@ The order of the file is the order of events. If the times contradict it, check 
 The verdict is the one that both give, else unknown. --order file and --order time select one.
 
 --max-record and --max-ratio raise the limits on the length of a line and on the compression.
-torture help limits lists all limits.`, "history", "format", "formats")
+torture help limits lists further limits.`, "history", "format", "formats")
 }
 
 func generatorsTopic() *cobra.Command {

@@ -16,7 +16,7 @@ import (
 var limitsText string
 
 func limitsTopic() *cobra.Command {
-	long := "torture refuses input beyond these limits, unless a line says what happens instead."
+	long := "Input beyond a limit is refused, unless its line says otherwise. docs/limits.md has those of faults."
 	for area := range strings.SplitSeq(strings.TrimSpace(limitsText), "\n\n") {
 		lines := strings.Split(area, "\n")
 		var rows []help.Row

@@ -42,8 +42,6 @@ calls, clients and keys of 'gen' | 10⁹, 10⁶, 10⁷ | refused
 schedules
 bytes a second of a 'bandwidth' fault | {nemesis/kinds.go rateMax} | refused
 further crashes after a crash | {nemesis/series.go thenMax} | refused
-time from a new leader or a log line to its fault | 1 s | the event is given up
-a schedule's wait for such an event, without 'within' | 10 s | the fault falls without it
 compose
 a compose or env file | {system/compose/copy.go bytesMax bytes} | refused
 its line breaks, commas and brackets | {system/compose/limits.go marksMax} | refused
@@ -60,7 +58,6 @@ jobs and bystanders, with their replicas | {histories/store/bounds.go NodesMax} 
 a node's further ports for clients | {system/compose/ports.go portsMax} | a note names those left out
 mounted content of a service | {system/compose/copy.go bytesMax bytes} | refused
 mounted files of a service | {system/compose/copy.go filesMax} | refused
-output of a command of 'members' or 'admin' | {docker/command.go outputMax bytes} | the rest is ignored
 runs
 a line of a client, generator or judge | {internal/child/process.go LineMax bytes} | the run fails
 time for a generator's answer, after the first | 10 s | the run fails
@@ -77,6 +74,10 @@ saved data of a node | {docker/native_disk.go diskMax bytes} | the rest is not s
 a file that a program's command names | {internal/realsystem/stored.go clientFileMax bytes} | the run keeps no copy
 files that the client's command names, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | refused
 a file's unsynced changes that a power loss undoes | {docker/internal/volatile/undo_linux.go recordsMax} | older ones become durable
+faults
+time from a new leader or a log line to its fault | 1 s | the event is given up
+a schedule's wait for such an event, without 'within' | 10 s | the fault falls without it
+output of a command of 'members' or 'admin' | {docker/command.go outputMax bytes} | the rest is ignored
 kinds of files with crash points, at a node and in a directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | further ones share a pattern
 wait for a crash point, unless a schedule sets it | 10 s | the victims crash elsewhere
 unsynced names of a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | all its names become durable
@@ -94,6 +95,9 @@ ops of which an explanation follows records | {report/story/family.go tracedMax}
 anomalies in a report, calls in a drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | others are left out
 calls, faults and rows of a timeline | {report/timeline.go drawnMax}, {report/timeline.go faultsMax}, {report/timeline.go rowsMax} | it shows a selection
 `
+
+// pageOnly is the area that torture help limits leaves out, since a page of the help has at most 80 lines.
+const pageOnly = "faults"
 
 var (
 	placeholder = regexp.MustCompile(`\{(\S+) (\w+)( bytes)?\}`)
@@ -113,10 +117,15 @@ func TestLimits(t *testing.T) {
 		line = strings.TrimSpace(line)
 		cells := strings.Split(quotedCode.ReplaceAllString(line, "$1$2"), " | ")
 		if len(cells) == 1 {
-			area, help = line, help+"\n"+line+"\n"
+			if area = line; area != pageOnly {
+				help += "\n" + line + "\n"
+			}
 			continue
 		}
 		table += fmt.Sprintf("| %s | %s |\n", area, quotedCode.ReplaceAllString(line, "$1`$2`"))
+		if area == pageOnly {
+			continue
+		}
 		if help += cells[1] + "\t" + cells[0]; cells[2] != "refused" {
 			help += ". Beyond it: " + cells[2] + "."
 		}
