@@ -7,12 +7,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/nemesis"
 )
 
 // What is added is to be added everywhere. What is forgotten is named here by its
 // file, unless another test of it fails anyway and says so.
 
-// A kind of fault is enacted by both worlds, and people are told of it.
+// A kind of fault is enacted by both worlds, and is documented. Simulated nodes have no files, so
+// only containers enact nemesis.StorageKinds.
 func TestKindsAreWhole(t *testing.T) {
 	kinds := regexp.MustCompile(`(?m)^\t(\w+) +Kind = "(\w+)"`).FindAllStringSubmatch(text(t, "nemesis/kinds.go"), -1)
 	if len(kinds) < 13 {
@@ -23,7 +26,7 @@ func TestKindsAreWhole(t *testing.T) {
 	for _, k := range kinds {
 		name, kind := k[1], k[2]
 		uses := regexp.MustCompile(`\bnemesis\.` + name + `\b`)
-		if !uses.MatchString(simulator) {
+		if onFiles := slices.Contains(nemesis.StorageKinds, nemesis.Kind(kind)); !onFiles && !uses.MatchString(simulator) {
 			t.Errorf("the simulator does not know %s: enact it in sim/fault.go, or sim/network.go if it is of links, and show what its victims see in sim/evidence.go or sim/evidence_links.go", kind)
 		}
 		if !uses.MatchString(containers) {
