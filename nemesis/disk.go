@@ -7,6 +7,7 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/diskfault"
 )
 
@@ -65,4 +66,24 @@ func obstacles(k Kind, inForce []Fault) []Fault {
 		return inForce
 	}
 	return slices.DeleteFunc(slices.Clone(inForce), func(f Fault) bool { return f.Kind == Disk })
+}
+
+// lateInStall is the share of a stall that passes before its victim loses power.
+const lateInStall = 0.8
+
+// planPowerLoss returns s with a power loss late in the fault of l, if that is a stall which was
+// injected at the time now. A node that has stopped waiting for its sync then loses data that it has
+// acknowledged. A short run has few stalls, and a drawn power loss would seldom fall within one.
+func (s *schedule) planPowerLoss(ctx gen.Context, l kindState, now histories.Time) *schedule {
+	i := slices.IndexFunc(s.states, func(o kindState) bool { return o.kind == Power && o.phase == idle && !o.spare })
+	isStall := l.kind == Disk && l.fault.Params.Shape == diskfault.Stall
+	if !isStall || i < 0 || s.trigger(Power) != nil || s.overtime == inOvertime {
+		return s
+	}
+	power := s.states[i]
+	power.victim = l.fault.Targets[s.rand(ctx, i, l.n, drawVictims).IntN(len(l.fault.Targets))]
+	power.due = now.Add(time.Duration(lateInStall * float64((l.due - now).Duration())))
+	next := s.with(i, power)
+	next.failed = &failedAttempt{}
+	return next
 }

@@ -63,3 +63,27 @@ func TestDiskShapesTakeTurnsWithinTheBudget(t *testing.T) {
 		t.Errorf("params.once is %v, and faults strike a faulty disk: %v; want both values, and only power", once, overlaps)
 	}
 }
+
+func TestPowerLossFollowsStall(t *testing.T) {
+	p := Plan{Kinds: []Kind{Disk, Power}, Interval: 3 * time.Second, Cluster: group(3), TimeLimit: 3 * time.Minute, Containers: true}
+	stalls, struck := 0, 0
+	for seed := range uint64(20) {
+		var stall Fault
+		for _, op := range newWorld(t, seed, p).run(p.Generator(), time.Hour) {
+			if op.Type != histories.Invoke || !op.Process.Nemesis() {
+				continue
+			}
+			switch f := must(Decode(op)); {
+			case f.Params.Shape == diskfault.Stall:
+				stall, stalls = f, stalls+1
+			case f.Kind == Disk:
+				stall = Fault{}
+			case op.F == histories.Inject && stall.ID != "" && slices.Equal(f.Targets, stall.Targets):
+				stall, struck = Fault{}, struck+1
+			}
+		}
+	}
+	if stalls == 0 || struck < stalls*3/4 {
+		t.Errorf("a power loss struck the victim in %d of %d stalls: want at least three quarters", struck, stalls)
+	}
+}

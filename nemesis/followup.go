@@ -70,7 +70,7 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 func (s *schedule) dueFollowUp(l kindState, c clusterState) (Fault, bool) {
 	f := Fault{Kind: l.kind, Targets: []string{l.victim}}
 	for _, o := range s.states {
-		if o.phase != idle && o.phase != curing && o.kind.halting() && slices.Contains(o.fault.Targets, l.victim) {
+		if o.phase != idle && o.phase != curing && slices.Contains(halted(obstacles(l.kind, []Fault{o.fault})), l.victim) {
 			return f, false
 		}
 	}

@@ -402,9 +402,13 @@ func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
 		return slices.ContainsFunc(sc.inForce, func(f Fault) bool { return f.Kind.Disabling() && !s.isSlow(f) })
 	}
 	return s.rules.separate && ctx.Time < s.rules.start.Add(s.rules.limit/3*2) && slices.ContainsFunc(sc.inForce, func(f Fault) bool {
-		return k == Partition && f.Kind.halting() && !s.isSlow(f) || k.halting() && f.Kind == Partition
+		return k == Partition && f.Kind.silencing() && !s.isSlow(f) || k.silencing() && f.Kind == Partition
 	})
 }
+
+// silencing reports whether the victims of faults of kind k answer nothing. A removed member may
+// stay up, and then shows its defects in a partition.
+func (k Kind) silencing() bool { return k.halting() && k != Membership }
 
 // terms returns the aims of the kind of fault with index i, in the order in which its
 // next fault tries them. An aim, such as majority, selects the victims. If there are
@@ -502,6 +506,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		}
 		l.phase, l.due = inForce, ev.Time.Add(s.faultDuration(ctx, i))
 		l.observed = ev.Time.Add(minDuration(l.fault, s.rules.containers))
+		s = s.planPowerLoss(ctx, l, ev.Time)
 	case l.phase == curing && ev.F == histories.Cure && ev.Type != histories.OK:
 		l.phase, l.due = inForce, ev.Time.Add(retryAfter)
 	case l.phase == curing && ev.F == histories.Cure:

@@ -33,3 +33,19 @@ func TestSeparate(t *testing.T) {
 		t.Error("faults never overlap")
 	}
 }
+
+// A removed member may stay up, so partitions need not wait for its return.
+func TestSeparateAllowsPartitionsDuringRemovals(t *testing.T) {
+	p := Plan{Kinds: []Kind{Membership, Partition}, Interval: 3 * time.Second, Containers: true, Cluster: group(5), TimeLimit: time.Minute, Separate: true}
+	early := false
+	for seed := range uint64(10) {
+		w := newWorld(t, seed, p)
+		w.check = func(now histories.Time, inForce []Fault, _ map[string]bool) {
+			early = early || len(inForce) > 1 && now.Duration() < 40*time.Second
+		}
+		w.run(p.Generator(), time.Hour)
+	}
+	if !early {
+		t.Error("no partition overlaps with a removal in the first two thirds")
+	}
+}
