@@ -39,7 +39,7 @@ func Panics() checker.Checker {
 		f.Looked("panics and unplanned crashes")
 		reported := map[histories.Process]bool{} // of a node, that this life's panic was reported
 		crashes, foreign, damaged := 0, "", corruption.Read(h)
-		gaveUp := map[string]bool{}
+		gaveUp, removed := map[string]bool{}, map[string]bool{}
 		for i := range h.Len() {
 			if h.Process(i).Client() {
 				continue
@@ -58,7 +58,9 @@ func Panics() checker.Checker {
 					kind = strings.Trim(string(raw), `"`)
 				}
 				switch kind {
-				case "", "kill", "power", "stop", histories.CrashSupervised, histories.CrashRemoved, diskfault.Repair:
+				case "", "kill", "power", "stop", histories.CrashSupervised, diskfault.Repair:
+				case histories.CrashRemoved:
+					removed[op.Process.String()] = true
 				case diskfault.Exit:
 					gaveUp[op.Process.String()] = true
 				case histories.CrashPanic:
@@ -79,6 +81,9 @@ func Panics() checker.Checker {
 		}
 		if crashes > 0 {
 			crashLoops(f, h, damaged)
+		}
+		if len(removed) > 0 {
+			f.Skipped("exits and fatal log lines of " + strings.Join(slices.Sorted(maps.Keys(removed)), ", ") + " while out of the group: a removed member may end")
 		}
 		if len(gaveUp) > 0 {
 			f.Skipped("exits of " + strings.Join(slices.Sorted(maps.Keys(gaveUp)), ", ") + " under a failing disk: a node may give up on it")

@@ -94,3 +94,11 @@ func TestExitsUnderAFailingDisk(t *testing.T) {
 		t.Errorf("anomalies %v, unchecked %q: want only the last crash blamed, and the first named", r.Anomalies, r.Unchecked)
 	}
 }
+
+func TestExitsOfRemovedMembers(t *testing.T) {
+	exit := histories.Op{Process: histories.Named("n2"), Type: histories.Info, F: histories.CrashRecord, Value: histories.Encode(histories.Crash{Kind: histories.CrashRemoved})}
+	r := Panics().Check(t.Context(), inTurn(t, exit))
+	if len(r.Anomalies) > 0 || !slices.Equal(r.Unchecked, []string{"exits and fatal log lines of n2 while out of the group: a removed member may end"}) {
+		t.Errorf("anomalies %v, unchecked %q: want no anomaly, and the exit named", r.Anomalies, r.Unchecked)
+	}
+}
