@@ -107,7 +107,7 @@ func (d candidate) fit(s clusterState, least int) (f Fault, n int, ok bool) {
 	}
 	pool := d.pool
 	if k := d.fault(nil).Kind; k.halting() || k == Clock || k == Maintenance {
-		pool = without(pool, without(halted(obstacles(k, s.inForce)), []string{s.recovering})) // a fault of a halted node could not be observed
+		pool = without(pool, without(halted(s.inForce), []string{s.recovering})) // a fault of a halted node could not be observed
 		if s.budget.hasRoles() && k.Disabling() {
 			pool = s.exposed(pool, d.fault)
 		}

@@ -59,31 +59,22 @@ func (s *schedule) diskParams(ctx gen.Context, i int) Params {
 	return p
 }
 
-// obstacles returns the faults in force whose victims a fault of kind k must spare. A power loss may
-// strike a node with a faulty disk: a stalled sync shows which answers do not wait for it.
-func obstacles(k Kind, inForce []Fault) []Fault {
-	if k != Power {
-		return inForce
-	}
-	return slices.DeleteFunc(slices.Clone(inForce), func(f Fault) bool { return f.Kind == Disk })
-}
+// holdsSyncs reports whether f makes the syncs of a disk slow, or stalls them.
+func holdsSyncs(f Fault) bool { return f.Kind == Disk && !diskfault.Fails(f.Params.Shape) }
 
-// lateInStall is the share of a stall that passes before its victim loses power.
-const lateInStall = 0.8
+// powerLossAt is the share of a fault that holds syncs after which its victim loses power.
+const powerLossAt = 0.8
 
-// planPowerLoss returns s with a power loss late in the fault of l, if that is a stall which was
-// injected at the time now. A node that has stopped waiting for its sync then loses data that it has
-// acknowledged. A short run has few stalls, and a drawn power loss would seldom fall within one.
+// planPowerLoss returns s with a power loss late in the fault of l, if that fault holds syncs. now is
+// the time of its injection. A node that has stopped waiting for a sync then loses data that it has
+// acknowledged. A short run has few such faults, so a drawn power loss would seldom fall there.
 func (s *schedule) planPowerLoss(ctx gen.Context, l kindState, now histories.Time) *schedule {
 	i := slices.IndexFunc(s.states, func(o kindState) bool { return o.kind == Power && o.phase == idle && !o.spare })
-	isStall := l.kind == Disk && l.fault.Params.Shape == diskfault.Stall
-	if !isStall || i < 0 || s.trigger(Power) != nil || s.overtime == inOvertime {
+	if !holdsSyncs(l.fault) || i < 0 || s.trigger(Power) != nil || s.overtime == inOvertime {
 		return s
 	}
 	power := s.states[i]
 	power.victim = l.fault.Targets[s.rand(ctx, i, l.n, drawVictims).IntN(len(l.fault.Targets))]
-	power.due = now.Add(time.Duration(lateInStall * float64((l.due - now).Duration())))
-	next := s.with(i, power)
-	next.failed = &failedAttempt{}
-	return next
+	power.due = now.Add(time.Duration(powerLossAt * float64((l.due - now).Duration())))
+	return s.with(i, power)
 }

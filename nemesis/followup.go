@@ -70,7 +70,8 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 func (s *schedule) dueFollowUp(l kindState, c clusterState) (Fault, bool) {
 	f := Fault{Kind: l.kind, Targets: []string{l.victim}}
 	for _, o := range s.states {
-		if o.phase != idle && o.phase != curing && slices.Contains(halted(obstacles(l.kind, []Fault{o.fault})), l.victim) {
+		keepsDown := o.kind.halting() && !(l.kind == Power && holdsSyncs(o.fault))
+		if o.phase != idle && o.phase != curing && keepsDown && slices.Contains(o.fault.Targets, l.victim) {
 			return f, false
 		}
 	}
