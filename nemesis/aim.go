@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -197,4 +198,10 @@ func Aims(s string, k Kind) bool {
 		kind, _, named := strings.Cut(part, "=")
 		return named && strings.TrimSpace(kind) == string(k)
 	})
+}
+
+// sharesVictims reports whether a fault of the kind then may strike a victim of the kind first. It may
+// not if the user has aimed it elsewhere.
+func (a Aim) sharesVictims(first, then Kind) bool {
+	return !a.selects(then) || reflect.DeepEqual(a.termsFor(first), a.termsFor(then))
 }

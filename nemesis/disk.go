@@ -69,8 +69,11 @@ const powerLossAt = 0.8
 // the time of its injection. A node that has stopped waiting for a sync then loses data that it has
 // acknowledged. A short run has few such faults, so a drawn power loss would seldom fall there.
 func (s *schedule) planPowerLoss(ctx gen.Context, l kindState, now histories.Time) *schedule {
-	i := slices.IndexFunc(s.states, func(o kindState) bool { return o.kind == Power && o.phase == idle && !o.spare })
-	if !holdsSyncs(l.fault) || i < 0 || s.trigger(Power) != nil || s.overtime == inOvertime {
+	if !holdsSyncs(l.fault) {
+		return s
+	}
+	i := s.follower(Disk, Power)
+	if i < 0 {
 		return s
 	}
 	power := s.states[i]

@@ -77,3 +77,12 @@ func (s *schedule) dueFollowUp(l kindState, c clusterState) (Fault, bool) {
 	}
 	return f, c.allows(f)
 }
+
+// follower returns the index of the kind then, if its next fault may be a follow-up of a fault of the
+// kind first. Otherwise it returns -1.
+func (s *schedule) follower(first, then Kind) int {
+	if s.trigger(then) != nil || s.overtime == inOvertime || !s.rules.aim.sharesVictims(first, then) {
+		return -1
+	}
+	return slices.IndexFunc(s.states, func(o kindState) bool { return o.kind == then && o.phase == idle && !o.spare })
+}

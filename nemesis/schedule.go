@@ -383,11 +383,14 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 	if l.kind == Disk {
 		f.Params = s.diskParams(ctx, i)
 	}
+	if l.kind == Clock && f.Params.Shape == "" { // a follow-up
+		f.Params = s.setBack(ctx, i)
+	}
 	if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
 		f.Params.Trigger = t
 	}
 	l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
-	next := s.with(i, l)
+	next := s.with(i, l).planSetBack(ctx, f)
 	if l.kind == Corrupt {
 		next.damaged = slices.Concat(s.damaged, without(f.Targets, s.damaged))
 	}
