@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -69,7 +68,7 @@ func TestVaultCrashPoints(t *testing.T) {
 // search repeats runs of c until one has lost data, or until they have had enough crashes.
 func (v vaults) search(t *testing.T, c vaultCase) (r trial) {
 	for r.crashes < *vaultCrashes && !r.found {
-		d, o := v.run(t, c, 30*time.Second)
+		d, o := v.run(t, c)
 		opened, err := store.Open(o.Run)
 		if err != nil {
 			t.Fatal(err)

@@ -53,7 +53,8 @@ var vaultDefects = []struct {
 	{vaultCase{"unlink-before-snapshot", 1, "--nemesis kill --trigger disk --interval 300ms" + everyNode}, lostData},
 	{vaultCase{"snapshot-in-place", 1, "--nemesis kill --trigger disk --interval 300ms" + everyNode}, lostData},
 	{vaultCase{"retried-sync", 1, "--nemesis disk --interval 1s" + everyNode}, lostData},
-	{vaultCase{"sync-timeout", 1, "--nemesis disk,power --interval 1s" + everyNode}, lostData},
+	// The kernel holds writes to a file during its sync. A second client's write would block the node before it answers.
+	{vaultCase{"sync-timeout", 1, "--nemesis disk,power --interval 1s --clients 1" + everyNode}, lostData},
 	{vaultCase{"ignored-write-error", 1, "--nemesis disk --interval 1s" + everyNode}, lostData},
 	{vaultCase{"no-checksum", 3, "--nemesis corrupt --interval 500ms --read-share 0.3"}, wrongData},
 	{vaultCase{"lease-by-time-of-day", 3, "--nemesis clock,partition --aim leader --interval 1s --read-share 0.3"}, []string{"stale"}},
@@ -125,14 +126,14 @@ services:
 	return write(t, "compose.yaml", file)
 }
 
-// run performs one run of c, and logs a line about it.
-func (v vaults) run(t *testing.T, c vaultCase, limit time.Duration) (done, conduct.Outcome) {
+// run performs one run of c, and logs a line about it. The run takes 30 s, unless c has another limit.
+func (v vaults) run(t *testing.T, c vaultCase) (done, conduct.Outcome) {
 	runs := t.TempDir()
 	if *vaultStore != "" {
 		runs = filepath.Join(*vaultStore, cmp.Or(c.defect, "correct"))
 	}
 	args := []string{"run", "--json", "--compose", v.compose(t, c), "--client", v.client, "--store", runs,
-		"--workload", "set", "--time-limit", limit.String(), "--timeout", "1s", "--recovery", "3s"}
+		"--workload", "set", "--time-limit", "30s", "--timeout", "1s", "--recovery", "3s"}
 	began := time.Now()
 	d := start(t, v.torture, nil, append(args, strings.Fields(c.flags)...)...).wait(t)
 	if d.code == exitUsage || d.code == exitFailed {
@@ -165,16 +166,21 @@ func symptoms(o conduct.Outcome, kinds []string) []checker.Anomaly {
 	})
 }
 
-func (v vaults) wantValid(t *testing.T, c vaultCase, limit time.Duration) {
-	d, o := v.run(t, c, limit)
+func (v vaults) wantValid(t *testing.T, c vaultCase) {
+	d, o := v.run(t, c)
 	skipIfLate(t, o)
 	d.want(t, exitValid)
 }
 
-// TestContainerVault runs the correct store under the faults of disks, clocks and membership.
+// TestContainerVault runs the correct store under the faults of disks, clocks and membership. It has
+// a schedule, since drawn faults of so many kinds would need a longer run.
 func TestContainerVault(t *testing.T) {
-	c := vaultCase{"", 3, "--nemesis clock,disk,corrupt,membership,maintenance --interval 700ms --read-share 0.3"}
-	newVaults(t).wantValid(t, c, 18*time.Second)
+	flags := scheduled(t,
+		`"clock","targets":["n1"],"params":{"shape":"jump","offset":"-30s"}`,
+		`"disk","targets":["n3"],"params":{"shape":"fail-sync"}`,
+		`"membership","targets":["n2"]`,
+		`"corrupt","targets":["n3"],"params":{"shape":"flip"}`)
+	newVaults(t).wantValid(t, vaultCase{"", 3, strings.Join(flags, " ")})
 }
 
 // TestVaultDefects expects to find each defect within three runs of 30 s.
@@ -183,7 +189,7 @@ func TestVaultDefects(t *testing.T) {
 	for _, c := range vaultDefects {
 		v.part(t, c.defect, func(t *testing.T) {
 			for range 3 {
-				if _, o := v.run(t, c.vaultCase, 30*time.Second); len(symptoms(o, c.anomalies)) > 0 {
+				if _, o := v.run(t, c.vaultCase); len(symptoms(o, c.anomalies)) > 0 {
 					return
 				}
 			}
@@ -202,6 +208,6 @@ func TestVaultControls(t *testing.T) {
 		}
 	}
 	for _, c := range controls {
-		v.part(t, c.flags, func(t *testing.T) { v.wantValid(t, c, 30*time.Second) })
+		v.part(t, c.flags, func(t *testing.T) { v.wantValid(t, c) })
 	}
 }
