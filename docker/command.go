@@ -147,8 +147,10 @@ func (m *foreign) execute(ctx context.Context, words []string, env ...string) (i
 	if err != nil {
 		return "", "", unsent(err.Error())
 	}
-	conn, err := cli.ContainerExecAttach(ctx, created.ID, container.ExecAttachOptions{})
-	if err != nil {
+	conn, err := m.enter(ctx, created.ID)
+	if errors.As(err, new(unsent)) {
+		return "", "", err
+	} else if err != nil {
 		return created.ID, "", err
 	}
 	defer conn.Close()

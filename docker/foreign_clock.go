@@ -101,7 +101,7 @@ func (m *member) prepareClock(ctx context.Context) (resume func()) {
 		// The process must not stay frozen if the caller's ctx ends.
 		ctx, cancel := context.WithTimeout(m.w.ctx, 2*engine.Timeout+clockTimeout)
 		defer cancel()
-		err := m.w.cli.ContainerPause(ctx, m.nodeID)
+		err := m.freeze(ctx)
 		if err == nil {
 			err = errors.Join(f.shiftClock(ctx, s), m.w.cli.ContainerUnpause(ctx, m.nodeID))
 		}

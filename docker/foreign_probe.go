@@ -24,6 +24,8 @@ import (
 // is a probe.Refusal.
 func (m *foreign) ask(ctx context.Context, p system.Probe, timeout time.Duration) error {
 	if p.Exec != nil {
+		m.entering.RLock()
+		defer m.entering.RUnlock()
 		return m.w.exec(ctx, m.nodeID, p.Exec)
 	}
 	port := cmp.Or(p.Port, m.node.Port)

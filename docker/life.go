@@ -263,7 +263,7 @@ func (m *member) stop(ctx context.Context, changed <-chan struct{}) error {
 
 // pause suspends the node's process, which keeps its memory.
 func (m *member) pause(ctx context.Context) error {
-	if err := m.w.cli.ContainerPause(ctx, m.nodeID); err != nil {
+	if err := m.freeze(ctx); err != nil {
 		return m.errorf("pause: %w", err)
 	}
 	m.setState(paused)

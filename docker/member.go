@@ -62,6 +62,10 @@ type member struct {
 	powerDue     atomic.Bool     // a power loss was injected, but not carried out yet
 	holds        atomic.Bool     // the node's disks may hold calls, which a kill must release
 
+	// entering is held for reading while a command is started in the node's container, and for writing
+	// while the container is being paused.
+	entering sync.RWMutex
+
 	// rulesLock is a lock, held while the agent's rules are changed.
 	rulesLock  chan struct{}
 	ackedRules string // rules that the agent last acknowledged, as JSON

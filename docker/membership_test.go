@@ -1,12 +1,15 @@
 package docker
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -77,6 +80,7 @@ func TestForeignMembership(t *testing.T) {
 		d.next(0, "leader", func(op histories.Op) bool { return op.F == histories.SeenRoleRecord })
 		foreignRemovals(d)
 		foreignMaintenance(d)
+		pausesBetweenCommands(d)
 	})
 	t.Run("empty", func(t *testing.T) {
 		d := cluster(t, func(n *system.Node) {
@@ -254,6 +258,27 @@ func TestOtherFaultsExplainAnExitAfterADoubtedRemoval(t *testing.T) {
 		c.strike(m.member)
 		if got, parked := m.crashKind(1, 1, ""), m.seat.parked.Load(); got != c.want || parked != (got == histories.CrashRemoved) {
 			t.Errorf("%s: the crash is %q, parked: %t; want %q", name, got, parked, c.want)
+		}
+	}
+}
+
+// pausesBetweenCommands pauses a node in which commands start all the time. If one pause froze a
+// starting command, the engine would not answer the request to unpause the node.
+func pausesBetweenCommands(d *driver) {
+	ctx, stop := context.WithCancel(d.t.Context())
+	m := d.w.foreigner("n1")
+	var commands sync.WaitGroup
+	defer commands.Wait()
+	defer stop()
+	commands.Go(func() {
+		for d.w.rest(ctx, time.Millisecond) == nil {
+			_ = m.askLeader(ctx)
+		}
+	})
+	for range 10 {
+		time.Sleep(30 * time.Millisecond)
+		if err := m.withContainer(ctx, func() error { return errors.Join(m.pause(ctx), m.unpause(ctx)) }); err != nil {
+			d.t.Fatal(err)
 		}
 	}
 }
