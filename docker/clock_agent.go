@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 )
 
@@ -45,7 +46,7 @@ func (a *clockAgent) ask(ctx context.Context, m *member, id string, r vdso.Reque
 	}
 	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()
-	answer, err := l.ask(ctx, agent.Request{Clock: &r})
+	answer, err := l.order(ctx, order.Request{Clock: &r})
 	if err == errLost {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -54,7 +55,7 @@ func (a *clockAgent) ask(ctx context.Context, m *member, id string, r vdso.Reque
 		}
 		return nil, fmt.Errorf("the clock's agent has ended: %q", l.lastOutput())
 	}
-	return answer.Readings, err
+	return answer.Clock, err
 }
 
 // connect returns the link to the running agent for the current process of m.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
 )
@@ -59,7 +60,7 @@ type foreign struct {
 	finished  atomic.Bool                       // the last process has ended by itself with exit code 0
 	mounts    string                            // directory of the engine's machine in which the agent mounts volatile disks; "": none
 	lost      atomic.Int64                      // unsynced bytes that the last power loss discarded
-	lostNames atomic.Pointer[[]agent.LostNames] // of the last power loss, by data directory
+	lostNames atomic.Pointer[[]order.LostNames] // of the last power loss, by data directory
 	probing   sync.Mutex                        // held during a probe for the leader, so that no older answer replaces a newer one
 	refused   bool                              // the log has a wrong answer to that probe; guarded by probing
 	writes    writeCount

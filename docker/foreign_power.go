@@ -20,7 +20,7 @@ import (
 const mountsDir = "/mounts"
 
 // powerNeeds follows the errors of an engine that cannot provide volatile disks.
-const powerNeeds = "The faults power and disk need /dev/fuse, the capability SYS_ADMIN and shared mounts, which rootless engines and Docker Desktop may lack. Leave them out of --nemesis there"
+const powerNeeds = "The faults power and disk, and --trigger disk, need /dev/fuse, the capability SYS_ADMIN and shared mounts, which rootless engines and Docker Desktop may lack. Leave them out there"
 
 // equipForPower lets the agent mount file systems that the node sees.
 func (m *foreign) equipForPower(ctx context.Context, host *container.HostConfig) error {
@@ -83,8 +83,9 @@ func (m *foreign) losePower(ctx context.Context) error {
 		return m.errorf("power: %w", err)
 	}
 	m.lost.Store(r.Lost)
-	m.lostNames.Store(&r.Names)
-	return nil
+	further, err := resultOf(r)
+	m.lostNames.Store(&further.Names)
+	return err
 }
 
 // addLostNames adds to e the changes of directories that the node's last power loss has undone.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/nemesis"
@@ -99,11 +99,11 @@ func (m *member) repairDisk(ctx context.Context) error {
 }
 
 func (m *member) askTrouble(ctx context.Context, r volatile.TroubleRequest) (*volatile.TroubleState, error) {
-	answer, err := m.link.ask(ctx, agent.Request{Trouble: &r})
+	answer, err := m.link.order(ctx, order.Request{Trouble: &r})
 	if err != nil {
 		return nil, m.errorf("disk: %w", err)
 	}
-	return answer.Trouble, nil
+	return &answer.Trouble, nil
 }
 
 // setTrouble gives the agent the setting for f. If f is the zero Fault, it ends the current one.

@@ -8,7 +8,7 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
 
@@ -17,14 +17,11 @@ const signalTimeout = 3 * time.Second
 
 // askGate sends r to the gate of the node's disks.
 func (m *member) askGate(ctx context.Context, r volatile.GateRequest) (volatile.GateState, error) {
-	resp, err := m.link.ask(ctx, agent.Request{Gate: &r})
+	resp, err := m.link.order(ctx, order.Request{Gate: &r})
 	if err == errLost { // a repetition is harmless
-		resp, err = m.link.ask(ctx, agent.Request{Gate: &r})
+		resp, err = m.link.order(ctx, order.Request{Gate: &r})
 	}
-	if err != nil {
-		return volatile.GateState{}, err
-	}
-	return *resp.Gate, nil
+	return resp.Gate, err
 }
 
 // releasing calls kill, a request that makes the engine send SIGKILL to the node and wait for its

@@ -18,6 +18,8 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/histories"
 )
 
 // errLost is the error of a request if the connection to the agent broke before the
@@ -177,6 +179,23 @@ func (l *link) ask(ctx context.Context, r agent.Request) (agent.Response, error)
 		l.mu.Unlock()
 		return agent.Response{}, fmt.Errorf("the fault agent does not answer: %w", ctx.Err())
 	}
+}
+
+// order is like ask for a request about the disks or the clock of a foreign node.
+func (l *link) order(ctx context.Context, r order.Request) (order.Response, error) {
+	resp, err := l.ask(ctx, agent.Request{Order: string(histories.Encode(r))})
+	if err != nil {
+		return order.Response{}, err
+	}
+	return resultOf(resp)
+}
+
+// resultOf returns the content of resp.Order, which may be empty.
+func resultOf(resp agent.Response) (r order.Response, err error) {
+	if resp.Order != "" {
+		err = json.Unmarshal([]byte(resp.Order), &r)
+	}
+	return r, err
 }
 
 // close closes the connection for good.

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/probe"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/host"
@@ -99,6 +100,8 @@ func (a *agent) respond(r Response) error {
 	return a.out.Flush()
 }
 
+var errNoHello = errors.New("the agent has not been told whose it is")
+
 func (a *agent) serve(ctx context.Context, r Request) Response {
 	a.mu.Lock()
 	hello := a.hello
@@ -114,12 +117,10 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Load, err = measureLoad(ctx, r.Load)
 	case r.Listen != nil:
 		err = a.listener.set(*r.Listen)
-	case r.Clock != nil && a.sabotaged:
-		resp.Readings, err = a.clocks.Serve(ctx, vdso.Request{Read: r.Clock.Read})
-	case r.Clock != nil:
-		resp.Readings, err = a.clocks.Serve(ctx, *r.Clock)
+	case r.Order != "":
+		resp.Order, err = a.serveOrder(ctx, hello, r.Order)
 	case hello.Node == "":
-		err = errors.New("the agent has not been told whose it is")
+		err = errNoHello
 	case r.Rules != nil && !a.sabotaged:
 		if resp.Tampered, err = a.ruler.inspect(); err == nil {
 			err = a.ruler.apply(hello, *r.Rules)
@@ -142,19 +143,13 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Dropped, err = a.ruler.dropped()
 	case r.Mount != nil:
 		err = a.disks.mount(*r.Mount)
-	case r.Gate != nil:
-		resp.Gate = a.serveGate(ctx, *r.Gate)
-	case r.Corrupt != nil:
-		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
-	case r.Erase != "":
-		err = a.disks.erase(r.Erase)
 	case r.Sync:
 		a.disks.sync()
 	case r.Power && !a.sabotaged:
-		resp.Lost, resp.Names, err = a.disks.losePower()
+		var names []order.LostNames
+		resp.Lost, names, err = a.disks.losePower()
+		resp.Order = encodeResult(order.Response{Names: names})
 	case r.Power:
-	case r.Trouble != nil:
-		resp.Trouble, err = a.serveTrouble(*r.Trouble)
 	case r.Disk && hello.Foreign:
 		resp.Disk = a.disks.state()
 	case r.Disk:

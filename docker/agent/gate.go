@@ -22,7 +22,7 @@ type trap struct {
 }
 
 // serveGate performs a request about the gate of the disks. An agent that is sabotaged never freezes them.
-func (a *agent) serveGate(ctx context.Context, r volatile.GateRequest) *volatile.GateState {
+func (a *agent) serveGate(ctx context.Context, r volatile.GateRequest) volatile.GateState {
 	gate := &a.disks.gate
 	var s volatile.GateState
 	switch {
@@ -44,7 +44,7 @@ func (a *agent) serveGate(ctx context.Context, r volatile.GateRequest) *volatile
 		gate.Thaw()
 	}
 	s.Time, s.Frozen = time.Now(), gate.Frozen()
-	return &s
+	return s
 }
 
 func (t *traps) arm(gate *volatile.Gate, fault string, p volatile.Point) {

@@ -16,9 +16,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/torture-harness/torture/docker/internal/damage"
-	"github.com/torture-harness/torture/docker/internal/vdso"
-	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -36,26 +33,18 @@ type Request struct {
 	Listen *Listen `json:"listen,omitempty"`
 	Ask    *Ask    `json:"ask,omitempty"`
 	Mount  *Mount  `json:"mount,omitempty"`
-	// Gate concerns the crash points of the mounted disks.
-	Gate *volatile.GateRequest `json:"gate,omitempty"`
 	// Sync makes all writes to the mounted disks durable.
 	Sync bool `json:"sync,omitempty"`
 	// Power discards the unsynced writes of all mounted disks. The node must be down.
 	Power bool `json:"power,omitempty"`
-	// Corrupt is a step of a fault that damages a file.
-	Corrupt *damage.Request `json:"corrupt,omitempty"`
-	// Erase unmounts all disks, and empties each directory in this one. The node must be down.
-	Erase string `json:"erase,omitempty"`
 	// Dropped requests the counters of a foreign system's packets that Rules.Deaf has dropped.
 	Dropped bool `json:"dropped,omitempty"`
-	// Trouble concerns the malfunction of the mounted disks.
-	Trouble *volatile.TroubleRequest `json:"trouble,omitempty"`
 	// Inspect requests Response.Tampered.
 	Inspect bool `json:"inspect,omitempty"`
 	// Load requests the processor load of the machine, measured for this time in ns.
 	Load time.Duration `json:"load,omitempty"`
-	// Clock concerns the time of day of the other processes in the agent's PID namespace.
-	Clock *vdso.Request `json:"clock,omitempty"`
+	// Order is a request about the disks or the clock of a foreign node. Its format is internal.
+	Order string `json:"order,omitempty"`
 }
 
 // A Response is the result of a request, or contains new records.
@@ -73,24 +62,11 @@ type Response struct {
 	Refusal string            `json:"refusal,omitempty"` // result of an Ask that got a wrong answer
 	Lost    int64             `json:"lost,omitempty"`    // result of Request.Power, in bytes
 	Dropped map[string]int64  `json:"dropped,omitempty"` // result of Request.Dropped, by sender
-	Corrupt damage.Response   `json:"corrupt,omitzero"`  // result of Request.Corrupt
-	// Gate is the result of Request.Gate.
-	Gate *volatile.GateState `json:"gate,omitempty"`
 	// Tampered means that the node has at some time changed or removed rules that were in force. It is a
 	// result of Request.Rules and Request.Inspect, and needs Hello.Guard.
 	Tampered bool `json:"tampered,omitempty"`
-	// Readings are the result of Request.Clock.
-	Readings []vdso.Reading `json:"readings,omitempty"`
-	// Trouble is the result of Request.Trouble.
-	Trouble *volatile.TroubleState `json:"trouble,omitempty"`
-	// Names is a result of Request.Power, with an element for each disk in the order of mounting.
-	Names []LostNames `json:"names,omitempty"`
-}
-
-// LostNames are the changes of a disk's directories that a power loss has undone.
-type LostNames struct {
-	Count int                 `json:"count"`
-	Some  []volatile.LostName `json:"some,omitempty"` // the first is the most likely to have held data
+	// Order is the result of Request.Order, and a further one of Request.Power. Its format is internal.
+	Order string `json:"order,omitempty"`
 }
 
 // Ask is a probe of the agent's own node. No rule disturbs it.

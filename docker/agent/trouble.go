@@ -7,11 +7,12 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
 
 // serveTrouble performs a request about the malfunction of the disks. An agent that is sabotaged causes none.
-func (a *agent) serveTrouble(r volatile.TroubleRequest) (_ *volatile.TroubleState, err error) {
+func (a *agent) serveTrouble(r volatile.TroubleRequest) (_ volatile.TroubleState, err error) {
 	d := &a.disks
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -25,7 +26,7 @@ func (a *agent) serveTrouble(r volatile.TroubleRequest) (_ *volatile.TroubleStat
 	}
 	var s volatile.TroubleState
 	s.Now, s.Affected = d.troubler.State()
-	return &s, err
+	return s, err
 }
 
 // namedMax limits the lost names that a response has for a disk.
@@ -33,7 +34,7 @@ const namedMax = 3
 
 // summarize returns the count of names, and those that most likely held data: directories and large
 // files that are gone.
-func summarize(names []volatile.LostName) LostNames {
+func summarize(names []volatile.LostName) order.LostNames {
 	rank := func(n volatile.LostName) int {
 		switch {
 		case n.Gone && n.Dir:
@@ -46,5 +47,5 @@ func summarize(names []volatile.LostName) LostNames {
 	slices.SortStableFunc(names, func(a, b volatile.LostName) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Size, a.Size))
 	})
-	return LostNames{Count: len(names), Some: names[:min(len(names), namedMax)]}
+	return order.LostNames{Count: len(names), Some: names[:min(len(names), namedMax)]}
 }

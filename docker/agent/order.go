@@ -1,0 +1,45 @@
+//go:build linux
+
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/vdso"
+)
+
+// serveOrder performs the order.Request in text, and returns its order.Response as text.
+func (a *agent) serveOrder(ctx context.Context, hello Hello, text string) (_ string, err error) {
+	var r order.Request
+	if err := json.Unmarshal([]byte(text), &r); err != nil {
+		return "", err
+	}
+	var resp order.Response
+	switch {
+	case r.Clock != nil && a.sabotaged:
+		resp.Clock, err = a.clocks.Serve(ctx, vdso.Request{Read: r.Clock.Read})
+	case r.Clock != nil: // the agent of a clock gets no Hello
+		resp.Clock, err = a.clocks.Serve(ctx, *r.Clock)
+	case hello.Node == "":
+		err = errNoHello
+	case r.Gate != nil:
+		resp.Gate = a.serveGate(ctx, *r.Gate)
+	case r.Trouble != nil:
+		resp.Trouble, err = a.serveTrouble(*r.Trouble)
+	case r.Corrupt != nil:
+		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
+	case r.Erase != "":
+		err = a.disks.erase(r.Erase)
+	default:
+		err = errors.New("the order asks for nothing that this agent knows")
+	}
+	return encodeResult(resp), err
+}
+
+func encodeResult(r order.Response) string {
+	text, _ := json.Marshal(r) // it has only plain data
+	return string(text)
+}

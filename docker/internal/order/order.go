@@ -1,0 +1,39 @@
+// Package order has the requests to an agent about the disks and the clock of a foreign node. They
+// travel as text within the messages of package agent, so that their types are no part of the API.
+package order
+
+import (
+	"github.com/torture-harness/torture/docker/internal/damage"
+	"github.com/torture-harness/torture/docker/internal/vdso"
+	"github.com/torture-harness/torture/docker/internal/volatile"
+)
+
+// A Request asks the agent for one action. Exactly one field is set.
+type Request struct {
+	// Gate concerns the crash points of the mounted disks.
+	Gate *volatile.GateRequest `json:"gate,omitempty"`
+	// Trouble concerns the malfunction of the mounted disks.
+	Trouble *volatile.TroubleRequest `json:"trouble,omitempty"`
+	// Corrupt is a step of a fault that damages a file.
+	Corrupt *damage.Request `json:"corrupt,omitempty"`
+	// Erase unmounts all disks, and empties each directory in this one. The node must be down.
+	Erase string `json:"erase,omitempty"`
+	// Clock concerns the time of day of the other processes in the agent's PID namespace.
+	Clock *vdso.Request `json:"clock,omitempty"`
+}
+
+// A Response has the result of a Request, in the field of the same name.
+type Response struct {
+	Gate    volatile.GateState    `json:"gate,omitzero"`
+	Trouble volatile.TroubleState `json:"trouble,omitzero"`
+	Corrupt damage.Response       `json:"corrupt,omitzero"`
+	Clock   []vdso.Reading        `json:"clock,omitempty"`
+	// Names is a result of a power loss, with an element for each disk in the order of mounting.
+	Names []LostNames `json:"names,omitempty"`
+}
+
+// LostNames are the changes of a disk's directories that a power loss has undone.
+type LostNames struct {
+	Count int                 `json:"count"`
+	Some  []volatile.LostName `json:"some,omitempty"` // the first is the most likely to have held data
+}
