@@ -10,6 +10,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types"
@@ -154,11 +155,7 @@ func (l *link) ask(ctx context.Context, r agent.Request) (agent.Response, error)
 	l.pending[r.ID] = answer
 	line, err := json.Marshal(r)
 	if err == nil {
-		// If the request cannot be written in time, the connection is closed: the rest of a
-		// partial request would be mixed with the next one.
-		stop := context.AfterFunc(ctx, l.conn.Close)
-		_, err = l.conn.Conn.Write(append(line, '\n'))
-		stop()
+		err = writeRequest(ctx, l.conn, append(line, '\n'))
 	}
 	l.mu.Unlock()
 	if err != nil {
@@ -179,6 +176,26 @@ func (l *link) ask(ctx context.Context, r agent.Request) (agent.Response, error)
 		l.mu.Unlock()
 		return agent.Response{}, fmt.Errorf("the fault agent does not answer: %w", ctx.Err())
 	}
+}
+
+// writeGrace is the time in which a write may still complete after its caller has given up.
+const writeGrace = time.Second
+
+// writeRequest writes a line to an agent. If the write outlasts ctx by writeGrace, the connection is
+// closed, since the rest of a partial request would be mixed with the next one. Without that grace, any
+// cancelled probe could make the other requests to the agent fail.
+func writeRequest(ctx context.Context, conn *types.HijackedResponse, line []byte) error {
+	written := make(chan struct{})
+	defer close(written)
+	defer context.AfterFunc(ctx, func() {
+		select {
+		case <-written:
+		case <-time.After(writeGrace):
+			conn.Close()
+		}
+	})()
+	_, err := conn.Conn.Write(line)
+	return err
 }
 
 // order is like ask for a request about the disks or the clock of a foreign node.
