@@ -11,8 +11,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 )
 
@@ -46,7 +46,7 @@ func (a *clockAgent) ask(ctx context.Context, m *member, id string, r vdso.Reque
 	}
 	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()
-	answer, err := l.order(ctx, order.Request{Clock: &r})
+	answer, err := l.control(ctx, control.Request{Clock: &r})
 	if err == errLost {
 		a.mu.Lock()
 		defer a.mu.Unlock()

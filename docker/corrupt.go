@@ -11,8 +11,8 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/damage"
-	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
@@ -48,7 +48,7 @@ func (m *foreign) equipForCorruption(host *container.HostConfig) {
 
 // askCorrupter has the node's agent carry out one step of a corruption.
 func (m *member) askCorrupter(ctx context.Context, r damage.Request) (damage.Response, error) {
-	resp, err := m.link.order(ctx, order.Request{Corrupt: &r})
+	resp, err := m.link.control(ctx, control.Request{Corrupt: &r})
 	if err != nil {
 		return resp.Corrupt, m.errorf("corrupt: %w", err)
 	}

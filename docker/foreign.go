@@ -11,8 +11,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
 )
@@ -53,16 +53,16 @@ const standInPort = foreignProbePort + 1
 type foreign struct {
 	*member
 	node      system.Node
-	settings  container.HostConfig              // of the node's container, without mounts; equipAgent sets them
-	started   event                             // the first process has started
-	listening event                             // the probe Alive has succeeded
-	ready     event                             // so has the probe Ready
-	finished  atomic.Bool                       // the last process has ended by itself with exit code 0
-	mounts    string                            // directory of the engine's machine in which the agent mounts volatile disks; "": none
-	lost      atomic.Int64                      // unsynced bytes that the last power loss discarded
-	lostNames atomic.Pointer[[]order.LostNames] // of the last power loss, by data directory
-	probing   sync.Mutex                        // held during a probe for the leader, so that no older answer replaces a newer one
-	refused   bool                              // the log has a wrong answer to that probe; guarded by probing
+	settings  container.HostConfig                // of the node's container, without mounts; equipAgent sets them
+	started   event                               // the first process has started
+	listening event                               // the probe Alive has succeeded
+	ready     event                               // so has the probe Ready
+	finished  atomic.Bool                         // the last process has ended by itself with exit code 0
+	mounts    string                              // directory of the engine's machine in which the agent mounts volatile disks; "": none
+	lost      atomic.Int64                        // unsynced bytes that the last power loss discarded
+	lostNames atomic.Pointer[[]control.LostNames] // of the last power loss, by data directory
+	probing   sync.Mutex                          // held during a probe for the leader, so that no older answer replaces a newer one
+	refused   bool                                // the log has a wrong answer to that probe; guarded by probing
 	writes    writeCount
 	log       *fatalLog
 	clock     clockAgent

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/nemesis"
@@ -99,7 +99,7 @@ func (m *member) repairDisk(ctx context.Context) error {
 }
 
 func (m *member) askTrouble(ctx context.Context, r volatile.TroubleRequest) (*volatile.TroubleState, error) {
-	answer, err := m.link.order(ctx, order.Request{Trouble: &r})
+	answer, err := m.link.control(ctx, control.Request{Trouble: &r})
 	if err != nil {
 		return nil, m.errorf("disk: %w", err)
 	}

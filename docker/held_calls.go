@@ -8,7 +8,7 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
 
@@ -17,9 +17,9 @@ const signalTimeout = 3 * time.Second
 
 // askGate sends r to the gate of the node's disks.
 func (m *member) askGate(ctx context.Context, r volatile.GateRequest) (volatile.GateState, error) {
-	resp, err := m.link.order(ctx, order.Request{Gate: &r})
+	resp, err := m.link.control(ctx, control.Request{Gate: &r})
 	if err == errLost { // a repetition is harmless
-		resp, err = m.link.order(ctx, order.Request{Gate: &r})
+		resp, err = m.link.control(ctx, control.Request{Gate: &r})
 	}
 	return resp.Gate, err
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -198,19 +198,19 @@ func writeRequest(ctx context.Context, conn *types.HijackedResponse, line []byte
 	return err
 }
 
-// order is like ask for a request about the disks or the clock of a foreign node.
-func (l *link) order(ctx context.Context, r order.Request) (order.Response, error) {
-	resp, err := l.ask(ctx, agent.Request{Order: string(histories.Encode(r))})
+// control is like ask for a request about the disks or the clock of a foreign node.
+func (l *link) control(ctx context.Context, r control.Request) (control.Response, error) {
+	resp, err := l.ask(ctx, agent.Request{Control: string(histories.Encode(r))})
 	if err != nil {
-		return order.Response{}, err
+		return control.Response{}, err
 	}
 	return resultOf(resp)
 }
 
-// resultOf returns the content of resp.Order, which may be empty.
-func resultOf(resp agent.Response) (r order.Response, err error) {
-	if resp.Order != "" {
-		err = json.Unmarshal([]byte(resp.Order), &r)
+// resultOf returns the content of resp.Control, which may be empty.
+func resultOf(resp agent.Response) (r control.Response, err error) {
+	if resp.Control != "" {
+		err = json.Unmarshal([]byte(resp.Control), &r)
 	}
 	return r, err
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/docker/internal/order"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
 )
@@ -50,7 +50,7 @@ func (m *foreign) renew(ctx context.Context) error {
 		return m.errorf("remove the container: %w", err)
 	}
 	if len(m.node.Data) > 0 {
-		if _, err := m.link.order(ctx, order.Request{Erase: disksDir}); err != nil {
+		if _, err := m.link.control(ctx, control.Request{Erase: disksDir}); err != nil {
 			return m.errorf("erase the data directories: %w", err)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/probe"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/host"
@@ -117,8 +117,8 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 		resp.Load, err = measureLoad(ctx, r.Load)
 	case r.Listen != nil:
 		err = a.listener.set(*r.Listen)
-	case r.Order != "":
-		resp.Order, err = a.serveOrder(ctx, hello, r.Order)
+	case r.Control != "":
+		resp.Control, err = a.serveControl(ctx, hello, r.Control)
 	case hello.Node == "":
 		err = errNoHello
 	case r.Rules != nil && !a.sabotaged:
@@ -146,9 +146,9 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 	case r.Sync:
 		a.disks.sync()
 	case r.Power && !a.sabotaged:
-		var names []order.LostNames
+		var names []control.LostNames
 		resp.Lost, names, err = a.disks.losePower()
-		resp.Order = encodeResult(order.Response{Names: names})
+		resp.Control = encodeResult(control.Response{Names: names})
 	case r.Power:
 	case r.Disk && hello.Foreign:
 		resp.Disk = a.disks.state()

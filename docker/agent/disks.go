@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
 
@@ -48,7 +48,7 @@ func (d *disks) sync() {
 }
 
 // losePower returns how many unsynced bytes it has discarded, and the lost names of each disk.
-func (d *disks) losePower() (lost int64, names []order.LostNames, err error) {
+func (d *disks) losePower() (lost int64, names []control.LostNames, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, disk := range d.all {

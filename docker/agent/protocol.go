@@ -43,8 +43,8 @@ type Request struct {
 	Inspect bool `json:"inspect,omitempty"`
 	// Load requests the processor load of the machine, measured for this time in ns.
 	Load time.Duration `json:"load,omitempty"`
-	// Order is a request about the disks or the clock of a foreign node. Its format is internal.
-	Order string `json:"order,omitempty"`
+	// Control is a request about the disks or the clock of a foreign node. Its format is internal.
+	Control string `json:"control,omitempty"`
 }
 
 // A Response is the result of a request, or contains new records.
@@ -65,8 +65,8 @@ type Response struct {
 	// Tampered means that the node has at some time changed or removed rules that were in force. It is a
 	// result of Request.Rules and Request.Inspect, and needs Hello.Guard.
 	Tampered bool `json:"tampered,omitempty"`
-	// Order is the result of Request.Order, and a further one of Request.Power. Its format is internal.
-	Order string `json:"order,omitempty"`
+	// Control is the result of Request.Control, and a further one of Request.Power. Its format is internal.
+	Control string `json:"control,omitempty"`
 }
 
 // Ask is a probe of the agent's own node. No rule disturbs it.

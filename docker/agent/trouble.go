@@ -7,7 +7,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 )
 
@@ -34,7 +34,7 @@ const namedMax = 3
 
 // summarize returns the count of names, and those that most likely held data: directories and large
 // files that are gone.
-func summarize(names []volatile.LostName) order.LostNames {
+func summarize(names []volatile.LostName) control.LostNames {
 	rank := func(n volatile.LostName) int {
 		switch {
 		case n.Gone && n.Dir:
@@ -47,5 +47,5 @@ func summarize(names []volatile.LostName) order.LostNames {
 	slices.SortStableFunc(names, func(a, b volatile.LostName) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Size, a.Size))
 	})
-	return order.LostNames{Count: len(names), Some: names[:min(len(names), namedMax)]}
+	return control.LostNames{Count: len(names), Some: names[:min(len(names), namedMax)]}
 }

@@ -7,17 +7,17 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/torture-harness/torture/docker/internal/order"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 )
 
-// serveOrder performs the order.Request in text, and returns its order.Response as text.
-func (a *agent) serveOrder(ctx context.Context, hello Hello, text string) (_ string, err error) {
-	var r order.Request
+// serveControl performs the control.Request in text, and returns its control.Response as text.
+func (a *agent) serveControl(ctx context.Context, hello Hello, text string) (_ string, err error) {
+	var r control.Request
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
 		return "", err
 	}
-	var resp order.Response
+	var resp control.Response
 	switch {
 	case r.Clock != nil && a.sabotaged:
 		resp.Clock, err = a.clocks.Serve(ctx, vdso.Request{Read: r.Clock.Read})
@@ -34,12 +34,12 @@ func (a *agent) serveOrder(ctx context.Context, hello Hello, text string) (_ str
 	case r.Erase != "":
 		err = a.disks.erase(r.Erase)
 	default:
-		err = errors.New("the order asks for nothing that this agent knows")
+		err = errors.New("the request asks for nothing that this agent knows")
 	}
 	return encodeResult(resp), err
 }
 
-func encodeResult(r order.Response) string {
+func encodeResult(r control.Response) string {
 	text, _ := json.Marshal(r) // it has only plain data
 	return string(text)
 }

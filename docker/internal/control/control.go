@@ -1,6 +1,6 @@
-// Package order has the requests to an agent about the disks and the clock of a foreign node. They
+// Package control has the requests to an agent about the disks and the clock of a foreign node. They
 // travel as text within the messages of package agent, so that their types are no part of the API.
-package order
+package control
 
 import (
 	"github.com/torture-harness/torture/docker/internal/damage"
