@@ -13,7 +13,9 @@ func TestContainerTransactions(t *testing.T) {
 		depotCase{workload: "list-append", defect: "no-disk", anomaly: "incompatible-order", finds: "state kept only in memory",
 			faults: []string{killOne}, flags: model("read-committed")},
 		depotCase{workload: "list-append", finds: "state kept only in memory", faults: []string{killOne}},
-		depotCase{workload: "list-append", defect: "old-snapshot", anomaly: "G2-item", finds: "write skew", flags: model("serializable")},
+		// About one transaction in 130 shows the defect, and a run of the default length may have only 300.
+		depotCase{workload: "list-append", defect: "old-snapshot", anomaly: "G2-item", finds: "write skew",
+			flags: append(model("serializable"), "--rate", "1000", "--time-limit", "5s")},
 		depotCase{workload: "rw-register"},
 		depotCase{workload: "rw-register", defect: "no-conflicts", anomaly: "lost-update", flags: model("snapshot-isolation")},
 		depotCase{workload: "long-fork"},
