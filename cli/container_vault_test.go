@@ -203,7 +203,11 @@ func TestVaultControls(t *testing.T) {
 	v := nightlyVaults(t)
 	controls := slices.Clone(vaultControls)
 	for _, c := range vaultDefects {
-		if control := (vaultCase{"", c.nodes, c.flags}); !slices.Contains(controls, control) {
+		control := vaultCase{"", c.nodes, c.flags}
+		if c.nodes%2 == 0 { // even halves have no quorum, so few changes of the members succeed
+			control.flags += " --time-limit 2m"
+		}
+		if !slices.Contains(controls, control) {
 			controls = append(controls, control)
 		}
 	}
