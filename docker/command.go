@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
@@ -118,7 +119,7 @@ func (m *foreign) perform(ctx context.Context, name string, c system.Command, ta
 	for i, word := range words {
 		words[i] = strings.NewReplacer("$TORTURE_TARGET", target, "${TORTURE_TARGET}", target).Replace(word)
 	}
-	id, output, err := m.execute(limited, words, "TORTURE_TARGET="+target, mark)
+	id, output, err := m.w.execute(limited, m.nodeID, m.enter, words, "TORTURE_TARGET="+target, mark)
 	var exit exitError
 	switch {
 	case errors.As(err, &exit) && exit.notFound() && m.runs(ctx) == nil && m.currentLife() == life:
@@ -135,19 +136,22 @@ func (m *foreign) perform(ctx context.Context, name string, c system.Command, ta
 		}
 		ending, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		_, _, _ = m.execute(ending, []string{"/bin/sh", "-c", endAttempt, "sh", mark}) // lingers tells the result
+		_, _, _ = m.w.execute(ending, m.nodeID, m.enter, []string{"/bin/sh", "-c", endAttempt, "sh", mark}) // lingers tells the result
 	}
 	return output, err
 }
 
-// execute runs a program in the node's container until it or ctx ends. id is "" if it was not started.
-func (m *foreign) execute(ctx context.Context, words []string, env ...string) (id, stdout string, err error) {
-	cli := m.w.cli
-	created, err := cli.ContainerExecCreate(ctx, m.nodeID, container.ExecOptions{Cmd: words, Env: env, AttachStdout: true, AttachStderr: true})
+// A starter starts the command that the engine has created with this ID, and returns the connection to its output.
+type starter func(ctx context.Context, id string) (types.HijackedResponse, error)
+
+// execute runs a program in a container until it or ctx ends. id is "" if it was not started.
+func (w *World) execute(ctx context.Context, containerID string, start starter, words []string, env ...string) (id, stdout string, err error) {
+	cli := w.cli
+	created, err := cli.ContainerExecCreate(ctx, containerID, container.ExecOptions{Cmd: words, Env: env, AttachStdout: true, AttachStderr: true})
 	if err != nil {
 		return "", "", unsent(err.Error())
 	}
-	conn, err := m.enter(ctx, created.ID)
+	conn, err := start(ctx, created.ID)
 	if errors.As(err, new(unsent)) {
 		return "", "", err
 	} else if err != nil {

@@ -1,15 +1,14 @@
 package docker
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
+	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
 
@@ -61,26 +60,18 @@ func (m *foreign) runs(ctx context.Context) error {
 func (w *World) exec(ctx context.Context, id string, command []string) error {
 	ctx, cancel := context.WithTimeout(ctx, engine.Timeout)
 	defer cancel()
-	created, err := w.cli.ContainerExecCreate(ctx, id, container.ExecOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
-	if err != nil {
-		return err
+	attach := func(ctx context.Context, id string) (types.HijackedResponse, error) {
+		return w.cli.ContainerExecAttach(ctx, id, container.ExecAttachOptions{})
 	}
-	conn, err := w.cli.ContainerExecAttach(ctx, created.ID, container.ExecAttachOptions{})
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, conn.Close)()
-	var output bytes.Buffer
-	_ = demultiplex(&output, io.LimitReader(conn.Reader, 1<<20)) // only the exit code counts
-	ended, err := w.cli.ContainerExecInspect(ctx, created.ID)
+	_, _, err := w.execute(ctx, id, attach, command)
+	var exit exitError
 	switch {
+	case errors.As(err, &exit):
+		return fmt.Errorf("%q exits with %d: %q", command, exit.code, exit.output)
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("%q does not end: %w", command, err)
 	case err != nil:
 		return fmt.Errorf("run %q: %w", command, err)
-	case ended.Running:
-		return fmt.Errorf("%q does not end", command)
-	case ended.ExitCode != 0:
-		return fmt.Errorf("%q exits with %d: %.200q", command, ended.ExitCode, bytes.TrimSpace(output.Bytes()))
 	}
 	return nil
 }

@@ -159,7 +159,7 @@ func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
 	if ctx.Err() != nil {
 		return ErrInterrupted
 	}
-	if tr.System = &s; err != nil {
+	if err != nil {
 		return err
 	}
 	return tr.Resolved(s)
