@@ -25,7 +25,7 @@ const corruptModel = "silent damage to one file of a node that is down; reads re
 // harm is what corruptions have done to a node. member.mu guards it.
 type harm struct {
 	latest   corruption.Damage // the zero value: the node was never damaged
-	present  int               // damages that no restore has undone
+	present  int               // damages that no restore or erasure has undone
 	exits    int               // in quick succession, of a node that restarts by its own policy
 	exited   time.Time         // time of the last of these
 	lastExit string            // how the node last failed to run, such as "exit 1"
@@ -123,6 +123,17 @@ func (m *member) damage(ctx context.Context, f nemesis.Fault) error {
 		_, err = m.askCorrupter(ctx, damage.Request{Listen: true})
 		return err
 	})
+}
+
+// noteErasure notes that the node's data directories have been emptied. The node is then judged as any other.
+func (m *member) noteErasure() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.harm.present > 0 {
+		m.harm.present, m.harm.exits = 0, 0
+		m.w.setDamaged(m.name, false)
+		m.w.out.put(m.op(corruption.ErasureRecord, nil), 0)
+	}
 }
 
 func (w *World) setDamaged(name string, damaged bool) {

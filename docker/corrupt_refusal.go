@@ -75,7 +75,7 @@ func (m *member) withdraw(ctx context.Context) error {
 		return err
 	}
 	select {
-	case <-m.logSaved: // the records of its complaints must precede that of the restore
+	case <-m.logSaved: // its complaints must be excused before the damage is gone
 	case <-ctx.Done():
 	}
 	m.mu.Lock()

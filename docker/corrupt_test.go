@@ -1,13 +1,16 @@
 package docker
 
 import (
+	"bytes"
 	"io"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/logmark"
 	"github.com/torture-harness/torture/internal/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -85,10 +88,16 @@ func TestCorrupt(t *testing.T) {
 	t.Run("restored", func(t *testing.T) {
 		cfg := cluster(t, "-damaged exit")
 		cfg.Foreign.System.Nodes[0].Restart = true
+		cfg.Foreign.System.Nodes[0].FatalLogs = []string{"."}
 		d := start(t, cfg)
 		d.do("n1", "add", 1)
 		d.refuses("n1", "exit 1", true)
 		d.reads("n1", "[1]")
+		log, _ := os.ReadFile(store.Dir(cfg.Dir).NodePath("n1", store.NodeLogName))
+		lines := bytes.Split(bytes.TrimSpace(log), []byte("\n"))
+		if !bytes.Contains(log, []byte(logmark.DamagedFile)) || logmark.Excused(lines[0]) || logmark.Excused(lines[len(lines)-1]) {
+			t.Errorf("want excuses for the starts with the damaged file alone:\n%s", log)
+		}
 	})
 	t.Run("hangs", func(t *testing.T) {
 		cfg := cluster(t, "-damaged hang")

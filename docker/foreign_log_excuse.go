@@ -45,6 +45,8 @@ func (m *foreign) excusing(log io.WriteCloser) io.WriteCloser {
 		switch {
 		case m.seat.vacatedBy.Load() != nil: // a node that joins may give up on peers that it cannot reach
 			return logmark.OutOfGroup
+		case m.harmed().present > 0:
+			return logmark.DamagedFile
 		case m.mounts != "" && m.diskExcuses(m.w.ctx, life):
 			return logmark.FailingDisk
 		}

@@ -182,7 +182,7 @@ func (w *World) addMember(ctx context.Context, fault string, at, target *foreign
 	}
 	members := target.node.Members
 	if members.Rejoin != nil && !c.renewed {
-		if err := target.renew(ctx); err != nil {
+		if err := target.withContainer(ctx, func() error { return target.renew(ctx) }); err != nil {
 			if ctx.Err() == nil {
 				w.fail(err)
 			}

@@ -32,14 +32,9 @@ func rejoining(n system.Node) system.Node {
 }
 
 // renew ends the process of a removed node, erases its data, and replaces its container, since the
-// engine cannot change a container's variables. The node stays down until unpark.
+// engine cannot change a container's variables. The node stays down until unpark. The caller holds
+// m.containerLock.
 func (m *foreign) renew(ctx context.Context) error {
-	select {
-	case m.containerLock <- struct{}{}:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	defer func() { <-m.containerLock }()
 	m.seat.parked.Store(true)
 	if s := m.now(); s == running || s == paused {
 		if err := m.kill(ctx, histories.CrashRemoved); err != nil {
@@ -53,6 +48,7 @@ func (m *foreign) renew(ctx context.Context) error {
 		if _, err := m.link.control(ctx, control.Request{Erase: disksDir}); err != nil {
 			return m.errorf("erase the data directories: %w", err)
 		}
+		m.noteErasure()
 	}
 	n, err := m.w.inherit(ctx, m.node)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/logmark"
 	"github.com/torture-harness/torture/internal/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
@@ -224,7 +225,14 @@ func foreignRejoin(d *driver) {
 		d.t.Fatal(err)
 	}
 	d.expectText(string(d.record(0, "n3", histories.CrashRecord).Value), histories.CrashRemoved)
+	n3 := d.w.byName["n3"]
+	n3.mu.Lock()
+	n3.harm.present = 1 // as after a corruption
+	n3.mu.Unlock()
 	d.administered(f, false, "n1", true)
+	if d.record(0, "n3", corruption.ErasureRecord); n3.harmed().present != 0 {
+		d.t.Error("an erased node counts as damaged")
+	}
 	d.expectText(state("n3"), "running [STATE=existing], old file: false, given file: true")
 	log, _ := os.ReadFile(store.Dir(d.w.cfg.Dir).NodePath("n3", store.NodeLogName))
 	if strings.Count(string(log), "listening") != 2 || strings.Count(string(log), logmark.OutOfGroup) != 1 {

@@ -18,6 +18,7 @@ func TestDamagedNodeMayEndOrDecline(t *testing.T) {
 	exit, loop := nodeRecord("n1", histories.CrashRecord, `{"kind":"exit 1"}`), nodeRecord("n1", histories.CrashRecord, `{"kind":"supervised"}`)
 	own, other := nodeRecord("n1", corruption.DamageRecord, `{}`), nodeRecord("n2", corruption.DamageRecord, `{}`)
 	restored := nodeRecord("n1", corruption.RefusalRecord, `{"restored":true}`)
+	erased := nodeRecord("n1", corruption.ErasureRecord, `null`)
 	ask := histories.Op{Type: histories.Invoke, F: "read", Node: "n1", Final: true}
 	fail := ask
 	fail.Type = histories.Fail
@@ -31,6 +32,10 @@ func TestDamagedNodeMayEndOrDecline(t *testing.T) {
 		{[]histories.Op{own, restored, exit}, true, false},
 		{[]histories.Op{own, own, restored, exit}, false, false},
 		{[]histories.Op{own, restored, ask, fail}, false, true},
+		{[]histories.Op{own, exit, erased}, false, false},
+		{[]histories.Op{own, own, erased, exit}, true, false},
+		{[]histories.Op{own, erased, ask, fail}, false, true},
+		{[]histories.Op{own, erased, own, exit}, false, false},
 		{[]histories.Op{other, exit}, true, false},
 		{[]histories.Op{own, ask, fail, loop, loop, loop}, false, false},
 		{[]histories.Op{other, ask, fail, loop, loop, loop}, true, true},

@@ -14,6 +14,7 @@ import (
 const (
 	DamageRecord  = "corrupted" // one of its files was damaged while it was down (Op.Value: Damage)
 	RefusalRecord = "refused"   // it did not run with a damaged file (Op.Value: Refusal)
+	ErasureRecord = "erased"    // its data directories were emptied, and all damage with them
 )
 
 // StaysDown is the error of an operation at a damaged node that will not run again.
@@ -73,7 +74,7 @@ type Account struct {
 	Damages  int
 	Restored int  // refusals after which the node got its files back
 	Down     bool // the node stays down
-	// spans has, for each damage, the index of its record and that of the restore, or histories.Never.
+	// spans has, for each damage, the index of its record and that of the restore or erasure, or histories.Never.
 	spans [][2]int
 }
 
@@ -84,7 +85,7 @@ type Accounts map[string]Account
 func Read(h histories.History) (all Accounts) {
 	for i := range h.Len() {
 		f := h.F(i)
-		if f != DamageRecord && f != RefusalRecord || h.Process(i).Client() {
+		if f != DamageRecord && f != RefusalRecord && f != ErasureRecord || h.Process(i).Client() {
 			continue
 		}
 		node := h.Process(i).String()
@@ -94,6 +95,11 @@ func Read(h histories.History) (all Accounts) {
 			a.Damages, a.spans = a.Damages+1, append(a.spans, [2]int{i, histories.Never})
 		case !known:
 			continue
+		case f == ErasureRecord:
+			a.Down = false
+			for j := range a.spans {
+				a.spans[j][1] = min(a.spans[j][1], i)
+			}
 		default:
 			r, _ := histories.Decode[Refusal](h.At(i))
 			if a.Down = !r.Restored; r.Restored {
@@ -108,8 +114,8 @@ func Read(h histories.History) (all Accounts) {
 	return all
 }
 
-// Damaged reports whether the node had some damage at op i that no restore had undone. The node may
-// then end or decline requests, however old the damage is, since it may read the file at any time.
+// Damaged reports whether the node had some damage at op i that no restore or erasure had undone. The
+// node may then end or decline requests, however old the damage is, since it may read the file at any time.
 func (all Accounts) Damaged(node string, i int) bool {
 	return slices.ContainsFunc(all[node].spans, func(span [2]int) bool { return span[0] < i && i < span[1] })
 }

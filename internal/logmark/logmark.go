@@ -2,15 +2,19 @@
 // that line.
 package logmark
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // The marks.
 const (
 	FailingDisk = " [torture: the disk was failing]"
 	OutOfGroup  = " [torture: the node was out of its group]"
+	DamagedFile = " [torture: the node had a damaged file]"
 )
 
 // Excused reports whether a line of a log, without its end, has a mark.
 func Excused(line []byte) bool {
-	return bytes.HasSuffix(line, []byte(FailingDisk)) || bytes.HasSuffix(line, []byte(OutOfGroup))
+	return slices.ContainsFunc([]string{FailingDisk, OutOfGroup, DamagedFile}, func(mark string) bool { return bytes.HasSuffix(line, []byte(mark)) })
 }

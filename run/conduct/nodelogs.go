@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
-	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -22,7 +20,6 @@ func nodeLogs(dir string, tr *run.Trial, h histories.History) checker.Checker {
 	var found []checker.Anomaly
 	var unreadable error
 	due, read, more := 0, 0, 0
-	damaged := corruption.Read(h)
 	for _, n := range tr.Nodes {
 		patterns, err := tr.LogPatterns(n)
 		if len(patterns) == 0 && err == nil {
@@ -33,10 +30,6 @@ func nodeLogs(dir string, tr *run.Trial, h histories.History) checker.Checker {
 			var matched int
 			lines, matched, err = searchLog(dir, n, patterns)
 			dateLines(lines, n, h)
-			if _, ok := damaged[n]; ok { // it may well complain of a damaged file
-				lines = slices.DeleteFunc(lines, func(line checker.Anomaly) bool { return len(line.Ops) == 0 || damaged.Damaged(n, line.Ops[0]) })
-				matched = len(lines)
-			}
 			found, more = append(found, lines...), more+matched-len(lines)
 		}
 		if err == nil {
