@@ -71,7 +71,7 @@ var vaultControls = []vaultCase{
 	{"", 3, "--nemesis kill,partition,pause --trigger leader --interval 1s --workload cas"},
 	{"", 3, "--nemesis power,partition --trigger log:leading --interval 1s --workload register"},
 	{"", 3, "--nemesis clock,disk,corrupt,membership,maintenance --interval 1s --workload cas"},
-	{"", 3, "--nemesis all --interval 1s --read-share 0.3"},
+	{"", 3, "--nemesis all --interval 1s --read-share 0.3 --time-limit 3m"}, // sixteen kinds take turns
 }
 
 // vaults runs clusters of internal/stranger/vault.
