@@ -10,7 +10,7 @@ import (
 )
 
 // takingOut are the other kinds of faults that count against the budget.
-var takingOut = []string{"kill", "membership", "partition", "pause", "power", "stop"}
+var takingOut = []string{"disk", "kill", "membership", "partition", "pause", "power", "stop"}
 
 // excusedKind reports whether faults of a kind may have been too few because a damaged node stayed
 // down, and so used up the budget. It then notes that the kind was not tested.

@@ -51,13 +51,13 @@ func TestDamagedNodeMayEndOrDecline(t *testing.T) {
 func TestNodeThatStaysDownMakesNoRunVacuous(t *testing.T) {
 	for refusal, want := range map[string][]string{
 		`{"restored":false}`: {"fault-not-verified:delay"},
-		`{"restored":true}`:  {"fault-not-verified:delay", "fault-not-verified:kill"},
+		`{"restored":true}`:  {"fault-not-verified:delay", "fault-not-verified:disk", "fault-not-verified:kill"},
 	} {
 		ops := []histories.Op{nodeRecord("n1", corruption.DamageRecord, `{}`), nodeRecord("n1", corruption.RefusalRecord, refusal)}
 		for _, op := range afterFault(t, "corrupt", "").All() { // its operations succeed only after the cure
 			ops = append(ops, op)
 		}
-		r := Stats(StatsOptions{Faults: []string{"corrupt", "delay", "kill"}, MinOps: 2}).Check(t.Context(), inTurn(t, ops...))
+		r := Stats(StatsOptions{Faults: []string{"corrupt", "delay", "disk", "kill"}, MinOps: 2}).Check(t.Context(), inTurn(t, ops...))
 		if got := anomalyKinds(r); !slices.Equal(got, want) {
 			t.Errorf("%s: %v, want %v", refusal, got, want)
 		}
