@@ -46,7 +46,7 @@ func (p Place) can() abilities {
 }
 
 // Repeatable reports whether a manifest and its schedule decide the whole history of a run in p.
-// Only such a run can be shrunk, or compared with its replay.
+// Only such a run can be shrunk by Shrink, or compared with its replay.
 func (p Place) Repeatable() bool { return p.can().repeatable }
 
 // InProcess reports whether the nodes of p run inside this process. They then write no logs or other

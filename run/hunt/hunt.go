@@ -26,6 +26,7 @@ type Hunt struct {
 	Steady      bool // seeds draw no values: the others have their defaults
 
 	First     uint64
+	Stride    uint64        // difference between two successive seeds; 0: 1
 	Seeds     int           // the maximum
 	Limit     time.Duration // of the hunt, in real time; 0: none
 	SeedLimit time.Duration // of one seed, in real time; 0: a minute
@@ -37,6 +38,11 @@ type Hunt struct {
 	// reports whether a seed is what the hunt searches; nil: invalid ones. Called
 	// concurrently
 	Wanted func(Seed) bool
+	// Known reports whether an invalid seed shows only known defects. Such a seed is not found, and
+	// does not make the hunt invalid. Known is called concurrently, and may be nil.
+	Known func(Seed) bool
+	// Judged is called for each seed that the tally counts, one at a time. It may be nil.
+	Judged func(Seed)
 	// Keep stores a seed that was found. With KeepGoing it is called for each such seed,
 	// one at a time; otherwise for the lowest one, at the end. If Keep sets the seed's
 	// Error, the seed counts as failed. It may be nil.
@@ -66,8 +72,9 @@ func (h *Hunt) Manifest(seed uint64) store.Manifest {
 
 // Run searches until it has found something or has tried all seeds. It then finishes the
 // seeds in progress, so that the result does not depend on which worker was faster. When
-// the time limit or ctx ends, seeds in progress are dropped and not counted. An error
-// means that a worker could not be started; the tally so far is returned with it.
+// the time limit or ctx ends, seeds in progress are dropped and not counted, unless the
+// worker has stored an invalid run. An error means that a worker could not be started; the
+// tally so far is returned with it.
 func (h *Hunt) Run(ctx context.Context) (*Tally, error) {
 	hunting, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -142,7 +149,7 @@ func (h *Hunt) work(ctx context.Context) error {
 		if err := s.ready(); err != nil {
 			return err
 		}
-		m, again := h.Manifest(seed), h.Twice > 0 && (seed-h.First)%uint64(h.Twice) == 0
+		m, again := h.Manifest(seed), h.Twice > 0 && (seed-h.First)/max(h.Stride, 1)%uint64(h.Twice) == 0
 		var res Seed
 		var err error
 		if again {
@@ -150,7 +157,7 @@ func (h *Hunt) work(ctx context.Context) error {
 		} else {
 			res, err = s.simulate(ctx, h.request(m))
 		}
-		if ctx.Err() != nil {
+		if recorded := res.Run != "" && res.Verdict == checker.Invalid; ctx.Err() != nil && !recorded {
 			return nil // it may be half a seed: nobody waits for it
 		}
 		if err != nil {
@@ -165,8 +172,9 @@ func (h *Hunt) request(m store.Manifest) Request { return Request{Manifest: m, C
 
 // add adds the result of a seed. again is set if it was run twice.
 func (h *Hunt) add(res Seed, again bool) {
-	found := res.Error == "" && h.wanted(res)
-	if h.Again != nil && (res.Error != "" || res.Verdict != checker.Valid) {
+	res.Known = res.Error == "" && res.Verdict == checker.Invalid && h.Known != nil && h.Known(res)
+	found := res.Error == "" && !res.Known && h.wanted(res)
+	if h.Again != nil && res.Repeat == "" && (res.Error != "" || res.Verdict != checker.Valid) {
 		res.Repeat = h.Again(res.Seed)
 	}
 	if found && h.KeepGoing && h.Keep != nil {
@@ -180,6 +188,9 @@ func (h *Hunt) add(res Seed, again bool) {
 	res.Gaps = nil // the tally has them
 	if found {
 		h.tally.Found = append(h.tally.Found, res)
+	}
+	if h.Judged != nil {
+		h.Judged(res)
 	}
 }
 
@@ -197,5 +208,5 @@ func (h *Hunt) take(ctx context.Context) (seed uint64, ok bool) {
 		return 0, false
 	}
 	h.next++
-	return h.First + h.next - 1, true
+	return h.First + (h.next-1)*max(h.Stride, 1), true
 }

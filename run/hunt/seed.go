@@ -50,14 +50,17 @@ type Seed struct {
 	Verdict checker.Verdict `json:"verdict"`
 	Kinds   []string        `json:"kinds,omitempty"`   // of anomalies
 	Permits []string        `json:"permits,omitempty"` // kinds of permitted anomalies
-	Why     string          `json:"why,omitempty"`
-	Ops     int             `json:"ops"`            // events in the history
-	Steps   uint64          `json:"steps"`          // events handled by nodes
-	Virtual time.Duration   `json:"virtual"`        // virtual time, ns
-	Hash    string          `json:"hash,omitempty"` // SHA-256 of the history, if requested or not valid
-	Error   string          `json:"error,omitempty"`
-	Run     string          `json:"run,omitempty"`    // the run's directory, if it was kept
-	Repeat  string          `json:"repeat,omitempty"` // the command that repeats the seed; see Hunt.Again
+	// Symptoms tell the anomalies of an invalid seed apart.
+	Symptoms []Symptom     `json:"symptoms,omitempty"`
+	Known    bool          `json:"known,omitempty"` // the seed is invalid, but passes; see Hunt.Known
+	Why      string        `json:"why,omitempty"`
+	Ops      int           `json:"ops"`            // events in the history
+	Steps    uint64        `json:"steps"`          // events handled by nodes
+	Virtual  time.Duration `json:"virtual"`        // virtual time, ns
+	Hash     string        `json:"hash,omitempty"` // SHA-256 of the history, if requested or not valid
+	Error    string        `json:"error,omitempty"`
+	Run      string        `json:"run,omitempty"`    // the run's directory, if it was kept
+	Repeat   string        `json:"repeat,omitempty"` // the command that repeats the seed; see Hunt.Again
 	// a node's handler did not return; the worker is no longer usable
 	Stuck bool      `json:"stuck,omitempty"`
 	Gaps  []sim.Gap `json:"gaps,omitempty"` // crash points, if the run had kills or power losses
@@ -147,6 +150,7 @@ func hash(h histories.History) (string, error) {
 // judged sets the verdict, the anomalies and the figures, which are those of columns.
 func (res *Seed) judged(tr *run.Trial, columns []targets.Column, h histories.History, r checker.Result) {
 	res.Verdict, res.Kinds, res.Why = r.Verdict, run.Kinds(r), r.Why
+	res.Symptoms = Symptoms(h, r)
 	for _, a := range r.Permitted {
 		if !slices.Contains(res.Permits, a.Kind) {
 			res.Permits = append(res.Permits, a.Kind)

@@ -10,9 +10,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/sim"
 )
 
-// Tally is the result of a hunt, as --json prints it.
+// Tally is the result of a hunt. --json prints its fields, and the groups of its failures.
 type Tally struct {
 	Verdict checker.Verdict `json:"verdict"` // set at the end of the hunt
 	State   store.State     `json:"state"`
@@ -20,6 +21,7 @@ type Tally struct {
 	Seeds   int             `json:"seeds"` // seeds that were judged
 	Valid   int             `json:"valid"`
 	Invalid int             `json:"invalid"`
+	Known   int             `json:"known,omitempty"` // invalid seeds that pass, and that Invalid leaves out
 	Vacuous int             `json:"vacuous"`
 	Unknown int             `json:"unknown"`
 	Failed  int             `json:"failed"`
@@ -48,8 +50,10 @@ type Reason struct {
 
 func (r Reason) String() string { return fmt.Sprintf("seed %d: %s", r.Seed, r.Why) }
 
+// vacuousReasons is the number of vacuous seeds whose reasons a tally keeps.
+const vacuousReasons = 5
+
 func (t *Tally) add(r Seed, again bool) {
-	const some = 5
 	t.Seeds++
 	t.Ops += r.Ops
 	t.Steps += r.Steps
@@ -58,33 +62,70 @@ func (t *Tally) add(r Seed, again bool) {
 		t.Twice++
 	}
 	for _, kind := range r.Permits {
-		if t.Permitted == nil {
-			t.Permitted = map[string]int{}
-		}
-		t.Permitted[kind]++
+		t.permit(kind, 1)
 	}
-	if len(r.Gaps) > 0 {
-		if t.Gaps == nil {
-			t.Gaps = &Gaps{}
-		}
-		t.Gaps.add(r.Gaps)
-	}
+	t.addGaps(r.Gaps)
 	switch {
 	case r.Error != "":
 		t.fail(r)
 	case r.Verdict == checker.Valid:
 		t.Valid++
+	case r.Known:
+		t.Known++
 	case r.Verdict == checker.Invalid:
 		t.Invalid++
 	case r.Verdict == checker.Vacuous:
 		t.Vacuous++
-		if len(t.WhyVacuous) < some {
+		if len(t.WhyVacuous) < vacuousReasons {
 			t.WhyVacuous = append(t.WhyVacuous, Reason{r.Seed, r.Why, r.Repeat})
 		}
 	default:
 		t.Unknown++
 		t.WhyUnknown = append(t.WhyUnknown, Reason{r.Seed, r.Why, r.Repeat})
 	}
+}
+
+// Add adds the results of hunts of other seeds, and sets the state and the verdict of the whole.
+// The hunts count as concurrent, so Elapsed is that of the longest. Run and Shrunk do not change.
+func (t *Tally) Add(others ...*Tally) {
+	interrupted := t.State == store.Interrupted
+	for _, o := range others {
+		interrupted = interrupted || o.State == store.Interrupted
+		t.Elapsed = max(t.Elapsed, o.Elapsed)
+		t.Asked, t.Seeds, t.Twice = t.Asked+o.Asked, t.Seeds+o.Seeds, t.Twice+o.Twice
+		t.Valid, t.Invalid, t.Known = t.Valid+o.Valid, t.Invalid+o.Invalid, t.Known+o.Known
+		t.Vacuous, t.Unknown, t.Failed = t.Vacuous+o.Vacuous, t.Unknown+o.Unknown, t.Failed+o.Failed
+		t.Ops, t.Steps, t.Virtual = t.Ops+o.Ops, t.Steps+o.Steps, t.Virtual+o.Virtual
+		t.Found = append(t.Found, o.Found...)
+		t.WhyFailed = append(t.WhyFailed, o.WhyFailed...)
+		t.WhyUnknown = append(t.WhyUnknown, o.WhyUnknown...)
+		t.WhyVacuous = append(t.WhyVacuous, o.WhyVacuous...)
+		for kind, seeds := range o.Permitted {
+			t.permit(kind, seeds)
+		}
+		if o.Gaps != nil {
+			t.addGaps(o.Gaps.Classes)
+		}
+	}
+	t.conclude(interrupted)
+	t.WhyVacuous = t.WhyVacuous[:min(len(t.WhyVacuous), vacuousReasons)]
+}
+
+func (t *Tally) permit(kind string, seeds int) {
+	if t.Permitted == nil {
+		t.Permitted = map[string]int{}
+	}
+	t.Permitted[kind] += seeds
+}
+
+func (t *Tally) addGaps(classes []sim.Gap) {
+	if len(classes) == 0 {
+		return
+	}
+	if t.Gaps == nil {
+		t.Gaps = &Gaps{}
+	}
+	t.Gaps.add(classes)
 }
 
 func (t *Tally) fail(r Seed) {
@@ -103,7 +144,7 @@ func (t *Tally) keep(keep func(*Seed)) {
 }
 
 // conclude sets state and verdict at the end of the hunt. A hunt may have some vacuous
-// seeds; it is vacuous only if no seed was valid.
+// seeds; it is vacuous only if no seed was valid or known.
 func (t *Tally) conclude(interrupted bool) {
 	bySeed := func(a, b Reason) int { return int(int64(a.Seed - b.Seed)) }
 	for _, list := range [][]Reason{t.WhyFailed, t.WhyUnknown, t.WhyVacuous} {
@@ -123,7 +164,7 @@ func (t *Tally) conclude(interrupted bool) {
 		t.Verdict = checker.Invalid
 	case t.State != store.Complete || t.Unknown > 0 || t.Seeds == 0:
 		t.Verdict = checker.Unknown
-	case t.Valid == 0:
+	case t.Valid+t.Known == 0:
 		t.Verdict = checker.Vacuous
 	default:
 		t.Verdict = checker.Valid
@@ -139,9 +180,18 @@ func (t *Tally) String() string {
 		}
 		return fmt.Sprintf("%d seeds", n)
 	}
-	s := t.Elapsed.Seconds()
-	fmt.Fprintf(&b, "%s: %d valid, %d invalid, %d vacuous, %d unknown, %d failed; %.1f seeds/s, %.0f virtual seconds per second, %.0f node events/s",
-		seeds(t.Seeds), t.Valid, t.Invalid, t.Vacuous, t.Unknown, t.Failed, float64(t.Seeds)/s, t.Virtual.Seconds()/s, float64(t.Steps)/s)
+	fmt.Fprintf(&b, "%s: %d valid, %d invalid, ", seeds(t.Seeds), t.Valid, t.Invalid)
+	if t.Known > 0 {
+		fmt.Fprintf(&b, "%d known, ", t.Known)
+	}
+	fmt.Fprintf(&b, "%d vacuous, %d unknown, %d failed", t.Vacuous, t.Unknown, t.Failed)
+	switch s := t.Elapsed.Seconds(); {
+	case s == 0:
+	case t.Virtual == 0: // nothing was simulated
+		fmt.Fprintf(&b, "; %.0f runs an hour", float64(t.Seeds)/t.Elapsed.Hours())
+	default:
+		fmt.Fprintf(&b, "; %.1f seeds/s, %.0f virtual seconds per second, %.0f node events/s", float64(t.Seeds)/s, t.Virtual.Seconds()/s, float64(t.Steps)/s)
+	}
 	cut := ""
 	switch {
 	case t.State == store.Interrupted:
@@ -157,11 +207,14 @@ func (t *Tally) String() string {
 			b.WriteString("\n    " + command)
 		}
 	}
-	for _, f := range t.Found {
+	const most = 20
+	for _, f := range t.Found[:min(len(t.Found), most)] {
 		fmt.Fprintf(&b, "\n  invalid: seed %d: %s", f.Seed, strings.Join(f.Kinds, ", "))
 		again(f.Repeat)
 	}
-	const most = 20
+	if more := len(t.Found) - most; more > 0 {
+		fmt.Fprintf(&b, "\n  invalid: and %d more", more)
+	}
 	for _, list := range []struct {
 		name    string
 		reasons []Reason

@@ -1,0 +1,89 @@
+package hunt
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/run"
+)
+
+// A Symptom is one way in which a run is invalid. Runs that show one defect tend to have the same
+// Anomaly and Cause.
+type Symptom struct {
+	Anomaly string `json:"anomaly"` // its kind
+	// Cause is the message of a panic, a crash or a fatal log line, with N in place of each number.
+	// It is "" for other anomalies.
+	Cause  string   `json:"cause,omitempty"`
+	Faults []string `json:"faults,omitempty"` // sorted kinds of the faults that began before the anomaly's last operation
+}
+
+// Symptoms returns the distinct symptoms of the history h, whose result is r. They are sorted by
+// anomaly and cause. Permitted anomalies have none.
+func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
+	if r.Verdict != checker.Invalid {
+		return nil
+	}
+	kinds, faults := run.Kinds(r), h.Intervals()
+	for _, a := range r.Anomalies {
+		if !slices.Contains(kinds, a.Kind) {
+			continue
+		}
+		s := Symptom{Anomaly: a.Kind, Cause: generalized(message(a))}
+		for _, f := range faults {
+			if len(a.Ops) == 0 || f.Inject <= slices.Max(a.Ops) {
+				s.Faults = append(s.Faults, f.Kind)
+			}
+		}
+		slices.Sort(s.Faults)
+		s.Faults = slices.Compact(s.Faults)
+		all = append(all, s)
+	}
+	slices.SortStableFunc(all, func(a, b Symptom) int {
+		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), len(a.Faults)-len(b.Faults))
+	})
+	return slices.CompactFunc(all, func(a, b Symptom) bool { return a.Anomaly == b.Anomaly && a.Cause == b.Cause })
+}
+
+// lastWords matches the line with which a program reports its end.
+var lastWords = regexp.MustCompile(`(?i)\b(panic|fatal|assert(ion)?|abort(ed|ing)?)\b|Exception\b|Error:`)
+
+// message returns the text that a node gave for the anomaly a, or "".
+func message(a checker.Anomaly) string {
+	if text, ok := fact.Panic.In(a.Facts); ok {
+		return text
+	}
+	if line, ok := fact.Logged.In(a.Facts); ok {
+		return line.Text
+	}
+	for _, line := range slices.Backward(a.Log) {
+		if inTrace := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t"); !inTrace && lastWords.MatchString(line) {
+			return line
+		}
+	}
+	if len(a.Log) == 0 {
+		return ""
+	}
+	return a.Log[len(a.Log)-1]
+}
+
+var (
+	// number matches a number with its signs and separators, such as a time, an address or a hash.
+	number = regexp.MustCompile(`[-+]?\b(0x)?[0-9a-fA-F]*[0-9][0-9a-fA-F]*([-:.,/T][0-9a-fA-F]*[0-9][0-9a-fA-F]*)*Z?|[0-9]+`)
+	// stamp matches the numbers with which a line of a log begins.
+	stamp = regexp.MustCompile(`^(\W*N\b[\])]?\s*)+`)
+)
+
+// causeMax limits the length of a cause, in characters.
+const causeMax = 160
+
+// generalized returns a message without the parts that differ between two runs with one defect.
+func generalized(message string) string {
+	text := stamp.ReplaceAllString(number.ReplaceAllString(message, "N"), "")
+	characters := []rune(strings.Join(strings.Fields(text), " "))
+	return strings.TrimSpace(string(characters[:min(len(characters), causeMax)]))
+}

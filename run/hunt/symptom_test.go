@@ -1,0 +1,51 @@
+package hunt
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+)
+
+func TestCausesLackWhatDiffersBetweenRuns(t *testing.T) {
+	for message, want := range map[string]string{
+		"panic: runtime error: slice bounds out of range [575:535]":            "panic: runtime error: slice bounds out of range [N]",
+		"23:27:51.988559 /data/log-000012 is damaged at byte 77":               "/data/logN is damaged at byte N",
+		"[1] 2026/12/26 23:28:16.692662 [FTL] n2 lost 172.18.0.3:6222":         "[FTL] nN lost N",
+		"2026-12-26T23:13:40.297Z  FATAL:\tmember 8e9e05c52164694d at 0xc0001": "FATAL: member N at N",
+		"a bad face": "a bad face",
+	} {
+		if got := generalized(message); got != want {
+			t.Errorf("%q gives %q, want %q", message, got, want)
+		}
+	}
+}
+
+func TestSymptoms(t *testing.T) {
+	var b histories.Builder
+	for i, kind := range []string{"power", "", "delay", ""} {
+		op := histories.Op{Index: i, Process: histories.Named("n1"), Type: histories.Info, F: "note"}
+		if kind != "" {
+			op.Process, op.Type, op.F = histories.Named("nemesis/"+kind), histories.Invoke, histories.Inject
+			op.Value = histories.Encode(map[string]string{"id": kind, "kind": kind})
+		}
+		if err := b.Add(op); err != nil {
+			t.Fatal(err)
+		}
+	}
+	panics := func(text string) checker.Anomaly {
+		var facts fact.Builder
+		facts.Add(fact.Panic.Is(text))
+		return checker.Anomaly{Kind: "node-panic", Ops: []int{3}, Facts: facts.Map}
+	}
+	r := checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
+		{Kind: "lost", Ops: []int{3}}, {Kind: "lost", Ops: []int{1}}, panics("term 7 is old"), panics("term 12 is old"), panics("no leader"),
+		{Kind: "unplanned-crash", Ops: []int{1}, Log: []string{"panic: torn", "goroutine 1 [running]:", "\tpanic.go:7", "exit status 2"}},
+	}}
+	want := "[{lost  [power]} {node-panic no leader [delay power]} {node-panic term N is old [delay power]} {unplanned-crash panic: torn [power]}]"
+	if got := fmt.Sprint(Symptoms(b.History(), r)); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
