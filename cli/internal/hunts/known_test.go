@@ -1,0 +1,70 @@
+package hunts
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+func knownOf(t testing.TB, text string) Known {
+	t.Helper()
+	known, err := readKnown("known.txt", strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return known
+}
+
+func TestKnownAsPeopleSaveIt(t *testing.T) {
+	const text = "# issue 12\nlost under power,kill\n\nnode-panic: term N: is old # really\n\"double booking\" under pause: seat\n"
+	want := Known{{"lost", []string{"kill", "power"}, ""}, {"node-panic", nil, "term N: is old # really"}, {"double booking", []string{"pause"}, "seat"}}
+	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
+	for _, saved := range []string{
+		text, strings.TrimSpace(text), "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), wide,
+		strings.NewReplacer(",", " , ", "\n", " \n\t", " under", "\tunder").Replace(text),
+	} {
+		if got := knownOf(t, saved); !reflect.DeepEqual(got, want) {
+			t.Errorf("%q gives %q", saved, got)
+		}
+	}
+	for _, e := range want {
+		if got := knownOf(t, e.String()); !reflect.DeepEqual(got, Known{e}) {
+			t.Errorf("%s is read as %q", e, got)
+		}
+	}
+	if knownOf(t, "") == nil {
+		t.Error("an empty file counts as no file")
+	}
+}
+
+func TestWrongLinesOfKnownAreNamed(t *testing.T) {
+	_, err := readKnown("known.txt", strings.NewReader("lost\nlost power\nlost under powr\nlost # old\nlost under\n: text\n\xff\n"))
+	for _, want := range []string{`known.txt:2: "lost power": want ANOMALY`, `known.txt:3: fault "powr" is unknown`, "known.txt:4:", "known.txt:5:", "known.txt:6:", "known.txt:7: this is not text"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want %q in: %v", want, err)
+		}
+	}
+}
+
+func TestKnownCoversOnlyWholeSeeds(t *testing.T) {
+	known := knownOf(t, "lost under power\nnode-panic: is old")
+	lost := func(faults ...string) hunt.Symptom { return hunt.Symptom{Anomaly: "lost", Faults: faults} }
+	for i, c := range []struct {
+		symptoms []hunt.Symptom
+		want     bool
+	}{
+		{[]hunt.Symptom{lost("delay", "power")}, true},
+		{[]hunt.Symptom{lost("partition")}, false},
+		{[]hunt.Symptom{lost("power"), {Anomaly: "node-panic", Cause: "term N is old"}}, true},
+		{[]hunt.Symptom{lost("power"), {Anomaly: "node-panic", Cause: "no leader"}}, false},
+		{nil, false},
+	} {
+		if got := known.Covers(hunt.Seed{Symptoms: c.symptoms}); got != c.want {
+			t.Errorf("case %d: %v", i, got)
+		}
+	}
+}

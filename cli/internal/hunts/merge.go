@@ -1,0 +1,294 @@
+package hunts
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+// Merge returns the result of the hunt whose shards have their records in these folders, or in folders
+// below them. Each shard counts once. If the records are not exactly one finished one for each shard, the
+// result has Problems, and is unknown unless some record has a find. Commands that the result
+// suggests begin with program. Merge changes no file.
+func Merge(folders []string, program string, limits store.Limits) (Result, error) {
+	paths, err := findRecords(folders)
+	if err != nil {
+		return Result{}, err
+	}
+	var records []*record
+	var problems []string
+	for _, path := range paths {
+		if r, err := readRecord(path, program); err != nil {
+			problems = append(problems, err.Error())
+		} else {
+			records = append(records, r)
+		}
+	}
+	if len(records) == 0 {
+		return Result{}, errors.New(strings.Join(append(problems,
+			fmt.Sprintf("no shard has a record in %s. Name the folders that hunt --shard had as --store", plural.List(folders, "or"))), "\n"))
+	}
+	m := merger{model: mostCommon(records), seen: sightings{}, problems: problems}
+	m.sort(records)
+	return m.result(program, limits), nil
+}
+
+// findRecords returns the paths of the records in the folders, each file once.
+func findRecords(folders []string) (paths []string, err error) {
+	seen := map[string]bool{}
+	for _, folder := range folders {
+		if info, err := os.Stat(folder); err != nil {
+			return nil, err
+		} else if info.IsDir() {
+			folder += string(filepath.Separator) // the walk then follows a link to a folder
+		}
+		err := filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
+			if err != nil {
+				return err
+			}
+			if e.IsDir() {
+				if _, err := os.Lstat(store.Dir(path).Path(store.ManifestName)); err == nil {
+					return fs.SkipDir // a run
+				}
+				return nil
+			}
+			if isRecord, _ := filepath.Match(recordPattern, e.Name()); !isRecord {
+				return nil
+			}
+			if file := identity(path); !seen[file] {
+				seen[file], paths = true, append(paths, path)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return paths, nil
+}
+
+// identity returns the same text for all paths of a file, as far as they can be resolved.
+func identity(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	return path
+}
+
+// readRecord returns the record at path, with the present paths of its runs.
+func readRecord(path, program string) (*record, error) {
+	r := &record{path: path}
+	dir := filepath.Dir(path)
+	if err := store.Dir(dir).Load(filepath.Base(path), r); err != nil {
+		return nil, err
+	}
+	judged := len(r.Verdicts) - strings.Count(r.Verdicts, string(letterNone))
+	switch t := r.Tally; {
+	case r.Version > recordVersion:
+		return nil, fmt.Errorf("%s has format %d: merge with the torture that hunted", path, r.Version)
+	case r.Version < 1 || !r.Shard.valid():
+		return nil, fmt.Errorf("%s is not the record of a shard", path)
+	case t != nil && (t.Seeds != judged || t.Seeds != t.Valid+t.Invalid+t.Known+t.Vacuous+t.Unknown+t.Failed || t.Failed != len(t.WhyFailed)):
+		return nil, fmt.Errorf("%s is damaged: its counts of seeds disagree", path)
+	}
+	move := func(run, repeat *string) {
+		if *run == "" {
+			return
+		}
+		*run = filepath.Join(dir, filepath.Base(filepath.FromSlash(strings.ReplaceAll(*run, `\`, "/"))))
+		if repeat != nil && strings.Contains(*repeat, " replay ") {
+			*repeat = program + " replay " + shell.Path(*run)
+		}
+	}
+	move(&r.Run, nil)
+	move(&r.Shrunk, nil)
+	for i := range r.Sightings {
+		move(&r.Sightings[i].Run, &r.Sightings[i].Repeat)
+	}
+	if r.Tally != nil {
+		for i := range r.Tally.Found {
+			move(&r.Tally.Found[i].Run, &r.Tally.Found[i].Repeat)
+		}
+	}
+	return r, nil
+}
+
+// mostCommon returns a record of the hunt and the build that most records belong to.
+func mostCommon(records []*record) (model *record) {
+	counts, most := map[string]int{}, 0
+	for _, r := range records {
+		key, _ := json.Marshal([]any{r.Settings, r.Shard.Of, r.Build}) // it has only plain data
+		if counts[string(key)]++; counts[string(key)] > most {
+			model, most = r, counts[string(key)]
+		}
+	}
+	return model
+}
+
+// difference returns a phrase about how the hunt of r differs from that of model, or "".
+func (r *record) difference(model *record) string {
+	a, b := r.Settings, model.Settings
+	switch {
+	case r.Build != model.Build:
+		return fmt.Sprintf("is of another build of torture: %s instead of %s", r.Build, model.Build)
+	case r.Shard.Of != model.Shard.Of:
+		return fmt.Sprintf("is of a hunt with %s instead of %d", plural.Count(r.Shard.Of, "shard"), model.Shard.Of)
+	case a.Command != b.Command:
+		return fmt.Sprintf("is of another hunt: %q instead of %q", a.Command, b.Command)
+	case a.First != b.First || a.Seeds != b.Seeds:
+		return fmt.Sprintf("is of another hunt: --first %d --seeds %d instead of --first %d --seeds %d", a.First, a.Seeds, b.First, b.Seeds)
+	case !reflect.DeepEqual(a, b):
+		return "is of another hunt: --known or --keep-going differ"
+	}
+	return ""
+}
+
+// finds returns the sightings of r that are not known.
+func (r *record) finds() []sighting {
+	return slices.DeleteFunc(slices.Clone(r.Sightings), func(s sighting) bool { return r.Settings.Known.entry(s.Symptom) != "" })
+}
+
+// progress returns a number that is the larger, the more of its seeds r has judged.
+func (r *record) progress() int {
+	if r.Tally == nil {
+		return -1
+	}
+	return r.Tally.Seeds
+}
+
+// A merger joins the records of one hunt.
+type merger struct {
+	model    *record
+	counted  []*record // at most one of each shard; each has a Tally
+	others   []*record // only their finds count
+	seen     sightings
+	problems []string
+}
+
+func (m *merger) problem(format string, args ...any) {
+	m.problems = append(m.problems, fmt.Sprintf(format, args...))
+}
+
+// sort divides the records into those that count and the others, and notes the problems.
+func (m *merger) sort(records []*record) {
+	byShard := make([][]*record, m.model.Shard.Of)
+	for _, r := range records {
+		if difference := r.difference(m.model); difference != "" {
+			m.problem("%s %s", r.path, difference)
+			m.others = append(m.others, r)
+		} else {
+			byShard[r.Shard.Index-1] = append(byShard[r.Shard.Index-1], r)
+		}
+	}
+	var missing []int
+	for i, attempts := range byShard {
+		if len(attempts) == 0 {
+			missing = append(missing, i+1)
+			continue
+		}
+		slices.SortStableFunc(attempts, func(a, b *record) int { return b.progress() - a.progress() })
+		r := attempts[0]
+		if len(attempts) > 1 {
+			m.problem("shard %s has %d records, such as %s and %s. Remove all but one", r.Shard, len(attempts), r.path, attempts[1].path)
+		}
+		switch {
+		case r.Tally == nil:
+			m.problem("shard %s was killed, or still runs: %s", r.Shard, r.path)
+		case r.Tally.State == store.Interrupted:
+			m.problem("shard %s was interrupted: %s", r.Shard, r.path)
+		case r.Tally.Seeds == 0:
+			m.problem("shard %s judged no seed in its time: %s", r.Shard, r.path)
+		}
+		if r.Tally != nil {
+			m.counted, attempts = append(m.counted, r), attempts[1:]
+		}
+		m.others = append(m.others, attempts...)
+	}
+	if len(missing) > 0 {
+		m.problems = slices.Insert(m.problems, 0, fmt.Sprintf("of %s, these have no record: %s", plural.Count(len(byShard), "shard"), ranges(missing)))
+	}
+}
+
+// ranges returns ascending numbers in the form "1, 3-5".
+func ranges(numbers []int) string {
+	var parts []string
+	for len(numbers) > 0 {
+		n := 1
+		for n < len(numbers) && numbers[n] == numbers[0]+n {
+			n++
+		}
+		if parts = append(parts, fmt.Sprint(numbers[0])); n > 1 {
+			parts[len(parts)-1] += fmt.Sprint("-", numbers[n-1])
+		}
+		numbers = numbers[n:]
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (m *merger) result(program string, limits store.Limits) Result {
+	res := Result{Tally: new(hunt.Tally), Shards: m.model.Shard.Of, Problems: m.problems, Settings: m.model.Settings}
+	var tallies []*hunt.Tally
+	for _, r := range m.counted {
+		tallies = append(tallies, r.Tally)
+		for _, s := range r.Sightings {
+			m.seen.add(s)
+		}
+		res.Finds, res.Misses = union(res.Finds, r.Finds), union(res.Misses, r.Misses)
+	}
+	res.Misses = slices.DeleteFunc(res.Misses, func(defect string) bool { return slices.Contains(res.Finds, defect) })
+	res.Found = m.otherFinds()
+	res.Add(tallies...)
+	res.Found = slices.CompactFunc(res.Found, func(a, b hunt.Seed) bool { return a.Seed == b.Seed && a.Run == b.Run })
+	if len(m.problems) > 0 && res.Verdict != checker.Invalid {
+		res.Verdict = checker.Unknown
+	}
+	res.Groups, res.Absent = m.seen.groups(res.Settings.Known), m.seen.absent(res.Settings.Known)
+	if i := slices.IndexFunc(res.Found, func(s hunt.Seed) bool { return s.Run != "" }); i >= 0 {
+		// A find stands even if its run was not copied with the record.
+		res.Run, _ = OpenRun(res.Found[i].Run, program, limits)
+		shrunk := func(r *record) bool { return r.Run == res.Found[i].Run && r.Shrunk != "" }
+		if j := slices.IndexFunc(m.counted, shrunk); j >= 0 && res.Run != nil {
+			res.Shrunk, _ = OpenRun(m.counted[j].Shrunk, program, limits)
+		}
+	}
+	return res
+}
+
+// otherFinds returns a seed for each find in m.others that the counted records lack, and adds its sighting.
+func (m *merger) otherFinds() (found []hunt.Seed) {
+	for _, r := range m.others {
+		for _, s := range r.finds() {
+			if _, counted := m.seen[keyOf(s.Symptom)]; counted && m.model.Settings.Known.entry(s.Symptom) == "" {
+				continue
+			}
+			m.seen.add(s)
+			found = append(found, hunt.Seed{Seed: s.Seed, Verdict: checker.Invalid, Kinds: []string{s.Anomaly}, Run: s.Run, Repeat: s.Repeat})
+		}
+	}
+	return found
+}
+
+// union returns a, followed by the elements of b that it lacks.
+func union(a, b []string) []string {
+	for _, s := range b {
+		if !slices.Contains(a, s) {
+			a = append(a, s)
+		}
+	}
+	return a
+}

@@ -1,0 +1,165 @@
+package hunts
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+// recordVersion is the version of the format of a record.
+const recordVersion = 1
+
+// recordPattern matches the names of records.
+const recordPattern = "shard-*-of-*.json"
+
+// A record is the file of one shard in its store. Its runs are named by their paths at that time.
+// Only the last element of such a path counts, since a store may move.
+type record struct {
+	Version  int       `json:"version"`
+	Shard    Shard     `json:"shard"`
+	Settings Settings  `json:"settings"`
+	Build    string    `json:"build"`
+	Started  time.Time `json:"started"`
+	// Tally is nil until the shard has ended. Its Run and Shrunk are nil.
+	Tally *hunt.Tally `json:"tally,omitempty"`
+	// Verdicts has a letter for each seed of the shard, up to the last one that was judged.
+	Verdicts  string     `json:"verdicts"`
+	Sightings []sighting `json:"sightings,omitempty"`
+	Run       string     `json:"run,omitempty"`    // of the first seed found
+	Shrunk    string     `json:"shrunk,omitempty"` // its smallest part that still fails
+	Coverage
+
+	path string
+}
+
+// The letters of record.Verdicts.
+const (
+	letterValid, letterInvalid, letterKnown    = 'v', 'i', 'k'
+	letterVacuous, letterUnknown, letterFailed = 'o', 'u', 'f'
+	letterNone                                 = '-'
+)
+
+func letterOf(s hunt.Seed) byte {
+	switch {
+	case s.Error != "":
+		return letterFailed
+	case s.Known:
+		return letterKnown
+	case s.Verdict == checker.Valid:
+		return letterValid
+	case s.Verdict == checker.Invalid:
+		return letterInvalid
+	case s.Verdict == checker.Vacuous:
+		return letterVacuous
+	}
+	return letterUnknown
+}
+
+// A Recorder collects the seeds of one hunt. For a shard, it also keeps a record in the store. Its
+// methods must not be called concurrently.
+type Recorder struct {
+	record   record
+	verdicts []byte
+	seen     sightings
+}
+
+// Begin returns the Recorder of a hunt. For a shard, it writes the record of an unfinished one to the
+// folder dir. The record's name has the time, so that it replaces none of an earlier attempt.
+func Begin(settings Settings, shard Shard, dir string) (*Recorder, error) {
+	r := &Recorder{record: record{Version: recordVersion, Shard: shard, Settings: settings, Started: time.Now().UTC()}, seen: sightings{}}
+	if shard == (Shard{}) {
+		return r, nil
+	}
+	r.record.Build = conduct.Build()
+	r.record.path = filepath.Join(dir, fmt.Sprintf("shard-%d-of-%d-%s.json", shard.Index, shard.Of, r.record.Started.Format("20060102T150405.000000")))
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return nil, fmt.Errorf("--store %s: %w", dir, err)
+	}
+	return r, r.save()
+}
+
+func (r *Recorder) save() error {
+	if r.record.path == "" {
+		return nil
+	}
+	r.record.Verdicts, r.record.Sightings = string(r.verdicts), r.seen.sorted()
+	return store.Dir(filepath.Dir(r.record.path)).Save(filepath.Base(r.record.path), r.record)
+}
+
+// Judged adds a seed. The record gets the first find of each anomaly at once, in case the shard is killed.
+func (r *Recorder) Judged(s hunt.Seed) {
+	r.mark(s.Seed, letterOf(s))
+	if s.Error != "" {
+		return
+	}
+	for _, symptom := range s.Symptoms {
+		if r.seen.add(sighting{symptom, 1, Example{s.Seed, s.Run, s.Repeat}}) && r.firstFind(symptom) {
+			_ = r.save() // End reports a lasting error
+		}
+	}
+}
+
+// firstFind reports whether s is the only sighting of its anomaly that is not known.
+func (r *Recorder) firstFind(s hunt.Symptom) bool {
+	known := r.record.Settings.Known
+	for key, other := range r.seen {
+		if key != keyOf(s) && other.Anomaly == s.Anomaly && known.entry(other.Symptom) == "" {
+			return false
+		}
+	}
+	return known.entry(s) == ""
+}
+
+func (r *Recorder) mark(seed uint64, letter byte) {
+	if r.record.path == "" {
+		return
+	}
+	i := r.record.Shard.Share(r.record.Settings).position(seed)
+	for len(r.verdicts) <= i {
+		r.verdicts = append(r.verdicts, letterNone)
+	}
+	r.verdicts[i] = letter
+}
+
+// Groups returns the groups so far.
+func (r *Recorder) Groups() []Group { return r.seen.groups(r.record.Settings.Known) }
+
+// Kept notes that the run of a seed is in the directory dir.
+func (r *Recorder) Kept(seed uint64, dir string) {
+	for key, s := range r.seen {
+		if s.Seed == seed && s.Run == "" {
+			s.Run = dir
+			r.seen[key] = s
+		}
+	}
+}
+
+// End returns the result of the hunt, and completes the record of a shard. The result is valid
+// even with an error.
+func (r *Recorder) End(t *hunt.Tally, c Coverage) (Result, error) {
+	for _, failed := range t.WhyFailed { // a seed may fail when its run is kept
+		r.mark(failed.Seed, letterFailed)
+	}
+	stored := *t
+	stored.Run, stored.Shrunk = nil, nil
+	stored.Found = slices.Clone(t.Found)
+	for i := range stored.Found {
+		stored.Found[i].Symptoms = nil // the sightings have them
+	}
+	if t.Run != nil {
+		r.record.Run = t.Run.Run
+	}
+	if t.Shrunk != nil {
+		r.record.Shrunk = t.Shrunk.Run
+	}
+	r.record.Tally, r.record.Coverage = &stored, c
+	settings := r.record.Settings
+	return Result{Tally: t, Groups: r.Groups(), Absent: r.seen.absent(settings.Known), Coverage: c, Settings: settings}, r.save()
+}

@@ -1,0 +1,130 @@
+package hunts
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+// Result is the result of a hunt or a merge, as --json prints it.
+type Result struct {
+	*hunt.Tally
+	Groups []Group  `json:"groups,omitempty"`
+	Absent []string `json:"absent,omitempty"` // entries of --known that no seed has matched
+	Coverage
+
+	Shards   int      `json:"shards,omitempty"`   // of a merge: number of shards of the hunt
+	Problems []string `json:"problems,omitempty"` // of a merge: reasons why the shards are not one whole hunt
+
+	Settings Settings `json:"-"`
+}
+
+// Coverage has the common defects that a hunt in containers aims at.
+type Coverage struct {
+	Finds  []string `json:"finds,omitempty"`  // those that had a chance to show
+	Misses []string `json:"misses,omitempty"` // the others
+}
+
+// Settings describe a hunt. They are the same in all of its shards.
+type Settings struct {
+	Command    string   `json:"command"` // the target and the flags that decide the run of a seed
+	First      uint64   `json:"first"`
+	Seeds      int      `json:"seeds"`
+	KeepGoing  bool     `json:"keep-going"`
+	Known      Known    `json:"known"`
+	Class      string   `json:"class"`      // of its JUnit test cases
+	Guarantees []string `json:"guarantees"` // names of these cases
+}
+
+// problemsShown is the number of problems that String lists.
+const problemsShown = 10
+
+// String returns the result for the terminal, without the story of a run.
+func (r Result) String() string {
+	parts := []string{r.Tally.String()}
+	for i, p := range r.Problems {
+		if i == problemsShown {
+			parts = append(parts, fmt.Sprintf("  incomplete: and %d more", len(r.Problems)-i))
+			break
+		}
+		parts = append(parts, "  incomplete: "+report.Plain(p, 2000))
+	}
+	if len(r.Finds) > 0 {
+		parts = append(parts, "had a chance at: "+strings.Join(r.Finds, "; "))
+	}
+	if len(r.Misses) > 0 {
+		parts = append(parts, "had no chance at: "+strings.Join(r.Misses, "; "))
+	}
+	if groups := r.GroupsText(); groups != "" {
+		parts = append(parts, "\n"+groups)
+	}
+	return strings.Join(parts, "\n")
+}
+
+// groupsShown is the number of groups that GroupsText lists.
+const groupsShown = 50
+
+// GroupsText returns the groups and the absent entries. It returns "" for a hunt with neither
+// --keep-going nor --known, which ends before a frequency means anything.
+func (r Result) GroupsText() string {
+	if !r.Settings.KeepGoing && r.Settings.Known == nil || len(r.Groups)+len(r.Absent) == 0 {
+		return ""
+	}
+	lines := []string{plural.Count(len(r.Groups), "find")}
+	if r.Settings.Known != nil {
+		lines[0] += fmt.Sprintf(": %d new, %d known; %d absent", r.New(), len(r.Groups)-r.New(), len(r.Absent))
+	}
+	for i, g := range r.Groups {
+		if i == groupsShown {
+			lines = append(lines, fmt.Sprintf("  and %d more, which --json lists", len(r.Groups)-i))
+			break
+		}
+		lines = append(lines, fmt.Sprintf("  %-7s %s", r.Status(g), g.Entry), "          "+r.Frequency(g))
+		if g.Run != "" {
+			lines = append(lines, "          run: "+g.Run)
+		} else {
+			lines = append(lines, "          "+cmp.Or(g.Repeat, fmt.Sprint("seed ", g.Seed)))
+		}
+	}
+	for _, entry := range r.Absent {
+		lines = append(lines, "  absent  "+entry)
+	}
+	for i, line := range lines {
+		lines[i] = report.Plain(line, 2000)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// New returns the number of groups that are not known.
+func (r Result) New() (n int) {
+	for _, g := range r.Groups {
+		if !g.Known {
+			n++
+		}
+	}
+	return n
+}
+
+// Status returns "known" or "new", or "found" in a hunt without --known.
+func (r Result) Status(g Group) string {
+	switch {
+	case g.Known:
+		return "known"
+	case r.Settings.Known != nil:
+		return "new"
+	}
+	return "found"
+}
+
+// Frequency returns a phrase such as "in 3 of 40 seeds; fewest faults: kill, power".
+func (r Result) Frequency(g Group) string {
+	phrase := fmt.Sprintf("in %d of %s; fewest faults: %s", g.Seeds, plural.Count(max(r.Seeds, g.Seeds), "seed"), cmp.Or(strings.Join(g.Faults, ", "), "none"))
+	if !strings.HasSuffix(g.Entry, g.Cause) {
+		phrase += "; " + g.Cause
+	}
+	return phrase
+}
