@@ -1,0 +1,145 @@
+package clusters
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// planOf returns the plan for three nodes of a user's system, and the function that checks its runs.
+func planOf(t *testing.T, given store.Manifest) (*Plan, func(store.Manifest) error) {
+	s := system.System{Name: "store", Client: &system.Program{Command: "client", Dir: t.TempDir()}}
+	for _, name := range []string{"n1", "n2", "n3"} {
+		s.Nodes = append(s.Nodes, system.Node{Name: name, Role: "store", Image: system.Image{Ref: "store"}, Port: 1, Data: []string{"/data"}})
+	}
+	target, place := targets.OfSystem(s), containers.Options{}.Place()
+	given.World, given.Services = place.Name, []string{"store", "store", "store"}
+	if given.Nemesis == nil {
+		for _, k := range target.Faults {
+			given.Nemesis = append(given.Nemesis, string(k))
+		}
+	}
+	check := func(m store.Manifest) error {
+		_, err := run.NewTrial(target, m, nil, place)
+		return err
+	}
+	p, err := NewPlan(target, given, false, check)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p, check
+}
+
+func TestSeedsDrawWithinThePromises(t *testing.T) {
+	p, check := planOf(t, store.Manifest{})
+	kinds, rates := map[string]bool{}, map[float64]bool{}
+	for seed := range uint64(300) {
+		m := p.Manifest(seed)
+		if err := check(m); err != nil || m.Seed != seed || len(m.Nemesis) > kindsMax || m.Workload != "register" || m.Writeback == "strict" || !reflect.DeepEqual(m, p.Manifest(seed)) {
+			t.Fatalf("seed %d: %+v, %v", seed, m, err)
+		}
+		for _, k := range m.Nemesis {
+			kinds[k], rates[m.Rate] = true, true
+		}
+	}
+	if len(kinds) != len(targets.SystemFaults) || kinds["clock"] || len(rates) < 10 {
+		t.Errorf("kinds %v, rates %v", kinds, rates)
+	}
+}
+
+func TestGivenSettingsStay(t *testing.T) {
+	for _, given := range []store.Manifest{
+		{Workload: "set,cas", Nemesis: []string{"kill", "partition"}, Budget: "minority", Rate: 70, Interval: time.Second, TimeLimit: 9 * time.Second},
+		{Workload: "set,cas", Nemesis: []string{"delay", "kill", "power"}, Aim: "n2", Triggers: []string{"disk"}, Writeback: "strict"},
+	} {
+		p, check := planOf(t, given)
+		workloads := map[string]bool{}
+		for seed := range uint64(100) {
+			m := p.Manifest(seed)
+			workloads[m.Workload] = true
+			foreign := slices.ContainsFunc(m.Nemesis, func(k string) bool { return !slices.Contains(given.Nemesis, k) })
+			changed := m.Budget != given.Budget || given.Aim != "" && m.Aim != given.Aim || !slices.Equal(m.Triggers, given.Triggers) ||
+				given.Rate != 0 && (m.Rate != 70 || m.Interval != time.Second || m.TimeLimit != 9*time.Second || m.TimeLimitMax != 0) ||
+				slices.Contains(m.Nemesis, "power") && m.Writeback != "strict"
+			if err := check(m); err != nil || foreign || changed {
+				t.Fatalf("seed %d: %+v, %v", seed, m, err)
+			}
+		}
+		if !reflect.DeepEqual(workloads, map[string]bool{"set": true, "cas": true}) {
+			t.Errorf("workloads %v", workloads)
+		}
+	}
+}
+
+func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{})
+	share := hunts.Share{First: 1000, Stride: 3, Seeds: 60}
+	q := newQueue(p, share)
+	var seeds []uint64
+	var leads []int
+	for range share.Seeds {
+		seed := q.take()
+		seeds, leads = append(seeds, seed), append(leads, p.leadOf(seed))
+		o := &conduct.Outcome{Verdict: checker.Valid}
+		switch {
+		case len(seeds) == 1:
+			o.Verdict = checker.Vacuous
+		case p.leadOf(seed) == 1:
+			o.Misses = []string{"writes acknowledged before fsync (--nemesis power)"}
+		}
+		q.done(seed, o)
+	}
+	if want := []int{0, 0, 1, 1, 2, 3, 4, 5, 6}; !slices.Equal(leads[:len(want)], want) {
+		t.Errorf("leads %v, want %v first", leads, want)
+	}
+	if c := q.coverage(); len(c.Finds) != 6 || !slices.Equal(c.Misses, []string{"writes acknowledged before fsync"}) {
+		t.Errorf("coverage %+v", c)
+	}
+	slices.Sort(seeds)
+	for i, seed := range seeds {
+		if seed != share.Seed(i) {
+			t.Fatalf("the seeds are %v", seeds)
+		}
+	}
+}
+
+func TestClustersFollowTheLoad(t *testing.T) {
+	for _, c := range []struct {
+		ready          []float64 // on two processors
+		clusters, want int
+	}{
+		{nil, 3, 3}, {[]float64{0, 0}, 1, 2}, {[]float64{1, 1}, 4, 8}, {[]float64{3, 3}, 3, 4}, {[]float64{6, 7}, 3, 3},
+		{[]float64{9, 1, 1}, 3, 2}, {[]float64{30}, 1, 1}, {[]float64{30}, 20, 15}, {[]float64{0}, 20, Most},
+	} {
+		var b histories.Builder
+		for i, ready := range c.ready {
+			load := histories.Encode(histories.Load{Ready: ready, Processors: 2, For: time.Second})
+			if err := b.Add(histories.Op{Index: i, Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: load}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := bearable(b.History(), c.clusters); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}
+
+func TestFailureIsTheErrorOfTheRun(t *testing.T) {
+	got := failure("store in containers\ntorture failed: n1 is not ready\n                its log is empty\n", errors.New("exit status 255"))
+	if got.Error() != "n1 is not ready\nits log is empty" || !strings.Contains(failure("", errors.New("signal: killed")).Error(), "signal: killed") {
+		t.Errorf("got %q", got)
+	}
+}

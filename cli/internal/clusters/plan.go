@@ -1,0 +1,199 @@
+// Package clusters hunts in containers. It draws the run of each seed, decides the order of the seeds
+// and the number of clusters, and performs each run in a process of its own.
+package clusters
+
+import (
+	"cmp"
+	"hash/fnv"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/nemesis/ledger"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// A Plan draws the runs of seeds in containers. A run there takes real time, so each must count.
+// Half of the seeds aim at a common defect, and the others have at most three kinds of faults.
+// The draw depends on nothing but the target, the given settings and the seed.
+type Plan struct {
+	target targets.Target
+	given  store.Manifest
+	check  func(store.Manifest) error
+	steady bool
+	real   bool // the target is a real system
+	leads  []lead
+}
+
+// NewPlan returns the plan for runs of t. The values in given stay, except that each run has only some
+// of its kinds of faults, and one of its comma-separated workloads. If steady is set, each run has
+// the given settings. check returns an error for a run that cannot take place. NewPlan returns that
+// error if given has a mistake.
+func NewPlan(t targets.Target, given store.Manifest, steady bool, check func(store.Manifest) error) (*Plan, error) {
+	p := &Plan{target: t, given: given, check: check, steady: steady, real: t.System != nil}
+	if steady {
+		return p, check(given)
+	}
+	for _, workload := range p.givenWorkloads() {
+		m := given
+		m.Workload = workload
+		if err := check(m); err != nil {
+			return nil, err
+		}
+	}
+	for _, l := range allLeads {
+		if l, ok := p.adapt(l); ok && check(p.follow(l, 0)) == nil {
+			p.leads = append(p.leads, l)
+		}
+	}
+	return p, nil
+}
+
+// givenWorkloads returns the workloads that the user named, or only "".
+func (p *Plan) givenWorkloads() []string {
+	return strings.Split(strings.ReplaceAll(p.given.Workload, " ", ""), ",")
+}
+
+// First returns the given settings with their first workload.
+func (p *Plan) First() store.Manifest {
+	m := p.given
+	m.Workload = p.givenWorkloads()[0]
+	return m
+}
+
+// leadOf returns the index of the lead that a seed follows, or -1. Seeds from 0 on take all leads in
+// turn. As many seeds without a lead come next, and so on.
+func (p *Plan) leadOf(seed uint64) int {
+	if n := uint64(len(p.leads)); n > 0 && seed/n%2 == 0 {
+		return int(seed % n)
+	}
+	return -1
+}
+
+// drawsMax is the number of draws after which a seed gets all given kinds of faults. The given aim,
+// trigger or model may rule out many draws.
+const drawsMax = 50
+
+// Manifest returns the run of a seed.
+func (p *Plan) Manifest(seed uint64) store.Manifest {
+	if i := p.leadOf(seed); i >= 0 {
+		if m := p.follow(p.leads[i], seed); p.check(m) == nil {
+			return m
+		}
+	}
+	for attempt := 0; attempt < drawsMax && !p.steady; attempt++ {
+		if m := p.free(seed, source(seed, "faults", attempt)); p.check(m) == nil {
+			return m
+		}
+	}
+	m := p.First()
+	m.Seed, m.Workload = seed, p.target.WorkloadOf(m.Workload, m.Bug)
+	return m
+}
+
+// source returns the random numbers for one purpose of a seed.
+func source(seed uint64, purpose string, attempt int) *rand.Rand {
+	h := fnv.New64a()
+	h.Write([]byte(purpose))
+	return rand.New(rand.NewPCG(seed, h.Sum64()+uint64(attempt)))
+}
+
+// magnitude returns a log-uniform value in [low, high).
+func magnitude(r *rand.Rand, low, high float64) float64 { return low * math.Pow(high/low, r.Float64()) }
+
+func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
+
+// kindsMax is the largest number of kinds of faults that a seed draws. With more, each gets too little of a short run.
+const kindsMax = 3
+
+// free returns a run that follows no lead.
+func (p *Plan) free(seed uint64, r *rand.Rand) store.Manifest {
+	m := p.given
+	m.Nemesis = nil
+	bug, _ := p.target.Bug(m.Bug)
+	order, drawn := r.Perm(len(p.given.Nemesis)), 1+r.IntN(kindsMax)
+	for i, k := range p.given.Nemesis {
+		if needed := slices.Contains(bug.Under, nemesis.Kind(k)) || nemesis.Aims(m.Aim, nemesis.Kind(k)); needed || order[i] < drawn {
+			m.Nemesis = append(m.Nemesis, k)
+		}
+	}
+	onlyCrashes := len(m.Nemesis) > 0 && !slices.ContainsFunc(m.Nemesis, func(k string) bool { return !ledger.TakesDown(nemesis.Kind(k)) })
+	switch n := r.IntN(4); {
+	case m.Aim != "":
+	case n == 0 && p.target.Primary != "":
+		m.Aim = atLeader
+	case n == 1 && onlyCrashes && p.mayStopAll():
+		m.Aim, m.Budget = atAll, atAll
+	}
+	crashes := slices.Contains(m.Nemesis, string(nemesis.Kill)) || slices.Contains(m.Nemesis, string(nemesis.Power))
+	if r.IntN(3) == 0 && m.Triggers == nil && crashes && p.ownsDisks() {
+		m.Triggers = []string{nemesis.OnDisk}
+	}
+	return p.complete(m, seed, r)
+}
+
+// mayStopAll reports whether a run may have all nodes down at once. torture's own targets state
+// their guarantees for a minority.
+func (p *Plan) mayStopAll() bool {
+	return p.real && p.given.Aim == "" && (p.given.Budget == "" || p.given.Budget == atAll)
+}
+
+// ownsDisks reports whether torture may mount its own disks, as crash points need. It does for a power loss.
+func (p *Plan) ownsDisks() bool {
+	return p.real && slices.Contains(p.given.Nemesis, string(nemesis.Power))
+}
+
+// The main phase of a run. It goes on after timeLimit while too few operations have succeeded.
+const timeLimit, timeLimitMax = 20 * time.Second, time.Minute
+
+// complete draws the workload, the load and the timing of m, as far as they are open.
+func (p *Plan) complete(m store.Manifest, seed uint64, r *rand.Rand) store.Manifest {
+	m.Seed, m.Workload = seed, p.workload(m, r)
+	interval := time.Duration(magnitude(r, 1, 3) * float64(time.Second)).Round(100 * time.Millisecond)
+	rate, share := pick(r, 0, math.Round(magnitude(r, 50, busyRate))), pick(r, 0.2, 0.5, 0.8)
+	m.Interval, m.Rate = cmp.Or(m.Interval, interval), cmp.Or(m.Rate, rate)
+	if registers := m.Workload == "register" || m.Workload == "cas"; registers && m.ReadShare == nil && r.IntN(2) == 0 {
+		m.ReadShare = &share
+	}
+	switch {
+	case !slices.Contains(m.Nemesis, string(nemesis.Power)):
+		m.Writeback = ""
+	case m.Writeback == "" && p.real:
+		m.Writeback = string(pick(r, p.writebacks()...))
+	}
+	if m.TimeLimit == 0 && m.Quiet < timeLimit/2 {
+		if m.TimeLimit = max(timeLimit, 6*m.Interval); len(m.Nemesis) > 0 {
+			m.TimeLimitMax = max(timeLimitMax, 3*m.TimeLimit)
+		}
+	}
+	return m
+}
+
+// writebacks returns the models of a power loss that the system promises to survive. A user's system
+// is not held to the strict one unasked, since ext4 is gentler.
+func (p *Plan) writebacks() []system.Writeback {
+	switch {
+	case p.given.Services != nil:
+		return slices.DeleteFunc(slices.Clone(system.Writebacks), func(w system.Writeback) bool { return w == system.WritebackStrict })
+	case p.target.Writebacks != nil:
+		return p.target.Writebacks
+	}
+	return system.Writebacks
+}
+
+// workload draws a workload for the faults of m. A user's system gets only those that the user named, since
+// the choice of a workload states its guarantee.
+func (p *Plan) workload(m store.Manifest, r *rand.Rand) string {
+	t := p.target
+	drawn, other := t.WorkloadOf(pick(r, p.givenWorkloads()...), m.Bug), pick(r, t.WorkloadNames()...)
+	open := p.given.Workload == "" && m.Bug == "" && m.Services == nil && m.Model == ""
+	if r.IntN(2) == 0 && open && len(t.Guarantees(other, t.FlagsOf("", m.Flags), m.Nemesis)) > 0 {
+		return other
+	}
+	return drawn
+}

@@ -1,0 +1,260 @@
+package clusters
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+// Config describes the runs of a Pool.
+type Config struct {
+	Plan  *Plan
+	Share hunts.Share
+	// Clusters is the number of runs at once. With 0, it begins at one and follows the machine's load.
+	Clusters int
+	// Args returns the arguments with which this program performs the run of a seed, and prints its outcome as JSON.
+	Args    func(seed uint64) []string
+	Limit   time.Duration // of one run; 0: none
+	Program string        // the beginning of the commands that repeat a run
+	Limits  store.Limits
+	Say     func(string) // gets a line about each run; it is not called concurrently
+}
+
+// A Pool performs the runs of a hunt in containers. It keeps each run that is not valid.
+type Pool struct {
+	cfg Config
+
+	mu       sync.Mutex
+	changed  *sync.Cond // of running and limit
+	queue    *queue
+	running  int
+	limit    int
+	epoch    int  // number of changes of limit
+	verdicts bool // some run has reached its end
+}
+
+// NewPool returns the Pool for one hunt.
+func NewPool(cfg Config) *Pool {
+	p := &Pool{cfg: cfg, queue: newQueue(cfg.Plan, cfg.Share), limit: max(cfg.Clusters, 1)}
+	p.changed = sync.NewCond(&p.mu)
+	return p
+}
+
+// Workers returns the workers for a hunt.Hunt with as many seeds as the share. They choose the order
+// of the seeds, so the result of a request may be that of another seed of the share.
+func (p *Pool) Workers() hunt.Workers {
+	count := p.cfg.Clusters
+	if count == 0 {
+		count = Most
+	}
+	return hunt.Workers{Count: count, Start: func() (hunt.Worker, error) { return worker{p}, nil }}
+}
+
+// Coverage returns the common defects that have had a chance so far, and the others.
+func (p *Pool) Coverage() hunts.Coverage {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.coverage()
+}
+
+// Running returns the number of runs in progress.
+func (p *Pool) Running() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.running
+}
+
+type worker struct{ *Pool }
+
+func (worker) Close() {}
+
+// Simulate waits until the machine has room, and performs the next run. A real system may fail to
+// start now and then, so a run that torture could not finish gets a second try, once another has had a verdict.
+func (w worker) Simulate(ctx context.Context, _ hunt.Request) (hunt.Seed, error) {
+	seed, epoch, err := w.admit(ctx)
+	if err != nil {
+		return hunt.Seed{}, err
+	}
+	o, err := w.perform(ctx, seed)
+	if err != nil && (o == nil || o.Verdict != checker.Invalid) && ctx.Err() == nil && w.mayRetry(seed, err) {
+		o, err = w.perform(ctx, seed)
+	}
+	res := seedOf(seed, o, err)
+	if res.Verdict == checker.Valid && res.Error == "" {
+		if err := os.RemoveAll(o.Run); err != nil {
+			res.Error = err.Error()
+		}
+	}
+	w.release(ctx, res, o, epoch)
+	return res, nil
+}
+
+// admit returns the seed to run as soon as fewer than p.limit are running, and the present epoch.
+func (p *Pool) admit(ctx context.Context) (seed uint64, epoch int, err error) {
+	defer context.AfterFunc(ctx, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.changed.Broadcast()
+	})()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for p.running >= p.limit && ctx.Err() == nil {
+		p.changed.Wait()
+	}
+	if ctx.Err() != nil {
+		return 0, 0, context.Cause(ctx)
+	}
+	p.running++
+	return p.queue.take(), p.epoch, nil
+}
+
+func (p *Pool) mayRetry(seed uint64, err error) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.verdicts {
+		reason, _, _ := strings.Cut(err.Error(), "\n")
+		p.cfg.Say(fmt.Sprintf("seed %d gets a second try: %s", seed, reason))
+	}
+	return p.verdicts
+}
+
+// release ends a run. Its load decides the limit, unless the limit has changed since the run began.
+func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome, epoch int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer p.changed.Broadcast()
+	p.running--
+	p.queue.done(res.Seed, o)
+	if ctx.Err() != nil && res.Verdict != checker.Invalid {
+		return
+	}
+	p.cfg.Say(describe(res, p.cfg.Plan.Manifest(res.Seed)))
+	if res.Error != "" {
+		return
+	}
+	p.verdicts = true
+	if limit := bearable(o.History, p.limit); p.cfg.Clusters == 0 && epoch == p.epoch && limit != p.limit && ctx.Err() == nil {
+		p.limit, p.epoch = limit, p.epoch+1
+		p.cfg.Say("by the machine's load: " + plural.Count(limit, "cluster") + " at once")
+	}
+}
+
+// describe returns a line about the run of a seed, whose settings are m.
+func describe(res hunt.Seed, m store.Manifest) string {
+	faults := "no faults"
+	if len(m.Nemesis) > 0 {
+		faults = strings.Join(m.Nemesis, ", ")
+	}
+	if m.Aim != "" {
+		faults += " at " + m.Aim
+	}
+	if m.Triggers != nil {
+		faults += " on " + strings.Join(m.Triggers, ", ")
+	}
+	result := res.Verdict.String()
+	if res.Error != "" {
+		result = "failed"
+	} else if res.Verdict == checker.Invalid {
+		result += ": " + strings.Join(res.Kinds, ", ")
+	}
+	return fmt.Sprintf("seed %d, %s under %s: %s", res.Seed, m.Workload, faults, result)
+}
+
+// seedOf returns the result of a seed, whose run had the outcome o, or the error err, or both. An
+// anomaly counts even if torture failed later.
+func seedOf(seed uint64, o *conduct.Outcome, err error) hunt.Seed {
+	res := hunt.Seed{Seed: seed}
+	if err != nil && (o == nil || o.Verdict != checker.Invalid) {
+		res.Error = err.Error()
+		return res
+	}
+	res.Verdict, res.Why, res.Ops = o.Verdict, o.Result.Why, o.Ops
+	res.Kinds, res.Symptoms = run.Kinds(o.Result), hunt.Symptoms(o.History, o.Result)
+	for _, a := range o.Result.Permitted {
+		if !slices.Contains(res.Permits, a.Kind) {
+			res.Permits = append(res.Permits, a.Kind)
+		}
+	}
+	if o.Verdict != checker.Valid {
+		res.Run, res.Repeat = o.Run, o.Repeat
+	}
+	return res
+}
+
+// perform runs a seed in another process, since a run that hangs ends its process. If ctx ends, that
+// process removes its cluster. perform then removes the run too, unless it is invalid.
+func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	limited := ctx
+	if p.cfg.Limit > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, p.cfg.Limit)
+		defer cancel()
+	}
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(limited, self, p.cfg.Args(seed)...)
+	cmd.Args[0] = os.Args[0] // so that it names commands as this process does
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Cancel = func() error {
+		if cmd.Process.Signal(os.Interrupt) != nil { // as on Windows
+			return cmd.Process.Kill()
+		}
+		return nil
+	}
+	ended := cmd.Run()
+	var printed struct{ Run string }
+	if json.Unmarshal(stdout.Bytes(), &printed) != nil || printed.Run == "" {
+		return nil, failure(stderr.String(), ended)
+	}
+	o, err := hunts.OpenRun(printed.Run, p.cfg.Program, p.cfg.Limits)
+	switch {
+	case err != nil:
+		return nil, errors.Join(failure(stderr.String(), ended), err)
+	case cmd.ProcessState.ExitCode() > highestVerdict:
+		if ctx.Err() != nil { // no seed will report it
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.cfg.Say(fmt.Sprintf("seed %d: %v", seed, failure(stderr.String(), ended)))
+		}
+		return o, fmt.Errorf("%w\nrun: %s", failure(stderr.String(), ended), o.Run)
+	case o.State != store.Interrupted || o.Verdict == checker.Invalid:
+		return o, nil
+	case ctx.Err() != nil:
+		return nil, errors.Join(context.Cause(ctx), os.RemoveAll(o.Run))
+	case limited.Err() != nil:
+		return o, fmt.Errorf("not finished after %v: raise --seed-limit\nrun: %s", p.cfg.Limit, o.Run)
+	}
+	return o, nil
+}
+
+// highestVerdict is the highest exit code that stands for a verdict.
+const highestVerdict = 3
+
+// failure returns the error that a run has printed at the end of stderr, or else how its process ended.
+func failure(stderr string, ended error) error {
+	for _, prefix := range []string{"torture failed: ", "torture: "} {
+		if _, message, ok := strings.Cut("\n"+stderr, "\n"+prefix); ok {
+			return errors.New(strings.ReplaceAll(strings.TrimSpace(message), "\n"+strings.Repeat(" ", len(prefix)), "\n"))
+		}
+	}
+	return fmt.Errorf("the run has no result: %v", ended)
+}
