@@ -89,7 +89,7 @@ func TestTargetsAreListed(t *testing.T) {
 func TestNightlyIsWhole(t *testing.T) {
 	nightly := text(t, ".github/workflows/nightly.yml")
 	for _, want := range []string{
-		"hunts=$(jq -c '[.[] | {target: .name, flags: .configurations[]}]'", "include: ${{ fromJSON(needs.targets.outputs.hunts) }}",
+		"hunts=$(jq -c '[.[] | {target: .name, flags: .configurations[]}] | to_entries", "hunt: ${{ fromJSON(needs.targets.outputs.hunts) }}", "torture merge shards",
 		"names=$(jq -c 'map(.name)'", "target: ${{ fromJSON(needs.targets.outputs.names) }}",
 	} {
 		if !strings.Contains(nightly, want) {

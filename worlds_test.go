@@ -34,11 +34,14 @@ var worldAware = map[string]struct {
 
 	// Here a name of a world is looked up.
 	"app.choosePlace":  {1, "it reads --world"},
+	"app.huntTarget":   {1, "it reads --world"},
 	"Conductor.Trial":  {2, "it finds the place of an explored run"},
 	"Conductor.Replay": {2, "a replay may move to another world, and repeats only the faults of a real system"},
 
 	// These work on the declaration of a real system.
 	"Conductor.prepare": {1, "it gets the images"},
+	"app.planHunt":      {2, "it reads the promises, and gets the images"},
+	"NewPlan":           {1, "only a real system has disks, and promises to outlive all of its nodes"},
 	"Options.launch":    {1, "it starts the containers"},
 	"Target":            {1, "it restores the declaration"},
 	"leaderless":        {1, "it reads the probes"},
@@ -48,12 +51,13 @@ var worldAware = map[string]struct {
 	// These word a refusal or an advice, or choose flags.
 	"replayable":           {1, "an explored run cannot move to another world"},
 	"Conductor.Shrink":     {1, "an explored run is minimal"},
-	"newShrinkCommand":     {1, "it advises what to do with a real system"},
 	"advice":               {1, "only a real system has a boot time"},
 	"Files.repeatCommands": {1, "only a simulated run is repeated by its command line"},
 	"app.separateSystems":  {1, "commands list real systems apart"},
 	"app.perTarget":        {1, "the help lists real systems apart"},
 	"app.newRunTarget":     {1, "the examples for a real system name no planted bug"},
+	"app.newHuntTarget":    {1, "the examples for a real system name no planted bug"},
+	"app.addHuntFlags":     {1, "real systems have flags of their own"},
 	"targetHelp":           {1, "a real system has published defects instead of planted bugs"},
 	"app.addRunFlags":      {1, "real systems have flags of their own"},
 	"trialFlags.manifest":  {1, "real systems have other default faults"},

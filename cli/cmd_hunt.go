@@ -2,44 +2,46 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/shell"
-	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )
 
 func newHuntCommand(a *app) *cobra.Command {
-	cmd := a.perTarget(a.targets, &cobra.Command{
+	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "hunt TARGET",
-		Short: "Simulate many seeds on all cores until one breaks a guarantee",
-		Long: `Hunt simulates one run for each seed, on all cores. The seed draws every setting that the command
-line leaves open: workload, cluster size, load, keys, flags of the target, and the faults.
+		Short: "Run many seeds, simulated or in containers, until one breaks a guarantee",
+		Long: `Hunt performs one run for each seed, several at once. The seed draws the settings that the command
+line leaves open, such as workload, load and faults. Hunt stops at the first broken guarantee, keeps
+that run, and prints the command that repeats it. It also shrinks a simulated run.
 
-Hunt stops at the first broken guarantee. It records that run, shrinks it to the operations that
-matter, and prints the command that repeats it. A seed that cannot be judged counts as failed or
-unknown. Seeds that are unfinished at the end of --for do not count.
-
-Flags follow the target's name, and torture hunt TARGET --help adds the target's own.` + exitStatus + seeAlso("faults", "timing", "run-files"),
+Flags follow the target's name, and torture hunt TARGET --help adds the target's own. To hunt in
+your own system, pass --compose or --image in place of a target, and --client.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system"),
 		Example: examples(a.sample(),
-			"hunt TARGET --seeds 2000",
 			"hunt TARGET --bug BUG  # find a planted bug",
-			"hunt TARGET --for 10m --seeds 1000000 --keep-going --junit junit.xml",
+			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",
+			`hunt --compose compose.yaml --client "python3 client.py" --for 8h`,
 			"run TARGET --world sim --swarm --seed 17  # repeat seed 17 of a hunt"),
 	}, a.newHuntTarget)
+	var flags *huntFlags
+	a.acceptOwnSystem(cmd, func(t targets.Target) *runFlags {
+		flags = a.addHuntFlags(cmd, t)
+		return flags.runFlags
+	}, func(t targets.Target) error { return a.huntTarget(cmd, t, flags) }).programs.add(cmd)
 	groupTrialFlags(cmd, targets.Target{}, mainHuntFlags, searchFlags)
 	return cmd
 }
@@ -47,149 +49,176 @@ Flags follow the target's name, and torture hunt TARGET --help adds the target's
 // The flags of hunt that a new user needs first, and the others that control the search, as
 // help.Group takes them.
 const (
-	mainHuntFlags = "seeds for nodes workload model nemesis=KINDS bug time-limit"
-	searchFlags   = "first workers keep-going no-shrink steady seed-limit twice heartbeat"
+	mainHuntFlags = "seeds for world nodes workload model nemesis=KINDS bug time-limit"
+	searchFlags   = "first workers keep-going known=FILE shard=I/N no-shrink steady seed-limit twice heartbeat"
 )
 
 func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
-	var flags *trialFlags
-	var h hunt.Hunt
-	var workers int
-	var noShrink bool
-	var heartbeat time.Duration
+	var flags *huntFlags
+	lines := []string{"hunt TARGET --seeds 2000", "hunt TARGET --bug BUG", "hunt TARGET --for 10m --seeds 1000000 --keep-going"}
+	if t.System != nil {
+		lines = []string{"hunt TARGET --seeds 20", "hunt TARGET --for 8h --keep-going --known known.txt"}
+	}
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
 		Long:    targetHelp("hunt", t, "faults", "timing"),
-		Example: examples(t, "hunt TARGET --seeds 2000", "hunt TARGET --bug BUG", "hunt TARGET --for 10m --seeds 1000000 --keep-going"),
+		Example: examples(t, lines...),
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := requirePositive(cmd, "seeds", "workers", "for", "seed-limit"); err != nil {
-				return err
-			}
-			if workers > workersMax {
-				return fmt.Errorf("--workers %d: want at most %d", workers, workersMax)
-			}
-			if h.Twice < 0 {
-				return fmt.Errorf("--twice %d: want 0 or more", h.Twice)
-			}
-			base, err := flags.manifest(cmd, t, run.Simulator())
-			if err != nil {
-				return err
-			}
-			c := a.conductor()
-			if _, err := c.Trial(t, base, nil); err != nil {
-				return err
-			}
-			a.noteBudget(base.Budget, run.Largest(t, base))
-			h.Target, h.Base, h.Workers = t, base, huntWorkers(workers)
-			if err := checkWritable(a.store); err != nil {
-				return failed(err)
-			}
-			swarm, steady := " --swarm", ""
-			if h.Steady {
-				swarm, steady = "", " --steady"
-			}
-			h.Again = func(seed uint64) string {
-				return fmt.Sprintf("%s run %s%s --world sim%s --seed %d", a.torture(), t.Name, flags.commandLine(), swarm, seed)
-			}
-			h.Longer = "raise --seed-limit"
-			h.Beat, h.Each = heartbeat, func(t *hunt.Tally) { fmt.Fprintln(a.stderr, progressText(t, h.Limit)) }
-			if terminal.Is(a.stderr) && !a.json {
-				h.Beat, h.Each = 200*time.Millisecond, func(t *hunt.Tally) { terminal.Redraw(a.stderr, shortProgress(t, h.Limit)) }
-			}
-			ctx, stop := a.process.NotifyContext(cmd.Context())
-			defer stop()
-			keeper := hunt.Keeper{Target: t, Conductor: c, Start: startWorker, Lost: func(s hunt.Seed, why error) {
-				printError(a.stderr, fmt.Sprintf("torture: seed %d: the run could not be kept: ", s.Seed), why)
-				fmt.Fprintf(a.stderr, "repeat  %s\n", h.Again(s.Seed))
-			}, Twice: func(seed uint64) string {
-				return fmt.Sprintf("%s hunt %s%s%s --first %d --seeds 1 --twice 1", a.torture(), t.Name, flags.commandLine(), steady, seed)
-			}}
-			h.Keep = func(s *hunt.Seed) {
-				terminal.Redraw(a.stderr, "")
-				keeper.Keep(ctx, s)
-			}
-			if flags.note != "" {
-				fmt.Fprintln(a.stderr, flags.note)
-			}
-			fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s from %d on, %s\n", t.Name, plural.Count(h.Seeds, "seed"), h.First, plural.Count(workers, "worker"))
-			tally, err := h.Run(ctx)
-			terminal.Redraw(a.stderr, "")
-			if err != nil {
-				return failed(err)
-			}
-			if !a.json {
-				fmt.Fprintln(a.stdout, tally)
-				if tally.Vacuous > 0 {
-					fmt.Fprintln(a.stdout, "the command printed under a vacuous seed shows what to change")
-				}
-			}
-			last := a.shrinkFound(ctx, tally, keeper.First, !noShrink)
-			tally.Run, tally.Shrunk = withProgram(tally.Run, a.torture()), withProgram(tally.Shrunk, a.torture())
-			if a.json {
-				printJSON(a.stdout, tally)
-			} else if last != nil {
-				if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
-					printError(a.stderr, "torture: ", said)
-				}
-			}
-			a.job.AddHunt(&h, tally)
-			return huntError(tally)
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.huntTarget(cmd, t, flags) },
 	}
-	flags = addTrialFlags(cmd, t)
-	a.addJobFlags(cmd, &t)
-	cmd.Flags().IntVar(&h.Seeds, "seeds", 1000, "largest number of runs, one for each seed; also with --for")
-	cmd.Flags().Uint64Var(&h.First, "first", 0, "first seed (default 0)")
-	cmd.Flags().DurationVar(&h.Limit, "for", 0, "real time after which the hunt ends, such as 10m (default: no limit)")
-	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)
-	cmd.Flags().DurationVar(&h.SeedLimit, "seed-limit", time.Minute, "real time that a seed may take")
-	cmd.Flags().IntVar(&h.Twice, "twice", 50, "run every Nth seed twice and compare the histories; 0: none")
-	cmd.Flags().DurationVar(&heartbeat, "heartbeat", 30*time.Second, "time between lines of progress if stderr is no terminal; 0: no lines")
-	cmd.Flags().BoolVar(&h.KeepGoing, "keep-going", false, "continue after a broken guarantee, and keep every failing run")
-	cmd.Flags().BoolVar(&noShrink, "no-shrink", false, "do not shrink the failing run")
-	cmd.Flags().BoolVar(&h.Steady, "steady", false, "use the defaults of settings that are not given, instead of drawing them")
-	cmd.Flags().Lookup("cpus").Hidden = true // a hunt has no containers
-	cmd.Flags().Lookup("time-limit").Usage = "simulated duration of each run (default: 20s or more, by its faults)"
-	cmd.Flags().Lookup("workload").Usage = "what clients do: " + join(t.WorkloadNames()) + " (default: that of --bug, else drawn)"
-	a.addTargetFlags(cmd, t, flags)
+	flags = a.addHuntFlags(cmd, t)
 	groupTrialFlags(cmd, t, mainHuntFlags, searchFlags)
 	return cmd
 }
 
-// workersUsage describes --workers.
+// huntFlags holds the flags of the command hunt.
+type huntFlags struct {
+	*runFlags
+	hunt      hunt.Hunt
+	workers   int
+	noShrink  bool
+	heartbeat time.Duration
+	known     string
+	shard     hunts.Shard
+}
+
+// addHuntFlags adds the flags for a hunt of t to cmd, whose RunE must be set.
+func (a *app) addHuntFlags(cmd *cobra.Command, t targets.Target) *huntFlags {
+	f := &huntFlags{runFlags: &runFlags{trialFlags: addTrialFlags(cmd, t)}}
+	fs, h := cmd.Flags(), &f.hunt
+	a.addContainerFlags(cmd)
+	a.addJobFlags(cmd, &t)
+	fs.StringVar(&f.world, "world", run.Simulator().Name, "where nodes run: sim (the simulator) or docker (containers)")
+	complete(cmd, "world", a.worlds()...)
+	fs.IntVar(&h.Seeds, "seeds", 1000, "largest number of runs, one for each seed; also with --for")
+	fs.Uint64Var(&h.First, "first", 0, "first seed (default 0)")
+	fs.DurationVar(&h.Limit, "for", 0, "real time after which the hunt ends, such as 10m (default: no limit)")
+	fs.IntVar(&f.workers, "workers", 0, "runs at once (default: one for each core; in containers, by the load)")
+	fs.DurationVar(&h.SeedLimit, "seed-limit", 0, "real time that a seed may take (default 1m; no limit in containers)")
+	fs.IntVar(&h.Twice, "twice", 50, "run every Nth simulated seed twice and compare the histories; 0: none")
+	fs.DurationVar(&f.heartbeat, "heartbeat", 30*time.Second, "time between lines of progress if stderr is no terminal; 0: no lines")
+	fs.BoolVar(&h.KeepGoing, "keep-going", false, "continue after a broken guarantee, keep every failing run, and group them")
+	fs.StringVar(&f.known, "known", "", "file of known finds, which do not fail the hunt")
+	fs.Var(&f.shard, "shard", "take only this share of the seeds, such as 2/8; merge joins the shards")
+	fs.BoolVar(&f.noShrink, "no-shrink", false, "do not shrink the failing run")
+	fs.BoolVar(&h.Steady, "steady", false, "use the defaults of settings that are not given, instead of drawing them")
+	if t.System != nil {
+		f.addTriggerFlag(cmd)
+		f.addSystemFlags(cmd)
+		f.world = containers.Name
+		fs.Lookup("nemesis").DefValue = "all that the system promises to survive"
+		fs.Lookup("twice").Hidden, fs.Lookup("no-shrink").Hidden = true, true
+	}
+	fs.Lookup("time-limit").Usage = "duration of each run, such as 30s (default: 20s or more, by its faults)"
+	fs.Lookup("workload").Usage = "what clients do: " + join(t.WorkloadNames()) + " (default: that of --bug, else drawn)"
+	help.General(fs.Lookup("workload"), "what clients do, such as register; in containers also a list to draw from")
+	help.General(fs.Lookup("time-limit"), fs.Lookup("time-limit").Usage)
+	a.addTargetFlags(cmd, t, f.trialFlags)
+	return f
+}
+
+// workersUsage describes --workers of the commands that only simulate.
 const workersUsage = "number of runs in parallel, each in a process of its own; one for each core"
 
 // workersMax is the largest value of --workers.
 const workersMax = 1024
 
-// shrinkFound shrinks k, the run of the first failing seed, and stores both runs in
-// tally. It returns the run to print: the shrunk one, or else the whole one. It returns
-// nil if there is no such run.
-func (a *app) shrinkFound(ctx context.Context, tally *hunt.Tally, k *hunt.Kept, shrink bool) *conduct.Outcome {
-	if k == nil || k.Run == nil {
-		return nil
+// check returns an error for a wrong value of a flag that controls the search.
+func (f *huntFlags) check(cmd *cobra.Command, worlds []string) error {
+	switch h := &f.hunt; {
+	case f.workers > workersMax:
+		return fmt.Errorf("--workers %d: want at most %d", f.workers, workersMax)
+	case h.Twice < 0:
+		return fmt.Errorf("--twice %d: want 0 or more", h.Twice)
+	case !slices.Contains(worlds, f.world):
+		return fmt.Errorf("--world %s: want %s", f.world, strings.Join(worlds, " or "))
+	case cmd.Flags().Changed("known") && f.known == "":
+		return errors.New("--known is empty: want the path of a file")
+	case h.Seeds > 0 && f.shard.Index > h.Seeds:
+		return fmt.Errorf("--shard %s: --seeds %d leaves this shard no seed. Want at least as many seeds as shards", f.shard, h.Seeds)
 	}
-	tally.Run = k.Run
-	if k.Err != nil || k.Run.Verdict != checker.Invalid || !shrink {
-		return k.Run
+	return requirePositive(cmd, "seeds", "workers", "for", "seed-limit")
+}
+
+// settings returns those settings of the hunt that all worlds have, without its guarantees.
+func (f *huntFlags) settings(cmd *cobra.Command, t targets.Target) (s hunts.Settings, err error) {
+	h := &f.hunt
+	s = hunts.Settings{First: h.First, Seeds: h.Seeds, KeepGoing: h.KeepGoing, Class: classOf(cmd.Flags(), t)}
+	if s.Command = fmt.Sprintf("%s --world %s%s", t.Name, f.world, f.commandLine()); h.Steady {
+		s.Command += " --steady"
 	}
-	if !a.json {
-		fmt.Fprintf(a.stdout, "whole run: %s\n", report.Plain(k.Run.Run, 4000))
+	if f.known != "" {
+		if s.Known, err = hunts.ReadKnown(f.known); err != nil {
+			return s, fmt.Errorf("--known: %w", err)
+		}
 	}
-	if ctx.Err() != nil {
-		fmt.Fprintf(a.stderr, "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
-		return k.Run
+	return s, nil
+}
+
+// huntTarget hunts in t, and prints the result.
+func (a *app) huntTarget(cmd *cobra.Command, t targets.Target, f *huntFlags) error {
+	if err := f.check(cmd, a.worlds()); err != nil {
+		return err
 	}
-	opened, err := a.limits.Open(k.Run.Run)
-	if err == nil {
-		tally.Shrunk, err = a.shrink(ctx, k.Trial, opened.History, k.Run.Run, time.Minute)
+	settings, err := f.settings(cmd, t)
+	if err != nil {
+		return err
 	}
-	if err != nil && !errors.As(err, new(verdictError)) { // an interrupt has been reported already
-		printError(a.stderr, "torture: the run could not be shrunk: ", err)
+	share := f.shard.Share(settings)
+	f.hunt.First, f.hunt.Stride, f.hunt.Seeds, f.hunt.Known = share.First, share.Stride, share.Seeds, settings.Known.Covers
+	if f.world == containers.Name {
+		return a.huntInContainers(cmd, t, f, settings)
 	}
-	return cmp.Or(tally.Shrunk, k.Run)
+	return a.huntSimulated(cmd, t, f, settings)
+}
+
+// beginHunt returns the recorder of a hunt, after a test of the store.
+func (a *app) beginHunt(settings hunts.Settings, shard hunts.Shard) (*hunts.Recorder, error) {
+	if err := checkWritable(a.store); err != nil {
+		return nil, failed(err)
+	}
+	r, err := hunts.Begin(settings, shard, a.store)
+	return r, failed(err)
+}
+
+// seedsText returns a phrase about the seeds of the hunt, such as "1000 seeds from 0 on".
+func (f *huntFlags) seedsText() string {
+	text := fmt.Sprintf("%s from %d on", plural.Count(f.hunt.Seeds, "seed"), f.hunt.First)
+	if f.shard.Of > 1 {
+		text = fmt.Sprintf("shard %s, %s in steps of %d", f.shard, text, f.shard.Of)
+	}
+	return text
+}
+
+// printHunt prints the result of a hunt or a merge. If summed is set, the terminal has its first
+// part already. The result gets the commands of this program.
+func (a *app) printHunt(r hunts.Result, summed bool) error {
+	last := cmp.Or(r.Shrunk, r.Run)
+	r.Run, r.Shrunk = withProgram(r.Run, a.torture()), withProgram(r.Shrunk, a.torture())
+	if a.json {
+		printJSON(a.stdout, r)
+	} else {
+		if !summed {
+			a.printSums(r)
+		}
+		if last != nil {
+			if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
+				printError(a.stderr, "torture: ", said)
+			}
+		}
+	}
+	a.job.AddHunt(r)
+	return huntError(r.Tally)
+}
+
+// printSums prints the counts and the groups of a hunt.
+func (a *app) printSums(r hunts.Result) {
+	terminal.Redraw(a.stderr, "")
+	fmt.Fprintln(a.stdout, r)
+	if r.Vacuous > 0 {
+		fmt.Fprintln(a.stdout, "the command printed under a vacuous seed shows what to change")
+	}
 }
 
 // checkWritable fails if no run could be written to the folder store. It leaves no

@@ -35,7 +35,9 @@ runs, pass --at and --client. --generator and --judge give either a workload of 
 			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
 			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),
 	}, a.newRunTarget)
-	own := a.acceptOwnSystem(cmd)
+	var own *runFlags
+	own = a.acceptOwnSystem(cmd, func(t targets.Target) *runFlags { return a.addRunFlags(cmd, t) },
+		func(t targets.Target) error { return a.runTarget(cmd, t, own) })
 	own.programs.add(cmd)
 	a.acceptRunningSystem(cmd, own)
 	groupTrialFlags(cmd, targets.Target{}, mainRunFlags, "")
@@ -87,7 +89,7 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	complete(cmd, "world", append(a.worlds(), auto)...)
 	cmd.Flags().Uint64Var(&flags.seed, "seed", 0, "seed of the faults and load; in sim, of the whole run (default: random)")
 	cmd.Flags().StringVar(&flags.schedule, "schedule", "", "file of faults to inject, instead of drawn ones")
-	cmd.Flags().StringArrayVar(&flags.m.Triggers, "trigger", nil, "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), or log:REGEXP; can be repeated")
+	flags.addTriggerFlag(cmd)
 	cmd.Flags().BoolVar(&flags.swarm, "swarm", false, "draw all other settings from --seed: repeats that seed of a hunt")
 	help.General(cmd.Flags().Lookup("timeout"), "time limit of a client's operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)")
 	help.General(cmd.Flags().Lookup("nemesis"), "comma-separated faults, such as partition,kill,pause,clock; none; or all that the target's guarantees cover "+
@@ -102,15 +104,24 @@ func (a *app) addRunFlags(cmd *cobra.Command, t targets.Target) *runFlags {
 	return flags
 }
 
+func (f *runFlags) addTriggerFlag(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&f.m.Triggers, "trigger", nil, "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), or log:REGEXP; can be repeated")
+}
+
+// amended returns t with the programs and the image that the flags name.
+func (f *runFlags) amended(cmd *cobra.Command, t targets.Target) (_ targets.Target, err error) {
+	if t, err = f.programs.apply(cmd, t); err != nil {
+		return t, err
+	}
+	if t, err = realsystem.Amended(t, f.system.client, f.system.image); err != nil {
+		return t, err
+	}
+	return realsystem.WithClientIn(t, f.system.clientIn, f.system.client)
+}
+
 // runTarget runs t once, and prints the outcome.
 func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (err error) {
-	if t, err = flags.programs.apply(cmd, t); err != nil {
-		return err
-	}
-	if t, err = realsystem.Amended(t, flags.system.client, flags.system.image); err != nil {
-		return err
-	}
-	if t, err = realsystem.WithClientIn(t, flags.system.clientIn, flags.system.client); err != nil {
+	if t, err = flags.amended(cmd, t); err != nil {
 		return err
 	}
 	place, why := external.Place(), ""
@@ -128,10 +139,19 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 		m.Seed = newSeed()
 	}
 	var drawn store.Manifest // the settings before the seed draws the open ones
-	if flags.swarm {
-		if !place.Repeatable() || flags.schedule != "" {
-			return errors.New("--swarm works only in the simulator and without a schedule. Pass --world sim, and no --schedule")
+	switch {
+	case !flags.swarm:
+	case flags.schedule != "" || place.External:
+		return errors.New("--swarm draws the faults, so it works neither with --schedule nor with --at. Leave one of them out")
+	case !place.Repeatable() && flags.world == auto:
+		return errors.New("--swarm repeats a seed of a hunt, and each world draws other settings. Pass --world sim or --world docker")
+	case !place.Repeatable():
+		plan, _, err := a.planOf(t, m, false)
+		if err != nil {
+			return err
 		}
+		m = plan.Manifest(m.Seed)
+	default:
 		if m.Triggers != nil {
 			return errors.New("--swarm repeats a seed of a hunt, whose faults have no triggers. Pass only one of --swarm and --trigger")
 		}
@@ -151,7 +171,7 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 		return err
 	}
 	size := tr.Manifest.Nodes
-	if flags.swarm { // the same note as in a hunt, where other seeds draw more nodes
+	if flags.swarm && place.Repeatable() { // the same note as in a hunt, where other seeds draw more nodes
 		size = run.Largest(t, drawn)
 	}
 	a.noteBudget(tr.Manifest.Budget, size)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/reduce"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/plural"
@@ -23,11 +24,13 @@ func newShrinkCommand(a *app) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use:   "shrink DIR",
-		Short: "Reduce a failing simulated run to the operations and faults that matter",
-		Long: `Shrink removes operations and faults from a failing simulated run, as long as
-the rest fails with the same kind of anomaly. The result is a new run,
-DIR-shrunk. torture replay plays its schedule.jsonl in the simulator or in
-containers.` + exitStatus + seeAlso("run-files"),
+		Short: "Reduce a failing run to the operations and faults that matter",
+		Long: `Shrink removes operations and faults from a failing run, as long as the rest fails with the same kind
+of anomaly. The result is a new run, DIR-shrunk. torture replay plays its schedule.jsonl.
+
+From a run in containers it removes only faults, and each try is a replay in real time. Shrink first
+measures how often the replay fails, and in the end how often the result does. Like replay, it starts
+the images and executes the commands in the run's system.json.` + exitStatus + seeAlso("run-files"),
 		Example: cmp.Or(
 			examples(a.sample(), "hunt TARGET --bug BUG --no-shrink --store found  # a failing run to try"),
 			examples(a.sample(), "hunt TARGET --no-shrink --store found  # search for a failing run"),
@@ -41,14 +44,17 @@ containers.` + exitStatus + seeAlso("run-files"),
 			if small := filepath.Clean(args[0]) + "-shrunk"; exists(small) {
 				return fmt.Errorf("%[1]s exists already. Remove %[1]s to shrink %[2]s again, or shrink %[1]s further", small, args[0])
 			}
-			if tr.System != nil {
-				return fmt.Errorf("%s is a run of a real system, and only simulated runs can be shrunk. Try fewer kinds of faults and a shorter --time-limit", args[0])
-			}
-			if !tr.Place.Repeatable() {
-				return fmt.Errorf("%s is a run in %s, and only simulated runs can be shrunk. To find one: %s hunt %s", args[0], tr.Place.Title, a.torture(), tr.Target.Name)
+			if tr.Place.External {
+				return fmt.Errorf("%s is a run with --at, which has no faults to remove. Try a shorter --time-limit", args[0])
 			}
 			if err := checkWritable(filepath.Dir(filepath.Clean(args[0]))); err != nil {
 				return failed(err)
+			}
+			if !cmd.Flags().Changed("limit") {
+				limit = map[bool]time.Duration{true: time.Minute, false: 30 * time.Minute}[tr.Place.Repeatable()]
+			}
+			if !tr.Place.Repeatable() {
+				return a.shrinkInContainers(cmd.Context(), tr, opened.History, args[0], limit)
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
@@ -56,8 +62,9 @@ containers.` + exitStatus + seeAlso("run-files"),
 		},
 	}
 	a.addLimitFlags(cmd)
-	cmd.Flags().DurationVar(&limit, "limit", time.Minute, "time limit; the result is the smallest schedule so far")
-	help.Group(cmd, "Flags", "limit "+limitFlags)
+	cmd.Flags().DurationVar(&limit, "limit", 0, "time limit; the result is the smallest schedule so far (default 1m; 30m in containers)")
+	a.addContainerFlags(cmd)
+	help.Group(cmd, "Flags", "limit "+containerFlagNames+" "+limitFlags)
 	return cmd
 }
 
@@ -80,6 +87,34 @@ func (a *app) shrink(ctx context.Context, tr *run.Trial, h histories.History, di
 		return nil, err
 	}
 	return o, commandError(err)
+}
+
+// shrinkInContainers removes faults from the failing run h, recorded in dir, and prints the result.
+func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories.History, dir string, limit time.Duration) error {
+	failing, err := reduce.Open(a.conductor(), tr, h, dir)
+	if err != nil {
+		return err
+	}
+	if _, _, err := a.choosePlace(ctx, tr.Place.Name); err != nil {
+		return err
+	}
+	a.announceSystem(tr.System)
+	ctx, stop := a.process.NotifyContext(ctx)
+	defer stop()
+	small, err := failing.Shrink(ctx, limit)
+	if small == nil && errors.As(err, new(conduct.Unfit)) {
+		return err
+	} else if small == nil {
+		return commandError(err)
+	}
+	small.Outcome = withProgram(small.Outcome, a.torture())
+	if a.json {
+		printJSON(a.stdout, small)
+		return errors.Join(failed(err), errorOf(small.Verdict))
+	}
+	said := a.printOutcome(small.Outcome, false)
+	fmt.Fprintln(a.stdout, small.Shrinking)
+	return errors.Join(failed(err), said)
 }
 
 func exists(path string) bool {

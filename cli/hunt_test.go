@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/short"
-	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -26,7 +26,7 @@ func TestHuntBringsTheFirst(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	for range 3 {
 		d := do(t, "hunt", "total", "--bug", "local-first", "--seeds", "20", "--first", "3", "--time-limit", "5s", "--workers", "4", "--no-shrink", "--json", "--store", t.TempDir())
-		found := decode[hunt.Tally](t, d)
+		found := decode[hunts.Result](t, d)
 		if d.code != exitInvalid || len(found.Found) == 0 || found.Found[0].Seed != 3 || found.Run == nil || found.Run.Manifest.Seed != 3 || found.Seeds > 4 {
 			t.Fatalf("exit %d, %+v: want seed 3, and no seeds begun after it was found", d.code, found)
 		}
@@ -38,7 +38,7 @@ func TestHuntValid(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	store := t.TempDir()
 	d := apart(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "4", "--first", "9", "--workers", "2", "--twice", "2", "--json", "--store", store)
-	h := decode[hunt.Tally](t, d)
+	h := decode[hunts.Result](t, d)
 	if d.code != exitValid || h.Seeds != 4 || h.Valid != 4 || h.Twice != 2 || h.Steps == 0 || h.Virtual < 20*time.Second {
 		t.Errorf("exit %d, %+v", d.code, h)
 	}
@@ -47,7 +47,7 @@ func TestHuntValid(t *testing.T) {
 	}
 	// Time is up before the seeds are done.
 	d = apart(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "1000000", "--for", "1s", "--json")
-	if h = decode[hunt.Tally](t, d); h.Seeds >= 1000000 || h.Failed > 0 {
+	if h = decode[hunts.Result](t, d); h.Seeds >= 1000000 || h.Failed > 0 {
 		t.Errorf("hunt --for 1s: exit %d, %+v", d.code, h)
 	}
 	// One seed may not take for ever.
@@ -73,7 +73,7 @@ func TestHuntVacuous(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := do(t, "hunt", "primary", "--reads", "primary", "--nemesis", "kill", "--aim", "primaries", "--time-limit", "5s", "--seeds", "1", "--first", "3", "--json")
-	if ops := decode[hunt.Tally](t, again).Ops; ops != kept.History.Len() {
+	if ops := decode[hunts.Result](t, again).Ops; ops != kept.History.Len() {
 		t.Errorf("the hunt had %d operations, the run %d", ops, kept.History.Len())
 	}
 }
@@ -116,7 +116,7 @@ func TestHuntTerminated(t *testing.T) {
 		}
 	}
 	d := p.wait(t)
-	h := decode[hunt.Tally](t, d)
+	h := decode[hunts.Result](t, d)
 	if d.code != exitUnknown || h.State != store.Interrupted || h.Verdict != checker.Unknown || h.Failed != 0 || h.Asked != 1000 {
 		t.Errorf("exit %d, %+v", d.code, h)
 	}
@@ -150,7 +150,7 @@ func TestHuntKeepsEach(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	folder := t.TempDir()
 	d := do(t, "hunt", "total", "--bug", "local-first", "--seeds", "4", "--time-limit", "5s", "--workers", "2", "--keep-going", "--json", "--store", folder)
-	h := decode[hunt.Tally](t, d)
+	h := decode[hunts.Result](t, d)
 	if d.code != exitInvalid || h.Verdict != checker.Invalid || h.Seeds != 4 || len(h.Found) < 2 || h.Shrunk == nil || h.Run == nil || h.Run.Manifest.Seed != h.Found[0].Seed {
 		t.Fatalf("exit %d, %+v", d.code, h)
 	}

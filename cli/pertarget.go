@@ -75,5 +75,5 @@ func groupTrialFlags(cmd *cobra.Command, t targets.Target, main, search string) 
 	help.Group(cmd, "Your own system", "at=HOST:PORT,… generator=COMMAND judge=COMMAND")
 	help.Group(cmd, "Input and output", jobFlags+" store=DIR json verbose "+limitFlags)
 	help.Rare(cmd, "max-ratio max-record binary publish heartbeat twice sync-time service-time cpus quiet-time writeback recovery seed-limit steady "+
-		"verbose env data alive fatal-log timeout keys interval read-share summary schedule trigger budget swarm latency rate clients")
+		"verbose env data alive fatal-log timeout keys interval read-share summary schedule trigger budget swarm latency rate clients client-in no-shrink")
 }

@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/short"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/total"
 )
@@ -112,7 +112,7 @@ func TestCheckerPanics(t *testing.T) {
 	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).want(t, exitUnknown, "UNKNOWN", "the checker panicked: the checker is wrong", "spoil_test.go")
 	args = append([]string{"hunt", "--seeds", "2", "--workers", "1", "--first", "5"}, args...)
 	do(t, args...).want(t, exitUnknown, "unknown: seed 5: ", "unknown: seed 6: ", "the checker panicked: the checker is wrong")
-	h := decode[hunt.Tally](t, do(t, append(args, "--json")...))
+	h := decode[hunts.Result](t, do(t, append(args, "--json")...))
 	if h.Verdict != checker.Unknown || h.State != store.Complete || len(h.WhyUnknown) != 2 || h.WhyUnknown[1].Seed != 6 || !strings.Contains(h.WhyUnknown[1].Why, "the checker is wrong") {
 		t.Errorf("%+v", h)
 	}
@@ -138,7 +138,7 @@ func TestGeneratorOrRoutePanics(t *testing.T) {
 			if o := decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.State != store.Failed || !strings.Contains(o.Error, word) {
 				t.Errorf("%s, %q", o.State, o.Error)
 			}
-			h := decode[hunt.Tally](t, do(t, append([]string{"hunt", "--seeds", "1", "--first", "9", "--json"}, args...)...))
+			h := decode[hunts.Result](t, do(t, append([]string{"hunt", "--seeds", "1", "--first", "9", "--json"}, args...)...))
 			if h.Failed != 1 || h.State != store.Failed || h.Verdict != checker.Unknown || len(h.WhyFailed) != 1 || h.WhyFailed[0].Seed != 9 || !strings.Contains(h.WhyFailed[0].Why, word) {
 				t.Errorf("%+v", h)
 			}

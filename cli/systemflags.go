@@ -18,7 +18,7 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// systemFlags holds the flags of run for systems that were not written for torture.
+// systemFlags holds the flags of run and hunt for systems that were not written for torture.
 type systemFlags struct {
 	client, clientIn, image string
 
@@ -61,13 +61,14 @@ func (f *runFlags) addSystemFlags(cmd *cobra.Command) {
 	fs.Lookup("workload").Usage = strings.Replace(fs.Lookup("workload").Usage, workloadDefault, " (default: the first)", 1)
 	fs.Lookup("time-limit").Usage = "duration of the run, such as 30s (default 1m)"
 	fs.Lookup("timeout").Usage = "time after which a client gives up an operation (default: the system's own)"
-	for _, name := range []string{"bug", "swarm", "service-time", "sync-time", "world"} {
+	for _, name := range []string{"bug", "service-time", "sync-time", "world"} {
 		fs.Lookup(name).Hidden = true
 	}
 }
 
-// acceptOwnSystem lets cmd, the command run, take a compose file or an image in place of a target.
-func (a *app) acceptOwnSystem(cmd *cobra.Command) (f *runFlags) {
+// acceptOwnSystem lets cmd take a compose file or an image in place of a target. addFlags adds the
+// command's flags for such a target, and work does the command.
+func (a *app) acceptOwnSystem(cmd *cobra.Command, addFlags func(targets.Target) *runFlags, work func(targets.Target) error) (f *runFlags) {
 	needsTarget := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		f.system.compose = slices.DeleteFunc(f.system.compose, func(path string) bool { return path == "" })
@@ -89,9 +90,9 @@ func (a *app) acceptOwnSystem(cmd *cobra.Command) (f *runFlags) {
 		if !cmd.Flags().Changed("nemesis") {
 			f.nemesis = strings.Join(append([]string{f.nemesis}, declaredFaults(t, s)...), ",")
 		}
-		return a.runTarget(cmd, t, f)
+		return work(t)
 	}
-	f = a.addRunFlags(cmd, ownSystem())
+	f = addFlags(ownSystem())
 	f.nemesis = ownFaults
 	fs := cmd.Flags()
 	fs.StringArrayVar(&f.system.compose, "compose", nil, "test your own system: the services of this compose file or directory; repeat it for override files")

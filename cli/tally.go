@@ -29,16 +29,33 @@ func shortProgress(t *hunt.Tally, limit time.Duration) string {
 // 0: no limit.
 func progressText(t *hunt.Tally, limit time.Duration) string {
 	rate := float64(t.Seeds) / t.Elapsed.Seconds()
-	s := fmt.Sprintf("%d of %s: %d valid, %d invalid, %d vacuous, %d unknown, %d failed; %.1f seeds/s",
-		t.Seeds, plural.Count(t.Asked, "seed"), t.Valid, t.Invalid, t.Vacuous, t.Unknown, t.Failed, rate)
+	return fmt.Sprintf("%d of %s: %s; %.1f seeds/s%s", t.Seeds, plural.Count(t.Asked, "seed"), outcomes(t), rate, timeLeft(t, limit))
+}
+
+// clustersProgress is progressText for a hunt in containers. finds is its number of groups.
+func clustersProgress(t *hunt.Tally, limit time.Duration, finds, running int) string {
+	return fmt.Sprintf("%d of %s: %s; %s; %d running%s", t.Seeds, plural.Count(t.Asked, "run"), outcomes(t), plural.Count(finds, "find"), running, timeLeft(t, limit))
+}
+
+// outcomes returns the number of seeds with each outcome.
+func outcomes(t *hunt.Tally) string {
+	known := ""
+	if t.Known > 0 {
+		known = fmt.Sprintf(" %d known,", t.Known)
+	}
+	return fmt.Sprintf("%d valid, %d invalid,%s %d vacuous, %d unknown, %d failed", t.Valid, t.Invalid, known, t.Vacuous, t.Unknown, t.Failed)
+}
+
+// timeLeft returns a clause such as ", 2m0s left", or "" if that is not known.
+func timeLeft(t *hunt.Tally, limit time.Duration) string {
 	left := limit - t.Elapsed
 	if t.Seeds > 0 {
-		if need := time.Duration(float64(t.Asked-t.Seeds) / rate * float64(time.Second)); limit == 0 || need < left {
+		if need := time.Duration(float64(t.Asked-t.Seeds) / float64(t.Seeds) * float64(t.Elapsed)); limit == 0 || need < left {
 			left = need
 		}
 	}
-	if left > 0 {
-		s += fmt.Sprintf(", %v left", left.Round(time.Second))
+	if left <= 0 {
+		return ""
 	}
-	return s
+	return fmt.Sprintf(", %v left", left.Round(time.Second))
 }

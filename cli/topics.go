@@ -137,7 +137,7 @@ These flags set the load, and the speed of nodes and links:
 		help.Row{"--cpus", "in containers: CPU limit of each node, such as 0.1. By default there is none."},
 	)+`
 
-In a hunt, --time-limit is the duration of each simulated run. --for limits the real time of the
+In a hunt, --time-limit is the duration of each run. --for limits the real time of the
 whole hunt, and --seed-limit that of one seed.`, "time", "defaults")
 }
 
@@ -278,7 +278,7 @@ func runFilesTopic() *cobra.Command {
 		help.Row{"torture.log", "what torture did"},
 	)+`
 
-run, hunt, explore, check and selftest also write files for a CI system:
+run, hunt, merge, explore, check and selftest also write files for a CI system:
 
 `+help.Table(
 		help.Row{"--junit FILE", "JUnit XML, with a test case for each guarantee or planted bug"},

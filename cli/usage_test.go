@@ -22,7 +22,7 @@ func TestBadUse(t *testing.T) {
 		{"hunt rafft", []string{"did you mean raft?"}},
 		{"run raft --nope", []string{"unknown flag: --nope", "torture run raft --help"}},
 		{"run raft extra", []string{`"extra"`}},
-		{"hunt raft --world sim", []string{"unknown flag: --world"}},
+		{"hunt raft --schedule x", []string{"unknown flag: --schedule"}},
 		{"run raft --seed minus", []string{"--seed", `"minus"`}},
 		{"run raft --world moon", []string{"--world moon", "auto, sim or docker"}},
 		{"run raft --world sim --workload nope", []string{`no workload "nope"`, "register, cas, set, append"}},

@@ -2,39 +2,72 @@ package jobfiles
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
-// AddHunt adds the result of a hunt. The commands in the runs of t must begin with Command.Program.
-func (j *Files) AddHunt(h *hunt.Hunt, t *hunt.Tally) {
+// foundMax is the number of failing seeds whose runs AddHunt reads, besides one of each group. The
+// text of a test case has no room for more.
+const foundMax = 100
+
+// AddHunt adds the result of a hunt or a merge. The commands in its runs must begin with Command.Program.
+func (j *Files) AddHunt(r hunts.Result) {
 	if !j.Enabled() {
 		return
 	}
-	j.job.Counts = [][2]string{{"first seed", fmt.Sprint(h.First)}}
-	for _, c := range []struct {
-		name string
-		n    int
-	}{{"seeds", t.Seeds}, {"valid", t.Valid}, {"invalid", t.Invalid}, {"vacuous", t.Vacuous}, {"unknown", t.Unknown}, {"failed", t.Failed}} {
-		j.job.Counts = append(j.job.Counts, [2]string{c.name, fmt.Sprint(c.n)})
+	j.job.Class, j.job.Counts, j.job.Why = r.Settings.Class, huntCounts(r), whyUnproven(r)
+	j.job.Output = fmt.Sprintf("from seed %d on, in %v\n%s", r.Settings.First, r.Elapsed.Round(time.Millisecond), r)
+	for _, name := range r.Settings.Guarantees {
+		c := report.Case{Class: j.job.Class, Name: name}
+		if j.job.Why != "" {
+			c.Status, c.Type, c.Why = report.Skipped, "unproven", j.job.Why
+		}
+		j.job.Cases = append(j.job.Cases, c)
 	}
-	j.job.Counts = append(j.job.Counts, [2]string{"time", t.Elapsed.Round(time.Second).String()})
-	j.job.Why, j.job.Output = whyUnproven(t), fmt.Sprintf("from seed %d on, in %v\n%s", h.First, t.Elapsed.Round(time.Millisecond), t)
-	j.job.Cases = guaranteeCases(j.job.Class, h, j.job.Why)
-	for _, seed := range t.Found {
-		if seed.Error != "" { // torture itself failed, since the seed gave two histories
+	j.skipKnown(r)
+	j.addFound(r)
+	j.job.Cases = append(j.job.Cases, groupCases(r)...)
+	if groups := r.GroupsText(); groups != "" {
+		j.job.Story = strings.TrimSpace(groups+"\n\n"+j.job.Story) + "\n"
+	}
+	if reasons := slices.Concat(r.WhyFailed, r.WhyUnknown, r.WhyVacuous); len(j.job.Repeat) == 0 && j.job.Why != "" && len(reasons) > 0 && r.Problems == nil {
+		j.job.Repeat = []string{reasons[0].Repeat} // this run prints what to change
+	}
+}
+
+// huntCounts returns the columns of the summary's table.
+func huntCounts(r hunts.Result) [][2]string {
+	counts := [][2]string{{"first seed", fmt.Sprint(r.Settings.First)}}
+	for _, c := range []struct {
+		name  string
+		n     int
+		shown bool
+	}{
+		{"shards", r.Shards, r.Shards > 0}, {"seeds", r.Seeds, true}, {"valid", r.Valid, true}, {"invalid", r.Invalid, true},
+		{"known", r.Known, r.Settings.Known != nil}, {"vacuous", r.Vacuous, true}, {"unknown", r.Unknown, true}, {"failed", r.Failed, true},
+	} {
+		if c.shown {
+			counts = append(counts, [2]string{c.name, fmt.Sprint(c.n)})
+		}
+	}
+	return append(counts, [2]string{"time", r.Elapsed.Round(time.Second).String()})
+}
+
+// addFound adds the guarantees that the failing seeds of r broke, and the story of the first.
+func (j *Files) addFound(r hunts.Result) {
+	for i, seed := range r.Found {
+		example := slices.ContainsFunc(r.Groups, func(g hunts.Group) bool { return g.Seed == seed.Seed })
+		if seed.Error != "" || i >= foundMax && !example { // with an error, the seed gave two histories
 			continue
 		}
 		again := seed.Repeat
@@ -42,77 +75,100 @@ func (j *Files) AddHunt(h *hunt.Hunt, t *hunt.Tally) {
 			j.job.Why = fmt.Sprintf("seed %d: %s", seed.Seed, strings.Join(seed.Kinds, ", "))
 			j.job.Repeat = append(j.job.Repeat, again)
 		}
-		o := keptRun(t, seed)
+		o := j.keptRun(r, seed.Run)
 		if o == nil {
 			continue
 		}
 		details := fmt.Sprintf("seed %d\nrepeat: %s\nrun: %s\n", seed.Seed, again, o.Run)
 		story := o
-		if o == t.Run && t.Shrunk != nil {
-			story = t.Shrunk
+		if o == r.Run && r.Shrunk != nil {
+			story = r.Shrunk
 			details += fmt.Sprintf("shrunk: %s\n", story.Run)
 		}
-		if o == t.Run {
-			j.job.Repeat = append(j.job.Repeat, story.Repeat)
+		if o == r.Run {
+			j.job.Repeat = slices.Compact(append(j.job.Repeat, story.Repeat))
 			j.job.Story = report.Story(story.Input())
 			j.job.Output += "\n\nrepeat: " + again + "\n\n" + reportText(story.Input())
 		}
 		j.addBroken(report.Cases(j.job.Class, o.Input(), ""), report.Cases(j.job.Class, story.Input(), ""), details)
 	}
-	if reasons := slices.Concat(t.WhyFailed, t.WhyUnknown, t.WhyVacuous); len(j.job.Repeat) == 0 && j.job.Why != "" && len(reasons) > 0 {
-		j.job.Repeat = []string{reasons[0].Repeat} // this run prints what to change
+}
+
+// skipKnown marks the guarantees that known defects broke, since these have not passed.
+func (j *Files) skipKnown(r hunts.Result) {
+	for _, g := range r.Groups {
+		o := j.keptRun(r, g.Run)
+		if !g.Known || o == nil {
+			continue
+		}
+		for _, broken := range report.Cases(j.job.Class, o.Input(), "") {
+			if i := slices.IndexFunc(j.job.Cases, func(c report.Case) bool { return c.Name == broken.Name }); i >= 0 && broken.Status == report.Broken {
+				j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "known", "a known defect breaks it: "+g.Entry
+			}
+		}
 	}
+}
+
+// groupCases returns a test case for each group and each absent entry of a hunt with --known.
+func groupCases(r hunts.Result) (cases []report.Case) {
+	if r.Settings.Known == nil {
+		return nil
+	}
+	for _, g := range r.Groups {
+		c := report.Case{Class: r.Settings.Class, Name: g.Entry, Status: report.Broken, Type: r.Status(g), Why: r.Status(g) + ": " + r.Frequency(g)}
+		if c.Text = fmt.Sprintf("seed %d\nrepeat: %s\nrun: %s\n", g.Seed, g.Repeat, g.Run); g.Known {
+			c.Status = report.Skipped
+		}
+		cases = append(cases, c)
+	}
+	for _, entry := range r.Absent {
+		why := "absent: no seed showed it. If it is repaired, remove its line"
+		cases = append(cases, report.Case{Class: r.Settings.Class, Name: entry, Status: report.Skipped, Type: "absent", Why: why})
+	}
+	return cases
 }
 
 // whyUnproven returns the reason why a hunt does not count as a test of the guarantees that
 // held in it, such as an interrupt. It returns "" if the hunt does count.
-func whyUnproven(t *hunt.Tally) string {
-	reasons := slices.Concat(t.WhyFailed, t.WhyUnknown)
-	if t.Valid == 0 {
-		reasons = append(reasons, t.WhyVacuous...)
+func whyUnproven(r hunts.Result) string {
+	reasons := slices.Concat(r.WhyFailed, r.WhyUnknown)
+	if r.Valid+r.Known == 0 {
+		reasons = append(reasons, r.WhyVacuous...)
 	}
 	switch {
-	case t.State == store.Interrupted:
-		return fmt.Sprintf("interrupted after %s, %d of them valid", plural.Count(t.Seeds, "seed"), t.Valid)
+	case len(r.Problems) > 0:
+		return strings.Join(r.Problems, "; ")
+	case r.State == store.Interrupted:
+		return fmt.Sprintf("interrupted after %s, %d of them valid", plural.Count(r.Seeds, "seed"), r.Valid)
 	case len(reasons) > 0:
 		return reasons[0].String()
-	case t.Valid == 0:
+	case r.Valid+r.Known == 0:
 		return "no seed was valid"
 	}
 	return ""
 }
 
-// guaranteeCases returns a passed test case for each guarantee that h tests, or a skipped
-// one if unproven is not empty. A hunt keeps no results of valid seeds, so the names come
-// from judging an empty history.
-func guaranteeCases(class string, h *hunt.Hunt, unproven string) []report.Case {
-	tr, err := run.NewTrial(h.Target, h.Base, nil)
-	if err != nil {
-		return nil // impossible: the hunt has run
+// Guarantees returns the names of the test cases of a trial. A hunt keeps no results of valid seeds, so
+// the names come from judging an empty history.
+func Guarantees(tr *run.Trial) (names []string) {
+	for _, c := range report.Cases("", report.Input{Result: tr.Checker().Check(context.Background(), histories.History{})}, "") {
+		names = append(names, c.Name)
 	}
-	cases := report.Cases(class, report.Input{Result: tr.Checker().Check(context.Background(), histories.History{})}, "")
-	for i, c := range cases {
-		cases[i] = report.Case{Class: c.Class, Name: c.Name}
-		if unproven != "" {
-			cases[i].Status, cases[i].Type, cases[i].Why = report.Skipped, "unproven", unproven
-		}
-	}
-	return cases
+	return names
 }
 
-// keptRun returns the run of a failing seed, or nil if the hunt did not keep it. Only the
+// keptRun returns the run of a failing seed in dir, or nil if the hunt did not keep it. Only the
 // first failing seed has its history in memory. For the others, the anomalies have no
 // operations.
-func keptRun(t *hunt.Tally, s hunt.Seed) *conduct.Outcome {
-	if t.Run != nil && t.Run.Run == s.Run {
-		return t.Run
+func (j *Files) keptRun(r hunts.Result, dir string) *conduct.Outcome {
+	if r.Run != nil && r.Run.Run == dir {
+		return r.Run
 	}
-	if s.Run == "" {
+	if dir == "" {
 		return nil
 	}
-	b, err := os.ReadFile(store.Dir(s.Run).Path(store.ResultName))
-	o := new(conduct.Outcome)
-	if err != nil || json.Unmarshal(b, o) != nil {
+	o, err := hunts.ReadOutcome(dir, j.command.Program)
+	if err != nil {
 		return nil
 	}
 	for i := range o.Result.Anomalies {

@@ -1,0 +1,125 @@
+//go:build unix
+
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/reduce"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// strangersBeside returns the runner of internal/stranger that shares the program and the turns of v.
+func strangersBeside(t *testing.T, v vaults) strangers {
+	executable, image := strangertest.Build(t)
+	return strangers{v.torture, executable + " client", image, v.turns}
+}
+
+// file returns the path of a compose file of three nodes with a defect.
+func (s strangers) file(t *testing.T, defect string) string {
+	flags := s.compose(t, defect)
+	return flags[slices.Index(flags, "--compose")+1]
+}
+
+// hunt hunts in a compose file, and verifies that no cluster and no valid run is left.
+func (s strangers) hunt(t *testing.T, file string, flags ...string) (done, hunts.Result) {
+	runs := t.TempDir()
+	if *vaultStore != "" {
+		runs = filepath.Join(*vaultStore, t.Name())
+	}
+	d := start(t, s.torture, nil, append([]string{"hunt", "--compose", file, "--client", s.client, "--store", runs, "--json"}, flags...)...).wait(t)
+	if d.code == exitUsage {
+		t.Fatal(d)
+	}
+	r := decode[hunts.Result](t, d)
+	kept, _ := store.List(runs)
+	for _, run := range kept {
+		if nothingLeft(t, engine(t), string(run.Dir)); run.Verdict == "valid" {
+			t.Errorf("%s is kept", run.Dir)
+		}
+	}
+	t.Logf("result: after %.0f s, %v", r.Elapsed.Seconds(), r)
+	return d, r
+}
+
+// TestHuntsFindDefects expects a hunt without further flags to find defects that need different faults.
+func TestHuntsFindDefects(t *testing.T) {
+	v := nightlyVaults(t)
+	s := strangersBeside(t, v)
+	for _, c := range []struct {
+		store         strangers
+		defect, fault string
+	}{
+		{s, "local-reads", "partition"}, {s, "no-sync", "power"}, {s, "no-disk", "kill"},
+		{v.strangers, "ignored-write-error", "disk"}, {v.strangers, "compaction-drops-tail", "maintenance"},
+	} {
+		v.part(t, c.defect, func(t *testing.T) {
+			file := s.file(t, c.defect)
+			if c.store.image == v.image {
+				file = v.compose(t, vaultCase{defect: c.defect, nodes: 3})
+			}
+			d, r := c.store.hunt(t, file, "--for", "10m")
+			d.want(t, exitInvalid)
+			// A power loss also kills its victims.
+			if !slices.ContainsFunc(r.Groups, func(g hunts.Group) bool {
+				return slices.Contains(g.Faults, c.fault) || c.fault == "kill" && slices.Contains(g.Faults, "power")
+			}) {
+				t.Errorf("want a find under %s: %+v", c.fault, r.Groups)
+			}
+		})
+	}
+}
+
+func TestHuntsPassTheCorrectStore(t *testing.T) {
+	v := nightlyVaults(t)
+	d, _ := v.hunt(t, v.compose(t, vaultCase{nodes: 3}), "--for", "20m")
+	d.want(t, exitValid)
+}
+
+// TestHuntsShrink expects runs with twelve faults to shrink to at most three, which fail again.
+func TestHuntsShrink(t *testing.T) {
+	s := strangersBeside(t, nightlyVaults(t))
+	delay, killTwo := `"delay","targets":["n3"],"params":{"delay":"20ms"}`, `"kill","targets":["n2"]`
+	for _, c := range []struct{ defect, cause, other string }{
+		{"local-reads", isolate, killTwo}, {"no-sync", powerAll, killTwo}, {"no-disk", killAll, isolate},
+	} {
+		s.part(t, c.defect, func(t *testing.T) {
+			faults := slices.Repeat([]string{pauseOne, c.other, delay}, 4)
+			faults[7] = c.cause
+			var schedule strings.Builder
+			for i, f := range faults {
+				kind := strings.Split(f, `"`)[1]
+				fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"inject","value":{"id":"f%d","kind":%s}}`+"\n", 4*i+1, kind, i, f)
+				fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"cure","value":{"id":"f%d","kind":%[2]q}}`+"\n", 4*i+3, kind, i)
+			}
+			d, dir := s.run(t, "--compose", s.file(t, c.defect), "--schedule", write(t, "faults.jsonl", schedule.String()), "--time-limit", "49s")
+			d.want(t, exitInvalid)
+			d = start(t, s.torture, nil, "shrink", dir, "--json").wait(t)
+			t.Log(d.errors)
+			d.want(t, exitInvalid)
+			small := decode[reduce.Shrunk](t, d)
+			opened, err := store.Open(small.Run)
+			if err != nil {
+				t.Fatal(err)
+			}
+			nothingLeft(t, engine(t), small.Run)
+			left, _ := os.ReadDir(filepath.Dir(dir))
+			kept := len(opened.History.Intervals())
+			t.Logf("result: %s: %d of %d faults, %+v", c.defect, kept, len(faults), small.Shrinking)
+			if kept > 3 || small.Shrinking.After.Failed < 3 || len(left) != 2 {
+				t.Errorf("want three faults at most, three failures at least, and two runs in the store, which has %v", left)
+			}
+			if again := decode[conduct.Outcome](t, do(t, "check", small.Run, "--json")); again.Verdict != small.Verdict {
+				t.Errorf("checked again, the result is %s", again.Verdict)
+			}
+		})
+	}
+}

@@ -1,0 +1,156 @@
+//go:build unix
+
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/internal/short"
+)
+
+// shortHunt returns the command line of a hunt in which some seeds fail, with more arguments.
+func shortHunt(more ...string) []string {
+	return append(strings.Fields("hunt raft --bug local-reads --nemesis partition,kill --nodes 3 --time-limit 4s --recovery 3s --seeds 7 --workers 1 --twice 0 --no-shrink"), more...)
+}
+
+func TestKnownFindsPass(t *testing.T) {
+	t.Parallel()
+	short.Skip(t, "hunts of several seeds")
+	first := decode[hunts.Result](t, apart(t, shortHunt("--keep-going", "--json", "--store", t.TempDir())...))
+	if first.Invalid == 0 || len(first.Groups) == 0 {
+		t.Fatalf("%+v", first)
+	}
+	file := "no-recovery under pause\n"
+	for _, g := range first.Groups {
+		if file += g.Entry + "\n"; !exists(g.Run) || g.Seeds > first.Invalid {
+			t.Errorf("%+v", g)
+		}
+	}
+	dir := t.TempDir()
+	runs, junit, summary := filepath.Join(dir, "runs"), filepath.Join(dir, "junit.xml"), filepath.Join(dir, "summary.md")
+	entry := first.Groups[0].Entry
+	apart(t, shortHunt("--known", write(t, "known.txt", file), "--store", runs, "--junit", junit, "--summary", summary)...).
+		want(t, exitValid, "7 seeds: ", fmt.Sprintf("0 invalid, %d known", first.Invalid), "known   "+entry, "absent  no-recovery under pause", "run: "+runs)
+	xml, markdown := read(t, dir, "junit.xml"), read(t, dir, "summary.md")
+	if !strings.Contains(xml, `failures="0" errors="0"`) || !strings.Contains(xml, `type="absent"`) || !strings.Contains(xml, "a known defect breaks it") || !strings.Contains(markdown, "known   "+entry) {
+		t.Errorf("%s\n%s", xml, markdown)
+	}
+	// The same anomaly under other faults is new.
+	other := write(t, "other.txt", first.Groups[0].Anomaly+" under power\n")
+	apart(t, shortHunt("--known", other, "--store", t.TempDir(), "--junit", junit)...).want(t, exitInvalid, "new     "+first.Groups[0].Anomaly, "1 absent")
+	if xml := read(t, dir, "junit.xml"); !strings.Contains(xml, `<failure type="new"`) {
+		t.Error(xml)
+	}
+}
+
+func TestShardsGiveTheResultOfOneHunt(t *testing.T) {
+	t.Parallel()
+	short.Skip(t, "hunts of several seeds")
+	whole, shards := t.TempDir(), t.TempDir()
+	want := decode[hunts.Result](t, apart(t, shortHunt("--keep-going", "--json", "--shard", "1/1", "--store", whole)...))
+	verdicts := make([]byte, 7)
+	for i := range 3 {
+		runs := filepath.Join(t.TempDir(), "runs")
+		apart(t, shortHunt("--keep-going", "--shard", fmt.Sprintf("%d/3", i+1), "--store", runs)...)
+		for j, letter := range []byte(verdictsIn(t, runs)) {
+			verdicts[i+3*j] = letter
+		}
+		if err := os.Rename(runs, filepath.Join(shards, fmt.Sprint(i))); err != nil { // as an artifact is downloaded
+			t.Fatal(err)
+		}
+	}
+	if string(verdicts) != verdictsIn(t, whole) {
+		t.Errorf("the shards have the verdicts %s, and the whole hunt %s", verdicts, verdictsIn(t, whole))
+	}
+	junit := filepath.Join(t.TempDir(), "junit.xml")
+	d := do(t, "merge", shards, "--json", "--junit", junit)
+	got := decode[hunts.Result](t, d)
+	for _, r := range []hunts.Result{got, want} {
+		for i, g := range r.Groups {
+			if r.Groups[i].Run = ""; !exists(g.Run) {
+				t.Errorf("no run of %+v", g)
+			}
+		}
+	}
+	if d.code != exitInvalid || got.Seeds != 7 || got.Valid != want.Valid || got.Ops != want.Ops || !reflect.DeepEqual(got.Groups, want.Groups) || !reflect.DeepEqual(got.Gaps, want.Gaps) {
+		t.Errorf("merged: %v\nwhole: %v", got, want)
+	}
+	if xml := read(t, filepath.Dir(junit), "junit.xml"); !strings.Contains(xml, `classname="raft.register[bug=local-reads]"`) || !strings.Contains(xml, "run: "+shards) {
+		t.Error(xml)
+	}
+	do(t, "merge", shards).want(t, exitInvalid, "INVALID  3 shards of hunt raft", "replay "+shards)
+	do(t, "list", "--store", whole).want(t, exitValid, "invalid")
+}
+
+// verdictsIn returns the verdicts of the seeds in the only record of a store.
+func verdictsIn(t *testing.T, store string) string {
+	t.Helper()
+	paths, _ := filepath.Glob(filepath.Join(store, "shard-*.json"))
+	var record struct{ Verdicts string }
+	if len(paths) != 1 || json.Unmarshal([]byte(read(t, store, filepath.Base(paths[0]))), &record) != nil {
+		t.Fatalf("records in %s: %v", store, paths)
+	}
+	return record.Verdicts
+}
+
+func TestMergeNeedsEveryShardToEnd(t *testing.T) {
+	t.Parallel()
+	short.Skip(t, "commands that are ended from outside")
+	runs, dir := t.TempDir(), t.TempDir()
+	shard := func(which string) []string {
+		return append(strings.Fields("hunt total --nemesis none --time-limit 2s --seeds 2 --workers 1 --twice 0 --shard "+which), "--store", runs)
+	}
+	apart(t, shard("1/2")...).want(t, exitValid, "shard 1/2, 1 seed from 0 on")
+	do(t, "merge", "--store", runs, "--summary", filepath.Join(dir, "summary.md")).want(t, exitUnknown, "no record: 2")
+	if summary := read(t, dir, "summary.md"); !strings.Contains(summary, "Nothing was proven: of 2 shards") {
+		t.Error(summary)
+	}
+	apart(t, shard("2/2")...).want(t, exitValid)
+	do(t, "merge", runs).want(t, exitValid, "2 seeds: 2 valid")
+
+	killed := t.TempDir()
+	p := start(t, self(t), nil, "hunt", "raft", "--time-limit", "10h", "--workers", "1", "--shard", "1/1", "--store", killed)
+	workerOf(t, child(t, p.Process.Pid))
+	if r := decode[hunts.Result](t, do(t, "merge", killed, "--json")); r.Verdict != checker.Unknown || !strings.Contains(strings.Join(r.Problems, ""), "still runs") {
+		t.Errorf("%v", r)
+	}
+	if err := p.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	p.wait(t)
+	do(t, "merge", killed).want(t, exitUnknown, "shard 1/1 was interrupted")
+}
+
+func TestWrongUsesOfHunts(t *testing.T) {
+	for line, want := range map[string]string{
+		"hunt raft --shard 0/4":                  "I from 1 to N",
+		"hunt raft --shard 4/4 --seeds 3":        "leaves this shard no seed",
+		"hunt raft --known missing.txt":          "--known: open missing.txt",
+		"hunt raft --world auto":                 "want sim or docker",
+		"hunt raft --world docker --twice 2":     "no run in containers repeats exactly",
+		"hunt raft --world docker --workload x,": `no workload "x"`,
+		"hunt --compose compose.yaml":            "needs a client program",
+		"merge missing":                          "missing: no such file",
+	} {
+		do(t, strings.Fields(line)...).want(t, exitUsage, want)
+	}
+}
+
+func TestRunsGetTheFlagsOfTheirHunt(t *testing.T) {
+	a := &app{}
+	cmd, _, _ := newTopLevel(a).Find([]string{"hunt"})
+	hunt := strings.Fields("--store hunt -v hunt --image store --seeds 9 --json --client hunt --for=1h --keep-going --env A=--first --nemesis all --junit x -- serve --for 2")
+	want := strings.Fields("--store hunt run --image store --client hunt --env A=--first --world docker --nemesis kill --swarm --seed 7 --json -- serve --for 2")
+	if got := runArgs(cmd, hunt, "kill", true)(7, "--json"); !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
