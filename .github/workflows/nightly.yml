@@ -17,11 +17,15 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
+      - run: make build
       - id: list
         run: |
-          go run ./cmd/torture targets --json > targets.json
-          echo "hunts=$(jq -c '[.[] | {target: .name, flags: .configurations[]}]' targets.json)" >> "$GITHUB_OUTPUT"
+          ./torture targets --json > targets.json
+          echo "hunts=$(jq -c '[.[] | {target: .name, flags: .configurations[]}] | to_entries | map(.value + {id: .key})' targets.json)" >> "$GITHUB_OUTPUT"
           echo "names=$(jq -c 'map(.name)' targets.json)" >> "$GITHUB_OUTPUT"
+      # The shards of a hunt must have the same executable.
+      - uses: actions/upload-artifact@v7
+        with: {name: torture, path: torture}
   hunt:
     needs: targets
     runs-on: ubuntu-latest
@@ -29,24 +33,42 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include: ${{ fromJSON(needs.targets.outputs.hunts) }}
+        hunt: ${{ fromJSON(needs.targets.outputs.hunts) }}
+        shard: [1, 2]
     steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-go@v7
-        with:
-          go-version: "1.26.x"
-      - run: make build
+      - uses: actions/download-artifact@v7
+        with: {name: torture}
       # Each night other seeds: the run's number decides which.
       - run: >-
-          ./torture hunt ${{ matrix.target }} ${{ matrix.flags }} --for 20m --seeds 1000000 --first ${{ github.run_number }}000000
-          --junit junit.xml --summary "$GITHUB_STEP_SUMMARY"
+          chmod +x torture && ./torture hunt ${{ matrix.hunt.target }} ${{ matrix.hunt.flags }} --for 10m --seeds 1000000
+          --first ${{ github.run_number }}000000 --shard ${{ matrix.shard }}/2
       - if: always()
         uses: actions/upload-artifact@v7
         with:
-          name: hunt-${{ matrix.target }}-${{ strategy.job-index }}
-          path: |
-            junit.xml
-            runs/
+          name: hunt-${{ matrix.hunt.id }}-shard-${{ matrix.shard }}
+          path: runs/
+          overwrite: true
+  merge:
+    needs: [targets, hunt]
+    if: ${{ !cancelled() && needs.targets.result == 'success' }}
+    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        hunt: ${{ fromJSON(needs.targets.outputs.hunts) }}
+    steps:
+      - uses: actions/download-artifact@v7
+        with: {name: torture}
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: hunt-${{ matrix.hunt.id }}-shard-*
+          path: shards
+      - run: chmod +x torture && ./torture merge shards --junit junit.xml --summary "$GITHUB_STEP_SUMMARY"
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: junit-${{ matrix.hunt.target }}-${{ matrix.hunt.id }}
+          path: junit.xml
   containers:
     needs: targets
     runs-on: ubuntu-latest
@@ -126,6 +148,8 @@ jobs:
             command: examples/check ./torture
           - name: defects
             command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestVault -skip CrashPoints
+          - name: hunts
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHunts -vault.clusters 1
     env:
       TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
     steps:
