@@ -88,6 +88,8 @@ func (a *app) addHuntFlags(cmd *cobra.Command, t targets.Target) *huntFlags {
 	f := &huntFlags{runFlags: &runFlags{trialFlags: addTrialFlags(cmd, t)}}
 	fs, h := cmd.Flags(), &f.hunt
 	a.addContainerFlags(cmd)
+	a.addLimitFlags(cmd)
+	f.addTriggerFlag(cmd)
 	a.addJobFlags(cmd, &t)
 	fs.StringVar(&f.world, "world", run.Simulator().Name, "where nodes run: sim (the simulator) or docker (containers)")
 	complete(cmd, "world", a.worlds()...)
@@ -104,7 +106,6 @@ func (a *app) addHuntFlags(cmd *cobra.Command, t targets.Target) *huntFlags {
 	fs.BoolVar(&f.noShrink, "no-shrink", false, "do not shrink the failing run")
 	fs.BoolVar(&h.Steady, "steady", false, "use the defaults of settings that are not given, instead of drawing them")
 	if t.System != nil {
-		f.addTriggerFlag(cmd)
 		f.addSystemFlags(cmd)
 		f.world = containers.Name
 		fs.Lookup("nemesis").DefValue = "all that the system promises to survive"

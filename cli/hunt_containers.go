@@ -42,7 +42,7 @@ func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlag
 		fmt.Fprintln(a.stderr, f.note)
 	}
 	kinds := cmp.Or(strings.Join(plan.First().Nemesis, ","), "none")
-	settings.Command += " (faults: " + kinds + ")"
+	settings.Command = shellLine(withoutFlags(cmd, a.args, localFlags)[1:]) + ", with the faults " + kinds
 	settings.Guarantees = jobfiles.Guarantees(tr)
 	recorder, err := a.beginHunt(settings, f.shard)
 	if err != nil {
@@ -51,22 +51,23 @@ func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlag
 	h := &f.hunt
 	args := runArgs(cmd, a.args, kinds, !h.Steady)
 	pool := clusters.NewPool(clusters.Config{
-		Plan: plan, Share: f.shard.Share(settings), Clusters: f.workers, Limit: h.SeedLimit, Program: a.torture(), Limits: a.limits,
+		Plan: plan, Share: f.shard.Share(settings), Clusters: f.workers, Limit: h.SeedLimit, Program: a.torture(), Limits: a.limits, Known: h.Known,
 		Args: func(seed uint64) []string { return args(seed, "--json") }, Say: func(line string) { a.warn("%s", line) },
 	})
 	interruptible, stop := a.process.NotifyContext(cmd.Context())
 	defer stop()
 	ctx, enough := context.WithCancel(interruptible)
 	defer enough()
+	a.process.SetAdvice("the runs in progress remove their clusters, and " + a.torture() + " clean lists any leftovers")
+	defer a.process.SetAdvice("")
 
 	// The pool draws each run, and limits its time.
 	h.Target, h.Base, h.Workers, h.Steady, h.Twice, h.SeedLimit = t, plan.First(), pool.Workers(), true, 0, math.MaxInt64
 	h.Again = func(seed uint64) string { return a.torture() + " " + shellLine(args(seed)) }
-	worked := false
 	h.Judged = func(s hunt.Seed) {
 		recorder.Judged(s)
 		found := s.Error != "" || s.Verdict == checker.Invalid && !s.Known
-		if worked = worked || s.Error == ""; found && !h.KeepGoing || !worked { // if the first run fails, so will the others
+		if found && !h.KeepGoing || pool.Hopeless() {
 			enough()
 		}
 	}
@@ -93,7 +94,7 @@ func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlag
 // the images, so that the runs need not.
 func (a *app) planHunt(cmd *cobra.Command, t targets.Target, f *huntFlags) (*clusters.Plan, *run.Trial, error) {
 	place, open := a.containers.Place(), !cmd.Flags().Changed("nemesis")
-	if open && t.System != nil {
+	if open && !f.hunt.Steady && t.System != nil {
 		f.nemesis = promisedFaults(t, place, f)
 	}
 	given, err := f.manifest(cmd, t, place)
@@ -149,42 +150,52 @@ func (a *app) planOf(t targets.Target, given store.Manifest, steady bool) (*clus
 	return plan, tr, err
 }
 
-// huntOnly are the flags of hunt that the run of a seed does not get, or gets with another value.
-var huntOnly = strings.Fields("seeds for first workers keep-going known shard no-shrink steady seed-limit twice heartbeat world nemesis junit summary json verbose")
+// Flags of hunt, by name.
+const (
+	// searchOnly have no effect on the run of a seed, or it gets another value.
+	searchOnly = "seeds for first workers keep-going known shard no-shrink seed-limit twice heartbeat nemesis junit summary json verbose"
+	// localFlags may differ between the shards of a hunt, or hunts.Settings has them.
+	localFlags = searchOnly + " store binary publish"
+)
 
 // runArgs returns a function that returns the arguments of the command run for a seed, with more
 // flags. huntArgs are those of the hunt cmd, and kinds is the value of --nemesis.
 func runArgs(cmd *cobra.Command, huntArgs []string, kinds string, swarm bool) func(seed uint64, more ...string) []string {
-	var kept, command []string
-	if i := slices.Index(huntArgs, "--"); i >= 0 {
-		huntArgs, command = huntArgs[:i], huntArgs[i:]
+	kept := withoutFlags(cmd, huntArgs, searchOnly+" steady world")
+	kept[0] = "run"
+	drawn := []string{"--world", containers.Name, "--nemesis", kinds}
+	if swarm {
+		drawn = append(drawn, "--swarm")
 	}
-	renamed := false
-	for len(huntArgs) > 0 {
-		name, _, joined := strings.Cut(strings.TrimPrefix(huntArgs[0], "--"), "=")
-		n, flag := 1, cmd.Flag(name)
-		switch {
-		case !strings.HasPrefix(huntArgs[0], "--"):
-			flag = nil
-		case flag != nil && !joined && len(huntArgs) > 1:
-			if flag.NoOptDefVal == "" || huntArgs[1] == "true" || huntArgs[1] == "false" {
-				n = 2
-			}
-		}
-		switch {
-		case huntArgs[0] == "hunt" && !renamed:
-			kept, renamed = append(kept, "run"), true
-		case huntArgs[0] != "-v" && (flag == nil || !slices.Contains(huntOnly, flag.Name)):
-			kept = append(kept, huntArgs[:n]...)
-		}
-		huntArgs = huntArgs[n:]
-	}
-	if kept = append(kept, "--world", containers.Name, "--nemesis", kinds); swarm {
-		kept = append(kept, "--swarm")
+	end := slices.Index(kept, "--")
+	if end < 0 {
+		end = len(kept)
 	}
 	return func(seed uint64, more ...string) []string {
-		return slices.Concat(kept, []string{"--seed", fmt.Sprint(seed)}, more, command)
+		return slices.Concat(kept[:end], drawn, []string{"--seed", fmt.Sprint(seed)}, more, kept[end:])
 	}
+}
+
+// withoutFlags returns the arguments of the hunt cmd without the named flags and their values. The word hunt is the first.
+func withoutFlags(cmd *cobra.Command, args []string, names string) []string {
+	kept, named := []string{"hunt"}, false
+	for len(args) > 0 && args[0] != "--" {
+		long, isFlag := strings.CutPrefix(args[0], "--")
+		name, _, joined := strings.Cut(long, "=")
+		n, flag := 1, cmd.Flag(name)
+		if isFlag = isFlag && flag != nil; isFlag && !joined && len(args) > 1 && (flag.NoOptDefVal == "" || args[1] == "true" || args[1] == "false") {
+			n = 2
+		}
+		switch {
+		case args[0] == "hunt" && !named:
+			named = true
+		case args[0] == "-v", isFlag && slices.Contains(strings.Fields(names), flag.Name):
+		default:
+			kept = append(kept, args[:n]...)
+		}
+		args = args[n:]
+	}
+	return append(kept, args...)
 }
 
 // shellLine returns args as a line for a shell.

@@ -135,6 +135,7 @@ func TestWrongUsesOfHunts(t *testing.T) {
 		"hunt raft --shard 0/4":                  "I from 1 to N",
 		"hunt raft --shard 4/4 --seeds 3":        "leaves this shard no seed",
 		"hunt raft --known missing.txt":          "--known: open missing.txt",
+		"hunt raft --trigger leader":             "only in containers",
 		"hunt raft --world auto":                 "want sim or docker",
 		"hunt raft --world docker --twice 2":     "no run in containers repeats exactly",
 		"hunt raft --world docker --workload x,": `no workload "x"`,
@@ -149,7 +150,7 @@ func TestRunsGetTheFlagsOfTheirHunt(t *testing.T) {
 	a := &app{}
 	cmd, _, _ := newTopLevel(a).Find([]string{"hunt"})
 	hunt := strings.Fields("--store hunt -v hunt --image store --seeds 9 --json --client hunt --for=1h --keep-going --env A=--first --nemesis all --junit x -- serve --for 2")
-	want := strings.Fields("--store hunt run --image store --client hunt --env A=--first --world docker --nemesis kill --swarm --seed 7 --json -- serve --for 2")
+	want := strings.Fields("run --store hunt --image store --client hunt --env A=--first --world docker --nemesis kill --swarm --seed 7 --json -- serve --for 2")
 	if got := runArgs(cmd, hunt, "kill", true)(7, "--json"); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}

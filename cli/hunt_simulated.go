@@ -24,6 +24,9 @@ import (
 
 // huntSimulated hunts in the simulator, with a worker process for each core.
 func (a *app) huntSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags, settings hunts.Settings) error {
+	if f.m.Triggers != nil {
+		return errors.New("--trigger: a hunt has triggers only in containers. Pass --world docker, or leave it out")
+	}
 	base, err := f.manifest(cmd, t, run.Simulator())
 	if err != nil {
 		return err

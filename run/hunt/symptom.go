@@ -41,13 +41,18 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 		}
 		slices.Sort(s.Faults)
 		s.Faults = slices.Compact(s.Faults)
-		all = append(all, s)
+		if all = append(all, s); s.Cause != "" && r.Truncated[a.Kind] > 0 {
+			all = append(all, Symptom{a.Kind, unreported, s.Faults})
+		}
 	}
 	slices.SortStableFunc(all, func(a, b Symptom) int {
 		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), len(a.Faults)-len(b.Faults))
 	})
 	return slices.CompactFunc(all, func(a, b Symptom) bool { return a.Anomaly == b.Anomaly && a.Cause == b.Cause })
 }
+
+// unreported is the cause of the anomalies that a result has no room for. They may have any message.
+const unreported = "(further messages)"
 
 // lastWords matches the line with which a program reports its end.
 var lastWords = regexp.MustCompile(`(?i)\b(panic|fatal|assert(ion)?|abort(ed|ing)?)\b|Exception\b|Error:`)

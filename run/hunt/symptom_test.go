@@ -48,4 +48,8 @@ func TestSymptoms(t *testing.T) {
 	if got := fmt.Sprint(Symptoms(b.History(), r)); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+	r.Truncated = map[string]int{"lost": 3, "node-panic": 3}
+	if got := Symptoms(b.History(), r); len(got) != 5 || got[1].Cause != unreported {
+		t.Errorf("want a further symptom for the panics that are left out: %v", got)
+	}
 }

@@ -105,7 +105,7 @@ func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 	if want := []int{0, 0, 1, 1, 2, 3, 4, 5, 6}; !slices.Equal(leads[:len(want)], want) {
 		t.Errorf("leads %v, want %v first", leads, want)
 	}
-	if c := q.coverage(); len(c.Finds) != 6 || !slices.Equal(c.Misses, []string{"writes acknowledged before fsync"}) {
+	if c := q.coverage(); len(c.Had) != 6 || !slices.Equal(c.Lacked, []string{"writes acknowledged before fsync"}) {
 		t.Errorf("coverage %+v", c)
 	}
 	slices.Sort(seeds)

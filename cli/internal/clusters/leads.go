@@ -20,6 +20,7 @@ type lead struct {
 	helps  nemesis.Kind // a further kind, if the hunt has it
 	aim    string
 	points bool   // crashes fall at crash points
+	brief  bool   // faults are short, so that a run has each of their many forms
 	busy   bool   // the load is high, so that a crash meets writes in progress
 	claim  string // the beginning of its name in conduct.Outcome.Misses; "": a run does not report it
 }
@@ -38,8 +39,8 @@ var allLeads = []lead{
 	{defect: "writes lost in a failover", needs: nemesis.Kill, aim: atLeader, busy: true},
 	{defect: "answers of a node that was paused", needs: nemesis.Pause, aim: atLeader},
 	{defect: "failures of an orderly shutdown", needs: nemesis.Stop},
-	{defect: "files that a crash leaves half updated", needs: nemesis.Power, helps: nemesis.Kill, points: true},
-	{defect: "ignored errors of a disk", needs: nemesis.Disk, helps: nemesis.Power},
+	{defect: "files that a crash leaves half updated", needs: nemesis.Power, helps: nemesis.Kill, points: true, brief: true},
+	{defect: "ignored errors of a disk", needs: nemesis.Disk, helps: nemesis.Power, brief: true},
 	{defect: "leases by the time of day", needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
 	{defect: "unnoticed damage to a file", needs: nemesis.Corrupt},
 	{defect: "failures while the members change", needs: nemesis.Membership},
@@ -68,7 +69,10 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		m.Budget = atAll
 	}
 	if l.points {
-		m.Triggers, m.Interval = []string{nemesis.OnDisk}, cmp.Or(m.Interval, 500*time.Millisecond)
+		m.Triggers = []string{nemesis.OnDisk}
+	}
+	if l.brief {
+		m.Interval = cmp.Or(m.Interval, 500*time.Millisecond)
 	}
 	if l.busy {
 		m.Rate = cmp.Or(m.Rate, busyRate)

@@ -33,7 +33,8 @@ type Config struct {
 	Limit   time.Duration // of one run; 0: none
 	Program string        // the beginning of the commands that repeat a run
 	Limits  store.Limits
-	Say     func(string) // gets a line about each run; it is not called concurrently
+	Known   func(hunt.Seed) bool // see hunt.Hunt.Known
+	Say     func(string)         // gets a line about each run; it is not called concurrently
 }
 
 // A Pool performs the runs of a hunt in containers. It keeps each run that is not valid.
@@ -47,6 +48,8 @@ type Pool struct {
 	limit    int
 	epoch    int  // number of changes of limit
 	verdicts bool // some run has reached its end
+	failures int  // runs that have not
+	hopeless bool
 }
 
 // NewPool returns the Pool for one hunt.
@@ -85,24 +88,43 @@ type worker struct{ *Pool }
 func (worker) Close() {}
 
 // Simulate waits until the machine has room, and performs the next run. A real system may fail to
-// start now and then, so a run that torture could not finish gets a second try, once another has had a verdict.
+// start now and then, so a run that torture could not finish may get a second try.
 func (w worker) Simulate(ctx context.Context, _ hunt.Request) (hunt.Seed, error) {
 	seed, epoch, err := w.admit(ctx)
 	if err != nil {
 		return hunt.Seed{}, err
 	}
 	o, err := w.perform(ctx, seed)
-	if err != nil && (o == nil || o.Verdict != checker.Invalid) && ctx.Err() == nil && w.mayRetry(seed, err) {
+	if errors.As(err, new(runFailure)) && (o == nil || o.Verdict != checker.Invalid) && ctx.Err() == nil && w.mayRetry(seed, err) {
 		o, err = w.perform(ctx, seed)
 	}
-	res := seedOf(seed, o, err)
-	if res.Verdict == checker.Valid && res.Error == "" {
-		if err := os.RemoveAll(o.Run); err != nil {
-			res.Error = err.Error()
-		}
+	res := seedOf(seed, o)
+	isFind := res.Verdict == checker.Invalid && !w.cfg.Known(res)
+	switch {
+	case errors.As(err, new(runFailure)) && (isFind || ctx.Err() != nil): // the tally will not have this error
+		w.say(fmt.Sprintf("seed %d: %v", seed, err))
+	case err != nil:
+	case res.Verdict == checker.Valid, ctx.Err() != nil && o.State == store.Interrupted && !isFind:
+		err, res.Run = os.RemoveAll(o.Run), ""
+	}
+	if err != nil && !isFind {
+		res = hunt.Seed{Seed: seed, Error: err.Error()}
 	}
 	w.release(ctx, res, o, epoch)
 	return res, nil
+}
+
+func (p *Pool) say(line string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cfg.Say(line)
+}
+
+// Hopeless reports whether a run of each cluster has failed, and none has had a verdict. Further runs would fail too.
+func (p *Pool) Hopeless() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.hopeless
 }
 
 // admit returns the seed to run as soon as fewer than p.limit are running, and the present epoch.
@@ -124,14 +146,17 @@ func (p *Pool) admit(ctx context.Context) (seed uint64, epoch int, err error) {
 	return p.queue.take(), p.epoch, nil
 }
 
+// mayRetry reports whether a failed run gets a second try. A first run that fails by itself gets none, since
+// its command line is probably wrong.
 func (p *Pool) mayRetry(seed uint64, err error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.verdicts {
+	worthwhile := p.verdicts || p.running > 1
+	if worthwhile {
 		reason, _, _ := strings.Cut(err.Error(), "\n")
 		p.cfg.Say(fmt.Sprintf("seed %d gets a second try: %s", seed, reason))
 	}
-	return p.verdicts
+	return worthwhile
 }
 
 // release ends a run. Its load decides the limit, unless the limit has changed since the run began.
@@ -141,14 +166,16 @@ func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome, e
 	defer p.changed.Broadcast()
 	p.running--
 	p.queue.done(res.Seed, o)
-	if ctx.Err() != nil && res.Verdict != checker.Invalid {
+	if ctx.Err() != nil && (res.Verdict != checker.Invalid || res.Run == "") {
 		return
 	}
 	p.cfg.Say(describe(res, p.cfg.Plan.Manifest(res.Seed)))
 	if res.Error != "" {
+		p.failures++
+		p.hopeless = !p.verdicts && p.failures >= p.limit
 		return
 	}
-	p.verdicts = true
+	p.verdicts, p.hopeless = true, false
 	if limit := bearable(o.History, p.limit); p.cfg.Clusters == 0 && epoch == p.epoch && limit != p.limit && ctx.Err() == nil {
 		p.limit, p.epoch = limit, p.epoch+1
 		p.cfg.Say("by the machine's load: " + plural.Count(limit, "cluster") + " at once")
@@ -176,12 +203,10 @@ func describe(res hunt.Seed, m store.Manifest) string {
 	return fmt.Sprintf("seed %d, %s under %s: %s", res.Seed, m.Workload, faults, result)
 }
 
-// seedOf returns the result of a seed, whose run had the outcome o, or the error err, or both. An
-// anomaly counts even if torture failed later.
-func seedOf(seed uint64, o *conduct.Outcome, err error) hunt.Seed {
+// seedOf returns the result of a seed, whose run had the outcome o. That may be nil.
+func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 	res := hunt.Seed{Seed: seed}
-	if err != nil && (o == nil || o.Verdict != checker.Invalid) {
-		res.Error = err.Error()
+	if o == nil {
 		return res
 	}
 	res.Verdict, res.Why, res.Ops = o.Verdict, o.Result.Why, o.Ops
@@ -198,7 +223,7 @@ func seedOf(seed uint64, o *conduct.Outcome, err error) hunt.Seed {
 }
 
 // perform runs a seed in another process, since a run that hangs ends its process. If ctx ends, that
-// process removes its cluster. perform then removes the run too, unless it is invalid.
+// process removes its cluster. There may be an outcome beside an error.
 func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -220,31 +245,33 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 		}
 		return nil
 	}
+	ownGroup(cmd)
 	ended := cmd.Run()
-	var printed struct{ Run string }
-	if json.Unmarshal(stdout.Bytes(), &printed) != nil || printed.Run == "" {
-		return nil, failure(stderr.String(), ended)
+	if cmd.ProcessState == nil {
+		return nil, ended
 	}
-	o, err := hunts.OpenRun(printed.Run, p.cfg.Program, p.cfg.Limits)
-	switch {
+	var o *conduct.Outcome
+	var printed struct{ Run string }
+	if json.Unmarshal(stdout.Bytes(), &printed) == nil && printed.Run != "" {
+		o, err = hunts.OpenRun(printed.Run, p.cfg.Program, p.cfg.Limits)
+	}
+	switch code := cmd.ProcessState.ExitCode(); {
+	case (code < 0 || code > highestVerdict) && o != nil:
+		return o, runFailure{fmt.Errorf("%w\nrun: %s", failure(stderr.String(), ended), o.Run)}
+	case code < 0 || code > highestVerdict:
+		return nil, runFailure{failure(stderr.String(), ended)}
 	case err != nil:
-		return nil, errors.Join(failure(stderr.String(), ended), err)
-	case cmd.ProcessState.ExitCode() > highestVerdict:
-		if ctx.Err() != nil { // no seed will report it
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			p.cfg.Say(fmt.Sprintf("seed %d: %v", seed, failure(stderr.String(), ended)))
-		}
-		return o, fmt.Errorf("%w\nrun: %s", failure(stderr.String(), ended), o.Run)
-	case o.State != store.Interrupted || o.Verdict == checker.Invalid:
-		return o, nil
-	case ctx.Err() != nil:
-		return nil, errors.Join(context.Cause(ctx), os.RemoveAll(o.Run))
-	case limited.Err() != nil:
-		return o, fmt.Errorf("not finished after %v: raise --seed-limit\nrun: %s", p.cfg.Limit, o.Run)
+		return nil, fmt.Errorf("the run ended with exit code %d, but cannot be read: %w", code, err)
+	case limited.Err() != nil && ctx.Err() == nil && (o == nil || o.State == store.Interrupted):
+		return o, fmt.Errorf("not finished after %v: raise --seed-limit", p.cfg.Limit)
+	case o == nil:
+		return nil, failure(stderr.String(), ended)
 	}
 	return o, nil
 }
+
+// A runFailure is the error of a run in which torture has failed. Another try may succeed.
+type runFailure struct{ error }
 
 // highestVerdict is the highest exit code that stands for a verdict.
 const highestVerdict = 3

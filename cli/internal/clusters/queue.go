@@ -62,9 +62,9 @@ func (q *queue) done(seed uint64, o *conduct.Outcome) {
 func (q *queue) coverage() (c hunts.Coverage) {
 	for i, l := range q.plan.leads {
 		if q.leads[i].hadChance {
-			c.Finds = append(c.Finds, l.defect)
+			c.Had = append(c.Had, l.defect)
 		} else {
-			c.Misses = append(c.Misses, l.defect)
+			c.Lacked = append(c.Lacked, l.defect)
 		}
 	}
 	return c

@@ -248,12 +248,11 @@ func (m *merger) result(program string, limits store.Limits) Result {
 		for _, s := range r.Sightings {
 			m.seen.add(s)
 		}
-		res.Finds, res.Misses = union(res.Finds, r.Finds), union(res.Misses, r.Misses)
+		res.Had, res.Lacked = union(res.Had, r.Had), union(res.Lacked, r.Lacked)
 	}
-	res.Misses = slices.DeleteFunc(res.Misses, func(defect string) bool { return slices.Contains(res.Finds, defect) })
+	res.Lacked = slices.DeleteFunc(res.Lacked, func(defect string) bool { return slices.Contains(res.Had, defect) })
 	res.Found = m.otherFinds()
 	res.Add(tallies...)
-	res.Found = slices.CompactFunc(res.Found, func(a, b hunt.Seed) bool { return a.Seed == b.Seed && a.Run == b.Run })
 	if len(m.problems) > 0 && res.Verdict != checker.Invalid {
 		res.Verdict = checker.Unknown
 	}
@@ -273,11 +272,17 @@ func (m *merger) result(program string, limits store.Limits) Result {
 func (m *merger) otherFinds() (found []hunt.Seed) {
 	for _, r := range m.others {
 		for _, s := range r.finds() {
-			if _, counted := m.seen[keyOf(s.Symptom)]; counted && m.model.Settings.Known.entry(s.Symptom) == "" {
-				continue
+			if m.model.Settings.Known.entry(s.Symptom) == "" { // else only the problem with --known explains the find
+				if _, counted := m.seen[keyOf(s.Symptom)]; counted {
+					continue
+				}
+				m.seen.add(s)
 			}
-			m.seen.add(s)
-			found = append(found, hunt.Seed{Seed: s.Seed, Verdict: checker.Invalid, Kinds: []string{s.Anomaly}, Run: s.Run, Repeat: s.Repeat})
+			i := slices.IndexFunc(found, func(f hunt.Seed) bool { return f.Seed == s.Seed && f.Run == s.Run })
+			if i < 0 {
+				i, found = len(found), append(found, hunt.Seed{Seed: s.Seed, Verdict: checker.Invalid, Run: s.Run, Repeat: s.Repeat})
+			}
+			found[i].Kinds = union(found[i].Kinds, []string{s.Anomaly})
 		}
 	}
 	return found

@@ -25,8 +25,8 @@ type Result struct {
 
 // Coverage has the common defects that a hunt in containers aims at.
 type Coverage struct {
-	Finds  []string `json:"finds,omitempty"`  // those that had a chance to show
-	Misses []string `json:"misses,omitempty"` // the others
+	Had    []string `json:"had-chance,omitempty"` // those that had a chance to show
+	Lacked []string `json:"no-chance,omitempty"`  // the others
 }
 
 // Settings describe a hunt. They are the same in all of its shards.
@@ -53,11 +53,11 @@ func (r Result) String() string {
 		}
 		parts = append(parts, "  incomplete: "+report.Plain(p, 2000))
 	}
-	if len(r.Finds) > 0 {
-		parts = append(parts, "had a chance at: "+strings.Join(r.Finds, "; "))
+	if len(r.Had) > 0 {
+		parts = append(parts, "had a chance at: "+strings.Join(r.Had, "; "))
 	}
-	if len(r.Misses) > 0 {
-		parts = append(parts, "had no chance at: "+strings.Join(r.Misses, "; "))
+	if len(r.Lacked) > 0 {
+		parts = append(parts, "had no chance at: "+strings.Join(r.Lacked, "; "))
 	}
 	if groups := r.GroupsText(); groups != "" {
 		parts = append(parts, "\n"+groups)

@@ -77,6 +77,7 @@ func (j *Files) addFound(r hunts.Result) {
 		}
 		o := j.keptRun(r, seed.Run)
 		if o == nil {
+			j.doubt(seed.Seed)
 			continue
 		}
 		details := fmt.Sprintf("seed %d\nrepeat: %s\nrun: %s\n", seed.Seed, again, o.Run)
@@ -94,11 +95,25 @@ func (j *Files) addFound(r hunts.Result) {
 	}
 }
 
+// doubt marks all guarantees that have passed as unproven, since the run of an invalid seed is missing.
+func (j *Files) doubt(seed uint64) {
+	for i, c := range j.job.Cases {
+		if c.Status == report.Passed {
+			why := fmt.Sprintf("seed %d has broken some guarantee, and its run is missing", seed)
+			j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "unproven", why
+		}
+	}
+}
+
 // skipKnown marks the guarantees that known defects broke, since these have not passed.
 func (j *Files) skipKnown(r hunts.Result) {
 	for _, g := range r.Groups {
+		if !g.Known {
+			continue
+		}
 		o := j.keptRun(r, g.Run)
-		if !g.Known || o == nil {
+		if o == nil {
+			j.doubt(g.Seed)
 			continue
 		}
 		for _, broken := range report.Cases(j.job.Class, o.Input(), "") {

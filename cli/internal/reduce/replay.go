@@ -82,7 +82,7 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (_ *Shrunk, err e
 	case res.Failure.Run != "":
 	case ctx.Err() != nil:
 		return nil, conduct.ErrInterrupted
-	case res.Before.Replays == 0 && limited.Err() == nil:
+	case err != ErrNotRepeated:
 		return nil, err
 	case limited.Err() != nil:
 		return nil, conduct.Unfit(fmt.Sprintf("%s: the time was up after %s, and none had shown the anomaly. Raise --limit", dir, plural.Count(res.Replays, "replay")))
