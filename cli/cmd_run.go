@@ -142,7 +142,7 @@ func (a *app) runTarget(cmd *cobra.Command, t targets.Target, flags *runFlags) (
 	switch {
 	case !flags.swarm:
 	case flags.schedule != "" || place.External:
-		return errors.New("--swarm draws the faults, so it works neither with --schedule nor with --at. Leave one of them out")
+		return errors.New("--swarm draws the faults, so it works only without a schedule, and without --at. Leave one of the flags out")
 	case !place.Repeatable() && flags.world == auto:
 		return errors.New("--swarm repeats a seed of a hunt, and each world draws other settings. Pass --world sim or --world docker")
 	case !place.Repeatable():

@@ -113,7 +113,7 @@ func TestHuntsShrink(t *testing.T) {
 			nothingLeft(t, engine(t), small.Run)
 			left, _ := os.ReadDir(filepath.Dir(dir))
 			kept := len(opened.History.Intervals())
-			t.Logf("result: %s: %d of %d faults, %+v", c.defect, kept, len(faults), small.Shrinking)
+			t.Logf("result: %s: %d of %d faults, which failed in %v", c.defect, kept, len(faults), small.Shrinking.After)
 			if kept > 3 || small.Shrinking.After.Failed < 3 || len(left) != 2 {
 				t.Errorf("want three faults at most, three failures at least, and two runs in the store, which has %v", left)
 			}

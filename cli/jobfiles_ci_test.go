@@ -53,7 +53,7 @@ func workflows(t *testing.T) map[string]workflow {
 
 // node24 maps actions to their first major version that uses Node 24. GitHub's
 // runners no longer have older versions of Node.
-var node24 = map[string]int{"actions/checkout": 5, "actions/setup-go": 6, "actions/upload-artifact": 6, "actions/cache": 5}
+var node24 = map[string]int{"actions/checkout": 5, "actions/setup-go": 6, "actions/upload-artifact": 6, "actions/download-artifact": 7, "actions/cache": 5}
 
 // Workflows use actions that still run, and the newest patch of the Go version in go.mod.
 func TestWorkflowsAreCurrent(t *testing.T) {
@@ -89,16 +89,17 @@ func TestWorkflowsAreCurrent(t *testing.T) {
 }
 
 // expressions replaces GitHub's expressions in torture commands by possible values.
-var expressions = strings.NewReplacer("${{ github.run_number }}", "17", "${{ matrix.target }}", "raft", "${{ matrix.flags }}", "--reads index", "$name", "raft", `"`, "")
+var expressions = strings.NewReplacer("${{ github.run_number }}", "17", "${{ matrix.target }}", "raft", "${{ matrix.hunt.target }}", "raft",
+	"${{ matrix.hunt.flags }}", "--reads index", "${{ matrix.shard }}", "2", "${{ strategy.job-total }}", "4", "$name", "raft", `"`, "")
 
 // The torture commands in workflows exist, with their flags. Workflows upload the
-// files that a hunt writes.
+// stores of shards, and the result of their merge.
 func TestWorkflowCommands(t *testing.T) {
 	counter := mirrorTarget
 	counter.Name = "counter"
-	command := regexp.MustCompile(`\./torture ([^|;&)\n]*)`)
+	command := regexp.MustCompile(`\./torture ([^|;&)>\n]*)`)
 	for path, w := range workflows(t) {
-		hunts := 0
+		hunts, merges := 0, 0
 		for name, job := range w.Jobs {
 			var uploaded []string
 			for _, s := range job.Steps {
@@ -119,23 +120,22 @@ func TestWorkflowCommands(t *testing.T) {
 						t.Errorf("%s, job %s: torture %s: %v", path, name, strings.Join(args, " "), err)
 						continue
 					}
-					if args[0] != "hunt" {
-						continue
-					}
-					hunts++
-					for _, want := range []string{found.Flag("junit").Value.String(), found.Flag("store").Value.String() + "/"} {
-						if !slices.Contains(uploaded, want) {
-							t.Errorf("%s, job %s: uploads %q, and not %q", path, name, uploaded, want)
+					value := func(flag string) string { return found.Flag(flag).Value.String() }
+					switch args[0] {
+					case "hunt":
+						if hunts++; value("first") != "17000000" || value("shard") == "" || !slices.Contains(uploaded, value("store")+"/") {
+							t.Errorf("%s, job %s: torture %s: want other seeds each night, a shard, and its store among the uploads %q", path, name, strings.Join(args, " "), uploaded)
 						}
-					}
-					if first := found.Flag("first").Value.String(); first != "17000000" || found.Flag("summary").Value.String() != "$"+jobfiles.EnvSummary {
-						t.Errorf("%s, job %s: torture %s: want other seeds each night, and a summary", path, name, strings.Join(args, " "))
+					case "merge":
+						if merges++; value("summary") != "$"+jobfiles.EnvSummary || !slices.Contains(uploaded, value("junit")) {
+							t.Errorf("%s, job %s: torture %s: want a summary, and its JUnit file among the uploads %q", path, name, strings.Join(args, " "), uploaded)
+						}
 					}
 				}
 			}
 		}
-		if hunts == 0 && !slices.Contains([]string{"ci.yml", "release.yml"}, filepath.Base(path)) {
-			t.Errorf("%s has no hunt", path)
+		if (hunts == 0 || merges == 0) && !slices.Contains([]string{"ci.yml", "release.yml"}, filepath.Base(path)) {
+			t.Errorf("%s lacks a hunt or its merge", path)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (a *app) catalogue() targets.Catalogue { return slices.Concat(a.targets, a.
 // simulated returns the target with that name, for a command that needs the simulator.
 func (a *app) simulated(name string) (targets.Target, error) {
 	if slices.Contains(a.systems.Names(), name) {
-		return targets.Target{}, fmt.Errorf("%s is a real system, and this command needs the simulator. Use %[2]s run %[1]s, or %[2]s findings", name, a.torture())
+		return targets.Target{}, fmt.Errorf("%s is a real system, and this command needs the simulator. Use %[2]s run %[1]s, %[2]s hunt %[1]s, or %[2]s findings", name, a.torture())
 	}
 	return a.targets.Named(name)
 }
