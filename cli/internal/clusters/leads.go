@@ -20,8 +20,8 @@ type lead struct {
 	helps  nemesis.Kind // a further kind, if the hunt has it
 	aim    string
 	points bool   // crashes fall at crash points
-	brief  bool   // faults are short, so that a run has each of their many forms
-	busy   bool   // the load is high, so that a crash meets writes in progress
+	brief  bool   // faults are short, so that a run has many
+	busy   bool   // the load is high, so that a fault meets writes in progress
 	claim  string // the beginning of its name in conduct.Outcome.Misses; "": a run does not report it
 }
 
@@ -43,8 +43,8 @@ var allLeads = []lead{
 	{defect: "ignored errors of a disk", needs: nemesis.Disk, helps: nemesis.Power, brief: true},
 	{defect: "leases by the time of day", needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
 	{defect: "unnoticed damage to a file", needs: nemesis.Corrupt},
-	{defect: "failures while the members change", needs: nemesis.Membership},
-	{defect: "failures during maintenance", needs: nemesis.Maintenance},
+	{defect: "failures while the members change", needs: nemesis.Membership, busy: true},
+	{defect: "failures during maintenance", needs: nemesis.Maintenance, busy: true, brief: true},
 }
 
 // adapt returns l for the target and the given settings, and reports whether they allow it. A planted
