@@ -30,7 +30,7 @@ line leaves open, such as workload, load and faults. Hunt stops at the first bro
 that run, and prints the command that repeats it. It also shrinks a simulated run.
 
 Flags follow the target's name, and torture hunt TARGET --help adds the target's own. To hunt in
-your own system, pass --compose or --image in place of a target, and --client.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system"),
+your own system, pass --compose or --image in place of a target, and --client.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",
@@ -50,7 +50,8 @@ your own system, pass --compose or --image in place of a target, and --client.` 
 // help.Group takes them.
 const (
 	mainHuntFlags = "seeds for world nodes workload model nemesis=KINDS bug time-limit"
-	searchFlags   = "first workers keep-going known=FILE shard=I/N no-shrink steady seed-limit twice heartbeat"
+	searchFlags   = "first workers keep-going known=FILE shard=I/N on=kubernetes no-shrink steady seed-limit twice heartbeat " +
+		"registry=REPOSITORY pods pod-image=REF engine-image=REF print-job"
 )
 
 func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
@@ -81,7 +82,12 @@ type huntFlags struct {
 	heartbeat time.Duration
 	known     string
 	shard     hunts.Shard
+
+	kubernetes kubernetesFlags
 }
+
+// defaultHeartbeat is the time between two lines of progress.
+const defaultHeartbeat = 30 * time.Second
 
 // addHuntFlags adds the flags for a hunt of t to cmd, whose RunE must be set.
 func (a *app) addHuntFlags(cmd *cobra.Command, t targets.Target) *huntFlags {
@@ -99,10 +105,11 @@ func (a *app) addHuntFlags(cmd *cobra.Command, t targets.Target) *huntFlags {
 	fs.IntVar(&f.workers, "workers", 0, "runs at once (default: one for each core; in containers, by the load)")
 	fs.DurationVar(&h.SeedLimit, "seed-limit", 0, "real time that a seed may take (default 1m; no limit in containers)")
 	fs.IntVar(&h.Twice, "twice", 50, "run every Nth simulated seed twice and compare the histories; 0: none")
-	fs.DurationVar(&f.heartbeat, "heartbeat", 30*time.Second, "time between lines of progress if stderr is no terminal; 0: no lines")
+	fs.DurationVar(&f.heartbeat, "heartbeat", defaultHeartbeat, "time between lines of progress if stderr is no terminal; 0: no lines")
 	fs.BoolVar(&h.KeepGoing, "keep-going", false, "continue after a broken guarantee, keep every failing run, and group them")
 	fs.StringVar(&f.known, "known", "", "file of known finds, which do not fail the hunt")
 	fs.Var(&f.shard, "shard", "take only this share of the seeds, such as 2/8; merge joins the shards")
+	f.kubernetes.add(cmd)
 	fs.BoolVar(&f.noShrink, "no-shrink", false, "do not shrink the failing run")
 	fs.BoolVar(&h.Steady, "steady", false, "use the defaults of settings that are not given, instead of drawing them")
 	if t.System != nil {
@@ -139,7 +146,7 @@ func (f *huntFlags) check(cmd *cobra.Command, worlds []string) error {
 	case h.Seeds > 0 && f.shard.Index > h.Seeds:
 		return fmt.Errorf("--shard %s: --seeds %d leaves this shard no seed. Want at least as many seeds as shards", f.shard, h.Seeds)
 	}
-	return requirePositive(cmd, "seeds", "workers", "for", "seed-limit")
+	return cmp.Or(requirePositive(cmd, "seeds", "workers", "for", "seed-limit"), f.checkKubernetes(cmd))
 }
 
 // settings returns those settings of the hunt that all worlds have, without its guarantees.
@@ -165,6 +172,9 @@ func (a *app) huntTarget(cmd *cobra.Command, t targets.Target, f *huntFlags) err
 	settings, err := f.settings(cmd, t)
 	if err != nil {
 		return err
+	}
+	if f.kubernetes.on != "" {
+		return a.huntOnKubernetes(cmd, t, f)
 	}
 	share := f.shard.Share(settings)
 	f.hunt.First, f.hunt.Stride, f.hunt.Seeds, f.hunt.Known = share.First, share.Stride, share.Seeds, settings.Known.Covers

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 )
 
 func newMergeCommand(a *app) *cobra.Command {
+	var on string
 	cmd := &cobra.Command{
 		Use:   "merge [STORE...]",
 		Short: "Join the shards of a hunt into one verdict",
@@ -21,31 +23,48 @@ func newMergeCommand(a *app) *cobra.Command {
 prints the result of the whole hunt. Without an argument it reads --store. It changes no store.
 
 The verdict is invalid if any shard has a find that is not known. Otherwise it is unknown if a shard is
-missing, repeated or unfinished, or is of another hunt or another build of torture.` + exitStatus + seeAlso("hunt"),
+missing, repeated or unfinished, or is of another hunt or another build of torture.
+
+With --on kubernetes, the argument names a Job of hunt --on kubernetes, unless there is only one. Merge
+waits for its shards, brings them into --store, and removes the Job. After an interrupt, the hunt goes on.` + exitStatus + seeAlso("hunt", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --seeds 4 --shard 1/2 --store shards/1",
 			"hunt TARGET --seeds 4 --shard 2/2 --store shards/2",
 			"merge shards --junit junit.xml"),
-		RunE: func(_ *cobra.Command, stores []string) error {
-			if len(stores) == 0 {
-				stores = []string{a.store}
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch err := checkOn(cmd, on); {
+			case err != nil:
+				return err
+			case on != "" && len(args) > 1:
+				return fmt.Errorf("merge --on kubernetes collects one hunt, and got %d names", len(args))
+			case on != "":
+				return a.mergeOnKubernetes(cmd.Context(), cmp.Or(args...))
+			case len(args) == 0:
+				args = []string{a.store}
 			}
-			r, err := hunts.Merge(stores, a.torture(), a.limits)
+			r, err := hunts.Merge(args, a.torture(), a.limits)
 			if err != nil {
 				return err
 			}
-			if !a.json {
-				fmt.Fprintf(a.stdout, "%s  %s of hunt %s\n", strings.ToUpper(r.Verdict.String()), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
-			}
-			err = a.printHunt(r, false)
-			if r.Verdict == checker.Invalid { // a find outranks the failure of another shard
-				return errorOf(r.Verdict)
-			}
-			return err
+			return a.printMerged(r)
 		},
 	}
+	cmd.Flags().StringVar(&on, "on", "", "kubernetes: first collect the shards of a hunt in your cluster")
+	complete(cmd, "on", onKubernetes)
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
-	help.Group(cmd, "Flags", jobFlags+" "+limitFlags)
+	help.Group(cmd, "Flags", "on=kubernetes "+jobFlags+" "+limitFlags)
 	return cmd
+}
+
+// printMerged prints the result of a merge, and returns the error with which the command ends.
+func (a *app) printMerged(r hunts.Result) error {
+	if !a.json {
+		fmt.Fprintf(a.stdout, "%s  %s of hunt %s\n", strings.ToUpper(r.Verdict.String()), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
+	}
+	err := a.printHunt(r, false)
+	if r.Verdict == checker.Invalid { // a find outranks the failure of another shard
+		return errorOf(r.Verdict)
+	}
+	return err
 }

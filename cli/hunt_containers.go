@@ -27,9 +27,6 @@ import (
 
 // huntInContainers hunts with a process of the command run for each seed.
 func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlags, settings hunts.Settings) error {
-	if cmd.Flags().Changed("twice") && f.hunt.Twice > 0 {
-		return errors.New("--twice compares two simulated runs, and no run in containers repeats exactly. Leave it out")
-	}
 	t, err := f.amended(cmd, t)
 	if err != nil {
 		return err
@@ -93,6 +90,9 @@ func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlag
 // planHunt returns the plan of a hunt in containers, and a trial with all of its kinds of faults. It gets
 // the images, so that the runs need not.
 func (a *app) planHunt(cmd *cobra.Command, t targets.Target, f *huntFlags) (*clusters.Plan, *run.Trial, error) {
+	if cmd.Flags().Changed("twice") && f.hunt.Twice > 0 {
+		return nil, nil, errors.New("--twice compares two simulated runs, and no run in containers repeats exactly. Leave it out")
+	}
 	place, open := a.containers.Place(), !cmd.Flags().Changed("nemesis")
 	if open && !f.hunt.Steady && t.System != nil {
 		f.nemesis = promisedFaults(t, place, f)
@@ -105,8 +105,13 @@ func (a *app) planHunt(cmd *cobra.Command, t targets.Target, f *huntFlags) (*clu
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, _, err := a.choosePlace(cmd.Context(), containers.Name); err != nil || tr.System == nil {
-		return plan, tr, err
+	if f.kubernetes.on == "" { // else the pods run the containers
+		if _, _, err := a.choosePlace(cmd.Context(), containers.Name); err != nil {
+			return nil, nil, err
+		}
+	}
+	if tr.System == nil {
+		return plan, tr, nil
 	}
 	ctx, stop := a.process.NotifyContext(cmd.Context())
 	defer stop()
@@ -167,12 +172,8 @@ func runArgs(cmd *cobra.Command, huntArgs []string, kinds string, swarm bool) fu
 	if swarm {
 		drawn = append(drawn, "--swarm")
 	}
-	end := slices.Index(kept, "--")
-	if end < 0 {
-		end = len(kept)
-	}
 	return func(seed uint64, more ...string) []string {
-		return slices.Concat(kept[:end], drawn, []string{"--seed", fmt.Sprint(seed)}, more, kept[end:])
+		return shell.WithFlags(kept, slices.Concat(drawn, []string{"--seed", fmt.Sprint(seed)}, more)...)
 	}
 }
 

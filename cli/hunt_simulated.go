@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
@@ -24,14 +25,7 @@ import (
 
 // huntSimulated hunts in the simulator, with a worker process for each core.
 func (a *app) huntSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags, settings hunts.Settings) error {
-	if f.m.Triggers != nil {
-		return errors.New("--trigger: a hunt has triggers only in containers. Pass --world docker, or leave it out")
-	}
-	base, err := f.manifest(cmd, t, run.Simulator())
-	if err != nil {
-		return err
-	}
-	tr, err := a.conductor().Trial(t, base, nil)
+	base, tr, err := a.planSimulated(cmd, t, f)
 	if err != nil {
 		return err
 	}
@@ -77,6 +71,18 @@ func (a *app) huntSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags, 
 		_, unsaved = recorder.End(tally, hunts.Coverage{})
 	}
 	return errors.Join(failed(unsaved), a.printHunt(result, true))
+}
+
+// planSimulated returns the settings that all seeds of a simulated hunt have, and their trial.
+func (a *app) planSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags) (base store.Manifest, tr *run.Trial, err error) {
+	if f.m.Triggers != nil {
+		return base, nil, errors.New("--trigger: a hunt has triggers only in containers. Pass --world docker, or leave it out")
+	}
+	if base, err = f.manifest(cmd, t, run.Simulator()); err != nil {
+		return base, nil, err
+	}
+	tr, err = a.conductor().Trial(t, base, nil)
+	return base, tr, err
 }
 
 // keeperOf returns a Keeper for the seeds of a simulated hunt, and sets the commands that repeat them.

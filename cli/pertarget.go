@@ -74,6 +74,6 @@ func groupTrialFlags(cmd *cobra.Command, t targets.Target, main, search string) 
 	help.Group(cmd, "Containers", "compose=FILE client=COMMAND client-in=SERVICE image=REF treat=NAME=KIND,… port=[NAME=]PORT,… alive=[NAME=]PATH data=[NAME=]DIR fatal-log=REGEXP env=NAME=VALUE cpus publish=ADDRESS binary=FILE")
 	help.Group(cmd, "Your own system", "at=HOST:PORT,… generator=COMMAND judge=COMMAND")
 	help.Group(cmd, "Input and output", jobFlags+" store=DIR json verbose "+limitFlags)
-	help.Rare(cmd, "max-ratio max-record binary publish heartbeat twice sync-time service-time cpus quiet-time writeback recovery seed-limit steady "+
+	help.Rare(cmd, podFlags+" max-ratio max-record binary publish heartbeat twice sync-time service-time cpus quiet-time writeback recovery seed-limit steady "+
 		"verbose env data alive fatal-log timeout keys interval read-share summary schedule trigger budget swarm latency rate clients client-in no-shrink")
 }

@@ -26,6 +26,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
@@ -72,9 +73,9 @@ func Main(all ...targets.Target) {
 }
 
 // internalCommand reports whether args name a command that only torture itself starts:
-// a node, its agent, the relay of clients or a worker of a hunt.
+// a node, its agent, the relay of clients, or a worker or a pod of a hunt.
 func internalCommand(args []string) bool {
-	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker"}, args[0])
+	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command}, args[0])
 }
 
 // asksForHelp reports whether args only ask for help, or for the completion of a command line.
@@ -157,7 +158,7 @@ Easily confused:
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")
-	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a))
+	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand())
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root
 	}

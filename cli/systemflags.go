@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/internal/treat"
@@ -132,6 +135,9 @@ func (f systemFlags) check(cmd *cobra.Command, args []string) error {
 func (a *app) declareOwn(ctx context.Context, flags *runFlags, command []string) (s system.System, err error) {
 	if len(flags.at) > 0 {
 		return flags.declareRunning()
+	}
+	if dir := os.Getenv(pod.DeclaredVariable); dir != "" {
+		return realsystem.Load(store.Dir(dir))
 	}
 	f := flags.system
 	if len(f.compose) > 0 {

@@ -19,10 +19,14 @@ func huntError(t *hunt.Tally) error {
 	return errorOf(t.Verdict)
 }
 
-// shortProgress returns progressText without outcomes that no seed has had. The rest,
-// with the time left, fits into one row of a terminal.
+// shortProgress returns progressText for one row of a terminal.
 func shortProgress(t *hunt.Tally, limit time.Duration) string {
-	return strings.NewReplacer(", 0 vacuous", "", ", 0 unknown", "", ", 0 failed", "").Replace(progressText(t, limit))
+	return withoutZeros(progressText(t, limit))
+}
+
+// withoutZeros returns a line of progress without the rare outcomes that no seed has had.
+func withoutZeros(line string) string {
+	return strings.NewReplacer(", 0 vacuous", "", ", 0 unknown", "", ", 0 failed", "").Replace(line)
 }
 
 // progressText returns the progress of a hunt in one line. limit is the value of --for;

@@ -16,7 +16,7 @@ import (
 func (a *app) topics() []*cobra.Command {
 	known := a.catalogue().Checkers()
 	return []*cobra.Command{
-		faultsTopic(), timingTopic(), ownSystemTopic(),
+		faultsTopic(), timingTopic(), ownSystemTopic(), kubernetesTopic(),
 		checkersTopic(known), modelsTopic(), a.anomaliesTopic(known),
 		historiesTopic(), generatorsTopic(), runFilesTopic(), limitsTopic(), exitStatusTopic(),
 	}

@@ -7,13 +7,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
-	"slices"
-	"strings"
 
 	cerrdefs "github.com/containerd/errdefs"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -30,21 +28,6 @@ func (h *clientHost) programFiles(ctx context.Context, id string) ([]system.File
 		_, err := h.w.cli.ContainerStatPath(ctx, id, name)
 		return cerrdefs.IsNotFound(err)
 	})
-}
-
-// quotedWord matches a word of a command that may have spaces.
-var quotedWord = regexp.MustCompile(`"([^"]*)"|'([^']*)'`)
-
-// pathsIn returns the parts of a shell command that may be paths, as in --config=my.conf or -cp a.jar:b.jar.
-func pathsIn(command string) []string {
-	all := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" \t\n\"'=:;&|<>()*", r) })
-	for _, quoted := range quotedWord.FindAllStringSubmatch(command, -1) {
-		all = append(all, quoted[1]+quoted[2])
-	}
-	for i := range all {
-		all[i] = path.Clean(all[i])
-	}
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(all))), func(name string) bool { return name == "." })
 }
 
 // namedFiles returns what the command of p names, for a container with the working directory workDir.
@@ -64,7 +47,7 @@ func namedFiles(p system.Program, workDir string, lacks func(path string) bool) 
 		files = append(files, system.File{Path: to, Mode: 0o755, Content: system.Bytes(content)}) // for any user; Windows has no bit for executables
 		return err
 	}
-	for _, name := range pathsIn(p.Command) {
+	for _, name := range shell.PathsIn(p.Command) {
 		from, to := filepath.Join(p.Dir, name), path.Join(workDir, name)
 		if path.IsAbs(name) {
 			from, to = name, name

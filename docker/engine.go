@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"io"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/system"
@@ -35,6 +36,23 @@ func Prepare(ctx context.Context, binary string, say func(string)) (Info, error)
 // networks and the engine settings. Only ctx limits its time; say gets the progress.
 func Resolve(ctx context.Context, s system.System, say func(string)) (system.System, error) {
 	return engine.Resolve(ctx, s, say)
+}
+
+// Executable returns a static build of the running program for linux/arch, which runs in any image.
+// binary has the meaning of Config.Binary. If the program must be built first, Executable calls say
+// with a message. It needs no engine.
+func Executable(ctx context.Context, binary, arch string, say func(string)) ([]byte, error) {
+	return engine.Executable(ctx, binary, arch, say)
+}
+
+// SaveImages writes the engine's images with these IDs to w, as docker save does. They keep their names.
+func SaveImages(ctx context.Context, ids []string, w io.Writer) error {
+	return engine.SaveImages(ctx, ids, w)
+}
+
+// LoadImages adds the images of an archive from SaveImages to the engine.
+func LoadImages(ctx context.Context, archive io.Reader) error {
+	return engine.LoadImages(ctx, archive)
 }
 
 // Clean removes the containers, networks and volumes of the runs with the given ids.

@@ -150,6 +150,8 @@ jobs:
             command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestVault -skip CrashPoints
           - name: hunts
             command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHunts -vault.clusters 1
+          - name: kubernetes
+            command: sudo -E env "PATH=$PATH" TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli/internal/kube -v -timeout 100m
     env:
       TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
     steps:

@@ -25,6 +25,9 @@ type Summary struct {
 // leaves it out.
 const AnomaliesName = "anomalies"
 
+// HuntsName is the folder of a store that has a folder with the records of each hunt. List leaves it out.
+const HuntsName = "hunts"
+
 // List returns a summary of each run in the folder store, sorted by name. For a directory
 // that is damaged or not a run, the summary has an Error.
 func List(store string) ([]Summary, error) { return Limits{}.List(store) }
@@ -41,7 +44,8 @@ func (l Limits) List(store string) ([]Summary, error) {
 		if info, err := os.Stat(string(d)); err != nil || !info.IsDir() {
 			continue
 		}
-		if _, err := os.Lstat(d.Path(ManifestName)); e.Name() == AnomaliesName && errors.Is(err, fs.ErrNotExist) {
+		reserved := e.Name() == AnomaliesName || e.Name() == HuntsName
+		if _, err := os.Lstat(d.Path(ManifestName)); reserved && errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		s := Summary{Name: e.Name(), Dir: d}

@@ -24,7 +24,7 @@ func Save(dir store.Dir, s *system.System) error {
 	if err := saveDeclaration(dir, *s); err != nil {
 		return err
 	}
-	for _, p := range programs(*s) {
+	for _, p := range Programs(*s) {
 		if err := saveFiles(dir, *p); err != nil {
 			return err
 		}
@@ -32,8 +32,11 @@ func Save(dir store.Dir, s *system.System) error {
 	return nil
 }
 
-// programs returns those programs of the user that s has.
-func programs(s system.System) []*system.Program {
+// Load returns the declaration that Save has written to dir.
+func Load(dir store.Dir) (system.System, error) { return loadDeclaration(dir) }
+
+// Programs returns those programs of the user that s has.
+func Programs(s system.System) []*system.Program {
 	return slices.DeleteFunc([]*system.Program{s.Client, s.Generator, s.Judge}, func(p *system.Program) bool { return p == nil })
 }
 
@@ -70,7 +73,7 @@ func Target(known targets.Catalogue, dir string, m store.Manifest) (targets.Targ
 	if err != nil {
 		return targets.Target{}, fmt.Errorf("read the declaration of the system: %w", err)
 	}
-	for _, p := range programs(s) {
+	for _, p := range Programs(s) {
 		if isDir(p.Dir) {
 			continue
 		}

@@ -1,6 +1,7 @@
 package hunts
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -64,7 +65,7 @@ func findRecords(folders []string) (paths []string, err error) {
 				}
 				return nil
 			}
-			if isRecord, _ := filepath.Match(recordPattern, e.Name()); !isRecord {
+			if !IsRecord(e.Name()) {
 				return nil
 			}
 			if file := identity(path); !seen[file] {
@@ -106,11 +107,15 @@ func readRecord(path, program string) (*record, error) {
 	case t != nil && (t.Seeds != judged || t.Seeds != t.Valid+t.Invalid+t.Known+t.Vacuous+t.Unknown+t.Failed || t.Failed != len(t.WhyFailed)):
 		return nil, fmt.Errorf("%s is damaged: its counts of seeds disagree", path)
 	}
+	runs := dir
+	if filepath.Base(filepath.Dir(identity(dir))) == store.HuntsName && !r.besideRuns(dir) {
+		runs = filepath.Join(dir, "..", "..")
+	}
 	move := func(run, repeat *string) {
 		if *run == "" {
 			return
 		}
-		*run = filepath.Join(dir, filepath.Base(filepath.FromSlash(strings.ReplaceAll(*run, `\`, "/"))))
+		*run = filepath.Join(runs, runName(*run))
 		if repeat != nil && strings.Contains(*repeat, " replay ") {
 			*repeat = program + " replay " + shell.Path(*run)
 		}
@@ -126,6 +131,29 @@ func readRecord(path, program string) (*record, error) {
 		}
 	}
 	return r, nil
+}
+
+// runName returns the name of a run in its store. path may be one of any operating system.
+func runName(path string) string {
+	return filepath.Base(filepath.FromSlash(strings.ReplaceAll(path, `\`, "/")))
+}
+
+// besideRuns reports whether the folder dir has one of the runs that r names.
+func (r *record) besideRuns(dir string) bool {
+	return slices.ContainsFunc(r.runs(), func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	})
+}
+
+// runs returns the names of the runs of the sightings of r.
+func (r *record) runs() (names []string) {
+	for _, s := range r.Sightings {
+		if s.Run != "" {
+			names = append(names, runName(s.Run))
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
 // mostCommon returns a record of the hunt and the build that most records belong to.
@@ -190,6 +218,8 @@ func (m *merger) sort(records []*record) {
 	for _, r := range records {
 		if difference := r.difference(m.model); difference != "" {
 			m.problem("%s %s", r.path, difference)
+			m.others = append(m.others, r)
+		} else if strings.HasPrefix(filepath.Base(r.path), attemptPrefix) {
 			m.others = append(m.others, r)
 		} else {
 			byShard[r.Shard.Index-1] = append(byShard[r.Shard.Index-1], r)
@@ -257,15 +287,29 @@ func (m *merger) result(program string, limits store.Limits) Result {
 		res.Verdict = checker.Unknown
 	}
 	res.Groups, res.Absent = m.seen.groups(res.Settings.Known), m.seen.absent(res.Settings.Known)
-	if i := slices.IndexFunc(res.Found, func(s hunt.Seed) bool { return s.Run != "" }); i >= 0 {
-		// A find stands even if its run was not copied with the record.
-		res.Run, _ = OpenRun(res.Found[i].Run, program, limits)
-		shrunk := func(r *record) bool { return r.Run == res.Found[i].Run && r.Shrunk != "" }
-		if j := slices.IndexFunc(m.counted, shrunk); j >= 0 && res.Run != nil {
-			res.Shrunk, _ = OpenRun(m.counted[j].Shrunk, program, limits)
+	// A find stands even if its run was not copied with the record.
+	if whole, shrunk := m.example(res.Found); whole != "" {
+		if res.Run, _ = OpenRun(whole, program, limits); res.Run != nil && shrunk != "" {
+			res.Shrunk, _ = OpenRun(shrunk, program, limits)
 		}
 	}
 	return res
+}
+
+// example returns the run of the first seed that was shrunk, and the shrunk run. If there is none, it
+// returns only the first run.
+func (m *merger) example(found []hunt.Seed) (whole, shrunk string) {
+	smaller := map[string]string{}
+	for _, r := range m.counted {
+		smaller[r.Run] = r.Shrunk
+	}
+	for _, s := range found {
+		if s.Run != "" && smaller[s.Run] != "" {
+			return s.Run, smaller[s.Run]
+		}
+		whole = cmp.Or(whole, s.Run)
+	}
+	return whole, ""
 }
 
 // otherFinds returns a seed for each find in m.others that the counted records lack, and adds its sighting.

@@ -19,6 +19,13 @@ const recordVersion = 1
 // recordPattern matches the names of records.
 const recordPattern = "shard-*-of-*.json"
 
+// attemptPrefix, before the name of a record, marks an attempt that need not end, since another one
+// replaces it if it is lost. Only its finds count.
+const attemptPrefix = "attempt-"
+
+// saveInterval is the time after which a judged seed makes a shard write its record again.
+const saveInterval = 5 * time.Second
+
 // A record is the file of one shard in its store. Its runs are named by their paths at that time.
 // Only the last element of such a path counts, since a store may move.
 type record struct {
@@ -68,6 +75,7 @@ type Recorder struct {
 	record   record
 	verdicts []byte
 	seen     sightings
+	saved    time.Time
 }
 
 // Begin returns the Recorder of a hunt. For a shard, it writes the record of an unfinished one to the
@@ -89,20 +97,21 @@ func (r *Recorder) save() error {
 	if r.record.path == "" {
 		return nil
 	}
-	r.record.Verdicts, r.record.Sightings = string(r.verdicts), r.seen.sorted()
+	r.record.Verdicts, r.record.Sightings, r.saved = string(r.verdicts), r.seen.sorted(), time.Now()
 	return store.Dir(filepath.Dir(r.record.path)).Save(filepath.Base(r.record.path), r.record)
 }
 
 // Judged adds a seed. The record gets the first find of each anomaly at once, in case the shard is killed.
 func (r *Recorder) Judged(s hunt.Seed) {
 	r.mark(s.Seed, letterOf(s))
-	if s.Error != "" {
-		return
-	}
+	due := time.Since(r.saved) >= saveInterval
 	for _, symptom := range s.Symptoms {
-		if r.seen.add(sighting{symptom, 1, Example{s.Seed, s.Run, s.Repeat}}) && r.firstFind(symptom) {
-			_ = r.save() // End reports a lasting error
+		if s.Error == "" && r.seen.add(sighting{symptom, 1, Example{s.Seed, s.Run, s.Repeat}}) && r.firstFind(symptom) {
+			due = true
 		}
+	}
+	if due {
+		_ = r.save() // End reports a lasting error
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// shardsMax is the largest number of shards of a hunt. It is also the limit of an indexed Job in Kubernetes.
-const shardsMax = 100_000
+// ShardsMax is the largest number of shards of a hunt. It is also the limit of an indexed Job in Kubernetes.
+const ShardsMax = 100_000
 
 // A Shard is one part of a hunt. It has every Of-th seed, so that shards that end at a time limit
 // have still tried the lowest seeds between them. The zero Shard is a whole hunt that keeps no record.
@@ -24,13 +24,13 @@ func (s *Shard) Set(text string) error {
 	index, err1 := strconv.Atoi(strings.TrimSpace(before))
 	of, err2 := strconv.Atoi(strings.TrimSpace(after))
 	if errors.Join(err1, err2) != nil || !(Shard{index, of}).valid() {
-		return fmt.Errorf("want I/N, such as 2/8, with I from 1 to N, and N at most %d", shardsMax)
+		return fmt.Errorf("want I/N, such as 2/8, with I from 1 to N, and N at most %d", ShardsMax)
 	}
 	*s = Shard{index, of}
 	return nil
 }
 
-func (s Shard) valid() bool { return 1 <= s.Index && s.Index <= s.Of && s.Of <= shardsMax }
+func (s Shard) valid() bool { return 1 <= s.Index && s.Index <= s.Of && s.Of <= ShardsMax }
 
 // String returns the form that Set takes, or "" for the zero Shard.
 func (s Shard) String() string {

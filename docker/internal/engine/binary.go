@@ -53,6 +53,24 @@ func Files(ctx context.Context, given, arch string, say func(string)) ([]File, e
 	return thisProgram().files(ctx, given, arch, say)
 }
 
+// Executable implements docker.Executable, which documents it.
+func Executable(ctx context.Context, given, arch string, say func(string)) ([]byte, error) {
+	p := thisProgram()
+	files, err := p.files(ctx, given, arch, say)
+	if err != nil {
+		return nil, err
+	}
+	switch dynamic := len(files) > 1; {
+	case dynamic && given != "":
+		return nil, fmt.Errorf("%s is linked dynamically. Build a static executable: %s", given, p.buildCommand(arch))
+	case dynamic:
+		if files, err = p.build(ctx, arch, say); err != nil {
+			return nil, fmt.Errorf("%s is linked dynamically, and a static build failed: %w. Build one with %s, and pass its path with --binary", p.name(), err, p.buildCommand(arch))
+		}
+	}
+	return files[0].Content, nil
+}
+
 // files returns the files of an image for an engine of architecture arch: an executable
 // and, if it is linked dynamically, its loader and shared libraries. The executable is
 //

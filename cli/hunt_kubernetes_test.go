@@ -1,0 +1,124 @@
+//go:build linux
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/histories/store"
+)
+
+// A localPod has the files of a pod in a directory, and runs the pod's commands on this machine.
+type localPod struct {
+	program string
+	run     *command
+}
+
+func startLocalPod(t *testing.T, args ...string) localPod {
+	bundle, err := pod.NewBundle([]byte(read(t, self(t))), pod.Spec{Program: "torture", Args: args, Shards: 2, Store: "runs"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer bundle.Remove()
+	root := t.TempDir()
+	for _, layer := range bundle.Layers() {
+		if err := os.CopyFS(root, os.DirFS(layer)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	program := filepath.Join(root, pod.Executable)
+	if err := os.Chmod(program, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return localPod{program, start(t, program, []string{"JOB_COMPLETION_INDEX=1"}, pod.Command, pod.ActionRun)}
+}
+
+func (p localPod) act(t *testing.T, action string) done {
+	d := start(t, p.program, nil, pod.Command, action).wait(t)
+	if d.code != 0 {
+		t.Fatal(action, d.errors)
+	}
+	return d
+}
+
+// collect fetches the pod's results into runs until it has a record for which enough returns true.
+func (p localPod) collect(t *testing.T, runs string, enough func(hunts.Standing) bool) {
+	folder := hunts.Folder(runs, "test")
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	for ; ; time.Sleep(200 * time.Millisecond) {
+		record, err := pod.Receive(strings.NewReader(p.act(t, pod.ActionSend).out), runs, folder)
+		if err != nil {
+			t.Fatal(err)
+		} else if record == "" {
+			continue
+		}
+		if s, err := hunts.ReadStanding(record); err != nil {
+			t.Fatal(err)
+		} else if enough(s) {
+			return
+		}
+	}
+}
+
+func TestPodDeliversItsFind(t *testing.T) {
+	t.Parallel()
+	p, runs := startLocalPod(t, shortHunt("--no-shrink")...), t.TempDir()
+	p.collect(t, runs, hunts.Standing.EndsHunt)
+	p.act(t, pod.ActionRelease)
+	p.run.wait(t).want(t, 0, "shard 2/2", "waits to be collected")
+	run := onlyRun(t, runs)
+	do(t, "merge", hunts.Folder(runs, "test")).want(t, exitInvalid, "replay "+run)
+	if all, _ := store.List(runs); len(all) != 1 {
+		t.Errorf("the store lists %v", all)
+	}
+}
+
+func TestPodStops(t *testing.T) {
+	t.Parallel()
+	p, runs := startLocalPod(t, "hunt", "raft", "--time-limit", "10h", "--workers", "1"), t.TempDir()
+	p.collect(t, runs, func(s hunts.Standing) bool { return !s.Final() })
+	do(t, "merge", runs).want(t, exitUnknown, "no record: 1-2")
+	p.act(t, pod.ActionStop)
+	p.collect(t, runs, hunts.Standing.Final)
+	p.act(t, pod.ActionRelease)
+	p.run.wait(t).want(t, 0)
+	if left, _ := os.ReadDir(hunts.Folder(runs, "test")); len(left) != 1 {
+		t.Errorf("want only the final record: %v", left)
+	}
+}
+
+// Kubernetes must not count a shard without a result as complete.
+func TestPodFailsWithItsHunt(t *testing.T) {
+	t.Parallel()
+	startLocalPod(t, "hunt", "raft", "--nodes", "0").run.wait(t).want(t, exitFailed, "--nodes 0", "exit code 254, and without a result")
+}
+
+func TestWrongHuntsOnKubernetes(t *testing.T) {
+	const on = " --on kubernetes --registry registry.test/torture"
+	for line, want := range map[string]string{
+		"hunt raft --on nomad":                                "want kubernetes",
+		"hunt raft --on kubernetes":                           "needs --registry",
+		"hunt raft --on kubernetes --registry torture":        "want a host and a repository",
+		"hunt raft --pods 3":                                  "Pass --on kubernetes",
+		"hunt raft --shard 1/2" + on:                          "--shard does not apply",
+		"hunt raft --pod-image python:3" + on:                 "Pass --world docker",
+		"hunt raft --pods 0" + on:                             "want more than 0",
+		"hunt raft --pods 5 --seeds 4" + on:                   "no more than --seeds",
+		"hunt raft --print-job --json" + on:                   "Pass that flag to merge",
+		"hunt raft --bug none-such" + on:                      "none-such",
+		"hunt raft --world docker --twice 2" + on:             "no run in containers repeats",
+		"merge --on kubernetes torture-one torture-the-other": "collects one hunt",
+		pod.Command + " run":                                  "only in a pod",
+	} {
+		start(t, self(t), []string{"PATH="}, append(strings.Fields(line), "--store", t.TempDir())...).wait(t).want(t, exitUsage, want)
+	}
+	start(t, self(t), []string{"PATH="}, strings.Fields("hunt raft --store "+t.TempDir()+on)...).wait(t).want(t, exitFailed, "Install kubectl")
+}
