@@ -41,6 +41,7 @@ var worldAware = map[string]struct {
 	// These work on the declaration of a real system.
 	"Conductor.prepare": {1, "it gets the images"},
 	"app.planHunt":      {2, "it reads the promises, and gets the images"},
+	"app.resolveHunt":   {1, "it gets the images for the pods"},
 	"NewPlan":           {1, "only a real system has disks, and promises to outlive all of its nodes"},
 	"Options.launch":    {1, "it starts the containers"},
 	"Target":            {1, "it restores the declaration"},

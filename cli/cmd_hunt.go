@@ -173,12 +173,13 @@ func (a *app) huntTarget(cmd *cobra.Command, t targets.Target, f *huntFlags) err
 	if err != nil {
 		return err
 	}
+	inContainers := f.world == containers.Name
 	if f.kubernetes.on != "" {
-		return a.huntOnKubernetes(cmd, t, f)
+		return a.huntOnKubernetes(cmd, t, f, inContainers)
 	}
 	share := f.shard.Share(settings)
 	f.hunt.First, f.hunt.Stride, f.hunt.Seeds, f.hunt.Known = share.First, share.Stride, share.Seeds, settings.Known.Covers
-	if f.world == containers.Name {
+	if inContainers {
 		return a.huntInContainers(cmd, t, f, settings)
 	}
 	return a.huntSimulated(cmd, t, f, settings)

@@ -21,7 +21,6 @@ import (
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/kube/registry"
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
@@ -88,12 +87,15 @@ func checkOn(cmd *cobra.Command, on string) error {
 	return nil
 }
 
+// firstGiven returns the first of the named flags that the user has given, or "".
+func firstGiven(cmd *cobra.Command, names string) string {
+	return cmp.Or(slices.DeleteFunc(strings.Fields(names), func(name string) bool { return !cmd.Flags().Changed(name) })...)
+}
+
 // checkKubernetes returns an error for a flag that does not fit --on, or its absence.
 func (f *huntFlags) checkKubernetes(cmd *cobra.Command) error {
 	k, changed := &f.kubernetes, cmd.Flags().Changed
-	given := func(names string) string {
-		return cmp.Or(slices.DeleteFunc(strings.Fields(names), func(name string) bool { return !changed(name) })...)
-	}
+	given := func(names string) string { return firstGiven(cmd, names) }
 	switch err := checkOn(cmd, k.on); {
 	case err != nil:
 		return err
@@ -105,8 +107,6 @@ func (f *huntFlags) checkKubernetes(cmd *cobra.Command) error {
 		return fmt.Errorf("--%s does not apply to a hunt on Kubernetes. Leave it out", given("shard publish"))
 	case k.registry == "":
 		return errors.New("--on kubernetes needs --registry: a repository to which you can push, and from which the nodes can pull, such as registry.example.org/team/torture")
-	case f.world != containers.Name && given("pod-image engine-image") != "":
-		return fmt.Errorf("--%s applies to a hunt in containers. Pass --world docker, or leave it out", given("pod-image engine-image"))
 	case k.engineImage == "":
 		return errors.New("--engine-image is empty: want an image with dockerd")
 	case changed("pods") && k.pods > min(f.hunt.Seeds, hunts.ShardsMax):
@@ -118,7 +118,7 @@ func (f *huntFlags) checkKubernetes(cmd *cobra.Command) error {
 }
 
 // huntOnKubernetes hunts in the pods of a Job.
-func (a *app) huntOnKubernetes(cmd *cobra.Command, t targets.Target, f *huntFlags) error {
+func (a *app) huntOnKubernetes(cmd *cobra.Command, t targets.Target, f *huntFlags, inContainers bool) error {
 	k := &f.kubernetes
 	repository, err := registry.Parse(k.registry)
 	if err != nil {
@@ -128,10 +128,16 @@ func (a *app) huntOnKubernetes(cmd *cobra.Command, t targets.Target, f *huntFlag
 		Name: kube.NewName(t.Name), Repository: repository, Pods: min(k.pods, f.hunt.Seeds), Seeds: f.hunt.Seeds,
 		Command: shellLine(withoutFlags(cmd, a.args, "on env "+podFlags)), // --env may have passwords
 	}}
-	if f.world == containers.Name {
+	// Wrong flags are reported here, and not by each pod.
+	var declared *system.System
+	if inContainers {
 		job.EngineImage, job.PodImage = k.engineImage, cmp.Or(k.podImage, k.engineImage)
+		declared, err = a.resolveHunt(cmd, t, f)
+	} else if name := firstGiven(cmd, "pod-image engine-image"); name != "" {
+		err = fmt.Errorf("--%s applies to a hunt in containers. Pass --world docker, or leave it out", name)
+	} else {
+		_, _, err = a.planSimulated(cmd, t, f)
 	}
-	declared, err := a.tryHunt(cmd, t, f)
 	if err != nil {
 		return err
 	}
@@ -165,13 +171,9 @@ func (a *app) huntOnKubernetes(cmd *cobra.Command, t targets.Target, f *huntFlag
 	return a.collect(end, cluster, job.Hunt, following{limit: f.hunt.Limit, heartbeat: f.heartbeat, owner: true})
 }
 
-// tryHunt returns the error that the flags would cause in each pod. For a real system it gets the images,
-// and returns the declaration with their IDs. Otherwise that is nil.
-func (a *app) tryHunt(cmd *cobra.Command, t targets.Target, f *huntFlags) (*system.System, error) {
-	if f.world != containers.Name {
-		_, _, err := a.planSimulated(cmd, t, f)
-		return nil, err
-	}
+// resolveHunt checks the flags of a hunt in containers. For a real system it gets the images, and returns
+// the declaration with their IDs. For torture's own nodes it returns nil.
+func (a *app) resolveHunt(cmd *cobra.Command, t targets.Target, f *huntFlags) (*system.System, error) {
 	t, err := f.amended(cmd, t)
 	if err != nil {
 		return nil, err
