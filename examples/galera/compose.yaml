@@ -12,7 +12,7 @@ x-node: &node
           peers=
         fi
       else # after a crash, only InnoDB knows the node's last commit
-        position=$$(mariadbd --defaults-file=/etc/galera.cnf --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
+        position=$$(mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
       fi
       exec mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-node-address=$$TORTURE_NODE \
         $${position:+--wsrep-start-position=$$position} --wsrep-sync-wait=${SYNC_WAIT:-1} --innodb-flush-log-at-trx-commit=${FLUSH:-1}
