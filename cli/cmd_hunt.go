@@ -107,9 +107,14 @@ func (a *app) addHuntFlags(cmd *cobra.Command, t targets.Target) *huntFlags {
 	fs.IntVar(&h.Twice, "twice", 50, "run every Nth simulated seed twice and compare the histories; 0: none")
 	fs.DurationVar(&f.heartbeat, "heartbeat", defaultHeartbeat, "time between lines of progress if stderr is no terminal; 0: no lines")
 	fs.BoolVar(&h.KeepGoing, "keep-going", false, "continue after a broken guarantee, keep every failing run, and group them")
-	fs.StringVar(&f.known, "known", "", "file of known finds, which do not fail the hunt")
-	fs.Var(&f.shard, "shard", "take only this share of the seeds, such as 2/8; merge joins the shards")
-	f.kubernetes.add(cmd)
+	// A target of a user may be older than these flags, and then keeps their names.
+	if !hasOwnFlag(t, "known") {
+		fs.StringVar(&f.known, "known", "", "file of known finds, which do not fail the hunt")
+	}
+	if !hasOwnFlag(t, "shard") {
+		fs.Var(&f.shard, "shard", "take only this share of the seeds, such as 2/8; merge joins the shards")
+	}
+	f.kubernetes.add(cmd, t)
 	fs.BoolVar(&f.noShrink, "no-shrink", false, "do not shrink the failing run")
 	fs.BoolVar(&h.Steady, "steady", false, "use the defaults of settings that are not given, instead of drawing them")
 	if t.System != nil {
@@ -141,7 +146,7 @@ func (f *huntFlags) check(cmd *cobra.Command, worlds []string) error {
 		return fmt.Errorf("--twice %d: want 0 or more", h.Twice)
 	case !slices.Contains(worlds, f.world):
 		return fmt.Errorf("--world %s: want %s", f.world, strings.Join(worlds, " or "))
-	case cmd.Flags().Changed("known") && f.known == "":
+	case cmd.Flags().Changed("known") && cmd.Flag("known").Value.String() == "":
 		return errors.New("--known is empty: want the path of a file")
 	case h.Seeds > 0 && f.shard.Index > h.Seeds:
 		return fmt.Errorf("--shard %s: --seeds %d leaves this shard no seed. Want at least as many seeds as shards", f.shard, h.Seeds)

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/kube"
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -93,7 +94,7 @@ func (a *app) mergeOnKubernetes(ctx context.Context, name string) error {
 // collect brings the shards of h into the store, removes h from the cluster, and prints its result. If
 // the command ends for another cause than the hunt's end or its owner's interrupt, the hunt goes on.
 func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how following) error {
-	goesOn := fmt.Sprintf("the hunt goes on. Collect it with %s, or drop it with kubectl delete job %s", a.collectCommand(h), h.Name)
+	goesOn := fmt.Sprintf("the hunt goes on. Collect it with %s, or drop it with kubectl delete job %s, which leaves its image in the registry", a.collectCommand(h), h.Name)
 	a.process.SetAdvice(goesOn)
 	defer a.process.SetAdvice("")
 	c := &kube.Collector{Cluster: cluster, Hunt: h, Store: a.store, Progress: a.podsProgress(how), Say: func(line string) {
@@ -102,12 +103,13 @@ func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how follow
 	}}
 	err := c.Collect(end.ctx)
 	terminal.Redraw(a.stderr, "")
-	switch ended := end.ctx.Err() != nil; {
+	cancelled := end.ctx.Err() != nil && errors.Is(err, context.Canceled)
+	if cancelled && how.owner && end.interrupted() {
+		cancelled, err = false, c.Stop(context.WithoutCancel(end.ctx))
+	}
+	switch {
 	case err == nil, errors.As(err, new(kube.HopelessError)):
-	case ended && how.owner && end.interrupted():
-		c.Stop(context.WithoutCancel(end.ctx))
-		err = nil
-	case ended:
+	case cancelled:
 		a.warn("%s", goesOn)
 		return errorOf(checker.Unknown)
 	default:
@@ -115,6 +117,7 @@ func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how follow
 	}
 	terminal.Redraw(a.stderr, "")
 	a.removeHunt(cluster, h)
+	pod.RemoveIncoming(c.Folder())
 	r, unmerged := hunts.Merge([]string{c.Folder()}, a.torture(), a.limits)
 	if unmerged != nil { // no shard has begun
 		_ = os.Remove(c.Folder())

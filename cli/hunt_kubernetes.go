@@ -44,9 +44,13 @@ type kubernetesFlags struct {
 	podImage, engineImage string
 	pods                  int
 	printJob              bool
+	offered               bool // false: the target has a flag with one of these names
 }
 
-func (f *kubernetesFlags) add(cmd *cobra.Command) {
+func (f *kubernetesFlags) add(cmd *cobra.Command, t targets.Target) {
+	if f.offered = !hasOwnFlag(t, "on "+podFlags); !f.offered {
+		return
+	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.on, "on", "", "kubernetes: hunt in pods of your cluster; see torture help kubernetes")
 	complete(cmd, "on", onKubernetes)
@@ -97,6 +101,8 @@ func (f *huntFlags) checkKubernetes(cmd *cobra.Command) error {
 	k, changed := &f.kubernetes, cmd.Flags().Changed
 	given := func(names string) string { return firstGiven(cmd, names) }
 	switch err := checkOn(cmd, k.on); {
+	case !k.offered:
+		return nil
 	case err != nil:
 		return err
 	case k.on == "" && given(podFlags) != "":
@@ -126,7 +132,7 @@ func (a *app) huntOnKubernetes(cmd *cobra.Command, t targets.Target, f *huntFlag
 	}
 	job := kube.Job{Workers: cmp.Or(f.workers, 1), Hunt: kube.Hunt{
 		Name: kube.NewName(t.Name), Repository: repository, Pods: min(k.pods, f.hunt.Seeds), Seeds: f.hunt.Seeds,
-		Command: shellLine(withoutFlags(cmd, a.args, "on env "+podFlags)), // --env may have passwords
+		Command: shellLine(withoutFlags(cmd, a.args, "on env client generator judge "+podFlags)),
 	}}
 	// Wrong flags are reported here, and not by each pod.
 	var declared *system.System

@@ -3,8 +3,10 @@
 package cli
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +14,8 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/all"
 )
 
 // A localPod has the files of a pod in a directory, and runs the pod's commands on this machine.
@@ -21,7 +25,7 @@ type localPod struct {
 }
 
 func startLocalPod(t *testing.T, args ...string) localPod {
-	bundle, err := pod.NewBundle([]byte(read(t, self(t))), pod.Spec{Program: "torture", Args: args, Shards: 2, Store: "runs"})
+	bundle, err := pod.NewBundle([]byte(read(t, self(t))), pod.Spec{Program: "mine", Args: args, Shards: 2, Store: "runs"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +57,7 @@ func (p localPod) collect(t *testing.T, runs string, enough func(hunts.Standing)
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	for ; ; time.Sleep(200 * time.Millisecond) {
+	for began := time.Now(); time.Since(began) < 3*time.Minute; time.Sleep(200 * time.Millisecond) {
 		record, err := pod.Receive(strings.NewReader(p.act(t, pod.ActionSend).out), runs, folder)
 		if err != nil {
 			t.Fatal(err)
@@ -66,6 +70,7 @@ func (p localPod) collect(t *testing.T, runs string, enough func(hunts.Standing)
 			return
 		}
 	}
+	t.Fatal("the pod has sent no such record")
 }
 
 func TestPodDeliversItsFind(t *testing.T) {
@@ -85,7 +90,7 @@ func TestPodStops(t *testing.T) {
 	t.Parallel()
 	p, runs := startLocalPod(t, "hunt", "raft", "--time-limit", "10h", "--workers", "1"), t.TempDir()
 	p.collect(t, runs, func(s hunts.Standing) bool { return !s.Final() })
-	do(t, "merge", runs).want(t, exitUnknown, "no record: 1-2")
+	do(t, "merge", hunts.Folder(runs, "test")).want(t, exitUnknown, "no record: 1-2")
 	p.act(t, pod.ActionStop)
 	p.collect(t, runs, hunts.Standing.Final)
 	p.act(t, pod.ActionRelease)
@@ -99,6 +104,19 @@ func TestPodStops(t *testing.T) {
 func TestPodFailsWithItsHunt(t *testing.T) {
 	t.Parallel()
 	startLocalPod(t, "hunt", "raft", "--nodes", "0").run.wait(t).want(t, exitFailed, "--nodes 0", "exit code 254, and without a result")
+}
+
+// The flags of a user's target keep their names, even if hunt has newer ones with those names.
+func TestTargetKeepsItsFlagNames(t *testing.T) {
+	target, _ := all.Targets().Named("total")
+	for _, name := range []string{"pods", "shard", "known"} {
+		target.Flags = append(slices.Clip(target.Flags), targets.Flag{Name: name, Doc: "of the target", Type: "bool", Default: "false", Values: []string{"false", "true"}})
+	}
+	var out bytes.Buffer
+	args := strings.Fields("hunt total --pods --shard --known --nodes 0")
+	if code := (&app{stdout: &out, stderr: &out, args: args, targets: targets.Catalogue{target}}).execute(); code != exitUsage || !strings.Contains(out.String(), "--nodes 0") {
+		t.Errorf("exit code %d: %s", code, &out)
+	}
 }
 
 func TestWrongHuntsOnKubernetes(t *testing.T) {

@@ -63,6 +63,11 @@ func ownFlags(t targets.Target) string {
 	return strings.Join(names, " ")
 }
 
+// hasOwnFlag reports whether t has a flag with one of these names, which are between spaces.
+func hasOwnFlag(t targets.Target, names string) bool {
+	return slices.ContainsFunc(strings.Fields(ownFlags(t)), func(own string) bool { return slices.Contains(strings.Fields(names), own) })
+}
+
 // groupTrialFlags arranges the help of run or hunt. main are the flags that a new user needs
 // first, and search those that control a hunt. t is the zero Target for the command itself.
 func groupTrialFlags(cmd *cobra.Command, t targets.Target, main, search string) {

@@ -26,7 +26,8 @@ type Summary struct {
 const AnomaliesName = "anomalies"
 
 // HuntsName is the folder of a store that has a folder with the records of each hunt. List leaves it out.
-const HuntsName = "hunts"
+// It is hidden, since scripts take STORE/* for the runs.
+const HuntsName = ".hunts"
 
 // List returns a summary of each run in the folder store, sorted by name. For a directory
 // that is damaged or not a run, the summary has an Error.

@@ -60,6 +60,9 @@ func findRecords(folders []string) (paths []string, err error) {
 				return err
 			}
 			if e.IsDir() {
+				if e.Name() == store.HuntsName && path != folder { // each of its folders is a hunt of its own
+					return fs.SkipDir
+				}
 				if _, err := os.Lstat(store.Dir(path).Path(store.ManifestName)); err == nil {
 					return fs.SkipDir // a run
 				}
@@ -108,7 +111,7 @@ func readRecord(path, program string) (*record, error) {
 		return nil, fmt.Errorf("%s is damaged: its counts of seeds disagree", path)
 	}
 	runs := dir
-	if filepath.Base(filepath.Dir(identity(dir))) == store.HuntsName && !r.besideRuns(dir) {
+	if filepath.Base(filepath.Dir(identity(dir))) == store.HuntsName {
 		runs = filepath.Join(dir, "..", "..")
 	}
 	move := func(run, repeat *string) {
@@ -136,14 +139,6 @@ func readRecord(path, program string) (*record, error) {
 // runName returns the name of a run in its store. path may be one of any operating system.
 func runName(path string) string {
 	return filepath.Base(filepath.FromSlash(strings.ReplaceAll(path, `\`, "/")))
-}
-
-// besideRuns reports whether the folder dir has one of the runs that r names.
-func (r *record) besideRuns(dir string) bool {
-	return slices.ContainsFunc(r.runs(), func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, name))
-		return err == nil
-	})
 }
 
 // runs returns the names of the runs of the sightings of r.

@@ -19,8 +19,8 @@ const recordVersion = 1
 // recordPattern matches the names of records.
 const recordPattern = "shard-*-of-*.json"
 
-// attemptPrefix, before the name of a record, marks an attempt that need not end, since another one
-// replaces it if it is lost. Only its finds count.
+// attemptPrefix, before the name of a record, marks a copy from a pod that still hunts. Only its finds
+// count, since another pod repeats the shard if that one is lost.
 const attemptPrefix = "attempt-"
 
 // saveInterval is the time after which a judged seed makes a shard write its record again.

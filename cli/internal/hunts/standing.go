@@ -53,7 +53,7 @@ func (s Standing) Path() string { return s.record.path }
 // Shard returns the shard that is attempted.
 func (s Standing) Shard() Shard { return s.record.Shard }
 
-// Final reports whether the record counts for its shard, unlike one that AttemptName has named.
+// Final reports whether the record counts for its shard. A copy from a pod that still hunts is not final.
 func (s Standing) Final() bool {
 	return !strings.HasPrefix(filepath.Base(s.record.path), attemptPrefix)
 }

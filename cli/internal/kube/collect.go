@@ -22,7 +22,7 @@ const (
 	pollMin       = 2 * time.Second  // between two lists of the pods
 	pollPerPod    = 10 * time.Millisecond
 	stopTime      = 90 * time.Second // for the shards to end after an interrupt
-	outageMax     = 5 * time.Minute  // without an answer of the API server
+	outageMax     = 5 * time.Minute  // without an answer of the API server, or of a pod with results
 )
 
 // A HopelessError means that a hunt cannot finish, so that its Job is of no further use.
@@ -52,7 +52,8 @@ type podState struct {
 	have     []string // its runs that the store has
 	stopped  bool
 	released bool
-	misses   int // successive visits that have failed
+	misses   int       // successive visits that have failed
+	failing  time.Time // when the first of them ended
 }
 
 // Folder returns the folder that gets the records of the shards.
@@ -68,7 +69,9 @@ func (c *Collector) Collect(ctx context.Context) error {
 	if err := c.follow(ctx, func() bool { return complete() || c.troubles.fatal != nil }); err != nil {
 		return err
 	}
-	c.Stop(context.WithoutCancel(ctx)) // the pods are removed next, with any results that they still have
+	if err := c.Stop(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
 	if !complete() {
 		return HopelessError{c.troubles.fatal}
 	}
@@ -80,18 +83,25 @@ func (c *Collector) EndedEarly() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(c.standings)), hunts.Standing.EndsHunt)
 }
 
-// Stop interrupts the shards that still run, and collects those that end soon.
-func (c *Collector) Stop(ctx context.Context) {
+// Stop interrupts the shards that still run, and collects those that end within stopTime. A transfer may take
+// longer. After an error, pods still have results, so the Job must stay.
+func (c *Collector) Stop(ctx context.Context) error {
 	if c.standings == nil || c.collected() == c.Hunt.Pods {
-		return
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, stopTime)
-	defer cancel()
 	c.stopping = true
-	// The merge reports the shards that are missing.
-	_ = c.follow(ctx, func() bool {
-		return !slices.ContainsFunc(c.latest.pods, func(p object) bool { return p.running() && !c.has(p.shard()) })
-	})
+	deadline := time.Now().Add(stopTime)
+	uncollected := func(p object) bool { return p.running() && !c.has(p.shard()) }
+	awaited := func(p object) bool { return uncollected(p) && (p.ready() || time.Now().Before(deadline)) }
+	if err := c.follow(ctx, func() bool { return !slices.ContainsFunc(c.latest.pods, awaited) }); err != nil {
+		return err
+	}
+	for _, p := range c.latest.pods {
+		if uncollected(p) {
+			c.Say(fmt.Sprintf("the pod %s has not stopped within %v, and its results are dropped", p.Metadata.Name, stopTime))
+		}
+	}
+	return nil
 }
 
 // open reads the shards that the store has already.
@@ -100,7 +110,6 @@ func (c *Collector) open() error {
 	if err := os.MkdirAll(c.Folder(), 0o777); err != nil {
 		return err
 	}
-	pod.RemoveIncoming(c.Folder())
 	all, err := hunts.Standings(c.Folder())
 	for _, s := range all {
 		if !c.has(s.Shard().Index) {
@@ -288,13 +297,21 @@ func (c *Collector) perform(ctx context.Context, v visit) visit {
 // is normal for a pod that is being deleted.
 const missesShown = 3
 
-// note takes the result of a visit. It returns an error if the store has failed.
+// note takes the result of a visit. It returns an error if the store has failed, or if a pod with results
+// has been out of reach for outageMax.
 func (c *Collector) note(v visit) error {
 	delete(c.busy, v.shard)
 	state := c.pods[v.pod]
 	state.visited = time.Now()
 	if v.missed != nil {
-		if state.misses++; state.misses == missesShown {
+		if state.misses++; state.misses == 1 {
+			state.failing = state.visited
+		}
+		hasResults := slices.ContainsFunc(c.latest.pods, func(p object) bool { return p.Metadata.Name == v.pod && p.ready() && !c.has(v.shard) })
+		if hasResults && time.Since(state.failing) > outageMax {
+			return fmt.Errorf("the results of the pod %s cannot be fetched: %w", v.pod, v.missed)
+		}
+		if state.misses == missesShown {
 			c.troubles.once("missed", fmt.Sprintf("the pod %s cannot be reached, and torture tries again: %s", v.pod, lastLines(v.missed.Error(), 2)))
 		}
 		return nil

@@ -39,7 +39,7 @@ const (
 // A Hunt is a hunt in a cluster. Its Job has all of these facts, so that any machine can collect it.
 type Hunt struct {
 	Name       string // of the Job, and the tag of its image
-	Command    string // as the user has typed it
+	Command    string // as the user has typed it, without the flags that may have passwords
 	Repository registry.Repository
 	Pods       int // each has one shard
 	Seeds      int

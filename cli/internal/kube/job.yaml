@@ -18,7 +18,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/managed-by: torture, {{huntLabel}}: {{.Name}}}
       # The pod has the only copy of its results.
-      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "false"}
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "false", karpenter.sh/do-not-disrupt: "true"}
     spec:
       restartPolicy: Never
       terminationGracePeriodSeconds: 5
@@ -35,7 +35,7 @@ spec:
         - name: engine
           image: {{quote .EngineImage}}
           restartPolicy: Always
-          # With the word dockerd, the official image opens no TCP port.
+          # If the first argument is dockerd, the official image adds no TCP listener.
           args: [dockerd, "--host={{socket}}"]
           securityContext: {privileged: true}
           resources:

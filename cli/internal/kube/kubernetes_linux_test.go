@@ -77,7 +77,7 @@ func (c *command) result(t *testing.T) (r hunts.Result) {
 // records returns the paths of the final records in the site's store.
 func (s site) records() []string {
 	local, _ := filepath.Glob(s.dir + "/runs/shard-*.json")
-	collected, _ := filepath.Glob(s.dir + "/runs/hunts/*/shard-*.json")
+	collected, _ := filepath.Glob(s.dir + "/runs/.hunts/*/shard-*.json")
 	return append(local, collected...)
 }
 
@@ -316,17 +316,18 @@ func testLosses(t *testing.T, s site, local reference) {
 	halt(s.nodes[lost])
 
 	// The pod of the first collected shard is deleted, in a race with its release.
-	live, known := s.pods(t), len(s.records())
+	earlier := s.records()
 	merge = s.start(t, "merge --on kubernetes --json")
-	for began := time.Now(); len(s.records()) == known && time.Since(began) < 15*time.Minute; {
-		time.Sleep(time.Millisecond)
-	}
-	for _, p := range live {
-		index := strings.Split(p.name, "-")[3]
-		if slices.ContainsFunc(s.records(), func(path string) bool { return strings.Contains(path, fmt.Sprintf("/shard-%c-", index[0]+1)) }) {
-			s.deletePod(t, p.name)
-			break
+	var fresh []string
+	for began := time.Now(); len(fresh) == 0; time.Sleep(time.Millisecond) {
+		if fresh = slices.DeleteFunc(s.records(), func(path string) bool { return slices.Contains(earlier, path) }); time.Since(began) > 15*time.Minute {
+			t.Fatal("no shard is collected")
 		}
+	}
+	var shard int
+	_, _ = fmt.Sscanf(filepath.Base(fresh[0]), "shard-%d", &shard)
+	if s.kubectl(t, fmt.Sprint("delete pods --wait=false --namespace plain --output name --selector batch.kubernetes.io/job-completion-index=", shard-1)) == "" {
+		t.Errorf("shard %d had no pod to delete", shard)
 	}
 	local.compare(t, s, merge.want(t, 1).result(t))
 }

@@ -80,7 +80,10 @@ func (o *object) running() bool {
 	})
 }
 
-// ready reports whether a pod's shard has ended.
+// pending reports whether a pod has yet to start.
+func (o *object) pending() bool { return o.Status.Phase == "Pending" && !o.deleted() }
+
+// ready reports whether a pod has results to collect. Its readiness probe succeeds once its shard has ended.
 func (o *object) ready() bool { return o.condition("Ready", "True") != nil }
 
 // An obstacle is a reason why a pod does not start.
@@ -95,11 +98,11 @@ const messageLines = 4
 
 // obstacle returns the reason why a pod does not start, or nil if it knows none.
 func (o *object) obstacle() *obstacle {
-	if o.deleted() || o.Status.Phase != "Pending" {
+	if !o.pending() {
 		return nil
 	}
 	if c := o.condition("PodScheduled", "False"); c != nil {
-		return &obstacle{kind: "unschedulable", text: "no node can take a pod: " + c.Message + " Ask for fewer --pods or --workers"}
+		return &obstacle{kind: "unschedulable", text: "no node can take a pod: " + c.Message + " Shards that wait make the hunt longer, even with --for: ask for fewer --pods or --workers"}
 	}
 	for _, c := range slices.Concat(o.Status.InitContainerStatuses, o.Status.ContainerStatuses) {
 		waiting, last := c.State.Waiting, cmp.Or(c.State.Terminated, c.LastState.Terminated)
@@ -131,7 +134,7 @@ func (o *object) failure() (text string, own bool) {
 	if o.Status.Reason != "" || o.condition("DisruptionTarget", "True") != nil {
 		return fmt.Sprintf("%s: %s", cmp.Or(o.Status.Reason, "it was disrupted"), o.Status.Message), false
 	}
-	// The engine comes last, since Kubernetes ends it after any failure.
+	// The loop looks at the engine last, since Kubernetes ends it after any failure.
 	all := slices.Concat(o.Status.InitContainerStatuses, o.Status.ContainerStatuses)
 	for _, c := range slices.Backward(all) {
 		if end := c.State.Terminated; end != nil && end.ExitCode != 0 {

@@ -40,7 +40,10 @@ func TestTroubles(t *testing.T) {
 		{"engine", []string{engineStatus}, nil, false, "engine has ended with exit code 1 (Error): iptables not found", patienceShort},
 		{"quota", nil, quota, false, "exceeded quota", patienceShort},
 		{"quota after some shards", nil, quota, true, "exceeded quota", patienceLong},
-		{"quota for some pods", []string{pullingStatus}, quota, false, "exceeded quota", patienceLong},
+		{"quota for some pods", []string{pullingStatus}, quota, false, "exceeded quota", patienceStarting},
+		{"quota, and no room", []string{noRoomStatus}, quota, false, "exceeded quota", patienceLong},
+		{"no image on one node, and a slow pull", []string{noImageStatus, pullingStatus}, nil, false, "cannot be pulled", patienceStarting},
+		{"two crashes long ago", []string{crashedStatus, crashedStatus, runningStatus}, nil, true, "OOMKilled", -1},
 		{"one crash", []string{crashedStatus}, nil, true, "hunt has ended with exit code 137 (OOMKilled)", -1},
 		{"two crashes", []string{crashedStatus, crashedStatus}, nil, true, "OOMKilled", 0},
 		{"two evictions", []string{evictedStatus, evictedStatus}, nil, true, "low on resource", -1},
@@ -59,7 +62,7 @@ func TestTroubles(t *testing.T) {
 				endedAt = at
 			}
 		}
-		if text := strings.Join(said, "\n"); endedAt != c.endsAt || !strings.Contains(text, c.says) || c.says == "" && text != "" || strings.Count(text, "waiting") > 1 {
+		if text := strings.Join(said, "\n"); endedAt != c.endsAt || !strings.Contains(text, c.says) || c.says == "" && text != "" || strings.Count(text, "pulled") > 1 {
 			t.Errorf("%s: ends at %v with %v, and says %q", c.name, endedAt, watch.fatal, said)
 		}
 	}

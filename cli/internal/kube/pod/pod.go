@@ -30,7 +30,7 @@ const indexVariable = "JOB_COMPLETION_INDEX"
 const WaitMax = 7 * 24 * time.Hour
 
 // Files in ScratchDir by which the processes of a pod signal each other.
-const stopMark, endedMark, releasedMark = "stop", "ended", "released"
+const stopMark, endedMark, crashedMark, releasedMark = "stop", "ended", "crashed", "released"
 
 // markInterval is the time between two looks for a mark.
 const markInterval = 250 * time.Millisecond
@@ -122,10 +122,20 @@ func (p *Pod) Run(ctx context.Context, output *os.File) error {
 	}()
 	code := wait(cmd)
 	ended()
-	if s, err := p.standing(); (err != nil || !s.Tallied()) && !p.marked(releasedMark) {
-		return fmt.Errorf("the hunt has ended with exit code %d, and without a result", code)
+	s, err := p.standing()
+	if err == nil && s.Tallied() || p.marked(releasedMark) {
+		return p.offer(ctx, endedMark, output)
 	}
-	if err := p.mark(endedMark); err != nil {
+	crash := fmt.Errorf("the hunt has ended with exit code %d, and without a result", code)
+	if err == nil && len(s.Runs()) > 0 { // the next attempt may not repeat these finds
+		return errors.Join(p.offer(ctx, crashedMark, output), crash)
+	}
+	return crash
+}
+
+// offer sets the mark that says how the hunt has ended, and waits until its results are collected.
+func (p *Pod) offer(ctx context.Context, mark string, output io.Writer) error {
+	if err := p.mark(mark); err != nil {
 		return err
 	}
 	if address := os.Getenv(ReadyVariable); address != "" {

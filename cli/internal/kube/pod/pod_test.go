@@ -90,6 +90,19 @@ func TestFindOfLostPod(t *testing.T) {
 	}
 }
 
+func TestCrashedPodStaysUntilItsFindsArrive(t *testing.T) {
+	p := huntingPod(t)
+	if err := p.mark(crashedMark); err != nil {
+		t.Fatal(err)
+	}
+	if sent(t, p); p.marked(releasedMark) {
+		t.Error("the pod ends before the run has arrived")
+	}
+	if sent(t, p, "found"); !p.marked(releasedMark) {
+		t.Error("the pod stays, and its shard does not begin again")
+	}
+}
+
 func TestTransferCutShort(t *testing.T) {
 	archive, runs := sent(t, huntingPod(t)), t.TempDir()
 	for n := range archive {

@@ -37,6 +37,10 @@ func (p *Pod) send(archive *tar.Writer, have []string) error {
 		return err
 	}
 	name, runs := filepath.Base(s.Path()), s.Runs()
+	arrived := !slices.ContainsFunc(runs, func(run string) bool { return !slices.Contains(have, run) })
+	if arrived && p.marked(crashedMark) { // the pod makes way for the next attempt
+		return p.Release()
+	}
 	if !ended {
 		name = hunts.AttemptName(name)
 	} else if runs, err = runsIn(p.store()); err != nil {
@@ -102,7 +106,8 @@ func addTree(archive *tar.Writer, dir, name string) error {
 // incomingPattern matches the temporary directories of Receive in the folder of a hunt.
 const incomingPattern = ".incoming-*"
 
-// RemoveIncoming deletes the files that killed calls of Receive have left in folder.
+// RemoveIncoming deletes the files that killed calls of Receive have left in folder. It would
+// damage a transfer in progress, so the hunt must have ended.
 func RemoveIncoming(folder string) {
 	left, _ := fs.Glob(os.DirFS(folder), incomingPattern) // the pattern is valid
 	for _, name := range left {
