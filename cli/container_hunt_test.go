@@ -50,23 +50,26 @@ func (s strangers) hunt(t *testing.T, file string, flags ...string) (done, hunts
 	return d, r
 }
 
-// TestHuntsFindDefects expects a hunt without further flags to find defects that need different faults.
+// TestHuntsFindDefects expects a hunt without flags for faults to find defects that need different faults.
 func TestHuntsFindDefects(t *testing.T) {
 	v := nightlyVaults(t)
 	s := strangersBeside(t, v)
 	for _, c := range []struct {
 		store         strangers
 		defect, fault string
+		flags         []string
 	}{
-		{s, "local-reads", "partition"}, {s, "no-sync", "power"}, {s, "no-disk", "kill"},
-		{v.strangers, "ignored-write-error", "disk"}, {v.strangers, "compaction-drops-tail", "maintenance"},
+		{s, "local-reads", "partition", nil}, {s, "no-sync", "power", nil}, {s, "no-disk", "kill", nil},
+		{v.strangers, "ignored-write-error", "disk", nil}, {v.strangers, "no-checksum", "corrupt", nil},
+		// It loses a few writes at a time. The default workload overwrites them before a read can miss them.
+		{v.strangers, "compaction-drops-tail", "maintenance", []string{"--workload", "set"}},
 	} {
 		v.part(t, c.defect, func(t *testing.T) {
 			file := s.file(t, c.defect)
 			if c.store.image == v.image {
 				file = v.compose(t, vaultCase{defect: c.defect, nodes: 3})
 			}
-			d, r := c.store.hunt(t, file, "--for", "10m")
+			d, r := c.store.hunt(t, file, append(c.flags, "--for", "10m")...)
 			d.want(t, exitInvalid)
 			// A power loss also kills its victims.
 			if !slices.ContainsFunc(r.Groups, func(g hunts.Group) bool {

@@ -8,8 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -37,7 +39,32 @@ type site struct {
 // A command is a process of torture.
 type command struct {
 	*exec.Cmd
-	out, errs bytes.Buffer
+	out  bytes.Buffer
+	errs sharedBuffer
+}
+
+// A sharedBuffer can be read while a process writes to it.
+type sharedBuffer struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+func (b *sharedBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.text = append(b.text, p...)
+	return len(p), nil
+}
+
+func (b *sharedBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return string(b.text)
+}
+
+// await waits until c has printed a match of the pattern to stderr.
+func (c *command) await(t *testing.T, pattern string) {
+	eventually(t, pattern, func() bool { return regexp.MustCompile(pattern).MatchString(c.errs.String()) })
 }
 
 // start starts torture with the words of line, and further arguments.
@@ -204,10 +231,9 @@ func testPlantedBug(t *testing.T, s site) {
 
 func testInterrupt(t *testing.T, s site) {
 	hunt := s.start(t, endless+" --heartbeat 1s --json"+onCluster)
-	s.awaitPods(t, 2)
-	time.Sleep(10 * time.Second) // for some seeds
+	hunt.await(t, `[1-9]\d* of 1000000 seeds.*2 pods`)
 	_ = hunt.Process.Signal(os.Interrupt)
-	if r := hunt.want(t, 2, "of 1000000 seeds", "2 pods").result(t); r.State != store.Interrupted || r.Valid == 0 {
+	if r := hunt.want(t, 2).result(t); r.State != store.Interrupted || r.Valid == 0 {
 		t.Errorf("want the seeds of an interrupted hunt: %+v", r.Tally)
 	}
 }
@@ -297,7 +323,7 @@ func testLosses(t *testing.T, s site, local reference) {
 
 	// The command is closed with its terminal.
 	merge := s.start(t, "merge --on kubernetes")
-	time.Sleep(5 * time.Second)
+	merge.await(t, "collecting the Job")
 	_ = merge.Process.Signal(syscall.SIGHUP)
 	merge.want(t, 2, "the hunt goes on")
 
