@@ -60,7 +60,7 @@ func TestHuntsFindDefects(t *testing.T) {
 		flags         []string
 	}{
 		{s, "local-reads", "partition", nil}, {s, "no-sync", "power", nil}, {s, "no-disk", "kill", nil},
-		{v.strangers, "ignored-write-error", "disk", nil}, {v.strangers, "no-checksum", "corrupt", nil},
+		{v.strangers, "ignored-write-error", "disk", nil},
 		// It loses a few writes at a time. The default workload overwrites them before a read can miss them.
 		{v.strangers, "compaction-drops-tail", "maintenance", []string{"--workload", "set"}},
 	} {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/kube"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
@@ -52,35 +51,13 @@ func (f *kubernetesFlags) add(cmd *cobra.Command, t targets.Target) {
 		return
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.on, "on", "", "kubernetes: hunt in pods of your cluster; see torture help kubernetes")
+	fs.StringVar(&f.on, "on", "", "kubernetes: hunt in pods of your cluster; see the help topic kubernetes")
 	complete(cmd, "on", onKubernetes)
 	fs.StringVar(&f.registry, "registry", "", "repository that gets the image of the pods")
 	fs.IntVar(&f.pods, "pods", podsDefault, "number of pods, each with one shard")
 	fs.StringVar(&f.podImage, "pod-image", "", "image with all that your programs need, such as python:3 (default: the engine's)")
 	fs.StringVar(&f.engineImage, "engine-image", "docker:28-dind", "image of the Docker Engine in each pod")
 	fs.BoolVar(&f.printJob, "print-job", false, "push the image, and print the Job instead of creating it")
-}
-
-func kubernetesTopic() *cobra.Command {
-	return topic("kubernetes", "Hunt in the pods of a cluster: hunt --on kubernetes", `hunt --on kubernetes pushes this program to a registry, and starts a Job with one shard in each pod.
-It uses kubectl, with its present context and namespace. Finds and their runs come to the local store.
-
-  torture hunt raft --seeds 1000000 --on kubernetes --registry registry.example.org/team/torture
-  torture merge --on kubernetes  # collect a hunt after its terminal was closed
-
-`+help.Table(
-		help.Row{"--registry REPOSITORY", "gets the pods' image, with your docker login; http:// before it means no TLS"},
-		help.Row{"--pods N", fmt.Sprintf("number of pods; the default is %d", podsDefault)},
-		help.Row{"--workers N", "runs at once in each pod; the default is 1"},
-		help.Row{"--print-job", "push the image, and print the Job for kubectl apply"},
-		help.Row{"--engine-image REF", "in containers: image of the Docker Engine in each pod"},
-		help.Row{"--pod-image REF", "in containers: image with all that --client needs, such as python:3"},
-	)+`
-
-A simulated hunt needs no privileges. In a hunt in containers, each pod has a privileged container.
-
-A pod that has ended its shard waits until it is collected. An interrupt of hunt, or a find without
---keep-going, ends the hunt and removes its Job.`+seeAlso("hunt", "merge"), "k8s")
 }
 
 // checkOn returns an error for a wrong value of --on.

@@ -145,8 +145,8 @@ func TestNoCommandIsNamedOtherwise(t *testing.T) {
 	command := regexp.MustCompile(`\btorture (` + strings.Join(names, "|") + `)\b`)
 	stored := map[string]bool{
 		"run/conduct/judge.go": true, "run/conduct/advice.go": true, // see pasteable
-		"report/measured.go": true,                                 // a page for the repository
-		"cli/topics.go":      true, "cli/topics_checkers.go": true, // help, whose pages replace the word
+		"report/measured.go": true,                                                                   // a page for the repository
+		"cli/topics.go":      true, "cli/topics_checkers.go": true, "cli/topics_kubernetes.go": true, // help, whose pages replace the word
 	}
 	texts := []string{"Long", "Example", "Short"}
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
