@@ -57,6 +57,7 @@ func (w *World) Close() error {
 			cancel()
 		}
 		w.awaitLogs(ctx)
+		w.saveLogTimes()
 		w.http.CloseIdleConnections()
 		if err != nil {
 			err = leftoverError{err}
@@ -150,5 +151,19 @@ func (w *World) awaitLogs(ctx context.Context) {
 	case <-ctx.Done():
 		w.closeLogs()
 		<-ended
+	}
+}
+
+// saveLogTimes writes the times of the lines of all logs, for the report.
+func (w *World) saveLogTimes() {
+	zero := w.base.Add(time.Duration(w.began.Load()))
+	err := w.nodeLogs.SaveTimes(zero)
+	for _, m := range w.members {
+		if f, ok := m.guest.(*foreign); ok {
+			err = errors.Join(err, f.log.logs.SaveTimes(zero))
+		}
+	}
+	if err != nil { // the logs are whole without them
+		w.log.Warn("the times of the logs are not saved", zap.Error(err))
 	}
 }

@@ -213,6 +213,9 @@ func (w *World) perform(m *machine, e *node.Effect) {
 	if w.cfg.MustSync != nil {
 		w.judgeSyncs(m, e)
 	}
+	if w.tracer != nil {
+		w.traceDisk(m, e)
+	}
 	switch e.Kind {
 	case node.Send:
 		w.charge(m, e.Body)

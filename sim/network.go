@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/trace"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 )
@@ -158,7 +159,11 @@ func (l *link) decide(d dice, now histories.Time, bytes int) (f fate) {
 // the active faults decide when it arrives, and whether.
 func (w *World) send(from, to int32, body []byte) {
 	l, now := w.link(from, to), w.departs(w.machines[from])
-	f := l.decide(l.draws.draw(w.now), now, len(body))
+	d := l.draws.draw(w.now)
+	f := l.decide(d, now, len(body))
+	if w.tracer != nil {
+		w.traceSend(from, to, body, f.copies, d)
+	}
 	for i := range f.copies {
 		w.agenda.push(now.Add(f.delay[i]), event{kind: arrive, from: from, to: to, body: body})
 	}
@@ -169,6 +174,9 @@ func (w *World) send(from, to int32, body []byte) {
 func (w *World) arrive(ev *event) {
 	l := w.link(ev.from, ev.to)
 	m := w.machines[ev.to]
+	if w.tracer != nil {
+		w.traceArrival(ev)
+	}
 	switch {
 	case l.fault.cut && l.fault.held:
 		if !ev.probe.ends(held) {
@@ -184,6 +192,9 @@ func (w *World) arrive(ev *event) {
 		ev.probe.ends(handled)
 	case w.waits(m, ev):
 	default:
+		if w.tracer != nil {
+			w.traceEnd(ev.from, ev.to, ev.body, trace.Event{Kind: trace.Deliver})
+		}
 		w.receive(m, w.machines[ev.from].id, ev.body)
 	}
 }

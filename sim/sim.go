@@ -73,6 +73,7 @@ type World struct {
 	gaps     gaps                      // crash points where nodes have been
 	streams  map[string]*stream        // random numbers, by the name of the decision
 	lender   lender
+	tracer   *tracer   // nil: nothing is traced
 	handling handling  // the event handler that runs now
 	entropy  io.Reader // the original crypto/rand.Reader, which Close restores
 

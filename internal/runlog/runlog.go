@@ -83,6 +83,8 @@ type log struct {
 	head    int // end of the head; 0: the log is whole
 	tail    int // start of the tail
 	gap     gap
+
+	arrivals []arrival
 }
 
 func (l *log) open() (err error) {
@@ -102,6 +104,7 @@ func (l *log) release() error {
 func (l *log) Write(b []byte) (written int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.noteArrival()
 	for part := range slices.Chunk(b, l.all.limit/4) {
 		if l.size+len(part) > l.all.limit {
 			if err := l.cut(); err != nil {
@@ -142,6 +145,7 @@ func (l *log) cut() error {
 		err = dir.SaveFile(name, append(start, text[from:]...))
 	}
 	if err == nil {
+		l.moveArrivals(head, from, len(start))
 		l.head, l.tail, l.gap, l.size = head, len(start), gap, len(start)+len(text)-from
 	}
 	return errors.Join(err, l.open())

@@ -53,6 +53,8 @@ type Conductor struct {
 	// Stuck is set once a simulated node's handler did not return. The handler goes on in
 	// this process, which should do no further simulation.
 	Stuck bool
+
+	traces bool // runs keep their messages, which takes memory for each
 }
 
 // ErrNotJudged is the error of a run that was recorded, but interrupted before it was
@@ -195,7 +197,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		note, stop = c.Watch(tr)
 	}
 	defer stop()
-	announce := c.announceExtension(tr.Manifest)
+	announce, traced := c.announceExtension(tr.Manifest), c.startTracing(world)
 
 	stuck, err := c.Loop(ctx, tr.Plan(world.Now()), world, func(op histories.Op) error {
 		if op.F != histories.LoadRecord && op.F != histories.TriggerRecord { // which come whatever the run does
@@ -206,10 +208,13 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		if same != nil {
 			same.note(op)
 		}
+		traced.ops++
 		return r.Record(op)
 	})
 	if stuck != "" {
 		c.say(stuck)
+	} else if err == nil {
+		err = saveTrace(r.Dir, traced.events)
 	}
 	if err == nil && same != nil {
 		err = same.verify()

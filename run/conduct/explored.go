@@ -19,6 +19,9 @@ func playExplored(ctx context.Context, tr *run.Trial, r *store.Run, same *Identi
 		}
 		return r.Record(op)
 	})
+	if err == nil {
+		err = saveTrace(r.Dir, explore.Messages(tr))
+	}
 	if err == nil && same != nil {
 		return same.verify()
 	}

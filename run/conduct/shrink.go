@@ -72,7 +72,7 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 		return nil, err
 	}
 	beside := *c
-	beside.Store = filepath.Dir(filepath.Clean(dir))
+	beside.Store, beside.traces = filepath.Dir(filepath.Clean(dir)), true
 	o, err := beside.Do(context.WithoutCancel(ctx), small, nil)
 	c.Stuck = c.Stuck || beside.Stuck
 	return o, err
