@@ -101,7 +101,11 @@ func (t text) explanation(sentences []story.Sentence) {
 			width = max(width, len(step.Time))
 		}
 		for _, step := range s.Steps {
-			t.hanging(fmt.Sprintf("    %*s  ", width, step.Time), step.Text)
+			lead := fmt.Sprintf("    %*s  ", width, step.Time)
+			if width == 0 {
+				lead = "    "
+			}
+			t.hanging(lead, step.Text)
 		}
 	}
 }

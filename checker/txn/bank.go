@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -282,11 +283,12 @@ func (b *banks) sum(i int, k *bank) error {
 	case sum != *k.total && len(k.summedBy) > 0:
 		b.measures.anomaly("wrong-total", i, off)
 		ops := []int{k.summedBy[0], i}
-		b.Add(checker.Anomaly{
+		b.With(fact.Total.Is(*k.total)).Add(checker.Anomaly{
 			Kind: "wrong-total", Ops: ops, Key: b.Key, Excerpt: b.excerpt(k, ops),
 			Why: display.Object(b.Key) + fmt.Sprintf("op %d read balances of %d in total, but op %d read %d", i, sum, k.summedBy[0], *k.total),
 		})
 	case sum != *k.total:
+		b.With(fact.Total.Is(*k.total))
 		b.report("wrong-total", nil, i, off, "op %d read balances of %d in total instead of %d", i, sum, *k.total)
 	case debts > 0 && !b.NegativeBalances:
 		v := b.balances[slices.IndexFunc(b.balances, func(v balance) bool { return v.amount < 0 })]

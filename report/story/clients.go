@@ -56,9 +56,8 @@ func (c *cluster) request(i int) string {
 		words = []string{logSteps(v)}
 	case c.h.F(i) == "txn" && steps(v) != "":
 		words = []string{steps(v)}
-	case c.h.F(i) == "transfer" && decode[transfer](v).From != "":
-		t := decode[transfer](v)
-		words = append(words, fmt.Sprint(t.Amount), "from", clip(t.From, 30), "to", clip(t.To, 30))
+	case c.h.F(i) == "transfer" && transferWords(v) != "":
+		words = append(words, transferWords(v))
 	case !null(v) && c.h.F(i) != "read":
 		words = append(words, value(v))
 	}

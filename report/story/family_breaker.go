@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/record"
 )
 
@@ -14,9 +15,15 @@ func breakerViolation(s *scene) string {
 	if !counted || !early {
 		return ""
 	}
-	return fmt.Sprintf("%s opened its circuit breaker %s, when its window of recent calls had %d results, %d of them failures; "+
-		"opening needs at least %d results there, with a share of failures above %v for %v",
-		s.actor(s.last), s.at(s.last), window.Results, window.Failures, least.Volume, least.Share, least.Sustain)
+	opened := fmt.Sprintf("%s opened its circuit breaker %s, with %s among %s", s.actor(s.last), s.at(s.last),
+		plural.Count(window.Failures, "failure"), plural.Count(window.Results, "recent result"))
+	switch share := float64(window.Failures) / float64(max(window.Results, 1)); {
+	case window.Results < least.Volume:
+		return fmt.Sprintf("%s. Opening needs at least %d results", opened, least.Volume)
+	case share <= least.Share:
+		return fmt.Sprintf("%s. That is a share of %.3g, and opening needs more than %v", opened, share, least.Share)
+	}
+	return fmt.Sprintf("%s. The share had been above %v for less than the %v that opening needs", opened, least.Share, least.Sustain)
 }
 
 // breakerTrace follows the breaker of one node.

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	faultsMax = 3                      // faults in an explanation; one more if that is all of them
+	faultsMax = 3                      // faults that are told for being near; one more if that is all of them
+	linesMax  = 6                      // faults in an explanation, with those of further kinds that struck the anomaly's nodes
 	together  = 500 * time.Millisecond // crashes that are this close, and overlap, are told as one
 )
 
@@ -23,34 +24,70 @@ type disturbance struct {
 	nodes    []string
 	mild     bool // it keeps no node from working, or was not verified
 	lasting  bool // a node lost its memory, which can show much later
-	text     func() string
+	kind     string
+	text     func() string // a clause with its times
+	effect   func() string // a clause without them
 }
 
-// faults returns a sentence about the faults that are nearest to the anomaly, in the order of time.
-func (s *scene) faults() string {
+// faults returns a sentence about the faults that bear on the anomaly, in the order of time. If there are
+// several, each is a step.
+func (s *scene) faults() []Sentence {
 	if len(s.ops) == 0 && len(s.nodes) == 0 || s.h.Len() == 0 {
-		return ""
+		return nil
+	}
+	told, total := s.disturbances()
+	if total == 0 {
+		return sentences(strings.Join(appendSome([]string{s.calm()}, s.links()), "; "))
+	}
+	heading := "Faults until then"
+	if len(s.ops) == 0 || s.unending {
+		heading = "Faults in the run"
+	}
+	if len(told) < total {
+		heading += fmt.Sprintf(" (%d of %d)", len(told), total)
+	}
+	var steps []Step
+	for _, d := range told {
+		steps = append(steps, Step{Text: d.text()})
+	}
+	if links := s.links(); links != "" {
+		steps = append(steps, Step{Text: links})
+	}
+	if len(steps) == 1 {
+		return sentences(heading + ": " + steps[0].Text)
+	}
+	return []Sentence{{heading + ":", steps}}
+}
+
+// disturbances returns those to tell, in the order of time, and the number of all that precede the anomaly.
+func (s *scene) disturbances() (told []disturbance, total int) {
+	if len(s.ops) == 0 && len(s.nodes) == 0 || s.h.Len() == 0 {
+		return nil, 0
 	}
 	all := slices.Concat(s.injected(), s.crashes())
-	if len(all) == 0 {
-		return s.calm() + s.links()
-	}
-	total, more := len(all), ""
-	if all = s.nearest(all); len(all) < total {
-		more = fmt.Sprintf(" (the nearest %d of %d)", len(all), total)
-	}
-	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(a.from, b.from) })
-	var clauses []string
+	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(s.distance(a), s.distance(b)) })
+	total, told = len(all), s.nearest(slices.Clone(all))
+	// A near fault must not hide another kind that has struck a node of the anomaly.
 	for _, d := range all {
-		clauses = append(clauses, d.text())
+		sameKind := func(other disturbance) bool { return other.kind == d.kind && s.struck(other) }
+		if len(told) < linesMax && s.struck(d) && !slices.ContainsFunc(told, sameKind) {
+			told = append(told, d)
+		}
 	}
-	if len(s.ops) == 0 || s.unending {
-		return "Faults in the run" + more + ": " + strings.Join(clauses, "; ") + s.links()
-	}
-	return "Faults until then" + more + ": " + strings.Join(clauses, "; ") + s.links()
+	slices.SortStableFunc(told, func(a, b disturbance) int { return cmp.Compare(a.from, b.from) })
+	return told, total
 }
 
-// nearest returns the disturbances to tell. Runs of real systems are seldom shrunk, so a severe fault
+// struck reports whether d has hit a node of the anomaly. A mild fault counts only while the anomaly's ops go on.
+func (s *scene) struck(d disturbance) bool {
+	return s.atNode(d) && (!d.mild || d.to >= s.first)
+}
+
+func (s *scene) atNode(d disturbance) bool {
+	return slices.ContainsFunc(d.nodes, func(n string) bool { return slices.Contains(s.nodes, n) })
+}
+
+// nearest returns the first few of the disturbances, which are sorted by their distance. Runs of real systems are seldom shrunk, so a severe fault
 // during the anomaly displaces those that were over before it.
 func (s *scene) nearest(all []disturbance) []disturbance {
 	over := func(d disturbance) bool { return d.to < s.first }
@@ -64,7 +101,6 @@ func (s *scene) nearest(all []disturbance) []disturbance {
 	if len(all) <= most+1 {
 		return all
 	}
-	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(s.distance(a), s.distance(b)) })
 	return all[:most]
 }
 
@@ -83,7 +119,7 @@ func (c *cluster) links() string {
 	if len(verbs) == 0 {
 		return ""
 	}
-	return "; the simulated network could " + list(verbs) + " messages at any time"
+	return "the simulated network could " + list(verbs) + " messages at any time"
 }
 
 // matters reports whether op i is early enough to bear on the anomaly.
@@ -127,7 +163,7 @@ func (s *scene) distance(d disturbance) time.Duration {
 	if d.mild {
 		near = 2*near + time.Second
 	}
-	if !slices.ContainsFunc(d.nodes, func(n string) bool { return slices.Contains(s.nodes, n) }) {
+	if !s.atNode(d) {
 		near = 2*near + 2*time.Second
 	}
 	return near
@@ -142,6 +178,12 @@ func (s *scene) injected() (all []disturbance) {
 		type lenient nemesis.Fault // without its strict UnmarshalJSON
 		f := nemesis.Fault(decode[lenient](iv.Value))
 		d := disturbance{from: iv.Inject, to: histories.Never, nodes: victims(f), text: func() string { return s.fault(f, iv) }}
+		d.kind, d.effect = iv.Kind, func() string {
+			if !iv.Verified {
+				return fmt.Sprintf("a %s fault was requested, but not verified", clip(iv.Kind, 30))
+			}
+			return s.effect(f, iv.Inject)
+		}
 		if iv.CuredWell && iv.Over >= 0 {
 			d.to = iv.Over
 		}
@@ -159,6 +201,9 @@ func (s *scene) injected() (all []disturbance) {
 		}
 		if f.Kind == nemesis.Maintenance && iv.Verified { // an event rather than a period
 			d.to, d.mild = iv.InForce, false
+			if named := decode[string](f.Params.Value); s.known[named] { // such as the node to replace
+				d.nodes = append(d.nodes, named)
+			}
 		}
 		all = append(all, d)
 	}
@@ -237,6 +282,7 @@ func (s *scene) crashes() (all []disturbance) {
 			d.nodes, d.to = append(d.nodes, o.node), max(d.to, o.restart)
 		}
 		d.text = func() string { return s.outage(g, d) + s.lostName(g) }
+		d.kind, d.effect = g[0].Kind, func() string { return s.subject(d.nodes, g[0].crash-1, s.crashVerb(g[0])) }
 		all = append(all, d)
 	}
 	return all
@@ -270,13 +316,18 @@ func (s *scene) joins(group []outage, o outage) bool {
 // back reports whether a restart happened, and early enough to be told.
 func (s *scene) back(restart int) bool { return restart != histories.Never && s.matters(restart) }
 
+// crashVerb returns the verb for the crash that begins o.
+func (s *scene) crashVerb(o outage) string {
+	if s.exitedDamaged(o) {
+		return "refused to run with a damaged file (" + clip(o.Kind, 30) + ")"
+	}
+	return cmp.Or(crashVerbs[o.Kind], strings.TrimSuffix("crashed ("+clip(o.Kind, 30)+")", " ()"))
+}
+
 // outage returns a clause about nodes that crashed together.
 func (s *scene) outage(group []outage, d disturbance) string {
 	o := group[0]
-	verb := cmp.Or(crashVerbs[o.Kind], strings.TrimSuffix("crashed ("+clip(o.Kind, 30)+")", " ()"))
-	if s.exitedDamaged(o) {
-		verb = "refused to run with a damaged file (" + clip(o.Kind, 30) + ")"
-	}
+	verb := s.crashVerb(o)
 	when, by := s.at(o.crash), "at"
 	if last := group[len(group)-1].crash; s.time(last) != s.time(o.crash) {
 		when = "between " + s.time(o.crash) + " and " + s.time(last)

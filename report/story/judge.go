@@ -23,5 +23,5 @@ func (s *scene) retoldFromJudge() []Sentence {
 	if calls := slices.DeleteFunc(slices.Clone(s.ops), func(i int) bool { return !s.h.Process(i).Client() }); len(calls) > 0 {
 		told = append(told, "As clients saw it: "+s.calls(calls[:min(len(calls), callsMax)]))
 	}
-	return sentences(append(told, s.damages(), s.faults(), s.leader())...)
+	return slices.Concat(sentences(append(told, s.damages())...), s.faults(), sentences(s.leader()))
 }

@@ -107,11 +107,20 @@ func (s *scene) gloss(w, before string) string {
 	case nodeID.MatchString(w):
 		return strings.TrimPrefix(s.name(w), before+" ")
 	case longTime.MatchString(w):
-		if d, err := time.ParseDuration(w); err == nil && d > time.Millisecond {
+		if d, err := time.ParseDuration(w); err == nil && d > time.Millisecond && !s.roundsAlike(d) {
 			return rounded(d)
 		}
 	}
 	return w
+}
+
+// roundsAlike reports whether the checker's sentence has another duration that is rounded as d is. The rounded
+// figures would then seem to satisfy the rule.
+func (s *scene) roundsAlike(d time.Duration) bool {
+	return slices.ContainsFunc(word.FindAllString(s.quoted(), -1), func(w string) bool {
+		other, err := time.ParseDuration(w)
+		return err == nil && other != d && rounded(other) == rounded(d)
+	})
 }
 
 // steadyRole returns the role that node had in all of its ops of the anomaly, or at the last op

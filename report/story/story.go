@@ -74,7 +74,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 		explained.Kind = "revived"
 	}
 	told := s.events(templates[explained.Kind])
-	told = append(told, sentences(s.damages(), s.faults())...)
+	told = append(told, slices.Concat(sentences(s.damages()), s.faults())...)
 	rule := r.rule(explained)
 	if rule != "" {
 		rule = "The broken rule (" + clip(s.Kind, 60) + "): " + rule
@@ -144,16 +144,13 @@ func (s *scene) events(t template) []Sentence {
 	if traced && s.Kind != "no-recovery" && s.Kind != "node-panic" {
 		if leadUp := s.family.leadUp(s); leadUp != nil {
 			s.traced = true
-			if len(told) == 2 {
-				told[0] += "; " + strings.ToLower(told[1][:1]) + told[1][1:]
-			}
-			return append(sentences(told[0]), leadUp...)
+			return append(sentences(strings.Join(told, ". ")), leadUp...)
 		}
 	}
 	if retold {
 		told = appendSome(told, s.witnesses(told[0]))
 	}
-	return append(sentences(told...), s.otherCalls()...)
+	return slices.Concat(sentences(told...), s.otherCalls(), s.transfers())
 }
 
 // sentences returns a sentence for each text that is not empty.

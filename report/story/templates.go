@@ -27,6 +27,7 @@ var templates = map[string]template{
 	"G-single-item-process":  missing,
 	"G-single-item-realtime": missing,
 	"fractured-read":         fractured,
+	"wrong-total":            wrongSum,
 	"two-holders":            twoHolders,
 	"no-recovery":            unrecovered,
 	"unplanned-crash":        ended,

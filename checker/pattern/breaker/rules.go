@@ -87,8 +87,8 @@ func (j *judge) call(b *breaker, now record) {
 	case closed:
 		if b.trips(now.at, j.o.Slack) {
 			j.With(fact.Window.Is(b.counted())).
-				Addf("did-not-open", []int{now.op}, "%s: call %s passed in op %d, although %d of %d results in the window were failures, and the share had been above %v for %v",
-					now.by, now.id, now.op, b.failures, len(b.results)-b.first, j.o.Threshold, now.at-b.window.since)
+				Addf("did-not-open", []int{now.op}, "%s: call %s passed in op %d, although %d of %d results in the window were failures, and the share had been above %v for %v, where the rule allows %v",
+					now.by, now.id, now.op, b.failures, len(b.results)-b.first, j.o.Threshold, now.at-b.window.since, j.o.Sustain)
 		}
 	case halfOpen:
 		if len(b.probes) >= j.o.Probes {

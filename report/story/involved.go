@@ -1,0 +1,26 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/report/internal/cast"
+)
+
+// Involved returns the nodes and the faults that take part in an anomaly. The faults are those that Explain
+// tells. Like sentences, its texts quote the system under test.
+func Involved(r Run, a checker.Anomaly) cast.Scene {
+	s := newScene(newCluster(r), a)
+	involved := cast.Scene{Actors: map[int]string{}, Nodes: sorted(s.nodes)}
+	for _, i := range s.ops {
+		if clear(s.named); s.node(i) != "" { // each label stands alone, so each has its role
+			involved.Actors[i] = s.actor(i)
+		}
+	}
+	told, _ := s.disturbances()
+	for _, d := range told {
+		clear(s.named)
+		involved.Faults = append(involved.Faults, cast.Fault{Kind: d.kind, From: d.from, To: d.to, Nodes: slices.Clone(d.nodes), Effect: d.effect()})
+	}
+	return involved
+}
