@@ -8,7 +8,7 @@ export CGO_ENABLED = 0
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 15m
 
-.PHONY: help build run test lint lint-python selftest containers containers-docker containers-cli release release-check
+.PHONY: help build run test lint lint-python lint-page selftest containers containers-docker containers-cli release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -24,7 +24,7 @@ test: ## all tests that need no containers
 	go $(TEST) ./...
 	go -C examples $(TEST) ./...
 
-lint: lint-python ## gofmt, go vet and staticcheck; flake8 and mypy for the examples in Python
+lint: lint-python lint-page ## gofmt, go vet and staticcheck; flake8 and mypy for Python; tsc and eslint for the page
 	@files=$$(gofmt -l .) && [ -z "$$files" ] || { printf 'not formatted (gofmt -w):\n%s\n' "$$files"; exit 1; }
 	go vet ./...
 	go tool staticcheck ./...
@@ -37,6 +37,11 @@ lint-python:
 		strict=--strict; [ $$dir != examples/python-register ] || strict=--allow-untyped-globals; \
 		echo mypy $$strict $$dir; mypy $$strict --ignore-missing-imports --cache-dir /dev/null $$dir || exit 1; \
 	done
+
+# Debian's eslint finds its modules by NODE_PATH if node is not Debian's own.
+lint-page:
+	tsc --project report/ui
+	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix report/ui
 
 selftest: ## find every planted bug but the rare ones, by simulating and by exploring
 	go run ./cmd/torture selftest --within 300

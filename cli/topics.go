@@ -268,7 +268,7 @@ func runFilesTopic() *cobra.Command {
 	return topic("run-files", "Files of a recorded run, and those for a CI system", `Each run has a directory in the folder runs, or in the folder that --store names.
 
 `+help.Table(
-		help.Row{"report.html", "the verdict for people, with a timeline, latencies and logs; open it in a browser"},
+		help.Row{"report.html", "the verdict for people, with a drawing, all calls and the logs; open it in a browser"},
 		help.Row{"result.json", "the verdict with its reasons; torture check rewrites it and the report"},
 		help.Row{"history.jsonl", "every operation, fault and record of a node"},
 		help.Row{"run.json", "all that torture replay needs: target, flags, seed, load and faults"},

@@ -93,7 +93,7 @@ a value among the facts of an anomaly | {internal/fact/fact.go textMax bytes} | 
 events of an explanation | {report/story/timeline.go eventsMax} | others are left out
 ops of which an explanation follows records | {report/story/family.go tracedMax} | it lists no events
 anomalies in a report, calls in a drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | others are left out
-calls, faults and rows of a timeline | {report/timeline.go drawnMax}, {report/timeline.go faultsMax}, {report/timeline.go rowsMax} | it shows a selection
+faults, records and rows of a page | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | it shows a selection
 `
 
 // pageOnly is the area that torture help limits leaves out, since a page of the help has at most 80 lines.

@@ -107,8 +107,8 @@ func callText(h histories.History, c histories.Span, words map[string]bool) stri
 	switch {
 	case answered == nil || bytes.Equal(asked, answered):
 		parts = append(parts, value(shortened(asked, words), callValue))
-		if asked == nil && c.Outcome == histories.OK && (op.F == "read" || op.F == "dequeue" || op.F == "pop") {
-			parts = append(parts, "null")
+		if asked == nil {
+			parts = append(parts, nullResult(c.Outcome, op.F))
 		}
 	case asked == nil || asked[0] == '[' && answered[0] == '[': // a transaction's answer repeats its request
 		parts = append(parts, value(shortened(answered, words), callValue))
@@ -122,6 +122,14 @@ func callText(h histories.History, c histories.Span, words map[string]bool) stri
 		parts = append(parts, "[final]")
 	}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " ")
+}
+
+// nullResult returns "null" if an op of this type and f, without a value, has found nothing. Otherwise it returns "".
+func nullResult(t histories.Type, f string) string {
+	if t == histories.OK && (f == "read" || f == "dequeue" || f == "pop") {
+		return "null"
+	}
+	return ""
 }
 
 var word = regexp.MustCompile(`[\pL\pN_-]+(?:\.[\pL\pN_-]+)*`)

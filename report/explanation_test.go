@@ -12,8 +12,14 @@ import (
 
 func TestPageBeginsWithTheExplanation(t *testing.T) {
 	in := broken(t, 300)
-	top, _, _ := strings.Cut(render(t, "explained", in), `<dl class="facts">`)
-	sentences := Explanation(in)
+	top, _, _ := strings.Cut(render(t, "explained", in), `<figure`)
+	var sentences []string
+	for _, s := range explainRun(in) {
+		sentences = append(sentences, s.Text)
+		for _, step := range s.Steps {
+			sentences = append(sentences, step.Text)
+		}
+	}
 	if len(sentences) < 2 || slices.ContainsFunc(sentences, func(s string) bool { return !strings.Contains(html.UnescapeString(top), s) }) {
 		t.Errorf("the top of the page lacks one of %q", sentences)
 	}
@@ -54,22 +60,22 @@ func TestStepsAndEvidenceFollowTheExplainedAnomaly(t *testing.T) {
 	}
 }
 
-func TestTimelineShowsSeenRoles(t *testing.T) {
+func TestExplorerShowsSeenRoles(t *testing.T) {
 	ops := []histories.Op{
 		record("n1", histories.SeenRoleRecord, `{"role":"leader","term":0}`),
 		record("n1", histories.SeenRoleRecord, `{"role":"","term":0}`),
 		record("n1", histories.SentRecord, `{}`),
 	}
 	for i := range ops {
-		ops[i].Time = histories.Time(1000 * (i + 1))
+		ops[i].Time = histories.Time(100_000 * (i + 1))
 	}
 	h, err := histories.Of(ops...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, want := draw(h, nil, nil, 0), []stateSpan{{From: 1, To: 2, Kind: "role", Text: "seen as leader"}}
-	if !slices.Equal(got.Spans, want) || len(got.Marks) > 0 {
-		t.Errorf("spans %v and marks %v, want only %v", got.Spans, got.Marks, want)
+	got, want := explore(Input{History: h}, nil, nil, nil), []stateSpan{{From: 100, To: 200, Text: "seen as leader"}}
+	if !slices.Equal(got.Spans, want) {
+		t.Errorf("spans %v, want only %v", got.Spans, want)
 	}
 }
 

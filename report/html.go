@@ -1,26 +1,24 @@
 package report
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"html/template"
 	"io"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report/story"
 )
 
-//go:embed page.html page.css page.js measured.html matrix.html matrix.css
+//go:embed page.html page.css ui/*.js measured.html matrix.html matrix.css
 var assets embed.FS
 
 var page = template.Must(template.New("page.html").Funcs(template.FuncMap{
@@ -28,25 +26,28 @@ var page = template.Must(template.New("page.html").Funcs(template.FuncMap{
 }).ParseFS(assets, "page.html"))
 
 const (
-	paletteSize  = 13  // number of colours for faults in page.css
 	anomalyOps   = 40  // maximum number of ops shown for an anomaly
 	anomaliesMax = 200 // maximum number of anomalies in the page
 	pageValue    = 600 // maximum size of a value in the page, in bytes
 )
 
+// script is the page's script. Its files share one scope, and the last one starts the explorer.
+var script = slices.Concat(asset("ui/data.js"), asset("ui/search.js"), asset("ui/state.js"), asset("ui/lanes.js"), asset("ui/panel.js"), asset("ui/input.js"))
+
 // policy is the page's content security policy. It allows only the page's own script and
 // styles, and loads nothing. So text from the system under test cannot run as a script.
-var policy = fmt.Sprintf("default-src 'none'; script-src '%s'; style-src '%s'; style-src-attr 'unsafe-inline'; base-uri 'none'; form-action 'none'", digest("page.js"), digest("page.css"))
+var policy = fmt.Sprintf("default-src 'none'; script-src '%s'; style-src '%s'; style-src-attr 'unsafe-inline'; base-uri 'none'; form-action 'none'", digestOf(script), digest("page.css"))
 
 // digest returns the hash of an asset, as a content security policy identifies it.
-func digest(name string) string {
-	sum := sha256.Sum256(asset(name))
+func digest(name string) string { return digestOf(asset(name)) }
+
+func digestOf(content []byte) string {
+	sum := sha256.Sum256(content)
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
 }
 
 // HTML writes the result of a run as a single page. The page loads no other files, and can
-// be opened from disk. For long histories, its timeline shows only some of the calls, and
-// says so.
+// be opened from disk. Its explorer has every call of the history.
 func HTML(w io.Writer, in Input) error {
 	return writePage(w, page, newView(in))
 }
@@ -58,6 +59,8 @@ type view struct {
 	Unproven       string // why a valid verdict is no proof
 	Input          Input
 	Facts          [][2]string
+	Troubles       [][2]string
+	Setting        string // the few facts that stand beside the title
 	Why            []string
 	Explanation    []story.Sentence
 	RuledOut       string
@@ -72,10 +75,14 @@ type view struct {
 	FaultKinds     []kindCount
 	Counts         []counts
 	Reasons        []reason
-	Latency, Rate  template.HTML
-	Ops            int // number of ops in the history
-	Calls, Drawn   int
-	Timeline       template.JS
+	Drawing        drawing // of the explained anomaly
+	HasNemesis     bool
+	Coverage       []coverage
+	Shortfalls     []shortfall // of a vacuous run
+	Omissions      []string    // of the explorer
+	Ops            int         // number of ops in the history
+	Calls          int
+	Explorer       template.JS
 	Logs           []nodeLog
 	Files          []string
 	Stats          string
@@ -83,6 +90,20 @@ type view struct {
 	CSS            template.CSS
 	JS             template.JS
 	Parts          []partView
+}
+
+// setting returns a phrase such as "sim · seed 7 · bug local-reads".
+func (in Input) setting() string {
+	var parts []string
+	for _, f := range in.facts() {
+		switch f[0] {
+		case "world":
+			parts = append(parts, f[1])
+		case "seed", "model", "bug":
+			parts = append(parts, f[0]+" "+f[1])
+		}
+	}
+	return strings.Join(parts, " · ")
 }
 
 // partView is the result of one checker, with the number of its anomalies.
@@ -105,7 +126,9 @@ func parts(r checker.Result) (views []partView) {
 }
 
 type anomalyView struct {
+	Number               int // in the explorer, from 1
 	Kind, Key, Why, File string
+	Gist                 string // the beginning of Why
 	Ops                  []opView
 	More                 int
 	Steps, Notes, Log    []string
@@ -117,7 +140,6 @@ type opView struct {
 	Index               int
 	Missing             bool
 	Time                string
-	Micros              int64 // time in microseconds, as in the timeline
 	Process, Node, Type string
 	F, Key, Value       string
 	Error               string
@@ -132,30 +154,36 @@ func newView(in Input) view {
 	v := view{
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Vacuous: in.Result.Verdict == checker.Vacuous, Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: in.Result.Checked, Not: in.Result.Unchecked, Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
-		Latency: latencies(h, cs, fs), Rate: rates(h, cs, fs),
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result), Unproven: unproven(in.Result),
-		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(asset("page.js")),
+		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
 	}
 	for _, model := range models(in.History) {
 		v.Facts = append(v.Facts, [2]string{"fault model", model})
 	}
-	v.Facts = append(v.Facts, in.troubles()...)
 	if in.Extended != "" {
-		v.Facts = append(v.Facts, [2]string{"longer", in.Extended})
+		v.Troubles = append(v.Troubles, [2]string{"longer", in.Extended})
 	}
 	shown := asEvidence(in, in.Result.Anomalies)[:min(len(in.Result.Anomalies), anomaliesMax)]
 	v.More = total(in.Result) - len(shown)
-	for _, a := range shown {
-		v.Anomalies = append(v.Anomalies, newAnomaly(in, a))
+	for i, a := range shown {
+		v.Anomalies = append(v.Anomalies, newAnomaly(in, a, i))
 	}
 	v.PermittedKinds = kindCounts(in.Result, in.Result.Permitted)
-	for _, a := range firstOfEachKind(in.Result.Permitted) {
-		v.Permitted = append(v.Permitted, newAnomaly(in, a))
+	permitted := firstOfEachKind(in.Result.Permitted)
+	for i, a := range permitted {
+		v.Permitted = append(v.Permitted, newAnomaly(in, a, len(shown)+i))
 	}
-	drawn := sample(h, cs, shown)
-	v.Drawn = len(drawn)
-	v.Timeline = template.JS(histories.Encode(draw(h, drawn, fs, in.Manifest.Clients)))
+	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
+		v.Drawing = drawAnomaly(in, shown[0])
+	} else {
+		v.Coverage = coverageOf(in, cs, every)
+	}
+	if v.Vacuous {
+		v.Shortfalls = shortfalls(in.Result)
+	}
+	x := explore(in, cs, every, slices.Concat(shown, permitted))
+	v.Explorer, v.Omissions = template.JS(histories.Encode(x)), x.omissions(len(v.Logs) > 0)
 	for name := range in.Result.Files {
 		v.Files = append(v.Files, name)
 	}
@@ -168,9 +196,11 @@ func newView(in Input) view {
 	return v
 }
 
-func newAnomaly(in Input, a checker.Anomaly) anomalyView {
+// newAnomaly returns the view of an anomaly. position is its index in the explorer.
+func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 	h := in.History
-	v := anomalyView{Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(whyOf(h, a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
+	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(whyOf(h, a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
+	v.Gist = fit(plain(v.Why), 800)
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
 	}
@@ -197,8 +227,8 @@ func newAnomaly(in Input, a checker.Anomaly) anomalyView {
 			op.Value = shortened(op.Value, words)
 		}
 		v.Ops = append(v.Ops, opView{
-			Index: index, Time: seconds(op.Time), Micros: micros(op.Time), Process: plain(clip(op.Process.String(), 60)), Node: plain(clip(op.Node, 60)),
-			Type: op.Type.String(), F: plain(clip(op.F, 60)), Key: value(op.Key, pageValue), Value: value(op.Value, pageValue),
+			Index: index, Time: seconds(op.Time), Process: plain(clip(op.Process.String(), 60)), Node: plain(clip(op.Node, 60)),
+			Type: op.Type.String(), F: plain(clip(op.F, 60)), Key: value(op.Key, pageValue), Value: cmp.Or(value(op.Value, pageValue), nullResult(op.Type, op.F)),
 			Error: plain(clip(op.Error, pageValue)), Final: op.Final,
 		})
 	}
@@ -212,71 +242,4 @@ func asset(name string) []byte {
 		panic(err) // cannot happen, since the file is part of the program
 	}
 	return b
-}
-
-// nodeLog is the end of a node's log.
-type nodeLog struct {
-	Node, Text string
-	Cut        bool // the log has more text before
-}
-
-const (
-	logLines = 200
-	logBytes = 64 << 10
-)
-
-// readLogs returns the ends of the nodes' logs in a run's directory. If a log cannot be
-// read, its text is the error.
-func readLogs(dir string) []nodeLog {
-	if dir == "" {
-		return nil
-	}
-	d := store.Dir(dir)
-	nodes, err := d.Nodes()
-	if err != nil {
-		return nil // there are no nodes, or they cannot be listed
-	}
-	var logs []nodeLog
-	for _, n := range nodes {
-		text, cut, err := tail(d, n)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			text = "this log cannot be read: " + err.Error()
-		}
-		logs = append(logs, nodeLog{plain(n), text, cut})
-	}
-	slices.SortFunc(logs, func(a, b nodeLog) int { return natural(a.Node, b.Node) })
-	return logs
-}
-
-// tail returns the last logLines lines of a node's log, or fewer if they exceed logBytes
-// bytes. cut reports whether there is more text before.
-func tail(d store.Dir, node string) (text string, cut bool, err error) {
-	f, err := d.OpenNode(node, store.NodeLogName)
-	if err != nil {
-		return "", false, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return "", false, err
-	}
-	start := max(0, info.Size()-logBytes)
-	b, err := io.ReadAll(io.NewSectionReader(f, start, logBytes))
-	if err != nil {
-		return "", false, err
-	}
-	lines := strings.Split(strings.TrimSuffix(string(b), "\n"), "\n")
-	if start > 0 && len(lines) > 1 {
-		lines = lines[1:] // this line may be incomplete
-	}
-	if n := len(lines) - logLines; n > 0 {
-		lines, start = lines[n:], 1
-	}
-	for i, l := range lines {
-		lines[i] = plain(clip(strings.TrimSuffix(l, "\r"), 2000))
-	}
-	return strings.Join(lines, "\n"), start > 0, nil
 }

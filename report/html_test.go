@@ -38,14 +38,14 @@ func render(t testing.TB, name string, in Input) string {
 
 var dataElement = regexp.MustCompile(`(?s)<script type="application/json" id="data">(.*?)</script>`)
 
-// drawn returns the timeline from a page.
-func drawn(t testing.TB, page string) timeline {
+// drawn returns the data of the explorer from a page.
+func drawn(t testing.TB, page string) explorer {
 	t.Helper()
 	m := dataElement.FindStringSubmatch(page)
 	if m == nil {
 		t.Fatal("the page has no data")
 	}
-	var tl timeline
+	var tl explorer
 	if err := json.Unmarshal([]byte(m[1]), &tl); err != nil {
 		t.Fatal(err)
 	}
@@ -90,23 +90,20 @@ func TestPage(t *testing.T) {
 	if strings.Index(page, "<summary>n2") > strings.Index(page, "<summary>n10") {
 		t.Error("n10 comes before n2")
 	}
-	for _, a := range in.Result.Anomalies {
+	for i, a := range in.Result.Anomalies {
 		for _, op := range a.Ops {
-			if !strings.Contains(page, fmt.Sprintf(`data-op="%d" data-at="%d"`, op, in.History.Time(op)/1000)) {
+			if !strings.Contains(page, fmt.Sprintf(`href="#anomaly=%d&amp;op=%d"`, i+1, op)) {
 				t.Errorf("no link to op %d", op)
 			}
 		}
 	}
 	tl := drawn(t, page)
-	if got := len(tl.Calls.Begin); got != len(slices.Collect(in.History.Spans())) {
-		t.Errorf("%d calls drawn of %d", got, len(slices.Collect(in.History.Spans())))
-	}
-	if want := "clock kill partition n1 n2 n3 n4 n5 0 1 2 3 4 5 6 7 8 9"; strings.Join(tl.Rows, " ") != want {
-		t.Errorf("rows %v, want %s", tl.Rows, want)
+	if got, want := fmt.Sprint(tl.Kinds, tl.Nodes, tl.Clients), "[{clock 5} {kill 1} {partition 0}] [n1 n2 n3 n4 n5] [0 1 2 3 4 5 6 7 8 9]"; got != want {
+		t.Errorf("rows %s, want %s", got, want)
 	}
 	down := 0
 	for _, s := range tl.Spans {
-		if s.Kind == "down" && s.To-s.From == 6_050_000 {
+		if s.Text == "down kill" && s.To-s.From == 6_050_000 {
 			down++
 		}
 	}
@@ -132,42 +129,8 @@ func TestPageIsSelfContained(t *testing.T) {
 	}
 }
 
-// The page of a long history stays small. Its timeline always contains the anomalies.
-func TestPageOfALongRun(t *testing.T) {
-	n := 100_000
-	if testing.Short() {
-		n = 60_000
-	}
-	in := broken(t, n)
-	page := render(t, "long", in)
-	if len(page) > 8<<20 {
-		t.Errorf("the page has %d bytes", len(page))
-	}
-	tl := drawn(t, page)
-	if got := len(tl.Calls.Begin); got > drawnMax || got < drawnMax*9/10 {
-		t.Errorf("%d calls drawn, want about %d", got, drawnMax)
-	}
-	if !strings.Contains(page, "20,000 of ") {
-		t.Error("the page does not say that calls are left out")
-	}
-	has := map[int]bool{}
-	for i := range tl.Calls.Begin {
-		has[int(tl.Calls.Begin[i])], has[int(tl.Calls.End[i])] = true, true
-	}
-	for _, a := range in.Result.Anomalies {
-		for _, op := range a.Ops {
-			for near := op - 20; near < op+20; near++ {
-				if in.History.Process(near).Client() && !has[near] {
-					t.Errorf("op %d, near op %d of an anomaly, is not drawn", near, op)
-				}
-			}
-		}
-	}
-	t.Logf("%d ops: %d bytes", in.History.Len(), len(page))
-}
-
-// Text from the system under test cannot run as a script.
-func TestPageEscapes(t *testing.T) {
+// hostileRun returns a run with markup and scripts in every text.
+func hostileRun(t testing.TB) Input {
 	evil := `</script><script>alert(1)</script><img src=x onerror="alert(2)">'"` + "`${alert(3)}`\u2028-->"
 	dir := filepath.Join(t.TempDir())
 	if err := os.MkdirAll(filepath.Join(dir, "nodes", "<b>n1"), 0o777); err != nil {
@@ -192,13 +155,18 @@ func TestPageEscapes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := Input{
+	return Input{
 		History: h, Dir: dir, Error: evil, Command: evil,
 		Manifest: store.Manifest{ID: evil, Target: evil, Workload: evil, World: evil, Bug: evil, Flags: map[string]string{evil: evil}, Nemesis: []string{evil}, Aim: evil, Revision: evil},
 		Result: checker.Result{Checker: evil, Why: evil, Verdict: checker.Invalid, Stats: map[string]any{evil: evil}, Files: map[string][]byte{evil: nil, "javascript:alert(1)": nil},
 			Anomalies: []checker.Anomaly{{Kind: evil, Key: evil, Why: evil, File: "javascript:alert(1)", Ops: []int{0, 1}}, {Kind: evil, File: evil}},
 			Parts:     []checker.Result{{Checker: evil, Why: evil}}},
 	}
+}
+
+// Text from the system under test cannot run as a script.
+func TestPageEscapes(t *testing.T) {
+	in := hostileRun(t)
 	page := render(t, "evil", in)
 	if n := strings.Count(page, "<script"); n != 2 {
 		t.Errorf("%d scripts, want the two of the page", n)
@@ -264,12 +232,12 @@ func TestOddHistories(t *testing.T) {
 		in := odd(rand.New(rand.NewPCG(seed, 0)))
 		page := render(t, "odd", in)
 		tl := drawn(t, page)
-		for _, r := range tl.Calls.Row {
-			if r < 0 || r >= len(tl.Rows) {
-				t.Fatalf("seed %d: row %d of %d", seed, r, len(tl.Rows))
+		for _, r := range tl.Rows {
+			if r >= len(tl.Clients) {
+				t.Fatalf("seed %d: row %d of %d", seed, r, len(tl.Clients))
 			}
 		}
-		if strings.Contains(page, "NaN") || strings.Contains(page, "Inf,") {
+		if markup, _, _ := strings.Cut(page, "<script"); strings.Contains(markup, "NaN") || strings.Contains(markup, "Inf") {
 			t.Fatalf("seed %d: the page has numbers that are none", seed)
 		}
 		b.Reset()
@@ -343,7 +311,7 @@ func TestPageOfOddTimesIsTheSame(t *testing.T) {
 			t.Fatal("the same run has two different pages")
 		}
 	}
-	if got, want := strings.Join(drawn(t, page).Rows[:4], " "), "n2 n3 n10 n1x"; got != want {
+	if got, want := strings.Join(drawn(t, page).Nodes, " "), "n2 n3 n10 n1x"; got != want {
 		t.Errorf("got nodes %s, want %s", got, want)
 	}
 }
@@ -361,7 +329,7 @@ func TestPageOfManyAtOnce(t *testing.T) {
 		}
 	}
 	tl := drawn(t, render(t, "many", Input{History: b.History()}))
-	if len(tl.Rows) != rowsMax || slices.Max(tl.Calls.Row) >= rowsMax {
-		t.Errorf("got %d rows, and calls up to row %d, want %d rows", len(tl.Rows), slices.Max(tl.Calls.Row), rowsMax)
+	if len(tl.Clients) != rowsMax || slices.Max(tl.Rows) >= rowsMax {
+		t.Errorf("got %d rows, and calls up to row %d, want %d rows", len(tl.Clients), slices.Max(tl.Rows), rowsMax)
 	}
 }

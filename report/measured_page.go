@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -107,4 +108,23 @@ func plot(m targets.Measured, column int) template.HTML {
 	}
 	fmt.Fprintf(&b, `<path class="axis" d="M%d %dV%dH%d"/></svg>`, plotLeft, plotTop, plotTop+plotHeight, plotWidth-12)
 	return template.HTML(b.String())
+}
+
+// niceTicks returns about n round numbers from 0 to end.
+func niceTicks(end float64, n int) []float64 {
+	if end <= 0 || math.IsInf(end, 0) || math.IsNaN(end) {
+		return []float64{0}
+	}
+	unit := math.Pow(10, math.Floor(math.Log10(end/float64(n))))
+	for _, m := range []float64{1, 2, 5, 10} {
+		if end/(unit*m) <= float64(n) {
+			unit *= m
+			break
+		}
+	}
+	var ticks []float64
+	for i := 0; float64(i)*unit <= end*1.0001; i++ {
+		ticks = append(ticks, math.Round(float64(i)*unit*1e9)/1e9)
+	}
+	return ticks
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// event is an op with its time, before the ops are sorted.
-type event struct {
+// timedOp is an op with its time, before the ops are sorted.
+type timedOp struct {
 	at histories.Time
 	op histories.Op
 }
@@ -27,10 +27,10 @@ func synthetic(t testing.TB, calls int) Input {
 	r := rand.New(rand.NewPCG(1, uint64(calls)))
 	const clients = 10
 	minute := histories.Time(time.Minute)
-	var events []event
+	var events []timedOp
 	add := func(at histories.Time, op histories.Op) {
 		op.Time = at
-		events = append(events, event{at, op})
+		events = append(events, timedOp{at, op})
 	}
 	slow := func(at histories.Time) bool { return at/histories.Time(10*time.Second)%2 == 1 }
 	for c := range clients {
@@ -112,7 +112,7 @@ func synthetic(t testing.TB, calls int) Input {
 		add(at.Add(15*time.Second), record("n5", "role", fmt.Sprintf(`{"role":"follower","term":%d}`, i+3)))
 	}
 	add(1e6, record("n4", "role", `{"role":"leader","term":1}`))
-	slices.SortStableFunc(events, func(a, b event) int { return int(a.at - b.at) })
+	slices.SortStableFunc(events, func(a, b timedOp) int { return int(a.at - b.at) })
 	var b histories.Builder
 	for _, e := range events {
 		if err := b.Add(e.op); err != nil {

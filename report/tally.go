@@ -88,7 +88,8 @@ func reasons(h histories.History, cs []histories.Span, n int) []reason {
 type fault struct {
 	ID, Kind, Victims, Params string
 	From, To                  histories.Time // interval in which the fault was in force
-	Inject, Over              histories.Time // when the injection began, and when the last cure was complete
+	Op                        int            // that begins the injection
+	fromOp, toOp              int            // those at From and To
 	Verified, Cured           bool
 	Hidden                    bool // the fault could not be observed, because other faults hid its effect
 	Effective                 bool // false if the injection failed, so that the fault was never in force
@@ -106,11 +107,6 @@ const evidenceMax = 40
 // interval begins with its invocation.
 func faults(h histories.History) []fault {
 	var all []fault
-	kinds := map[string]int{}
-	var last histories.Time
-	if n := h.Len(); n > 0 {
-		last = h.Time(n - 1)
-	}
 	for _, iv := range h.Intervals() {
 		f := fault{ID: plain(clip(iv.ID, 60)), Kind: plain(clip(iv.Kind, 60)), Verified: iv.Verified, Cured: iv.CuredWell, Effective: true}
 		var v struct {
@@ -129,14 +125,13 @@ func faults(h histories.History) []fault {
 			f.Victims = plain(clip(link.From, 60)) + " → " + plain(clip(link.To, 60))
 		}
 		f.Params = value(v.Params, 600)
-		f.Inject = h.Time(iv.Inject)
-		f.From, f.To, f.Over = f.Inject, last, last
+		f.Op, f.fromOp, f.toOp = iv.Inject, iv.Inject, h.Len()-1
 		end := h.Pair(iv.Inject)
 		switch {
 		case iv.InForce >= 0:
-			f.From = h.Time(iv.InForce)
+			f.fromOp = iv.InForce
 		case end >= 0 && h.Type(end) == histories.Fail:
-			f.Effective, f.To, f.Over = false, h.Time(end), h.Time(end)
+			f.Effective, f.toOp = false, end
 		}
 		if end >= 0 {
 			var e nemesis.Evidence
@@ -147,16 +142,10 @@ func faults(h histories.History) []fault {
 			f.Error = plain(clip(h.Error(end), 300))
 		}
 		if f.Open = iv.Cure < 0 && f.Effective; iv.Cure >= 0 {
-			f.To = max(f.From, h.Time(iv.Cure))
-			f.Over = f.To
-			if iv.Over >= 0 {
-				f.Over = max(f.To, h.Time(iv.Over))
-			}
+			f.toOp = max(f.fromOp, iv.Cure)
 		}
-		if _, ok := kinds[f.Kind]; !ok {
-			kinds[f.Kind] = len(kinds) % paletteSize
-		}
-		f.Colour = kinds[f.Kind]
+		f.From, f.To = h.Time(f.fromOp), h.Time(f.toOp)
+		f.Colour = kindColour(f.Kind)
 		all = append(all, f)
 	}
 	return all

@@ -134,8 +134,8 @@ func TestTextOfACompactHistory(t *testing.T) {
 	if want := "3 operations: 1 ok, 1 fail, 1 info"; !strings.Contains(b.String(), want) {
 		t.Errorf("got %s, want %s", b.String(), want)
 	}
-	if tl := drawn(t, render(t, "compact", in)); len(tl.Calls.Begin) != 3 {
-		t.Errorf("got %d calls drawn, want 3", len(tl.Calls.Begin))
+	if tl := drawn(t, render(t, "compact", in)); tl.Count != 3 {
+		t.Errorf("got %d calls drawn, want 3", tl.Count)
 	}
 }
 

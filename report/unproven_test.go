@@ -31,7 +31,7 @@ func TestUnproven(t *testing.T) {
 			t.Fatal(err)
 		}
 		job := Job{Verdict: in.Result.Verdict, Unproven: in.Result.Unproven, Cases: Cases("class", in, "")}
-		header, _, _ := strings.Cut(page.String(), "</header>")
+		header, _, _ := strings.Cut(page.String(), "<h2>")
 		for name, top := range map[string]string{
 			"text":    strings.Split(text.String(), "\n")[1],
 			"page":    header,

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq flake8 mypy
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq flake8 mypy node-typescript eslint
       - run: make lint test
       - run: make release
       - run: make release-check

@@ -1,0 +1,258 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/report/internal/cast"
+)
+
+const (
+	spaceTimeRows  = 28 // messages are added while the diagram has at most these rows
+	spaceTimeNodes = 9
+)
+
+// A moment is a row of a space-time diagram: an op of the history, or events of the trace.
+type moment struct {
+	op     int   // the op, or the first op after the events
+	events []int // nil for an op
+	text   string
+	class  string
+}
+
+// spaceTime draws the nodes as vertical lines, with the messages, syncs and crashes that bear on the
+// anomaly. It returns the zero drawing if the trace does not reach back to the anomaly.
+func (s subject) spaceTime(events []trace.Event) drawing {
+	last := lastOp(slices.MaxFunc(s.calls, func(a, b histories.Span) int { return lastOp(a) - lastOp(b) }))
+	if len(events) == 0 || len(events) == trace.EventsMax && events[0].Ops > s.calls[0].Begin {
+		return drawing{}
+	}
+	ops := s.opMoments(last)
+	moments := ops
+	var chosen []*burst
+	for _, b := range s.byRelevance(events, last) {
+		if more := withBursts(ops, events, append(slices.Clip(chosen), b), last); len(more) <= max(spaceTimeRows, len(ops)+8) {
+			chosen, moments = append(chosen, b), more
+		}
+	}
+	nodes := s.nodesOf(moments, events)
+	if len(chosen) == 0 || len(nodes) > spaceTimeNodes {
+		return drawing{}
+	}
+	return s.drawMoments(moments, events, nodes, last)
+}
+
+// opMoments returns the ops that the diagram always has: those of the anomaly, of its faults, and the last elections.
+func (s subject) opMoments(last int) []moment {
+	h, byOp := s.h, map[int]moment{}
+	for i, leaders := last, 0; i >= 0 && leaders < 3; i-- {
+		if h.F(i) != histories.RoleRecord || h.Process(i).Client() {
+			continue
+		}
+		if name, label := roleLabel(histories.RoleRecord, h.Value(i)); roleColour(name) == 0 {
+			byOp[i], leaders = moment{op: i, text: Plain(s.node(i), 60) + " becomes " + strings.Replace(strings.TrimSpace(label), " ", " of term ", 1)}, leaders+1
+		}
+	}
+	for _, f := range s.Faults {
+		class := fmt.Sprint("fault k", kindColour(f.Kind))
+		byOp[f.From] = moment{op: f.From, text: s.faultName(f.From) + plain(f.Effect), class: class}
+		if h.F(f.From) != histories.CrashRecord && f.To <= last && f.To != f.From && f.Kind != "maintenance" {
+			byOp[f.To] = moment{op: f.To, text: s.faultName(f.From) + "the fault is over", class: "soft"}
+		}
+		for _, node := range f.Nodes {
+			if end := s.resumes(node, f); h.F(f.From) == histories.CrashRecord && end <= last {
+				byOp[end] = moment{op: end, text: Plain(node, 60) + " restarts", class: "soft"}
+			}
+		}
+	}
+	calls, culprit := s.nearCulprit(intervalsMax)
+	for i, c := range calls {
+		end := moment{op: lastOp(c), text: s.actor(c) + " answers " + s.content(c), class: "strong"}
+		if !h.Process(c.Begin).Client() {
+			end.text = s.party(c) + " records " + s.content(c)
+		} else if c.Outcome != histories.OK {
+			end.text = s.party(c) + ": " + s.content(c)
+		}
+		if i == culprit {
+			end.class = "culprit"
+		}
+		asked := histories.Span{Begin: c.Begin, End: histories.Never}
+		byOp[c.Begin] = moment{op: c.Begin, text: fmt.Sprintf("client %s asks %s: %s", Plain(h.Process(c.Begin).String(), 30), Plain(s.node(c.Begin), 60), callText(h, asked, s.words))}
+		byOp[end.op] = end
+	}
+	return slices.SortedFunc(maps.Values(byOp), func(a, b moment) int { return a.op - b.op })
+}
+
+// resumes returns the op at which a victim of f runs again, or histories.Never. Nodes that crash together may
+// restart apart.
+func (s subject) resumes(node string, f cast.Fault) int {
+	for i := f.From; i < min(f.To, s.h.Len()) && s.h.F(f.From) == histories.CrashRecord; i++ {
+		if s.h.F(i) == histories.RestartRecord && s.node(i) == node {
+			return i
+		}
+	}
+	return f.To
+}
+
+// faultName returns a prefix with the id of the fault that op i injects or enacts, or "".
+func (s subject) faultName(i int) string {
+	named, _ := histories.Decode[struct{ ID, Fault string }](s.h.At(i))
+	if id := cmp.Or(named.ID, named.Fault); id != "" {
+		return Plain(id, 40) + ": "
+	}
+	return ""
+}
+
+// withBursts returns the moments of ops together with those of the bursts, in the order of time. Successive
+// events share a moment if one sentence can tell them.
+func withBursts(ops []moment, events []trace.Event, bursts []*burst, last int) (all []moment) {
+	owner := map[int]*burst{}
+	for _, b := range bursts {
+		for _, i := range slices.Concat(b.own, b.ends) {
+			if events[i].Ops <= last {
+				owner[i] = b
+			}
+		}
+	}
+	for _, i := range slices.Sorted(maps.Keys(owner)) {
+		e := events[i]
+		for ; len(ops) > 0 && ops[0].op < e.Ops; ops = ops[1:] {
+			all = append(all, ops[0])
+		}
+		if n := len(all) - 1; n >= 0 && all[n].events != nil {
+			j := all[n].events[len(all[n].events)-1]
+			before := events[j]
+			alike := owner[j] == owner[i] && before.Kind == e.Kind && before.Fault == e.Fault && before.Why == e.Why
+			arrivesAtOnce := owner[j] == owner[i] && before.Kind == trace.Send && len(owner[i].own) == 1
+			syncsAtOnce := before.Kind == trace.Write && e.Kind == trace.Sync && before.Node == e.Node && j+1 == i
+			if alike || arrivesAtOnce || syncsAtOnce {
+				all[n].events = append(all[n].events, i)
+				continue
+			}
+		}
+		all = append(all, moment{op: e.Ops, events: []int{i}})
+	}
+	return append(all, ops...)
+}
+
+// nodesOf returns the nodes that the moments have.
+func (s subject) nodesOf(moments []moment, events []trace.Event) []string {
+	var nodes []string
+	for _, m := range moments {
+		if m.events == nil {
+			nodes = append(nodes, s.node(m.op))
+		}
+		for _, i := range m.events {
+			nodes = append(nodes, events[i].Node, events[i].To)
+		}
+	}
+	return slices.DeleteFunc(slices.Compact(slices.SortedFunc(slices.Values(nodes), natural)), func(n string) bool { return n == "" })
+}
+
+// eventsText returns the sentence about the events of a moment. sent has the Send of each message.
+func eventsText(all []trace.Event, sent map[int]trace.Event) string {
+	first, last, message := all[0], all[len(all)-1], sent[all[0].Message]
+	var receivers []string
+	for _, e := range all {
+		if receivers = append(receivers, e.To); sent[e.Message].Text != message.Text {
+			message.Text = messageType(message) // the receivers get different contents
+		}
+	}
+	to := strings.Join(slices.Compact(slices.SortedFunc(slices.Values(receivers), natural)), ", ")
+	switch {
+	case first.Kind == trace.Write && last.Kind == trace.Sync:
+		return first.Node + " writes and syncs"
+	case first.Kind == trace.Write:
+		return first.Node + " writes, not yet synced"
+	case first.Kind == trace.Sync:
+		return first.Node + " syncs"
+	case last.Kind == trace.Drop && last.Fault != "":
+		return fmt.Sprintf("%s drops %s from %s to %s", last.Fault, messageType(message), first.Node, to)
+	case last.Kind == trace.Drop:
+		return fmt.Sprintf("%s from %s to %s is dropped: %s", messageType(message), first.Node, to, last.Why)
+	case first.Kind == trace.Send:
+		return fmt.Sprintf("%s → %s: %s", first.Node, to, message.Text)
+	}
+	return fmt.Sprintf("%s from %s reaches %s", messageType(message), first.Node, to)
+}
+
+func (s subject) drawMoments(moments []moment, events []trace.Event, nodes []string, last int) drawing {
+	const top, row, left = 32.0, 19.0, 120.0
+	step := min(90, 330/float64(max(len(nodes)-1, 1)))
+	x := func(node string) float64 { return left + step*float64(slices.Index(nodes, node)) }
+	textAt, height := left+step*float64(len(nodes)-1)+30, top+row*float64(len(moments))
+	// y returns the height of the first moment that is not before the op.
+	y := func(op int) float64 {
+		i := slices.IndexFunc(moments, func(m moment) bool { return m.op > op || m.op == op && m.events == nil })
+		if i < 0 {
+			return height - row/2
+		}
+		return top + row*float64(i)
+	}
+	var c canvas
+	for _, node := range nodes {
+		c.text(x(node), 8, "strong middle", fit(plain(node), step))
+		c.line(x(node), 18, x(node), height, "axis")
+	}
+	for i, f := range s.Faults {
+		class, extent := fmt.Sprint("fault k", kindColour(f.Kind)), max(y(f.To)-y(f.From), 6)
+		c.box(66+8*float64(i), y(f.From), 5, extent, class)
+		for _, node := range f.Nodes {
+			if stops := s.h.F(f.From) == histories.CrashRecord || f.Kind == "pause"; stops && slices.Contains(nodes, node) {
+				c.box(x(node)-4, y(f.From), 8, max(y(s.resumes(node, f))-y(f.From), 6), class)
+			}
+		}
+	}
+	sent, sentAt, ended := map[int]trace.Event{}, map[int]float64{}, map[int]bool{}
+	shownTime := ""
+	for i, m := range moments {
+		at, when := top+row*float64(i), ""
+		var these []trace.Event
+		for _, j := range m.events {
+			e := events[j]
+			these, when = append(these, e), seconds(e.Time)
+			switch e.Kind {
+			case trace.Send:
+				sent[e.Message], sentAt[e.Message] = e, at
+			case trace.Deliver:
+				c.arrow(x(e.Node), sentAt[e.Message], x(e.To), at, "message")
+				ended[e.Message] = true
+			case trace.Drop:
+				end := x(e.To) + 16*float64(cmp.Compare(x(e.Node), x(e.To)))
+				c.line(x(e.Node), sentAt[e.Message], end, at, "message dropped")
+				c.shape(`<path class="cross" d="M%.0f %.0fl10 10m0 -10l-10 10"/>`, end-5, at-5)
+				ended[e.Message] = true
+			default:
+				c.box(x(e.Node)-5, at-5, 10, 10, "disk "+map[bool]string{true: "synced"}[e.Kind == trace.Sync])
+			}
+		}
+		if these != nil {
+			m.text, m.class = plain(eventsText(these, sent)), "soft"
+		} else if when = s.label(m.op); s.node(m.op) != "" && !strings.HasPrefix(m.class, "fault") {
+			c.dot(x(s.node(m.op)), at, "call ok "+m.class)
+		}
+		if when != shownTime && s.timed {
+			c.text(0, at, "soft", when)
+		}
+		shownTime = when
+		c.text(textAt, at, m.class, fit(m.text, drawingWidth-textAt))
+	}
+	for _, number := range slices.Sorted(maps.Keys(sent)) {
+		if e := sent[number]; !ended[number] {
+			c.line(x(e.Node), sentAt[number], x(e.Node)+0.7*(x(e.To)-x(e.Node)), sentAt[number]+row/2, "message dropped")
+		}
+	}
+	total := 0
+	for _, e := range events {
+		if e.Kind == trace.Send && e.Ops <= last {
+			total = max(total, e.Message)
+		}
+	}
+	return c.done("space-time", height, fmt.Sprintf("Each node is a line, and time runs down. The diagram has %s of the %s until the anomaly. "+
+		"A dashed message has not arrived, and a cross marks its loss. An empty square is a write, and a filled one a sync.", number(len(sent)), plural(total, "traced message")))
+}
