@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/plural"
@@ -197,6 +199,17 @@ func (a *app) beginHunt(settings hunts.Settings, shard hunts.Shard) (*hunts.Reco
 	}
 	r, err := hunts.Begin(settings, shard, a.store)
 	return r, failed(err)
+}
+
+// writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The
+// hunt's verdict stands without the page.
+func (a *app) writeHuntPage(folder string, r hunts.Result) {
+	file := filepath.Join(folder, site.HuntPageName)
+	if err := site.WriteHunt(file, r); err != nil {
+		printError(a.stderr, "torture: the page of the hunt is not written: ", err)
+	} else if len(r.Groups) > 0 {
+		a.warn("finds   %s", file)
+	}
 }
 
 // seedsText returns a phrase about the seeds of the hunt, such as "1000 seeds from 0 on".

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -10,12 +11,13 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 )
 
 func newMergeCommand(a *app) *cobra.Command {
-	var on string
+	var on, page string
 	cmd := &cobra.Command{
 		Use:   "merge [STORE...]",
 		Short: "Join the shards of a hunt into one verdict",
@@ -36,6 +38,8 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 			switch err := checkOn(cmd, on); {
 			case err != nil:
 				return err
+			case on != "" && page != "":
+				return errors.New("--html: a hunt on Kubernetes gets its page in the store. Leave the flag out")
 			case on != "" && len(args) > 1:
 				return fmt.Errorf("merge --on kubernetes collects one hunt, and got %d names", len(args))
 			case on != "":
@@ -47,14 +51,18 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 			if err != nil {
 				return err
 			}
-			return a.printMerged(r)
+			if page != "" {
+				err = failed(site.WriteHunt(page, r))
+			}
+			return errors.Join(err, a.printMerged(r))
 		},
 	}
 	cmd.Flags().StringVar(&on, "on", "", "kubernetes: first collect the shards of a hunt in your cluster")
 	complete(cmd, "on", onKubernetes)
+	cmd.Flags().StringVar(&page, "html", "", "write a page with the finds, and links to their runs, to this file")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
-	help.Group(cmd, "Flags", "on=kubernetes "+jobFlags+" "+limitFlags)
+	help.Group(cmd, "Flags", "on=kubernetes html=FILE "+jobFlags+" "+limitFlags)
 	return cmd
 }
 

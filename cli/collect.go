@@ -136,6 +136,7 @@ func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how follow
 		printError(a.stderr, "torture: ", err)
 		err = nil
 	}
+	a.writeHuntPage(c.Folder(), r)
 	return errors.Join(failed(err), a.printMerged(r))
 }
 

@@ -80,6 +80,9 @@ func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlag
 		tally.Run, _ = hunts.OpenRun(tally.Found[0].Run, a.torture(), a.limits) // the tally names the seed in any case
 	}
 	result, unsaved := recorder.End(tally, pool.Coverage())
+	if f.shard.Of == 0 { // merge writes the page of shards
+		a.writeHuntPage(recorder.Dir(), result)
+	}
 	err = a.printHunt(result, false)
 	if tally.Run != nil && !a.json {
 		fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(tally.Run.Run))

@@ -70,6 +70,9 @@ func (a *app) huntSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags, 
 	if !f.noShrink && a.shrinkFound(ctx, tally, keeper.First) {
 		_, unsaved = recorder.End(tally, hunts.Coverage{})
 	}
+	if f.shard.Of == 0 { // merge writes the page of shards
+		a.writeHuntPage(recorder.Dir(), result)
+	}
 	return errors.Join(failed(unsaved), a.printHunt(result, true))
 }
 

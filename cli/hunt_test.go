@@ -43,8 +43,8 @@ func TestHuntValid(t *testing.T) {
 	if d.code != exitValid || h.Seeds != 4 || h.Valid != 4 || h.Twice != 2 || h.Steps == 0 || h.Virtual < 20*time.Second {
 		t.Errorf("exit %d, %+v", d.code, h)
 	}
-	if left, _ := os.ReadDir(store); len(left) > 0 {
-		t.Errorf("the store holds %v", left)
+	if left, _ := os.ReadDir(store); len(left) != 1 || left[0].Name() != ".hunts" {
+		t.Errorf("the store holds %v: want no run", left)
 	}
 	// Time is up before the seeds are done.
 	d = apart(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "1000000", "--for", "1s", "--json")
@@ -161,7 +161,7 @@ func TestHuntKeepsEach(t *testing.T) {
 			t.Errorf("seed %d is kept in %s: %+v, %v", f.Seed, f.Run, opened, err)
 		}
 	}
-	if runs, _ := os.ReadDir(folder); len(runs) != len(h.Found)+1 {
+	if runs, _ := filepath.Glob(filepath.Join(folder, "[^.]*")); len(runs) != len(h.Found)+1 {
 		t.Errorf("the store has %d runs, and %d were found", len(runs), len(h.Found))
 	}
 	// What is shrunk is not shrunk in vain.

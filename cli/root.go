@@ -165,7 +165,7 @@ Easily confused:
 	help.Group(root, "Flags of all commands", "store=DIR json verbose")
 	help.Commands(root, "Start here", newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newReplayCommand(a), newTargetsCommand(a))
 	help.Commands(root, "Search and measure", newShrinkCommand(a), newMergeCommand(a), newExploreCommand(a), newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a))
-	help.Commands(root, "Recorded runs and histories", newListCommand(a), newPruneCommand(a), newConvertCommand(a), newGenCommand(a))
+	help.Commands(root, "Recorded runs and histories", newListCommand(a), newServeCommand(a), newPruneCommand(a), newConvertCommand(a), newGenCommand(a))
 	help.Commands(root, "Containers and real systems", newDoctorCommand(a), newCleanCommand(a), newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a))
 	root.SetHelpCommand(a.newHelpCommand(root))
 	root.InitDefaultHelpCmd()

@@ -22,7 +22,7 @@ func TestNoRecovery(t *testing.T) {
 	runs := t.TempDir()
 	d := doOwn(t, "hunt", "unruly", "--bug", "deaf-after-restart", "--nodes", "3", "--nemesis", "kill", "--seeds", "20", "--workers", "1", "--store", runs)
 	d.want(t, exitInvalid, "no-recovery", " is up, but answered none of ", "all faults had ended ", "shrunk to ")
-	dirs, err := filepath.Glob(filepath.Join(runs, "*"))
+	dirs, err := filepath.Glob(filepath.Join(runs, "[^.]*"))
 	if err != nil || len(dirs) != 2 {
 		t.Fatalf("store: %v, %v", dirs, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -28,6 +29,27 @@ func Merge(folders []string, program string, limits store.Limits) (Result, error
 	if err != nil {
 		return Result{}, err
 	}
+	return merge(folders, paths, program, func(run string) (*conduct.Outcome, error) { return OpenRun(run, program, limits) })
+}
+
+// Outline is like Merge for the records in one folder, and not below it. It reads no run, so the result's
+// Run and Shrunk have only their directories.
+func Outline(folder string) (Result, error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return Result{}, err
+	}
+	var paths []string
+	for _, e := range entries {
+		if IsRecord(e.Name()) {
+			paths = append(paths, filepath.Join(folder, e.Name()))
+		}
+	}
+	return merge([]string{folder}, paths, "torture", func(run string) (*conduct.Outcome, error) { return &conduct.Outcome{Run: run}, nil })
+}
+
+// merge joins the records at these paths, which are from the folders. open reads a run.
+func merge(folders, paths []string, program string, open func(run string) (*conduct.Outcome, error)) (Result, error) {
 	var records []*record
 	var problems []string
 	for _, path := range paths {
@@ -43,7 +65,7 @@ func Merge(folders []string, program string, limits store.Limits) (Result, error
 	}
 	m := merger{model: mostCommon(records), seen: sightings{}, problems: problems}
 	m.sort(records)
-	return m.result(program, limits), nil
+	return m.result(open), nil
 }
 
 // findRecords returns the paths of the records in the folders, each file once.
@@ -265,7 +287,7 @@ func ranges(numbers []int) string {
 	return strings.Join(parts, ", ")
 }
 
-func (m *merger) result(program string, limits store.Limits) Result {
+func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result {
 	res := Result{Tally: new(hunt.Tally), Shards: m.model.Shard.Of, Problems: m.problems, Settings: m.model.Settings}
 	var tallies []*hunt.Tally
 	for _, r := range m.counted {
@@ -284,8 +306,8 @@ func (m *merger) result(program string, limits store.Limits) Result {
 	res.Groups, res.Absent = m.seen.groups(res.Settings.Known), m.seen.absent(res.Settings.Known)
 	// A find stands even if its run was not copied with the record.
 	if whole, shrunk := m.example(res.Found); whole != "" {
-		if res.Run, _ = OpenRun(whole, program, limits); res.Run != nil && shrunk != "" {
-			res.Shrunk, _ = OpenRun(shrunk, program, limits)
+		if res.Run, _ = open(whole); res.Run != nil && shrunk != "" {
+			res.Shrunk, _ = open(shrunk)
 		}
 	}
 	return res

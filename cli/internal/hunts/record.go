@@ -69,7 +69,7 @@ func letterOf(s hunt.Seed) byte {
 	return letterUnknown
 }
 
-// A Recorder collects the seeds of one hunt. For a shard, it also keeps a record in the store. Its
+// A Recorder collects the seeds of one hunt, and keeps its record in the store. Its
 // methods must not be called concurrently.
 type Recorder struct {
 	record   record
@@ -78,25 +78,27 @@ type Recorder struct {
 	saved    time.Time
 }
 
-// Begin returns the Recorder of a hunt. For a shard, it writes the record of an unfinished one to the
-// folder dir. The record's name has the time, so that it replaces none of an earlier attempt.
-func Begin(settings Settings, shard Shard, dir string) (*Recorder, error) {
-	r := &Recorder{record: record{Version: recordVersion, Shard: shard, Settings: settings, Started: time.Now().UTC()}, seen: sightings{}}
+// Begin returns the Recorder of a hunt, and writes its first record. The record of a shard goes into the
+// store runs. Its name has the time, so that it replaces none of an earlier attempt. A whole hunt counts as
+// its only shard, and its record goes into a Folder of its own.
+func Begin(settings Settings, shard Shard, runs string) (*Recorder, error) {
+	started := time.Now().UTC()
+	stamp, dir := started.Format("20060102T150405.000000"), runs
 	if shard == (Shard{}) {
-		return r, nil
+		shard, dir = Shard{1, 1}, Folder(runs, stamp)
 	}
-	r.record.Build = conduct.Build()
-	r.record.path = filepath.Join(dir, fmt.Sprintf("shard-%d-of-%d-%s.json", shard.Index, shard.Of, r.record.Started.Format("20060102T150405.000000")))
+	r := &Recorder{record: record{Version: recordVersion, Shard: shard, Settings: settings, Started: started, Build: conduct.Build()}, seen: sightings{}}
+	r.record.path = filepath.Join(dir, fmt.Sprintf("shard-%d-of-%d-%s.json", shard.Index, shard.Of, stamp))
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return nil, fmt.Errorf("--store %s: %w", dir, err)
+		return nil, fmt.Errorf("--store %s: %w", runs, err)
 	}
 	return r, r.save()
 }
 
+// Dir returns the folder of the record.
+func (r *Recorder) Dir() string { return filepath.Dir(r.record.path) }
+
 func (r *Recorder) save() error {
-	if r.record.path == "" {
-		return nil
-	}
 	r.record.Verdicts, r.record.Sightings, r.saved = string(r.verdicts), r.seen.sorted(), time.Now()
 	return store.Dir(filepath.Dir(r.record.path)).Save(filepath.Base(r.record.path), r.record)
 }
@@ -127,9 +129,6 @@ func (r *Recorder) firstFind(s hunt.Symptom) bool {
 }
 
 func (r *Recorder) mark(seed uint64, letter byte) {
-	if r.record.path == "" {
-		return
-	}
 	i := r.record.Shard.Share(r.record.Settings).position(seed)
 	for len(r.verdicts) <= i {
 		r.verdicts = append(r.verdicts, letterNone)
@@ -150,7 +149,7 @@ func (r *Recorder) Kept(seed uint64, dir string) {
 	}
 }
 
-// End returns the result of the hunt, and completes the record of a shard. The result is valid
+// End returns the result of the hunt, and completes its record. The result is valid
 // even with an error.
 func (r *Recorder) End(t *hunt.Tally, c Coverage) (Result, error) {
 	for _, failed := range t.WhyFailed { // a seed may fail when its run is kept

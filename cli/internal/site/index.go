@@ -1,0 +1,171 @@
+package site
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/report"
+)
+
+// Sizes of the index.
+const runsShown, huntsShown, groupsShown = 100, 20, 5
+
+// A Filter selects runs. An empty field selects all.
+type Filter struct{ Target, Verdict, Since, Text string }
+
+type indexView struct {
+	Store, Count, Error string
+	Filter              Filter
+	Targets, Verdicts   []string
+	Runs                []runView
+	Older               string // the address of the next page
+	Hunts               []huntView
+	MoreHunts           int
+}
+
+type runView struct{ Started, Class, Verdict, Title, World, Seed, Faults, Page, Files string }
+
+func (s *Server) newRunView(r store.Summary) runView {
+	m := r.Manifest
+	v := runView{
+		Class: r.Verdict, Verdict: report.Plain(s.Verdict(r), 60), Title: m.Target + "/" + m.Workload, World: report.Plain(m.World, 60),
+		Seed: fmt.Sprint(m.Seed), Faults: report.Plain(strings.Join(m.Nemesis, ", "), 300), Page: s.pageOf(r.Name), Files: fileLink(r.Name) + "/",
+		Started: m.Started.UTC().Format(time.DateTime),
+	}
+	if m.Bug != "" {
+		v.Title += ", bug " + m.Bug
+	}
+	if strings.HasSuffix(r.Name, "-shrunk") {
+		v.Title += ", shrunk"
+	}
+	if r.Error != "" {
+		v.Started, v.Seed, v.Title = "", "", r.Name+": "+r.Error
+	}
+	v.Title = report.Plain(v.Title, 400)
+	return v
+}
+
+// pageOf returns the address of the page of a run, or "" if the store lacks it.
+func (s *Server) pageOf(run string) string {
+	name := filepath.Base(run)
+	if _, err := s.stat(name + "/" + store.ReportName); err != nil {
+		return ""
+	}
+	return fileLink(name, store.ReportName)
+}
+
+// index serves the runs that the address selects, the newest first, and the latest hunts.
+func (s *Server) index(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	v := indexView{Store: report.Plain(s.Store, 400), Verdicts: s.Verdicts, Filter: Filter{query.Get("target"), query.Get("verdict"), query.Get("since"), query.Get("q")}}
+	all, err := s.Limits.List(s.Store)
+	if errors.Is(err, fs.ErrNotExist) { // the first run may be yet to come
+		err = nil
+	}
+	all = slices.DeleteFunc(all, func(r store.Summary) bool { return !s.isServed(r.Name) })
+	targets := map[string]bool{}
+	for _, r := range all {
+		targets[r.Manifest.Target] = true
+	}
+	delete(targets, "")
+	v.Targets = slices.Sorted(maps.Keys(targets))
+	chosen, wrong := s.Choose(all, v.Filter)
+	if wrong != nil {
+		v.Error = report.Plain(wrong.Error(), 400)
+	}
+	for _, r := range slices.Backward(chosen) {
+		run := s.newRunView(r)
+		text := strings.ToLower(strings.Join([]string{r.Name, run.Title, run.World, run.Seed, run.Faults}, " "))
+		if !slices.ContainsFunc(strings.Fields(strings.ToLower(v.Filter.Text)), func(word string) bool { return !strings.Contains(text, word) }) {
+			v.Runs = append(v.Runs, run)
+		}
+	}
+	v.Count = fmt.Sprintf("%d of %s.", len(v.Runs), plural.Count(len(all), "run"))
+	skip, _ := strconv.Atoi(query.Get("skip"))
+	skip = min(max(skip, 0), len(v.Runs))
+	if v.Runs = v.Runs[skip:]; len(v.Runs) > runsShown {
+		query.Set("skip", fmt.Sprint(skip+runsShown))
+		v.Runs, v.Older = v.Runs[:runsShown], "/?"+query.Encode()
+	}
+	s.addHunts(&v)
+	answer(w, "index", v, err)
+}
+
+// looseShards is the name of the hunt whose records are in the store itself, as those of hunt --shard are.
+const looseShards = "shards"
+
+// huntNames returns the names of the store's hunts, the latest first.
+func (s *Server) huntNames() (names []string) {
+	changed := map[string]time.Time{}
+	entries, _ := os.ReadDir(filepath.Join(s.Store, store.HuntsName)) // a store need not have any
+	for _, e := range entries {
+		if info, err := s.stat(path.Join(store.HuntsName, e.Name())); err == nil && info.IsDir() {
+			changed[e.Name()] = info.ModTime()
+		}
+	}
+	entries, _ = os.ReadDir(s.Store)
+	for _, e := range entries {
+		if info, err := s.stat(e.Name()); err == nil && hunts.IsRecord(e.Name()) {
+			changed[looseShards] = info.ModTime()
+		}
+	}
+	names = slices.Sorted(maps.Keys(changed))
+	slices.SortStableFunc(names, func(a, b string) int { return changed[b].Compare(changed[a]) })
+	return names
+}
+
+// readHunt returns the view of the hunt with that name.
+func (s *Server) readHunt(name string, groups int) (huntView, error) {
+	folder := s.Store
+	if name != looseShards {
+		folder = hunts.Folder(s.Store, name)
+	}
+	r, err := hunts.Outline(folder)
+	if err != nil {
+		return huntView{}, err
+	}
+	v := newHuntView(r, groups, s.pageOf)
+	v.Name, v.Link = report.Plain(name, 200), "/hunt?name="+url.QueryEscape(name)
+	return v, nil
+}
+
+// addHunts adds the latest hunts whose command has the target of the filter.
+func (s *Server) addHunts(v *indexView) {
+	names := s.huntNames()
+	for i, name := range names {
+		if len(v.Hunts) == huntsShown {
+			v.MoreHunts = len(names) - i
+			return
+		}
+		h, err := s.readHunt(name, groupsShown)
+		ofTarget := v.Filter.Target == "" || slices.Contains(strings.Fields(h.Command), v.Filter.Target)
+		if err == nil && ofTarget && (v.Filter.Verdict == "" || v.Filter.Verdict == h.Verdict) { // a hunt that has just begun has no record
+			v.Hunts = append(v.Hunts, h)
+		}
+	}
+}
+
+// hunt serves the page of a hunt, which may still run.
+func (s *Server) hunt(w http.ResponseWriter, r *http.Request) {
+	name := r.URL.Query().Get("name")
+	if !slices.Contains(s.huntNames(), name) {
+		http.NotFound(w, r)
+		return
+	}
+	v, err := s.readHunt(name, groupsMax)
+	answer(w, "hunt", v, err)
+}

@@ -1,0 +1,159 @@
+package site
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/browser"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+const markup = `<img src=x onerror="alert(1)">`
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// serve serves a store with two runs and a hunt, whose texts have markup. The folder around it has a secret.
+func serve(t *testing.T) (address, runs string) {
+	outside := t.TempDir()
+	runs = filepath.Join(outside, "runs")
+	for i, name := range []string{"first #1", "second"} {
+		m := store.Manifest{Version: store.ManifestVersion, ID: name, Target: []string{markup, "raft"}[i], Seed: uint64(70 + i), Nemesis: []string{"kill"}}
+		r, err := store.Create(filepath.Join(runs, name), m)
+		check(t, err)
+		check(t, r.CloseAs(store.Complete))
+		var page strings.Builder
+		check(t, report.HTML(&page, report.Input{Manifest: m}))
+		check(t, r.Dir.SaveFile(store.ReportName, []byte(page.String())))
+		check(t, r.Dir.SaveFile("nodes/n1/log", []byte("<html>"+markup)))
+	}
+	recorder, err := hunts.Begin(hunts.Settings{Command: "raft " + markup, Seeds: 1, KeepGoing: true}, hunts.Shard{}, runs)
+	check(t, err)
+	found := hunt.Seed{Verdict: checker.Invalid, Run: filepath.Join(runs, "first #1"), Symptoms: []hunt.Symptom{{Anomaly: "node-panic", Cause: markup}}}
+	recorder.Judged(found)
+	result, err := recorder.End(&hunt.Tally{State: store.Complete, Verdict: checker.Invalid, Seeds: 1, Invalid: 1, Found: []hunt.Seed{found}}, hunts.Coverage{})
+	check(t, err)
+	check(t, WriteHunt(filepath.Join(recorder.Dir(), HuntPageName), result))
+
+	check(t, os.WriteFile(filepath.Join(outside, "secret"), []byte("secret"), 0o666))
+	check(t, store.Dir(runs).SaveFile("other/secret", []byte("secret")))
+	check(t, os.Symlink(filepath.Join(outside, "secret"), filepath.Join(runs, "second", "linked")))
+	check(t, os.Symlink("../..", filepath.Join(runs, "second", "up")))
+	elsewhere, err := store.Create(filepath.Join(outside, "run"), store.Manifest{Version: store.ManifestVersion, Target: "secret"})
+	check(t, err)
+	check(t, elsewhere.CloseAs(store.Complete))
+	check(t, os.Symlink(string(elsewhere.Dir), filepath.Join(runs, "third")))
+
+	server := httptest.NewServer(&Server{Store: runs, Verdict: func(r store.Summary) string { return r.Verdict }, Choose: func(all []store.Summary, f Filter) ([]store.Summary, error) {
+		return slices.DeleteFunc(slices.Clone(all), func(r store.Summary) bool { return f.Target != "" && r.Manifest.Target != f.Target }), nil
+	}})
+	t.Cleanup(server.Close)
+	return server.URL, runs
+}
+
+// listing returns the names, sizes and times of all files below dir.
+func listing(t *testing.T, dir string) (text string) {
+	check(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		info, _ := e.Info()
+		text += fmt.Sprintln(path, info.Size(), info.ModTime())
+		return err
+	}))
+	return text
+}
+
+func TestServesOnlyTheStore(t *testing.T) {
+	address, runs := serve(t)
+	before := listing(t, runs)
+	for _, c := range []struct {
+		method, host, path string
+		status             int
+	}{
+		{"GET", "", "/", 200}, {"GET", "localhost:1", "/files/second/", 200}, {"GET", "", "/files/second/nodes/n1/log", 200},
+		{"GET", "", "/files/../secret", 404}, {"GET", "", "/files/second/%2e%2e/%2e%2e/secret", 404}, {"GET", "", "/files/" + filepath.Dir(runs) + "/secret", 404},
+		{"GET", "", "/files/second/linked", 404}, {"GET", "", "/files/second/up/secret", 404}, {"GET", "", "/files/third/run.json", 404},
+		{"GET", "", "/files/other/secret", 404}, {"GET", "", "/files/", 404}, {"GET", "", "/hunt?name=../..", 404},
+		{"GET", "rebound.test", "/", 403}, {"DELETE", "", "/files/second/", 405}, {"PUT", "", "/files/second/run.json", 405},
+	} {
+		request, err := http.NewRequest(c.method, address+c.path, nil)
+		check(t, err)
+		request.Host = c.host
+		answer, err := http.DefaultClient.Do(request)
+		check(t, err)
+		body, _ := io.ReadAll(answer.Body)
+		answer.Body.Close()
+		if answer.StatusCode != c.status || strings.Contains(string(body), "secret") {
+			t.Errorf("%s %s: %s: %s", c.method, c.path, answer.Status, body)
+		}
+	}
+	if listing(t, runs) != before {
+		t.Error("the store has changed")
+	}
+}
+
+func TestBrowser(t *testing.T) {
+	b := browser.Start(t)
+	address, runs := serve(t)
+	follow := func(selector string) { b.Navigate(func() { b.Click(`document.querySelector(%q)`, selector) }) }
+	showsMarkup := func() {
+		t.Helper()
+		if !browser.Eval[bool](b, `document.body.innerText.includes(%q) && !document.querySelector("img")`, markup) {
+			t.Errorf("%s does not show the markup as text", browser.Eval[string](b, `location.href`))
+		}
+		if errors := slices.DeleteFunc(b.Errors, func(e string) bool { return strings.Contains(e, "favicon") }); len(errors) > 0 {
+			t.Errorf("errors: %q", errors)
+		}
+		b.Errors = nil
+	}
+	for width, theme := range map[int]string{1280: "light", 390: "dark"} {
+		b.Screen(width, 800, theme)
+		b.Open(address)
+		flaws := b.Flaws()
+		showsMarkup()
+		follow("#hunts h2 a")
+		if showsMarkup(); len(flaws)+len(b.Flaws()) > 0 {
+			t.Errorf("%d px: %q", width, append(flaws, b.Flaws()...))
+		}
+	}
+
+	// The page of a run works in its sandbox, and cannot read the store.
+	follow(".groups a")
+	b.Await(`byId("count").textContent`)
+	b.Click(`document.querySelector("button[value='0']")`)
+	b.Await(`location.hash.startsWith("#t=")`)
+	showsMarkup()
+	if browser.Eval[bool](b, `origin !== "null" || fetch("/").then(() => true, () => false)`) {
+		t.Error("a stored page can read the store")
+	}
+
+	b.Open(address)
+	b.Click(`document.querySelector("[name=q]")`)
+	b.Navigate(func() { b.Press("7", "0", "Enter") })
+	b.Await(`document.querySelectorAll("#runs tbody tr").length === 1 && location.search.includes("q=70")`)
+	follow("#runs td:last-child a")
+	follow(`a[href$="log"]`)
+	showsMarkup()
+
+	// The static page still finds its runs after the store has moved.
+	check(t, os.Rename(runs, runs+"-artifact"))
+	static, _ := filepath.Glob(runs + "-artifact/" + store.HuntsName + "/*/" + HuntPageName)
+	b.Open("file://" + static[0])
+	showsMarkup()
+	follow(".groups a")
+	b.Await(`document.getElementById("explorer")`)
+}
