@@ -1,0 +1,111 @@
+package torture_test
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/internal/browser"
+	"github.com/torture-harness/torture/internal/short"
+)
+
+var picture = flag.Bool("picture", false, "draw docs/page.png anew, from the tutorial's first bug")
+
+// block matches a block of code, with the name of the file that the line before it gives, if any.
+var block = regexp.MustCompile("(?s)(?:as `([^`]+)`:\n\n)?```(\\w+)\n(.*?)```")
+
+// A reader follows the tutorial in a folder.
+type reader struct {
+	*testing.T
+	dir string
+}
+
+// TestTutorial does what docs/tutorial.md says. In its commands, a comment is a part of the output.
+func TestTutorial(t *testing.T) {
+	short.Skip(t, "two builds of a program")
+	t.Parallel()
+	r := reader{t, t.TempDir()}
+	for _, found := range block.FindAllStringSubmatch(text(t, "docs/tutorial.md"), -1) {
+		switch file, language, code := found[1], found[2], found[3]; language {
+		case "go":
+			r.save(file, code)
+		case "diff":
+			r.patch(code)
+		case "sh":
+			r.commands(code)
+		case "yaml": // its hunt is shortened
+			shorter := strings.NewReplacer("--seeds 1000000", "--seeds 2 --time-limit 10s", "${{ github.run_number }}", "7", "$GITHUB_STEP_SUMMARY", "summary.md")
+			r.commands(shorter.Replace(regexp.MustCompile(`\./shelf hunt .*`).FindString(code)) + "\n# 2 seeds:")
+		}
+	}
+	pages, _ := filepath.Glob(filepath.Join(r.dir, "runs/*-shrunk/report.html"))
+	if len(pages) != 1 || !regexp.MustCompile(`partition-\d+ drops added from`).MatchString(text(t, pages[0])) {
+		t.Fatalf("want one page in which a partition drops the message: %v", pages)
+	}
+	if *picture {
+		b := browser.Start(t)
+		b.Open("file://" + pages[0])
+		b.Screen(1100, browser.Eval[int](b, `Math.ceil(byId("evidence").getBoundingClientRect().bottom) + 40`), "light")
+		if err := os.WriteFile("docs/page.png", b.Screenshot(), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (r reader) save(name, content string) {
+	if err := os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o666); err != nil {
+		r.Fatal(err)
+	}
+}
+
+// patch applies a diff to replica.go.
+func (r reader) patch(diff string) {
+	var before, after string
+	for line := range strings.Lines(diff) {
+		if line[0] != '+' {
+			before += line[1:]
+		}
+		if line[0] != '-' {
+			after += line[1:]
+		}
+	}
+	source := text(r.T, filepath.Join(r.dir, "replica.go"))
+	if strings.Count(source, before) != 1 {
+		r.Fatalf("replica.go must have this once:\n%s", before)
+	}
+	r.save("replica.go", strings.Replace(source, before, after, 1))
+}
+
+// commands runs the lines of a script. The new module gets this tree in place of a published torture.
+func (r reader) commands(script string) {
+	output := ""
+	for line := range strings.Lines(script) {
+		line = strings.TrimSpace(line)
+		if want, isComment := strings.CutPrefix(line, "# "); isComment {
+			if !strings.Contains(output, want) {
+				r.Fatalf("the output lacks %q:\n%s", want, output)
+			}
+			continue
+		}
+		here, err := os.Getwd()
+		if strings.HasPrefix(line, "go mod init") {
+			line += ` && go mod edit -require "$TORTURE@v0.0.0" -replace "$TORTURE=$HERE" && cp "$HERE/go.sum" .`
+		}
+		cmd := exec.Command("sh", "-c", line)
+		cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "TORTURE="+strings.TrimSuffix(module, "/"), "HERE="+here)
+		out, ended := cmd.CombinedOutput()
+		output = string(out)
+		if exit := new(exec.ExitError); errors.As(ended, &exit) && exit.ExitCode() == 1 && strings.Contains(script, "# INVALID") {
+			ended = nil
+		}
+		if err := cmp.Or(err, ended); err != nil {
+			r.Fatalf("%s: %v\n%s", line, err, output)
+		}
+	}
+}
