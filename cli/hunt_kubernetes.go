@@ -47,7 +47,7 @@ type kubernetesFlags struct {
 }
 
 func (f *kubernetesFlags) add(cmd *cobra.Command, t targets.Target) {
-	if f.offered = !hasOwnFlag(t, "on "+podFlags); !f.offered {
+	if f.offered = !hasOwnFlag(t, "on shard known "+podFlags); !f.offered {
 		return
 	}
 	fs := cmd.Flags()

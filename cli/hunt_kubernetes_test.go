@@ -4,10 +4,12 @@ package cli
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -43,8 +45,8 @@ func startLocalPod(t *testing.T, args ...string) localPod {
 	return localPod{program, start(t, program, []string{"JOB_COMPLETION_INDEX=1"}, pod.Command, pod.ActionRun)}
 }
 
-func (p localPod) act(t *testing.T, action string) done {
-	d := start(t, p.program, nil, pod.Command, action).wait(t)
+func (p localPod) act(t *testing.T, action ...string) done {
+	d := start(t, p.program, nil, append([]string{pod.Command}, action...)...).wait(t)
 	if d.code != 0 {
 		t.Fatal(action, d.errors)
 	}
@@ -98,6 +100,34 @@ func TestPodStops(t *testing.T) {
 	if left, _ := os.ReadDir(hunts.Folder(runs, "test")); len(left) != 1 {
 		t.Errorf("want only the final record: %v", left)
 	}
+}
+
+// childOf returns the only child of a process.
+func childOf(t *testing.T, pid int) (child int) {
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for _, list := range lists {
+		text, _ := os.ReadFile(list) // a thread may have ended
+		if _, err := fmt.Sscan(string(text), &child); err == nil {
+			return child
+		}
+	}
+	t.Skip("the kernel lists no children of processes")
+	return 0
+}
+
+// A pod whose hunt crashes after a find ends only when that find has arrived.
+func TestPodKeepsTheFindsOfItsCrashedHunt(t *testing.T) {
+	t.Parallel()
+	p, runs := startLocalPod(t, shortHunt("--keep-going", "--seeds", "100000")...), t.TempDir()
+	p.collect(t, runs, func(s hunts.Standing) bool { return len(s.Runs()) > 0 })
+	if err := syscall.Kill(childOf(t, childOf(t, p.run.Process.Pid)), syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	p.collect(t, runs, func(hunts.Standing) bool { return exists(filepath.Join(p.program, "../..", pod.ScratchDir, "crashed")) })
+	var have []string
+	p.collect(t, runs, func(s hunts.Standing) bool { have = s.Runs(); return true }) // the record no longer changes
+	p.act(t, append([]string{pod.ActionSend}, have...)...)
+	p.run.wait(t).want(t, exitFailed, "waits to be collected", "without a result")
 }
 
 // Kubernetes must not count a shard without a result as complete.

@@ -53,8 +53,8 @@ func drawAnomaly(in Input, a checker.Anomaly) (d drawing) {
 	return s.intervals()
 }
 
-// findCulprit returns the index of the call that the checker could not place. Without one, it returns that
-// of the last record or successful call, since a call that fails late shows nothing.
+// findCulprit returns the index of the call that the checker could not place. Otherwise the culprit is
+// the last record or successful call, since a call that fails late shows nothing.
 func (s subject) findCulprit() (culprit int) {
 	unplaced, stated := fact.Unplaced.In(s.Facts)
 	rank := func(c histories.Span) int {

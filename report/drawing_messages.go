@@ -73,7 +73,7 @@ func (s subject) burstsOf(events []trace.Event) (all []*burst) {
 			first := events[last.own[0]]
 			sameStep := first.Kind == e.Kind && first.Node == e.Node && first.Time == e.Time && first.Ops == e.Ops
 			again := e.Kind == trace.Send && slices.ContainsFunc(last.own, func(j int) bool { return events[j].To == e.To })
-			joins = sameStep && messageType(first) == messageType(e) && !again
+			joins = sameStep && messageType(first) == messageType(e) && !again && (e.Kind == trace.Send || last.ends == nil)
 		}
 		if !joins {
 			all = append(all, new(burst))
@@ -87,16 +87,16 @@ func (s subject) burstsOf(events []trace.Event) (all []*burst) {
 	return all
 }
 
-// byRelevance returns the bursts that precede the op last, those first that explain the anomaly best.
+// byRelevance returns the bursts that precede the op last, the most relevant first.
 func (s subject) byRelevance(events []trace.Event, last int) (ranked []*burst) {
 	all := slices.DeleteFunc(s.burstsOf(events), func(b *burst) bool { return events[b.own[0]].Ops > last })
-	// pick ranks the first and the last few bursts that have a matching event.
-	pick := func(first, final int, match func(trace.Event) bool) {
+	// pick ranks some bursts that have a matching event: the first head of them, and the last tail.
+	pick := func(head, tail int, match func(trace.Event) bool) {
 		matching := slices.DeleteFunc(slices.Clone(all), func(b *burst) bool {
 			return !slices.ContainsFunc(slices.Concat(b.own, b.ends), func(i int) bool { return events[i].Ops <= last && match(events[i]) })
 		})
 		for i, b := range matching {
-			if (i < first || i >= len(matching)-final) && !slices.Contains(ranked, b) {
+			if (i < head || i >= len(matching)-tail) && !slices.Contains(ranked, b) {
 				ranked = append(ranked, b)
 			}
 		}
@@ -106,13 +106,13 @@ func (s subject) byRelevance(events []trace.Event, last int) (ranked []*burst) {
 		return e.Kind == trace.Deliver && e.To == node || e.Kind != trace.Deliver && e.Kind != trace.Drop && e.Node == node
 	}
 	calls, _ := s.nearCulprit(intervalsMax)
-	during := func(first, final int) {
+	during := func(head, tail int) {
 		for _, c := range slices.Backward(calls) {
 			node := s.node(c.Begin)
 			if c.Begin == c.End { // a record follows from the message before it
-				pick(0, final, func(e trace.Event) bool { return e.Kind == trace.Deliver && e.To == node && e.Ops <= c.Begin })
+				pick(0, tail, func(e trace.Event) bool { return e.Kind == trace.Deliver && e.To == node && e.Ops <= c.Begin })
 			} else {
-				pick(first, final, func(e trace.Event) bool { return at(node, e) && c.Begin < e.Ops && e.Ops <= lastOp(c) })
+				pick(head, tail, func(e trace.Event) bool { return at(node, e) && c.Begin < e.Ops && e.Ops <= lastOp(c) })
 			}
 		}
 	}

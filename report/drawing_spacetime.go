@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/trace"
@@ -15,6 +16,7 @@ import (
 const (
 	spaceTimeRows  = 28 // messages are added while the diagram has at most these rows
 	spaceTimeNodes = 9
+	momentMax      = 5 * time.Millisecond // events further apart get rows of their own, so that a delay shows
 )
 
 // A moment is a row of a space-time diagram: an op of the history, or events of the trace.
@@ -130,7 +132,9 @@ func withBursts(ops []moment, events []trace.Event, bursts []*burst, last int) (
 			alike := owner[j] == owner[i] && before.Kind == e.Kind && before.Fault == e.Fault && before.Why == e.Why
 			arrivesAtOnce := owner[j] == owner[i] && before.Kind == trace.Send && len(owner[i].own) == 1
 			syncsAtOnce := before.Kind == trace.Write && e.Kind == trace.Sync && before.Node == e.Node && j+1 == i
-			if alike || arrivesAtOnce || syncsAtOnce {
+			soon := e.Time.Duration()-events[all[n].events[0]].Time.Duration() < momentMax
+			duplicate := e.Message > 0 && slices.ContainsFunc(all[n].events, func(j int) bool { return events[j].Message == e.Message && events[j].Kind != trace.Send })
+			if (alike || arrivesAtOnce || syncsAtOnce) && soon && !duplicate {
 				all[n].events = append(all[n].events, i)
 				continue
 			}

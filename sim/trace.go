@@ -30,7 +30,8 @@ func parcelOf(from, to int32, body []byte) parcel {
 }
 
 // Trace makes w call note for each message between nodes, and for each write and sync. An event's Ops
-// counts only the ops that Wait has yet to return. Trace is meant for short runs, since w then keeps all messages.
+// counts the ops that Wait has yet to return, so the caller adds those that it has recorded.
+// Trace is meant for short runs, since w then keeps all messages.
 func (w *World) Trace(note func(trace.Event)) {
 	w.tracer = &tracer{note: note, numbers: map[parcel]int{}}
 }
@@ -50,7 +51,7 @@ func (w *World) traceDisk(m *machine, e *node.Effect) {
 	}
 }
 
-// traceSend reports a message, and its loss if no copy will arrive. d has decided that.
+// traceSend reports a message, and its loss if no copy will arrive. d are the dice of the message's fate.
 func (w *World) traceSend(from, to int32, body []byte, copies int, d dice) {
 	t := w.tracer
 	t.sent++
@@ -65,7 +66,7 @@ func (w *World) traceSend(from, to int32, body []byte, copies int, d dice) {
 	if copies > 0 {
 		return
 	}
-	// The first number of d decides on a loss. Each test gets a copy of d, and so the same number.
+	// The link's draw is repeated on a copy of d, to tell a fault's loss from that of the network.
 	loses := func(d dice, probability float64) bool { return d.chance(probability) }
 	drop := trace.Event{Kind: trace.Drop, Why: "the network lost it"}
 	if l := w.link(from, to); !loses(d, l.losing()) {

@@ -32,7 +32,7 @@ const (
 	Contested Value[Text] = "contested"
 	// CounterMin is the least value that a counter had when a read of a smaller one began.
 	CounterMin Value[int64] = "counter-min"
-	// Total is the sum that the balances in the read of the anomaly's last op must have.
+	// Total is the expected sum of all balances: the declared one, or that of the first read.
 	Total Value[int64] = "total"
 	// Cycle has transactions of which each must precede the next, and the last the first.
 	Cycle Value[[]Dependency] = "cycle"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/plural"
 )
 
@@ -18,30 +19,40 @@ const transfersMax = 6 // transfers that are listed below a wrong sum
 
 // balances returns the accounts that the read i has returned, and their sum.
 func (c *cluster) balances(i int) (accounts map[string]int64, sum int64) {
-	if accounts = decode[map[string]int64](c.h.Value(i)); accounts == nil {
-		accounts = map[string]int64{}
-		for n, amount := range decode[[]int64](c.h.Value(i)) {
-			accounts[strconv.Itoa(n)] = amount
+	raw := decode[map[string]json.RawMessage](c.h.Value(i))
+	if raw == nil {
+		raw = map[string]json.RawMessage{}
+		for n, amount := range parts(c.h.Value(i)) {
+			raw[strconv.Itoa(n)] = amount
 		}
 	}
-	for _, amount := range accounts {
-		sum += amount
+	accounts = map[string]int64{}
+	for account, amount := range raw {
+		accounts[account] = whole(amount)
+		sum += accounts[account]
 	}
 	return accounts, sum
 }
 
-// wrongSum tells by how much the balances of a read are off, and the last right read before it.
+// whole returns a whole number in any spelling that the checker accepts, such as 50.0, or else 0.
+func whole(number json.RawMessage) int64 {
+	n, _ := jsontext.Integer(number)
+	return n
+}
+
+// wrongSum tells the sum of a read, and how its balances have changed since the last read with the expected total.
 func wrongSum(s *scene) []string {
 	total, ok := fact.Total.In(s.Facts)
 	if !ok || !s.onlyClients() {
 		return nil
 	}
 	got, sum := s.balances(s.last)
-	off := fmt.Sprintf("%d too little", total-sum)
-	if sum > total {
-		off = fmt.Sprintf("%d too much", sum-total)
+	// Without a declared total, the first read has set it, and either read may be the wrong one.
+	standard := "the declared total is"
+	if len(s.ops) > 1 {
+		standard = "the first read, " + s.at(s.ops[0]) + ", had"
 	}
-	told := []string{capital(fmt.Sprintf("%s answered “read” %s with balances that sum to %d instead of %d, which is %s", s.actor(s.last), s.at(s.last), sum, total, off))}
+	told := []string{capital(fmt.Sprintf("%s answered “read” %s with balances that sum to %d, but %s %d", s.actor(s.last), s.at(s.last), sum, standard, total))}
 	right := s.lastRightRead(total)
 	if right < 0 {
 		return told
@@ -57,12 +68,12 @@ func wrongSum(s *scene) []string {
 		return told
 	}
 	s.first = min(s.first, s.begin(right))
-	return append(told, fmt.Sprintf("Since the last right read, %s %s, account %s", s.party(right, "on"), s.at(right), list(changes)))
+	return append(told, fmt.Sprintf("Since the last read of %d, %s %s, account %s", total, s.party(right, "on"), s.at(right), list(changes)))
 }
 
-// lastRightRead returns the op of the last read of the anomaly's bank before its own that has the right total, or -1.
+// lastRightRead returns the op of the last read with that total that ended before the anomaly's read began, or -1.
 func (s *scene) lastRightRead(total int64) int {
-	for i := s.last - 1; i >= 0; i-- {
+	for i := s.begin(s.last) - 1; i >= 0; i-- {
 		if s.reads(i) && s.h.KeyID(i) == s.h.KeyID(s.last) {
 			if _, sum := s.balances(i); sum == total {
 				return i
@@ -91,7 +102,7 @@ func (s *scene) transfers() []Sentence {
 		if !overlaps || s.h.F(c.Begin) != "transfer" || s.h.KeyID(c.Begin) != s.h.KeyID(s.last) {
 			continue
 		}
-		if amount := decode[struct{ Amount int64 }](s.h.Value(c.Begin)).Amount; amount == max(sum-total, total-sum) {
+		if amount := whole(decode[struct{ Amount json.RawMessage }](s.h.Value(c.Begin)).Amount); amount == max(sum-total, total-sum) {
 			matching = append(matching, c)
 		} else if c.Outcome != histories.Fail {
 			others = append(others, c)
@@ -108,7 +119,7 @@ func (s *scene) transfers() []Sentence {
 		}
 		text := s.actor(i) + " " + s.answer(i)
 		if slices.Contains(matching, c) {
-			text += ": exactly the difference"
+			text += fmt.Sprintf(": the sums differ by exactly %d", max(sum-total, total-sum))
 		}
 		steps = append(steps, Step{s.time(i), text})
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	faultsMax = 3                      // faults that are told for being near; one more if that is all of them
+	faultsMax = 3                      // the nearest faults are told; if there is only one more, all are
 	linesMax  = 6                      // faults in an explanation, with those of further kinds that struck the anomaly's nodes
 	together  = 500 * time.Millisecond // crashes that are this close, and overlap, are told as one
 )

@@ -11,6 +11,9 @@ import (
 // tells. Like sentences, its texts quote the system under test.
 func Involved(r Run, a checker.Anomaly) cast.Scene {
 	s := newScene(newCluster(r), a)
+	if !r.byJudge(a) {
+		s.events(templates[s.toldAs().Kind]) // it may find further nodes and ops, which decide on the faults
+	}
 	involved := cast.Scene{Actors: map[int]string{}, Nodes: sorted(s.nodes)}
 	for _, i := range s.ops {
 		if clear(s.named); s.node(i) != "" { // each label stands alone, so each has its role

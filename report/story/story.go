@@ -69,10 +69,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	if r.byJudge(s.Anomaly) {
 		return s.retoldFromJudge()
 	}
-	explained := s.Anomaly
-	if _, sole := s.failedWrite(); sole {
-		explained.Kind = "revived"
-	}
+	explained := s.toldAs()
 	told := s.events(templates[explained.Kind])
 	told = append(told, slices.Concat(sentences(s.damages()), s.faults())...)
 	rule := r.rule(explained)
@@ -86,6 +83,15 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 		}
 	}
 	return append(told, closing...)
+}
+
+// toldAs returns the anomaly with the kind whose template and rule explain it.
+func (s *scene) toldAs() checker.Anomaly {
+	a := s.Anomaly
+	if _, sole := s.failedWrite(); sole {
+		a.Kind = "revived"
+	}
+	return a
 }
 
 // ExplainedFirst returns a copy of the anomalies that begins with the one that Explain tells, if
