@@ -97,6 +97,8 @@ type Result struct {
 	// Unproven is the reason why a Valid verdict is no proof, with the remedy: the checker
 	// found no anomaly, but its search was incomplete. It is empty if the verdict is exact.
 	Unproven string `json:"unproven,omitempty"`
+	// ExcusedKinds are the kinds of the anomalies that Excuse or ExcuseSome has removed, also from parts.
+	ExcusedKinds []string `json:"excused,omitempty"`
 	// Table has the main numbers for the report. The first row has the column names.
 	Table [][]string `json:"table,omitempty"`
 	// properties that the checker judged, such as "message storms"
@@ -119,7 +121,6 @@ type Result struct {
 	otherwise    Verdict
 	whyOtherwise string   // reason of the verdict otherwise
 	judged       []string // copy of Checked in an Invalid part, because All moves Checked to the composed Result
-	excused      bool     // Excuse has removed an anomaly
 	timely       []string // kinds of anomalies that report slow nodes: Declaration.Timely of the checker
 }
 

@@ -110,6 +110,7 @@ func (r *Result) merge(part *Result) {
 	}
 	r.Checked = union(r.Checked, part.Checked)
 	r.Unchecked = union(r.Unchecked, part.Unchecked)
+	r.ExcusedKinds = union(r.ExcusedKinds, part.ExcusedKinds)
 	if part.Verdict == Invalid {
 		part.judged = part.Checked
 	}

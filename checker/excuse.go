@@ -35,7 +35,8 @@ func ExcuseSome(c Checker, late func(histories.History) string, explains func(hi
 		if !slices.ContainsFunc(r.Anomalies, e.covers) {
 			return r
 		}
-		e.all, r.excused = r.Anomalies, true
+		e.all = r.Anomalies
+		r.ExcusedKinds = union(r.ExcusedKinds, e.covered())
 		r.Anomalies = slices.DeleteFunc(slices.Clone(e.all), e.covers)
 		kept := slices.Concat(r.Anomalies, r.Permitted)
 		maps.DeleteFunc(r.Truncated, func(kind string, _ int) bool {
@@ -53,9 +54,9 @@ func ExcuseSome(c Checker, late func(histories.History) string, explains func(hi
 }
 
 // Excused reports whether Excuse or ExcuseSome has removed an anomaly from r or from one of
-// its parts. A Result that was decoded from JSON does not record this.
+// its parts.
 func (r Result) Excused() bool {
-	return r.excused || slices.ContainsFunc(r.Parts, Result.Excused)
+	return len(r.ExcusedKinds) > 0 || slices.ContainsFunc(r.Parts, Result.Excused)
 }
 
 // excuse holds the reason why nodes were slow, and the anomalies of one Result that it
