@@ -121,6 +121,7 @@ type Result struct {
 	otherwise    Verdict
 	whyOtherwise string   // reason of the verdict otherwise
 	judged       []string // copy of Checked in an Invalid part, because All moves Checked to the composed Result
+	settled      bool     // Findings has removed from Checked what a Vacuous verdict does not support
 	timely       []string // kinds of anomalies that report slow nodes: Declaration.Timely of the checker
 }
 

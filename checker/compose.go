@@ -16,8 +16,8 @@ import (
 //
 // The anomalies and files of the parts move to the combined Result, and so do the
 // properties that the parts list as Checked or Unchecked. Anomaly.Part names the part
-// that found an anomaly. If the verdict of a part is Unknown, its Checked properties
-// become Unchecked.
+// that found an anomaly. If the verdict of a part is Unknown or Vacuous, its Checked
+// properties become Unchecked.
 func All(name string, parts ...Checker) Checker {
 	return Func(func(ctx context.Context, h histories.History) Result {
 		all := Result{Checker: name}
@@ -104,9 +104,8 @@ func (r *Result) merge(part *Result) {
 		}
 		r.Truncated[kind] += n
 	}
-	if part.Verdict == Unknown && len(part.Parts) == 0 { // otherwise the phrases of its parts have moved already
-		part.Unchecked = append(part.Unchecked, part.Checked...)
-		part.Checked = nil
+	if part.claimsTooMuch() {
+		part.withdraw()
 	}
 	r.Checked = union(r.Checked, part.Checked)
 	r.Unchecked = union(r.Unchecked, part.Unchecked)
@@ -115,6 +114,18 @@ func (r *Result) merge(part *Result) {
 		part.judged = part.Checked
 	}
 	part.Anomalies, part.Permitted, part.Truncated, part.Files, part.Checked, part.Unchecked = nil, nil, nil, nil, nil, nil
+}
+
+// claimsTooMuch reports whether r is Unknown or Vacuous, and its Checked properties do not
+// reflect that yet. They do if r has its verdict from a part.
+func (r *Result) claimsTooMuch() bool {
+	inherited := slices.ContainsFunc(r.Parts, func(part Result) bool { return part.Verdict == r.Verdict })
+	return !inherited && (r.Verdict == Unknown || r.Verdict == Vacuous && !r.settled)
+}
+
+// withdraw moves the Checked properties of r to Unchecked.
+func (r *Result) withdraw() {
+	r.Unchecked, r.Checked = slices.Concat(r.Unchecked, r.Checked), nil
 }
 
 // union appends to a the elements of b that a lacks.

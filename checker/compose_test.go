@@ -183,3 +183,43 @@ func TestUnknownLookedAtNothing(t *testing.T) {
 		t.Errorf("%v, checked %q, unchecked %q", r.Verdict, r.Checked, r.Unchecked)
 	}
 }
+
+func TestVacuousPartClaimsNoProperty(t *testing.T) {
+	found := func(note func(*checker.Findings)) checker.Checker {
+		return checker.Func(func(context.Context, histories.History) checker.Result {
+			f := checker.Find(checker.Declaration{Name: "set", Kinds: []string{"lost", "no-read"}, Looks: "reads"})
+			f.Looked("adds")
+			note(f)
+			return f.Result()
+		})
+	}
+	overruled := func(c checker.Checker) checker.Checker {
+		return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+			r := c.Check(ctx, h)
+			r.Verdict = checker.Vacuous
+			return r
+		})
+	}
+	valid, both := found(func(*checker.Findings) {}), []string{"reads", "adds"}
+	lossy := found(func(f *checker.Findings) {
+		f.Addf("lost", nil, "7 is lost")
+		f.Vacuous("no final read")
+	})
+	for name, c := range map[string]struct {
+		part               checker.Checker
+		checked, unchecked []string
+	}{
+		"valid":           {valid, both, nil},
+		"invalid":         {lossy, both, nil},
+		"vacuous":         {found(func(f *checker.Findings) { f.Vacuous("no read") }), nil, both},
+		"empty":           {found(func(f *checker.Findings) { f.Emptyf("no-read", "no read") }), []string{"adds"}, nil},
+		"overruled":       {overruled(valid), nil, both},
+		"overruled parts": {overruled(checker.All("sets", valid)), nil, both},
+		"permitted":       {checker.Permit(checker.All("sets", lossy), func(checker.Anomaly) bool { return true }), nil, both},
+	} {
+		r := checker.All("run", checker.All("workload", c.part)).Check(t.Context(), histories.History{})
+		if !slices.Equal(r.Checked, c.checked) || !slices.Equal(r.Unchecked, c.unchecked) {
+			t.Errorf("%s: checked %q, unchecked %q", name, r.Checked, r.Unchecked)
+		}
+	}
+}

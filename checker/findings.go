@@ -50,7 +50,7 @@ func Find(d Declaration) *Findings {
 }
 
 // Looked adds a phrase to Result.Checked, which lists the properties judged. If the
-// verdict is Unknown, the phrase moves to Unchecked.
+// verdict is Unknown, or Vacuous by a call of Vacuous, the phrase moves to Unchecked.
 func (f *Findings) Looked(what string) { f.checked = append(f.checked, what) }
 
 // Skipped adds a phrase to Result.Unchecked: a property that the checker does not judge,
@@ -91,7 +91,8 @@ func (f *Findings) Addf(kind string, ops []int, format string, args ...any) {
 func (f *Findings) Omit(kind string, n int) { f.count[kind] += n }
 
 // Emptyf adds an anomaly that means that too little happened, such as no successful
-// read. If there are no other anomalies, the verdict is Vacuous.
+// read. If there are no other anomalies, the verdict is Vacuous. Result.Checked then
+// lacks Declaration.Looks, but keeps the phrases of Looked.
 func (f *Findings) Emptyf(kind string, format string, args ...any) {
 	f.emptied = true
 	f.notef(kind, nil, format, args...)
@@ -158,8 +159,12 @@ func (f *Findings) Result() Result {
 	if f.invalid {
 		r.Verdict, r.Why = Invalid, ""
 	}
-	if r.Verdict == Unknown {
-		r.Unchecked, r.Checked = append(r.Unchecked, r.Checked...), nil
+	switch {
+	case r.Verdict == Vacuous && f.emptied:
+		r.Checked = slices.DeleteFunc(slices.Clone(r.Checked), func(what string) bool { return what == f.by.Looks })
+		r.settled = true
+	case r.Verdict == Vacuous, r.Verdict == Unknown:
+		r.withdraw()
 	}
 	return r
 }

@@ -35,7 +35,7 @@ func Permit(c Checker, allowed func(Anomaly) bool) Checker {
 // rejudge recomputes the verdicts of r and its parts after some anomalies were removed.
 // The parameter evidence has the anomalies that remain. path says where r is in the whole
 // Result, such as "register/linearizable". rejudge returns the properties that are no
-// longer judged, because their checker's verdict became Unknown.
+// longer judged, because their checker's verdict became Unknown or Vacuous.
 func (r *Result) rejudge(path string, evidence []Anomaly) (open []string) {
 	if len(r.Parts) > 0 {
 		for i := range r.Parts {
@@ -47,7 +47,7 @@ func (r *Result) rejudge(path string, evidence []Anomaly) (open []string) {
 		if r.Verdict, r.Why = r.otherwise, r.whyOtherwise; r.Verdict == Unknown && r.Why == "" {
 			r.Verdict = Valid // the Result was not made by Findings, and has no anomalies left
 		}
-		if r.Verdict == Unknown {
+		if r.claimsTooMuch() {
 			open = slices.Concat(r.Checked, r.judged)
 		}
 	}

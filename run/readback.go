@@ -120,7 +120,7 @@ func readBackChecker(f string) checker.Checker {
 		if unread := a.unread(); len(unread) > 0 {
 			found.Vacuous(fmt.Sprintf("no final read succeeded for %d of %s, such as %s: a lost write would not show. Try a longer --recovery or --timeout",
 				len(unread), plural.Count(len(a.written), "written key"), strings.Trim(unread[0], `"`)))
-		} else {
+		} else if len(a.written) > 0 {
 			found.Looked("a final read of every written key")
 		}
 		return found.Result()

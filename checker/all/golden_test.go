@@ -106,7 +106,9 @@ func TestGolden(t *testing.T) {
 			// Recovery looks at the nodes that there are in the end, and storm at
 			// messages that were counted, if at any.
 			idle := g.Checker == "recovery" || g.Checker == "storm" && len(r.Unchecked) > 0
-			if told := len(r.Checked) + len(r.Unchecked); !idle && (told == 0 || r.Verdict != checker.Unknown && len(r.Checked) == 0) || r.Verdict == checker.Unknown && len(r.Checked) > 0 {
+			judged := r.Verdict == checker.Valid || r.Verdict == checker.Invalid
+			silent := len(r.Checked) == 0 && (judged || len(r.Unchecked)+len(r.Anomalies) == 0)
+			if silent && !idle || !judged && len(r.Checked) > 0 {
 				t.Errorf("%v: says that it looked at %q, and not at %q", r.Verdict, r.Checked, r.Unchecked)
 			}
 			want := slices.Sorted(slices.Values(g.Anomalies))

@@ -347,7 +347,11 @@ func (a *availability) judge() {
 	}
 	a.silence.judge(a, reported)
 	if requests > 0 {
-		a.Looked("availability during faults")
+		if slices.ContainsFunc(a.h.Intervals(), func(v histories.Interval) bool { return v.Verified }) {
+			a.Looked("availability during faults")
+		} else {
+			a.Looked("availability without faults")
+		}
 		a.Stats["requests"] = requests
 	} else if len(a.o.Services) > 0 {
 		a.Skipped("availability during faults: no request was made in a clear state of the cluster")

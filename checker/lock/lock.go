@@ -25,7 +25,6 @@ func declareLock() checker.Declaration {
 		Name:  "lock",
 		Doc:   "a lock that its holder releases: acquire, release; one lock for each key",
 		Kinds: kinds.Names("lock"),
-		Looks: "releases, against the acquires of their process",
 		New: checker.BindChecked(func(o Options) (checker.Checker, error) {
 			return New(o), o.validate()
 		}),
@@ -187,6 +186,9 @@ func (s *sweep) conclude() {
 		}
 	}
 	s.Stats["acquires"], s.Stats["releases"] = s.acquires, s.releases
+	if s.releases > 0 {
+		s.Looked("releases, against the acquires of their process")
+	}
 	switch {
 	case s.LeaseTime > 0:
 		s.Looked(fmt.Sprintf("mutual exclusion for the first %v of each lease", s.LeaseTime))

@@ -143,9 +143,9 @@ func TestCoverage(t *testing.T) {
 		ops, stat    string
 		n, unchecked int
 	}{
-		{New(Options{Fenced: true}), "0 ok acquire 1", "accepted", 0, 1},
-		{New(Options{Fenced: true}), "0 ok acquire 1; 0 ok write 1", "accepted", 1, 0},
-		{Election(), `0 ok write {"term":1}`, "acknowledged", 1, 1},
+		{New(Options{Fenced: true}), "0 ok acquire 1; 0 ok release 1; 1 ok acquire 2", "accepted", 0, 1},
+		{New(Options{Fenced: true}), "0 ok acquire 1; 0 ok write 1; 0 ok release 1; 1 ok acquire 2", "accepted", 1, 0},
+		{Election(), `0 ok write {"term":1}`, "acknowledged", 1, 2}, // vacuous
 		{Election(), `0 ok write {"term":1}; 0 ok write {"term":1}`, "acknowledged", 2, 0},
 	} {
 		r := test.checker.Check(t.Context(), checkertest.ReadJSON(t, lines(test.ops)))
