@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/external"
 	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -38,10 +39,10 @@ func (f *runFlags) declareRunning() (system.System, error) {
 		return s, fmt.Errorf("--at: %w", err)
 	}
 	f.nemesis, f.m.FirstKey = "none", realsystem.NewFirstKey()
-	workload := ownSystem().WorkloadOf(f.m.Workload, "")
-	weakModel := f.m.Model != "" && workload != "register" // no model of registers needs the replicas to converge
+	traits := workload.Of("", ownSystem().WorkloadOf(f.m.Workload, ""))
+	weakModel := f.m.Model != "" && !traits.Registers
 	if mayLag := f.programs.generator != "" || weakModel && len(s.Nodes) > 1; !mayLag {
-		f.m.Recovery = cmp.Or(f.m.Recovery, external.Recovery(workload))
+		f.m.Recovery = cmp.Or(f.m.Recovery, external.Recovery(traits))
 	}
 	return s, f.system.nodes.Apply(s.Nodes)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -51,13 +52,10 @@ func System(addresses []string) (system.System, error) {
 	return s, errors.Join(errs...)
 }
 
-// immediate are the workloads whose guarantees hold at any moment, and not only after some time.
-var immediate = []string{"register", "cas", "set", "append", "list-append", "rw-register", "bank", "long-fork", "lock", "unique-ids"}
-
 // Recovery returns the default pause before the final operations of a workload. Without faults,
 // only a system that may lag needs one. The result 0 stands for the usual pause.
-func Recovery(workload string) time.Duration {
-	if slices.Contains(immediate, workload) {
+func Recovery(t workload.Traits) time.Duration {
+	if t.Immediate {
 		return 100 * time.Millisecond
 	}
 	return 0

@@ -54,6 +54,22 @@ func talksElsewhere(h histories.History, nodes []string) string {
 		"Make it connect only to the addresses in its requests, and not to one that the system advertises. Turn its cache off"
 }
 
+// span is a fault with its place in the history.
+type span struct {
+	histories.Interval
+	fault nemesis.Fault
+}
+
+// faultSpans returns the faults of h in the order of their injection.
+func faultSpans(h histories.History) (spans []span) {
+	for _, v := range h.Intervals() {
+		if s := (span{Interval: v}); json.Unmarshal(v.Value, &s.fault) == nil {
+			spans = append(spans, s)
+		}
+	}
+	return spans
+}
+
 // A halt is a range of indices in which a node executed nothing.
 type halt struct{ from, to int }
 

@@ -43,6 +43,8 @@ type Outcome struct {
 	// For a user's system: common defects that had a chance to show, and those that need other flags.
 	Finds  []string `json:"finds,omitempty"`
 	Misses []string `json:"misses,omitempty"`
+	// IDs of the common defects that had a chance to show; a simulated run has none
+	Exposed []string `json:"exposed,omitempty"`
 
 	History histories.History `json:"-"` // the recorded history
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
@@ -129,7 +131,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, !slow, o.Extended != "")
 	o.Unpromised = tr.Unpromised()
 	o.Explanation = report.Explanation(o.Input())
-	o.Finds, o.Misses = sensitivity(tr, h)
+	o.noteClaims(tr, h)
 	var b bytes.Buffer
 	err = report.HTML(&b, o.Input())
 	return b.Bytes(), err

@@ -94,18 +94,15 @@ func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 		seed := q.take()
 		seeds, leads = append(seeds, seed), append(leads, p.leadOf(seed))
 		o := &conduct.Outcome{Verdict: checker.Valid}
-		switch {
-		case len(seeds) == 1:
-			o.Verdict = checker.Vacuous
-		case p.leadOf(seed) == 1:
-			o.Misses = []string{"writes acknowledged before fsync (--nemesis power)"}
+		if l := p.leadOf(seed); l >= 0 && len(seeds) > 1 {
+			o.Exposed = []string{string(p.leads[l].defect)}
 		}
 		q.done(seed, o)
 	}
-	if want := []int{0, 0, 1, 1, 2, 3, 4, 5, 6}; !slices.Equal(leads[:len(want)], want) {
+	if want := []int{0, 1, 2, 3, 4, 5, 6, 0, 1}; !slices.Equal(leads[:len(want)], want) {
 		t.Errorf("leads %v, want %v first", leads, want)
 	}
-	if c := q.coverage(); len(c.Had) != 6 || !slices.Equal(c.Lacked, []string{"writes acknowledged before fsync"}) {
+	if c := q.coverage(); len(c.Had) != 7 || !slices.Equal(c.Lacked, []string{"answers that race with their fsync"}) {
 		t.Errorf("coverage %+v", c)
 	}
 	slices.Sort(seeds)
@@ -113,6 +110,28 @@ func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 		if seed != share.Seed(i) {
 			t.Fatalf("the seeds are %v", seeds)
 		}
+	}
+}
+
+func TestHuntClaimsOnlyWhatItsRunsExposed(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{})
+	q := newQueue(p, hunts.Share{Stride: 1, Seeds: 30})
+	for i := range 29 {
+		q.done(q.take(), []*conduct.Outcome{nil, {Verdict: checker.Valid}, {Verdict: checker.Invalid}}[i%3])
+	}
+	if c := q.coverage(); c.Had != nil {
+		t.Errorf("verdicts alone give %+v", c)
+	}
+	q.done(q.take(), &conduct.Outcome{Verdict: checker.Valid, Exposed: []string{"bad-shutdown", "memory-only"}})
+	if c := q.coverage(); !slices.Equal(c.Had, []string{"state kept only in memory", "failures of an orderly shutdown"}) {
+		t.Errorf("coverage %+v", c)
+	}
+}
+
+func TestUnsyncedWritesGetCrashPoints(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{})
+	if m := p.Manifest(1); !slices.Equal(m.Nemesis, []string{"power"}) || m.Aim != atAll || !slices.Equal(m.Triggers, []string{"disk"}) {
+		t.Errorf("seed 1: %+v", m)
 	}
 }
 

@@ -3,26 +3,25 @@ package clusters
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 )
 
 // A lead is a common defect, with the faults that give it a chance to show.
 type lead struct {
-	defect string
+	defect workload.Defect
 	needs  nemesis.Kind
 	helps  nemesis.Kind // a further kind, if the hunt has it
 	aim    string
-	points bool   // crashes fall at crash points
-	brief  bool   // faults are short, so that a run has many
-	busy   bool   // the load is high, so that a fault meets writes in progress
-	claim  string // the beginning of its name in conduct.Outcome.Misses; "": a run does not report it
+	points bool // crashes fall at crash points
+	brief  bool // faults are short, so that a run has many
+	busy   bool // the load is high, so that a fault meets writes in progress
+	// narrow is a variant of the defect that needs crash points. The runs have them if the settings allow it.
+	narrow workload.Defect
 }
 
 // Values of --aim. atAll is also one of --budget.
@@ -33,18 +32,18 @@ const busyRate = 400
 
 // allLeads has the most common defects first.
 var allLeads = []lead{
-	{defect: "answers of a cut-off node", needs: nemesis.Partition, aim: atLeader, claim: "writes acknowledged by a cut-off"},
-	{defect: "writes acknowledged before fsync", needs: nemesis.Power, aim: atAll, busy: true, claim: "writes acknowledged before fsync"},
-	{defect: "state kept only in memory", needs: nemesis.Kill, aim: atAll, busy: true, claim: "state kept only in memory"},
-	{defect: "writes lost in a failover", needs: nemesis.Kill, aim: atLeader, busy: true},
-	{defect: "answers of a node that was paused", needs: nemesis.Pause, aim: atLeader},
-	{defect: "failures of an orderly shutdown", needs: nemesis.Stop},
-	{defect: "files that a crash leaves half updated", needs: nemesis.Power, helps: nemesis.Kill, points: true, brief: true},
-	{defect: "ignored errors of a disk", needs: nemesis.Disk, helps: nemesis.Power, brief: true},
-	{defect: "leases by the time of day", needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
-	{defect: "unnoticed damage to a file", needs: nemesis.Corrupt},
-	{defect: "failures while the members change", needs: nemesis.Membership, busy: true},
-	{defect: "failures during maintenance", needs: nemesis.Maintenance, busy: true, brief: true},
+	{defect: workload.CutOffAnswers, needs: nemesis.Partition, aim: atLeader},
+	{defect: workload.NoSync, narrow: workload.LateSync, needs: nemesis.Power, aim: atAll, busy: true},
+	{defect: workload.MemoryOnly, needs: nemesis.Kill, aim: atAll, busy: true},
+	{defect: workload.LossyFailover, needs: nemesis.Kill, aim: atLeader, busy: true},
+	{defect: workload.PausedAnswers, needs: nemesis.Pause, aim: atLeader},
+	{defect: workload.BadShutdown, needs: nemesis.Stop},
+	{defect: workload.TornFiles, needs: nemesis.Power, helps: nemesis.Kill, points: true, brief: true},
+	{defect: workload.IgnoredDiskError, needs: nemesis.Disk, helps: nemesis.Power, brief: true},
+	{defect: workload.WallClockLeases, needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
+	{defect: workload.UnnoticedDamage, needs: nemesis.Corrupt},
+	{defect: workload.BadMembership, needs: nemesis.Membership, busy: true},
+	{defect: workload.BadMaintenance, needs: nemesis.Maintenance, busy: true, brief: true},
 }
 
 // adapt returns l for the target and the given settings, and reports whether they allow it. A planted
@@ -57,7 +56,9 @@ func (p *Plan) adapt(l lead) (lead, bool) {
 	if l.aim == atLeader && p.target.Primary == "" {
 		l.aim = atOne
 	}
-	ruledOut := l.aim == atAll && !p.mayStopAll() || l.points && (!p.ownsDisks() || p.given.Triggers != nil)
+	mayUsePoints := p.ownsDisks() && p.given.Triggers == nil
+	ruledOut := l.aim == atAll && !p.mayStopAll() || l.points && !mayUsePoints
+	l.points = l.points || l.narrow != "" && mayUsePoints
 	return l, has(l.needs) && !ruledOut && p.given.Bug == ""
 }
 
@@ -83,8 +84,10 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	return p.complete(m, seed, source(seed, "lead", 0))
 }
 
-// hadChance reports whether the defect could have shown in o, a run that followed l.
-func (l lead) hadChance(o *conduct.Outcome) bool {
-	missed := slices.ContainsFunc(o.Misses, func(miss string) bool { return l.claim != "" && strings.HasPrefix(miss, l.claim) })
-	return o.Verdict == checker.Invalid || o.Verdict == checker.Valid && !missed
+// defects returns the defects at which the runs of l aim.
+func (l lead) defects() []workload.Defect {
+	if l.narrow == "" {
+		return []workload.Defect{l.defect}
+	}
+	return []workload.Defect{l.defect, l.narrow}
 }

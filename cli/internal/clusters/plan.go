@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/system"
@@ -39,9 +40,9 @@ func NewPlan(t targets.Target, given store.Manifest, steady bool, check func(sto
 	if steady {
 		return p, check(given)
 	}
-	for _, workload := range p.givenWorkloads() {
+	for _, name := range p.givenWorkloads() {
 		m := given
-		m.Workload = workload
+		m.Workload = name
 		if err := check(m); err != nil {
 			return nil, err
 		}
@@ -157,7 +158,7 @@ func (p *Plan) complete(m store.Manifest, seed uint64, r *rand.Rand) store.Manif
 	interval := time.Duration(magnitude(r, 1, 3) * float64(time.Second)).Round(100 * time.Millisecond)
 	rate, share := pick(r, 0, math.Round(magnitude(r, 50, busyRate))), pick(r, 0.2, 0.5, 0.8)
 	m.Interval, m.Rate = cmp.Or(m.Interval, interval), cmp.Or(m.Rate, rate)
-	if registers := m.Workload == "register" || m.Workload == "cas"; registers && m.ReadShare == nil && r.IntN(2) == 0 {
+	if workload.Of("", m.Workload).Registers && m.ReadShare == nil && r.IntN(2) == 0 {
 		m.ReadShare = &share
 	}
 	switch {

@@ -1,7 +1,11 @@
 package clusters
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -19,22 +23,24 @@ type queue struct {
 	next  int          // all earlier positions are taken
 	taken map[int]bool // later positions that are taken
 	leads []leadState  // by the index in plan.leads
+
+	exposed map[workload.Defect]bool // by any run so far
 }
 
 type leadState struct {
 	tries, running int
-	hadChance      bool
+	hadChance      bool // one of its own runs has exposed all of its defects
 }
 
 func newQueue(p *Plan, share hunts.Share) *queue {
-	return &queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads))}
+	return &queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads)), exposed: map[workload.Defect]bool{}}
 }
 
 // take returns the next seed. The caller must not take more seeds than the share has.
 func (q *queue) take() uint64 {
-	chosen, urgent := q.next, len(q.leads)
+	chosen, urgent := q.next, -1
 	for i := q.next; i < min(q.next+lookahead, q.share.Seeds); i++ {
-		if l := q.plan.leadOf(q.share.Seed(i)); l >= 0 && l < urgent && !q.taken[i] && q.leads[l].due() {
+		if l := q.plan.leadOf(q.share.Seed(i)); l >= 0 && !q.taken[i] && q.leads[l].due() && (urgent < 0 || q.precedes(l, urgent)) {
 			chosen, urgent = i, l
 		}
 	}
@@ -49,22 +55,39 @@ func (q *queue) take() uint64 {
 	return seed
 }
 
+// precedes reports whether the lead a goes before b. Second tries come after all first ones, since
+// the workload or the cluster may be unable to expose a defect.
+func (q *queue) precedes(a, b int) bool {
+	return cmp.Or(cmp.Compare(q.leads[a].tries, q.leads[b].tries), cmp.Compare(a, b)) < 0
+}
+
 func (s leadState) due() bool { return !s.hadChance && s.running == 0 && s.tries < leadTries }
 
 // done notes the end of a seed's run. o is nil if it has no outcome.
 func (q *queue) done(seed uint64, o *conduct.Outcome) {
+	var exposed []string
+	if o != nil {
+		exposed = o.Exposed
+	}
+	for _, id := range exposed {
+		q.exposed[workload.Defect(id)] = true
+	}
 	if l := q.plan.leadOf(seed); l >= 0 {
+		missed := func(d workload.Defect) bool { return !slices.Contains(exposed, string(d)) }
 		q.leads[l].running--
-		q.leads[l].hadChance = q.leads[l].hadChance || o != nil && q.plan.leads[l].hadChance(o)
+		q.leads[l].hadChance = q.leads[l].hadChance || !slices.ContainsFunc(q.plan.leads[l].defects(), missed)
 	}
 }
 
+// coverage divides the defects of the leads into those that some run has exposed, and the others.
 func (q *queue) coverage() (c hunts.Coverage) {
-	for i, l := range q.plan.leads {
-		if q.leads[i].hadChance {
-			c.Had = append(c.Had, l.defect)
-		} else {
-			c.Lacked = append(c.Lacked, l.defect)
+	for _, l := range q.plan.leads {
+		for _, d := range l.defects() {
+			if q.exposed[d] {
+				c.Had = append(c.Had, d.Name())
+			} else {
+				c.Lacked = append(c.Lacked, d.Name())
+			}
 		}
 	}
 	return c

@@ -1,4 +1,4 @@
-package conduct
+package workload
 
 import (
 	"slices"
@@ -37,18 +37,18 @@ func TestChancesOfSessions(t *testing.T) {
 			t.Fatal(err)
 		}
 		for model, want := range c.finds {
-			if finds, misses := sensitivityOf("register", model, h, tr.Nodes...); !slices.Equal(finds, want) {
+			if finds, misses := claimsOf("register", model, h, tr.Nodes...); !slices.Equal(finds, want) {
 				t.Errorf("%s as %s: finds %q, want %q; misses %q", c.target.Name, model, finds, want, misses)
 			}
 		}
 	}
 
-	cut := told(t, "+cut write:n2:x read:n1:x write:n1:y read:n2:y -cut")
-	if finds, _ := sensitivityOf("register", "linearizable", cut, "n1", "n2", "n3"); len(finds) != 3 {
+	cut := told(t, "+cut write:n2:x read:n1:x? write:n1:y? read:n2:y -cut read:n1:x")
+	if finds, _ := claimsOf("register", "linearizable", cut, "n1", "n2", "n3"); len(finds) != 3 {
 		t.Errorf("a partition finds %q as linearizable", finds)
 	}
-	finds, misses := sensitivityOf("register", "causal", cut, "n1", "n2", "n3")
-	if finds != nil || !strings.Contains(strings.Join(misses, "\n"), "stale reads at a cut-off node (--nemesis partition --aim one --model linearizable)") {
+	finds, misses := claimsOf("register", "causal", cut, "n1", "n2", "n3")
+	if !slices.Equal(finds, []string{NoReconnect.Name()}) || !strings.Contains(strings.Join(misses, "\n"), "stale reads at a cut-off node (--nemesis partition --aim one --model linearizable)") {
 		t.Errorf("a partition finds %q as causal, and misses %q", finds, misses)
 	}
 }

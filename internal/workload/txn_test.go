@@ -1,34 +1,12 @@
-package conduct
+package workload
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/targets"
 )
-
-func TestEveryWorkloadHasAProfile(t *testing.T) {
-	for _, name := range targets.OfSystem(system.System{}).WorkloadNames() {
-		if _, ok := profiles[name]; !ok {
-			t.Errorf("profiles lacks the workload %s", name)
-		}
-	}
-}
-
-// txnValue returns the transaction of steps such as r1,w2,a3.
-func txnValue(steps string) []byte {
-	var all []string
-	for s := range strings.SplitSeq(steps, ",") {
-		all = append(all, fmt.Sprintf(map[byte]string{'r': `["r",%s,null]`, 'w': `["w",%s,7]`, 'a': `["append",%s,7]`}[s[0]], s[1:]))
-	}
-	return []byte("[" + strings.Join(all, ",") + "]")
-}
 
 // overlapping returns a history of groups such as "r1,w1 w2 | r2". All transactions of a group
 // overlap. One that ends with ! is aborted, and one with ? is refused.
@@ -55,11 +33,6 @@ func overlapping(t *testing.T, groups string) histories.History {
 	return b.History()
 }
 
-func sensitivityOf(workload, model string, h histories.History, nodes ...string) (finds, misses []string) {
-	m := store.Manifest{Services: []string{"db"}, Model: model, Clients: 10}
-	return sensitivity(&run.Trial{Manifest: m, Workload: targets.Workload{Name: workload}, Nodes: nodes}, h)
-}
-
 func TestChancesOfIsolation(t *testing.T) {
 	for _, c := range []struct{ workload, model, groups, finds, miss string }{
 		{"list-append", "serializable", "r1,a1 r1,a1", "lost updates", "write skew (--clients 20 --rate 1e6)"},
@@ -80,7 +53,7 @@ func TestChancesOfIsolation(t *testing.T) {
 		{"long-fork", "prefix", "w1 w3 r1,r2 r1,r2", "", ""},
 		{"long-fork", "parallel-snapshot-isolation", "w1 w2 r1,r2 r1,r2", "", "long forks (--model snapshot-isolation)"},
 	} {
-		finds, misses := sensitivityOf(c.workload, c.model, overlapping(t, c.groups), "n1")
+		finds, misses := claimsOf(c.workload, c.model, overlapping(t, c.groups), "n1")
 		if strings.Join(finds, ", ") != c.finds || c.miss != "" && !slices.Contains(misses, c.miss) {
 			t.Errorf("%+v: finds %q, misses %q", c, finds, misses)
 		}
@@ -90,17 +63,17 @@ func TestChancesOfIsolation(t *testing.T) {
 func TestChancesOfTransactionsAtACutOffNode(t *testing.T) {
 	const stale, lone = "stale reads at a cut-off node", "writes acknowledged by a cut-off node"
 	for _, c := range []struct{ workload, model, words, finds string }{
-		{"append", "", "txn:n2:a1 txn:n1:r2,r1", stale},
-		{"append", "", "txn:n2:a1 txn:n1:r2", ""},
-		{"list-append", "strict-serializable", "txn:n2:a1 txn:n1:r1,a2", ""},
-		{"list-append", "strict-serializable", "txn:n1:a1 txn:n2:r1,a2", lone},
-		{"list-append", "serializable", "txn:n2:a1 txn:n1:r1 txn:n1:a2 txn:n2:r2", ""},
-		{"list-append", "serializable", "txn:n1:a1,r1 txn:n2:a1,r1", lone},
-		{"rw-register", "strict-serializable", "txn:n1:w1 txn:n2:r1", lone},
-		{"rw-register", "strict-serializable", "txn:n1:w1 txn:n2:w1,r1", ""},
-		{"rw-register", "serializable", "txn:n1:w1 txn:n2:r1", ""},
+		{"append", "", "txn:n2:a1 txn:n1:r2,r1?", stale},
+		{"append", "", "txn:n2:a1 txn:n1:r2?", ""},
+		{"list-append", "strict-serializable", "txn:n2:a1 txn:n1:r1,a2?", ""},
+		{"list-append", "strict-serializable", "txn:n1:a1? txn:n2:r1,a2", lone},
+		{"list-append", "serializable", "txn:n2:a1 txn:n1:r1? txn:n1:a2? txn:n2:r2", ""},
+		{"list-append", "serializable", "txn:n1:a1,r1? txn:n2:a1,r1", lone},
+		{"rw-register", "strict-serializable", "txn:n1:w1? txn:n2:r1", lone},
+		{"rw-register", "strict-serializable", "txn:n1:w1? txn:n2:w1,r1", ""},
+		{"rw-register", "serializable", "txn:n1:w1? txn:n2:r1", ""},
 	} {
-		finds, _ := sensitivityOf(c.workload, c.model, told(t, "+cut "+c.words+" -cut"), "n1", "n2", "n3")
+		finds, _ := claimsOf(c.workload, c.model, told(t, "+cut "+c.words+" -cut"), "n1", "n2", "n3")
 		if finds = slices.DeleteFunc(finds, func(d string) bool { return d != stale && d != lone }); strings.Join(finds, ", ") != c.finds {
 			t.Errorf("%+v: finds %q", c, finds)
 		}

@@ -1,4 +1,4 @@
-package conduct
+package workload
 
 import (
 	"encoding/json"
@@ -10,33 +10,36 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// An isolationDefect is a common failure of isolation, with the overlap of transactions that it needs.
-type isolationDefect struct {
-	name  string
-	kind  string // of its anomaly
-	model string // a common model that forbids it
-	// possible reports whether it could have shown in the transaction t. others were in progress
-	// when t began.
-	possible func(t footprint, others []footprint) bool
+// An overlap reports whether a defect of isolation could have shown in the transaction t. others were
+// in progress when t began.
+type overlap func(t footprint, others []footprint) bool
+
+// isolation returns the rule of a defect of isolation. kind is that of its anomaly, and model is a
+// common one that forbids it. A workload without a model forbids all of its defects.
+func isolation(kind, model string, needed overlap) rule {
+	return func(e *evidence) (bool, string) {
+		var flags []string
+		if e.Model != "" && !e.forbids(kind) {
+			flags = append(flags, "--model "+model)
+		}
+		if !needed.occursIn(e.h, e.traits.footprint) {
+			flags = append(flags, fmt.Sprintf("--clients %d --rate 1e6", 2*max(e.Clients, 5)))
+		}
+		return flags == nil, strings.Join(flags, " ")
+	}
 }
 
-var (
-	dirtyReads = isolationDefect{"dirty reads", "G1b", "read-committed", inPair(func(a, b footprint) bool {
-		return a.committed && shares(a.reads, b.transient)
-	})}
-	lostUpdates = isolationDefect{"lost updates", "lost-update", "snapshot-isolation", inPair(func(a, b footprint) bool {
-		return shares(common(a.reads, a.writes), common(b.reads, b.writes))
-	})}
-	readSkew = isolationDefect{"read skew", "fractured-read", "snapshot-isolation", inPair(func(a, b footprint) bool {
-		return len(common(a.reads, b.ordered)) > 1
-	})}
-	writeSkew = isolationDefect{"write skew", "G2-item", "serializable", inPair(func(a, b footprint) bool {
-		return shares(a.reads, b.ordered) && shares(b.reads, a.ordered) && !shares(a.writes, b.writes)
-	})}
-	longForks = isolationDefect{"long forks", "long-fork", "snapshot-isolation", couldFork}
+func couldReadDirty(a, b footprint) bool { return a.committed && shares(a.reads, b.transient) }
 
-	isolationDefects = []isolationDefect{dirtyReads, lostUpdates, readSkew, writeSkew, longForks}
-)
+func couldLoseUpdate(a, b footprint) bool {
+	return shares(common(a.reads, a.writes), common(b.reads, b.writes))
+}
+
+func couldSkewReads(a, b footprint) bool { return len(common(a.reads, b.ordered)) > 1 }
+
+func couldSkewWrites(a, b footprint) bool {
+	return shares(a.reads, b.ordered) && shares(b.reads, a.ordered) && !shares(a.writes, b.writes)
+}
 
 // A footprint has the keys that a transaction touches, each once.
 type footprint struct {
@@ -94,7 +97,7 @@ func shares(a, b []string) bool {
 
 // inPair returns the condition that two transactions overlap and fit shape in either order. One of
 // them may have been aborted, since that is how a database prevents an anomaly.
-func inPair(shape func(a, b footprint) bool) func(footprint, []footprint) bool {
+func inPair(shape func(a, b footprint) bool) overlap {
 	return func(t footprint, others []footprint) bool {
 		return slices.ContainsFunc(others, func(u footprint) bool { return (t.committed || u.committed) && (shape(t, u) || shape(u, t)) })
 	}
@@ -124,14 +127,10 @@ func couldFork(t footprint, others []footprint) bool {
 // overlapMax is the number of transactions in progress with which a new one is compared.
 const overlapMax = 32
 
-// possibleIn reports for each defect whether the transactions of h overlapped so that it could show.
-func possibleIn(h histories.History, footprintOf func(histories.Op) footprint, defects []isolationDefect) []bool {
-	possible := make([]bool, len(defects))
+// occursIn reports whether some transactions of h overlap in this way.
+func (o overlap) occursIn(h histories.History, footprintOf func(histories.Op) footprint) bool {
 	var running []footprint
 	for s := range h.Spans() {
-		if !slices.Contains(possible, false) {
-			break
-		}
 		if s.Outcome != histories.OK && !aborted(h, s) {
 			continue
 		}
@@ -140,34 +139,15 @@ func possibleIn(h histories.History, footprintOf func(histories.Op) footprint, d
 			t.transient = t.writes
 		}
 		running = slices.DeleteFunc(running[max(0, len(running)-overlapMax):], func(u footprint) bool { return u.end < s.Begin })
-		for i, d := range defects {
-			possible[i] = possible[i] || d.possible(t, running)
+		if o(t, running) {
+			return true
 		}
 		running = append(running, t)
 	}
-	return possible
+	return false
 }
 
 // aborted reports whether a call has failed at a node that serves it.
 func aborted(h histories.History, s histories.Span) bool {
 	return s.Outcome == histories.Fail && !strings.HasPrefix(h.Error(s.End), histories.NotReceived) && h.Error(s.End) != string(system.NotLeader)
-}
-
-// noteIsolation returns the function for profile.own that notes the defects. A workload without a
-// model forbids them all.
-func noteIsolation(footprintOf func(histories.Op) footprint, defects ...isolationDefect) func(*chances) {
-	return func(c *chances) {
-		m := c.tr.Manifest
-		for i, possible := range possibleIn(c.h, footprintOf, defects) {
-			d := defects[i]
-			var flags []string
-			if m.Model != "" && !forbids(c.tr, d.kind) {
-				flags = append(flags, "--model "+d.model)
-			}
-			if !possible {
-				flags = append(flags, fmt.Sprintf("--clients %d --rate 1e6", 2*max(m.Clients, 5)))
-			}
-			c.note(flags == nil, d.name, strings.Join(flags, " "))
-		}
-	}
 }

@@ -1,0 +1,86 @@
+package workload
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+// A Run is a history with its result, and the settings that give both their meaning.
+type Run struct {
+	Target    string // empty for a user's system
+	Workload  string
+	Model     string
+	Nodes     []string
+	Leader    string // the role of a leader; empty if none is known
+	Clients   int
+	TimeLimit time.Duration
+	External  bool // the system was already running, so it can have no faults
+	Lenient   bool // the target permits some anomalies, so a wrong result may pass
+
+	History histories.History
+	Result  checker.Result
+}
+
+// Claims say which common defects a run has put to the test.
+type Claims struct {
+	Exposed []string // IDs of the defects that had a chance to show
+	Finds   []string // their names
+	Misses  []string // names of the others, each with advice for the next run
+}
+
+// Claims returns the claims that the history supports. A run that is neither valid nor invalid has
+// exposed nothing, since its checkers may have missed what the history shows.
+func (r Run) Claims() (c Claims) {
+	e := newEvidence(r)
+	for _, d := range particular {
+		if slices.Contains(e.traits.defects, d.id) {
+			c.add(e, d)
+		}
+	}
+	if e.traits.beyond != "" {
+		c.Misses = append(c.Misses, e.traits.beyond)
+	}
+	if r.External {
+		c.Misses = append(c.Misses, "all defects that need a fault (--compose in place of --at)")
+		return c
+	}
+	for _, d := range general {
+		c.add(e, d)
+	}
+	if len(r.Nodes) > 1 && r.Leader == "" {
+		c.Misses = append(c.Misses, "defects of a cut-off leader (if there is one: declare the probe leader, and pass --aim leader)")
+	}
+	if len(r.Nodes) > 1 && e.traits.oneKey {
+		c.Misses = append(c.Misses, "defects of other shards (if there are any: "+r.Workload+" has one key, and so tests one shard)")
+	}
+	return c
+}
+
+// add applies the rule of the defect d.
+func (c *Claims) add(e *evidence, d row) {
+	name := d.name
+	if e.Leader != "" && d.atLeader != "" {
+		name = d.atLeader
+	}
+	exposed, advice := d.rule(e)
+	judged := e.Result.Verdict == checker.Valid || e.Result.Verdict == checker.Invalid
+	if exposed && !judged {
+		exposed, advice = false, "a run with a verdict"
+	}
+	if exposed {
+		c.Exposed = append(c.Exposed, string(d.id))
+	}
+	relevant := d.under == nil || len(e.verified(d.under...)) > 0
+	feasible := advice != "" && !(e.External && strings.Contains(advice, "--nemesis"))
+	switch {
+	case d.summary:
+	case exposed:
+		c.Finds = append(c.Finds, name)
+	case relevant && feasible:
+		c.Misses = append(c.Misses, name+" ("+advice+")")
+	}
+}

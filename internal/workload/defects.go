@@ -1,0 +1,126 @@
+// Package workload has the table of common defects, and the traits of each workload. From these
+// and a history it derives the defects that a run has exposed: those that would have shown if the
+// system had them. Each such claim rests on events in the history, and never on the run's settings.
+package workload
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// A Defect is the ID of a common defect. Results store it, so it never changes.
+type Defect string
+
+// The defects that need a fault.
+const (
+	NoReconnect      Defect = "no-reconnect"
+	CutOffReads      Defect = "cut-off-reads"
+	CutOffWrites     Defect = "cut-off-writes"
+	CutOffAnswers    Defect = "cut-off-answers"
+	NoRestart        Defect = "no-restart"
+	MemoryOnly       Defect = "memory-only"
+	NoSync           Defect = "no-sync"
+	LateSync         Defect = "late-sync"
+	LossyFailover    Defect = "lossy-failover"
+	PausedAnswers    Defect = "paused-answers"
+	BadShutdown      Defect = "bad-shutdown"
+	TornFiles        Defect = "torn-files"
+	IgnoredDiskError Defect = "ignored-disk-error"
+	WallClockLeases  Defect = "wall-clock-leases"
+	UnnoticedDamage  Defect = "unnoticed-damage"
+	BadMembership    Defect = "bad-membership"
+	BadMaintenance   Defect = "bad-maintenance"
+)
+
+// The defects that are particular to some workloads.
+const (
+	missedOwnWrites Defect = "missed-own-writes"
+	earlyEffects    Defect = "early-effects"
+	dirtyReads      Defect = "dirty-reads"
+	lostUpdates     Defect = "lost-updates"
+	readSkew        Defect = "read-skew"
+	writeSkew       Defect = "write-skew"
+	longForks       Defect = "long-forks"
+	lostElements    Defect = "lost-elements"
+	redelivery      Defect = "redelivery"
+	overtaking      Defect = "overtaking"
+	abortedPolls    Defect = "aborted-polls"
+	partialCommits  Defect = "partial-commits"
+	skippedMessages Defect = "skipped-messages"
+	doubleGrants    Defect = "double-grants"
+	foreignReleases Defect = "foreign-releases"
+	lossyResumption Defect = "lossy-resumption"
+	earlyProgress   Defect = "early-progress"
+)
+
+// A rule reports whether a run has exposed a defect. Otherwise advice says how another run can. It
+// is empty if the defect makes no sense for the run, such as a partition of one node.
+type rule func(*evidence) (exposed bool, advice string)
+
+// A row describes a defect.
+type row struct {
+	id Defect
+	// name is the phrase of results. Records of shards store it, so it never changes.
+	name string
+	rule rule
+
+	atLeader string         // the name in the result of a run with a leader, if it differs
+	under    []nemesis.Kind // only a run with such a fault lists it as untried; nil: every run
+	summary  bool           // it sums up other rows, so only hunts name it
+}
+
+// particular has the defects that apply only to the workloads whose traits name them.
+var particular = []row{
+	{id: missedOwnWrites, name: "reads that miss a write of their own session", rule: (*evidence).missedOwnWrites},
+	{id: earlyEffects, name: "writes that reach a replica before their causes", rule: (*evidence).earlyEffects},
+
+	{id: dirtyReads, name: "dirty reads", rule: isolation("G1b", "read-committed", inPair(couldReadDirty))},
+	{id: lostUpdates, name: "lost updates", rule: isolation("lost-update", "snapshot-isolation", inPair(couldLoseUpdate))},
+	{id: readSkew, name: "read skew", rule: isolation("fractured-read", "snapshot-isolation", inPair(couldSkewReads))},
+	{id: writeSkew, name: "write skew", rule: isolation("G2-item", "serializable", inPair(couldSkewWrites))},
+	{id: longForks, name: "long forks", rule: isolation("long-fork", "snapshot-isolation", couldFork)},
+
+	{id: lostElements, name: "elements that never come out", rule: (*evidence).lostElements},
+	{id: redelivery, name: "elements that are delivered twice", rule: deliveries("exactly-once", "fifo")},
+	{id: overtaking, name: "elements that overtake others", rule: (*evidence).overtaking},
+	{id: abortedPolls, name: "polls of aborted messages", rule: (*evidence).abortedPolls},
+	{id: partialCommits, name: "transactions that commit in part", rule: polledSends(2)},
+	{id: skippedMessages, name: "messages that polls skip or repeat", rule: polledSends(1)},
+
+	{id: doubleGrants, name: "grants of a lock that is held", rule: (*evidence).doubleGrants},
+	{id: foreignReleases, name: "releases that do not check the holder", rule: (*evidence).foreignReleases},
+	{id: lossyResumption, name: "changes lost when a broken watch resumes", rule: (*evidence).lossyResumption},
+	{id: earlyProgress, name: "progress reported before its changes", rule: (*evidence).earlyProgress},
+}
+
+// general has the defects that need a fault. They apply to every workload.
+var general = []row{
+	{id: CutOffReads, name: "stale reads at a cut-off node", rule: cutOff(staleReads),
+		atLeader: "stale reads at a cut-off leader"},
+	{id: CutOffWrites, name: "writes acknowledged by a cut-off node", rule: cutOff(loneWrites),
+		atLeader: "writes acknowledged by a cut-off leader"},
+	{id: CutOffAnswers, name: "answers of a cut-off node", rule: cutOff(staleReads | loneWrites), summary: true},
+	{id: NoReconnect, name: "nodes that never reconnect", rule: (*evidence).noReconnect},
+	{id: NoRestart, name: "nodes that cannot restart after a crash", rule: (*evidence).noRestart},
+	{id: MemoryOnly, name: "state kept only in memory", rule: (*evidence).memoryOnly},
+	{id: NoSync, name: "writes acknowledged before fsync", rule: (*evidence).noSync},
+	{id: LateSync, name: "answers that race with their fsync", rule: (*evidence).lateSync, under: only(nemesis.Power)},
+	{id: LossyFailover, name: "writes lost in a failover", rule: (*evidence).lossyFailover, under: outages},
+	{id: PausedAnswers, name: "answers of a node that was paused", rule: (*evidence).pausedAnswers, under: only(nemesis.Pause)},
+	{id: BadShutdown, name: "failures of an orderly shutdown", rule: (*evidence).badShutdown, under: only(nemesis.Stop)},
+	{id: TornFiles, name: "files that a crash leaves half updated", rule: (*evidence).tornFiles, under: only(nemesis.Power)},
+	{id: IgnoredDiskError, name: "ignored errors of a disk", rule: (*evidence).ignoredDiskError, under: only(nemesis.Disk)},
+	{id: WallClockLeases, name: "leases by the time of day", rule: (*evidence).wallClockLeases, under: only(nemesis.Clock)},
+	{id: UnnoticedDamage, name: "unnoticed damage to a file", rule: (*evidence).unnoticedDamage, under: only(nemesis.Corrupt)},
+	{id: BadMembership, name: "failures while the members change", rule: underLoad(nemesis.Membership), under: only(nemesis.Membership)},
+	{id: BadMaintenance, name: "failures during maintenance", rule: underLoad(nemesis.Maintenance), under: only(nemesis.Maintenance)},
+}
+
+func only(k nemesis.Kind) []nemesis.Kind { return []nemesis.Kind{k} }
+
+// Name returns the phrase for d, such as "state kept only in memory". d must be a constant of this package.
+func (d Defect) Name() string {
+	all := slices.Concat(particular, general)
+	return all[slices.IndexFunc(all, func(r row) bool { return r.id == d })].name
+}

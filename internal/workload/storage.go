@@ -1,0 +1,149 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// outages are the kinds of faults that end a node's process.
+var outages = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power}
+
+func (e *evidence) noRestart() (bool, string) {
+	return e.restartAfter(e.verified(nemesis.Kill, nemesis.Power), "--nemesis kill")
+}
+
+func (e *evidence) badShutdown() (bool, string) {
+	return e.restartAfter(e.verified(nemesis.Stop), longer)
+}
+
+func (e *evidence) tornFiles() (bool, string) {
+	atPoints := slices.DeleteFunc(e.verified(nemesis.Kill, nemesis.Power), func(f fault) bool { return !f.struck() })
+	return e.restartAfter(atPoints, "--nemesis kill,power --trigger disk")
+}
+
+// struck reports whether f fell at a crash point.
+func (f fault) struck() bool { return f.seen.Point != nil && f.seen.Point.Node != "" }
+
+// restartAfter completes the rule of a defect that shows when nodes start again after one of these
+// faults. The system must have served before the fault.
+func (e *evidence) restartAfter(faults []fault, advice string) (bool, string) {
+	if len(tally.Exits(e.h)) > 0 {
+		return false, "remove restart from the compose file, which hides their exits"
+	}
+	return slices.ContainsFunc(faults, func(f fault) bool { return f.Cure < e.h.Len() && e.anySuccess(0, f.InForce) }), advice
+}
+
+func (e *evidence) memoryOnly() (bool, string) {
+	return e.lossOfAll(e.verified(outages...), "--nemesis kill --aim all --budget all")
+}
+
+func (e *evidence) noSync() (bool, string) {
+	return e.lossOfAll(e.verified(nemesis.Power), "--nemesis power --aim all --budget all")
+}
+
+// lateSync needs a power loss that holds up a sync. At random times, it rarely falls between an answer and its sync.
+func (e *evidence) lateSync() (bool, string) {
+	beforeSync := slices.DeleteFunc(e.verified(nemesis.Power), func(f fault) bool {
+		return !f.struck() || f.seen.Point.Call != "sync" || f.seen.Point.Side != "before"
+	})
+	return e.lossOfAll(beforeSync, "--nemesis power --aim all --budget all --trigger disk")
+}
+
+// lossOfAll completes the rule of a defect that loses writes if one of these faults takes all nodes down.
+func (e *evidence) lossOfAll(faults []fault, advice string) (bool, string) {
+	return e.bySymptom(lostWrites, advice, func() bool {
+		return slices.ContainsFunc(faults, func(f fault) bool { return len(f.spec.Targets) == len(e.Nodes) && e.recentReadBack(f) })
+	})
+}
+
+// lossyFailover needs an outage of the only leader, after which the next recorded leader is a survivor.
+func (e *evidence) lossyFailover() (bool, string) {
+	if len(e.Nodes) < 2 || e.Leader == "" {
+		return false, ""
+	}
+	failedOver := func(f fault) bool {
+		hitLeader := slices.ContainsFunc(f.spec.Targets, func(node string) bool { return e.inCharge(node, f.Inject) })
+		next := slices.IndexFunc(e.reigns, func(r reign) bool { return r.from > f.Inject })
+		return hitLeader && next >= 0 && !slices.Contains(f.spec.Targets, e.reigns[next].node) && e.recentReadBack(f)
+	}
+	return e.bySymptom(lostWrites, "--nemesis kill --aim leader --interval 10s", func() bool {
+		return slices.ContainsFunc(e.verified(outages...), failedOver)
+	})
+}
+
+// recentReadBack reports whether a write of the last second before an outage was read after it.
+func (e *evidence) recentReadBack(outage fault) bool {
+	recent := e.written(e.shifted(outage.Inject, -time.Second), outage.InForce, histories.OK)
+	return e.readBack(recent, outage.InForce, outage.InForce, e.Nodes)
+}
+
+// written returns the keys that the ops of a type write, in a range of indices. An invocation must have arrived.
+func (e *evidence) written(from, to int, typ histories.Type) keySet {
+	keys := keySet{}
+	for i := range e.ops(from, to, typ) {
+		if typ != histories.Invoke || e.tested(i) {
+			keys.add(e.accessAt(i).writes)
+		}
+	}
+	return keys
+}
+
+// readBack reports whether one of keys was read at one of nodes, by an operation that began after
+// the index loss. A key that is overwritten from the index since on no longer counts, and is deleted.
+func (e *evidence) readBack(keys keySet, since, loss int, nodes []string) bool {
+	for i := range e.ops(since, e.h.Len(), histories.OK) {
+		switch a := e.accessAt(i); {
+		case len(keys) == 0:
+			return false
+		case e.h.Pair(i) > loss && keys.hasAny(a.reads) && slices.Contains(nodes, e.h.Node(i)):
+			return true
+		case a.overwrites:
+			for _, key := range a.writes {
+				delete(keys, key)
+			}
+		}
+	}
+	return false
+}
+
+// ignoredDiskError needs writes while calls of a disk failed, and their keys read at the victim
+// after its next crash. Until then its memory hides the loss.
+func (e *evidence) ignoredDiskError() (bool, string) {
+	exposes := func(f fault) bool {
+		failedCalls := diskfault.Fails(f.spec.Params.Shape) && f.seen.Affected != nil && *f.seen.Affected > 0
+		return failedCalls && slices.ContainsFunc(f.spec.Targets, func(node string) bool {
+			crash := e.nextRecord(node, histories.CrashRecord, f.InForce)
+			end := min(f.Cure, crash)
+			return crash < e.h.Len() && e.readBack(e.written(f.InForce, end, histories.Invoke), end, crash, []string{node})
+		})
+	}
+	return e.bySymptom(lostWrites, "--nemesis disk,power", func() bool { return slices.ContainsFunc(e.verified(nemesis.Disk), exposes) })
+}
+
+// unnoticedDamage needs a damaged node that either refused to run, or was asked for earlier writes.
+func (e *evidence) unnoticedDamage() (bool, string) {
+	exposes := func(f fault) bool {
+		return slices.ContainsFunc(f.spec.Targets, func(node string) bool {
+			damage := e.nextRecord(node, corruption.DamageRecord, f.Inject)
+			refused := e.nextRecord(node, corruption.RefusalRecord, damage) < e.h.Len()
+			return damage < f.Over && (refused || e.readBack(e.written(0, damage, histories.OK), damage, damage, []string{node}))
+		})
+	}
+	return e.bySymptom(lostWrites, "--nemesis corrupt "+e.aim(), func() bool { return slices.ContainsFunc(e.verified(nemesis.Corrupt), exposes) })
+}
+
+// nextRecord returns the index of the first record f of a node from an index on, or the length of the history.
+func (e *evidence) nextRecord(node, f string, from int) int {
+	for i, p := from, histories.Named(node); i < e.h.Len(); i++ {
+		if e.h.Process(i) == p && e.h.F(i) == f {
+			return i
+		}
+	}
+	return e.h.Len()
+}

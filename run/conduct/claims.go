@@ -1,0 +1,39 @@
+package conduct
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/targets"
+)
+
+// noteClaims fills in the common defects that the judged history h has exposed. Only a user's system
+// gets their names, since the advice has flags that other targets lack.
+func (o *Outcome) noteClaims(tr *run.Trial, h histories.History) {
+	if tr.Place.InProcess() {
+		return
+	}
+	m := tr.Manifest
+	r := workload.Run{
+		Workload: tr.Workload.Name, Model: m.Model, Nodes: tr.Nodes, Leader: tr.Target.Primary, Clients: m.Clients,
+		TimeLimit: m.TimeLimit, External: tr.Place.External, Lenient: permitsAnomalies(tr), History: h, Result: o.Result,
+	}
+	if m.Services == nil {
+		r.Target = tr.Target.Name
+		o.Exposed = r.Claims().Exposed
+		return
+	}
+	c := r.Claims()
+	o.Exposed, o.Finds, o.Misses = c.Exposed, c.Finds, c.Misses
+}
+
+// permitsAnomalies reports whether a permit of the target applies under the trial's flags and faults.
+func permitsAnomalies(tr *run.Trial) bool {
+	planned := func(k nemesis.Kind) bool { return slices.Contains(tr.Manifest.Nemesis, string(k)) }
+	return slices.ContainsFunc(tr.Target.Permits, func(p targets.Permit) bool {
+		return targets.Holds(p.When, tr.Options().Flags) && (p.Under == nil || slices.ContainsFunc(p.Under, planned))
+	})
+}
