@@ -38,7 +38,7 @@ func BenchmarkClassic(b *testing.B) {
 		{"", "queue", checker.Valid, alternate},
 		{"", "total-queue", checker.Valid, alternate},
 		{"/drain", "total-queue", checker.Valid, writeAll("enqueue", "%d", "drain")},
-		{"/all-lost", "total-queue", checker.Invalid, func(i int) (string, string, string) { return "enqueue", fmt.Sprint(i), "" }},
+		{"/all-missing", "total-queue", checker.Unknown, func(i int) (string, string, string) { return "enqueue", fmt.Sprint(i), "" }},
 		{"/one-element", "total-queue", checker.Valid, func(i int) (string, string, string) { return queueOperations[i%2], "7", "" }},
 		{"/keys", "total-queue", checker.Valid, func(i int) (string, string, string) { return queueOperations[i%2], "7", fmt.Sprint(i / 2) }},
 		{"", "unique-ids", checker.Valid, func(i int) (string, string, string) { return "generate", fmt.Sprint(i), "" }},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/histories"
 )
 
 func TestFinalDequeues(t *testing.T) {
@@ -47,6 +48,33 @@ func TestFinalDequeues(t *testing.T) {
 		}
 		if !strings.HasPrefix(says, test.says) {
 			t.Errorf("%s: %s, want %s", test.dequeues, says, test.says)
+		}
+	}
+}
+
+func TestUnfinishedDrainProvesNoLoss(t *testing.T) {
+	const (
+		enqueues = `{"process":0,"type":"ok","f":"enqueue","value":1}` + "\n" + `{"process":0,"type":"ok","f":"enqueue","value":2}` + "\n"
+		empty    = `{"process":1,"type":"ok","f":"dequeue","node":"n1","final":true}` + "\n"
+		drained  = `{"process":1,"type":"ok","f":"drain","node":"n1","value":[]}` + "\n"
+	)
+	for _, test := range []struct {
+		end          string
+		completeness histories.Completeness
+		says         string
+	}{
+		{`{"process":1,"type":"ok","f":"dequeue"}`, histories.Complete, "unknown: possibly lost: 1, 2; the history has no drain"},
+		{empty, histories.Complete, "invalid"},
+		{empty, histories.Truncated, "unknown: possibly lost: 1, 2; the history was cut short"},
+		{empty + `{"process":2,"type":"invoke","f":"dequeue","node":"n1","final":true}`, histories.Unmarked, "unknown: possibly lost: 1, 2; the history was cut short"},
+		{drained, histories.Truncated, "invalid"},
+		{drained + `{"process":2,"type":"fail","f":"drain","node":"n2"}`, histories.Complete, "unknown: possibly lost: 1, 2; no drain succeeded at n2"},
+		{drained + `{"process":2,"type":"fail","f":"drain","node":"n2","error":"not-leader"}`, histories.Complete, "invalid"},
+	} {
+		h := checkertest.ReadJSON(t, enqueues+test.end).WithCompleteness(test.completeness)
+		r := TotalQueue(TotalQueueOptions{Destructive: true}).Check(t.Context(), h)
+		if says := r.Verdict.String() + ": " + r.Why; !strings.HasPrefix(says, test.says) {
+			t.Errorf("%s: %s, want %s", test.end, says, test.says)
 		}
 	}
 }

@@ -91,7 +91,7 @@ type queue struct {
 	drain        histories.Span // the successful drain that began last; its Outcome is 0 if there is none
 	unknownDrain int            // a drain of unknown outcome, or none
 	unknown      []int          // dequeues of unknown outcome
-	undrained    string         // why the final dequeues are no complete drain, or ""
+	undrained    string         // why the queue has no finished drain, or ""
 	last         int            // names the call that began last
 }
 

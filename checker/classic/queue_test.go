@@ -143,9 +143,6 @@ func TestTotalQueueAgreesWithDefinition(t *testing.T) {
 				for _, drain := range where(calls, "drain", ok) {
 					due = max(due, endedBy(acked, drain.Invoke.Index))
 				}
-				if len(where(calls, "drain")) == 0 {
-					due = len(acked)
-				}
 				if due > len(out) && certain && len(excuses) == 0 {
 					o.report("lost", slices.Concat(acked[:len(out)+1], out, drain)...)
 				}

@@ -40,9 +40,9 @@ type TotalQueueOptions struct {
 //
 // The verdict is Unknown if elements are missing that need not be lost. A dequeue of
 // unknown outcome may have removed one, and such a drain all. An element may still be in
-// the queue if its enqueue had not ended when the last drain began. If the history has no
-// drain, its dequeues must have emptied the queue. If some of these are marked as final, they
-// count as a drain once they have found the queue empty at each node.
+// the queue if its enqueue had not ended when the last drain began. So a history without a
+// finished drain proves no loss. Dequeues that are marked as final count as a drain once they
+// have found the queue empty at each node, unless the history was cut short.
 func TotalQueue(o TotalQueueOptions) checker.Checker { return totalQueueFrom(o, initial.Option{}) }
 
 // totalQueueFlags are the options of the checker total-queue, as --option names them.
@@ -110,13 +110,12 @@ func (t *totalQueue) judge(calls []histories.Span) error {
 	}
 	if q.drains == 0 {
 		t.readFinalDequeues(q, calls)
+	} else if node := t.undrainedNode(calls); node != "" {
+		q.drain, q.undrained = histories.Span{}, "no drain succeeded at "+node
 	}
-	emptied := never // elements enqueued before this op had to come out
-	switch {
-	case q.drain.Outcome == histories.OK:
+	emptied := none // elements enqueued before this op had to come out
+	if q.drain.Outcome == histories.OK {
 		emptied = q.drain.Begin
-	case q.drains > 0:
-		emptied = none
 	}
 	var short []shortfall
 	var missing []string
@@ -185,17 +184,14 @@ func (t *totalQueue) surplus(name string, e element) {
 
 // lost reports the elements that are certainly lost. The result is false if there are none.
 func (t *totalQueue) lost(q *queue, short []shortfall) bool {
-	if q.unknownDrain != none {
+	if q.unknownDrain != none || q.drain.Outcome != histories.OK {
 		return false
 	}
-	var drain []int
-	byDequeues := q.drain.Outcome == histories.OK && t.h.F(q.drain.End) == "dequeue"
-	end := "and the history has no drain"
-	if q.drain.Outcome == histories.OK {
-		drain, end = []int{q.drain.End}, fmt.Sprintf("although op %d drained the queue", q.drain.End)
-		if byDequeues {
-			end = fmt.Sprintf("although op %d found the queue empty in the end", q.drain.End)
-		}
+	drain := []int{q.drain.End}
+	byDequeues := t.h.F(q.drain.End) == "dequeue"
+	end := fmt.Sprintf("although op %d drained the queue", q.drain.End)
+	if byDequeues {
+		end = fmt.Sprintf("although op %d found the queue empty in the end", q.drain.End)
 	}
 	if len(q.unknown) == 0 {
 		for _, s := range short {
