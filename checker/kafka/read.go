@@ -136,6 +136,7 @@ func (r *reader) transaction(c *call) error {
 			if c.polls = true; key != nil {
 				r.answerFetch(c, key, result)
 			} else {
+				c.blank = c.blank || result == nil
 				r.poll(result)
 			}
 		})

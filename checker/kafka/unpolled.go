@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
@@ -12,11 +13,14 @@ import (
 // Such a message is lost if consumers read past it. If it was acknowledged or is not lost, it is
 // unseen. A correct log has unseen messages whenever the history ends before the consumers
 // catch up. So they are errors only if they are lost, or if final polls missed them.
+//
+// A poll without a recorded result may have returned any message, and so proves no loss.
 func (a *analysis) judgeUnpolled() {
 	furthest := a.furthest()
 	finals, attempted := a.finalPolls()
 	var pending []int32 // unseen messages that a later poll might have returned
 	proven := false
+	blank := slices.IndexFunc(a.calls, func(c call) bool { return c.blank && c.outcome == histories.OK })
 	lastPolled := map[int32]map[int32]int32{} // by call
 	for n, m := range a.messages {
 		sender := a.sender(int32(n))
@@ -61,7 +65,7 @@ func (a *analysis) judgeUnpolled() {
 			a.report("unseen", m.key, w, func() string {
 				return fmt.Sprintf("%s, and no successful poll returned it, up to the final poll op %d", a.tell(m.send), a.calls[final.poll].op) + a.tellProof(sender)
 			})
-		case a.Drained:
+		case a.Drained && blank == none:
 			proven = true
 			a.reportUnseen(m.send)
 		default:
@@ -72,7 +76,10 @@ func (a *analysis) judgeUnpolled() {
 		return
 	}
 	a.Skipped("whether the last messages can be polled: no final poll reached the end of their keys")
-	if attempted {
+	switch {
+	case blank != none:
+		a.Vacuous(fmt.Sprintf(`committed messages were never polled, but the result of the poll op %d was not recorded: want ["poll",{key:[[offset,value],…]}]`, a.calls[blank].op))
+	case attempted:
 		a.Vacuous("committed messages were never polled, and the final polls failed or were still catching up")
 	}
 	if !proven {
@@ -169,7 +176,7 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 		case c.seeks && c.outcome == histories.OK:
 			current[c.client] = len(rewinds)
 			rewinds = append(rewinds, finalPoll{int32(n), none})
-		case c.verb != transact && c.outcome != histories.Fail:
+		case c.verb != transact && c.outcome != histories.Fail, c.blank && c.outcome == histories.OK:
 			delete(current, c.client)
 		case c.polls && c.outcome == histories.OK:
 			if final && !c.fetches {

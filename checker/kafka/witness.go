@@ -192,8 +192,12 @@ func (a *analysis) trimmed(c *call, keep map[int32]bool, invocation bool) []byte
 			mops, pairs = append(mops, fmt.Sprintf(`["poll",{"%s":[%s]}]`, k.member, strings.Join(append(pairs, pair), ","))), nil
 		}
 	}
-	if len(mops) == 0 && c.polls {
+	switch {
+	case len(mops) > 0 || !c.polls:
+	case invocation || c.blank || c.outcome != histories.OK:
 		mops = append(mops, `["poll"]`)
+	default:
+		mops = append(mops, `["poll",{}]`)
 	}
 	return []byte("[" + strings.Join(mops, ",") + "]")
 }
