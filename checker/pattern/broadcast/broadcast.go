@@ -69,7 +69,7 @@ var orders = []string{"", "total", "fifo", "causal"}
 // It also reads the operations of clients:
 //
 //	broadcast v
-//	read → [v, …]           all messages that the node has delivered, in order
+//	read → [v, …]           all messages that the node has delivered; in order, if one is promised
 //
 // Records or operations suffice. If operations do not name a node, each client counts as a node
 // of its own. If records have the field value, the checker compares what a node recorded with
@@ -111,8 +111,8 @@ func Check(o Options) checker.Checker {
 		f.Stats["broadcasts"], f.Stats["reads"] = len(c.sent), len(c.reads)
 		f.Stats["end-judged"] = end.Judged
 		g.compare(h, &c)
-		if g.deliveries == 0 && len(c.reads) == 0 {
-			f.Vacuous("nothing was delivered, and no read succeeded")
+		if g.deliveries == 0 {
+			c.weigh(h)
 		}
 		return f.Result()
 	})

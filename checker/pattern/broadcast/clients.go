@@ -26,6 +26,8 @@ type clientLogs struct {
 	reads []clientRead              // successful reads, in the order of their completions
 	// uncaused reports whether a node delivered a message without one that had caused it.
 	uncaused bool
+
+	known, returned number.Marks // scratch of growthOfSet
 }
 
 // A clientBroadcast is a broadcast that a client requested.
@@ -178,6 +180,10 @@ func (c *clientLogs) growth() {
 	}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		reads := byNode[node] // in the order of their completions
+		if c.o.Order == "" {
+			c.growthOfSet(reads)
+			continue
+		}
 		begins := slices.Clone(reads)
 		slices.SortFunc(begins, func(a, b clientRead) int { return cmp.Compare(a.begin, b.begin) })
 		var longest clientRead
@@ -207,6 +213,31 @@ func (c *clientLogs) growth() {
 				longest = r
 			}
 			reads = reads[1:]
+		}
+	}
+}
+
+// growthOfSet is growth for the reads of a node that promises no order. Each read must have the
+// messages of all reads that ended before it began.
+func (c *clientLogs) growthOfSet(reads []clientRead) {
+	type sighting struct {
+		id int32
+		op int
+	}
+	var firsts []sighting // of each message, in the order of ops
+	c.known.Empty(len(c.ids.Texts))
+	for _, r := range reads {
+		c.returned.Empty(len(c.ids.Texts))
+		for _, id := range r.ids {
+			c.returned.Set(id)
+			if !c.known.Has(id) {
+				c.known.Set(id)
+				firsts = append(firsts, sighting{id, r.end})
+			}
+		}
+		i := slices.IndexFunc(firsts, func(s sighting) bool { return !c.returned.Has(s.id) })
+		if i >= 0 && firsts[i].op < r.begin {
+			c.Addf("non-monotonic-read", []int{firsts[i].op, r.end}, "%s returned %s in op %d, but no longer in op %d", r.node, c.ids.Name(firsts[i].id), firsts[i].op, r.end)
 		}
 	}
 }

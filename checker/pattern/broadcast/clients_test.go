@@ -136,6 +136,8 @@ func TestClientsOfBroadcastAgreeWithDefinition(t *testing.T) {
 				}
 			}
 			for _, y := range reads {
+				dropped := slices.ContainsFunc(x.list, func(m string) bool { return !slices.Contains(y.list, m) })
+				want["shrank"] = want["shrank"] || x.node == y.node && x.before(y) && dropped
 				if x.node == y.node && (x.differs(y) || x.before(y) && len(y.list) < len(x.list)) {
 					want["non-monotonic-read"] = true
 				}
@@ -147,7 +149,7 @@ func TestClientsOfBroadcastAgreeWithDefinition(t *testing.T) {
 				want["total-order"] = want["total-order"] || unordered(x, y)
 			}
 		}
-		for _, order := range []string{"total", "fifo", "causal"} {
+		for _, order := range orders {
 			res := Check(Options{Order: order, Acks: acks, Connections: connections}).Check(t.Context(), h)
 			for _, a := range slices.Concat(res.Anomalies, res.Permitted) {
 				checkertest.CheckAnomaly(t, res, a, h)
@@ -165,6 +167,8 @@ func TestClientsOfBroadcastAgreeWithDefinition(t *testing.T) {
 			for _, kind := range []string{"phantom", "duplicate", "fifo-order", "causal-order", "lost", "non-monotonic-read", "order-gap", "total-order"} {
 				is := want[kind]
 				switch kind {
+				case "non-monotonic-read":
+					is = want["shrank"] || is && order != ""
 				case "fifo-order":
 					is = is && order == "fifo"
 				case "causal-order":
