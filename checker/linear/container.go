@@ -34,6 +34,7 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 		Step:          k.step,
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,
+		queries:       queriesNamed(k.take),
 		guessInit:     func(part []span[ObjectCall]) json.RawMessage { return list(neverPut(part, k.put)) },
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string

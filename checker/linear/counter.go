@@ -77,6 +77,7 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			}
 			return n, n == c.number
 		},
+		queries:  queriesNamed("read"),
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
 		guessInit: func(part []span[ObjectCall]) json.RawMessage {

@@ -51,6 +51,9 @@ func (o Options) budget(n int) int {
 // A failed call had no effect and is left out, unless m.Observes returns true for it. A
 // call of unknown outcome may take effect at any time after its invocation, or never.
 //
+// With the models of this package, the verdict is Vacuous if clients asked for reads, and
+// none of an updated object succeeded. Dequeues and pops count as reads.
+//
 // Each object is judged by itself, which is exact because linearizability is local. If
 // the model has a polynomial algorithm for the calls, that decides. Otherwise a search
 // decides, within the budget of o.
@@ -97,6 +100,7 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			}
 		}
 		f.Stats["model"] = m.Name
+		m.queries.weigh(f, h)
 		summarize(f, o, keys, all)
 		r := f.Result()
 		if len(files) > 0 {

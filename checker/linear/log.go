@@ -38,6 +38,7 @@ func logFrom(init []string) Model[string, ObjectCall] {
 			}
 			return s + c.arg + "\n", true
 		},
+		queries:       queriesNamed("read"),
 		Reads:         func(c ObjectCall) bool { return c.f == "read" },
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,

@@ -56,6 +56,9 @@ type Model[S comparable, C any] struct {
 	// search compares a state with all others that the same calls lead to.
 	Hash func(s S) uint64
 
+	// queries are the calls without whose answers a history shows too little.
+	queries queries
+
 	// withInit returns the model with another initial state, given as JSON.
 	withInit func(init json.RawMessage) (Model[S, C], error)
 

@@ -56,6 +56,7 @@ func multiRegister(init initial.Values, part func(histories.Op) string) Model[st
 			}
 			return s, true
 		},
+		queries:  transactionQueries,
 		Reads:    func(c MultiCall) bool { return !slices.ContainsFunc(c.mops, func(m mop) bool { return m.write }) },
 		Describe: MultiCall.String,
 		DescribeState: func(s string) string {

@@ -76,6 +76,7 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 		Init:          initial,
 		Decode:        o.decode,
 		Step:          func(s string, c RegisterCall) (string, bool) { return c.step(s) },
+		queries:       queriesNamed("read"),
 		Reads:         RegisterCall.reads,
 		Describe:      RegisterCall.String,
 		DescribeState: func(s string) string { return s },

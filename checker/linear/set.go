@@ -119,6 +119,7 @@ func setFrom(init []string) Model[string, SetCall] {
 		Init:          joinLines(init),
 		Decode:        decodeSet,
 		Step:          stepSet,
+		queries:       queriesNamed("read", "contains"),
 		Reads:         func(c SetCall) bool { return c.f == "contains" || c.f == "read" },
 		Describe:      SetCall.String,
 		DescribeState: describeLines,

@@ -23,7 +23,7 @@ import (
 // writes are invoked with [null, value].
 //
 // Versions give the order in which the calls took effect. The checker only compares this
-// order with the order of time, so it takes linear time. It reports
+// order with the order of time, so it needs no search. It reports
 //
 //	stale-read        a read returned an older version than one known before it began
 //	version-order     a write created an older version than one known before it began
@@ -31,6 +31,11 @@ import (
 //	id-reused         two values have the same version
 //	applied-twice     a value has two versions, and another value one between them, although
 //	                  one call wrote it
+//	aborted-read      a read returned a value whose write failed
+//	unexpected        a read returned a value that no client had written
+//
+// The oldest version of a key may be its initial value, and needs no write. A read of a key
+// without a value may return null.
 func Versioned() checker.Checker { return VersionedBy(VersionedOptions{}) }
 
 // VersionedOptions says what versions mean in a history.
@@ -80,11 +85,16 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 	f.Looked("values as " + want)
 	all := make([]versions.Call, 0, h.Len()/2)
 	var answers twice.Answers
+	var absent []histories.Span
 	for c := range h.Spans() {
 		if c.Outcome != histories.OK {
 			continue
 		}
 		v := versions.Call{Key: h.KeyID(c.Begin), Begin: c.Begin, End: c.End, Write: h.F(c.Begin) != "read"}
+		if value := h.Value(c.End); !v.Write && (value == nil || string(value) == "[null,null]") {
+			absent = append(absent, c)
+			continue
+		}
 		n, ok := 0, true
 		array := jsontext.Elements(h.Value(c.End), func(e []byte) {
 			if n++; (n == 1) == first {
@@ -114,9 +124,11 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 		}
 		return display.Name(string(h.Keys()[key]))
 	}, place)
-	f.Stats["calls"] = len(all)
+	newOrigins(f, h, all, place).judge(absent)
+	f.Stats["calls"] = len(all) + len(absent)
+	queriesNamed("read").weigh(f, h)
 	if len(all) == 0 {
-		f.Vacuous("no call succeeded")
+		f.Vacuous("no call returned a version")
 	}
 	r = f.Result()
 	for i, a := range r.Anomalies {

@@ -55,7 +55,8 @@ func randomVersions(r *rand.Rand) []histories.Op {
 			state = [2]string{string(v), fmt.Sprint(last)}
 			written = append(written, string(v))
 		}
-		return checkertest.Raw("[%s,%s]", state[0], state[1]), true
+		deniesEffect := f == "write" && r.IntN(16) == 0
+		return checkertest.Raw("[%s,%s]", state[0], state[1]), !deniesEffect
 	})
 	for i, op := range ops {
 		if op.Type == histories.OK && r.IntN(4) == 0 {
@@ -113,6 +114,35 @@ func reissued(t *testing.T, h histories.History) (reused, twice bool) {
 	return reused, twice
 }
 
+// readsUnwritten is the definition of unexpected and aborted-read, for calls that are linearizable
+// otherwise.
+func readsUnwritten(h histories.History, part []checkertest.Call[versionCall]) bool {
+	type call = checkertest.Call[versionCall]
+	return slices.ContainsFunc(part, func(read call) bool {
+		tried := func(outcome histories.Type) bool {
+			return slices.ContainsFunc(h.Calls(), func(c histories.Call) bool {
+				return c.Invoke.F == "write" && c.Complete.Type == outcome && string(c.Invoke.Value) == read.Call.value && c.Invoke.Index < read.End
+			})
+		}
+		shownBefore := slices.ContainsFunc(part, func(c call) bool { return c.Call.n < read.Call.n && c.Call.value == read.Call.value })
+		oldest := !slices.ContainsFunc(part, func(c call) bool { return c.Call.n < read.Call.n })
+		first := !slices.ContainsFunc(part, func(c call) bool { return c.Call.n == read.Call.n && c.End < read.End })
+		initial := oldest && (!tried(histories.Fail) || read.Call.value == "0")
+		return first && !read.Call.known && !shownBefore && !initial && !tried(histories.Info)
+	})
+}
+
+// lacksAnswers reports whether all reads of a register are unanswered, or all after its first write.
+func lacksAnswers(h histories.History) bool {
+	calls := slices.Collect(h.Spans())
+	write := slices.IndexFunc(calls, func(s histories.Span) bool { return h.F(s.Begin) == "write" && s.Outcome != histories.Fail })
+	unanswered := func(after int) bool {
+		reads := slices.DeleteFunc(slices.Clone(calls), func(s histories.Span) bool { return h.F(s.Begin) != "read" || s.End < after })
+		return len(reads) > 0 && !slices.ContainsFunc(reads, func(s histories.Span) bool { return s.Outcome == histories.OK })
+	}
+	return unanswered(0) || write >= 0 && unanswered(calls[write].Begin)
+}
+
 func TestVersionedAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
 	checkertest.Random(t, 5000, func(t *testing.T, r *rand.Rand) {
@@ -144,8 +174,8 @@ func TestVersionedAgreesWithDefinition(t *testing.T) {
 		if kinds := checkertest.Kinds(res); slices.Contains(kinds, "id-reused") != reused || slices.Contains(kinds, "applied-twice") != twice {
 			t.Errorf("%+v, by definition id-reused %v, applied-twice %v%s", res.Anomalies, reused, twice, checkertest.Show(h))
 		}
-		want = want && !twice
-		if res.Verdict != cmp.Or(map[bool]checker.Verdict{false: checker.Invalid}[want], map[bool]checker.Verdict{true: checker.Vacuous}[len(part) == 0], checker.Valid) {
+		want = want && !twice && !readsUnwritten(h, part)
+		if res.Verdict != cmp.Or(map[bool]checker.Verdict{false: checker.Invalid}[want], map[bool]checker.Verdict{true: checker.Vacuous}[len(part) == 0 || lacksAnswers(h)], checker.Valid) {
 			t.Errorf("%v %+v, by definition %v%s", res.Verdict, res.Anomalies, want, checkertest.Show(h))
 		}
 		for _, kind := range checkertest.Kinds(res) {

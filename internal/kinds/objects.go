@@ -10,6 +10,8 @@ var versionedRegister = []Kind{
 	twoVersions,
 	reissuedVersion,
 	contestedVersion,
+	abortedRead,
+	unexpected.reword("a read may only return values that a client has written"),
 	olderVersion,
 	staleRead.note("A read returned an older version than one that was known before it began."),
 }
