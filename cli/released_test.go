@@ -20,8 +20,8 @@ import (
 
 // released maps revisions to the version of the run directories that they wrote.
 // testdata has a folder of runs for each: whole and shrunk runs, without and with
-// planted bugs, from the simulator and from containers.
-var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4}
+// planted bugs, from the simulator, from containers and from systems that already ran.
+var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4, "d8e3c38": 4}
 
 // releasedRuns copies the runs of a revision into a temporary store.
 func releasedRuns(t *testing.T, revision string) (folder string) {
@@ -75,6 +75,14 @@ func TestReleasedRuns(t *testing.T) {
 			t.Errorf("there are no runs of version %d: add some of a revision that writes it", v+1)
 		}
 	}
+}
+
+// The records of released shards merge to their verdicts. Of the invalid ones, only the first has its run.
+func TestReleasedShards(t *testing.T) {
+	shards := filepath.Join("testdata", "d8e3c38-shards")
+	do(t, "merge", filepath.Join(shards, "valid")).want(t, exitValid, "4 seeds: 4 valid")
+	do(t, "merge", filepath.Join(shards, "valid", "1")).want(t, exitUnknown, "no record: 2")
+	do(t, "merge", filepath.Join(shards, "invalid")).want(t, exitInvalid, "2 seeds: 0 valid, 2 invalid", "INVALID  total/broadcast")
 }
 
 func distinct(kinds []string) []string { return slices.Compact(slices.Sorted(slices.Values(kinds))) }
