@@ -104,14 +104,14 @@ func runCommand(t testing.TB, connect system.Connect, flags []string) (*conduct.
 	broken := clients.Close()
 	o, err := readOutcome(stdout)
 	switch {
-	case broken != nil: // the command has seen only the end of a relay
+	case broken != nil && !errors.Is(broken, testclient.ErrStuck): // the command has seen only the end of a relay
 		return nil, broken
 	case ctx.Err() != nil:
 		err = errors.New("the run was interrupted before the test's deadline: pass a longer -timeout to go test, or a shorter --time-limit")
 	case o == nil && len(stdout) == 0, exit != nil && cmd.ProcessState.ExitCode() == exitFailed:
 		err = fmt.Errorf("torture has failed (%v): its error is above", exit)
 	}
-	return o, err
+	return o, errors.Join(err, broken)
 }
 
 // exitFailed is the exit code of the command if torture itself has failed.

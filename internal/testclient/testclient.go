@@ -11,7 +11,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -49,9 +52,16 @@ type Server struct {
 	listener net.Listener
 	cancel   context.CancelFunc
 	serving  sync.WaitGroup
-	once     sync.Once
-	broken   error // of the first client that has failed; set in once
+	patience time.Duration         // of Close
+	broken   atomic.Pointer[error] // of the first client that has failed
+	calls    sync.Map              // by the connection of each client that is not closed: its latest call, in words
 }
+
+// closePatience is the time that the calls of clients have to return after their contexts have ended.
+const closePatience = 10 * time.Second
+
+// ErrStuck means that a call of a client has not returned. The run has treated it as a timeout, so its verdict stands.
+var ErrStuck = errors.New("the client ignores its context")
 
 // Listen returns a server whose socket only this user can reach.
 func Listen(connect system.Connect) (*Server, error) {
@@ -59,7 +69,7 @@ func Listen(connect system.Connect) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{connect: connect}
+	s := &Server{connect: connect, patience: closePatience}
 	if s.dir, err = os.MkdirTemp("", "torture-"); err != nil {
 		return nil, err
 	}
@@ -82,12 +92,36 @@ func quote(path string) string {
 	return shell.Word(path)
 }
 
-// Close closes all clients, and returns the error of the first one that was broken.
+// Close closes all clients, and returns the error of the first one that was broken. Otherwise, if
+// a call does not return, Close abandons it with an error that wraps ErrStuck.
 func (s *Server) Close() error {
 	s.cancel()
 	s.listener.Close()
-	s.serving.Wait()
-	return errors.Join(s.broken, os.RemoveAll(s.dir))
+	err := s.awaitClients()
+	if broken := s.broken.Load(); broken != nil {
+		err = *broken
+	}
+	return errors.Join(err, os.RemoveAll(s.dir))
+}
+
+func (s *Server) awaitClients() error {
+	closed := make(chan struct{})
+	go func() {
+		s.serving.Wait()
+		close(closed)
+	}()
+	select {
+	case <-closed:
+		return nil
+	case <-time.After(s.patience):
+	}
+	var calls []string
+	for _, call := range s.calls.Range {
+		calls = append(calls, call.(string))
+	}
+	slices.Sort(calls)
+	return fmt.Errorf("%w: %s did not return within %v after the run. Make each call return when its context ends",
+		ErrStuck, strings.Join(slices.Compact(calls), ", "), s.patience)
 }
 
 func (s *Server) accept(ctx context.Context) {
@@ -100,7 +134,7 @@ func (s *Server) accept(ctx context.Context) {
 			defer conn.Close() // the relay then ends, which fails the run unless that has killed it
 			defer context.AfterFunc(ctx, func() { conn.Close() })()
 			if err := s.serve(ctx, conn); err != nil {
-				s.once.Do(func() { s.broken = err })
+				s.broken.CompareAndSwap(nil, &err)
 			}
 		})
 	}
@@ -130,11 +164,15 @@ func (s *Server) serve(ctx context.Context, conn net.Conn) (broken error) {
 	if in.Decode(&hello) != nil {
 		return nil
 	}
+	begin := func(call string) { s.calls.Store(conn, call+" at "+hello.Node) }
+	defer s.calls.Delete(conn)
+	begin("connect")
 	c, err := s.connect(ctx, system.Endpoint{Node: hello.Node, Address: hello.Address, Nodes: hello.Nodes, Ports: hello.Ports, Workload: hello.Workload})
 	if err != nil {
 		return fmt.Errorf("start a client for %s: %w", hello.Node, err)
 	}
 	defer func() {
+		begin("Close")
 		if err := c.Close(); broken == nil && errors.Is(err, system.ErrBroken) {
 			broken = err
 		}
@@ -146,6 +184,7 @@ func (s *Server) serve(ctx context.Context, conn net.Conn) (broken error) {
 		if out.Encode(reply) != nil || in.Decode(&r) != nil {
 			return nil
 		}
+		begin(r.F)
 		if reply, err = perform(ctx, c, r); err != nil {
 			return fmt.Errorf("%s at %s: %w", r.F, r.Node, err)
 		}
