@@ -52,7 +52,7 @@ report.html.
 with the verdict of --model; without one, with 1 if no model holds and 2 if one is undecided.
 
 --judge names a program of yours that judges the history. A run that had one needs the flag again,
-since check executes no stored command.` + exitStatus + `
+since check executes no stored command. A run in which a judge has found anomalies stays invalid.` + exitStatus + `
 
 See also:
   torture help checkers       all checkers

@@ -59,6 +59,7 @@ func TestOwnWorkload(t *testing.T) {
 				t.Errorf("%s lacks the anomaly", file)
 			}
 		}
+		do(t, "check", dir, "--judge", approves).want(t, exitInvalid, "was sold twice")
 		history := filepath.Join(dir, store.HistoryName)
 		do(t, "check", history, "--judge", judge).want(t, exitInvalid, "double-booking", "was sold twice")
 		do(t, "check", history, "--judge", "echo nonsense").want(t, exitFailed, "not JSON")
@@ -72,10 +73,35 @@ func TestOwnWorkload(t *testing.T) {
 	})
 }
 
+// Judges in the shell.
+const (
+	approves = `cat >/dev/null; echo '{"verdict":"valid","checked":["my rule"]}'`
+	objects  = `cat >/dev/null; echo '{"kind":"stale-read","why":"my rule is broken","ops":[0]}'; echo '{"verdict":"invalid"}'`
+)
+
+func TestMistypedProgramFailsBeforeTheLoad(t *testing.T) {
+	d := runningDepot{loopback(t).Addr().String(), "exit 1"}
+	d.run(t, "--judge", "./nosuch").want(t, exitFailed, `the judge "./nosuch" cannot start`)
+	d.run(t, "--generator", "./nosuch").want(t, exitFailed, `the generator "./nosuch"`)
+}
+
+func TestNoCheckUndoesTheFindOfAJudge(t *testing.T) {
+	runs := releasedRuns(t, "d8e3c38")
+	dir := filepath.Join(runs, "counter")
+	do(t, "check", dir, "--judge", approves).want(t, exitValid)
+	do(t, "check", dir, "--judge", objects).want(t, exitInvalid)
+	do(t, "check", dir, "--judge", "exit 3").want(t, exitFailed)
+	for _, flags := range [][]string{{"--judge", approves}, nil, {"--order", "time", "--compact"}} {
+		do(t, append([]string{"check", dir}, flags...)...).want(t, exitInvalid, "my rule is broken", "a judge has found earlier")
+	}
+	do(t, "prune", "--keep", "0", "--store", runs).want(t, exitValid)
+	if !exists(dir) {
+		t.Error("prune has removed the run")
+	}
+}
+
 func TestJudgeBesideAWorkload(t *testing.T) {
 	depot := strangertest.DepotExecutable(t)
-	const approves = `cat >/dev/null; echo '{"verdict":"valid","checked":["my rule"]}'`
-	const objects = `cat >/dev/null; echo '{"kind":"stale-read","why":"my rule is broken","ops":[0]}'; echo '{"verdict":"invalid"}'`
 	depotAt(t, depot, "dropped-adds").run(t, "--workload", "set", "--judge", approves).want(t, exitInvalid, "lost", "my rule")
 	got := depotAt(t, depot, "").run(t, "--workload", "set", "--judge", objects)
 	if got.want(t, exitInvalid, "my rule is broken"); strings.Contains(got.out, "The broken rule") {

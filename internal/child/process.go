@@ -28,6 +28,8 @@ type Process struct {
 	// Stop kills the program with its children, and closes its log. It returns the first
 	// line that nobody has received, or nil.
 	Stop func() []byte
+	// Unread is the other end of Stdin. After Stop, it has the input that the program has not read.
+	Unread io.ReadCloser
 
 	cmd     *exec.Cmd
 	readErr error // why Lines was closed
@@ -36,12 +38,34 @@ type Process struct {
 // Start runs the command of program in a shell.
 func Start(program system.Program, stderr *Log) (*Process, error) {
 	cmd := shell(program.Command)
-	stdout, w := io.Pipe()
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = program.Dir, w, stderr, linger
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
+	return start(cmd, program.Dir, stdin, stderr)
+}
+
+// StartWatched is like Start, but sets Unread. The caller must close both Stdin and Unread.
+func StartWatched(program system.Program, stderr *Log) (*Process, error) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	cmd := shell(program.Command)
+	cmd.Stdin = r
+	p, err := start(cmd, program.Dir, w, stderr)
+	if err != nil {
+		r.Close()
+		return nil, err
+	}
+	p.Unread = r
+	return p, nil
+}
+
+// start starts cmd, whose input is written to stdin. After an error, stdin is closed.
+func start(cmd *exec.Cmd, dir string, stdin io.WriteCloser, stderr *Log) (*Process, error) {
+	stdout, w := io.Pipe()
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, w, stderr, linger
 	kill, err := startGroup(cmd)
 	if err != nil {
 		stdin.Close()

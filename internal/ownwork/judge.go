@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/child"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/system"
 )
@@ -34,6 +36,15 @@ const (
 	exampleVerdict = `{"verdict":"valid","checked":["no order is lost"]}`
 )
 
+// VerifyJudge returns an error if the command of the judge p is sure to fail, so that a run need not begin.
+// It does not execute the command: a judge may have side effects, or fail on an empty history.
+func VerifyJudge(p system.Program) error {
+	if err := child.Verify(p); err != nil {
+		return fmt.Errorf("the judge %q cannot start in directory %q: %w. Correct --judge", p.Command, p.Dir, err)
+	}
+	return nil
+}
+
 // Judge returns what the program p says about h. Its stderr is saved in dir, unless that is "". If
 // the program fails, the error says how, and the result is Unknown.
 func Judge(ctx context.Context, p system.Program, h histories.History, dir store.Dir) (checker.Result, error) {
@@ -49,6 +60,7 @@ func judgeWithin(ctx context.Context, patience time.Duration, command system.Pro
 	if err != nil {
 		return none, err
 	}
+	defer p.Unread.Close() // which ends feed
 	defer p.Stop()
 	fed := make(chan error, 1)
 	go func() { fed <- p.feed(h) }()
@@ -58,7 +70,7 @@ func judgeWithin(ctx context.Context, patience time.Duration, command system.Pro
 		case line, open := <-p.Lines:
 			if !open {
 				p.Stop() // a child of the program may still hold stdin
-				return p.conclude(&j, <-fed)
+				return p.conclude(&j, p.drained() && <-fed == nil)
 			}
 			if err := j.read(line); err != nil {
 				return none, p.broken(err.Error(), nil, line)
@@ -83,14 +95,21 @@ func (p *program) feed(h histories.History) error {
 	return w.Flush()
 }
 
-// conclude returns the result of a judge that has ended. unfed is the error of feed.
-func (p *program) conclude(j *judgement, unfed error) (none checker.Result, _ error) {
+// drained reports whether a judge that has ended has left no input unread. The success of feed does not
+// show that, since a short history fits into the pipe.
+func (p *program) drained() bool {
+	_, err := p.Unread.Read(make([]byte, 1))
+	return err == io.EOF
+}
+
+// conclude returns the result of a judge that has ended. readAll says whether it has read the whole history.
+func (p *program) conclude(j *judgement, readAll bool) (none checker.Result, _ error) {
 	switch {
 	case j.end == nil:
 		return none, p.broken(p.ended("without a verdict")+". Its last line must be like "+exampleVerdict, nil, nil)
 	case p.Overlong() || !p.State().Success():
 		return none, p.broken(p.ended("after its verdict")+". Exit with 0, whatever the verdict is", nil, nil)
-	case unfed != nil && j.end.Verdict == checker.Valid.String():
+	case !readAll && j.end.Verdict == checker.Valid.String():
 		return none, p.broken("called the history valid without reading all of it. Read stdin to its end", nil, nil)
 	}
 	return j.result(), nil
@@ -189,6 +208,10 @@ func (j *judgement) result() checker.Result {
 		found.Looked(property)
 	}
 	switch j.end.Verdict {
+	case checker.Valid.String():
+		if j.h.Len() == 0 {
+			found.Vacuous("the history is empty, so the judge has read nothing")
+		}
 	case checker.Vacuous.String():
 		found.Vacuous(j.end.Why)
 	case checker.Unknown.String():

@@ -91,6 +91,20 @@ func TestFailureOfAJudgeIsNoVerdict(t *testing.T) {
 	}
 }
 
+func TestJudgeMustReadAHistoryThatFitsIntoThePipe(t *testing.T) {
+	for _, reads := range []string{"sleep 0.05", "read -r line", "exec <&-"} {
+		r, err := Judge(t.Context(), system.Program{Command: reads + "; echo '" + valid + "'"}, history(t, 4), "")
+		if err == nil || !strings.Contains(err.Error(), "without reading all of it") || r.Verdict != checker.Unknown {
+			t.Errorf("%s: %+v, %v", reads, r, err)
+		}
+	}
+	for ops, want := range map[int]checker.Verdict{0: checker.Vacuous, 4: checker.Valid} {
+		if r, err := Judge(t.Context(), system.Program{Command: prints(valid)}, history(t, ops), ""); err != nil || r.Verdict != want {
+			t.Errorf("%d ops: %+v, %v", ops, r, err)
+		}
+	}
+}
+
 func TestProgramsThatHang(t *testing.T) {
 	const patience = 50 * time.Millisecond
 	for _, command := range []string{"sleep 600", prints(valid) + "; sleep 600"} {

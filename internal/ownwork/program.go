@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/child"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -34,7 +35,11 @@ func start(role string, p system.Program, dir store.Dir) (_ *program, err error)
 	if dir != "" {
 		started.log.File = &logFile{dir: dir, name: role + ".log"}
 	}
-	if started.Process, err = child.Start(p, &started.log); err != nil {
+	launch := child.Start
+	if role == kinds.Judge {
+		launch = child.StartWatched
+	}
+	if started.Process, err = launch(p, &started.log); err != nil {
 		return nil, fmt.Errorf("the %s %q cannot start in directory %q: %w", role, p.Command, p.Dir, err)
 	}
 	return started, nil

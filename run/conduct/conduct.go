@@ -152,8 +152,13 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 	return o, errors.Join(runErr, err)
 }
 
-// prepare gets the images of the trial's system, if it has one.
+// prepare verifies the judge of the trial's system, and gets its images. A trial may have neither.
 func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
+	if judge := realsystem.JudgeOf(tr.System); judge != nil {
+		if err := ownwork.VerifyJudge(*judge); err != nil {
+			return err
+		}
+	}
 	if tr.System == nil || tr.Place.Resolve == nil {
 		return nil
 	}

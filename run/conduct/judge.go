@@ -51,6 +51,7 @@ type Outcome struct {
 
 	spelled   map[string]string // the target's flags as users write them; nil if the outcome was read from JSON
 	misjudged error             // the failure of the judge program
+	upheld    bool              // the result has the anomalies of an earlier judge program
 	unmerged  error             // why records from the nodes' files are missing in history.jsonl
 }
 
@@ -68,13 +69,17 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 }
 
 // JudgeBy is Judge with a judge program in place of the run's own; nil stands for none. If the
-// program fails, there is an outcome beside the error, and it is not valid.
+// program fails, there is an outcome beside the error, and it is not valid. A run that some
+// judge program has found invalid stays invalid.
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + shell.Path(dir)}
 	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
 	page, err := promptly(ctx, func() ([]byte, error) { return o.weigh(ctx, o.withJudge(tr, judge), c.Limits) })
 	if err != nil {
 		return nil, err
+	}
+	if o.upheld {
+		c.say(fmt.Sprintf("note: the run keeps the anomalies that a judge has found earlier. For the verdict of one judge alone, pass the run's %s instead of the directory", store.HistoryName))
 	}
 	err = errors.Join(o.unmerged, store.Dir(dir).ReplaceResult(o.Verdict.String(), func() error { return o.save(page) }))
 	o.Unsaved = err != nil
