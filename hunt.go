@@ -46,8 +46,8 @@ const envSeed = "TORTURE_SEED"
 
 // Hunt simulates many runs of a target in parallel. Each has a seed, from which its
 // cluster, load and faults are drawn. The test fails if a run violates a guarantee, if a
-// run has no verdict, or if no run is valid. The message shows the few operations and
-// faults that suffice for the violation, the run's directory, and the command that
+// run has no verdict, or if most runs are vacuous. The message shows the few operations
+// and faults that suffice for the violation, the run's directory, and the command that
 // repeats it. A hunt ends before the test's deadline.
 //
 // The runs are simulated in other processes. Each of them is the test program, started

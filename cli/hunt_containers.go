@@ -49,7 +49,7 @@ func (a *app) huntInContainers(cmd *cobra.Command, t targets.Target, f *huntFlag
 	args := runArgs(cmd, a.args, kinds, !h.Steady)
 	pool := clusters.NewPool(clusters.Config{
 		Plan: plan, Share: f.shard.Share(settings), Clusters: f.workers, Limit: h.SeedLimit, Program: a.torture(), Limits: a.limits, Known: h.Known,
-		Args: func(seed uint64) []string { return args(seed, "--json") }, Say: func(line string) { a.warn("%s", line) },
+		Store: a.store, Args: func(seed uint64) []string { return args(seed, "--json") }, Say: func(line string) { a.warn("%s", line) },
 	})
 	interruptible, stop := a.process.NotifyContext(cmd.Context())
 	defer stop()

@@ -299,5 +299,5 @@ func exitStatusTopic() *cobra.Command {
   255  torture itself failed or crashed, a client program is broken, or a real system did not start
 
 Over several runs the most severe code wins: 255, then 1, 2, 3, and 0 if all are valid. A hunt
-tolerates vacuous seeds, and is vacuous itself only if no seed was valid.`, "exit-codes", "exit", "verdicts")
+tolerates some vacuous seeds, and is vacuous itself if most of its seeds are.`, "exit-codes", "exit", "verdicts")
 }

@@ -102,7 +102,7 @@ func (p *program) drained() bool {
 	return err == io.EOF
 }
 
-// conclude returns the result of a judge that has ended. readAll says whether it has read the whole history.
+// conclude returns the result of a judge that has ended. readAll reports whether it has read the whole history.
 func (p *program) conclude(j *judgement, readAll bool) (none checker.Result, _ error) {
 	switch {
 	case j.end == nil:

@@ -48,7 +48,7 @@ type Hunt struct {
 	// Error, the seed counts as failed. It may be nil.
 	Keep func(*Seed)
 	// Again returns the command that repeats a seed, which the tally shows for each seed
-	// that is not valid. It is called concurrently, and may be nil.
+	// that is not proven valid. It is called concurrently, and may be nil.
 	Again func(seed uint64) string
 	Beat  time.Duration // how often Each is called, in real time; 0: never
 	Each  func(*Tally)  // shows progress; it must not keep the tally
@@ -174,7 +174,7 @@ func (h *Hunt) request(m store.Manifest) Request { return Request{Manifest: m, C
 func (h *Hunt) add(res Seed, again bool) {
 	res.Known = res.Error == "" && res.Verdict == checker.Invalid && h.Known != nil && h.Known(res)
 	found := res.Error == "" && !res.Known && h.wanted(res)
-	if h.Again != nil && res.Repeat == "" && (res.Error != "" || res.Verdict != checker.Valid) {
+	if h.Again != nil && res.Repeat == "" && (res.Error != "" || res.Verdict != checker.Valid || len(res.Unproven) > 0) {
 		res.Repeat = h.Again(res.Seed)
 	}
 	if found && h.KeepGoing && h.Keep != nil {

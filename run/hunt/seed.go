@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/compare"
 	"github.com/torture-harness/torture/run/conduct"
@@ -50,6 +51,12 @@ type Seed struct {
 	Verdict checker.Verdict `json:"verdict"`
 	Kinds   []string        `json:"kinds,omitempty"`   // of anomalies
 	Permits []string        `json:"permits,omitempty"` // kinds of permitted anomalies
+	Excused []string        `json:"excused,omitempty"` // kinds of anomalies that an overloaded machine has excused
+	// Unproven names the checkers of a valid seed whose search was incomplete. Why then has the reason.
+	Unproven []string `json:"unproven,omitempty"`
+	// FailedStart is the error of a first try that ended before its first operation. The other fields
+	// describe the second try.
+	FailedStart string `json:"failed-start,omitempty"`
 	// Symptoms tell the anomalies of an invalid seed apart.
 	Symptoms []Symptom     `json:"symptoms,omitempty"`
 	Known    bool          `json:"known,omitempty"` // the seed is invalid, but passes; see Hunt.Known
@@ -149,15 +156,34 @@ func hash(h histories.History) (string, error) {
 
 // judged sets the verdict, the anomalies and the figures, which are those of columns.
 func (res *Seed) judged(tr *run.Trial, columns []targets.Column, h histories.History, r checker.Result) {
+	res.SetResult(h, r)
+	if r.Verdict == checker.Valid {
+		res.Figures = tr.Figures(columns, h)
+	}
+}
+
+// SetResult sets the fields that follow from r, the checkers' result for the seed's history h. A Worker
+// that uses it leaves out nothing that a Tally counts.
+func (res *Seed) SetResult(h histories.History, r checker.Result) {
 	res.Verdict, res.Kinds, res.Why = r.Verdict, run.Kinds(r), r.Why
-	res.Symptoms = Symptoms(h, r)
+	res.Symptoms, res.Excused = Symptoms(h, r), r.ExcusedKinds
+	res.Permits, res.Unproven = nil, nil
 	for _, a := range r.Permitted {
 		if !slices.Contains(res.Permits, a.Kind) {
 			res.Permits = append(res.Permits, a.Kind)
 		}
 	}
-	if r.Verdict == checker.Valid {
-		res.Figures = tr.Figures(columns, h)
+	if r.Verdict != checker.Valid || r.Unproven == "" {
+		return
+	}
+	res.Why = r.Unproven
+	for _, c := range report.Cases("", report.Input{Result: r}, "") {
+		if c.Status != report.Passed {
+			res.Unproven = append(res.Unproven, c.Name)
+		}
+	}
+	if res.Unproven == nil { // the doubt is about the whole, and about no single part
+		res.Unproven = []string{r.Checker}
 	}
 }
 

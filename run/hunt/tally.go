@@ -39,9 +39,19 @@ type Tally struct {
 	WhyVacuous []Reason         `json:"why-vacuous,omitempty"` // for the first few
 	Run        *conduct.Outcome `json:"run,omitempty"`         // the first seed found, kept as a run
 	Shrunk     *conduct.Outcome `json:"shrunk,omitempty"`      // its smallest part that still fails
+
+	// Unproven is the number of valid seeds in which the search of a checker was incomplete. Valid includes them.
+	Unproven    int            `json:"unproven,omitempty"`
+	UnprovenBy  map[string]int `json:"unproven-by,omitempty"`  // number of these seeds for each checker
+	WhyUnproven []Reason       `json:"why-unproven,omitempty"` // for the first few
+	// SecondTries is the number of seeds, or of shards in pods, that were begun again.
+	SecondTries  int      `json:"second-tries,omitempty"`
+	WhySecondTry []Reason `json:"why-second-try,omitempty"`
+	// Excused has the number of seeds for each kind of anomaly that an overloaded machine has excused.
+	Excused map[string]int `json:"excused,omitempty"`
 }
 
-// Reason explains why a seed has no verdict.
+// Reason explains why a seed has no verdict, is unproven, or had a second try.
 type Reason struct {
 	Seed   uint64 `json:"seed"`
 	Why    string `json:"why"`
@@ -50,8 +60,8 @@ type Reason struct {
 
 func (r Reason) String() string { return fmt.Sprintf("seed %d: %s", r.Seed, r.Why) }
 
-// vacuousReasons is the number of vacuous seeds whose reasons a tally keeps.
-const vacuousReasons = 5
+// reasonsKept is the number of vacuous seeds, and of unproven ones, whose reasons a tally keeps.
+const reasonsKept = 5
 
 func (t *Tally) add(r Seed, again bool) {
 	t.Seeds++
@@ -61,8 +71,11 @@ func (t *Tally) add(r Seed, again bool) {
 	if again {
 		t.Twice++
 	}
-	for _, kind := range r.Permits {
-		t.permit(kind, 1)
+	countSeeds(&t.Permitted, 1, r.Permits...)
+	countSeeds(&t.Excused, 1, r.Excused...)
+	if r.FailedStart != "" {
+		t.SecondTries++
+		t.WhySecondTry = append(t.WhySecondTry, Reason{Seed: r.Seed, Why: r.FailedStart})
 	}
 	t.addGaps(r.Gaps)
 	switch {
@@ -70,18 +83,29 @@ func (t *Tally) add(r Seed, again bool) {
 		t.fail(r)
 	case r.Verdict == checker.Valid:
 		t.Valid++
+		if len(r.Unproven) > 0 {
+			t.addUnproven(r)
+		}
 	case r.Known:
 		t.Known++
 	case r.Verdict == checker.Invalid:
 		t.Invalid++
 	case r.Verdict == checker.Vacuous:
 		t.Vacuous++
-		if len(t.WhyVacuous) < vacuousReasons {
+		if len(t.WhyVacuous) < reasonsKept {
 			t.WhyVacuous = append(t.WhyVacuous, Reason{r.Seed, r.Why, r.Repeat})
 		}
 	default:
 		t.Unknown++
 		t.WhyUnknown = append(t.WhyUnknown, Reason{r.Seed, r.Why, r.Repeat})
+	}
+}
+
+func (t *Tally) addUnproven(r Seed) {
+	t.Unproven++
+	countSeeds(&t.UnprovenBy, 1, r.Unproven...)
+	if len(t.WhyUnproven) < reasonsKept {
+		t.WhyUnproven = append(t.WhyUnproven, Reason{r.Seed, r.Why, r.Repeat})
 	}
 }
 
@@ -100,22 +124,35 @@ func (t *Tally) Add(others ...*Tally) {
 		t.WhyFailed = append(t.WhyFailed, o.WhyFailed...)
 		t.WhyUnknown = append(t.WhyUnknown, o.WhyUnknown...)
 		t.WhyVacuous = append(t.WhyVacuous, o.WhyVacuous...)
-		for kind, seeds := range o.Permitted {
-			t.permit(kind, seeds)
-		}
+		t.Unproven, t.SecondTries = t.Unproven+o.Unproven, t.SecondTries+o.SecondTries
+		t.WhyUnproven = append(t.WhyUnproven, o.WhyUnproven...)
+		t.WhySecondTry = append(t.WhySecondTry, o.WhySecondTry...)
+		addCounts(&t.Permitted, o.Permitted)
+		addCounts(&t.Excused, o.Excused)
+		addCounts(&t.UnprovenBy, o.UnprovenBy)
 		if o.Gaps != nil {
 			t.addGaps(o.Gaps.Classes)
 		}
 	}
 	t.conclude(interrupted)
-	t.WhyVacuous = t.WhyVacuous[:min(len(t.WhyVacuous), vacuousReasons)]
+	t.WhyVacuous = t.WhyVacuous[:min(len(t.WhyVacuous), reasonsKept)]
+	t.WhyUnproven = t.WhyUnproven[:min(len(t.WhyUnproven), reasonsKept)]
 }
 
-func (t *Tally) permit(kind string, seeds int) {
-	if t.Permitted == nil {
-		t.Permitted = map[string]int{}
+// countSeeds adds seeds to the count of each name. It creates the map when it needs one.
+func countSeeds(counts *map[string]int, seeds int, names ...string) {
+	for _, name := range names {
+		if *counts == nil {
+			*counts = map[string]int{}
+		}
+		(*counts)[name] += seeds
 	}
-	t.Permitted[kind] += seeds
+}
+
+func addCounts(sum *map[string]int, counts map[string]int) {
+	for name, seeds := range counts {
+		countSeeds(sum, seeds, name)
+	}
 }
 
 func (t *Tally) addGaps(classes []sim.Gap) {
@@ -144,10 +181,10 @@ func (t *Tally) keep(keep func(*Seed)) {
 }
 
 // conclude sets state and verdict at the end of the hunt. A hunt may have some vacuous
-// seeds; it is vacuous only if no seed was valid or known.
+// seeds; it is vacuous if more than half of them are.
 func (t *Tally) conclude(interrupted bool) {
 	bySeed := func(a, b Reason) int { return int(int64(a.Seed - b.Seed)) }
-	for _, list := range [][]Reason{t.WhyFailed, t.WhyUnknown, t.WhyVacuous} {
+	for _, list := range [][]Reason{t.WhyFailed, t.WhyUnknown, t.WhyVacuous, t.WhyUnproven, t.WhySecondTry} {
 		slices.SortFunc(list, bySeed)
 	}
 	slices.SortFunc(t.Found, func(a, b Seed) int { return int(int64(a.Seed - b.Seed)) })
@@ -164,7 +201,7 @@ func (t *Tally) conclude(interrupted bool) {
 		t.Verdict = checker.Invalid
 	case t.State != store.Complete || t.Unknown > 0 || t.Seeds == 0:
 		t.Verdict = checker.Unknown
-	case t.Valid+t.Known == 0:
+	case t.Vacuous > t.Valid+t.Known:
 		t.Verdict = checker.Vacuous
 	default:
 		t.Verdict = checker.Valid
@@ -185,6 +222,12 @@ func (t *Tally) String() string {
 		fmt.Fprintf(&b, "%d known, ", t.Known)
 	}
 	fmt.Fprintf(&b, "%d vacuous, %d unknown, %d failed", t.Vacuous, t.Unknown, t.Failed)
+	if t.Unproven > 0 {
+		fmt.Fprintf(&b, "; %d valid but unproven", t.Unproven)
+	}
+	if t.SecondTries > 0 {
+		fmt.Fprintf(&b, "; %d with a second try", t.SecondTries)
+	}
 	switch s := t.Elapsed.Seconds(); {
 	case s == 0:
 	case t.Virtual == 0: // nothing was simulated
@@ -201,6 +244,9 @@ func (t *Tally) String() string {
 	}
 	if cut != "" {
 		fmt.Fprintf(&b, "\n%s: %d of %s were not begun or not finished", cut, t.Asked-t.Seeds, seeds(t.Asked))
+	}
+	if t.Verdict == checker.Vacuous && t.Vacuous < t.Seeds {
+		b.WriteString("\nthe hunt is vacuous, since most of its seeds are")
 	}
 	again := func(command string) {
 		if command != "" {
@@ -219,7 +265,10 @@ func (t *Tally) String() string {
 		name    string
 		reasons []Reason
 		all     int
-	}{{"failed", t.WhyFailed, t.Failed}, {"unknown", t.WhyUnknown, t.Unknown}, {"vacuous", t.WhyVacuous, t.Vacuous}} {
+	}{
+		{"failed", t.WhyFailed, t.Failed}, {"unknown", t.WhyUnknown, t.Unknown}, {"vacuous", t.WhyVacuous, t.Vacuous},
+		{"unproven", t.WhyUnproven, t.Unproven}, {"second try", t.WhySecondTry, t.SecondTries},
+	} {
 		for _, r := range list.reasons[:min(len(list.reasons), most)] {
 			fmt.Fprintf(&b, "\n  %s: %s", list.name, r)
 			again(r.Repeat)
@@ -227,6 +276,9 @@ func (t *Tally) String() string {
 		if more := list.all - min(len(list.reasons), most); more > 0 {
 			fmt.Fprintf(&b, "\n  %s: and %d more", list.name, more)
 		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(t.Excused)) {
+		fmt.Fprintf(&b, "\n  excused: %s in %s, since the machine was overloaded", kind, seeds(t.Excused[kind]))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(t.Permitted)) {
 		fmt.Fprintf(&b, "\n  permitted: %s in %s", kind, seeds(t.Permitted[kind]))

@@ -74,13 +74,13 @@ func (m Matrix) Take(ctx context.Context) (*compare.Matrix, error) {
 
 // conclude sets the verdict and the state of the matrix, the number of missing cells, and the rows
 // that meet the user's needs. A broken promise makes the verdict invalid; an error or a missing cell
-// makes it at least unknown. It is vacuous if no run of some row, or no run at all, has a verdict
-// on promises.
+// makes it at least unknown. It is vacuous if most runs of some row have no verdict on promises,
+// or if no run at all has one.
 func conclude(all *compare.Matrix) {
 	kept, undecided := false, false
 	for _, r := range all.Rows {
 		promises := r.Overall(compare.Promises, all.Columns).Holds
-		kept, undecided = kept || promises == compare.Yes, undecided || promises == compare.Unknown
+		kept, undecided = kept || promises == compare.Yes, undecided || promises == compare.Unknown || mostlyUndecided(r)
 		for _, c := range r.Cells {
 			if c.Missing {
 				all.Missing++
@@ -102,6 +102,17 @@ func conclude(all *compare.Matrix) {
 	if all.Verdict == checker.Valid && (undecided || !kept) {
 		all.Verdict = checker.Vacuous
 	}
+}
+
+// mostlyUndecided reports whether most runs of r under promised faults have no verdict on the promises.
+func mostlyUndecided(r compare.Row) bool {
+	runs, decided := 0, 0
+	for _, c := range r.Cells {
+		if f := c.Answers[compare.Promises]; f.Holds != compare.Absent {
+			runs, decided = runs+c.Seeds, decided+f.Seeds
+		}
+	}
+	return 2*decided < runs
 }
 
 // cell does the runs of one cell, and stores those that prove an answer no.

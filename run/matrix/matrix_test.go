@@ -202,6 +202,8 @@ func TestConclude(t *testing.T) {
 		"broken":          {compare.Cell{Answers: map[string]compare.Finding{compare.Promises: no}}, checker.Invalid, 0},
 		"broken, failed":  {compare.Cell{Error: "too slow", Answers: map[string]compare.Finding{compare.Promises: no}}, checker.Invalid, 0},
 		"undecided":       {compare.Cell{Answers: map[string]compare.Finding{compare.Promises: {Holds: compare.Unknown}}}, checker.Vacuous, 0},
+		"half decided":    {compare.Cell{Seeds: 4, Answers: map[string]compare.Finding{compare.Promises: {Holds: compare.Yes, Seeds: 2}}}, checker.Valid, 1},
+		"seldom decided":  {compare.Cell{Seeds: 5, Answers: map[string]compare.Finding{compare.Promises: {Holds: compare.Yes, Seeds: 2}}}, checker.Vacuous, 1},
 		"no run":          {compare.Cell{}, checker.Vacuous, 0},
 		"not reached yet": {compare.Cell{Missing: true}, checker.Unknown, 0},
 	} {

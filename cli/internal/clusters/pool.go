@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -30,6 +29,7 @@ type Config struct {
 	Clusters int
 	// Args returns the arguments with which this program performs the run of a seed, and prints its outcome as JSON.
 	Args    func(seed uint64) []string
+	Store   string        // the folder in which these runs create their directories
 	Limit   time.Duration // of one run; 0: none
 	Program string        // the beginning of the commands that repeat a run
 	Limits  store.Limits
@@ -37,7 +37,7 @@ type Config struct {
 	Say     func(string)         // gets a line about each run; it is not called concurrently
 }
 
-// A Pool performs the runs of a hunt in containers. It keeps each run that is not valid.
+// A Pool performs the runs of a hunt in containers. It keeps each run that is not proven valid.
 type Pool struct {
 	cfg Config
 
@@ -88,14 +88,18 @@ type worker struct{ *Pool }
 func (worker) Close() {}
 
 // Simulate waits until the machine has room, and performs the next run. A real system may fail to
-// start now and then, so a run that torture could not finish may get a second try.
+// start now and then, so a failed start may get a second try. A later failure gets none, since it may be the
+// only sign of a rare defect.
 func (w worker) Simulate(ctx context.Context, _ hunt.Request) (hunt.Seed, error) {
 	seed, epoch, err := w.admit(ctx)
 	if err != nil {
 		return hunt.Seed{}, err
 	}
+	earlier, failedStart := w.storedRuns(seed), ""
 	o, err := w.perform(ctx, seed)
-	if errors.As(err, new(runFailure)) && (o == nil || o.Verdict != checker.Invalid) && ctx.Err() == nil && w.mayRetry(seed, err) {
+	if errors.As(err, new(runFailure)) && ctx.Err() == nil && w.neverBegan(seed, o, earlier) && w.mayRetry() {
+		failedStart, _, _ = strings.Cut(err.Error(), "\n")
+		w.say(fmt.Sprintf("seed %d gets a second try: %s", seed, failedStart))
 		o, err = w.perform(ctx, seed)
 	}
 	res := seedOf(seed, o)
@@ -104,14 +108,37 @@ func (w worker) Simulate(ctx context.Context, _ hunt.Request) (hunt.Seed, error)
 	case errors.As(err, new(runFailure)) && (isFind || ctx.Err() != nil): // the tally will not have this error
 		w.say(fmt.Sprintf("seed %d: %v", seed, err))
 	case err != nil:
-	case res.Verdict == checker.Valid, ctx.Err() != nil && o.State == store.Interrupted && !isFind:
+	case provenValid(res), ctx.Err() != nil && o.State == store.Interrupted && !isFind:
 		err, res.Run = os.RemoveAll(o.Run), ""
 	}
 	if err != nil && !isFind {
-		res = hunt.Seed{Seed: seed, Error: err.Error()}
+		res = hunt.Seed{Seed: seed, Error: err.Error(), Excused: res.Excused}
 	}
+	res.FailedStart = failedStart
 	w.release(ctx, res, o, epoch)
 	return res, nil
+}
+
+func provenValid(s hunt.Seed) bool { return s.Verdict == checker.Valid && len(s.Unproven) == 0 }
+
+// neverBegan reports whether a failed run ended before its first operation, and without an anomaly. o is
+// its outcome, or nil. earlier is the number of runs that the store had of the seed before.
+func (p *Pool) neverBegan(seed uint64, o *conduct.Outcome, earlier int) bool {
+	if o == nil { // a process that hangs or crashes under load prints no outcome either, but leaves a directory
+		return p.storedRuns(seed) == earlier
+	}
+	return o.Verdict != checker.Invalid && !report.Worked(o.History)
+}
+
+// storedRuns returns the number of runs of a seed in the store. The name of a run ends with its seed.
+func (p *Pool) storedRuns(seed uint64) (n int) {
+	entries, _ := os.ReadDir(p.cfg.Store) // a store that does not exist has none
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), fmt.Sprint("-", seed)) {
+			n++
+		}
+	}
+	return n
 }
 
 func (p *Pool) say(line string) {
@@ -146,17 +173,12 @@ func (p *Pool) admit(ctx context.Context) (seed uint64, epoch int, err error) {
 	return p.queue.take(), p.epoch, nil
 }
 
-// mayRetry reports whether a failed run gets a second try. A first run that fails by itself gets none, since
+// mayRetry reports whether a failed start gets a second try. A first run that fails by itself gets none, since
 // its command line is probably wrong.
-func (p *Pool) mayRetry(seed uint64, err error) bool {
+func (p *Pool) mayRetry() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	worthwhile := p.verdicts || p.running > 1
-	if worthwhile {
-		reason, _, _ := strings.Cut(err.Error(), "\n")
-		p.cfg.Say(fmt.Sprintf("seed %d gets a second try: %s", seed, reason))
-	}
-	return worthwhile
+	return p.verdicts || p.running > 1
 }
 
 // release ends a run. Its load decides the limit, unless the limit has changed since the run began.
@@ -199,6 +221,11 @@ func describe(res hunt.Seed, m store.Manifest) string {
 		result = "failed"
 	} else if res.Verdict == checker.Invalid {
 		result += ": " + strings.Join(res.Kinds, ", ")
+	} else if len(res.Unproven) > 0 {
+		result += " but unproven"
+	}
+	if len(res.Excused) > 0 {
+		result += "; excused: " + strings.Join(res.Excused, ", ")
 	}
 	return fmt.Sprintf("seed %d, %s under %s: %s", res.Seed, m.Workload, faults, result)
 }
@@ -209,14 +236,9 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 	if o == nil {
 		return res
 	}
-	res.Verdict, res.Why, res.Ops = o.Verdict, o.Result.Why, o.Ops
-	res.Kinds, res.Symptoms = run.Kinds(o.Result), hunt.Symptoms(o.History, o.Result)
-	for _, a := range o.Result.Permitted {
-		if !slices.Contains(res.Permits, a.Kind) {
-			res.Permits = append(res.Permits, a.Kind)
-		}
-	}
-	if o.Verdict != checker.Valid {
+	res.SetResult(o.History, o.Result)
+	res.Ops = o.Ops
+	if !provenValid(res) {
 		res.Run, res.Repeat = o.Run, o.Repeat
 	}
 	return res
@@ -270,7 +292,7 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	return o, nil
 }
 
-// A runFailure is the error of a run in which torture has failed. Another try may succeed.
+// A runFailure is the error of a run in which torture has failed.
 type runFailure struct{ error }
 
 // highestVerdict is the highest exit code that stands for a verdict.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -22,14 +21,14 @@ import (
 
 // Merge returns the result of the hunt whose shards have their records in these folders, or in folders
 // below them. Each shard counts once. If the records are not exactly one finished one for each shard, the
-// result has Problems, and is unknown unless some record has a find. Commands that the result
-// suggests begin with program. Merge changes no file.
+// result has Problems, and is unknown unless some record has a find. A store without a record is a problem
+// too. Commands that the result suggests begin with program. Merge changes no file.
 func Merge(folders []string, program string, limits store.Limits) (Result, error) {
-	paths, err := findRecords(folders)
+	paths, stores, err := findRecords(folders)
 	if err != nil {
 		return Result{}, err
 	}
-	return merge(folders, paths, program, func(run string) (*conduct.Outcome, error) { return OpenRun(run, program, limits) })
+	return merge(folders, stores, paths, program, func(run string) (*conduct.Outcome, error) { return OpenRun(run, program, limits) })
 }
 
 // Outline is like Merge for the records in one folder, and not below it. It reads no run, so the result's
@@ -45,11 +44,12 @@ func Outline(folder string) (Result, error) {
 			paths = append(paths, filepath.Join(folder, e.Name()))
 		}
 	}
-	return merge([]string{folder}, paths, "torture", func(run string) (*conduct.Outcome, error) { return &conduct.Outcome{Run: run}, nil })
+	return merge([]string{folder}, nil, paths, "torture", func(run string) (*conduct.Outcome, error) { return &conduct.Outcome{Run: run}, nil })
 }
 
-// merge joins the records at these paths, which are from the folders. open reads a run.
-func merge(folders, paths []string, program string, open func(run string) (*conduct.Outcome, error)) (Result, error) {
+// merge joins the records at these paths, which are from the folders. Each of the stores must have one.
+// open reads a run.
+func merge(folders, stores, paths []string, program string, open func(run string) (*conduct.Outcome, error)) (Result, error) {
 	var records []*record
 	var problems []string
 	for _, path := range paths {
@@ -63,57 +63,9 @@ func merge(folders, paths []string, program string, open func(run string) (*cond
 		return Result{}, errors.New(strings.Join(append(problems,
 			fmt.Sprintf("no shard has a record in %s. Name the folders that hunt --shard had as --store", plural.List(folders, "or"))), "\n"))
 	}
-	m := merger{model: mostCommon(records), seen: sightings{}, problems: problems}
+	m := merger{model: mostCommon(records), seen: sightings{}, problems: append(problems, shardless(stores, paths)...)}
 	m.sort(records)
 	return m.result(open), nil
-}
-
-// findRecords returns the paths of the records in the folders, each file once.
-func findRecords(folders []string) (paths []string, err error) {
-	seen := map[string]bool{}
-	for _, folder := range folders {
-		if info, err := os.Stat(folder); err != nil {
-			return nil, err
-		} else if info.IsDir() {
-			folder += string(filepath.Separator) // the walk then follows a link to a folder
-		}
-		err := filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
-			if err != nil {
-				return err
-			}
-			if e.IsDir() {
-				if e.Name() == store.HuntsName && path != folder { // each of its folders is a hunt of its own
-					return fs.SkipDir
-				}
-				if _, err := os.Lstat(store.Dir(path).Path(store.ManifestName)); err == nil {
-					return fs.SkipDir // a run
-				}
-				return nil
-			}
-			if !IsRecord(e.Name()) {
-				return nil
-			}
-			if file := identity(path); !seen[file] {
-				seen[file], paths = true, append(paths, path)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return paths, nil
-}
-
-// identity returns the same text for all paths of a file, as far as they can be resolved.
-func identity(path string) string {
-	if absolute, err := filepath.Abs(path); err == nil {
-		path = absolute
-	}
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	return path
 }
 
 // readRecord returns the record at path, with the present paths of its runs.
@@ -221,6 +173,7 @@ type merger struct {
 	model    *record
 	counted  []*record // at most one of each shard; each has a Tally
 	others   []*record // only their finds count
+	copies   []*record // those of others that pods have sent while they hunted
 	seen     sightings
 	problems []string
 }
@@ -237,7 +190,7 @@ func (m *merger) sort(records []*record) {
 			m.problem("%s %s", r.path, difference)
 			m.others = append(m.others, r)
 		} else if strings.HasPrefix(filepath.Base(r.path), attemptPrefix) {
-			m.others = append(m.others, r)
+			m.others, m.copies = append(m.others, r), append(m.copies, r)
 		} else {
 			byShard[r.Shard.Index-1] = append(byShard[r.Shard.Index-1], r)
 		}
@@ -287,8 +240,25 @@ func ranges(numbers []int) string {
 	return strings.Join(parts, ", ")
 }
 
+// lostPods returns a reason for each pod whose shard another pod has repeated. An undecided seed of such a
+// pod is a problem, since the repetition may have passed by chance.
+func (m *merger) lostPods() (reasons []hunt.Reason) {
+	for _, lost := range m.copies {
+		repeats := func(r *record) bool { return r.Shard == lost.Shard && !r.Started.Equal(lost.Started) }
+		if !slices.ContainsFunc(m.counted, repeats) {
+			continue
+		}
+		reasons = append(reasons, hunt.Reason{Seed: lost.Shard.Share(lost.Settings).First, Why: fmt.Sprintf("shard %s began again in another pod", lost.Shard)})
+		if n := lost.undecided(); n > 0 {
+			m.problem("shard %s had %s before it began again: %s", lost.Shard, plural.Count(n, "failed or unknown seed"), lost.path)
+		}
+	}
+	return reasons
+}
+
 func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result {
-	res := Result{Tally: new(hunt.Tally), Shards: m.model.Shard.Of, Problems: m.problems, Settings: m.model.Settings}
+	lost := m.lostPods()
+	res := Result{Tally: &hunt.Tally{SecondTries: len(lost), WhySecondTry: lost}, Shards: m.model.Shard.Of, Problems: m.problems, Settings: m.model.Settings}
 	var tallies []*hunt.Tally
 	for _, r := range m.counted {
 		tallies = append(tallies, r.Tally)
@@ -303,6 +273,7 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 	if len(m.problems) > 0 && res.Verdict != checker.Invalid {
 		res.Verdict = checker.Unknown
 	}
+	res.Warning = warning(res.Tally)
 	res.Groups, res.Absent = m.seen.groups(res.Settings.Known), m.seen.absent(res.Settings.Known)
 	// A find stands even if its run was not copied with the record.
 	if whole, shrunk := m.example(res.Found); whole != "" {

@@ -128,6 +128,46 @@ func TestMerge(t *testing.T) {
 	}
 }
 
+func TestMergeSkipsNoStore(t *testing.T) {
+	root, empty, settings := t.TempDir(), t.TempDir(), Settings{Seeds: 2}
+	shard := filepath.Dir(attempt{shard: Shard{1, 1}, settings: settings}.write(t, root))
+	run, whole := filepath.Join(shard, "run"), filepath.Join(root, "whole")
+	if err := store.Dir(shard).SaveFile(filepath.Join("run", store.ManifestName), nil); err != nil {
+		t.Fatal(err)
+	}
+	for _, runs := range []string{shard, whole} {
+		if _, err := Begin(settings, Shard{}, runs); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		folders []string
+		problem string
+	}{
+		{[]string{shard}, ""},
+		{[]string{filepath.Dir(shard), shard, run}, ""},
+		{[]string{shard, empty}, empty + " has no record"},
+		{[]string{whole, shard}, whole + " has only hunts without --shard"},
+		{[]string{root}, whole + " has only hunts without --shard"},
+	} {
+		r, err := Merge(c.folders, "torture", store.Limits{})
+		if err != nil || (r.Verdict == checker.Valid) != (c.problem == "") || !strings.Contains(r.String(), c.problem) {
+			t.Errorf("%q: %v, %v", c.folders, r, err)
+		}
+	}
+}
+
+func TestWarningIfNoSeedIsValid(t *testing.T) {
+	for valid := range uint64(2) {
+		root, settings := t.TempDir(), Settings{Seeds: 3, Known: Known{{Anomaly: "lost"}}}
+		attempt{shard: Shard{1, 1}, settings: settings, fails: func(seed uint64) bool { return seed >= valid }}.write(t, root)
+		r, err := Merge([]string{root}, "torture", store.Limits{})
+		if err != nil || r.Verdict != checker.Valid || strings.Contains(r.String(), "warning: no seed was valid") != (valid == 0) {
+			t.Errorf("%v, %v", r, err)
+		}
+	}
+}
+
 func TestMergeOfDamagedRecords(t *testing.T) {
 	for damage, want := range map[[2]string]string{
 		{`"valid": 5`, `"valid": 6`}:     "counts of seeds disagree",

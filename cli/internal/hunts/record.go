@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -20,7 +21,7 @@ const recordVersion = 1
 const recordPattern = "shard-*-of-*.json"
 
 // attemptPrefix, before the name of a record, marks a copy from a pod that still hunts. Only its finds
-// count, since another pod repeats the shard if that one is lost.
+// and its undecided seeds count, since another pod repeats the shard if that one is lost.
 const attemptPrefix = "attempt-"
 
 // saveInterval is the time after which a judged seed makes a shard write its record again.
@@ -52,6 +53,11 @@ const (
 	letterVacuous, letterUnknown, letterFailed = 'o', 'u', 'f'
 	letterNone                                 = '-'
 )
+
+// undecided returns the number of seeds of r that have failed or are unknown.
+func (r *record) undecided() int {
+	return strings.Count(r.Verdicts, string(letterFailed)) + strings.Count(r.Verdicts, string(letterUnknown))
+}
 
 func letterOf(s hunt.Seed) byte {
 	switch {
@@ -103,10 +109,13 @@ func (r *Recorder) save() error {
 	return store.Dir(filepath.Dir(r.record.path)).Save(filepath.Base(r.record.path), r.record)
 }
 
-// Judged adds a seed. The record gets the first find of each anomaly at once, in case the shard is killed.
+// Judged adds a seed. The record gets the first find of each anomaly and the first undecided seed
+// at once, in case the shard is killed.
 func (r *Recorder) Judged(s hunt.Seed) {
-	r.mark(s.Seed, letterOf(s))
-	due := time.Since(r.saved) >= saveInterval
+	letter := letterOf(s)
+	r.mark(s.Seed, letter)
+	firstUndecided := (letter == letterFailed || letter == letterUnknown) && r.record.undecided() == 0
+	due := firstUndecided || time.Since(r.saved) >= saveInterval
 	for _, symptom := range s.Symptoms {
 		if s.Error == "" && r.seen.add(sighting{symptom, 1, Example{s.Seed, s.Run, s.Repeat}}) && r.firstFind(symptom) {
 			due = true
@@ -169,5 +178,5 @@ func (r *Recorder) End(t *hunt.Tally, c Coverage) (Result, error) {
 	}
 	r.record.Tally, r.record.Coverage = &stored, c
 	settings := r.record.Settings
-	return Result{Tally: t, Groups: r.Groups(), Absent: r.seen.absent(settings.Known), Coverage: c, Settings: settings}, r.save()
+	return Result{Tally: t, Groups: r.Groups(), Absent: r.seen.absent(settings.Known), Coverage: c, Warning: warning(t), Settings: settings}, r.save()
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
@@ -16,6 +17,8 @@ type Result struct {
 	Groups []Group  `json:"groups,omitempty"`
 	Absent []string `json:"absent,omitempty"` // entries of --known that no seed has matched
 	Coverage
+	// Warning is the reason why a valid hunt says little, or "".
+	Warning string `json:"warning,omitempty"`
 
 	Shards   int      `json:"shards,omitempty"`   // of a merge: number of shards of the hunt
 	Problems []string `json:"problems,omitempty"` // of a merge: reasons why the shards are not one whole hunt
@@ -40,12 +43,23 @@ type Settings struct {
 	Guarantees []string `json:"guarantees"` // names of these cases
 }
 
+// warning returns the Warning of a hunt that has ended.
+func warning(t *hunt.Tally) string {
+	if t.Verdict != checker.Valid || t.Valid > 0 {
+		return ""
+	}
+	return fmt.Sprintf("no seed was valid. Known finds showed in %d of %s, and may hide other defects", t.Known, plural.Count(t.Seeds, "seed"))
+}
+
 // problemsShown is the number of problems that String lists.
 const problemsShown = 10
 
 // String returns the result for the terminal, without the story of a run.
 func (r Result) String() string {
 	parts := []string{r.Tally.String()}
+	if r.Warning != "" {
+		parts = append(parts, "warning: "+r.Warning)
+	}
 	for i, p := range r.Problems {
 		if i == problemsShown {
 			parts = append(parts, fmt.Sprintf("  incomplete: and %d more", len(r.Problems)-i))

@@ -24,7 +24,7 @@ type Standing struct{ record *record }
 
 // Standings returns the state of each attempt that has a record in the folder dir, or below it.
 func Standings(dir string) (all []Standing, err error) {
-	paths, err := findRecords([]string{dir})
+	paths, _, err := findRecords([]string{dir})
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +71,11 @@ func (s Standing) EndsHunt() bool {
 // Runs returns the names of the runs that the finds have as examples. These runs are complete.
 func (s Standing) Runs() []string { return s.record.runs() }
 
+// Undecided reports whether a seed has failed or is unknown.
+func (s Standing) Undecided() bool { return s.record.undecided() > 0 }
+
 // AttemptName returns the file name for a copy of the record with that name, while its attempt may still be lost.
-// Merge takes only the finds of such a copy.
+// Merge takes only the finds and the undecided seeds of such a copy.
 func AttemptName(record string) string { return attemptPrefix + record }
 
 // Sum returns the numbers of seeds of attempts at different shards, and the number of their finds.

@@ -3,6 +3,7 @@ package jobfiles
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -34,9 +35,11 @@ func (j *Files) AddHunt(r hunts.Result) {
 		}
 		j.job.Cases = append(j.job.Cases, c)
 	}
+	j.job.Unproven = r.Warning
+	j.skipUnproven(r)
 	j.skipKnown(r)
 	j.addFound(r)
-	j.job.Cases = append(j.job.Cases, groupCases(r)...)
+	j.job.Cases = slices.Concat(j.job.Cases, groupCases(r), caveatCases(r))
 	if groups := r.GroupsText(); groups != "" {
 		j.job.Story = strings.TrimSpace(groups+"\n\n"+j.job.Story) + "\n"
 	}
@@ -55,10 +58,14 @@ func huntCounts(r hunts.Result) [][2]string {
 	}{
 		{"shards", r.Shards, r.Shards > 0}, {"seeds", r.Seeds, true}, {"valid", r.Valid, true}, {"invalid", r.Invalid, true},
 		{"known", r.Known, r.Settings.Known != nil}, {"vacuous", r.Vacuous, true}, {"unknown", r.Unknown, true}, {"failed", r.Failed, true},
+		{"valid but unproven", r.Unproven, r.Unproven > 0}, {"second tries", r.SecondTries, r.SecondTries > 0},
 	} {
 		if c.shown {
 			counts = append(counts, [2]string{c.name, fmt.Sprint(c.n)})
 		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.Excused)) {
+		counts = append(counts, [2]string{"excused " + kind, fmt.Sprint(r.Excused[kind])})
 	}
 	return append(counts, [2]string{"time", r.Elapsed.Round(time.Second).String()})
 }
@@ -103,6 +110,41 @@ func (j *Files) doubt(seed uint64) {
 			j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "unproven", why
 		}
 	}
+}
+
+// skipUnproven marks the guarantees whose search was incomplete in some seed. If such a checker has no
+// test case of its own, it marks them all.
+func (j *Files) skipUnproven(r hunts.Result) {
+	if len(r.WhyUnproven) == 0 {
+		return
+	}
+	j.job.Unproven = fmt.Sprintf("in %d of %s, such as %s", r.Unproven, plural.Count(r.Valid, "valid seed"), r.WhyUnproven[0])
+	for name := range r.UnprovenBy {
+		hasCase := slices.Contains(r.Settings.Guarantees, name)
+		for i, c := range j.job.Cases {
+			if c.Status == report.Passed && (c.Name == name || !hasCase) {
+				j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "unproven", "not proven "+j.job.Unproven
+			}
+		}
+	}
+}
+
+// caveatCases returns skipped test cases for the warning, the second tries and each excused kind of anomaly.
+// CI systems list test cases, but few show the output of a suite.
+func caveatCases(r hunts.Result) (cases []report.Case) {
+	skip := func(name, kind, why string) {
+		cases = append(cases, report.Case{Class: r.Settings.Class, Name: name, Status: report.Skipped, Type: kind, Why: why})
+	}
+	if r.Warning != "" {
+		skip("valid seeds", "unproven", r.Warning)
+	}
+	if len(r.WhySecondTry) > 0 {
+		skip("second tries", "second-try", fmt.Sprintf("%d with a second try, such as %s", r.SecondTries, r.WhySecondTry[0]))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.Excused)) {
+		skip("excused "+kind, "excused", "the machine was overloaded in "+plural.Count(r.Excused[kind], "seed")+" with this anomaly")
+	}
+	return cases
 }
 
 // skipKnown marks the guarantees that known defects broke, since these have not passed.
@@ -159,6 +201,8 @@ func whyUnproven(r hunts.Result) string {
 		return reasons[0].String()
 	case r.Valid+r.Known == 0:
 		return "no seed was valid"
+	case 2*r.Vacuous > r.Seeds:
+		return fmt.Sprintf("%d of %d seeds were vacuous", r.Vacuous, r.Seeds)
 	}
 	return ""
 }

@@ -78,6 +78,9 @@ type Failure struct {
 // Replay plays a schedule once. It returns nil if the anomaly has not shown.
 type Replay func(context.Context, Schedule) (*Failure, error)
 
+// A failedStart is the error of a replay that ended before its first operation. Only such a replay is repeated.
+type failedStart struct{ error }
+
 // Frequency counts replays.
 type Frequency struct {
 	Failed  int `json:"failed"`
@@ -104,6 +107,8 @@ type Result struct {
 	After    Frequency `json:"after"`   // of this one, without the replay that accepted it
 	Replays  int       `json:"replays"` // in all
 	Minimal  bool      `json:"minimal"` // the search has tried to remove each fault that is left
+	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
+	SecondTries int `json:"second-tries,omitempty"`
 }
 
 // String returns the sentences that end the output of the command shrink.
@@ -113,6 +118,9 @@ func (r Result) String() string {
 		text += fmt.Sprintf("No time was left to repeat it. The whole schedule failed in %v", r.Before)
 	} else {
 		text += fmt.Sprintf("It failed again in %v, and the whole schedule in %v", r.After, r.Before)
+	}
+	if r.SecondTries > 0 {
+		text += ". A second try followed " + plural.Count(r.SecondTries, "failed start")
 	}
 	if !r.Minimal {
 		text += ". Fewer faults may suffice: shrink the result again"
@@ -128,7 +136,7 @@ const (
 	measureFailures, measureMax = 3, 6
 	// confirmations is the number of replays of the result.
 	confirmations = 5
-	// errorsMax is the number of replays in a row that may fail to take place.
+	// errorsMax is the number of replays in a row that may fail to start.
 	errorsMax = 3
 )
 
@@ -191,10 +199,11 @@ func (s *search) once(schedule Schedule) (f *Failure, ok bool) {
 			s.Replays, s.took = s.Replays+1, time.Since(began)
 			return f, true
 		case s.ctx.Err() != nil:
-		case attempt == errorsMax:
+		case attempt == errorsMax, !errors.As(err, new(failedStart)):
 			s.err = err
 		default:
-			s.say(fmt.Sprintf("a replay did not take place, and is repeated: %v", err))
+			s.SecondTries++
+			s.say(fmt.Sprintf("a replay did not start, and is repeated: %v", err))
 		}
 	}
 	return nil, false

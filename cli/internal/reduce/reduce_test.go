@@ -128,3 +128,23 @@ func TestShrinkEndsEarly(t *testing.T) {
 		}
 	}
 }
+
+func TestShrinkRepeatsOnlyAFailedStart(t *testing.T) {
+	broken := errors.New("the client is broken")
+	for _, c := range []struct {
+		failure, want error
+		secondTries   int
+	}{{failedStart{broken}, nil, 1}, {broken, broken, 0}} {
+		n, replay := 0, needing(rand.New(rand.NewPCG(1, 2)), 1, "f5")
+		res, err := Shrink(t.Context(), twelve(), func(ctx context.Context, s Schedule) (*Failure, error) {
+			n++
+			if n == 2 {
+				return nil, c.failure
+			}
+			return replay(ctx, s)
+		}, quiet)
+		if err != c.want || res.SecondTries != c.secondTries {
+			t.Errorf("after a %T: %v, %v", c.failure, res, err)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -141,10 +142,14 @@ func (r *Run) replay(ctx context.Context, s Schedule) (*Failure, error) {
 			return &Failure{o.Run, at}, nil
 		}
 	}
-	if err != nil && !errors.Is(err, conduct.ErrInterrupted) && !errors.Is(err, conduct.ErrNotJudged) {
-		return nil, err
+	if err == nil || errors.Is(err, conduct.ErrInterrupted) || errors.Is(err, conduct.ErrNotJudged) {
+		return nil, os.RemoveAll(c.Store)
 	}
-	return nil, os.RemoveAll(c.Store)
+	_, unrecorded := os.Stat(c.Store)
+	if unrecorded != nil || o != nil && !report.Worked(o.History) {
+		return nil, failedStart{err}
+	}
+	return nil, err
 }
 
 // shows reports whether o has an anomaly of the original run, and returns the time of the earliest one.

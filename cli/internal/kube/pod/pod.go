@@ -30,7 +30,7 @@ const indexVariable = "JOB_COMPLETION_INDEX"
 const WaitMax = 7 * 24 * time.Hour
 
 // Files in ScratchDir by which the processes of a pod signal each other.
-const stopMark, endedMark, crashedMark, releasedMark = "stop", "ended", "crashed", "released"
+const stopMark, endedMark, crashedMark, sentMark, releasedMark = "stop", "ended", "crashed", "sent", "released"
 
 // markInterval is the time between two looks for a mark.
 const markInterval = 250 * time.Millisecond
@@ -127,7 +127,7 @@ func (p *Pod) Run(ctx context.Context, output *os.File) error {
 		return p.offer(ctx, endedMark, output)
 	}
 	crash := fmt.Errorf("the hunt has ended with exit code %d, and without a result", code)
-	if err == nil && len(s.Runs()) > 0 { // the next attempt may not repeat these finds
+	if err == nil && (len(s.Runs()) > 0 || s.Undecided()) { // the next attempt may not repeat these finds and failures
 		return errors.Join(p.offer(ctx, crashedMark, output), crash)
 	}
 	return crash

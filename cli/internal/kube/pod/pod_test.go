@@ -146,3 +146,31 @@ func TestBundleHasTheFilesOfPrograms(t *testing.T) {
 		t.Errorf("files %v, want %v", got, want)
 	}
 }
+
+// A failed seed survives a crash of its pod's hunt, and the repetition of the shard is counted.
+func TestFailedSeedOfCrashedPod(t *testing.T) {
+	dir, runs := t.TempDir(), t.TempDir()
+	p, folder := &Pod{spec: Spec{Dir: dir, Store: "runs"}, scratch: dir}, hunts.Folder(runs, "test")
+	judge := func(runs string, s hunt.Seed) *hunts.Recorder {
+		r, err := hunts.Begin(hunts.Settings{Seeds: 1}, hunts.Shard{Index: 1, Of: 1}, runs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Judged(s)
+		return r
+	}
+	judge(p.store(), hunt.Seed{Error: "the client is broken"})
+	_, err := judge(folder, hunt.Seed{Verdict: checker.Valid}).End(&hunt.Tally{State: store.Complete, Seeds: 1, Valid: 1}, hunts.Coverage{})
+	if err := errors.Join(err, p.mark(crashedMark)); err != nil {
+		t.Fatal(err)
+	}
+	for _, released := range []bool{false, true} {
+		if _, err := Receive(bytes.NewReader(sent(t, p)), runs, folder); err != nil || p.marked(releasedMark) != released {
+			t.Fatalf("%v; want the pod released: %v", err, released)
+		}
+	}
+	r, err := hunts.Merge([]string{folder}, "torture", store.Limits{})
+	if err != nil || r.Verdict != checker.Unknown || r.SecondTries != 1 || !strings.Contains(r.String(), "1 failed or unknown seed") {
+		t.Errorf("%v, %v", r, err)
+	}
+}

@@ -22,10 +22,14 @@ import (
 func (p *Pod) Send(w io.Writer, have []string) error {
 	zip, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	archive := tar.NewWriter(zip)
+	crashed := p.marked(crashedMark) // before the record is read, which is the last one from then on
 	if err := p.send(archive, have); err != nil {
 		return err // without the end of the archive, so that Receive refuses it
 	}
-	return errors.Join(archive.Close(), zip.Close())
+	if err := errors.Join(archive.Close(), zip.Close()); err != nil || !crashed {
+		return err
+	}
+	return p.mark(sentMark)
 }
 
 func (p *Pod) send(archive *tar.Writer, have []string) error {
@@ -38,7 +42,8 @@ func (p *Pod) send(archive *tar.Writer, have []string) error {
 	}
 	name, runs := filepath.Base(s.Path()), s.Runs()
 	arrived := !slices.ContainsFunc(runs, func(run string) bool { return !slices.Contains(have, run) })
-	if arrived && p.marked(crashedMark) { // the pod makes way for the next attempt
+	owesRecord := s.Undecided() && !p.marked(sentMark)
+	if arrived && !owesRecord && p.marked(crashedMark) { // the pod makes way for the next attempt
 		return p.Release()
 	}
 	if !ended {

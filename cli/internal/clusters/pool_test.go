@@ -1,0 +1,80 @@
+package clusters
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+// TestRunProcess stands in for the command run in a process that a Pool has started. Its arguments are the
+// run's directory, and how the run ends.
+func TestRunProcess(t *testing.T) {
+	if flag.NArg() != 2 {
+		t.Skip("TestSecondTryFollowsOnlyAFailedStart starts it")
+	}
+	dir, end := flag.Arg(0), flag.Arg(1)
+	fmt.Fprintln(os.Stderr, "torture failed:", end)
+	if end == "no-engine" {
+		os.Exit(255)
+	}
+	r, err := store.Create(dir, store.Manifest{Version: store.ManifestVersion, Target: "store", World: "docker"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if end != "no-start" {
+		err = r.Record(histories.Op{Type: histories.Invoke, F: "read"})
+	}
+	o, code := conduct.Outcome{Run: dir, State: store.Failed}, 255
+	if end == "valid" || end == "unproven" {
+		o.State, o.Verdict, o.Result.Verdict, code = store.Complete, checker.Valid, checker.Valid, 0
+	}
+	if end == "unproven" {
+		o.Result.Unproven = "out of budget"
+	}
+	if err := errors.Join(err, r.CloseAs(o.State), r.Dir.Save(store.ResultName, o)); err != nil {
+		t.Fatal(err)
+	}
+	if end != "crash" {
+		fmt.Printf("%s\n", histories.Encode(o))
+	}
+	os.Exit(code)
+}
+
+func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
+	plan, _ := planOf(t, store.Manifest{})
+	for _, c := range []struct {
+		ends, failedStart, failure string
+		kept                       int // runs in the store
+	}{
+		{"valid", "", "", 0},
+		{"unproven", "", "", 1},
+		{"no-engine valid", "no-engine", "", 0},
+		{"no-start valid", "no-start", "", 1},
+		{"no-start no-start valid", "no-start", "no-start", 2},
+		{"broken-judge valid", "", "broken-judge", 1},
+		{"crash valid", "", "crash", 1},
+	} {
+		runs, tries := t.TempDir(), 0
+		p := NewPool(Config{Plan: plan, Share: hunts.Share{Stride: 1, Seeds: 1}, Clusters: 1, Store: runs, Say: func(string) {}, Args: func(seed uint64) []string {
+			tries++
+			return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprintf("try%d-%d", tries, seed)), strings.Fields(c.ends)[tries-1]}
+		}})
+		p.verdicts = true
+		s, err := worker{p}.Simulate(t.Context(), hunt.Request{})
+		failure, _, _ := strings.Cut(s.Error, "\n")
+		if kept := p.storedRuns(s.Seed); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
+			t.Errorf("%s: %+v, %v, with %d runs kept", c.ends, s, err, kept)
+		}
+	}
+}
