@@ -78,7 +78,7 @@ func leasedLocks(serving int) Workload {
 		})
 	}
 	return Workload{
-		Name: "lock", Doc: "acquires and releases a few locks with leases and fencing tokens; holders of the first lock never release it",
+		Name: "lock", Doc: "acquires and releases a few locks with leases and fencing tokens; holders of the first lock release it too late",
 		Requests: []system.Request{{
 			F: "acquire", Doc: "takes the lock without waiting, and returns a token greater than all earlier ones of this lock; " +
 				"the lock is not reentrant, and expires by itself, but not within lease seconds",
@@ -96,7 +96,7 @@ func leasedLocks(serving int) Workload {
 				// The first lock is nearly always held, so that each fault meets a hold.
 				sections = append(sections, section(p.nthKey(i), i > 0))
 			}
-			return gen.EachThread(gen.Cycle(gen.Seq(sections...)))
+			return &staleReleases{g: gen.EachThread(gen.Cycle(gen.Seq(sections...))), key: p.nthKey(0)}
 		},
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: gen.Op{F: "locked", Key: p.nthKey(0)}}} },
 		CatchUp: func(p Params) gen.Generator {
