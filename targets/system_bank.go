@@ -58,7 +58,7 @@ func bank() Workload {
 // has the right total, so its history is vacuous.
 func qualifyBank(r *checker.Result, h histories.History) {
 	r.Unchecked = append(r.Unchecked, "transfers that are lost or missed as a whole"+tryLists)
-	if r.Verdict != checker.Valid {
+	if r.Verdict == checker.Invalid || r.Verdict == checker.Unknown || r.Stats["reads"] == 0 {
 		return
 	}
 	overdrawn := func(balances json.RawMessage) bool { return bytes.Contains(balances, []byte(":-")) }

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/initial"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -65,6 +66,7 @@ func totalQueueFrom(o TotalQueueOptions, init initial.Option) checker.Checker {
 		s["missing"], s["duplicated"], s["unexpected"] = t.missing, t.duplicated, t.unexpected
 		t.Skipped("when and in which order elements came out")
 		t.Undecided(t.doubt)
+		t.Vacuous(spread.SplitQueue(h))
 		if t.acknowledged+t.dequeued == 0 {
 			t.Vacuous("no enqueue succeeded, and no element was dequeued")
 		}

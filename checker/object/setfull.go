@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
@@ -66,6 +67,7 @@ func setFullFrom(o setFullFlags) checker.Checker {
 			f.Permit("stale")
 		}
 		var sum outcomes
+		times := spread.TimelineOf(h)
 		for _, s := range sets {
 			f.Key = s.key
 			t := timelines{Findings: f, setHistory: *s, h: h, settles: o.Settles, outcomes: &sum}
@@ -75,6 +77,7 @@ func setFullFrom(o setFullFlags) checker.Checker {
 			t.content()
 			t.last()
 			t.judge()
+			f.Vacuous(t.diverged(times))
 		}
 		sum.report(f.Stats)
 		if sum.stable == 0 {

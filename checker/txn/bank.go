@@ -89,6 +89,8 @@ func Bank(o BankOptions) checker.Checker {
 			b.Vacuous("no read succeeded")
 		case !b.compared:
 			b.Vacuous("no total had another to be compared with: give the right one by --option total=N")
+		default:
+			b.Vacuous(b.stalled())
 		}
 		return b.Result()
 	})

@@ -149,7 +149,8 @@ func newChecker(d checker.Declaration, o Options, lists bool) (checker.Checker, 
 		return nil, errors.New("nothing is prohibited: name a model or an anomaly")
 	}
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		return newCheck(ctx, d, o, g).judge(h, lists)
+		c := newCheck(ctx, d, o, g)
+		return c.unlessStalled(c.judge(h, lists))
 	}), nil
 }
 

@@ -1,8 +1,6 @@
 package registers
 
 import (
-	"fmt"
-
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -10,8 +8,6 @@ import (
 type Exposure struct {
 	OwnWrite int // the latest acknowledged write of the key is one of the read's own session
 	OwnFirst int // as OwnWrite, and that write was the first one of the key to begin
-	Remote   int // the latest acknowledged write of the key went to another node
-	Spread   int // the read returned a write that went to another node
 	Stale    int // the read returned the initial value, or a write that was acknowledged before the latest one began
 	// The session's previous read returned a write of another node, and this read returned the writer's
 	// previous write. Had that cause not arrived with its effect, the read would have shown it.
@@ -87,13 +83,11 @@ func (t *tracker) addRead(s *session, read histories.Op) {
 	key := string(read.Key)
 	got := t.written[[2]string{key, string(read.Value)}]
 	spread := got != nil && got.Node != read.Node
-	count(&t.Spread, spread)
 	count(&t.Cause, !read.Final && got != nil && got == s.cause)
 	if due := s.due; due != nil {
 		own := !read.Final && due.Process == read.Process
 		count(&t.OwnWrite, own)
 		count(&t.OwnFirst, own && due.first)
-		count(&t.Remote, due.Node != read.Node)
 		count(&t.Stale, got == nil || 0 < got.acked && got.acked < due.Index)
 	}
 	s.cause = nil
@@ -104,14 +98,3 @@ func (t *tracker) addRead(s *session, read histories.Op) {
 
 // Enough is the number of reads of one sort from which an Exposure is more than an accident.
 const Enough = 20
-
-// Unreplicated returns the reason for a vacuous verdict if the nodes of h never exchanged a write,
-// and else "". Nodes that each keep to themselves satisfy every model that ignores real time.
-func Unreplicated(h histories.History) string {
-	e := Expose(h)
-	if e.Spread > 0 || e.Remote < Enough {
-		return ""
-	}
-	return fmt.Sprintf("no read returned a write of another node, although %d reads followed one. "+
-		"Nodes that do not replicate satisfy this model too: verify that they form one cluster", e.Remote)
-}

@@ -29,8 +29,7 @@ func Offered(models []string) bool { return slices.Contains(models, Linearizable
 // session instead of real time.
 func OfSessions(model string) bool { return model != "" && model != Linearizable }
 
-// Checker returns the checker of a model for which OfSessions is true. A history in which no write
-// has spread to another node is vacuous.
+// Checker returns the checker of a model for which OfSessions is true.
 func Checker(model string) checker.Checker {
 	c := object.KeyValue(object.KeyValueOptions{Model: model})
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
@@ -38,9 +37,6 @@ func Checker(model string) checker.Checker {
 		r := c.Check(ctx, plain)
 		if leftOut > 0 {
 			r.Unchecked = append(r.Unchecked, LeftOut)
-		}
-		if why := Unreplicated(plain); why != "" && r.Verdict == checker.Valid {
-			r.Verdict, r.Why = checker.Vacuous, why
 		}
 		return r
 	})

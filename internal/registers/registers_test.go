@@ -70,9 +70,9 @@ func TestExpose(t *testing.T) {
 		"0 n1 write x 1; 0 n1 read x 1":                                      {OwnWrite: 1, OwnFirst: 1},
 		"1 n1 write x 1; 0 n1 write x 2; 0 n1 read x 2":                      {OwnWrite: 1},
 		"0 n1 write x 1; 0 n1 read x 1 final":                                {},
-		"0 n1 write x 1; 1 n1 write x 2; 0 n2 read x 1":                      {Remote: 1, Spread: 1, Stale: 1},
-		"0 n1 write x 1; 0 n1 write y 2; 1 n2 read y 2; 1 n2 read x 1":       {Remote: 2, Spread: 2, Cause: 1},
-		"0 n1 write x 1; 0 n1 write y 2; 1 n2 read y null; 1 n2 read x null": {Remote: 2, Stale: 2},
+		"0 n1 write x 1; 1 n1 write x 2; 0 n2 read x 1":                      {Stale: 1},
+		"0 n1 write x 1; 0 n1 write y 2; 1 n2 read y 2; 1 n2 read x 1":       {Cause: 1},
+		"0 n1 write x 1; 0 n1 write y 2; 1 n2 read y null; 1 n2 read x null": {Stale: 2},
 	} {
 		if got := Expose(history(t, calls)); got != want {
 			t.Errorf("%s: %+v, want %+v", calls, got, want)

@@ -88,6 +88,8 @@ func (c *check) describe() {
 		c.Vacuous("no read succeeded")
 	case writes == 0:
 		c.Vacuous("no write succeeded")
+	default:
+		c.Vacuous(c.stalled())
 	}
 }
 

@@ -29,7 +29,7 @@ type model struct {
 // models has each model before those that it implies.
 var models = []model{
 	{sequential, "sequential consistency", []string{causal, causalMemory}},
-	{causal, "causal consistency with convergence", []string{weakCausal, monotonicReads}},
+	{causal, "causal consistency (CCv)", []string{weakCausal, monotonicReads}},
 	{causalMemory, "causal memory", []string{weakCausal, pram}},
 	{weakCausal, "weak causal consistency", []string{readYourWrites, monotonicWrites, writesFollowReads}},
 	{pram, "PRAM", []string{readYourWrites, monotonicReads, monotonicWrites}},

@@ -57,17 +57,16 @@ func (o Outcome) MaySatisfyWeaker() bool {
 type classifier struct {
 	Judge
 	job
-	path         string
-	f            Options
-	instant      bool   // the user has said that calls without an invocation took no time
-	unreplicated string // why the models of key-value hold trivially for the run, or ""
+	path    string
+	f       Options
+	instant bool // the user has said that calls without an invocation took no time
 }
 
 // keepPlain reduces the history of a run of registers to the reads and writes of single values, as
 // a run with a model does.
 func (c *classifier) keepPlain() {
 	plain, leftOut := registers.Plain(c.history)
-	c.history, c.unreplicated = plain.WithCompleteness(c.history.Completeness()), registers.Unreplicated(plain)
+	c.history = plain.WithCompleteness(c.history.Completeness())
 	if leftOut > 0 {
 		c.skipped = append(c.skipped, registers.LeftOut)
 	}
@@ -81,11 +80,7 @@ func (c *classifier) answer(ctx context.Context) (classify.Answer, error) {
 	c.Warn = once(c.Warn) // each model's check would repeat a warning about the order
 	a := classify.Answer{History: c.history, Workload: workload, Skipped: c.unseen(c.f), ReportDir: c.f.ReportDir}
 	a.Classification = classify.Search(ctx, family, func(m classify.Model) checker.Result {
-		r := c.verdict(ctx, c.path, c.jobFor(m), c.f.Order)
-		if r.Verdict == checker.Valid && m.Choice.Checker == keyValue && c.unreplicated != "" {
-			r.Verdict, r.Why = checker.Vacuous, c.unreplicated
-		}
-		return r
+		return c.verdict(ctx, c.path, c.jobFor(m), c.f.Order)
 	})
 	for _, s := range a.WeakestViolated() {
 		a.Counterexamples = append(a.Counterexamples, c.counterexample(ctx, s))

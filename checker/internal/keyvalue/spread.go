@@ -1,0 +1,29 @@
+package keyvalue
+
+import "github.com/torture-harness/torture/checker/internal/spread"
+
+// stalled returns the reason for a vacuous verdict if the store has stopped to commit or to replicate,
+// and else "". If values repeat, a read does not tell which write has arrived.
+func (t *table) stalled() string {
+	if t.ambiguous != none {
+		return ""
+	}
+	call := func(i int32) spread.Call { return spread.Call{Begin: t.ops[i].begin, End: t.ops[i].end} }
+	writes, reads := make([][]spread.Call, len(t.keys)), make([][]spread.Read, len(t.keys))
+	for i := range t.len() {
+		switch o := &t.ops[i]; {
+		case o.unsure:
+		case o.write:
+			writes[o.key] = append(writes[o.key], call(i))
+		case o.source == fromInitial:
+			reads[o.key] = append(reads[o.key], spread.Read{Call: call(i), Source: spread.Initial})
+		case o.source >= 0:
+			reads[o.key] = append(reads[o.key], spread.Read{Call: call(i), Source: call(o.source)})
+		}
+	}
+	tracker := spread.Track(t.h)
+	for key := range t.keys {
+		tracker.AddKey(writes[key], reads[key])
+	}
+	return tracker.Stalled()
+}

@@ -1,0 +1,103 @@
+package spread
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+// A script builds a history of calls that do not overlap.
+type script struct {
+	histories.Builder
+	t *testing.T
+	n int
+}
+
+func (s *script) add(op histories.Op, types ...histories.Type) Call {
+	for _, op.Type = range types {
+		op.Index = s.n
+		s.n++
+		if err := s.Add(op); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	return Call{int32(s.n - len(types)), int32(s.n - 1)}
+}
+
+func (s *script) call(op histories.Op) Call { return s.add(op, histories.Invoke, histories.OK) }
+
+// Each step of a story is a word, which may have a count: w writes a register at n1 and reads it at n2,
+// and x does so without the write reaching n2. n is like w at n2 alone. f is a final read at n2, and c
+// lets n2 catch up. Other words are operations of a nemesis.
+func TestStalled(t *testing.T) {
+	for story, want := range map[string]string{
+		"w*100":                                 "",
+		"x*10":                                  "",
+		"x*30":                                  "commits nothing",
+		"n x*30":                                "form one cluster",
+		"w*50 x*50":                             "no read at n2 returned a write that was acknowledged at n1 from op 201 on",
+		"w*200 x*30":                            "",
+		"w*50 x*50 w":                           "",
+		"w*50 x*50 c f":                         "",
+		"w*200 x*5 f":                           "missed 5",
+		"w*50 inject x*50":                      "",
+		"w*50 inject x*50 cure x*5":             "",
+		"w*50 inject x*5 cure x*50":             "missed 55",
+		"w*50 inject x*50 cure f":               "missed 50",
+		"w*50 inject x*50 n x cure f":           "",
+		"w*50 start-partition x*50":             "",
+		"w start-partition stop-partition x*50": "missed 50",
+	} {
+		s, held := script{t: t}, Initial
+		var writes []Call
+		var reads []Read
+		for word := range strings.FieldsSeq(story) {
+			count := 1
+			fmt.Sscan(strings.Replace(word, "*", " ", 1), &word, &count)
+			for range count {
+				switch word {
+				case "w", "x":
+					writes = append(writes, s.call(histories.Op{F: "write", Node: "n1"}))
+				case "n":
+					writes = append(writes, s.call(histories.Op{F: "write", Node: "n2"}))
+				case "c", "f":
+				default:
+					s.call(histories.Op{Process: histories.Named("nemesis"), F: word, Value: []byte(`{"id":"p","kind":"partition"}`)})
+					if word == histories.Cure {
+						s.add(histories.Op{Process: histories.World, F: histories.HealRecord}, histories.Info)
+					}
+					continue
+				}
+				if word != "x" && word != "f" {
+					held = writes[len(writes)-1]
+				}
+				reads = append(reads, Read{s.call(histories.Op{Process: 1, F: "read", Node: "n2", Final: word == "f"}), held})
+			}
+		}
+		tracker := Track(s.History())
+		tracker.AddKey(writes, reads)
+		if got := tracker.Stalled(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: %q, want %q", story, got, want)
+		}
+	}
+}
+
+// Each word has the node of an element's enqueue, and that of its dequeue.
+func TestSplitQueue(t *testing.T) {
+	for ways, split := range map[string]bool{
+		"ab " + strings.Repeat("aa bc ", Enough):                      true,
+		strings.Repeat("aa bb ", Enough) + "ab":                       false,
+		strings.Repeat("aa ", Enough) + strings.Repeat("bb ", Enough): false,
+	} {
+		s := script{t: t}
+		for i, way := range strings.Fields(ways) {
+			s.call(histories.Op{F: "enqueue", Node: way[:1], Value: histories.Encode(i)})
+			s.call(histories.Op{F: "dequeue", Node: way[1:], Value: histories.Encode(i)})
+		}
+		if why := SplitQueue(s.History()); (why != "") != split {
+			t.Errorf("%s: %q", ways, why)
+		}
+	}
+}

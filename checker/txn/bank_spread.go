@@ -1,0 +1,135 @@
+package txn
+
+import (
+	"fmt"
+	"maps"
+	"sort"
+
+	"github.com/torture-harness/torture/checker/internal/spread"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// A ledger has the calls of one bank up to its first final transfer, which has had no time to spread.
+type ledger struct {
+	transfers []histories.Span            // acknowledged ones
+	unsure    bool                        // a transfer has an unknown outcome
+	closed    bool                        // a final transfer has begun
+	reads     map[string][]histories.Span // successful ones, by node
+	nodes     []string                    // keys of reads
+}
+
+func ledgersOf(h histories.History) []ledger {
+	all := make([]ledger, len(h.Keys())+1)
+	for s := range h.Spans() {
+		l := &all[h.KeyID(s.Begin)+1]
+		switch f, node := h.F(s.Begin), h.Node(s.Begin); {
+		case l.closed:
+		case f == "transfer" && h.Final(s.Begin):
+			l.closed = true
+		case f == "transfer" && s.Outcome == histories.OK:
+			l.transfers = append(l.transfers, s)
+		case f == "transfer" && s.Outcome == histories.Info:
+			l.unsure = true
+		case f == "read" && s.Outcome == histories.OK:
+			if l.reads == nil {
+				l.reads = map[string][]histories.Span{}
+			}
+			if l.reads[node] == nil {
+				l.nodes = append(l.nodes, node)
+			}
+			l.reads[node] = append(l.reads[node], s)
+		}
+	}
+	return all
+}
+
+// stalled returns the reason for a vacuous verdict if transfers no longer reach some node, and else "".
+func (b *banks) stalled() string {
+	const advice = ". A bank that stops committing or replicating keeps its total too. If this one only lags, let it recover for longer before the last reads"
+	t := spread.TimelineOf(b.h)
+	for _, l := range ledgersOf(b.h) {
+		for _, node := range l.nodes {
+			if why := b.frozen(t, l, node); why != "" {
+				return why + advice
+			}
+		}
+		if why := b.diverged(t, l); why != "" {
+			return why + advice
+		}
+	}
+	return ""
+}
+
+// frozen returns a sentence if the last reads of a node stayed the same during many transfers, and else "".
+func (b *banks) frozen(t spread.Timeline, l ledger, node string) string {
+	reads := l.reads[node]
+	n := len(reads) - 1
+	last, balances := reads[n], b.balancesOf(reads[n])
+	for n > 0 && maps.Equal(b.balancesOf(reads[n-1]), balances) {
+		n--
+	}
+	first := reads[n]
+	if !t.Settled(last.Begin) && !t.Lasts(first.End, last.Begin) {
+		return ""
+	}
+	missed, moved := 0, map[string]int64{}
+	for _, s := range l.transfers[sort.Search(len(l.transfers), func(i int) bool { return l.transfers[i].Begin > first.End }):] {
+		value := b.h.Value(s.Begin)
+		if amount, ok := jsontext.Integer(jsontext.Field(value, "amount")); ok && s.End < last.Begin {
+			moved[string(jsontext.Field(value, "from"))] -= amount
+			moved[string(jsontext.Field(value, "to"))] += amount
+			missed++
+		}
+	}
+	cancel := differences(moved, nil) == 0
+	if missed < spread.Enough || cancel {
+		return ""
+	}
+	return fmt.Sprintf("all reads%s from op %d to op %d returned the same balances, although %d transfers were acknowledged in between", spread.At(node), first.End, last.End, missed)
+}
+
+// diverged returns a sentence if the final reads of two nodes differ, and else "".
+func (b *banks) diverged(t spread.Timeline, l ledger) string {
+	tolerated := 0
+	if l.unsure { // such a transfer may change its two accounts between the reads
+		tolerated = 2
+	}
+	var previous *histories.Span
+	for _, node := range l.nodes {
+		read := l.reads[node][len(l.reads[node])-1]
+		afterTransfers := len(l.transfers) > 0 && l.transfers[len(l.transfers)-1].End < read.Begin
+		if !t.Settled(read.Begin) || !afterTransfers {
+			continue
+		}
+		if previous != nil && differences(b.balancesOf(*previous), b.balancesOf(read)) > tolerated {
+			return fmt.Sprintf("the final reads%s (op %d) and%s (op %d) returned different balances", spread.At(b.h.Node(previous.Begin)), previous.End, spread.At(node), read.End)
+		}
+		previous = &read
+	}
+	return ""
+}
+
+// balancesOf returns the balances other than 0 of a read that has been judged, and so is well formed.
+func (b *banks) balancesOf(read histories.Span) map[string]int64 {
+	b.parse(read.End)
+	balances := map[string]int64{}
+	for _, v := range b.balances {
+		if v.amount != 0 {
+			balances[string(v.account)] = v.amount
+		}
+	}
+	return balances
+}
+
+// differences returns the number of accounts whose amounts differ. A missing account has 0.
+func differences(a, b map[string]int64) (n int) {
+	accounts := maps.Clone(a)
+	maps.Copy(accounts, b)
+	for account := range accounts {
+		if a[account] != b[account] {
+			n++
+		}
+	}
+	return n
+}
