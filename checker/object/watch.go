@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -43,7 +44,8 @@ func Watch() checker.Checker {
 			f.Key = display.Name(string(feed.key))
 			feed.judge(&total)
 			if last, ok := feed.lastWrite(); ok {
-				total.hanging = cmp.Or(total.hanging, feed.hanging(last))
+				total.hanging = cmp.Or(total.hanging, feed.hanging(last), feed.refusing())
+				total.excused = append(total.excused, feed.excused()...)
 				total.unreached = cmp.Or(total.unreached, feed.unreached(last))
 			}
 		}
@@ -68,11 +70,15 @@ type watchTotals struct {
 	changes, progress int // events that watches returned
 	// hanging and unreached say why watches fell short of the last acknowledged write of a key.
 	hanging, unreached string
+	excused            []string // nodes that refused the final watches of a key as compacted
 }
 
 // conclude sets the statistics of f, and says what the verdict covers.
 func (c watchTotals) conclude(f *witness.Findings) {
 	f.Stats["writes"], f.Stats["unwatched"], f.Stats["changes"], f.Stats["progress"] = c.writes, c.unwatched, c.changes, c.progress
+	for _, node := range slices.Compact(slices.Sorted(slices.Values(c.excused))) {
+		f.Skipped("final watches" + spread.At(node) + " that were refused as compacted")
+	}
 	if c.progress > 0 {
 		f.Looked("progress events against the changes before them")
 	}
@@ -103,12 +109,13 @@ type sighting struct {
 // A feed has the calls on one key.
 type feed struct {
 	*witness.Findings
-	h       histories.History
-	key     []byte
-	writes  map[string]histories.Span // by value
-	answers []feedAnswer              // successful writes and watches, in the order of their ends
-	reads   []histories.Span          // successful final reads
-	finals  map[string]finalWatch     // by node
+	h        histories.History
+	key      []byte
+	writes   map[string]histories.Span // by value
+	answers  []feedAnswer              // successful writes and watches, in the order of their ends
+	reads    []histories.Span          // successful final reads
+	finals   map[string]finalWatch     // by node
+	refusals map[string][]refusal      // by node: those since its last watch that returned a change
 
 	sightings           []sighting // of all changes that a write explains, in the order of their ops
 	greatest            []sighting // for each of sightings, the one with the greatest revision so far
@@ -330,7 +337,7 @@ func (d *feed) hanging(last sighting) string {
 	for _, node := range slices.Sorted(maps.Keys(d.finals)) {
 		if w := d.finals[node]; w.reach < last.revision {
 			return fmt.Sprintf("%sthe final watches%s ended at revision %d (op %d), but the last acknowledged write has revision %d (op %d). "+
-				"Either the stream hangs, or it needs a longer --recovery", display.Object(d.Key), atNode(node), w.reach, w.op, last.revision, last.op)
+				"Either the stream hangs, or it needs a longer --recovery", display.Object(d.Key), spread.At(node), w.reach, w.op, last.revision, last.op)
 		}
 	}
 	return ""
@@ -342,11 +349,4 @@ func (d *feed) unreached(last sighting) string {
 		return ""
 	}
 	return fmt.Sprintf("%sno watch returned the last acknowledged write, which has revision %d (op %d): its loss would not show", display.Object(d.Key), last.revision, last.op)
-}
-
-func atNode(node string) string {
-	if node == "" {
-		return ""
-	}
-	return " at " + node
 }

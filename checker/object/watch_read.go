@@ -42,7 +42,7 @@ type finalWatch struct {
 }
 
 // watchRefusals are the errors of a node that need not serve a watch.
-var watchRefusals = []string{"compacted", records.NotLeader}
+var watchRefusals = []string{compacted, records.NotLeader}
 
 // readFeeds returns the feed of each key, in the order of their first calls.
 func readFeeds(ctx context.Context, h histories.History, f *witness.Findings) (feeds []*feed, err error) {
@@ -58,7 +58,7 @@ func readFeeds(ctx context.Context, h histories.History, f *witness.Findings) (f
 		}
 		d := byKey[key]
 		if d == nil {
-			d = &feed{Findings: f, h: h, key: h.Key(c.Begin), writes: map[string]histories.Span{}, finals: map[string]finalWatch{},
+			d = &feed{Findings: f, h: h, key: h.Key(c.Begin), writes: map[string]histories.Span{}, finals: map[string]finalWatch{}, refusals: map[string][]refusal{},
 				byRevision: map[int64]sighting{}, byValue: map[string]sighting{}, sighted: map[change]bool{},
 				revived: map[string]bool{}, unexpected: map[string]bool{}, watched: map[string]bool{}}
 			byKey[key], feeds = d, append(feeds, d)
@@ -115,6 +115,7 @@ func (d *feed) readWatch(c histories.Span) error {
 		}
 		d.answers = append(d.answers, a)
 	}
+	d.noteCompaction(c, a)
 	refused := c.Outcome == histories.Fail && slices.Contains(watchRefusals, d.h.Error(c.End))
 	if d.h.Final(c.Begin) && !refused {
 		d.finals[d.h.Node(c.Begin)] = finalWatch{a.op, a.reach()}
