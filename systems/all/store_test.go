@@ -220,7 +220,8 @@ func serveWatches(tx *transaction, op histories.Op) any {
 	return events
 }
 
-// serveLocks serves both workloads lock. In that of etcd, the process identifies the holder instead of a token.
+// serveLocks serves both workloads lock. In that of etcd, the process identifies the holder instead of a token,
+// and the token is a revision of the replica.
 func serveLocks(tx *transaction, op histories.Op) any {
 	type hold struct {
 		Token, Until int64
@@ -228,9 +229,9 @@ func serveLocks(tx *transaction, op histories.Op) any {
 	}
 	h := as[hold](tx.last(op.Key))
 	held := int64(tx.now) < h.Until
-	byHolder := held && as[int64](op.Value) == h.Token
+	byHolder, token := held && as[int64](op.Value) == h.Token, tx.revision+1
 	if op.Value == nil {
-		byHolder = held && int(op.Process) == h.Process
+		byHolder, token = held && int(op.Process) == h.Process, int64(len(tx.data[string(op.Key)]))
 	}
 	switch {
 	case op.F == "locked":
@@ -240,7 +241,8 @@ func serveLocks(tx *transaction, op histories.Op) any {
 	case op.F == "acquire" && held:
 		return system.NoEffect("held")
 	case op.F == "acquire":
-		return tx.put(op.Key, histories.Encode(hold{tx.revision + 1, int64(tx.now.Add(2 * time.Second)), int(op.Process)}))
+		tx.put(op.Key, histories.Encode(hold{token, int64(tx.now.Add(2 * time.Second)), int(op.Process)}))
+		return token
 	case byHolder || tx.releasesAny:
 		tx.put(op.Key, raw("null"))
 	case !tx.hidesStale:

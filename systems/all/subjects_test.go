@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +20,7 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-var rounds = flag.Int("rounds", 0, "number of seeds for each workload of each system under each model; 0: one seed, and a sample")
+var rounds = flag.Int("rounds", 0, "number of seeds for each workload and model; 0: one seed, and a sample of the models")
 
 // services has the store's code for each workload. A workload without an entry fails the tests of all laws.
 var services = map[string]service{
@@ -59,15 +60,16 @@ func subjectOf(target targets.Target, workload, model string, seed uint64) subje
 	}}
 }
 
-// models returns the values of --model that are tested with w; "" is its default. The sample has the
-// last of the workload's own models, or else the weakest isolation.
+// models returns the values of --model that are tested with w; "" is its default. The sample leaves out
+// most models of transactions and of sessions.
 func models(w targets.Workload) []string {
 	all := w.Models
 	if all == nil && w.Model != nil {
 		all = txn.Models()
 	}
-	if *rounds == 0 && all != nil {
-		all = all[len(all)-1:]
+	if *rounds == 0 {
+		sample := []string{"causal", "monotonic-reads", "read-committed", "exactly-once", "fifo"}
+		all = slices.DeleteFunc(slices.Clone(all), func(model string) bool { return !slices.Contains(sample, model) })
 	}
 	return append([]string{""}, all...)
 }

@@ -1,0 +1,74 @@
+package all
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+func TestLaggingStoreIsValidUnderWeakModels(t *testing.T) {
+	lagging := behaviour{lag: 700 * time.Millisecond}
+	for _, c := range []struct {
+		workload, model string
+		behaviour
+	}{
+		{"register", "causal", lagging},
+		{"eventual-set", "", lagging},
+		{"rw-register", "read-committed", lagging},
+		{"list-append", "serializable", lagging.withPrimary()},
+		{"long-fork", "", lagging.withPrimary()},
+		{"bank", "", lagging.withPrimary()},
+		{"watch", "", lagging.withPrimary()},
+		{"kafka", "", lagging.withPrimary()},
+	} {
+		for seed := range uint64(max(1, *rounds)) {
+			if o := subjectOf(anySystem(), c.workload, c.model, seed+1).run(t, c.behaviour); o.Verdict != checker.Valid {
+				t.Errorf("%s %s: %v", c.workload, c.model, o)
+			}
+		}
+	}
+}
+
+func TestReleaseOfAnExpiredToken(t *testing.T) {
+	for seed := range uint64(max(3, *rounds)) {
+		s := subjectOf(anySystem(), "lock", "", seed+1)
+		s.TimeLimit = 10 * time.Second
+		if o := s.run(t, behaviour{releasesAny: true}); o.Verdict != checker.Invalid || o.Anomalies[0].Kind != "mutual-exclusion" {
+			t.Errorf("it frees the lock: %v", o)
+		}
+		if o := s.run(t, behaviour{hidesStale: true}); o.Verdict != checker.Valid {
+			t.Errorf("it succeeds without an effect: %v", o)
+		}
+	}
+}
+
+func TestExcuseOfCompaction(t *testing.T) {
+	s := subjectOf(anySystem(), "watch", "", 1)
+	s.Rate = 200
+	refusing := func(matches func(histories.Op) bool) outcome {
+		return s.run(t, behaviour{answer: answering(histories.Fail, "compacted", func(op histories.Op) bool { return op.F == "watch" && op.Node == "n3" && matches(op) })})
+	}
+	if o := refusing(func(op histories.Op) bool { return op.Time > midway }); o.Verdict != checker.Vacuous || !strings.Contains(o.Why, "at n3") {
+		t.Errorf("n3 refuses all watches: %v", o)
+	}
+	o := refusing(func(op histories.Op) bool { return op.Final })
+	if o.Verdict != checker.Valid || !slices.Contains(o.Unchecked, "final watches at n3 that were refused as compacted") {
+		t.Errorf("n3 compacts after the load: %v, and skips %q", o, o.Unchecked)
+	}
+	var horizon int64
+	var next histories.Time
+	eachSecond := func(op histories.Op) bool {
+		after := as[struct{ After int64 }](op.Value).After
+		if op.Time >= next {
+			horizon, next = max(horizon, after+1), op.Time.Add(time.Second)
+		}
+		return after < horizon
+	}
+	if o := refusing(eachSecond); o.Verdict != checker.Valid {
+		t.Errorf("n3 compacts each second: %v", o)
+	}
+}
