@@ -1,6 +1,7 @@
 package health
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,8 +21,8 @@ var passing = []string{"unavailable", "delay-too-long", "AC4-needless-abort"}
 
 // LateFor reports whether late nodes can be the cause of a, an anomaly in h of a kind that reports
 // slow nodes. They can only if the machine was overloaded, or the harness stood still, at the time
-// of the anomaly. They never explain a fault that was not injected, or one under which no operation
-// succeeded at all.
+// of the anomaly. They never explain a fault that was not injected, one that the engine refused, or
+// one under which no operation succeeded at all.
 func LateFor(h histories.History, a checker.Anomaly) bool {
 	family, kind, _ := strings.Cut(a.Kind, ":")
 	faults := slices.DeleteFunc(h.Intervals(), func(v histories.Interval) bool { return v.Kind != kind })
@@ -31,10 +32,12 @@ func LateFor(h histories.History, a checker.Anomaly) bool {
 		return false
 	case family == "fault-not-verified":
 		// With verified faults, the anomaly means that partitions dropped no packets. Load cannot cause that.
-		return !slices.ContainsFunc(faults, verified) && slices.ContainsFunc(faults, func(v histories.Interval) bool { return lateBetween(h, v.Inject, v.Cure, 0) })
+		return !slices.ContainsFunc(faults, verified) && slices.ContainsFunc(faults, func(v histories.Interval) bool {
+			return !refused(h, h.Pair(v.Inject)) && lateBetween(h, v.Inject, v.Cure, 0)
+		})
 	case family == "fault-not-cured":
 		return !slices.ContainsFunc(faults, func(v histories.Interval) bool {
-			return v.Over >= 0 && !v.CuredWell && !lateBetween(h, v.Cure, v.Over, 0)
+			return v.Over >= 0 && !v.CuredWell && (refused(h, v.Over) || !lateBetween(h, v.Cure, v.Over, 0))
 		})
 	case family == "few-operations" && kind != "":
 		return slices.ContainsFunc(faults, func(v histories.Interval) bool {
@@ -48,6 +51,16 @@ func LateFor(h histories.History, a checker.Anomaly) bool {
 		return lateBetween(h, slices.Min(a.Ops), -1, lateMargin)
 	}
 	return true
+}
+
+// tooSlow matches the errors of an injection or a cure that ran out of time, or whose effect did not
+// show in time.
+var tooSlow = regexp.MustCompile(`(?i)^not seen|^hidden by|deadline exceeded|timeout|timed out|\b(within|after) \d|no answer|not answer`)
+
+// refused reports whether op i completes an injection or a cure with an error that more time would not
+// have prevented.
+func refused(h histories.History, i int) bool {
+	return i >= 0 && i < h.Len() && h.Error(i) != "" && !tooSlow.MatchString(h.Error(i))
 }
 
 // lateBetween reports whether nodes were late at some time between the ops from and to, or within

@@ -24,6 +24,12 @@ func TestLateFor(t *testing.T) {
 	}
 	read := call(histories.Op{F: "read"}, histories.OK)
 	inject, unseen, cure, uncured := fault(histories.Inject, true), fault(histories.Inject, false), fault(histories.Cure, true), fault(histories.Cure, false)
+	failing := func(f, err string) []histories.Op {
+		ops := fault(f, false)
+		ops[1].Type, ops[1].Error = histories.Info, err
+		return slices.Concat(ops[:1], overload, ops[1:])
+	}
+	const refusal, slowness = "node n1: pause: Error response from daemon: no freezer", "node n1: pause: context deadline exceeded"
 	pause := slices.Repeat(read, 10) // 20 seconds
 	for name, c := range map[string]struct {
 		ops  [][]histories.Op
@@ -33,6 +39,9 @@ func TestLateFor(t *testing.T) {
 	}{
 		"no fault was injected":          {[][]histories.Op{overload, read}, "fault-not-verified:pause", nil, false},
 		"unseen under load":              {[][]histories.Op{unseen, overload, cure}, "fault-not-verified:pause", nil, true},
+		"refused by the engine":          {[][]histories.Op{failing(histories.Inject, refusal), cure}, "fault-not-verified:pause", nil, false},
+		"the engine was slow":            {[][]histories.Op{failing(histories.Inject, slowness), cure}, "fault-not-verified:pause", nil, true},
+		"its cure was refused":           {[][]histories.Op{inject, failing(histories.Cure, refusal)}, "fault-not-cured:pause", nil, false},
 		"unseen at another time":         {[][]histories.Op{unseen, cure, read, overload}, "fault-not-verified:pause", nil, false},
 		"seen, but it dropped nothing":   {[][]histories.Op{inject, overload, cure}, "fault-not-verified:pause", nil, false},
 		"uncured under load":             {[][]histories.Op{inject, uncured[:1], overload, uncured[1:]}, "fault-not-cured:pause", nil, true},
