@@ -3,6 +3,7 @@ package health
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,5 +48,13 @@ func TestCommandThatNeverWorks(t *testing.T) {
 		if r.Verdict != c.want || c.want == checker.Vacuous && !strings.Contains(r.Why, c.failure) {
 			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Why)
 		}
+	}
+}
+
+func TestOperationsDuringACommandCount(t *testing.T) {
+	ops := commanded("a", "defragment", "")
+	h := inTurn(t, slices.Concat(ops[:2], ops[4:6], ops[2:4], ops[6:])...) // the read overlaps the command
+	if r := Stats(StatsOptions{Serving: []string{"n1"}, MinOps: 1}).Check(t.Context(), h); r.Verdict != checker.Valid {
+		t.Errorf("%v: %s", r.Verdict, r.Why)
 	}
 }

@@ -236,11 +236,14 @@ func (s *stats) faults(h histories.History) {
 				continue
 			}
 			verified++
-			end := v.Cure
+			begin, end := v.InForce, v.Cure
 			if end < 0 || s.blackout(v) || kind == "corrupt" { // damage outlasts its cure
 				end = h.Len()
 			}
-			during += s.between(max(v.InForce, until), end)
+			if kind == "maintenance" && len(s.o.Serving) > 0 { // a real system's command is confirmed only when it has ended
+				begin, end = v.Inject, max(end, v.InForce)
+			}
+			during += s.between(max(begin, until), end)
 			until = max(until, end)
 		}
 		injected := len(byKind[kind])
