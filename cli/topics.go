@@ -115,8 +115,9 @@ See also: torture help timing.`, "fault", "nemesis")
 
 func timingTopic() *cobra.Command {
 	return topic("timing", "Phases of a run, speed of nodes and links, and the defaults of both", `A run has three phases. Clients work while faults come and go. Then all faults are cured, and the
-cluster recovers. Last, every node must answer the final operations. A TIME is written as 500ms, 90s
-or 1h30m. In the simulator it is virtual, and passes much faster.
+cluster recovers. Last, every node must answer the final operations, and a real system must serve
+writes and reads again. A TIME is written as 500ms, 90s or 1h30m. In the simulator it is virtual,
+and passes much faster.
 
 `+help.Table(
 		help.Row{"--time-limit", "duration of client load and faults. In containers the default is 1m, and up to 3m while too few operations have succeeded. In the simulator it is 20s, and for each kind of fault 2s more, or 5s if the kind keeps nodes from answering."},

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/canary"
 )
 
 // Plan is the input of Loop besides the world.
@@ -25,6 +26,8 @@ type Plan struct {
 	// grace is the least time that Deadline leaves after a successful final operation. The number
 	// of these operations grows with the keys that a run has written.
 	grace time.Duration
+	// canaries is the phase that follows the end of Generator; nil: there is none.
+	canaries *canary.Phase
 }
 
 // ErrStuck is the error of a generator that waits for an event while no operation is in
@@ -112,7 +115,7 @@ func (l *loop) step(ctx context.Context) (done bool, err error) {
 	case op != nil:
 		return false, l.begin(*op)
 	case l.Generator == nil && len(l.open) == 0 && len(l.patient) == 0:
-		return true, nil
+		return !l.beginCanaries(), nil
 	}
 
 	if len(l.patient) > 0 {
@@ -126,6 +129,18 @@ func (l *loop) step(ctx context.Context) (done bool, err error) {
 	}
 	got, ok, err := l.world.Wait(ctx, until)
 	return false, errors.Join(err, l.happened(got, ok))
+}
+
+// beginCanaries replaces the exhausted generator by that of the canaries, and reports whether there is one.
+func (l *loop) beginCanaries() bool {
+	if l.canaries == nil {
+		return false
+	}
+	l.Generator, l.calm = l.canaries.Begin(l.view), 0
+	if l.Deadline > 0 {
+		l.Deadline = max(l.Deadline, l.view.Time.Add(l.grace))
+	}
+	return l.Generator != nil
 }
 
 // doubtEvery is the interval, in questions to the generator, at which ask verifies that
@@ -248,10 +263,16 @@ func (l *loop) amiss(invoked histories.Op, op *histories.Op) error {
 // note records op. If tell is set, the generator learns of op too; of the records, it learns
 // only those of triggers.
 func (l *loop) note(op histories.Op, tell bool) error {
-	l.events++
 	if tell {
 		l.Generator, l.calm = gen.Tell(l.Generator, l.view, op), 0
 	}
+	if l.canaries != nil {
+		var recorded bool
+		if op, recorded = l.canaries.Note(l.view, op); !recorded {
+			return nil
+		}
+	}
+	l.events++
 	l.noted = op
 	l.world.Stamp(&l.noted)
 	return l.record(l.noted)

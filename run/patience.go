@@ -54,3 +54,20 @@ func (tr *Trial) ifPatient(c checker.Checker) checker.Checker {
 		return checker.Result{Checker: r.Checker, Verdict: checker.Vacuous, Why: why, Unchecked: r.Checked}
 	})
 }
+
+// ifWaited wraps c, a checker of whether nodes recover. If the run was cut short before the nodes' time
+// for final operations was up, missing answers prove no defect, and leave the run without a verdict.
+func (tr *Trial) ifWaited(c checker.Checker) checker.Checker {
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		r := c.Check(ctx, h)
+		if r.Verdict != checker.Invalid || !h.Completeness().Incomplete() {
+			return r
+		}
+		waited := (h.Time(h.Len()-1) - h.Time(checker.EndingOf(h).From)).Duration()
+		if waited >= tr.finalPatience() {
+			return r
+		}
+		why := fmt.Sprintf("%s; the run ended after %v of the %v that nodes may take", r.Anomalies[0].Why, waited.Round(time.Second/10), tr.finalPatience())
+		return checker.Result{Checker: r.Checker, Why: why, Unchecked: r.Checked}
+	})
+}

@@ -6,16 +6,18 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/canary"
 	"github.com/torture-harness/torture/nemesis"
 )
 
 // mainPhase returns the generator of the clients' load and of the faults.
-func (tr *Trial) mainPhase(start histories.Time) gen.Generator {
+func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Generator {
 	m := tr.Manifest
 	work := tr.Workload.Ops(tr.params)
 	if m.ReadShare != nil {
 		work = gen.Reads(*m.ReadShare, work)
 	}
+	work = canaries.Follow(work)
 	switch {
 	case len(m.Load) > 0:
 		work = gen.Load(start, m.Load, work)
@@ -47,16 +49,17 @@ func (tr *Trial) finalPhases() []gen.Generator {
 	if final == nil {
 		return nil
 	}
-	final = tr.clock().final(final, m)
+	final = tr.subject().final(final)
 	return []gen.Generator{gen.Sleep(m.Recovery), gen.Clients(gen.TimeLimit(tr.finalPatience(), final))}
 }
 
 // finalPatience returns for how long clients repeat final operations that a node does not answer.
 func (tr *Trial) finalPatience() time.Duration { return tr.Manifest.Recovery + 20*tr.Manifest.Timeout }
 
-// phases returns the generator of a whole run that replays no operations of clients.
-func (tr *Trial) phases(start histories.Time) gen.Generator {
-	g := gen.Phases(append([]gen.Generator{tr.mainPhase(start)}, tr.finalPhases()...)...)
+// phases returns the generator of a whole run that replays no operations of clients, up to the
+// canaries. These may be nil.
+func (tr *Trial) phases(start histories.Time, canaries *canary.Phase) gen.Generator {
+	g := gen.Phases(append([]gen.Generator{tr.mainPhase(start, canaries)}, tr.finalPhases()...)...)
 	if reads := tr.finalReads(); reads != nil {
 		g = &readingBack{readBackPlan: &readBackPlan{reads, tr.finalPatience(), tr.Manifest.Recovery}, g: g}
 	}

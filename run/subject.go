@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/canary"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -21,6 +22,10 @@ type subject interface {
 	serving() []string
 	// health returns the checkers that hold for the nodes under any workload.
 	health() []checker.Checker
+	// final returns the generator that repeats the final operations g for as long as the nodes may need.
+	final(g gen.Generator) gen.Generator
+	// canaries returns the phase that follows the final operations, or nil.
+	canaries() *canary.Phase
 	// enough returns o with the further demands of the subject.
 	enough(o health.StatsOptions) health.StatsOptions
 	// aim returns the generator of the script's faults, with the victims that they have in this run.
@@ -79,7 +84,7 @@ func (s realSystem) serving() []string { return s.tr.System.Serving() }
 
 // health leaves out the checkers of replies and messages, since the nodes record neither.
 func (s realSystem) health() []checker.Checker {
-	return []checker.Checker{health.Panics(), s.tr.recovery()}
+	return []checker.Checker{health.Panics(), s.tr.recovery(), s.service()}
 }
 
 func (s realSystem) enough(o health.StatsOptions) health.StatsOptions {

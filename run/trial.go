@@ -207,7 +207,7 @@ func defaults[T comparable](field *T, value T) {
 	}
 }
 
-// Plan returns the input of Loop for a world whose clock shows start.
+// Plan returns the input of Loop for a world whose clock shows start. It serves one run.
 func (tr *Trial) Plan(start histories.Time) Plan {
 	m := tr.Manifest
 	p := Plan{Seed: m.Seed, Clients: m.Clients}
@@ -226,7 +226,8 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		p.Generator = tr.clock().replay(tr)
 		limit = max(limit, histories.Time(m.End))
 	} else {
-		p.Generator = tr.phases(start)
+		p.canaries = tr.subject().canaries()
+		p.Generator = tr.phases(start, p.canaries)
 	}
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start
@@ -277,8 +278,8 @@ func (tr *Trial) Stats() checker.Checker {
 
 // recovery returns the checker of whether every node answers after the last fault.
 func (tr *Trial) recovery() checker.Checker {
-	o := health.RecoveryOptions{Nodes: tr.subject().serving(), Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)}
-	return tr.ifPatient(health.Recovery(o))
+	o := health.RecoveryOptions{Nodes: tr.Nodes, Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)}
+	return tr.ifWaited(tr.ifPatient(health.Recovery(o)))
 }
 
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.

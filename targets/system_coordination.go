@@ -126,7 +126,7 @@ func lastAcquires(p Params, n int, leaseValue json.RawMessage, done []gen.Op) ge
 	clients, open := slices.Repeat([]gen.Share{{Threads: 1}}, n), false
 	for i := range objects {
 		key := p.nthKey(i)
-		if acquired[string(key)] || refusals[string(key)] >= n {
+		if acquired[string(key)] {
 			continue
 		}
 		acquire := gen.Until(answered, gen.Delay(catchUpPause, gen.Repeat(gen.Of(gen.Op{F: "acquire", Key: key, Value: leaseValue}))))

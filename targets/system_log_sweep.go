@@ -14,7 +14,7 @@ import (
 // its end thus reuses an offset or skips a message, which proves the loss. Empty polls would not.
 func sweepRound(p Params, write string, done []gen.Op) gen.Generator {
 	s := sweepIn(done)
-	if (done[len(done)-1].Time - s.advanced).Duration() >= stallLimit(p) {
+	if (done[len(done)-1].Time - s.advanced).Duration() >= stallLimit(p) && !awaitsService(done) {
 		return nil
 	}
 	keys := slices.Sorted(maps.Keys(s.ends))
@@ -100,7 +100,7 @@ func sweepIn(done []gen.Op) sweep {
 			case step.f == "send" && some && op.Final && !s.closed[step.key]:
 				s.ends[step.key], s.closed[step.key], s.advanced = last, true, op.Time
 			case step.f == "send" && some:
-				s.ends[step.key] = max(s.ends[step.key], last)
+				s.ends[step.key], s.advanced = max(s.ends[step.key], last), op.Time
 			case step.f == "poll" && op.Final:
 				if s.refuses[at] = refused(op); answered && !slices.Contains(s.nodes, op.Node) {
 					s.nodes = append(s.nodes, op.Node)

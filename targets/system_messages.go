@@ -66,9 +66,30 @@ func (r *rounds) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	return next
 }
 
-// stallLimit returns for how long rounds go on without progress. That is long enough for the
-// checker recovery to judge a node that answers none of their operations.
+// stallLimit returns for how long rounds go on without progress at nodes that serve them.
 func stallLimit(p Params) time.Duration { return 2*p.Recovery + time.Second }
+
+// awaitsService reports whether the cluster does not yet serve some final operation: a node has
+// answered none of its attempts, or no node has performed one. The rounds then get their whole time,
+// since the cluster may still recover.
+func awaitsService(done []gen.Op) bool {
+	type request struct{ f, key, node string } // without a node: at any node
+	served := map[request]bool{}
+	for _, op := range slices.Backward(done) {
+		if !op.Final {
+			break
+		}
+		here, anywhere := request{op.F, string(op.Key), op.Node}, request{op.F, string(op.Key), ""}
+		served[here] = served[here] || op.Type == histories.OK || refused(op)
+		served[anywhere] = served[anywhere] || op.Type == histories.OK
+	}
+	for _, op := range done {
+		if op.Final && !(served[request{op.F, string(op.Key), op.Node}] && served[request{op.F, string(op.Key), ""}]) {
+			return true
+		}
+	}
+	return false
+}
 
 // refused reports whether a completion is the answer of a node that leaves the operation to another one.
 // A damaged node that stays down does so too.

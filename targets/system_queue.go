@@ -122,7 +122,7 @@ func drainRound(p Params, done []gen.Op) gen.Generator {
 	d := drainIn(done, busyQueue(p))
 	// A broker may need time until it delivers the elements of a dead consumer again.
 	complete := d.empty && (d.missing == 0 || d.quiet >= p.Recovery)
-	if complete || d.quiet >= stallLimit(p) {
+	if complete || d.quiet >= stallLimit(p) && !awaitsService(done) {
 		return nil
 	}
 	noElement := func(done gen.Op) bool { return done.Type != histories.OK || jsontext.Null(done.Value) }

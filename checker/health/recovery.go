@@ -3,7 +3,9 @@ package health
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -51,6 +53,8 @@ func (o *RecoveryOptions) UnmarshalJSON(b []byte) error {
 // Faults of kind membership, which remove nodes from the group, are an exception. They
 // need not have ended, since the other nodes must also answer without the removed ones. A
 // removed node is a member again once the harness has undone the fault.
+//
+// An object that the nodes call gone for as long is reported as lost.
 //
 // Nodes that crashed without a fault are judged by another checker, which the function
 // Panics returns.
@@ -176,6 +180,7 @@ func (r *recovery) judge() {
 	begin := healed.Add(r.o.Recovery - r.o.Recovery/10)
 	asked := map[finalOp]*attempts{}
 	var order []finalOp
+	served := false // a refusal counts as recovery only if some node serves
 	for c := range r.h.Spans() {
 		i, done := c.Begin, c.End
 		q := finalOp{r.h.Node(i), r.h.F(i), string(r.h.Key(i))}
@@ -187,6 +192,7 @@ func (r *recovery) judge() {
 			a = &attempts{first: -1}
 			asked[q], order = a, append(order, q)
 		}
+		served = served || c.Outcome == histories.OK
 		a.answered = a.answered || c.Outcome == histories.OK ||
 			c.Outcome == histories.Fail && slices.Contains(r.o.Refusals[q.node], r.h.Error(done))
 		if r.h.Time(i) < begin || done != histories.Never && r.h.Error(done) == histories.ClientSilent {
@@ -204,26 +210,38 @@ func (r *recovery) judge() {
 	exempt := func(node string) bool {
 		return r.down[node] || r.removed[node] != "" || damaged.Damaged(node, r.h.Len())
 	}
+	lost := r.lostObjects(exempt)
 	for _, q := range order {
 		a := asked[q]
 		switch {
 		case a.answered:
 			judged[q.node] = true
+		case lost && saysGone(a.why):
 		case exempt(q.node) || a.n == 0 || a.until-r.h.Time(a.first) < histories.Time(r.o.Recovery):
 		default:
 			judged[q.node] = true
 			r.unrecovered(q, a)
 		}
 	}
+	var unasked []string
 	for _, n := range r.o.Nodes {
 		if damaged.Damaged(n, r.h.Len()) {
 			r.Skipped("exits, fatal log lines and recovery of " + n + ": it has a damaged file")
-		} else if !judged[n] && !exempt(n) {
+		} else if !exempt(n) && !slices.ContainsFunc(order, func(q finalOp) bool { return q.node == n }) {
+			unasked = append(unasked, n)
+		} else if !judged[n] && !exempt(n) && !lost {
 			r.Skipped("recovery of " + n + ": it was not asked for long enough")
 		}
 	}
+	if len(unasked) > 0 {
+		r.Skipped("recovery of " + strings.Join(unasked, ", ") + ": no final operation went there")
+	}
 	r.Stats["judged"] = len(judged)
-	if len(judged) > 0 {
+	switch {
+	case !served:
+	case slices.ContainsFunc(r.o.Nodes, func(n string) bool { return !judged[n] }):
+		r.Looked("recovery of " + strings.Join(slices.Sorted(maps.Keys(judged)), ", ") + " after the last fault")
+	default:
 		r.Looked("recovery of every node after the last fault")
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/canary"
 	"github.com/torture-harness/torture/internal/runlog"
 	"github.com/torture-harness/torture/system"
 )
@@ -120,6 +121,9 @@ func (g *Group) connect(ctx context.Context, node string) (system.Client, error)
 
 // Invoke performs op at op.Node, and returns its completion.
 func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
+	if canary.Reconnects(op) {
+		g.retire(op.Process)
+	}
 	idle := g.pools[op.Node]
 	c := idle.take(op.Process)
 	if c == nil {

@@ -114,7 +114,8 @@ func (w *world) awaitFirst(ctx context.Context, p histories.Process, node string
 // know what has happened to it.
 func (w *world) perform(ctx context.Context, op histories.Op) (histories.Op, error) {
 	done := w.clients.Invoke(ctx, op)
-	if op.Final && w.answers(done) {
+	word, _, _ := strings.Cut(done.Error, ":")
+	if op.Final && (w.answers(done) || word == string(system.Gone)) {
 		w.silentSince.Delete(op.Node)
 	} else if op.Final {
 		since, _ := w.silentSince.LoadOrStore(op.Node, time.Now())

@@ -61,6 +61,8 @@ type Dependency struct {
 const (
 	// Healed means that all faults had ended at the anomaly's first op.
 	Healed Flag = "healed"
+	// WholeSystem means that the anomaly is about the service of all nodes together.
+	WholeSystem Flag = "whole-system"
 	// Panic is the error of a node's panic, with the innermost functions of its stack.
 	Panic Value[string] = "panic"
 	// Logged is the line of a node's log that shows a defect.

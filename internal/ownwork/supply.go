@@ -52,6 +52,9 @@ type supply struct {
 	threads []thread
 	err     error // the first one of the program
 
+	pastFinal bool // the program has supplied its final operations; it need not supply canaries
+	retired   bool // it has ended or failed since then
+
 	responsive map[string]bool // by node: it has answered its latest final operation
 	unanswered map[string]int  // by node: how many of the program's final operations it has not answered
 }
@@ -91,6 +94,9 @@ func refusable(op histories.Op) targets.FinalOp {
 // Op returns an operation of the program for a free process. The supply ends when the program has none
 // for any process, and no operation is in progress.
 func (s *supply) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	if s.retired {
+		return nil, nil, 0
+	}
 	some, ok := ctx.SomeFree()
 	if !ok {
 		return nil, s, 0
@@ -114,6 +120,9 @@ func (s *supply) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 		}
 	}
 	switch {
+	case s.err != nil && s.pastFinal:
+		s.err, s.retired = nil, true
+		return nil, nil, 0
 	case s.err != nil:
 		return nil, s, ctx.Time + 1 // the world returns the error
 	case ctx.AllFree():
@@ -147,9 +156,9 @@ func (s *supply) happened(op histories.Op) {
 		for i := range s.threads {
 			s.threads[i].idle = false
 		}
-		if op.Type == histories.Info {
-			t.process += histories.Process(len(s.threads)) // as in gen.Context.Renew
-		}
+	}
+	if op.Type == histories.Info {
+		t.process += histories.Process(len(s.threads)) // as in gen.Context.Renew
 	}
 }
 
@@ -166,7 +175,7 @@ func (f *finals) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	if !f.asked {
 		var ops []operation
 		if ops, f.err = f.final(); f.err == nil {
-			f.ops = f.phase(ops)
+			f.ops, f.pastFinal = f.phase(ops), true
 		}
 		f.asked = true
 	}

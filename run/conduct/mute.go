@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -13,7 +14,9 @@ import (
 // operation of the whole run, while another service did. The service may be no part of the cluster.
 // services has the service of each node, and is nil unless the user has declared the system.
 func suspectMuteServices(r *checker.Result, h histories.History, nodes, services []string) {
-	unrecovered := func(a checker.Anomaly) bool { return a.Kind == "no-recovery" && len(a.Ops) > 0 }
+	unrecovered := func(a checker.Anomaly) bool {
+		return a.Kind == "no-recovery" && len(a.Ops) > 0 && !fact.WholeSystem.In(a.Facts)
+	}
 	if len(services) != len(nodes) || !slices.ContainsFunc(r.Anomalies, unrecovered) {
 		return
 	}

@@ -1,0 +1,83 @@
+package health
+
+import (
+	"strings"
+
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// saysGone reports whether an error is system.Gone, alone or before a colon and the system's own words.
+func saysGone(err string) bool { return err == "gone" || strings.HasPrefix(err, "gone:") }
+
+// objectsOf returns the keys of the objects that op i uses: its own key, or those of its steps. The
+// only object of a workload without keys is "".
+func objectsOf(h histories.History, i int) (keys []string) {
+	if value := h.Value(i); h.Key(i) == nil && len(value) > 1 && value[0] == '[' && value[1] == '[' {
+		jsontext.Elements(value, func(step []byte) {
+			position := 0
+			jsontext.Elements(step, func(part []byte) {
+				if position == 1 {
+					keys = append(keys, string(part))
+				}
+				position++
+			})
+		})
+		return keys
+	}
+	return []string{string(h.Key(i))}
+}
+
+// A fate has what clients last heard of an object, as indices of completions.
+type fate struct {
+	served      int // its latest success
+	first, last int // the first and the latest final answer "gone" since then; 0: none
+}
+
+// lostObjects reports the objects that existed, and that the nodes call gone for the whole recovery time
+// of the final phase. A shorter time proves nothing, since a node may still be loading its data. It
+// returns whether there are any. The answers of exempt nodes do not count.
+func (r *recovery) lostObjects(exempt func(node string) bool) (found bool) {
+	anyGone := false
+	for i := r.h.Len() - 1; i >= 0 && !anyGone; i-- {
+		anyGone = saysGone(r.h.Error(i))
+	}
+	if !anyGone {
+		return false
+	}
+	fates := map[string]*fate{}
+	var keys []string
+	for c := range r.h.Spans() {
+		gone := c.End != histories.Never && r.h.Final(c.Begin) && saysGone(r.h.Error(c.End)) && !exempt(r.h.Node(c.Begin))
+		for _, key := range objectsOf(r.h, c.Begin) {
+			switch f := fates[key]; {
+			case c.Outcome == histories.OK && f == nil:
+				fates[key], keys = &fate{served: c.End}, append(keys, key)
+			case c.Outcome == histories.OK:
+				*f = fate{served: c.End}
+			case gone && f != nil && f.first == 0:
+				f.first, f.last = c.End, c.End
+			case gone && f != nil:
+				f.last = c.End
+			}
+		}
+	}
+	reported := map[int]bool{} // a transaction does not say which of its objects is gone
+	for _, key := range keys {
+		f := fates[key]
+		if f.first == 0 || reported[f.first] || r.h.Time(f.last) < r.h.Time(f.first).Add(r.o.Recovery) {
+			continue
+		}
+		object := "its object"
+		if len(objectsOf(r.h, r.h.Pair(f.last))) > 1 {
+			object = "one of its objects"
+		} else if key != "" {
+			object = "key " + display.Name(key)
+		}
+		found, reported[f.first] = true, true
+		r.Addf("lost-object", []int{f.served, f.first, f.last}, "op %d to op %d: %s answers a final %s that %s is gone. No node has served it since op %d",
+			f.first, f.last, r.h.Node(f.last), r.h.F(f.last), object, f.served)
+	}
+	return found
+}

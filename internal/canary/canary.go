@@ -1,0 +1,58 @@
+// Package canary finds out whether a real system serves again after its faults. Final operations
+// cannot show that: most of them only read, and each is repeated until it gets an answer.
+//
+// So the workload resumes after the final operations. Its requests are then called canaries. They
+// come last, so that they overwrite no evidence. The history has each as one record of the world,
+// which the checkers of the workload ignore.
+//
+// A [Phase] sends canaries until the system serves as well as before the first fault, or until its
+// time is up. [Checker] applies the same rules to the recorded history.
+package canary
+
+import (
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+)
+
+// Record is the name of a canary's record. The record has the node, the key and the error of the
+// request, and its value is a Request.
+const Record = "canary"
+
+// Request describes a canary and its outcome.
+type Request struct {
+	F        string         `json:"f"`
+	ReadOnly bool           `json:"read-only,omitempty"`
+	Began    histories.Time `json:"began"`
+	Outcome  string         `json:"outcome"` // ok, fail or info
+}
+
+// Options are the settings of a run that the rules depend on.
+type Options struct {
+	// Patience is the time within which the system must serve.
+	Patience time.Duration
+	// Answers are the errors that the workload declares as right answers, such as "held".
+	Answers []string
+	// Undeclared means that the workload has further such errors, which only its author knows.
+	Undeclared bool
+}
+
+// recordOf returns the record of a canary, given its invocation and its completion.
+func recordOf(invoked, done histories.Op) histories.Op {
+	return histories.Op{
+		Index: done.Index, Time: done.Time, Process: histories.World, Type: histories.Info, F: Record,
+		Node: invoked.Node, Key: invoked.Key, Error: done.Error,
+		Value: histories.Encode(Request{invoked.F, gen.ReadOnly(invoked), invoked.Time, done.Type.String()}),
+	}
+}
+
+// Is reports whether op is the record of a canary.
+func Is(op histories.Op) bool { return op.Process == histories.World && op.F == Record }
+
+// reconnectField marks the invocations for which Reconnects is true.
+const reconnectField = "reconnect"
+
+// Reconnects reports whether the invocation op needs a new client. A client that never reconnects
+// must not make its node look unrecovered.
+func Reconnects(op histories.Op) bool { return op.Ext[reconnectField] != nil }

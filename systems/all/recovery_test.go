@@ -1,0 +1,163 @@
+package all
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/system"
+)
+
+// An ailment is a way in which a store answers some operations after the last cure.
+type ailment struct {
+	name    string
+	outcome histories.Type
+	err     string
+	strikes func(histories.Op, *rand.Rand) bool
+}
+
+func everything(histories.Op, *rand.Rand) bool      { return true }
+func everyWrite(op histories.Op, _ *rand.Rand) bool { return !gen.ReadOnly(op) }
+func everyOther(_ histories.Op, r *rand.Rand) bool  { return r.IntN(2) == 0 }
+
+var ailments = []ailment{
+	{"refuses writes", histories.Fail, "read-only", everyWrite},
+	{"writes hang", histories.Info, "timeout", everyWrite},
+	{"all writes conflict", histories.Fail, "conflict", everyWrite},
+	{"no leader", histories.Fail, string(system.NotLeader), everything},
+	{"no leader for writes", histories.Fail, string(system.NotLeader), everyWrite},
+	{"answers nothing", histories.Fail, "loading", everything},
+	{"one of two backends fails", histories.Fail, "503", everyOther},
+	{"one node refuses writes", histories.Fail, "disk full", func(op histories.Op, r *rand.Rand) bool { return op.Node == "n1" && everyWrite(op, r) }},
+}
+
+// suffer runs s at a store that has the ailment from the end of the main phase until a time. So the main
+// phase has no sign of it.
+func (s subject) suffer(t *testing.T, a ailment, until time.Duration) outcome {
+	s.Rate, s.TimeLimit = 150, 3*time.Second // enough operations before the first fault
+	r := rand.New(rand.NewPCG(s.Seed, 3))
+	return s.run(t, behaviour{answer: answering(a.outcome, a.err, func(op histories.Op) bool {
+		since := op.Time.Duration() - s.TimeLimit
+		return since > s.Timeout && since < until && a.strikes(op, r)
+	})})
+}
+
+func (o outcome) has(kind string) bool {
+	return o.Verdict == checker.Invalid && slices.ContainsFunc(o.Anomalies, func(a checker.Anomaly) bool { return a.Kind == kind })
+}
+
+func TestStoreThatDoesNotServeHasNotRecovered(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		for _, a := range ailments {
+			if o := s.suffer(t, a, time.Hour); !o.has("no-recovery") {
+				t.Errorf("%s: %v", a.name, o)
+			}
+		}
+	})
+}
+
+func TestSlowRecoveryGetsTheWholeTime(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		s.Recovery, s.Timeout = time.Second, 400*time.Millisecond
+		for _, a := range ailments {
+			if a.outcome == histories.Info && s.Workload == "queue" {
+				continue // this store never delivers the element of an unanswered dequeue again
+			}
+			// Of the 20 timeouts, the last 8 are left for the lease of a lock whose acquire had no answer.
+			if o := s.suffer(t, a, 2*s.Recovery+12*s.Timeout); o.Verdict != checker.Valid {
+				t.Errorf("%s: %v", a.name, o)
+			}
+		}
+	})
+}
+
+func TestConflictsAreNoFailures(t *testing.T) {
+	contended := ailment{outcome: histories.Fail, err: "could not serialize access", strikes: func(op histories.Op, r *rand.Rand) bool {
+		return !op.Final && everyWrite(op, r) && r.IntN(4) > 0
+	}}
+	eachSubject(t, func(t *testing.T, s subject) {
+		if o := s.suffer(t, contended, time.Hour); o.Verdict != checker.Valid {
+			t.Error(o)
+		}
+	})
+}
+
+// Replicas refuse writes in their own words, and the former leader does so after a failover.
+func TestFailoverToAReplicaIsRecovery(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		if s.target.Name != "any" {
+			t.Skip("its client knows the errors of replicas")
+		}
+		s.Rate = 150
+		o := s.run(t, behaviour{answer: func(op histories.Op) (histories.Type, string) {
+			leader := "n2"
+			if op.Time > killed {
+				leader = "n3"
+			}
+			switch {
+			case op.Node == leader || gen.ReadOnly(op):
+				return histories.OK, ""
+			case op.Final:
+				return histories.Fail, string(system.NotLeader)
+			}
+			return histories.Fail, "read-only replica of " + leader
+		}})
+		if o.Verdict != checker.Valid {
+			t.Error(o)
+		}
+	})
+}
+
+func TestOverloadDoesNotExcuseAnObjectThatIsGone(t *testing.T) {
+	gone := ailment{outcome: histories.Fail, err: string(system.Gone), strikes: everything}
+	eachSubject(t, func(t *testing.T, s subject) {
+		if o := overloaded(t, s.suffer(t, gone, time.Hour)); !o.has("lost-object") {
+			t.Errorf("gone for good: %v", o)
+		}
+		if o := s.suffer(t, gone, 5*s.Recovery/2); o.Verdict != checker.Valid {
+			t.Errorf("gone while the nodes load their data: %v", o)
+		}
+	})
+	late := ailment{outcome: histories.Info, err: "timeout", strikes: everything}
+	if o := overloaded(t, subjectOf(anySystem(), "register", "", 1).suffer(t, late, time.Hour)); o.Verdict != checker.Unknown {
+		t.Errorf("timeouts: %v", o)
+	}
+}
+
+// overloaded returns the outcome that o would have on a machine that was overloaded throughout.
+func overloaded(t *testing.T, o outcome) outcome {
+	var b histories.Builder
+	for _, op := range o.history.All() {
+		if err := b.Add(op); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n := o.history.Len()
+	end := o.history.Time(n - 1)
+	load := histories.Encode(histories.Load{Ready: 40, Processors: 2, For: end.Duration()})
+	if err := b.Add(histories.Op{Index: n, Time: end, Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: load}); err != nil {
+		t.Fatal(err)
+	}
+	o.history = b.History()
+	o.Result = o.trial.Checker().Check(t.Context(), o.history)
+	return o
+}
+
+func TestInterruptedRecoveryHasNoVerdict(t *testing.T) {
+	s := subjectOf(anySystem(), "register", "", 1)
+	for _, a := range ailments {
+		o := s.suffer(t, a, time.Hour)
+		n := checker.EndingOf(o.history).From
+		for end := o.history.Time(n).Add(s.Recovery + 18*s.Timeout); o.history.Time(n) < end; {
+			n++
+		}
+		cut := obscured(t, o.history, n, func(int) bool { return false }).WithCompleteness(histories.Unfinished)
+		if r := o.trial.Checker().Check(t.Context(), cut); r.Verdict == checker.Invalid {
+			t.Errorf("%s: %s", a.name, r.Anomalies[0].Why)
+		}
+	}
+}
