@@ -25,6 +25,6 @@ func Without(f string, c Checker) Checker {
 				return Result{Why: err.Error()} // h would not be a history either
 			}
 		}
-		return c.Check(ctx, rest.History())
+		return c.Check(ctx, rest.History().WithCompleteness(h.Completeness()))
 	})
 }

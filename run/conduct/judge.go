@@ -107,6 +107,8 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 		h = known(h, tr.Nodes)
 		o.Known = h.Len()
 	}
+	// Checkers ask whether the history was cut short. Open takes a run without a result for killed.
+	h = h.WithCompleteness(histories.Completeness(o.State))
 	o.Result = tr.Checker(nodeLogs(o.Run, tr, h)).Check(ctx, h)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
