@@ -68,8 +68,8 @@ func (c *check) searchCausal(model string) {
 			c.foundDisagreement(line, part)
 		}
 	case order.outcome == exhausted:
-		c.Undecided(fmt.Sprintf("the reads order more than %d pairs of concurrent writes: raise the option budget, which is %d",
-			order.most, c.options.Budget))
+		c.doubt = fmt.Sprintf("the reads order more than %d pairs of concurrent writes: raise the option budget, which is %d",
+			order.most, c.options.Budget)
 	}
 }
 

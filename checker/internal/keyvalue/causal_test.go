@@ -205,8 +205,23 @@ func TestCausalLongCycle(t *testing.T) {
 	}
 }
 
+// notSequential are calls that all models but sequential allow. With them, that model proves no other.
+const notSequential = "8 write 1 @p; 9 write 1 @q; 8 read null @q; 9 read null @p"
+
 func TestCausalBudget(t *testing.T) {
 	h := dominoes(t, 2*blockMax, false)
+	if r := checkWith(t, Options{Budget: 1}, h); r.Verdict != checker.Valid || r.Stats["follows-from"] != sequential {
+		t.Errorf("got %v %q %v, want a proof by sequential consistency", r.Verdict, r.Why, r.Stats)
+	}
+	b := histories.Builder{Compact: true}
+	for _, part := range []histories.History{h, checkertest.Compactly(t, notSequential)} {
+		for _, op := range part.All() {
+			if err := b.Add(op); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	h = b.History()
 	if r := checkWith(t, Options{Budget: 1}, h); r.Verdict != checker.Unknown || !strings.Contains(r.Why, "raise the option budget") {
 		t.Errorf("got %v %q, want Unknown with the remedy", r.Verdict, r.Why)
 	}

@@ -19,6 +19,7 @@ type check struct {
 	options Options
 	wanted  []string // models that must hold
 
+	doubt  string // why a model other than sequential is not decided, or ""
 	cases  []*cases
 	broken []string // models that the anomalies rule out
 	// causalJudged is the strongest model that judgeCausalAs has decided, or "".
@@ -45,6 +46,9 @@ func (c *check) judge(h histories.History) checker.Result {
 		if slices.ContainsFunc(j.models, c.wants) {
 			j.judge(c)
 		}
+	}
+	if c.doubt != "" && (c.invalid() || !c.provesStronger()) {
+		c.Undecided(c.doubt)
 	}
 	files := c.explain()
 	if err := c.ctx.Err(); err != nil {
@@ -113,10 +117,10 @@ func (c *check) findUnwritten() {
 
 // requireUnique is for a model that ignores the reads with an ambiguous source, and that takes a
 // cas for a read and a write. Its anomalies are real, since a history that satisfies a model
-// still does so without some reads. But the verdict cannot be Valid if there are such reads.
+// still does so without some reads. But if there are such reads, only a stronger model can prove it.
 func (c *check) requireUnique() {
 	if c.ambiguous != none {
-		c.Undecided(c.whyAmbiguous())
+		c.doubt = c.whyAmbiguous()
 	}
 }
 

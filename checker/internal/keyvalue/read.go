@@ -78,7 +78,7 @@ func countOps(h histories.History) (ops, writes int) {
 		switch h.F(call.Begin) {
 		case "cas":
 			ops, writes = ops+1, writes+1
-		case "write":
+		case "write", "delete":
 			writes++
 		}
 	}
@@ -89,7 +89,8 @@ func countOps(h histories.History) (ops, writes int) {
 func (r *reader) add(call histories.Span) error {
 	o := op{begin: int32(call.Begin), end: int32(witness.Op(call)), unsure: call.Outcome == histories.Info, source: none}
 	text := r.h.Value(call.Begin)
-	switch f := r.h.F(call.Begin); f {
+	f := r.h.F(call.Begin)
+	switch f {
 	case "read", "read-init":
 		if call.Outcome != histories.OK {
 			return nil
@@ -100,15 +101,20 @@ func (r *reader) add(call histories.Span) error {
 		if text == nil {
 			text = r.h.Value(int(o.end))
 		}
+	case "delete":
+		o.write = true
 	default:
 		if slices.Contains(checker.OwnOperations, f) {
 			return nil
 		}
-		return fmt.Errorf("f %q: want read, write or cas", f)
+		return fmt.Errorf("f %q: want read, write or cas; or delete, which writes null", f)
 	}
 	text, err := r.splitKey(&o, text)
 	if err != nil {
 		return err
+	}
+	if f == "delete" {
+		text = nil
 	}
 	var old []byte
 	if o.cas {

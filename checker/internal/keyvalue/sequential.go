@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/polygraph"
 )
 
@@ -21,6 +20,7 @@ const (
 // and in it each read returns the latest write of its key (Lamport, IEEE Transactions on
 // Computers C-28(9), 1979).
 func (c *check) judgeSequential() {
+	c.doubt = "" // a proof of this model is one of all others, and without a proof it has its own doubt
 	if method := c.decideSequential(); method != "" {
 		c.Stats["decided-by"] = method
 	}
@@ -69,9 +69,7 @@ func (c *check) decideSequential() string {
 // breaksCausality reports whether the history has an anomaly of the model causal. If that search
 // exceeds its budget, the verdict does not become Unknown, since a later method may decide.
 func (c *check) breaksCausality() bool {
-	own := c.Findings
-	defer func() { c.Findings = own }()
-	c.Findings = checker.Find(checker.Declaration{})
+	defer func(before string) { c.doubt = before }(c.doubt)
 	return !c.judgeCausalAs(causal)
 }
 

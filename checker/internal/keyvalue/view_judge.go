@@ -40,7 +40,7 @@ func rulesOf(model string) viewRules {
 func (c *check) judgeCausalMemory() {
 	c.requireUnique()
 	if undecided := c.searchCausalMemory(); undecided != "" {
-		c.Undecided(undecided)
+		c.doubt = undecided
 	}
 }
 
@@ -82,7 +82,7 @@ func (c *check) judgeGuarantees() {
 	}
 	undecided := c.reportViolations(v, 0, (*violation).guarantee)
 	if undecided != "" {
-		c.Undecided(undecided)
+		c.doubt = undecided
 	} else if !c.invalid() && c.ambiguous == none {
 		c.lookBeyond(rules)
 	}

@@ -52,10 +52,11 @@ func TestViewResultsSayWhatWasJudged(t *testing.T) {
 		{"monotonic-reads,monotonic-writes", reversed, "invalid; not [pram]"},
 		{pram, "0 write 1; 0 read null", "invalid; not [read-your-writes]"},
 		{writesFollowReads, "0 read 1; 0 write 1", "invalid; not [writes-follow-reads]"},
-		{pram, "0 write 1; 1 write 1; 2 read 1", "unknown: op 0 wrote 1, as did op 1"},
-		{causalMemory, "0 write 1; 1 write 1; 2 read 1", "unknown: op 0 wrote 1, as did op 1"},
+		{pram, "0 write 1; 1 write 1; 2 read 1", "valid; skipped ;"},
+		{pram, "0 write 1; 1 write 1; 2 read 1; " + notSequential, "unknown: op 0 wrote 1, as did op 1"},
+		{causalMemory, "0 write 1; 1 write 1; 2 read 1; " + notSequential, "unknown: op 0 wrote 1, as did op 1"},
 		{pram, "0 write 1; 0 write 2; 0 cas? [1,3]; 1 read 3", "invalid"},
-		{pram, "0 write 1; 0 cas? [1,2]; 0 read 1; 1 read 2", "unknown: op 1 is a cas of unknown outcome that took effect, and process 0 went on after it"},
+		{pram, "0 write 1; 0 cas? [1,2]; 0 read 1; 1 read 2; " + notSequential, "unknown: op 1 is a cas of unknown outcome that took effect, and process 0 went on after it"},
 	} {
 		r := viewChecker(t, test.models, Options{}).Check(t.Context(), checkertest.Compactly(t, test.calls))
 		said := r.Verdict.String()
