@@ -28,6 +28,8 @@ type check struct {
 	undecided  []string // prohibited kinds whose search exceeded its budget
 	satisfied  []ban    // bans for which an order of the writes was found
 	doubt      string   // why a valid verdict is no proof, with the remedy
+	exhausted  bool     // the search for an order of the writes exceeded its budget
+	auxiliary  bool     // the check serves that of a weaker model, which tries the other models itself
 	failure    error    // error of a search for an order
 }
 
@@ -50,6 +52,9 @@ func (c *check) judge(h histories.History, lists bool) checker.Result {
 		c.judgeLists()
 	} else {
 		c.judgeRegisters()
+	}
+	if model := c.provenStronger(); model != "" {
+		c.doubt, c.undecided, f.Stats["follows-from"] = "", nil, model
 	}
 	c.dropImpliedPrefixCycles()
 	kinds := slices.DeleteFunc(slices.Clone(c.cases.kinds), func(kind string) bool { return c.goal.implies[kind] == nil })
@@ -212,17 +217,6 @@ func (c *check) untested() (phenomena []string) {
 		}
 	}
 	return phenomena
-}
-
-// proves reports whether the history certainly satisfies a model. The model may be empty.
-func (c *check) proves(model string) bool {
-	if model == "" || c.cases.has(func(kind string) bool { return c.goal.excludes[model][kind] }) {
-		return false
-	}
-	o := c.o
-	o.Model, o.Models, o.Anomalies, o.Exact = model, nil, nil, true
-	g, _ := newGoal(o)
-	return newCheck(c.ctx, c.d, o, g).judge(c.h, c.lists).Verdict == checker.Valid
 }
 
 // result explains the cases of the kinds, under the names that rename gives them.

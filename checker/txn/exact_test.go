@@ -148,3 +148,14 @@ func TestRefutationAmongOthers(t *testing.T) {
 		checkAnomalies(t, c, r, h, tally{})
 	}
 }
+
+// A file that lists one session after another misleads the search, unless the sessions constrain it.
+func TestStrongerModelDecidesAWeakerOne(t *testing.T) {
+	h := bySession(t, simulated(t, "rw-register", "strict-serializable", 1500, func(o *synth.Options) { o.Info = 0 }))
+	for _, model := range []string{"serializable", "snapshot-isolation"} {
+		r := RWRegister(Options{Model: model, Exact: true, Budget: 2}).Check(t.Context(), h)
+		if r.Verdict != checker.Valid || r.Stats["follows-from"] != "strong-session-serializable" {
+			t.Errorf("%s: %v %s %v", model, r.Verdict, r.Why, r.Stats)
+		}
+	}
+}
