@@ -13,7 +13,9 @@ import (
 )
 
 func TestTextOfPlume(t *testing.T) {
-	const text = `r(7,0,1,1)
+	const text = `w(7,0,0,0)
+w(8,0,2,0)
+r(7,0,1,1)
 r(7, 21, 2, 5)
 w(7,21,1,1)
 
@@ -35,7 +37,7 @@ w(7,22,2,5)`
 	z.Close()
 	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	for form, content := range map[string]string{
-		"plain": text, "gzip": packed.String(), "UTF-16": wide,
+		"plain": text, "gzip": packed.String(), "UTF-16": wide, "CR": strings.ReplaceAll(text, "\n", "\r"),
 		"Windows": byteOrderMark + "\r\n" + strings.ReplaceAll(text, "\n", "\r\n") + "\r\n",
 	} {
 		h, info, err := Read(strings.NewReader(content), "history.edn", histories.ReadOptions{})
@@ -59,7 +61,9 @@ func TestErrorsInTextOfPlume(t *testing.T) {
 		"x(1,2,3,4)":                    `h.txt:3: got "x(1,2,3,4)", want r(`,
 		"r(1,a,3,4)":                    `h.txt:3: field value: got "a", want a whole number`,
 		"r(99999999999999999999,1,3,4)": "h.txt:3: field key: ",
-		"w(2,0,3,4)":                    "h.txt:3: it writes 0 to key 2, but 0 is the initial value",
+		"w(1,0,3,4)":                    "h.txt:3: it writes 0 to key 1, but 0 is the initial value",
+		"w(2,0,3,4)\nr(1,1,3,4)":        "h.txt:4: transaction 4 has written 0",
+		"w(2,0,1,4)":                    "h.txt:3: it writes 0 to key 2, but 0 is the initial value",
 		"w(1,1,3,4)":                    "h.txt:3: it writes 1 to key 1 again",
 		"w(1,2,\x00\x00":                "h.txt:3: the line ends in a NUL byte",
 	} {

@@ -18,7 +18,7 @@ import (
 )
 
 // unpack returns the text of a file as UTF-8. It unpacks compressed files, converts
-// UTF-16, and drops a byte order mark. If the file is of a known kind that is not
+// UTF-16 and CR line ends, and drops a byte order mark. If the file is of a known kind that is not
 // supported, such as zip, the error names the kind. name is the file's name for error
 // messages, and l.Ratio limits the unpacked size. The caller must call done after
 // reading.
@@ -51,12 +51,12 @@ func unpack(r io.Reader, name string, l Limits) (in *bufio.Reader, compressed bo
 	}
 	if order, is := isUTF16(head); is {
 		text := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in)
-		return bufio.NewReaderSize(text, textBuffer), compressed, done, nil
+		return withLineFeeds(bufio.NewReaderSize(text, textBuffer)), compressed, done, nil
 	}
 	if bytes.HasPrefix(head, []byte(byteOrderMark)) {
 		_, _ = in.Discard(len(byteOrderMark))
 	}
-	return in, compressed, done, nil
+	return withLineFeeds(in), compressed, done, nil
 }
 
 const (

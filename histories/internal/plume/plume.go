@@ -32,7 +32,7 @@ const aborted = -1
 // An incomplete last line is an error, unlike in the other formats. The lines need not be in the
 // order of time, so an earlier read may have returned a write that was cut off.
 func ReadInto(r io.Reader, file string, max int, reader *histories.Reader) error {
-	t := transactions{byID: map[id]int{}, written: map[version]bool{}}
+	t := transactions{byID: map[id]int{}, written: map[version]bool{}, changed: map[int64]bool{}, working: map[int64]bool{}, loaders: map[id]bool{}}
 	cut, err := scan.EachLine(r, file, max, nil, t.add)
 	if err != nil {
 		return err
@@ -84,6 +84,17 @@ type transactions struct {
 	all     []transaction
 	byID    map[id]int // index in all
 	written map[version]bool
+
+	first   *id            // the first committed transaction of the file
+	changed map[int64]bool // keys that have had another value than 0
+	working map[int64]bool // sessions that have done more than to write 0
+	loaders map[id]bool    // transactions that have written 0
+}
+
+// setsInitial reports whether e, a write of 0, only sets the initial value of its key. Some recorders
+// begin with such writes: in their first transaction, or before all other work of a session.
+func (t *transactions) setsInitial(e event) bool {
+	return !t.changed[e.key] && (e.id == *t.first || !t.working[e.session])
 }
 
 // add adds line n of the file. Aborted transactions share one number, so each of their writes
@@ -98,12 +109,25 @@ func (t *transactions) add(n int, line []byte) error {
 			t.all = append(t.all, transaction{line: n, session: e.session, mops: e.appendTo(nil), aborted: true, write: e.version})
 		}
 		return nil
+	case t.first == nil:
+		t.first = &id{e.session, e.txn}
+	}
+	switch {
+	case e.isWrite && e.value == 0 && t.setsInitial(e):
+		t.loaders[e.id] = true
+		return nil
 	case e.isWrite && e.value == 0:
 		return fmt.Errorf("it writes 0 to key %d, but 0 is the initial value of every key: values must be unique. Remove the line if it only sets that value", e.key)
+	case t.loaders[e.id] && e.id != *t.first:
+		return fmt.Errorf("transaction %d has written 0, the initial value of every key, and does other work too: values must be unique. Remove that write if it only sets the initial value", e.txn)
 	case e.isWrite && t.written[e.version]:
 		return fmt.Errorf("it writes %d to key %d again: values must be unique", e.value, e.key)
 	case e.isWrite:
 		t.written[e.version] = true
+	}
+	t.working[e.session] = true
+	if e.value != 0 {
+		t.changed[e.key] = true
 	}
 	i, known := t.byID[e.id]
 	if !known {
