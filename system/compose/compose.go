@@ -58,7 +58,7 @@ func Load(ctx context.Context, o Options) (Project, error) {
 		imageVolumes: map[string][]string{}, closures: map[string]map[string]bool{},
 	}
 	if err := r.openAll(o.Files); err != nil {
-		return Project{}, err
+		return Project{}, errors.Join(err, r.falseSpaces)
 	}
 	var p Project
 	var ofFlags error
@@ -76,6 +76,9 @@ func Load(ctx context.Context, o Options) (Project, error) {
 	var errs []error
 	for _, text := range texts(r.mistakes) {
 		errs = append(errs, errors.New(text))
+	}
+	if len(errs) > 0 {
+		errs = append(errs, r.falseSpaces)
 	}
 	if err := cmp.Or(ctx.Err(), r.excess); err != nil {
 		return Project{}, err
@@ -125,6 +128,7 @@ type reader struct {
 	excess error  // the first limit that the files exceed
 
 	mistakes, notes []remark
+	falseSpaces     error // see noteFalseSpace
 }
 
 // remark is a message about a line.

@@ -50,6 +50,14 @@ services:
 	}
 	enter(t, "services:\n\ta: {image: i}\n", nil)
 	expect(t, "compose.yaml:2: YAML takes no tab")
+	enter(t, "\tservices:\n  a: {image: i}\n", nil)
+	expect(t, "compose.yaml:1: YAML takes no tab")
+	for _, line := range []string{"\u00a0\u00a0\u00a0\u00a0image: i", "    image:\u00a0i", "    image\u202f: i", "    \timage: i"} {
+		enter(t, "services: # a\u00a0comment\n  a:\n"+line+"\n", nil)
+		expect(t, "compose.yaml:3: YAML takes no tab or no-break space")
+	}
+	enter(t, "services:\n  a:\n    image: i\n    user: a:\u00a0b\n    expose: [80]\n", nil)
+	expect(t, `"user":"a:`)
 	enter(t, archive, strings.NewReplacer("ü", "\xfc").Replace)
 	expect(t, "compose.yaml:7: the encoding is unknown")
 }

@@ -123,6 +123,7 @@ func (r *reader) open(path string) (*entry, error) {
 	if r.checkMarks(path, text); r.excess != nil {
 		return nil, r.excess
 	}
+	r.noteFalseSpace(path, text)
 	var doc, second yaml.Node
 	d := yaml.NewDecoder(strings.NewReader(text))
 	for _, n := range []*yaml.Node{&doc, &second} {
@@ -149,7 +150,6 @@ func (r *reader) open(path string) (*entry, error) {
 
 var (
 	lineInError   = regexp.MustCompile(`line (\d+): (.*)`)
-	falseSpace    = regexp.MustCompile(`(?m)^ *[\t\x{a0}]|:\x{a0}`)
 	fence         = regexp.MustCompile("(?m)^```")
 	anchorInError = regexp.MustCompile(`anchor '(.*)'`)
 )
@@ -162,10 +162,6 @@ func syntaxError(path, text string, err error) error {
 	var errs []error
 	for _, m := range lineInError.FindAllStringSubmatch(err.Error(), -1) {
 		errs = append(errs, fmt.Errorf("%s:%s: invalid YAML at or below this line: %s", path, m[1], m[2]))
-	}
-	if at := falseSpace.FindStringIndex(text); at != nil {
-		line := 1 + strings.Count(text[:at[0]], "\n")
-		errs = append(errs, fmt.Errorf("%s:%d: YAML takes no tab or no-break space for a space. Replace it", path, line))
 	}
 	if lineInError.MatchString(err.Error()) {
 		return errors.Join(errs...)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/torture-harness/torture/internal/ansi"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -88,7 +89,8 @@ func readKnown(name string, r io.Reader) (Known, error) {
 	for lines.Scan() {
 		for line := range strings.SplitSeq(lines.Text(), "\r") { // old Macs end a line with it
 			n++
-			if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			line = strings.TrimSpace(string(ansi.Strip([]byte(line)))) // it may be copied from a terminal
+			if line == "" || line[0] == '#' {
 				continue
 			}
 			e, err := parseEntry(line)
@@ -116,6 +118,9 @@ func parseEntry(line string) (e Entry, err error) {
 	} else {
 		e.Anomaly = strings.TrimSuffix(strings.Fields(rest)[0], ":")
 		rest = rest[len(e.Anomaly):]
+		if strings.ContainsFunc(e.Anomaly, func(r rune) bool { return !strconv.IsPrint(r) }) {
+			return e, fmt.Errorf("the anomaly %q has an invisible character: remove it", e.Anomaly)
+		}
 	}
 	condition, text, _ := strings.Cut(rest, ":")
 	e.Text = strings.Join(strings.Fields(text), " ")

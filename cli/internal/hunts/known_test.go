@@ -26,6 +26,7 @@ func TestKnownAsPeopleSaveIt(t *testing.T) {
 	for _, saved := range []string{
 		text, strings.TrimSpace(text), "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), wide,
 		strings.NewReplacer(",", " , ", "\n", " \n\t", " under", "\tunder").Replace(text),
+		"\x1b[1m" + strings.ReplaceAll(text, "\n", "\x1b[0m\n\x1b[1;31m"),
 	} {
 		if got := knownOf(t, saved); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q gives %q", saved, got)
