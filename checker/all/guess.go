@@ -140,6 +140,8 @@ func guessRegister(s sample) Workload {
 	case write.answered.is(pair) && read.answered.only(pair) && versioned:
 		return workload("registers with versions", "versioned-register")
 	case write.asked.is(pair): // perhaps [key value] or [value version]
+	case s.readsRows():
+		return workload("registers whose reads return rows", "linearizable model=register")
 	case read.answered&lists != 0 && write.asked&lists == 0, read.elements()&pair != 0 && write.asked.only(lists) && !s.readsWritten():
 	case s.has("cas"):
 		return workload("registers with compare-and-set", "linearizable model=cas-register")
@@ -201,7 +203,9 @@ func guessAdds(s sample) Workload {
 		return workload("an eventual counter with final reads", "counter", "counter strict=true", "linearizable model=counter")
 	case read.answered.is(integer) && add.asked.only(integer):
 		return workload("a counter", "counter strict=true", "linearizable model=counter")
-	case !read.answered.is(lists):
+	case s.has("read") && read.answered == 0 && add.asked.is(integer) && s.repeatsArgument(add):
+		return workload("a counter of which no read shows a value", "counter strict=true", "linearizable model=counter")
+	case !s.has("read"), !read.answered.only(lists):
 	case add.any(isRow):
 		return workload("rows with increasing values and timestamps", "monotonic")
 	case read.first > add.last && (read.calls == 1 || s.h.Final(read.first)):
@@ -210,6 +214,20 @@ func guessAdds(s sample) Workload {
 		return workload("a set", "set-full", "set-full linearizable=true", "set", "linearizable model=set")
 	}
 	return Workload{}
+}
+
+// repeatsArgument reports whether two calls of o have the same key and argument. The elements of a
+// set are unique, unlike the amounts that clients add to a counter.
+func (s sample) repeatsArgument(o *operation) bool {
+	type call struct {
+		key      int
+		argument string
+	}
+	distinct := map[call]bool{}
+	for _, c := range o.sampled {
+		distinct[call{s.h.KeyID(c.Begin), string(c.argument)}] = true
+	}
+	return len(distinct) < len(o.sampled)
 }
 
 // isRow reports whether an add returned a value with its timestamp.
@@ -241,11 +259,12 @@ func guessLock(s sample) Workload {
 	fenced := acquire.any(func(c sampledCall) bool {
 		return shapeOf(c.answer) == mapping && jsontext.Field(c.answer, "token") != nil
 	})
+	returnsTokens := acquire.answered.is(integer) || !acquire.any(func(c sampledCall) bool { return c.Outcome == histories.OK })
 	switch {
 	case !s.within("acquire", "release", "write") || !s.has("acquire"):
-	case fenced, s.has("release") && s.has("write") && acquire.answered.is(integer):
+	case fenced, s.has("release") && s.has("write") && returnsTokens:
 		return workload("a lock with fencing tokens", "lock fenced=true", "lock fenced=true lease=true", "lock fenced=true reentrant=true")
-	case s.within("acquire", "write") && s.has("write") && acquire.answered.is(integer):
+	case s.within("acquire", "write") && s.has("write") && returnsTokens:
 		return workload("writes under a lock", "lock-holders")
 	case !s.has("write"):
 		return workload("a lock", "linearizable model=mutex", "linearizable model=owner-mutex", "linearizable model=reentrant-mutex", "linearizable model=semaphore", "lock")
@@ -276,7 +295,7 @@ func guessOthers(s sample) Workload {
 	switch {
 	case s.within("transfer", "read") && s.of("read").answered.only(mapping|lists) && s.has("transfer"):
 		return workload("transfers between accounts", "bank", "bank negative-balances=true")
-	case s.within("inc", "read") && s.of("read").answered.is(mapping) && s.has("inc"):
+	case s.within("inc", "read") && s.of("read").answered.only(mapping) && s.has("inc") && s.has("read"):
 		return workload("numbers that only grow", "monotonic-keys order=realtime", "monotonic-keys")
 	case s.within("write", "watch", "read") && s.has("watch") && s.of("watch").asked.is(mapping):
 		return workload("watches of changes", "watch")
