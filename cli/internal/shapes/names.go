@@ -33,6 +33,13 @@ var (
 	// observing are words in the names of operations that only read, unless the name has a word of updating too.
 	observing = strings.Fields(`read get fetch scan query select lookup peek list size count length contains exists check verify watch leader primary members`)
 	updating  = strings.Fields(`and then write set put add remove delete inc incr increment update modify reset clear`)
+	// The names of some updates say what they do. Adding ones remove nothing, and removing ones add
+	// nothing. Overwriting ones leave a value, with a newer version.
+	adding      = strings.Fields(`add insert append enqueue enq push offer send publish produce broadcast`)
+	removing    = strings.Fields(`remove delete del clear evict expire purge drop truncate pop take dequeue deq`)
+	overwriting = strings.Fields(`write put set store update upsert modify cas inc incr increment dec decr decrement add append`)
+	// restarting are words in the names of operations after which versions, offsets or ids may be used again.
+	restarting = strings.Fields(`remove delete del clear evict expire purge drop truncate destroy wipe reset restore rollback revert recreate free release recycle`)
 
 	// synonyms has, for an operation of a checker, the names that suites give it instead. They
 	// are only suggested, since a suite may mean something else by them.

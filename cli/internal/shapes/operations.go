@@ -7,7 +7,6 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -30,7 +29,7 @@ func (j *judgement) unknownOperations() (all []*calls) {
 // judgedAsWrite reports whether the checker takes the calls of another operation for writes, and
 // may be right.
 func (j *judgement) judgedAsWrite(c *calls) bool {
-	mayRead := onlyReads(c.name) || c.succeeded && c.asked == 0 && j.result.Verdict == checker.Invalid
+	mayRead := onlyReads(c.name) || c.succeeded && c.asked == 0 && j.result.Verdict == checker.Invalid && !among(overwriting, c.name)
 	if mayRead && j.w.is(othersWrite) {
 		return false
 	}
@@ -64,16 +63,17 @@ func (j *judgement) doubtOperations() string {
 		}
 		return ""
 	}
-	if len(unknownOps) > renamesMax {
-		return fmt.Sprintf("%s and %d more; --rename gives each another name, or leaves it out", why, len(unknownOps)-renamesMax)
-	}
-	including := j.likelyRenames(unknownOps)
+	including := j.likelyRenames(unknownOps[:len(names)])
 	var included checker.Result
 	if len(including) > 0 {
 		included = j.try(j.Choice, including)
 	}
-	if j.result.Verdict == checker.Invalid && !j.mayExcuse(unknownOps) && included.Verdict != checker.Valid {
+	if included.Verdict != checker.Valid && j.keepUnexplained(unknownOps) {
+		j.result.Unchecked = append(j.result.Unchecked, "operations that the checker lacks, and that cannot explain these anomalies: "+strings.Join(names, ", "))
 		return ""
+	}
+	if len(unknownOps) > renamesMax {
+		return fmt.Sprintf("%s and %d more; --rename gives each another name, or leaves it out", why, len(unknownOps)-renamesMax)
 	}
 	if advice := j.otherWorkload(); advice != "" {
 		return why + advice
@@ -85,20 +85,6 @@ func (j *judgement) doubtOperations() string {
 		return why + "; if another field names the operation, --rename can move it to f"
 	}
 	return why + "; if they neither read nor change the data, add " + skipping.String()
-}
-
-// mayExcuse reports whether each anomaly may be the effect of an update that the checker skipped.
-func (j *judgement) mayExcuse(unknownOps []*calls) bool {
-	updated := slices.ContainsFunc(j.w.ops, func(o operation) bool { return !o.observes() && j.of(o.name).first >= 0 })
-	from := histories.Never // the first call that may be an update
-	for _, c := range unknownOps {
-		if !onlyReads(c.name) && !among(confirming, c.name) || j.w.is(othersWrite) {
-			from = min(from, c.first)
-		}
-	}
-	return from != histories.Never && !slices.ContainsFunc(j.result.Anomalies, func(a checker.Anomaly) bool {
-		return updated && len(a.Ops) > 0 && slices.Max(a.Ops) < from && !fact.AtEnd.In(a.Facts)
-	})
 }
 
 // doubtAdministration returns why an administrative call may explain the anomalies, or "". The call
@@ -119,7 +105,7 @@ func (j *judgement) doubtAdministration() string {
 		prepared = prepared || hasWord(name, preparing...)
 		unexplained := func(a checker.Anomaly) bool {
 			precedesCall := func(op int) bool { return op < call.End && (replacesData || h.Process(op) == h.Process(call.Begin)) }
-			return !slices.ContainsFunc(a.Ops, precedesCall) || slices.Max(a.Ops) < call.Begin || aboutTokens(a)
+			return !slices.ContainsFunc(a.Ops, precedesCall) || slices.Max(a.Ops) < call.Begin || aboutTokens(a) || j.causeOf(a) == noUpdate
 		}
 		if !slices.ContainsFunc(j.result.Anomalies, unexplained) {
 			return fmt.Sprintf("the checker skips op %d (%.40s), which may have changed the object; if it did not, add %s", call.Begin, name, Renames{{Old: name}})

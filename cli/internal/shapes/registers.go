@@ -1,6 +1,7 @@
 package shapes
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,17 +15,40 @@ import (
 )
 
 // InitOption returns the option init with the value that the registers of h evidently begin with,
-// such as init=0. It returns "" if they begin as null, or if h does not show it.
+// such as init=0. It returns "" if they begin as null, or if h does not show it. A value that
+// clients write is never evident, since its early read may be an anomaly.
 func InitOption(h histories.History) string {
 	a, err := adapt(h, keyValue)
 	if err != nil {
 		return ""
 	}
 	a.adaptPairs(false)
-	if op := initialRead(a.h); op >= 0 {
+	if op := initialRead(a.h); op >= 0 && !a.triesToWrite(a.h.Value(op)) {
 		return "init=" + string(a.h.Value(op))
 	}
 	return ""
+}
+
+// triesToWrite reports whether a write or cas of any outcome has this new value.
+func (s *survey) triesToWrite(value []byte) bool {
+	for call := range s.h.Spans() {
+		if bytes.Equal(newValue(s.h, call.Begin), value) {
+			return true
+		}
+	}
+	return false
+}
+
+// newValue returns the value that a write or cas stores. It returns nil for another op.
+func newValue(h histories.History, op int) []byte {
+	switch h.F(op) {
+	case "write":
+		return h.Value(op)
+	case "cas":
+		part, _ := jsontext.Parts(h.Value(op))
+		return part[1]
+	}
+	return nil
 }
 
 // adaptSiblings reduces the history of a run to single values, as the run itself does for a model of
@@ -100,8 +124,8 @@ func initialRead(h histories.History) int {
 			continue
 		}
 		switch f, value := h.F(i), h.Value(i); {
-		case f == "write" && first < 0 && isPlaceholder(value):
-			written[write{h.KeyID(i), string(value)}] = true
+		case first < 0 && isPlaceholder(newValue(h, i)):
+			written[write{h.KeyID(i), string(newValue(h, i))}] = true
 		case f != "read" && f != "read-init" || h.Type(i) != histories.OK:
 		case value == nil:
 			return -1

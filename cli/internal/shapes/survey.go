@@ -66,14 +66,14 @@ type survey struct {
 	h      histories.History
 	ops    []*calls // in the order of their first calls
 	byName map[string]*calls
-	// ofRun reports whether the history has records, as those of torture's own runs do.
+	// ofRun reports whether the history is that of a run, or has records as those do.
 	ofRun bool
 	// lateKeys reports whether a completion has a key that its invocation lacks.
 	lateKeys bool
 }
 
 func surveyOf(h histories.History) *survey {
-	s := &survey{h: h, byName: map[string]*calls{}, ofRun: hasRecords(h)}
+	s := &survey{h: h, byName: map[string]*calls{}, ofRun: hasRecords(h) || OfRun(h)}
 	for call := range h.Spans() {
 		c := s.byName[h.F(call.Begin)]
 		if c == nil {
@@ -90,6 +90,20 @@ func surveyOf(h histories.History) *survey {
 		}
 	}
 	return s
+}
+
+// OfRun reports whether a run of torture has recorded h. The files of torture gen have its mark too,
+// but their calls name no nodes.
+func OfRun(h histories.History) bool {
+	if h.Completeness() == histories.Unmarked {
+		return false
+	}
+	for i := range h.Len() {
+		if h.Node(i) != "" {
+			return true
+		}
+	}
+	return false
 }
 
 func hasRecords(h histories.History) bool {

@@ -100,7 +100,7 @@ func replicated(updates ...string) workload {
 var (
 	registers    = workload{ops: []operation{{"write", writes}, {"read", returnsOne}, {"cas", swaps}, {"delete", plain}}, traits: matches}
 	transactions = workload{ops: []operation{{"txn", transacts}}, traits: matches}
-	keyValue     = workload{ops: []operation{{"write", writes}, {"read", returnsOne}, {"cas", swaps}, {"read-init", returnsOne}}, traits: matches | joinsKeys}
+	keyValue     = workload{ops: []operation{{"write", writes}, {"read", returnsOne}, {"cas", swaps}, {"delete", plain}, {"read-init", returnsOne}}, traits: matches | joinsKeys}
 	sets         = workload{ops: []operation{{"add", writes}, {"read", returnsAll}}, traits: matches | collects | judgesFinals}
 	counters     = workload{ops: []operation{{"add", writes}, {"read", returnsOne}}}
 	queues       = container("enqueue", "dequeue")

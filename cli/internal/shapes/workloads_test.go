@@ -2,10 +2,12 @@ package shapes
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/linear"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // A checker without a workload would pass a file of which it skipped any part.
@@ -23,6 +25,23 @@ func TestEveryCheckerOfClientsHasAWorkload(t *testing.T) {
 	for _, c := range choices {
 		if _, ok := workloadOf(c); !ok {
 			t.Errorf("%v has no row in workloads", c)
+		}
+	}
+}
+
+// Any skipped update would excuse a kind that the table misspells.
+func TestCausesNameKindsOfTheirCheckers(t *testing.T) {
+	reported := map[string][]string{} // by a list of the table, which checkers may share
+	for name, byCause := range causes {
+		for _, list := range byCause {
+			reported[list] = append(reported[list], kinds.Names(name)...)
+		}
+	}
+	for list, names := range reported {
+		for kind := range strings.FieldsSeq(list) {
+			if !slices.Contains(names, kind) {
+				t.Errorf("no checker with the list %q reports %s", list, kind)
+			}
 		}
 	}
 }
