@@ -57,9 +57,6 @@ func (a *app) classification(ctx context.Context, path string, stdin io.Reader, 
 }
 
 func (a *app) classifyRun(ctx context.Context, dir string, f filecheck.Options) (none classify.Answer, err error) {
-	if len(f.Renames) > 0 {
-		return none, errRenameRun
-	}
 	if f.ReportDir != "" && filecheck.IsRun(f.ReportDir) {
 		return none, fmt.Errorf("--report %s: --classify leaves the run's own result and report as they are. Name another folder", f.ReportDir)
 	}

@@ -29,7 +29,8 @@ any file that check reads. The name of OUT decides the format:
 
 A further .gz or .zst compresses the file. In .edn and .json, ops of a nemesis
 have type info, and keys are part of the values, as [key value]. torture
-restores both when it reads such a file, so IN and OUT get the same verdict.
+restores both when it reads such a file, so both files get the same verdict.
+A run's directory has more checkers than its history as a file.
 If IN is an incomplete history of torture, OUT says so too, and is never valid.` + seeAlso("histories"),
 		Example: examples(a.sample(), recordExample, "convert demo/* history.edn", "convert history.edn history.jsonl.gz"),
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -85,6 +86,9 @@ func (a *app) historyOf(cmd *cobra.Command, path string, independent bool) (hist
 			}
 			if opened.Torn > 0 {
 				a.warn("%s: the last line of %s is incomplete and was ignored", path, plural.Count(opened.Torn, "file"))
+			}
+			if v, ok := a.fileJudge().StoredVerdict(path); ok && v != checker.Valid {
+				a.warn("note: the run is %s, but a check of the converted file may be valid. It skips %s", v, filecheck.RestOfRun)
 			}
 			return opened.History, nil
 		}

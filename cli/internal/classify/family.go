@@ -42,9 +42,11 @@ func FamilyOf(fits []all.Choice, model string) (Family, error) {
 			return transactions(c.Checker, model).claiming(model)
 		case c.Checker == "key-value":
 			return registers("cas-register").claiming(model)
+		case c.Checker == "total-queue":
+			return chain(deliveries()...).claiming(model)
 		case c.Checker == linearizable && !slices.Contains(c.Options, "siblings=true"):
 			kind = cmp.Or(kind, "register")
-			if model == kind {
+			if model == kind || kind == "queue" && model == "fifo" {
 				model = linearizable
 			}
 			return objects(kind).claiming(model)
@@ -108,27 +110,39 @@ func includesRegisters(stronger, weaker string) bool {
 	return stronger == weaker || slices.ContainsFunc(registerOrder[stronger], func(next string) bool { return includesRegisters(next, weaker) })
 }
 
-// objects returns the family of a model of the checker linearizable. Apart from registers, an
-// object has at most one weaker model.
+// objects returns the family of a model of the checker linearizable.
 func objects(kind string) Family {
-	f := Family{
-		Models:   []Model{linearizableAs(linearizable, kind)},
-		Includes: func(stronger, weaker string) bool { return stronger == weaker || stronger == linearizable },
-		Lacks:    "sequential and causal consistency, which have checkers only for registers and transactions",
-	}
+	models := []Model{linearizableAs(linearizable, kind)}
+	lacks := "sequential and causal consistency, which have checkers only for registers and transactions"
 	switch kind {
 	case "register", "cas-register":
 		return registers(kind)
 	case "multi-register":
-		f.Lacks = "the isolation levels, which need each value to be written to a key once"
+		lacks = "the isolation levels, which need each value to be written to a key once"
 	case "queue":
-		f.Models = append(f.Models, linearizableAs("unordered-queue", "unordered-queue"))
+		models = slices.Concat(models, []Model{linearizableAs("unordered-queue", "unordered-queue")}, deliveries())
 	case "counter":
-		f.Models = append(f.Models, Model{Name: "eventual", Choice: choice("counter"), RealTime: true})
+		models = append(models, Model{Name: "eventual", Choice: choice("counter"), RealTime: true})
 	case "set":
-		f.Models = append(f.Models, Model{Name: "eventual", Choice: choice("set-full"), RealTime: true})
+		models = append(models, Model{Name: "eventual", Choice: choice("set-full"), RealTime: true})
 	}
+	f := chain(models...)
+	f.Lacks = lacks
 	return f
+}
+
+// deliveries returns the models of a queue that count its elements, with the options of the workload queue.
+func deliveries() []Model {
+	return []Model{
+		{Name: "exactly-once", Choice: choice("total-queue", "exactly-once=true", "destructive=true")},
+		{Name: "at-least-once", Choice: choice("total-queue", "exactly-once=false")},
+	}
+}
+
+// chain returns a family in which each model includes all later ones.
+func chain(models ...Model) Family {
+	place := func(name string) int { return slices.IndexFunc(models, func(m Model) bool { return m.Name == name }) }
+	return Family{Models: models, Includes: func(stronger, weaker string) bool { return place(stronger) >= 0 && place(stronger) <= place(weaker) }}
 }
 
 func linearizableAs(name, kind string) Model {

@@ -55,6 +55,8 @@ type Classification struct {
 // Search checks the strongest open model, unless an earlier result names it as ruled out. Of the
 // models so named it checks the weakest. Each of the strongest satisfied models and of the weakest
 // violated ones thus has a check of its own, and a wrong hint costs only time.
+//
+// A claimed model is checked first, since only its own checker can tell that it holds vacuously.
 func Search(ctx context.Context, f Family, check func(Model) checker.Result) Classification {
 	c := Classification{Family: f}
 	for _, m := range f.Models {
@@ -80,6 +82,9 @@ func Search(ctx context.Context, f Family, check func(Model) checker.Result) Cla
 
 // next returns the model to check next, or nil if none is open.
 func (c Classification) next(ruledOut []string) (weakest *Standing) {
+	if s := c.claimed(); s != nil && s.Status == "" {
+		return s
+	}
 	for i := range c.Standings {
 		if s := &c.Standings[i]; s.Status == "" {
 			weakest = s
@@ -89,6 +94,14 @@ func (c Classification) next(ruledOut []string) (weakest *Standing) {
 		}
 	}
 	return weakest
+}
+
+// claimed returns the model whose verdict is that of the command, or nil.
+func (c Classification) claimed() *Standing {
+	if i := slices.IndexFunc(c.Standings, func(s Standing) bool { return s.Name == c.Family.Claimed }); i >= 0 {
+		return &c.Standings[i]
+	}
+	return nil
 }
 
 func statusOf(r checker.Result) (_ Status, why string) {
@@ -146,8 +159,8 @@ func outermost(all []Standing, beyond func(other, model string) bool) []Standing
 // If the family has a claimed model, it is that model's. Otherwise it is Valid if each model that
 // could be asked is decided, and at least one is satisfied. It is Invalid if all are violated.
 func (c Classification) Verdict() checker.Verdict {
-	if i := slices.IndexFunc(c.Standings, func(s Standing) bool { return s.Name == c.Family.Claimed }); i >= 0 {
-		return c.Standings[i].Status.verdict()
+	if s := c.claimed(); s != nil {
+		return s.Status.verdict()
 	}
 	for _, status := range []Status{Undecided, Vacuous, Satisfied, Violated} {
 		if len(c.With(status)) > 0 {

@@ -19,7 +19,7 @@ import (
 // if path is "-". It saves a counterexample to each of the weakest violated models. An error means
 // that the file or the options are wrong.
 func (judge *Judge) Classify(ctx context.Context, path string, stdin io.Reader, f Options) (classify.Answer, error) {
-	c := classifier{Judge: *judge, path: path, instant: f.Read.Compact}
+	c := classifier{Judge: *judge, path: path, runDir: runDirOf(path), instant: f.Read.Compact}
 	anyForm := f
 	anyForm.Checker = keyValue // most models ignore real time, so the file needs no invocations
 	var err error
@@ -27,6 +27,9 @@ func (judge *Judge) Classify(ctx context.Context, path string, stdin io.Reader, 
 		return classify.Answer{}, err
 	}
 	c.f.Checker = f.Checker
+	if c.history.Len() == 0 && f.Checker == "" {
+		return classify.Answer{}, errEmpty(path)
+	}
 	if err := c.sort(path, f.Order); err != nil {
 		return classify.Answer{}, err
 	}
@@ -36,7 +39,13 @@ func (judge *Judge) Classify(ctx context.Context, path string, stdin io.Reader, 
 // ClassifyRun is Classify for h, the history of the run in dir. ofRegisters reports whether the
 // run has the workload register. ClassifyRun writes nothing to dir.
 func (judge *Judge) ClassifyRun(ctx context.Context, dir string, h histories.History, ofRegisters bool, f Options) (classify.Answer, error) {
-	c := classifier{Judge: *judge, path: dir, f: f, job: job{history: h}}
+	if len(f.Renames) > 0 {
+		var err error
+		if h, _, err = f.Renames.Apply(h, false); err != nil {
+			return classify.Answer{}, fmt.Errorf("%s: %w", dir, err)
+		}
+	}
+	c := classifier{Judge: *judge, path: dir, runDir: dir, f: f, job: job{history: h}}
 	c.info.Completeness = h.Completeness()
 	if ofRegisters {
 		c.keepPlain()
@@ -59,7 +68,8 @@ type classifier struct {
 	job
 	path    string
 	f       Options
-	instant bool // the user has said that calls without an invocation took no time
+	instant bool   // the user has said that calls without an invocation took no time
+	runDir  string // the directory of the run that recorded the history, or ""
 }
 
 // keepPlain reduces the history of a run of registers to the reads and writes of single values, as
@@ -80,12 +90,27 @@ func (c *classifier) answer(ctx context.Context) (classify.Answer, error) {
 	c.Warn = once(c.Warn) // each model's check would repeat a warning about the order
 	a := classify.Answer{History: c.history, Workload: workload, Skipped: c.unseen(c.f), ReportDir: c.f.ReportDir}
 	a.Classification = classify.Search(ctx, family, func(m classify.Model) checker.Result {
-		return c.verdict(ctx, c.path, c.jobFor(m), c.f.Order)
+		return c.unlessMismatched(m, c.verdict(ctx, c.path, c.jobFor(m), c.f.Order))
 	})
+	a.Skipped = slices.Concat(a.Skipped, restOfRun(c.history, c.runDir), c.otherVerdict(c.runDir, a.Verdict()))
 	for _, s := range a.WeakestViolated() {
 		a.Counterexamples = append(a.Counterexamples, c.counterexample(ctx, s))
 	}
 	return a, nil
+}
+
+// unlessMismatched returns r, the result of a model's checker, unless it is valid only for the calls
+// that succeeded, and the user has declared failed ones to be observations. The verdict is then Unknown.
+func (c *classifier) unlessMismatched(m classify.Model, r checker.Result) checker.Result {
+	mismatch, given := shapes.OptionOf(c.f.Options, "mismatch")
+	if !given || m.Choice.Checker != keyValue || r.Verdict != checker.Valid {
+		return r
+	}
+	op := refusedCas(c.history, mismatch)
+	if op < 0 {
+		return r
+	}
+	return checker.Result{Why: fmt.Sprintf("with the option mismatch, a failed cas such as op %d is an observation, which only linearizable judges. Leave out the option to judge the other calls", op)}
 }
 
 // once returns a function that passes each message on to warn, but not a second time.

@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -11,50 +10,63 @@ import (
 	"github.com/torture-harness/torture/cli/internal/classify"
 	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // family returns the models for the history, with the user's options, and the name of its workload.
 func (c *classifier) family() (f classify.Family, workload string, err error) {
-	for _, name := range []string{"models", "anomalies", "lattice"} {
+	for _, name := range []string{"models", "anomalies", "lattice", "exactly-once"} {
 		if value, given := shapes.OptionOf(c.f.Options, name); given && value != "extended" {
 			return f, "", fmt.Errorf("--classify judges each model by itself, and by its full definition: leave out the option %s", name)
 		}
 	}
 	model, _ := shapes.OptionOf(c.f.Options, "model")
-	w, options, err := c.workload(model)
+	w, err := c.workload(model)
 	if err == nil {
 		f, err = classify.FamilyOf(w.Fits, model)
 	}
 	if err != nil {
-		return f, "", fmt.Errorf("%s: %w", c.name(), err)
+		return f, "", fmt.Errorf("%s: %w", nameOf(c.path), err)
 	}
-	if err := c.handOut(withoutModel(options), f.Models); err != nil {
+	if err := c.handOut(withoutModel(c.f.Options), f.Models); err != nil {
 		return f, "", err
 	}
 	for i, m := range f.Models {
 		f.Models[i].Obstacle = c.obstacle(m)
 	}
+	if c.f.Checker == "" {
+		w.Name += c.guessOptions(f.Models)
+	}
 	return f, w.Name, nil
 }
 
-func (c *classifier) name() string {
-	if c.path == "-" {
-		return "standard input"
+// guessOptions adds to each model the options that Check guesses if it is asked for that model
+// alone. It returns a phrase about the initial value, or "" if it has guessed none.
+func (c *classifier) guessOptions(models []classify.Model) (phrase string) {
+	models[0].Choice = asInRun(c.history, models[0].Choice)
+	if _, given := shapes.OptionOf(c.f.Options, "init"); given || !judgesRegisters(models[0].Choice) {
+		return ""
 	}
-	return c.path
+	init := shapes.InitOption(c.history)
+	if init == "" {
+		return ""
+	}
+	for i, m := range models {
+		if m.Choice.Checker == keyValue {
+			models[i].Choice.Options = withOptions(m.Choice.Options, []string{init})
+		}
+	}
+	return fmt.Sprintf(" that begin as %s (for linearizable as null, unless you pass%s)", strings.TrimPrefix(init, "init="), optionFlags([]string{init}))
 }
 
-// workload returns the checkers that the flags name, or else those that fit the operations. options
-// are the user's, and the initial value that registers show.
-func (c *classifier) workload(model string) (w all.Workload, options []string, err error) {
+// workload returns the checkers that the flags name, or else those that fit the operations.
+func (c *classifier) workload(model string) (w all.Workload, err error) {
 	w, err = shapes.Guess(c.history)
 	ofObject := slices.Contains(objectModels(), model)
 	switch {
 	case c.f.Checker != "" && c.f.Checker != keyValue:
 		if _, err := c.makeChecker(all.Choice{Checker: c.f.Checker}); err != nil {
-			return w, nil, err
+			return w, err
 		}
 		w = all.Workload{Name: "operations of " + c.f.Checker, Fits: []all.Choice{{Checker: c.f.Checker}}}
 		if ofObject {
@@ -63,19 +75,17 @@ func (c *classifier) workload(model string) (w all.Workload, options []string, e
 	case ofObject:
 		w = all.Workload{Name: "the object " + model, Fits: []all.Choice{{Checker: linearizable, Options: []string{"model=" + model}}}}
 	case c.f.Checker == keyValue || suitsKeyValue(c.history, w):
-		if filepath.Base(c.path) == store.HistoryName && IsRun(filepath.Dir(c.path)) {
+		if c.runDir != "" || shapes.OfRun(c.history) {
 			c.keepPlain()
 		}
-		ofKeys := keyValueWorkload(c.history, c.f.Options)
-		w.Name, w.Fits = ofKeys.Name, append(w.Fits[:min(len(w.Fits), 1)], ofKeys.Fits[0])
 		if c.f.Checker == keyValue {
-			w.Fits = ofKeys.Fits
+			w.Fits = nil
 		}
-		return w, ofKeys.Fits[0].Options, nil
+		w.Name, w.Fits = "registers", append(w.Fits[:min(len(w.Fits), 1)], all.Choice{Checker: keyValue})
 	case err != nil:
-		return w, nil, fmt.Errorf("%w. Pass --checker, or give the operations the names of a checker with --rename", err)
+		return w, fmt.Errorf("%w. Pass --checker, or give the operations the names of a checker with --rename", err)
 	}
-	return w, c.f.Options, nil
+	return w, nil
 }
 
 // handOut adds each option to the models whose checker has it. It returns an error if none has it,

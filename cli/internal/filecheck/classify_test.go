@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
@@ -145,5 +146,48 @@ func TestClassifyPlantedAnomalies(t *testing.T) {
 				t.Errorf("%s, want %s", a.Headline(), test.headline)
 			}
 		})
+	}
+}
+
+func TestClassifyAsksEachModelItsOwnQuestion(t *testing.T) {
+	const (
+		earlyZero   = `read null 0; 1 write 3; read null 3`
+		refused     = `write 1; cas! [1,2]; read null 1`
+		redelivered = `enqueue 1; enqueue 2; dequeue null 1; 1 dequeue null 1`
+	)
+	for _, test := range []struct {
+		calls, options string
+		want           checker.Verdict
+	}{
+		{earlyZero, "model=linearizable", checker.Invalid},
+		{earlyZero, "model=linearizable init=0", checker.Valid},
+		{earlyZero, "model=sequential", checker.Valid},
+		{earlyZero + "; 1 write 0", "model=sequential", checker.Unknown},
+		{refused, "model=sequential", checker.Valid},
+		{refused, "model=sequential mismatch=true", checker.Unknown},
+		{`write 1; cas! [3,2]; read null 1`, "model=sequential mismatch=true", checker.Valid},
+		{redelivered + "; dequeue null 2", "", checker.Valid},
+		{redelivered + "; dequeue null 2", "model=exactly-once", checker.Invalid},
+		{redelivered + "; drain null [2]", "model=at-least-once", checker.Valid},
+		{redelivered + "; drain null []", "", checker.Invalid},
+		{redelivered, "model=at-least-once", checker.Unknown},
+		{`enqueue 1; enqueue 2; dequeue null 1`, "model=fifo", checker.Valid},
+	} {
+		a, err := newBench(t).Classify(t.Context(), "-", strings.NewReader(jsonLines(test.calls)), Options{Options: strings.Fields(test.options)})
+		if err != nil || a.Verdict() != test.want {
+			t.Errorf("%s, with %q: %v, want %v:\n%s", test.calls, test.options, err, test.want, a.Text(false))
+		}
+	}
+}
+
+// A run of a system that already runs has no records. Its fields are torture's own nevertheless.
+func TestFieldsOfARunRaiseNoDoubt(t *testing.T) {
+	lines := jsonLines(`write 1 +node="n1"; read null +node="n1" +arrival=1`)
+	marked := strings.Replace(lines, "{", fmt.Sprintf("{%q:4,", histories.OpsMark), 1)
+	for file, want := range map[string]checker.Verdict{lines: checker.Unknown, marked: checker.Invalid} {
+		a, err := newBench(t).Classify(t.Context(), "-", strings.NewReader(file), Options{Options: []string{"model=linearizable"}})
+		if err != nil || a.Verdict() != want {
+			t.Errorf("%s%v, want %v:\n%s", file, err, want, a.Text(false))
+		}
 	}
 }

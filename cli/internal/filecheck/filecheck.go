@@ -82,6 +82,11 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 		return Outcome{}, ProgramError{programFailed}
 	}
 	r.Unchecked = slices.Concat(r.Unchecked, j.unseen(f))
+	byRunCheckers := j.choice.Checker == "" && f.Program == nil
+	if !byRunCheckers {
+		r.Unchecked = append(r.Unchecked, restOfRun(j.history, runDirOf(path))...)
+	}
+	r.Unchecked = append(r.Unchecked, judge.otherVerdict(runDirOf(path), r.Verdict)...)
 	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir}
 	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
 		in.Minimal = judge.saveMinimal(ctx, j, r, cmp.Or(f.ReportDir, judge.Store))

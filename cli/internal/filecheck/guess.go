@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -34,12 +33,8 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	if err != nil {
 		return j, err
 	}
-	name, runDir, ofRun := path, "", ""
-	if path == "-" {
-		name = "standard input"
-	} else if dir := filepath.Dir(path); IsRun(dir) && strings.TrimSuffix(filepath.Base(path), ".zst") == store.HistoryName {
-		runDir, ofRun = dir, judge.Program+" check "+shell.Path(dir)
-	}
+	name, runDir := nameOf(path), runDirOf(path)
+	ofRun := judge.Program + " check " + shell.Path(runDir)
 	w, err := judge.choose(j.history, f.Options)
 	if errors.As(err, new(mismatch)) {
 		return j, fmt.Errorf("%s: %w", name, err)
@@ -48,6 +43,9 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 			j.guess = &Guess{Workload: "the workload that run.json names", Flags: ofRun}
 			return j, nil
 		}
+		if j.history.Len() == 0 {
+			return j, errEmpty(path)
+		}
 		advice := "Pass --checker, or give the operations the names of a checker with --rename"
 		if renames := shapes.RenamesToGuess(j.history); renames != nil {
 			f.Renames = slices.Concat(f.Renames, renames)
@@ -55,7 +53,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 		}
 		return j, fmt.Errorf("%s: %w. %s. Checkers: %s", name, err, advice, strings.Join(judge.Checkers.Names(), ", "))
 	}
-	j.choice = w.Fits[0]
+	j.choice = asInRun(j.history, w.Fits[0])
 	j.guess = &Guess{Workload: w.Name, Flags: flagsOf(j.choice) + f.readFlags()}
 	for _, c := range w.Fits[1:] {
 		j.guess.Others = append(j.guess.Others, flagsOf(c)+f.readFlags())
@@ -63,7 +61,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	if runDir != "" {
 		j.guess.Others = append(j.guess.Others, ofRun+", for the guarantees of the run's own target")
 	}
-	if w.Records && !judge.Checkers.LooksAtRecords(j.choice.Checker) {
+	if w.Records && !judge.Checkers.LooksAtRecords(j.choice.Checker) && restOfRun(j.history, runDir) == nil {
 		j.skipped = append(j.skipped, "the records of nodes, which checkers such as raft judge")
 	}
 	if j.checker, err = judge.guarded(j.choice, f); err != nil {

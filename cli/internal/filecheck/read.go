@@ -72,6 +72,19 @@ func (judge *Judge) readRenamed(path string, stdin io.Reader, f Options) (h hist
 	return h, info, err
 }
 
+// nameOf returns the name of the file at path, for a message.
+func nameOf(path string) string {
+	if path == "-" {
+		return "standard input"
+	}
+	return path
+}
+
+// errEmpty returns the error for a file without ops, whose workload cannot be guessed.
+func errEmpty(path string) error {
+	return fmt.Errorf("%s: the history is empty. Verify that this is the right file, and that the test has written its ops", nameOf(path))
+}
+
 // uninvoked reports whether err is about a completion without an invocation.
 func uninvoked(err error) bool {
 	var bad *histories.Malformed
