@@ -20,7 +20,7 @@ type lead struct {
 	points bool // crashes fall at crash points
 	brief  bool // faults are short, so that a run has many
 	busy   bool // the load is high, so that a fault meets writes in progress
-	// narrow is a variant of the defect that needs crash points. The runs have them if the settings allow it.
+	// narrow is a variant of the defect that needs crash points. Other seeds may draw them.
 	narrow workload.Defect
 }
 
@@ -58,7 +58,6 @@ func (p *Plan) adapt(l lead) (lead, bool) {
 	}
 	mayUsePoints := p.ownsDisks() && p.given.Triggers == nil
 	ruledOut := l.aim == atAll && !p.mayStopAll() || l.points && !mayUsePoints
-	l.points = l.points || l.narrow != "" && mayUsePoints
 	return l, has(l.needs) && !ruledOut && p.given.Bug == ""
 }
 
@@ -84,7 +83,7 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	return p.complete(m, seed, source(seed, "lead", 0))
 }
 
-// defects returns the defects at which the runs of l aim.
+// defects returns the defects that the result of a hunt lists for l.
 func (l lead) defects() []workload.Defect {
 	if l.narrow == "" {
 		return []workload.Defect{l.defect}

@@ -29,7 +29,7 @@ type queue struct {
 
 type leadState struct {
 	tries, running int
-	hadChance      bool // one of its own runs has exposed all of its defects
+	hadChance      bool // one of its own runs has exposed its defect
 }
 
 func newQueue(p *Plan, share hunts.Share) *queue {
@@ -73,9 +73,8 @@ func (q *queue) done(seed uint64, o *conduct.Outcome) {
 		q.exposed[workload.Defect(id)] = true
 	}
 	if l := q.plan.leadOf(seed); l >= 0 {
-		missed := func(d workload.Defect) bool { return !slices.Contains(exposed, string(d)) }
 		q.leads[l].running--
-		q.leads[l].hadChance = q.leads[l].hadChance || !slices.ContainsFunc(q.plan.leads[l].defects(), missed)
+		q.leads[l].hadChance = q.leads[l].hadChance || slices.Contains(exposed, string(q.plan.leads[l].defect))
 	}
 }
 
