@@ -166,15 +166,21 @@ func (s *counters) finish() {
 		s.Skipped(subset)
 		return
 	}
+	judged := false
 	for _, key := range slices.Sorted(maps.Keys(s.byKey)) {
 		c := s.byKey[key]
 		if len(c.finals) == 0 {
 			continue
 		}
+		judged = true
 		if s.Key = display.Name(string(s.h.Key(c.finals[0].begin))); !s.judgeSums(c) {
 			s.Skipped(subset + ": the adds of unknown outcome have too many sums")
 			return
 		}
+	}
+	if !judged {
+		s.Skipped(subset)
+		return
 	}
 	s.Looked("each final read against the sums of the adds")
 	s.Skipped(subset + ", before the final reads")

@@ -98,3 +98,15 @@ func BenchmarkEventualCounter(b *testing.B) {
 	}
 	checkertest.Bench(b, Counter(CounterOptions{}), h.History(), checker.Valid)
 }
+
+func TestFailedFinalReadIsNotClaimed(t *testing.T) {
+	for outcome, want := range map[string]bool{"ok": true, "fail": false} {
+		h := checkertest.ReadJSON(t, `{"process":0,"type":"ok","f":"add","value":1}
+{"process":0,"type":"ok","f":"read","value":1}
+{"process":0,"type":"`+outcome+`","f":"read","value":1,"final":true}`)
+		r := Counter(CounterOptions{Strict: true}).Check(t.Context(), h)
+		if strings.Contains(fmt.Sprint(r.Checked), "final read") != want {
+			t.Errorf("%s: %v, checked %q", outcome, r.Verdict, r.Checked)
+		}
+	}
+}
