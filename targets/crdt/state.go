@@ -88,9 +88,15 @@ func (s *state) index(i item) {
 	s.byValue[string(i.Value)] = slices.Insert(same, at, i)
 }
 
-// add adds i, which must be later than all items of the same replica.
+// add adds i. As on disk, it replaces an item with the same dot. Only a replica with a planted bug
+// has one, and copies of it would multiply with each merge.
 func (s *state) add(i item) {
-	if s.Items[i.By] = append(s.Items[i.By], i); s.byValue != nil {
+	at, had := find(s.Items[i.By], i.dot)
+	if had {
+		s.remove(i.dot, at)
+	}
+	s.Items[i.By] = slices.Insert(s.Items[i.By], at, i)
+	if s.byValue != nil {
 		s.index(i)
 	}
 }
