@@ -33,6 +33,10 @@ type Shrunk struct {
 // and Hildebrandt, IEEE TSE 28(2), 2002). Removing an operation hardly changes the random
 // decisions of links and nodes, since these depend on names and times.
 //
+// A part must not fail merely because of what was removed, or it would fail with repaired nodes
+// too. So it keeps the workload's set-up, the time for recovery before final operations, and the final
+// operations that change the state. An anomaly that needed faults in the whole run must still need them.
+//
 // Shrink ends when no single operation or fault can be removed, or when ctx ends, and
 // returns the smallest schedule found. It returns an error if the whole schedule does not
 // fail again. progress is called with each new smallest schedule.
@@ -49,6 +53,9 @@ func Shrink(ctx context.Context, tr *Trial, h histories.History, r checker.Resul
 		}
 		return nil, fmt.Errorf("the replay of seed %d does not show the anomalies %v again. Result of the replay: %s", tr.Manifest.Seed, s.kinds, s.last)
 	}
+	s.premises = premisesOf(s.best)
+	inherent := s.control(script, end)
+	s.provoked = slices.DeleteFunc(slices.Clone(s.kinds), func(kind string) bool { return slices.Contains(inherent, kind) })
 	s.calm()
 	s.minimize()
 	for s.best.size() > readable && s.best.Faults > 0 && ctx.Err() == nil {
@@ -120,6 +127,8 @@ type shrinker struct {
 	target   targets.Target
 	manifest store.Manifest // of the next try
 	kinds    []string       // a try fails in the same way if it has one of these, and no other
+	provoked []string       // those of kinds that the whole schedule does not show in its control
+	premises premises
 	progress func(*Shrunk)
 	best     *Shrunk // the smallest since the search last began with the whole schedule
 	smallest *Shrunk
@@ -147,18 +156,12 @@ func (s *shrinker) minimize() {
 // fails plays script until end, and reports whether it fails in the same way. If so,
 // script becomes s.best.
 func (s *shrinker) fails(script []histories.Op, end histories.Time) bool {
-	if s.ctx.Err() != nil {
+	if s.ctx.Err() != nil || !s.premises.allow(script) {
 		return false
 	}
 	s.tries++
-	m := s.manifest
-	m.End, m.Schedule, m.Reigns, m.Done = max(time.Duration(end), 1), true, nil, nil
-	tr, err := NewTrial(s.target, m, script)
-	if err != nil {
-		s.last = err.Error()
-		return false
-	}
-	h, r, err := tr.Simulate(s.ctx)
+	m := s.until(end)
+	h, r, err := s.play(m, script)
 	if err != nil {
 		s.last = err.Error()
 		return false
@@ -168,6 +171,9 @@ func (s *shrinker) fails(script []histories.Op, end histories.Time) bool {
 	got = harm(got)
 	known := func(kind string) bool { return slices.Contains(s.kinds, kind) }
 	if r.Verdict != checker.Invalid || !slices.ContainsFunc(got, known) || slices.ContainsFunc(got, func(k string) bool { return !known(k) }) {
+		return false
+	}
+	if isPart := s.best != nil; isPart && (!s.premises.holdIn(h) || s.failsUnprovoked(script, end, got)) {
 		return false
 	}
 	best := &Shrunk{Manifest: m, Script: script, History: h, Result: r, Tries: s.tries}
@@ -186,6 +192,44 @@ func (s *shrinker) fails(script []histories.Op, end histories.Time) bool {
 		}
 	}
 	return true
+}
+
+// until returns the manifest of a try that lasts until end.
+func (s *shrinker) until(end histories.Time) store.Manifest {
+	m := s.manifest
+	m.End, m.Schedule, m.Reigns, m.Done = max(time.Duration(end), 1), true, nil, nil
+	return m
+}
+
+func (s *shrinker) play(m store.Manifest, script []histories.Op) (histories.History, checker.Result, error) {
+	tr, err := NewTrial(s.target, m, script)
+	if err != nil {
+		return histories.History{}, checker.Result{}, err
+	}
+	return tr.Simulate(s.ctx)
+}
+
+// control returns the kinds of anomaly that the clients' operations in script show by themselves:
+// without faults, on default links, and with another seed.
+func (s *shrinker) control(script []histories.Op, end histories.Time) []string {
+	m := s.until(end)
+	m.Conditions, m.Seed = nil, m.Seed^1
+	_, r, err := s.play(m, withoutFaults(script, faultIDs(script)))
+	if err != nil {
+		return nil
+	}
+	return Kinds(r)
+}
+
+// failsUnprovoked reports whether script, which has shown these kinds of anomaly, needs no fault for one
+// that the whole schedule shows only with faults. Without faults, the nodes stand in for repaired ones.
+// So the likely cause is then a removed operation or pause on which the rest depends.
+func (s *shrinker) failsUnprovoked(script []histories.Op, end histories.Time, kinds []string) bool {
+	provoked := func(kind string) bool { return slices.Contains(s.provoked, kind) }
+	if !slices.ContainsFunc(kinds, provoked) {
+		return false
+	}
+	return slices.ContainsFunc(s.control(script, end), provoked) || s.ctx.Err() != nil // an interrupted control clears nothing
 }
 
 // failsElsewhere tries script with four other seeds. The original failure may need random
@@ -340,7 +384,8 @@ func (s *shrinker) closeGap(i int) bool {
 		next = s.script()[i].Time
 	}
 	gap := next - prev
-	if gap < histories.Time(500*time.Millisecond) {
+	amongFinal := i > 0 && i < len(s.script()) && s.script()[i-1].Final // the later one may have waited for an answer
+	if gap < histories.Time(500*time.Millisecond) || amongFinal {
 		return false
 	}
 	for part := histories.Time(2); part < 20; part++ {
