@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/contact"
+	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
@@ -57,7 +58,8 @@ type Service struct {
 	Transient []string `json:"transient,omitempty"`
 	// Settles is the time that nodes may take after a change, for example for an
 	// election. 0 means half a second. Once some of them serve requests, the others
-	// in contact with these must do so, too, even before that time.
+	// in contact with these must do so, too, even before that time. If nodes record their votes,
+	// the time begins anew with each election that no candidate wins, as far as chance explains these.
 	Settles time.Duration `json:"settles,omitempty"`
 }
 
@@ -147,9 +149,9 @@ const patience = time.Second
 // The requests to a node are judged together, and also apart for each set of nodes that
 // were out of contact with it. So a node that needs one certain peer is found, too.
 //
-// A node may leave requests unanswered that are its first since a needed node has restarted. It
-// learns only from them that its connection has ended, and cannot know their outcome. The same
-// holds for a request that a retrying caller gives up after a timeout.
+// A node may leave its first request since a needed node's restart unanswered, and those of the next
+// half second. It learns only from them that its connection has ended, and cannot know their outcome.
+// The same holds for one request for each call that a retrying caller gives up after a timeout.
 //
 // A slow cluster is not unavailable. So nothing is judged if most answers take over a tenth of a
 // second. A request does not count if its client gave up in less than a second. Nor do the
@@ -164,6 +166,7 @@ func Availability(o AvailabilityOptions) checker.Checker {
 		}
 		nodes := slices.Sorted(maps.Keys(o.Nodes))
 		a := availability{Findings: f, o: o, h: h, nodes: nodes, contact: contact.Of(h, nodes), pools: map[pool]*refusals{}, silence: silence{by: map[station]*silent{}}}
+		a.gaveUp, a.elections = gaveUp(h), elections.Of(h, len(nodes))
 		for i, s := range o.Services {
 			a.read(i, s)
 		}
@@ -203,6 +206,9 @@ type availability struct {
 	pools   map[pool]*refusals
 	order   []pool // the keys of pools, in the order of their first requests
 	silence silence
+
+	gaveUp    map[int]bool // see the function gaveUp
+	elections elections.List
 }
 
 // A pool identifies requests that are judged together: all operations f of a service at
@@ -234,7 +240,7 @@ func (a *availability) read(i int, s Service) {
 		duty
 	}
 	var all []request
-	d := duties{Service: s, roles: a.o.Nodes, contact: a.contact, starts: map[duty]int{}, served: map[group][]success{}}
+	d := duties{Service: s, roles: a.o.Nodes, contact: a.contact, elections: a.elections, starts: map[duty]int{}, deadlines: map[duty]histories.Time{}, served: map[group][]success{}}
 	if len(s.Plays) > 0 {
 		d.announced = announcements(a.h, a.nodes)
 	}
@@ -270,7 +276,8 @@ func (a *availability) read(i int, s Service) {
 		}
 		partial := d.partial(r.duty)
 		if rested && !partial && !a.contact.Lossy(r.Begin, r.End) {
-			if r.Outcome != histories.Info || !connections.mayBeStale(r.node, r.Begin) && !gaveUp(a.h, r.Span) {
+			excused := r.Outcome == histories.Info && (a.gaveUp[r.Begin] || connections.mayBeStale(r.node, r.Begin, a.h.Time(r.Begin)))
+			if !excused {
 				a.silence.add(station{i, r.node}, a.h, r.Span)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -19,7 +20,9 @@ type duties struct {
 	holders   map[string][]holding // for a service with a Holder: the answers that name one, by key
 	announced [][]announcement     // for a service with Plays: by node
 	contact   *contact.Contact
-	starts    map[duty]int // cached results of start
+	starts    map[duty]int            // cached results of start
+	deadlines map[duty]histories.Time // cached results of deadline
+	elections elections.List
 	served    map[group][]success
 }
 
@@ -196,12 +199,29 @@ func (d *duties) settled(k duty, f string, begin histories.Time) bool {
 
 // rested reports whether the time Service.Settles had passed since the last change when a
 // request began.
-func (d *duties) rested(k duty, begin histories.Time) bool {
+func (d *duties) rested(k duty, begin histories.Time) bool { return begin >= d.deadline(k) }
+
+// deadline returns the end of the time Service.Settles. If other nodes are needed, an election that no
+// candidate won counts as a change.
+func (d *duties) deadline(k duty) histories.Time {
+	if at, known := d.deadlines[k]; known {
+		return at
+	}
 	settles := cmp.Or(d.Settles, soon)
 	if d.partial(k) { // a deaf leader must first notice that no node answers
 		settles += settles / 2
 	}
-	return begin >= d.contact.States[d.start(k)].At.Add(settles)
+	state := &d.contact.States[d.start(k)]
+	changed := state.At
+	if len(d.Needs) > 0 {
+		var group []string
+		for _, n := range neighbours(state, k.node) {
+			group = append(group, d.contact.Nodes[n])
+		}
+		changed = d.elections.LastLost(group, changed, settles)
+	}
+	d.deadlines[k] = changed.Add(settles)
+	return d.deadlines[k]
 }
 
 func (d *duties) group(k duty, f string) group {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // silence finds single requests that a node never answers, for example because it dropped
@@ -61,64 +60,4 @@ func (s *silence) judge(a *availability, reported map[int]bool) {
 		a.Addf("unavailable", []int{first, last}, "op %d to op %d: %s never answered %d of %d requests, though the cluster was well and answered all others soon. It must serve %s",
 			first, last, a.nodes[at.node], len(r.ends), r.all, a.o.Services[at.service].Doc)
 	}
-}
-
-// gaveUp reports whether the node that was asked in c has meanwhile recorded that it gave a call up
-// after a timeout. The checker retry judges whether it had the right to.
-func gaveUp(h histories.History, c histories.Span) bool {
-	for i := c.Begin; i < c.End; i++ {
-		if h.F(i) == "give-up" && h.Process(i).String() == h.Node(c.Begin) && string(jsontext.Field(h.Value(i), "error")) == `"timeout"` {
-			return true
-		}
-	}
-	return false
-}
-
-// connections has, by node, the stretches of the history in which the node may still use a
-// connection that a peer's restart has ended. The stretches are in ascending order.
-type connections [][]stretch
-
-// A stretch lasts from a peer's restart to the node's first success that began after it. The
-// bounds are indexes of ops.
-type stretch struct{ from, to int }
-
-// connectionsOf finds the stretches for the restarts of those nodes that are needed.
-func connectionsOf(h histories.History, nodes []string, needed func(node string) bool) connections {
-	var restarts []int
-	for i := range h.Len() {
-		if h.F(i) == histories.RestartRecord && slices.Contains(nodes, h.Process(i).String()) && needed(h.Process(i).String()) {
-			restarts = append(restarts, i)
-		}
-	}
-	c := make(connections, len(nodes))
-	for n, name := range nodes {
-		for _, i := range restarts {
-			if h.Process(i).String() != name {
-				c[n] = append(c[n], stretch{i, h.Len()})
-			}
-		}
-	}
-	for s := range h.Spans() {
-		if n := slices.Index(nodes, h.Node(s.Begin)); n >= 0 && s.Outcome == histories.OK {
-			if last := c.latest(n, s.Begin); last != nil {
-				last.to = min(last.to, s.End)
-			}
-		}
-	}
-	return c
-}
-
-// latest returns the node's last stretch that begins before op, or nil.
-func (c connections) latest(node, op int) *stretch {
-	k, _ := slices.BinarySearchFunc(c[node], op, func(s stretch, op int) int { return s.from - op })
-	if k == 0 {
-		return nil
-	}
-	return &c[node][k-1]
-}
-
-// mayBeStale reports whether the node had served no request since a peer's restart when op began.
-func (c connections) mayBeStale(node, op int) bool {
-	last := c.latest(node, op)
-	return last != nil && op < last.to
 }

@@ -1,6 +1,9 @@
 package health
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -30,6 +33,7 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 		{name: "clients give up early", dropped: []int{10, 30}, patient: 300 * time.Millisecond},
 		{name: "a node crashed meanwhile", dropped: []int{10, 30}, crash: true},
 		{name: "the first requests after a peer's restart", dropped: []int{10, 11}, restart: 10},
+		{name: "silence long after a peer's restart", dropped: []int{10, 11, 12}, restart: 10, want: 1},
 		{name: "a success follows the restart", dropped: []int{10, 11}, restart: 9, want: 1},
 		{name: "a caller gives up after timeouts", dropped: []int{10, 30}, givesUp: "timeout"},
 		{name: "a caller keeps an error to itself", dropped: []int{10, 30}, givesUp: "busy", want: 1},
@@ -73,6 +77,76 @@ func TestSingleRequestsWithoutAnswer(t *testing.T) {
 		o := AvailabilityOptions{
 			Nodes: map[string]string{"n1": "", "n2": ""}, Lossy: c.lossy,
 			Services: []Service{{Doc: "reads", Needs: map[string]string{"": "one"}}},
+		}
+		if r := Availability(o).Check(t.Context(), checkertest.History(t, ops)); len(r.Anomalies) != c.want {
+			t.Errorf("%s: got %v, want %d anomalies", c.name, r.Anomalies, c.want)
+		}
+	}
+}
+
+// Each excuse covers the unanswered requests that it explains, and no others.
+func TestExcusesForSilenceAreBounded(t *testing.T) {
+	ms := func(n int) histories.Time { return histories.Time(time.Duration(n) * time.Millisecond) }
+	record := func(at int, node, f, value string, args ...any) histories.Op {
+		return histories.Op{Time: ms(at), Process: histories.Named(node), Type: histories.Info, F: f, Value: checkertest.Raw(value, args...)}
+	}
+	restart := func(node string) []histories.Op {
+		return []histories.Op{record(7000, node, histories.CrashRecord, "{}"), record(7000, node, histories.RestartRecord, "{}")}
+	}
+	givenUp := func(attempts ...int) (ops []histories.Op) {
+		for _, at := range attempts {
+			ops = append(ops, record(at, "n1", "attempt", `{"call":%d}`, at), record(30_500, "n1", "give-up", `{"call":%d,"error":"timeout"}`, at))
+		}
+		return ops
+	}
+	// elections returns a restart, and then one election a second until 30 s, each with this many votes.
+	elections := func(from, votes int) []histories.Op {
+		ops := []histories.Op{record(from, "n2", histories.CrashRecord, "{}"), record(from, "n2", histories.RestartRecord, "{}")}
+		for at := from + 1000; at <= 30_000; at += 1000 {
+			for n := range votes {
+				ops = append(ops, record(at, fmt.Sprint("n", n+1), "vote", `{"term":%d,"for":"n1"}`, at))
+			}
+		}
+		return ops
+	}
+	together, apart := []int{30_000, 30_010, 30_020}, []int{30_000, 30_600, 31_200}
+	for _, c := range []struct {
+		name    string
+		dropped []int // times of the requests that n1 does not answer, in ms
+		records []histories.Op
+		want    int
+	}{
+		{"requests before the reset of a connection", together, restart("n2"), 0},
+		{"requests after the reset", apart, restart("n2"), 1},
+		{"resets of two connections", apart, slices.Concat(restart("n2"), restart("n3")), 0},
+		{"each call is given up", together, givenUp(30_001, 30_011, 30_021), 0},
+		{"one call is given up", together, givenUp(30_021), 1},
+		{"earlier calls are given up", together, givenUp(29_001, 29_011, 29_021), 1},
+		{"five elections are lost", apart, elections(25_000, 1), 0},
+		{"the candidate had a majority", apart, elections(25_000, 2), 1},
+		{"more elections are lost than chance explains", apart, elections(5000, 1), 1},
+	} {
+		var ops []histories.Op
+		request := func(at, took int, outcome histories.Type) {
+			op := histories.Op{Time: ms(at), Process: histories.Process(at), Type: histories.Invoke, F: "read", Node: "n1"}
+			end := op
+			end.Time, end.Type = ms(at+took), outcome
+			ops = append(ops, op, end)
+		}
+		for i := range 20 {
+			request(40_000+100*i, 1, histories.OK)
+		}
+		for _, at := range c.dropped {
+			request(at, 1000, histories.Info)
+		}
+		for at := 0; at < 30_000; at += 1000 { // the times of clients date the restarts
+			ops = append(ops, histories.Op{Time: ms(at), Process: histories.Process(at), Type: histories.Invoke, F: "read", Node: "n3"})
+		}
+		ops = append(ops, c.records...)
+		slices.SortStableFunc(ops, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
+		o := AvailabilityOptions{
+			Nodes:    map[string]string{"n1": "", "n2": "", "n3": ""},
+			Services: []Service{{Doc: "reads", Needs: map[string]string{"": "majority"}, Settles: 2 * time.Second}},
 		}
 		if r := Availability(o).Check(t.Context(), checkertest.History(t, ops)); len(r.Anomalies) != c.want {
 			t.Errorf("%s: got %v, want %d anomalies", c.name, r.Anomalies, c.want)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -12,7 +13,8 @@ import (
 // progress reports a cluster that makes no progress after all faults have ended, although
 // a client sent a request. Progress is a commit or a successful operation. It must come
 // within bound, or before the end of the history if bound is 0. A history is judged only
-// if it has a final phase, in which clients ask all nodes for their state.
+// if it has a final phase, in which clients ask all nodes for their state. The time begins anew
+// with each election that no candidate won, as far as chance explains these.
 func (r *check) progress(bound time.Duration) {
 	end := checker.EndingOf(r.h)
 	if end.From == r.h.Len() || !end.Judged {
@@ -28,7 +30,10 @@ func (r *check) progress(bound time.Duration) {
 			break
 		}
 	}
+	deadline := elections.Of(r.h, len(r.nodes.Names)).LastLost(r.nodes.Names, since, bound).Add(bound)
+	unserved := false // a request has ended without success
 	for i := healed + 1; i < r.h.Len(); i++ {
+		unserved = unserved || i >= end.From && r.h.Process(i).Client() && r.h.Type(i) != histories.Invoke
 		ok := r.h.Process(i).Client() && r.h.Type(i) == histories.OK && (r.h.Pair(i) < 0 || r.h.Pair(i) > healed)
 		if !ok && (r.h.Process(i).Client() || r.h.F(i) != "commit") {
 			continue
@@ -36,9 +41,13 @@ func (r *check) progress(bound time.Duration) {
 		took := max(time.Duration(r.h.Time(i)-since), 0) // a commit may come before the first request
 		r.Stats["recovery-ns"] = int64(took)
 		r.reportStragglers(healed, bound)
-		if bound > 0 && took > bound {
+		if bound > 0 && r.h.Time(i) > deadline {
 			r.Addf("no-progress", []int{max(healed, 0), i}, "op %d: this is the first commit or successful operation after the last fault. It took %v, where the rule requires %v at most", i, took, bound)
 		}
+		return
+	}
+	if endsTooSoon := bound == 0 && !unserved || r.h.Time(r.h.Len()-1) < deadline; endsTooSoon {
+		r.Skipped("progress after the last fault: the history ends too soon")
 		return
 	}
 	r.Addf("no-progress", []int{max(healed, 0), end.From}, "op %d: clients sent requests after the last fault, but nothing was committed and no operation succeeded", end.From)
