@@ -190,6 +190,17 @@ jobs:
           go-version: "1.26.x"
       # Checkers against their definitions, on 100,000 histories or more.
       - run: go test -timeout 110m ./checker/... -rounds 20
+  laws:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26.x"
+      # The shrunk find of every planted bug passes on correct nodes.
+      - run: go test ./targets/all -v -timeout 100m -run TestShrunkRuns -bugs -first 0
+      - run: go test ./targets/all -run TestLaw -seeds 20
   fuzz:
     runs-on: ubuntu-latest
     timeout-minutes: 150

@@ -1,6 +1,7 @@
 package broadcast
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -29,6 +30,7 @@ func (g *group) checkProgress(h histories.History) {
 		}
 		if g.o.Connections {
 			g.checkDisconnects(h, t, n)
+			g.checkCutOff(t, n)
 		}
 	}
 }
@@ -95,5 +97,26 @@ func (g *group) checkDisconnects(h histories.History, t *progress.Timeline, n in
 						g.nodes.Names[p], g.nodes.Names[n], end, len(acks), patience, acks[0])
 			}
 		}
+	}
+}
+
+// checkCutOff makes the verdict vacuous if all peers gave up their connections to node n without a fault,
+// and n delivered no message of theirs afterwards. The model excuses every message that n then lacks.
+func (g *group) checkCutOff(t *progress.Timeline, n int) {
+	receiver, name := g.members[n], g.nodes.Names[n]
+	heard := 0 // the last delivery of a peer's message
+	for k, id := range receiver.log {
+		if g.messages[id].sender != int32(n) {
+			heard = receiver.ops[k]
+		}
+	}
+	for p, peer := range g.members {
+		unexplained := func(end int) bool { return end > heard && t.Throughout(end, g.o.Patience, p, n) }
+		if p != n && !slices.ContainsFunc(peer.ended[name], unexplained) {
+			return
+		}
+	}
+	if len(g.members) > 2 && g.o.Patience > 0 { // a single connection can end by chance
+		g.Vacuous(fmt.Sprintf("%s delivered no message of a peer after op %d, and all connections to it ended without a fault: that excuses any loss", name, heard))
 	}
 }

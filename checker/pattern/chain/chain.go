@@ -107,6 +107,7 @@ func Check(o Options) checker.Checker {
 		} else {
 			c.Skipped("which node answered: no answer names its epoch")
 		}
+		c.Vacuous(records.Unread(h, "read", "txn"))
 		if c.propagated == 0 {
 			c.Vacuous("no node recorded an update from its predecessor")
 		}

@@ -160,6 +160,7 @@ func Check(o Options) checker.Checker {
 			g.Key = k.name
 			g.sessions(k)
 			g.checkWithoutDots(k)
+			g.checkUnrecorded(k)
 			g.checkCoordinators(k)
 			g.checkStale(k)
 			g.checkRequestNames(k)
@@ -269,7 +270,7 @@ func (g *gossip) name(d causal.Dot) string {
 func (g *gossip) key(raw json.RawMessage) *key {
 	id := g.keys.Of([]byte(jsontext.Text(raw)))
 	if int(id) == len(g.all) {
-		k := &key{id: id, writesOf: map[string][]int{}, unknownReads: map[int32]int{}, lastUpdate: -1}
+		k := &key{id: id, writesOf: map[string][]int{}, recorded: map[string]bool{}, unknownReads: map[int32]int{}, lastUpdate: -1}
 		if !jsontext.Null(raw) {
 			k.name = g.keys.Name(id)
 		}
@@ -316,10 +317,13 @@ func (g *gossip) conclude() {
 	if len(g.unsupported) > 0 {
 		g.Skipped("operations other than write, delete, read and final: " + strings.Join(slices.Sorted(maps.Keys(g.unsupported)), ", "))
 	}
+	g.Vacuous(records.Unread(g.h, "read"))
 	switch {
 	case g.updates == 0:
 		g.Vacuous("no update was accepted")
 	case g.reads == 0 && g.states == 0 && len(g.finalVectors) == 0:
 		g.Vacuous("no read succeeded, and no replica recorded its state")
+	case g.states == 0 && !slices.ContainsFunc(g.all, (*key).showsUpdate):
+		g.Vacuous("no read returned a value, and no update has a dot: a store that drops all writes would pass")
 	}
 }

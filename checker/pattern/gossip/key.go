@@ -13,6 +13,7 @@ type key struct {
 	name           string
 	logs           []log            // by replica: the versions of the key that it accepted
 	writesOf       map[string][]int // by written value: the invocations of its writes that did not fail
+	recorded       map[string]bool  // the values in records of its updates
 	lastUpdate     int              // index of the last op that records or acknowledges an update, or -1
 	unknownOutcome bool             // the outcome of some update is unknown
 	missingDots    bool             // some update may have a dot that no op names

@@ -126,6 +126,7 @@ func (g *gossip) readUpdates(ctx context.Context) error {
 		if v.N == 0 {
 			return records.Missing(g.h.At(i), "want an object with dot, [replica, n]")
 		}
+		v.key.recorded[v.value] = true
 	}
 	answered := map[string]int{}
 	for c := range g.h.Spans() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -108,6 +109,7 @@ func Check(o Options) checker.Checker {
 			c.contended()
 		}
 		f.Stats["keys"], f.Stats["requests"] = len(c.order), c.requests
+		f.Vacuous(records.Unread(h, "ledger", "balances"))
 		if c.requests == 0 {
 			f.Vacuous("no client requested a transfer")
 		}

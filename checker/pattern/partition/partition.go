@@ -158,6 +158,7 @@ func (p *check) summarize() {
 	} else {
 		p.Skipped("nodes that serve without ownership: no node recorded what it served")
 	}
+	p.Vacuous(records.Unread(p.h, "read", "scan"))
 	if p.served == 0 && p.scans == 0 && len(p.finals) == 0 {
 		p.Vacuous("there are no served operations, scans or final keys")
 	}

@@ -143,6 +143,7 @@ func Check(o Options) checker.Checker {
 		p.Stats["ops"], p.Stats["nodes"], p.Stats["records"] = len(p.ops.Texts), len(p.nodes.Names), p.records
 		p.Stats["answers-by-log"] = p.judged
 		p.Undecided(p.undecided())
+		p.Vacuous(records.Unread(h, "read", "txn"))
 		if p.records == 0 {
 			p.Vacuous("no node recorded its log")
 		}

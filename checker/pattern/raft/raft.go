@@ -87,10 +87,12 @@ func Check(o Options) checker.Checker {
 		if err := r.answers(); err != nil {
 			return r.Unknown(err)
 		}
+		r.unapplied()
 		r.administered()
 		r.progress(o.Recovery)
 		r.Stats["nodes"], r.Stats["records"] = len(r.nodes.Names), r.records
 		r.Stats["terms"], r.Stats["committed"], r.Stats["applied"] = len(r.leaders), r.committed.last(), len(r.applied)
+		r.Vacuous(records.Unread(h, "read", "txn"))
 		if r.records == 0 {
 			r.Vacuous("no node recorded its log")
 		}

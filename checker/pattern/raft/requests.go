@@ -38,6 +38,28 @@ func (r *check) requested() {
 	}
 }
 
+// unapplied reports acknowledged changes whose answers name no entry, and whose effects no node has
+// applied. It needs records that list effects.
+func (r *check) unapplied() {
+	if len(r.effective) == 0 {
+		return
+	}
+	applied := map[uint64]bool{}
+	for _, i := range r.effective {
+		jsontext.Elements(jsontext.Field(r.h.Value(i), "does"), func(effect []byte) { applied[r.effect(effect)] = true })
+	}
+	for c := range r.h.Spans() {
+		if c.Outcome != histories.OK || !jsontext.Null(r.h.Ext(c.End, "op")) {
+			continue
+		}
+		effects(r.h.F(c.Begin), r.h.Key(c.Begin), r.h.Value(c.Begin), func(effect string) {
+			if !applied[r.effect([]byte(effect))] {
+				r.Addf("early-ack", []int{c.End}, "op %d: %s acknowledged a request with the effect %s, which no node has applied", c.End, r.answering(c.End), effect)
+			}
+		})
+	}
+}
+
 // effect returns the hash of an effect. It does not depend on how the JSON text is formatted.
 func (r *check) effect(text []byte) uint64 { return r.hash([]byte(jsontext.Text(text))) }
 
