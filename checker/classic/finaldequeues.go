@@ -23,7 +23,7 @@ func (c *check) readFinalDequeues(q *queue, calls []histories.Span) {
 		}
 	}
 	var empty histories.Span
-	cutShort := c.h.Completeness().Incomplete()
+	cutShort := c.h.Completeness().Incomplete() && !finalsEnded(c.h)
 	foundEmpty, refused := map[string]bool{}, map[string]bool{} // by node
 	for _, s := range calls {
 		if c.h.F(s.Begin) != "dequeue" || !c.h.Final(s.Begin) {
@@ -68,4 +68,14 @@ func (c *check) undrainedNode(calls []histories.Span) string {
 		}
 	}
 	return ""
+}
+
+// finalsEnded reports whether h has the record of a canary. A run sends those after its final operations.
+func finalsEnded(h histories.History) bool {
+	for i := h.Len() - 1; i >= 0 && !h.Process(i).Client(); i-- {
+		if h.Process(i) == histories.World && h.F(i) == "canary" {
+			return true
+		}
+	}
+	return false
 }

@@ -35,9 +35,9 @@ type fate struct {
 	first, last int // the first and the latest final answer "gone" since then; 0: none
 }
 
-// lostObjects reports the objects that existed, and that the nodes call gone for the whole recovery time
-// of the final phase. A shorter time proves nothing, since a node may still be loading its data. It
-// returns whether there are any. The answers of exempt nodes do not count.
+// lostObjects reports the objects that existed, that no node serves in the final phase, and that nodes
+// call gone for at least the recovery time. A shorter time proves nothing, since a node may still be
+// loading its data. It returns whether there are any. The answers of exempt nodes do not count.
 func (r *recovery) lostObjects(exempt func(node string) bool) (found bool) {
 	anyGone := false
 	for i := r.h.Len() - 1; i >= 0 && !anyGone; i-- {
@@ -66,7 +66,7 @@ func (r *recovery) lostObjects(exempt func(node string) bool) (found bool) {
 	reported := map[int]bool{} // a transaction does not say which of its objects is gone
 	for _, key := range keys {
 		f := fates[key]
-		if f.first == 0 || reported[f.first] || r.h.Time(f.last) < r.h.Time(f.first).Add(r.o.Recovery) {
+		if f.first == 0 || r.h.Final(f.served) || reported[f.first] || r.h.Time(f.last) < r.h.Time(f.first).Add(r.o.Recovery) {
 			continue
 		}
 		object := "its object"

@@ -148,7 +148,7 @@ func (a *account) addCanary(op histories.Op) {
 		return // the record of another tool
 	}
 	if a.baseline == nil {
-		a.baseline, a.start = newBaseline(a.Options, a.early, a.beforeFault), r.Began
+		a.baseline, a.start = newBaseline(a.Options, a.early, a.beforeFault, a.successes), r.Began
 	}
 	c := call{
 		scope: scope{class{r.F, r.ReadOnly}, op.Node},

@@ -15,7 +15,6 @@ type sense int
 const (
 	served   sense = iota // a success, or an error that is a right answer, such as a held lock
 	declined              // a redirect or a conflict: healthy, as long as other requests are served
-	unheard               // the client program gave no answer, which may be its own fault
 	failed
 	senses // the number of senses
 )
@@ -24,7 +23,7 @@ const (
 	// earlyMax is the greatest number of calls in a baseline.
 	earlyMax = 2000
 	// earlyMin is the least number. If the first fault comes sooner, the baseline includes calls under
-	// that fault, which only makes the comparison more lenient.
+	// that fault, whose failures make the comparison more lenient.
 	earlyMin = 30
 	// earlyCalm is the number in a run without faults.
 	earlyCalm = 100
@@ -35,6 +34,12 @@ var (
 	conflict = regexp.MustCompile(`(?i)conflict|deadlock|\bserializ|\b40001\b|\b40P01\b|lock wait|is locked|^abort|(restart|retry)\w* (the )?transaction`)
 	// number matches the parts of an error that may differ between requests, such as a leader's address.
 	number = regexp.MustCompile(`\w*\d\w*`)
+	// status matches the codes of HTTP's redirects and errors.
+	status = regexp.MustCompile(`^[345]\d\d$`)
+	// unreachable matches the errors of a request that met no working node.
+	unreachable = regexp.MustCompile(`(?i)connect|timeout|timed out|broken pipe|no answer`)
+	// unwell matches further errors that are no right answer in any workload.
+	unwell = regexp.MustCompile(`(?i)\b50[0-7]\b|unavailable|internal|overload|breaker|circuit|quorum|leader|read.?only|disk|no space`)
 )
 
 // A baseline describes how the system served before the first fault.
@@ -45,33 +50,43 @@ type baseline struct {
 	preceding bool // all its calls precede a fault
 }
 
-// shape returns the error of c without the words that have digits. An error that is only a code stays.
+// shape returns the error of c without the words that have digits, except for status codes.
 func shape(c call) string {
-	if rest := number.ReplaceAllString(c.err, ""); rest != "" {
-		return rest
-	}
-	return c.err
+	return number.ReplaceAllStringFunc(c.err, func(word string) string {
+		if word == c.err || status.MatchString(word) {
+			return word
+		}
+		return ""
+	})
+}
+
+// mayBeAnswer reports whether the error of c could be a right answer of an application, such as "sold out".
+func mayBeAnswer(c call) bool {
+	return c.outcome == histories.Fail && !unreachable.MatchString(c.err) && !unwell.MatchString(c.err) && !conflict.MatchString(c.err)
 }
 
 func notLeader(c call) bool { return c.outcome == histories.Fail && c.err == string(system.NotLeader) }
 
 // newBaseline returns the baseline of a run that began with the calls early. beforeFault of them
 // ended before the first fault; -1 means that there was none.
-func newBaseline(o Options, early []call, beforeFault int) *baseline {
+// successes counts those of the whole main phase.
+func newBaseline(o Options, early []call, beforeFault int, successes map[scope]int) *baseline {
 	b := &baseline{answers: o.Answers, learned: map[string]sense{}, failures: map[scope]ratio{}, preceding: beforeFault >= earlyMin}
 	calm, n := early, earlyCalm
 	if beforeFault >= 0 {
 		calm, n = early[:beforeFault], max(beforeFault, earlyMin)
 	}
-	early = early[:min(n, len(early))]
-	b.learnRedirects(early)
+	b.learnRedirects(calm)
+	b.learnRedirects(slices.DeleteFunc(slices.Clone(early), func(c call) bool { return successes[c.scope] > 0 }))
 	if o.Undeclared {
 		b.learnAnswers(calm)
 	}
-	for _, c := range early {
+	for i, c := range early[:min(n, len(early))] {
 		c.sense = b.senseOf(c)
 		for _, s := range c.scopes() {
-			b.failures[s] = b.failures[s].with(c)
+			if s.node == "" || i < len(calm) { // the failures of a fault's victim are not its usual ones
+				b.failures[s] = b.failures[s].with(c)
+			}
 		}
 	}
 	return b
@@ -85,8 +100,7 @@ func (b *baseline) learnRedirects(calls []call) {
 		serves[c.scope] = serves[c.scope] || c.outcome == histories.OK
 	}
 	for _, c := range calls {
-		unreachable := c.err == histories.NotReceived || c.err == "timeout"
-		if !serves[c.scope] && !unreachable {
+		if !serves[c.scope] && !unreachable.MatchString(c.err) {
 			b.learned[shape(c)] = declined
 		}
 	}
@@ -104,21 +118,18 @@ func (b *baseline) learnAnswers(calls []call) {
 		switch {
 		case c.outcome == histories.OK:
 			servesLater[c.scope] = true
-		case c.outcome == histories.Fail && servesLater[c.scope] && !conflict.MatchString(c.err):
+		case mayBeAnswer(c) && servesLater[c.scope]:
 			b.learned[shape(c)] = served
 		}
 	}
 }
 
 func (b *baseline) senseOf(c call) sense {
-	refused := c.outcome == histories.Fail
 	switch {
-	case c.outcome == histories.OK, refused && slices.Contains(b.answers, c.err):
-		return served
 	case notLeader(c), conflict.MatchString(c.err):
 		return declined
-	case c.err == histories.ClientSilent:
-		return unheard
+	case c.outcome == histories.OK, c.outcome == histories.Fail && slices.Contains(b.answers, c.err):
+		return served
 	}
 	if s, known := b.learned[shape(c)]; known {
 		return s
@@ -156,17 +167,21 @@ func (r ratio) with(c call) ratio {
 
 func (r ratio) share() float64 { return float64(r.failed) / float64(max(r.all, 1)) }
 
-// provenAbove reports whether chance cannot explain that r has a greater share of failures than before.
-// By the Chernoff bound, a system that always failed as in r would do as well as before in less than one
-// of 1,000 samples. The bound uses the smaller sample, and takes no share for more than 80 %.
-func (r ratio) provenAbove(before ratio) bool {
-	p, q := before.share(), min(r.share(), 0.8)
-	if p >= q {
-		return false
+// differsFrom reports whether chance cannot explain the difference between two shares of failures. It is
+// a likelihood-ratio test: two rates of failure must fit the samples 100,000 times better than one does.
+// The threshold is high, since a run compares many scopes.
+func (r ratio) differsFrom(other ratio) bool {
+	both := ratio{r.failed + other.failed, r.all + other.all}
+	gain := r.logLikelihood() + other.logLikelihood() - both.logLikelihood()
+	return min(r.all, other.all) >= attemptsMin && gain >= math.Log(1e5)
+}
+
+// logLikelihood returns that of the calls of r, if each fails with the probability r.share().
+func (r ratio) logLikelihood() (sum float64) {
+	for _, n := range []int{r.failed, r.all - r.failed} {
+		if n > 0 {
+			sum += float64(n) * math.Log(float64(n)/float64(r.all))
+		}
 	}
-	divergence := (1 - p) * math.Log((1-p)/(1-q))
-	if p > 0 {
-		divergence += p * math.Log(p/q)
-	}
-	return float64(min(r.all, before.all))*divergence >= math.Log(1000)
+	return sum
 }

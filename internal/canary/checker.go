@@ -116,11 +116,6 @@ func (j judge) reportUnserved() (found bool) {
 			continue
 		}
 		found = true
-		if n-s.count[unheard] < attemptsMin {
-			j.Undecided(fmt.Sprintf(`the client program did not answer %d %s requests after the final operations. Either it or the system hangs. `+
-				`Make it give up after the request's "timeout" and answer info`, s.count[unheard], s.class))
-			continue
-		}
 		last := s.calls[n-1]
 		if failures := failuresIn(s.calls); len(failures) > 0 {
 			last = failures[len(failures)-1] // its error says more than a redirect
@@ -136,49 +131,59 @@ func (j judge) reportUnserved() (found bool) {
 func (j judge) reportDegraded() (found bool) {
 	var worst *series
 	for _, s := range j.series {
-		if j.excess(s) < farAbove || !j.failsLately(s) || ratioOf(j.late(s.calls)).failed == 0 {
+		if j.excess(s) < farAbove || !j.failsLately(s) || !j.failsInTheEnd(s) {
 			continue
 		}
-		found = true
-		proven := ratioOf(s.laterHalf()).provenAbove(j.baseline.of(s.scope))
-		if proven && (worst == nil || j.excess(s) >= j.excess(worst)+farAbove) {
-			worst = s
+		switch before, after := j.baseline.of(s.scope), ratioOf(s.laterHalf()); {
+		case after.differsFrom(before):
+			if worst == nil || j.excess(s) >= j.excess(worst)+farAbove {
+				worst = s
+			}
+		case min(before.all, after.all) < windowMax:
+			found = true
+			j.Vacuous(j.comparison(s) + ". These are too few to show whether the system has recovered: raise --rate, or begin the faults later")
 		}
 	}
 	if worst == nil {
-		if found {
-			j.Vacuous("requests kept failing after the final operations, and too few preceded the first fault to show whether that is usual. " +
-				"Raise --rate, or begin the faults later")
-		}
 		return found
 	}
-	requests, when := strings.TrimSpace(worst.class.String()+" requests"), "at the start of the run"
-	if worst.node != "" {
-		requests += " at " + worst.node
+	failures := failuresIn(worst.laterHalf())
+	j.blame(failures[0], failures[len(failures)-1], j.comparison(worst))
+	return true
+}
+
+// comparison returns a sentence about the failures of s and of the baseline. The later half of s must have one.
+func (j judge) comparison(s *series) string {
+	requests, when := strings.TrimSpace(s.class.String()+" requests"), "at the start of the run"
+	if s.node != "" {
+		requests += " at " + s.node
 	}
 	if j.baseline.preceding {
 		when = "before the first fault"
 	}
-	failures, before := failuresIn(worst.laterHalf()), j.baseline.of(worst.scope)
-	last := failures[len(failures)-1]
-	j.blame(failures[0], last, fmt.Sprintf("%d of the last %d %s failed (%.200s), against %d of %d %s",
-		len(failures), len(worst.laterHalf()), requests, last.err, before.failed, before.all, when))
-	return true
+	failures, before := failuresIn(s.laterHalf()), j.baseline.of(s.scope)
+	return fmt.Sprintf("%d of the last %d %s failed (%.200s), against %d of %d %s",
+		len(failures), len(s.laterHalf()), requests, failures[len(failures)-1].err, before.failed, before.all, when)
 }
 
 func failuresIn(calls []call) []call {
 	return slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.sense != failed })
 }
 
-// blame adds an anomaly that the calls from first to last show.
+// blame adds an anomaly that the calls from first to last show. If the last error need not be the
+// system's fault, it leaves the run without a verdict instead.
 func (j judge) blame(first, last call, what string) {
 	calm := "all faults had ended"
 	if j.beforeFault < 0 {
 		calm = "no fault was ever in force"
 	}
 	what += fmt.Sprintf("; %s, and the system had %v more than its recovery time", calm, j.Patience.Round(time.Second/10))
-	if j.Undeclared && last.outcome == histories.Fail && !notLeader(last) {
-		what += "; if that error is a right answer, make the client answer ok with a value"
+	switch {
+	case last.err == histories.ClientSilent:
+		j.Undecided(what + `. Either the system or the client program hangs: make the program give up after the request's "timeout", and answer info`)
+	case j.Undeclared && mayBeAnswer(last):
+		j.Undecided(what + ". Either the system has not recovered, or that error is a right answer: then make the client answer ok with a value")
+	default:
+		j.With(fact.WholeSystem.Holds()).Addf(noRecovery, []int{first.index, last.index}, "op %d to op %d: %s", first.index, last.index, what)
 	}
-	j.With(fact.WholeSystem.Holds()).Addf(noRecovery, []int{first.index, last.index}, "op %d to op %d: %s", first.index, last.index, what)
 }

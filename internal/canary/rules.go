@@ -63,12 +63,12 @@ func (a *account) unserved(s *series) bool {
 	return false
 }
 
-// failsLately reports whether the latest canaries of s do worse than the baseline, or are too few to
-// outweigh earlier failures. At a single node, only the last canary counts.
+// failsLately reports whether the latest canaries of s do worse than the baseline. The more canaries
+// have failed, the more of the latest ones count. A single node gets few, so its window grows slowly.
 func (a *account) failsLately(s *series) bool {
 	n := min(a.window(), perFailure*s.count[failed])
 	if s.node != "" {
-		n = 1
+		n = min(a.window()/2, s.count[failed])
 	}
 	allowed := int(math.Round(float64(n) * a.baseline.of(s.scope).share()))
 	return ratioOf(s.calls[max(0, len(s.calls)-n):]).failed > allowed
@@ -79,10 +79,15 @@ func (s *series) laterHalf() []call { return s.calls[len(s.calls)/2:] }
 
 // excess returns by how much the share of failures in the later half of s exceeds that of the baseline.
 func (a *account) excess(s *series) float64 {
-	if len(s.laterHalf()) < attemptsMin {
+	if len(s.calls) < attemptsMin {
 		return 0
 	}
 	return ratioOf(s.laterHalf()).share() - a.baseline.of(s.scope).share()
+}
+
+// failsInTheEnd reports whether a canary of s failed after the system's time was up, or else its last one did.
+func (a *account) failsInTheEnd(s *series) bool {
+	return ratioOf(a.late(s.calls)).failed > 0 || s.calls[len(s.calls)-1].sense == failed
 }
 
 // late returns the canaries of calls that began after the system's time was up.

@@ -89,7 +89,7 @@ func (p *program) feed(h histories.History) error {
 	defer p.Stdin.Close()
 	w := bufio.NewWriter(p.Stdin)
 	for _, op := range h.All() {
-		if canary.Is(op) { // these records end a run, and a judge need not know them
+		if canary.Is(op) { // no operation follows, and a judge need not know these records
 			break
 		}
 		if _, err := w.Write(append(histories.AppendJSON(w.AvailableBuffer(), op), '\n')); err != nil {

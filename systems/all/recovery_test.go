@@ -39,6 +39,9 @@ var ailments = []ailment{
 // phase has no sign of it.
 func (s subject) suffer(t *testing.T, a ailment, until time.Duration) outcome {
 	s.Rate, s.TimeLimit = 150, 3*time.Second // enough operations before the first fault
+	if s.Workload == "compact" {             // it has too few writes for a comparison in so short a run
+		s.ReadShare = new(0.5)
+	}
 	r := rand.New(rand.NewPCG(s.Seed, 3))
 	return s.run(t, behaviour{answer: answering(a.outcome, a.err, func(op histories.Op) bool {
 		since := op.Time.Duration() - s.TimeLimit
@@ -125,6 +128,31 @@ func TestOverloadDoesNotExcuseAnObjectThatIsGone(t *testing.T) {
 	late := ailment{outcome: histories.Info, err: "timeout", strikes: everything}
 	if o := overloaded(t, subjectOf(anySystem(), "register", "", 1).suffer(t, late, time.Hour)); o.Verdict != checker.Unknown {
 		t.Errorf("timeouts: %v", o)
+	}
+}
+
+func TestObjectThatOthersServeIsNotLost(t *testing.T) {
+	s := subjectOf(anySystem(), "register", "", 1)
+	o := s.run(t, behaviour{answer: func(op histories.Op) (histories.Type, string) {
+		switch resyncs := op.Time.Duration() < s.TimeLimit+5*s.Recovery/2; {
+		case op.Node != "n3":
+			return histories.OK, ""
+		case op.Final && resyncs:
+			return histories.Fail, string(system.Gone)
+		}
+		return histories.Fail, string(system.NotLeader)
+	}})
+	if o.Verdict != checker.Valid {
+		t.Error(o)
+	}
+}
+
+func TestInterruptedCanariesKeepAProvenLoss(t *testing.T) {
+	o := subjectOf(anySystem(), "queue", "", 1).run(t, behaviour{loses: func(_, _ string, now histories.Time) bool { return now < killed }})
+	cut := obscured(t, o.history, o.history.Len()-1, func(int) bool { return false }).WithCompleteness(histories.Unfinished)
+	o.Result = o.trial.Checker().Check(t.Context(), cut)
+	if !o.has("lost") {
+		t.Error(o)
 	}
 }
 
