@@ -82,8 +82,12 @@ func (c *check) describe() {
 	}
 	c.Stats["sessions"], c.Stats["keys"] = len(c.sessions), len(c.keys)
 	c.Stats["reads"], c.Stats["writes"], c.Stats["reads-from-other-sessions"] = reads, writes, foreign
-	c.lookAtModels(fmt.Sprintf(" of %s on %s (%d of %s returned a write of another session)",
-		plural.Count(len(c.sessions), "session"), plural.Count(len(c.keys), "key"), foreign, plural.Count(reads, "read")))
+	bound := ""
+	if c.ambiguous != none {
+		bound = "values repeat, so at least "
+	}
+	c.lookAtModels(fmt.Sprintf(" of %s on %s (%s%d of %s returned a write of another session)",
+		plural.Count(len(c.sessions), "session"), plural.Count(len(c.keys), "key"), bound, foreign, plural.Count(reads, "read")))
 	if c.hasCas && !c.wants(sequential) {
 		c.Skipped("the atomicity of cas: it counts as a read and a write, so two of them may replace the same value")
 	}

@@ -3,15 +3,17 @@ package keyvalue
 import "github.com/torture-harness/torture/checker/internal/spread"
 
 // stalled returns the reason for a vacuous verdict if the store has stopped to commit or to replicate,
-// and else "". If values repeat, a read does not tell which write has arrived.
+// and else "".
 func (t *table) stalled() string {
-	if t.ambiguous != none {
-		return ""
-	}
+	likely := t.likelySources()
 	call := func(i int32) spread.Call { return spread.Call{Begin: t.ops[i].begin, End: t.ops[i].end} }
 	writes, reads := make([][]spread.Call, len(t.keys)), make([][]spread.Read, len(t.keys))
 	for i := range t.len() {
-		switch o := &t.ops[i]; {
+		o := t.ops[i]
+		if o.source == ambiguous && likely != nil {
+			o.source = likely[i]
+		}
+		switch {
 		case o.unsure:
 		case o.write:
 			writes[o.key] = append(writes[o.key], call(i))
