@@ -35,7 +35,7 @@ func (c Classification) Headline() string {
 	if len(slices.DeleteFunc(slices.Clone(strongest), func(name string) bool { return !isSessionGuarantee(name) })) > 1 {
 		satisfies += ", each by itself" // all four in one view would be causal memory
 	}
-	open := Names(slices.Concat(c.With(Undecided), c.With(Vacuous)))
+	open := Names(slices.Concat(c.With(Undecided), c.unimplied(Vacuous)))
 	var line string
 	switch {
 	case len(strongest) > 0 && len(violated) > 0:

@@ -76,6 +76,9 @@ func Search(ctx context.Context, f Family, check func(Model) checker.Result) Cla
 			c.Checks++
 			c.spread(*s)
 		}
+		for _, proof := range c.Strongest() {
+			c.spread(proof)
+		}
 	}
 	return c
 }
@@ -119,11 +122,13 @@ func statusOf(r checker.Result) (_ Status, why string) {
 }
 
 // spread passes the status of a checked model on to the models for which it follows. A proof does
-// not replace the status Vacuous: the model's own checker has found nothing to judge.
+// not replace the status Vacuous: the model's own checker has found nothing to judge. For the same
+// reason, a proof waits for the verdict of a model that has another checker.
 func (c Classification) spread(checked Standing) {
 	for i := range c.Standings {
 		s := &c.Standings[i]
-		proven := checked.Status == Satisfied && c.Family.Includes(checked.Name, s.Name) && s.Status != Vacuous
+		mayBeVacuous := s.Status == Vacuous || s.Status == "" && s.Choice.Checker != checked.Choice.Checker
+		proven := checked.Status == Satisfied && c.Family.Includes(checked.Name, s.Name) && !mayBeVacuous
 		refuted := checked.Status == Violated && c.Family.Includes(s.Name, checked.Name)
 		if (proven || refuted) && s.Status != Satisfied && s.Status != Violated {
 			s.Status, s.Why, s.From = checked.Status, "", checked.Name
@@ -163,11 +168,18 @@ func (c Classification) Verdict() checker.Verdict {
 		return s.Status.verdict()
 	}
 	for _, status := range []Status{Undecided, Vacuous, Satisfied, Violated} {
-		if len(c.With(status)) > 0 {
+		if len(c.unimplied(status)) > 0 {
 			return status.verdict()
 		}
 	}
 	return checker.Unknown
+}
+
+// unimplied returns the models that have a status, and that no other satisfied model includes.
+func (c Classification) unimplied(status Status) []Standing {
+	return slices.DeleteFunc(c.With(status), func(s Standing) bool {
+		return slices.ContainsFunc(c.Strongest(), func(other Standing) bool { return other.Name != s.Name && c.Family.Includes(other.Name, s.Name) })
+	})
 }
 
 // Names returns the names of the models.

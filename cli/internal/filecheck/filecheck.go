@@ -57,6 +57,19 @@ const (
 // history of each anomaly. An error means that the file or the options are wrong, or is a
 // ProgramError.
 func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f Options) (Outcome, error) {
+	j, r, err := judge.judgeFile(ctx, path, stdin, f)
+	if err != nil {
+		return Outcome{}, err
+	}
+	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir}
+	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
+		in.Minimal = judge.saveMinimal(ctx, j, r, cmp.Or(f.ReportDir, judge.Store))
+	}
+	return newOutcome(in, j.guess), nil
+}
+
+// judgeFile is Check without the minimal histories.
+func (judge *Judge) judgeFile(ctx context.Context, path string, stdin io.Reader, f Options) (j job, r checker.Result, err error) {
 	read := judge.readForChecker
 	var programFailed error
 	switch {
@@ -67,19 +80,19 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 	case f.Checker == "":
 		read = judge.readAndGuess
 	}
-	j, err := read(path, stdin, f)
+	j, err = read(path, stdin, f)
 	if err == nil {
 		err = refuseRealTime(path, j)
 	}
 	if err != nil {
-		return Outcome{}, err
+		return j, r, err
 	}
 	if err := j.sort(path, f.Order); err != nil {
-		return Outcome{}, err
+		return j, r, err
 	}
-	r := judge.verdict(ctx, path, j, f.Order)
+	r = judge.verdict(ctx, path, j, f.Order)
 	if programFailed != nil {
-		return Outcome{}, ProgramError{programFailed}
+		return j, r, ProgramError{programFailed}
 	}
 	r.Unchecked = slices.Concat(r.Unchecked, j.unseen(f))
 	byRunCheckers := j.choice.Checker == "" && f.Program == nil
@@ -87,11 +100,7 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 		r.Unchecked = append(r.Unchecked, restOfRun(j.history, runDirOf(path))...)
 	}
 	r.Unchecked = append(r.Unchecked, judge.otherVerdict(runDirOf(path), r.Verdict)...)
-	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir}
-	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
-		in.Minimal = judge.saveMinimal(ctx, j, r, cmp.Or(f.ReportDir, judge.Store))
-	}
-	return newOutcome(in, j.guess), nil
+	return j, r, nil
 }
 
 // job is the history of a file, with the checker that is to judge it.

@@ -116,7 +116,7 @@ func TestShapesAndHints(t *testing.T) {
 		{set, `add 1; size null 1; read null []`, "invalid", "lost"},
 		{counter, `add 1; read null 5; reset null`, "invalid", "out-of-bounds"},
 		{counter, `read null 5; write 6; read null 6`, "unknown invalid", "those of registers"},
-		{queue, `enqueue 1; enqueue 2; dequeue null 1; take null 2`, "unknown valid invalid", "--rename take=dequeue"},
+		{queue, `enqueue 1; enqueue 2; dequeue null 1; take null 2; drain null []`, "unknown valid invalid", "--rename take=dequeue"},
 		{queue, `enqueue 1; drain null [1]; rest null [1,7]`, "unknown invalid valid", "--rename rest=drain"},
 		{lock, `acquire null; unlock null; 1 acquire null`, "unknown valid invalid", "--rename unlock=release"},
 		{register, `put 1; get null 2`, "unknown invalid vacuous", "--rename put=write --rename get=read"},
@@ -170,6 +170,7 @@ func TestShapesAndHints(t *testing.T) {
 
 		// A guess needs no successful read, and takes no row for a list of all written values.
 		{"", `add 5; add 5; read! null`, "vacuous", ""},
+		{"", `write! 1; read null`, "vacuous", "succeeded"},
 		{"", `add "a"; read? null`, "vacuous", ""},
 		{"", `write 3; read null ["id",3]`, "unknown", "another shape"},
 		{"", `write 3; read null [3,100]; write 4; read null [4,101]`, "unknown", "another shape"},
@@ -327,7 +328,7 @@ func TestShapesAndHints(t *testing.T) {
 		{set + " --option init=[7]", `add 1; read null [1]`, "invalid", "7 is an initial element"},
 		{`--checker set-full --option init={"a":[7]}`, `add 1 +key="a"; read null [1] +key="a"`, "invalid", "lack 7, known to be present since the start"},
 		{queue, `enqueue 1; drain null [7,1]`, "invalid valid", "init=[7]"},
-		{queue + " --option init=[7]", `enqueue 1; dequeue null 1`, "invalid", "7 is an initial element"},
+		{queue + " --option init=[7]", `enqueue 1; drain null [1]`, "invalid", "7 is an initial element"},
 		{"--checker queue", `enqueue 1; dequeue null 7`, "invalid valid", "init=[7]"},
 		{"--checker causal-reverse", `write 1; read null [0,1]`, "invalid valid", "init=[0]"},
 		{"--checker dirty-reads", `read null -1; write 1; strong-read null [1]`, "invalid valid", "init=[-1]"},

@@ -25,7 +25,8 @@ var (
 		removal:  "lost stale some-lost missing-predecessor non-monotonic-read",
 	}
 	ofVersions = map[cause]string{
-		restart: "id-reused version-conflict version-order stale-read read-your-writes monotonic-reads monotonic-writes writes-follow-reads",
+		addition: "aborted-read unexpected",
+		restart:  "id-reused version-conflict version-order stale-read read-your-writes monotonic-reads monotonic-writes writes-follow-reads",
 	}
 	ofTokens       = map[cause]string{restart: "stale-token-accepted token-reused token-not-monotonic token-order"}
 	ofTransactions = map[cause]string{

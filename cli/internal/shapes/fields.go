@@ -70,7 +70,25 @@ func (j *judgement) doubtValues() string {
 	if advice := j.tryFields(j.valueCandidates(), "value"); advice != "" {
 		return advice
 	}
+	if j.refusesUpdates() {
+		j.result.Verdict, j.result.Why = checker.Vacuous, "no update succeeded, and no read returned a value"
+		return ""
+	}
 	return "each write needs its value in the field value of its invocation" + j.otherWorkload()
+}
+
+// refusesUpdates reports whether clients have tried updates with values, and none has succeeded.
+func (j *judgement) refusesUpdates() (tried bool) {
+	for call := range j.h.Spans() {
+		if !slices.ContainsFunc(j.w.ops, func(o operation) bool { return o.name == j.h.F(call.Begin) && !o.observes() }) {
+			continue
+		}
+		if call.Outcome == histories.OK {
+			return false
+		}
+		tried = tried || j.h.Value(call.Begin) != nil
+	}
+	return tried
 }
 
 // valueCandidates returns the fields that calls have only where they lack a value.
