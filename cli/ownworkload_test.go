@@ -92,11 +92,37 @@ func TestNoCheckUndoesTheFindOfAJudge(t *testing.T) {
 	do(t, "check", dir, "--judge", objects).want(t, exitInvalid)
 	do(t, "check", dir, "--judge", "exit 3").want(t, exitFailed)
 	for _, flags := range [][]string{{"--judge", approves}, nil, {"--order", "time", "--compact"}} {
-		do(t, append([]string{"check", dir}, flags...)...).want(t, exitInvalid, "my rule is broken", "a judge has found earlier")
+		do(t, append([]string{"check", dir}, flags...)...).want(t, exitInvalid, "my rule is broken", "verdict of an earlier judge")
 	}
 	do(t, "prune", "--keep", "0", "--store", runs).want(t, exitValid)
 	if !exists(dir) {
 		t.Error("prune has removed the run")
+	}
+}
+
+func TestAnotherJudgeDoesNotDecideForTheRunsOwn(t *testing.T) {
+	for verdict, code := range map[string]int{"vacuous": exitVacuous, "unknown": exitUnknown} {
+		dir, own := filepath.Join(releasedRuns(t, "d8e3c38"), "counter"), `eval "$OWN_JUDGE"`
+		var declared map[string]any
+		if err := store.Dir(dir).Load("system.json", &declared); err != nil {
+			t.Fatal(err)
+		}
+		declared["judge"] = map[string]string{"command": own}
+		if err := store.Dir(dir).Save("system.json", declared); err != nil {
+			t.Fatal(err)
+		}
+		doubts := `echo '{"verdict":"` + verdict + `","why":"too few"}'`
+		for _, step := range []struct {
+			command, script string
+			code            int
+		}{
+			{own, "exit 3", exitFailed}, {doubts, "", code}, {approves, "", exitValid},
+			{own, doubts, code}, {approves, "", code}, {"exit 3", "", exitFailed}, {approves, "", code},
+			{own, approves, exitValid},
+		} {
+			t.Setenv("OWN_JUDGE", step.script)
+			do(t, "check", dir, "--judge", step.command).want(t, step.code)
+		}
 	}
 }
 

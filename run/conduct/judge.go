@@ -51,7 +51,7 @@ type Outcome struct {
 
 	spelled   map[string]string // the target's flags as users write them; nil if the outcome was read from JSON
 	misjudged error             // the failure of the judge program
-	upheld    bool              // the result has the anomalies of an earlier judge program
+	upheld    bool              // the result has the verdict of an earlier judge program
 	unmerged  error             // why records from the nodes' files are missing in history.jsonl
 }
 
@@ -70,7 +70,8 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 
 // JudgeBy is Judge with a judge program in place of the run's own; nil stands for none. If the
 // program fails, there is an outcome beside the error, and it is not valid. A run that some
-// judge program has found invalid stays invalid.
+// judge program has found invalid stays invalid. If the run's own judge has answered vacuous or unknown,
+// only the same command can make the run valid.
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + shell.Path(dir)}
 	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
@@ -79,7 +80,7 @@ func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.
 		return nil, err
 	}
 	if o.upheld {
-		c.say(fmt.Sprintf("note: the run keeps the anomalies that a judge has found earlier. For the verdict of one judge alone, pass the run's %s instead of the directory", store.HistoryName))
+		c.say(fmt.Sprintf("note: the run keeps the verdict of an earlier judge. For the verdict of one judge alone, pass the run's %s instead of the directory", store.HistoryName))
 	}
 	err = errors.Join(o.unmerged, store.Dir(dir).ReplaceResult(o.Verdict.String(), func() error { return o.save(page) }))
 	o.Unsaved = err != nil

@@ -17,11 +17,13 @@ import (
 )
 
 // withJudge returns a copy of tr whose workload is judged by a program too; judge may be nil. Unless that
-// program finds anomalies itself, the run keeps those of an earlier one. Another program may check other
-// guarantees, so its silence refutes nothing.
+// program finds anomalies itself, the run keeps the result of earlierJudgement. Another program may check
+// other guarantees, so its silence refutes nothing.
 func (o *Outcome) withJudge(tr *run.Trial, judge *system.Program) *run.Trial {
-	earlier := o.earlierJudgement()
-	if judge == nil && len(earlier.Anomalies) == 0 {
+	own := realsystem.JudgeOf(tr.System)
+	substitute := own != nil && (judge == nil || judge.Command != own.Command)
+	earlier, stands := o.earlierJudgement(substitute)
+	if judge == nil && !stands {
 		return tr
 	}
 	asks := func(targets.Params) checker.Checker {
@@ -29,7 +31,10 @@ func (o *Outcome) withJudge(tr *run.Trial, judge *system.Program) *run.Trial {
 			if judge != nil {
 				r = o.ask(ctx, *judge, h)
 			}
-			o.upheld = r.Verdict != checker.Invalid && len(earlier.Anomalies) > 0
+			if substitute && undecided(r) {
+				r.Stats = map[string]any{substituteMark: true}
+			}
+			o.upheld = stands && r.Verdict != checker.Invalid
 			if !o.upheld {
 				return r
 			}
@@ -58,13 +63,17 @@ func (o *Outcome) ask(ctx context.Context, judge system.Program, h histories.His
 	return r
 }
 
-// earlierJudgement returns the anomalies of a judge program in the run's stored result. There may be none.
-func (o *Outcome) earlierJudgement() checker.Result {
-	r := checker.Result{Checker: kinds.Judge, Truncated: map[string]int{}}
+// earlierJudgement returns the stored result of a judge program, and whether it stands against a later
+// one. Anomalies always stand. A vacuous or unknown verdict of the run's own judge stands against a substitute.
+func (o *Outcome) earlierJudgement(substitute bool) (r checker.Result, stands bool) {
+	r = checker.Result{Checker: kinds.Judge, Truncated: map[string]int{}}
 	var stored struct{ Result checker.Result }
 	usersSystem := o.Manifest.Services != nil // no other run can have a judge
 	if !usersSystem || store.Dir(o.Run).Load(store.ResultName, &stored) != nil {
-		return r
+		return r, false
+	}
+	if part := judgePart(stored.Result); part != nil && undecided(*part) {
+		return *part, substitute && o.State == store.Complete && part.Stats[substituteMark] == nil
 	}
 	for _, a := range stored.Result.Anomalies {
 		if path.Base(a.Part) != kinds.Judge {
@@ -76,5 +85,26 @@ func (o *Outcome) earlierJudgement() checker.Result {
 			r.Truncated[a.Kind] = n
 		}
 	}
-	return r
+	return r, len(r.Anomalies) > 0
+}
+
+// substituteMark, among the Stats of a judge, means that its command was not the run's own.
+const substituteMark = "substitute"
+
+// undecided reports whether a judge program has answered vacuous or unknown.
+func undecided(r checker.Result) bool {
+	return r.Verdict == checker.Vacuous || r.Verdict == checker.Unknown && r.Why != ownwork.WhyFailed
+}
+
+// judgePart returns the result of the judge program within r, or nil.
+func judgePart(r checker.Result) *checker.Result {
+	if r.Checker == kinds.Judge && len(r.Parts) == 0 {
+		return &r
+	}
+	for _, part := range r.Parts {
+		if found := judgePart(part); found != nil {
+			return found
+		}
+	}
+	return nil
 }
