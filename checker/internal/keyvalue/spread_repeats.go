@@ -3,7 +3,7 @@ package keyvalue
 import "slices"
 
 // likelySources returns a source for each read of a value that has several writes, or nil if there is
-// no such read. The sources serve to tell whether writes spread, and never to show an anomaly.
+// no such read. The sources measure how writes spread, and never show an anomaly.
 //
 // If a node has held the value before or has just written it, the read shows no arrival of a write. Its
 // source is then that earlier one if the read is certainly stale or no later write has the value, and
