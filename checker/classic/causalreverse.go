@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -32,6 +33,7 @@ func causalReverseFrom(o initial.Option) checker.Checker {
 		}
 		c.Stats["acknowledged"], c.Stats["reads"] = c.acknowledged, c.reads
 		c.Skipped("whether reads are stale")
+		c.Vacuous(spread.Collections(h, "write", "read").Stalled(h))
 		if !c.sawValue {
 			c.Vacuous("no read returned a value")
 		}

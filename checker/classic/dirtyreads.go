@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/initial"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -43,6 +44,7 @@ func dirtyReadsFrom(o initial.Option) checker.Checker {
 		} else {
 			d.Skipped(final + ": none succeeded")
 		}
+		d.Vacuous(spread.Collections(h, "write", "read", "strong-read").Stalled(h))
 		d.Undecided(d.doubt)
 		switch {
 		case d.values == 0:

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -232,6 +233,10 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 		}
 		if len(added) > 0 || a.possible[value] {
 			continue
+		}
+		// Initial rows have the least values, and a short history may be an excerpt.
+		if !a.unnamed && len(a.acked) >= spread.Enough && value > a.acked[0].value {
+			m.Vacuous(spread.Invented(op, strconv.AppendInt(nil, value, 10)))
 		}
 		for _, r := range there {
 			// The add after one that failed chooses the same value. If it may be an add that does

@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -41,6 +42,8 @@ func queueFrom(o initial.Option) checker.Checker {
 		}
 		c.Stats["enqueues"], c.Stats["dequeues"] = enqueues, dequeues
 		c.Skipped("lost elements (--checker total-queue) and the order of elements (--checker linearizable --option model=queue)")
+		c.Vacuous(stalledQueue(h))
+		c.Vacuous(spread.SplitQueue(h))
 		if dequeues == 0 {
 			c.Vacuous("no element was dequeued")
 		}

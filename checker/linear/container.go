@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -34,7 +35,7 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 		Step:          k.step,
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,
-		queries:       queriesNamed(k.take),
+		queries:       spread.Reads(k.take),
 		guessInit:     func(part []span[ObjectCall]) json.RawMessage { return list(neverPut(part, k.put)) },
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string

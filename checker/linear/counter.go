@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -77,7 +78,7 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			}
 			return n, n == c.number
 		},
-		queries:  queriesNamed("read"),
+		queries:  spread.Reads("read"),
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
 		guessInit: func(part []span[ObjectCall]) json.RawMessage {

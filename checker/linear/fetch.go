@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -54,7 +55,7 @@ func fetchAndAddFrom(init int64) Model[int64, ObjectCall] {
 			found, _ := jsontext.Integer([]byte(c.result))
 			return n + c.number, c.unknown || found == n
 		},
-		queries:  queriesNamed("read"),
+		queries:  spread.Reads("read"),
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
 		evident: tally{init: init, of: func(c ObjectCall) (by, found int64, finds bool) {

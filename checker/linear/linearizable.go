@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -100,7 +101,10 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			}
 		}
 		f.Stats["model"] = m.Name
-		m.queries.weigh(f, h)
+		m.queries.Weigh(f, h)
+		if m.isLock {
+			f.Vacuous(spread.StuckLock(h))
+		}
 		summarize(f, o, keys, all)
 		r := f.Result()
 		if len(files) > 0 {

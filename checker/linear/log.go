@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -38,7 +39,7 @@ func logFrom(init []string) Model[string, ObjectCall] {
 			}
 			return s + c.arg + "\n", true
 		},
-		queries:       queriesNamed("read"),
+		queries:       spread.Reads("read"),
 		Reads:         func(c ObjectCall) bool { return c.f == "read" },
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,

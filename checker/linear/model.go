@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 )
@@ -57,7 +58,10 @@ type Model[S comparable, C any] struct {
 	Hash func(s S) uint64
 
 	// queries are the calls without whose answers a history shows too little.
-	queries queries
+	queries spread.Queries
+
+	// isLock means that the operations are acquire and release.
+	isLock bool
 
 	// withInit returns the model with another initial state, given as JSON.
 	withInit func(init json.RawMessage) (Model[S, C], error)

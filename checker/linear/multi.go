@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -56,7 +57,7 @@ func multiRegister(init initial.Values, part func(histories.Op) string) Model[st
 			}
 			return s, true
 		},
-		queries:  transactionQueries,
+		queries:  spread.Transactions,
 		Reads:    func(c MultiCall) bool { return !slices.ContainsFunc(c.mops, func(m mop) bool { return m.write }) },
 		Describe: MultiCall.String,
 		DescribeState: func(s string) string {

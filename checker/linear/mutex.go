@@ -21,6 +21,7 @@ func mutexFrom(held bool) Model[bool, ObjectCall] {
 	return Model[bool, ObjectCall]{
 		Name:     "mutex",
 		Init:     held,
+		isLock:   true,
 		Decode:   decodeObject("mutex", "acquire", "release"),
 		Step:     func(held bool, c ObjectCall) (bool, bool) { return !held, held == (c.f == "release") },
 		Describe: ObjectCall.String,
@@ -61,6 +62,7 @@ func semaphoreFrom(taken, permits int64) Model[int64, ObjectCall] {
 	return Model[int64, ObjectCall]{
 		Name:   "semaphore",
 		Init:   taken,
+		isLock: true,
 		Decode: decodeObject("semaphore", "acquire", "release"),
 		Step: func(n int64, c ObjectCall) (int64, bool) {
 			if c.f == "acquire" {

@@ -45,8 +45,9 @@ const reentry = 1 << 32
 func ownedLock(name string, reentrant bool, init int) Model[int, ObjectCall] {
 	decode := decodeObject(name, "acquire", "release")
 	m := Model[int, ObjectCall]{
-		Name: name,
-		Init: init,
+		Name:   name,
+		Init:   init,
+		isLock: true,
 		Decode: func(c histories.Call) (ObjectCall, error) {
 			o, err := decode(c)
 			o.process = c.Invoke.Process

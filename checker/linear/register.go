@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -76,7 +77,7 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 		Init:          initial,
 		Decode:        o.decode,
 		Step:          func(s string, c RegisterCall) (string, bool) { return c.step(s) },
-		queries:       queriesNamed("read"),
+		queries:       spread.Reads("read"),
 		Reads:         RegisterCall.reads,
 		Describe:      RegisterCall.String,
 		DescribeState: func(s string) string { return s },

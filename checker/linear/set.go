@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -119,7 +120,7 @@ func setFrom(init []string) Model[string, SetCall] {
 		Init:          joinLines(init),
 		Decode:        decodeSet,
 		Step:          stepSet,
-		queries:       queriesNamed("read", "contains"),
+		queries:       spread.Reads("read", "contains"),
 		Reads:         func(c SetCall) bool { return c.f == "contains" || c.f == "read" },
 		Describe:      SetCall.String,
 		DescribeState: describeLines,

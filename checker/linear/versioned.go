@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
@@ -126,7 +127,7 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 	}, place)
 	newOrigins(f, h, all, place).judge(absent)
 	f.Stats["calls"] = len(all) + len(absent)
-	queriesNamed("read").weigh(f, h)
+	spread.Reads("read").Weigh(f, h)
 	if len(all) == 0 {
 		f.Vacuous("no call returned a version")
 	}

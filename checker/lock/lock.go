@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -208,6 +209,7 @@ func (s *sweep) conclude() {
 			s.Skipped("the tokens that the resource accepted: no write succeeded")
 		}
 	}
+	s.Vacuous(spread.StuckLock(s.h))
 	if !contended {
 		s.Vacuous("no lock has more successful acquires than permits, so no holds could conflict")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -25,7 +26,7 @@ type CounterOptions struct {
 	Initial int64 `json:"initial,omitempty"`
 	// Strict means that no read may lack an add that succeeded before it. Without Strict,
 	// this holds only for reads of the final phase. If the history has no such reads, it
-	// holds for all.
+	// holds for all, unless the history was cut short.
 	Strict bool `json:"strict,omitempty"`
 }
 
@@ -83,7 +84,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 		for i := range h.Len() {
 			all.final = all.final || h.Final(i) && h.F(i) == "read"
 		}
-		if all.late = all.final && !o.Strict; all.late {
+		if all.late = (all.final || h.Completeness().Incomplete()) && !o.Strict; all.late {
 			f.Skipped("whether reads before the final ones lack adds (--option strict=true checks that)")
 		}
 		others := map[string]bool{}
@@ -115,6 +116,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 		if all.worst > 0 {
 			f.Stats["worst-relative"] = all.worstShare
 		}
+		f.Vacuous(spread.Reads("read").Refused(h))
 		switch {
 		case all.reads == 0:
 			f.Vacuous("no read succeeded")

@@ -84,6 +84,7 @@ func Session(o SessionOptions) checker.Checker {
 		if err := s.judge(ctx); err != nil {
 			return s.Unknown(err)
 		}
+		s.Vacuous(s.shape().Stalled(h))
 		s.conclude()
 		return s.Result()
 	})

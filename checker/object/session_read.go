@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -239,4 +240,23 @@ func (s *sessions) recordWriter(a answer) {
 		s.Addf("version-conflict", []int{b.end, a.end}, "op %d and op %d both wrote version %d", b.end, a.end, a.version)
 		s.writers[v] = several
 	}
+}
+
+// shape returns the form of the reads and writes.
+func (s *sessions) shape() spread.Shape {
+	shape := spread.Registers(s.h)
+	if len(s.inValues.Texts) == 0 {
+		return shape
+	}
+	type values = func(histories.Span, func(object, value []byte))
+	ofTriples := func(whole values) values {
+		return func(c histories.Span, yield func(object, value []byte)) {
+			whole(c, func(_, triple []byte) {
+				part, _ := jsontext.Parts(triple)
+				yield(part[0], part[1])
+			})
+		}
+	}
+	shape.Written, shape.Read = ofTriples(shape.Written), ofTriples(shape.Read)
+	return shape
 }

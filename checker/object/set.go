@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -47,6 +48,7 @@ func setFrom(o initial.Option) checker.Checker {
 			return f.Unknown(err)
 		}
 		behind := ""
+		unjudged := false // of some set only one of several reads is judged
 		attempts, acknowledged, recovered, read := 0, 0, 0, 0
 		for _, s := range sets {
 			f.Key = s.key
@@ -61,6 +63,7 @@ func setFrom(o initial.Option) checker.Checker {
 				continue
 			}
 			reads := s.finalReads()
+			unjudged = unjudged || len(reads) == 1 && len(s.reads) > 1
 			read += len(reads[0].ids)
 			known, more, twice := s.judge(f, reads)
 			if twice {
@@ -75,6 +78,10 @@ func setFrom(o initial.Option) checker.Checker {
 			f.Skipped(behind)
 		}
 		f.Stats["attempts"], f.Stats["acknowledged"], f.Stats["recovered"], f.Stats["read"] = attempts, acknowledged, recovered, read
+		f.Vacuous(spread.Reads("read").Refused(h))
+		if unjudged {
+			f.Vacuous(spread.Collections(h, "add", "read").Stalled(h))
+		}
 		if attempts == 0 {
 			f.Vacuous("nothing was added")
 		}
@@ -126,6 +133,10 @@ func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, 
 				continue
 			}
 			reported.Set(id)
+			if s.unfinished {
+				f.Undecided(s.possiblyLost(id, r.end))
+				continue
+			}
 			which := "the last"
 			if i > 0 {
 				which = "a final"
@@ -135,6 +146,11 @@ func (s *setHistory) judge(f *witness.Findings, reads []setRead) (acknowledged, 
 		}
 	}
 	return acknowledged, recovered, twice
+}
+
+// possiblyLost returns the reason why an element that a read of an unfinished set lacked gives no verdict.
+func (s *setHistory) possiblyLost(id int32, read int) string {
+	return fmt.Sprintf("%sop %d lacked %s, but its node may only lag: no final read succeeded", display.Object(s.key), read, s.ids.Texts[id])
 }
 
 // origin says how an element whose add succeeded came into the set.
@@ -206,6 +222,9 @@ type setHistory struct {
 	failed map[int32]setAdd // for each element, its first add that failed
 	reads  []setRead        // successful reads, sorted by their ends
 	calls  []addCall        // all adds
+	// unfinished means that final reads are missing: all of them were unanswered, or the history was cut
+	// short before them. The last read then proves no loss.
+	unfinished bool
 }
 
 // addCall is one call of add: its element, and the op that names it.
@@ -305,6 +324,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, ini
 				s.add(s.id(e), setAdd{initial.Op, initial.Op, histories.OK})
 			}
 		}
+		s.unfinished = s.unfinished || name == "read" && h.Final(begin)
 		switch {
 		case name == "add":
 			value := h.Value(begin)
@@ -326,6 +346,8 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, ini
 		sets = append(sets, &setHistory{})
 	}
 	for _, s := range sets {
+		answered := slices.ContainsFunc(s.reads, func(r setRead) bool { return r.final })
+		s.unfinished = (s.unfinished || h.Completeness().Incomplete()) && !answered
 		slices.SortFunc(s.reads, func(a, b setRead) int { return cmp.Compare(a.end, b.end) })
 	}
 	if len(others) > 0 {

@@ -74,12 +74,16 @@ func setFullFrom(o setFullFlags) checker.Checker {
 			if o.Settles && !slices.ContainsFunc(s.reads, func(r setRead) bool { return h.Final(r.begin) }) {
 				f.Skipped(display.Object(s.key) + "lost elements: there was no final read")
 			}
+			t.unfinished = s.unfinished && !o.Linearizable
 			t.content()
 			t.last()
 			t.judge()
 			f.Vacuous(t.diverged(times))
 		}
 		sum.report(f.Stats)
+		if !o.Linearizable {
+			f.Vacuous(spread.Collections(h, "add", "read").Stalled(h))
+		}
 		if sum.stable == 0 {
 			f.Vacuous("no element stayed until the last read")
 		}
@@ -263,6 +267,7 @@ func (t *timelines) judge() {
 		there, gone := begin(t.present[i]), begin(t.absent[i])
 		known := t.known[i]
 		name := t.ids.Texts[id]
+		missing := known != histories.Never && gone != noRead && there < gone && known < gone && (!t.settles || t.h.Final(gone))
 		switch {
 		case there != noRead && gone < there:
 			t.stable++
@@ -273,7 +278,10 @@ func (t *timelines) judge() {
 			t.stale++
 			t.Reportf("stale", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin, there).With(fact.Missing.Is(fact.Text(name))),
 				"op %d lacks %s, known to be present since %s; later reads return it", t.reads[t.absent[i]].end, name, since(known))
-		case known != histories.Never && gone != noRead && there < gone && known < gone && (!t.settles || t.h.Final(gone)):
+		case missing && t.unfinished:
+			t.unread++
+			t.Undecided(t.possiblyLost(id, t.reads[t.absent[i]].end))
+		case missing:
 			t.lost++
 			t.lostLatency = append(t.lostLatency, t.latency(there, known))
 			t.Reportf("lost", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin).With(fact.Missing.Is(fact.Text(name))),

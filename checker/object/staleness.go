@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -102,6 +103,7 @@ func stalenessFrom(o stalenessFlags) checker.Checker {
 			}
 			s.judge(r)
 		}
+		s.Vacuous(spread.Registers(h).Stalled(h))
 		s.summarize()
 		return s.Result()
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -84,6 +85,7 @@ func Bank(o BankOptions) checker.Checker {
 		}
 		b.Stats["reads"], b.Stats["transfers"] = b.reads, transfers
 		b.measures.report(b.Stats)
+		b.Vacuous(spread.Reads("read").Refused(h))
 		switch {
 		case b.reads == 0:
 			b.Vacuous("no read succeeded")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/cycles"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/plural"
@@ -241,6 +242,7 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 		objects = "lists"
 	}
 	f.Stats[objects], f.Stats["reads"], f.Stats["transactions"] = len(c.keys), c.reads, len(c.txns)
+	f.Vacuous(spread.Transactions.Refused(c.h))
 	switch {
 	case c.ctx.Err() != nil:
 		f.Undecided(c.ctx.Err().Error())

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/graph"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -46,6 +47,8 @@ func newMonotonicKeys(o MonotonicKeysOptions) (checker.Checker, error) {
 		if err := ctx.Err(); err != nil {
 			f.Undecided(err.Error())
 		}
+		f.Vacuous(m.stalled())
+		spread.Reads("read").Weigh(f, h)
 		if !ordered {
 			f.Vacuous("no key was seen with two different numbers")
 		}
@@ -141,4 +144,20 @@ func (m *monotonicKeys) anomaly(cycle cycles.Cycle) checker.Anomaly {
 		a.Why = a.Steps[0] + ", but " + a.Steps[1]
 	}
 	return a
+}
+
+// stalled returns the reason for a vacuous verdict if reads have ceased to show the numbers that updates
+// return, and else "".
+func (m *monotonicKeys) stalled() string {
+	numbers := func(ofReads bool) func(histories.Span, func(object, value []byte)) {
+		return func(s histories.Span, yield func(object, value []byte)) {
+			if s.Outcome == histories.OK && ofReads == (m.h.F(s.Begin) == "read") {
+				jsontext.Members(m.h.Value(s.End), func(key, n []byte) bool {
+					yield(key, n)
+					return true
+				})
+			}
+		}
+	}
+	return spread.Shape{Written: numbers(false), Read: numbers(true)}.Stalled(m.h)
 }

@@ -76,9 +76,9 @@ func newWeakIsolation(o weakFlags) (checker.Checker, error) {
 		c.addReads(&flows, c.txns)
 		c.reportCycles(cycles.Find(ctx, &flows, c.txns, cycles.Options{Level: cycles.ProcessLevel}))
 		c.violations(a, nil, &c.cases)
-		return c.result(f, slices.DeleteFunc(c.cases.kinds, func(kind string) bool {
+		return c.unlessStalled(c.result(f, slices.DeleteFunc(c.cases.kinds, func(kind string) bool {
 			return !slices.Contains(d.Kinds, rename(kind)) || kind == nonRepeatableRead && a.visible == readEarlier
-		}), rename)
+		}), rename))
 	}), nil
 }
 

@@ -30,6 +30,8 @@ type Tracker struct {
 	oneProcess bool // the history has only one client
 	routes     map[[2]string]*route
 	ordered    []*route
+	pools      []*pool // the first is that of anyReader
+	poolOf     map[reader]*pool
 	nodes      map[string]*node
 	all, cross tally // all reads, and those that concern a write of another node
 }
@@ -56,7 +58,10 @@ type miss struct{ write, read Call }
 
 // Track returns a Tracker for the calls of h, to which the caller adds each key.
 func Track(h histories.History) *Tracker {
-	return &Tracker{Timeline: TimelineOf(h), oneProcess: hasOneProcess(h), routes: map[[2]string]*route{}, nodes: map[string]*node{}}
+	return &Tracker{
+		Timeline: TimelineOf(h), oneProcess: hasOneProcess(h), routes: map[[2]string]*route{}, nodes: map[string]*node{},
+		pools: []*pool{newPool(anyReader)}, poolOf: map[reader]*pool{},
+	}
 }
 
 func hasOneProcess(h histories.History) bool {
@@ -89,12 +94,14 @@ func (t *Tracker) AddKey(writes []Call, reads []Read) {
 		n := sort.Search(len(writes), func(i int) bool { return writes[i].End >= r.Begin })
 		if n > 0 && r.Source.End < writes[n-1].Begin {
 			t.addMiss(writes[n-1], r.Call)
+			t.poolMisses(writes[:n], r)
 		}
 	}
 }
 
 func (t *Tracker) addSeen(write, read Call) {
 	r := t.route(write, read)
+	t.eachPool(write, read, func(p *pool) { p.addSeen(write, read) })
 	t.all.shown++
 	if r.from != r.to {
 		t.cross.shown++
@@ -156,13 +163,14 @@ func (t *Tracker) Stalled() string {
 	}
 	for _, r := range t.ordered {
 		if s := t.stallOf(r); t.proven(r, s) {
-			return fmt.Sprintf("no read%s returned a write that was acknowledged%s from op %d on, although reads up to op %d missed %d of them. "+
-				"A store that stops committing or replicating satisfies this model too. If this one only lags, let it recover for longer before the last reads",
-				At(r.to.name), At(r.from.name), s.from, s.to, s.writes)
+			return fmt.Sprintf("no read%s returned a write that was acknowledged%s from op %d on, although reads up to op %d missed %d of them. %s",
+				At(r.to.name), At(r.from.name), s.from, s.to, s.writes, stallAdvice)
 		}
 	}
-	return ""
+	return t.stalledPool()
 }
+
+const stallAdvice = "A store that stops committing or replicating satisfies this model too. If this one only lags, let it recover for longer before the last reads"
 
 // A stall has the misses of a route whose writes are later than all that have arrived.
 type stall struct {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/frozen"
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -20,7 +20,7 @@ func (c *clientLogs) weigh(h histories.History) {
 	case !slices.ContainsFunc(c.reads, func(r clientRead) bool { return len(r.ids) > 0 }):
 		c.Vacuous("nothing was delivered: no read returned a message")
 	default:
-		c.Vacuous(cmp.Or(c.unreached(h), frozen.Cause(h, frozen.Elements(h, "broadcast", "read"))))
+		c.Vacuous(cmp.Or(c.unreached(h), spread.Collections(h, "broadcast", "read").Stalled(h)))
 	}
 	if !c.end.Judged || !slices.ContainsFunc(c.reads, func(r clientRead) bool { return r.final }) {
 		c.Skipped("whether every message reaches every node: no final read succeeded after the faults")

@@ -1,0 +1,107 @@
+package spread
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// Queries says which calls of a workload ask for the state of an object. The zero value is for workloads
+// without such calls, such as locks.
+type Queries struct {
+	noun string // for sentences: "read", "dequeue"
+	// roles returns what the call with an invocation does. The outcome does not matter.
+	roles func(h histories.History, op int) (asks, updates bool)
+}
+
+// Reads returns the Queries of a workload whose operations fs ask, while the others update.
+func Reads(fs ...string) Queries {
+	return Queries{strings.Join(fs, " or "), func(h histories.History, op int) (asks, updates bool) {
+		asks = slices.Contains(fs, h.F(op))
+		return asks, !asks
+	}}
+}
+
+// Transactions are the Queries of a workload whose calls are lists of micro-operations.
+var Transactions = Queries{"read", func(h histories.History, op int) (asks, updates bool) {
+	value := h.Value(op)
+	if value == nil && h.Pair(op) >= 0 {
+		value = h.Value(h.Pair(op))
+	}
+	jsontext.Elements(value, func(mop []byte) {
+		part, _ := jsontext.Parts(mop)
+		reads := bytes.HasPrefix(part[0], []byte(`"r`))
+		asks, updates = asks || reads, updates || !reads
+	})
+	return asks, updates
+}}
+
+// Weigh makes the verdict Vacuous if clients asked for the state, and no answer could have shown an
+// update, or if all updates were refused. If they never asked, the verdict stays, and the result says what
+// it lacks.
+func (q Queries) Weigh(f *checker.Findings, h histories.History) {
+	if q.roles == nil {
+		return
+	}
+	updated := slices.Repeat([]int{histories.Never}, len(h.Keys())+1) // by KeyID + 1: the first update that did not fail
+	for s := range h.Spans() {
+		k := h.KeyID(s.Begin) + 1
+		if updated[k] != histories.Never || s.Outcome == histories.Fail || slices.Contains(checker.OwnOperations, h.F(s.Begin)) {
+			continue
+		}
+		if _, updates := q.roles(h, s.Begin); updates {
+			updated[k] = s.Begin
+		}
+	}
+	asked, answered, unanswered := false, false, histories.Never
+	for s := range h.Spans() {
+		if asks, _ := q.roles(h, s.Begin); !asks {
+			continue
+		}
+		afterUpdate := updated[h.KeyID(s.Begin)+1] < s.End
+		if afterUpdate && s.Outcome == histories.OK {
+			answered, asked, unanswered = true, true, histories.Never
+			break
+		}
+		asked, answered = true, answered || s.Outcome == histories.OK
+		if afterUpdate {
+			unanswered = min(unanswered, s.Begin)
+		}
+	}
+	switch {
+	case !asked:
+		f.Skipped("whether updates can be read: the history has no " + q.noun)
+	case !answered:
+		f.Vacuous("no " + q.noun + " succeeded")
+	case unanswered != histories.Never:
+		f.Vacuous(fmt.Sprintf("no %s of an updated object succeeded, from op %d on", q.noun, unanswered))
+	default:
+		f.Vacuous(q.Refused(h))
+	}
+}
+
+// Refused returns the reason for a vacuous verdict if h has Enough updates and none succeeded. Otherwise it
+// returns "".
+func (q Queries) Refused(h histories.History) string {
+	tried := 0
+	for s := range h.Spans() {
+		if _, updates := q.roles(h, s.Begin); !updates || slices.Contains(checker.OwnOperations, h.F(s.Begin)) {
+			continue
+		}
+		if s.Outcome == histories.OK {
+			return ""
+		}
+		tried++
+	}
+	if tried < Enough {
+		return ""
+	}
+	return refusal(tried)
+}
+
+func refusal(tried int) string { return fmt.Sprintf("none of %d updates succeeded", tried) }
