@@ -27,6 +27,7 @@ func arbitrary(r *rand.Rand) (requests []*request) {
 			if q.end, open[p] = op, nil; r.IntN(10) >= unknown {
 				q.outcome = pick(r, histories.OK, histories.OK, histories.OK, histories.OK, histories.OK, histories.Fail)
 			}
+			q.blank = q.outcome == histories.Info && op%2 == 0
 			op++
 			continue
 		} else if len(requests) == busy+final {

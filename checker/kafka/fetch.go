@@ -43,6 +43,7 @@ func (r *reader) askFetch(key, offset []byte) {
 // may repeat the offset instead.
 func (r *reader) answerFetch(c *call, key, pairs []byte) {
 	if _, repeated := jsontext.Integer(pairs); repeated && c.outcome != histories.OK {
+		c.blank = true
 		r.pending++
 		return
 	}

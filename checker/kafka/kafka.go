@@ -134,7 +134,7 @@ type call struct {
 	outcome   histories.Type
 	verb      verb
 	polls     bool // it has a poll, which may have returned nothing
-	blank     bool // one of its polls completed as ["poll"], so the result was not recorded
+	blank     bool // the result of one of its polls was not recorded
 	fetches   bool // one of its polls names its offset
 	seeks     bool // it moves the consumer to the beginning of its keys
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -25,12 +26,41 @@ func (a *analysis) measure() {
 		}
 	}
 	a.Stats["keys"], a.Stats["sent"], a.Stats["acknowledged"], a.Stats["polled"] = len(a.keys), sent, acknowledged, polled
+	a.Vacuous(a.stalled())
 	if polled == 0 {
 		a.Vacuous("no successful poll returned a message that was sent")
 	}
 	a.measureUnseen()
 	a.measureLag()
 	a.measureRepeats()
+}
+
+// stalled returns the reason for a vacuous verdict if polls have ceased to return messages, and else "".
+// A subscriber may have no keys, so its node is not judged by itself.
+func (a *analysis) stalled() string {
+	subscribes := slices.ContainsFunc(a.calls, func(c call) bool { return c.verb == subscribe })
+	rest := a.calls
+	return spread.Drought(a.h, !subscribes, "polls returned nothing, although sends went on", func(s histories.Span) (part spread.Supply) {
+		if len(rest) == 0 || int(rest[0].begin) != s.Begin {
+			return 0
+		}
+		c := &rest[0]
+		rest = rest[1:]
+		if c.outcome != histories.OK {
+			return 0
+		}
+		for _, it := range a.itemsOf(c) {
+			if it.send {
+				part |= spread.Puts
+			} else {
+				part |= spread.Gets
+			}
+		}
+		if c.polls && !c.blank && part&spread.Gets == 0 {
+			part |= spread.GetsNothing
+		}
+		return part
+	})
 }
 
 // measureUnseen counts the messages that are acknowledged and not yet polled: at the end, and

@@ -44,7 +44,7 @@ func filter[T any](all []T, keep func(T) bool) (kept []T) {
 func newOracle(requests []*request, opts Options) *oracle {
 	o := &oracle{Options: opts, requests: requests, counts: map[string]int{}, proofs: map[string]bool{}}
 	for _, q := range requests {
-		if q.end == none {
+		if q.end == none || q.blank {
 			q.forget()
 		}
 		for _, m := range q.mops {
@@ -162,7 +162,8 @@ func (o *oracle) count(kind string, found bool) {
 	}
 }
 
-func (o *oracle) lost(r record) bool {
+// overtaken reports whether r was never polled, although a later message was.
+func (o *oracle) overtaken(r record) bool {
 	own := o.offsets(r)
 	if len(own) == 0 {
 		return !o.polled(r) && len(o.polledSuccessors(r)) > 0
@@ -219,22 +220,30 @@ func (q *request) polls() bool {
 // reassigns reports whether q may have replaced the consumer's keys.
 func (q *request) reassigns() bool { return q.mops == nil && q.outcome != histories.Fail }
 
-func (o *oracle) judgeUnseen() {
-	late := func(q *request) bool {
-		return !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && u.by.ok() && u.by.end > q.begin })
-	}
-	unseen := filter(o.uses, func(u use) bool {
-		return u.send && o.committed(u.by) && !o.polled(u.record) && (u.by.ok() || !o.lost(u.record))
+// late reports whether q began after the last acknowledged send.
+func (o *oracle) late(q *request) bool {
+	return !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && u.by.ok() && u.by.end > q.begin })
+}
+
+// finalsMissing returns the final polls that had to return r.
+func (o *oracle) finalsMissing(r record) []*request {
+	return filter(o.requests, func(q *request) bool {
+		assigns := filter(o.earlier(q), (*request).reassigns)
+		return q.polls() && o.late(q) && (o.sender(r).ok() || o.proof(o.sender(r))[0].end <= q.end) && (q.final && !o.mayEverBeTaken(r) ||
+			len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && o.late(assigns[0]) && slices.Contains(assigns[0].keys, r.key) &&
+				len(o.of(q, r.key, false))+len(o.of(q, r.key, true)) == 0 && !slices.ContainsFunc(o.requests, func(p *request) bool {
+				return (p.polls() && p.begin > q.begin || o.unrecorded(p) && p.begin > assigns[0].begin) && p.process == q.process && filter(o.earlier(p), (*request).reassigns)[0] == assigns[0]
+			}))
 	})
+}
+
+func (o *oracle) judgeUnseen() {
+	unseen := filter(o.uses, func(u use) bool {
+		return u.send && o.committed(u.by) && !o.polled(u.record) && (u.by.ok() && o.lost(u.record) || !o.overtaken(u.record))
+	})
+	doubtful := slices.ContainsFunc(o.uses, func(u use) bool { return u.send && o.committed(u.by) && o.overtaken(u.record) && !o.lost(u.record) })
 	errors := filter(unseen, func(u use) bool {
-		finals := filter(o.requests, func(q *request) bool {
-			assigns := filter(o.earlier(q), (*request).reassigns)
-			return q.polls() && late(q) && (u.by.ok() || o.proof(u.by)[0].end <= q.end) && (q.final ||
-				len(assigns) > 0 && assigns[0].seeks && assigns[0].ok() && late(assigns[0]) && slices.Contains(assigns[0].keys, u.key) &&
-					len(o.of(q, u.key, false))+len(o.of(q, u.key, true)) == 0 && !slices.ContainsFunc(o.requests, func(p *request) bool {
-					return p.polls() && p.begin > q.begin && p.process == q.process && filter(o.earlier(p), (*request).reassigns)[0] == assigns[0]
-				}))
-		})
+		finals := o.finalsMissing(u.record)
 		if o.lost(u.record) {
 			return true
 		}
@@ -249,12 +258,14 @@ func (o *oracle) judgeUnseen() {
 		if len(finals) == 0 {
 			o.prove("unseen", []use{u})
 		}
-		return o.Drained || len(finals) > 0
+		proven := o.Drained && !o.mayEverBeTaken(u.record) || len(finals) > 0
+		doubtful = doubtful || !proven && o.Drained
+		return proven
 	})
 	attempted := slices.ContainsFunc(o.requests, func(q *request) bool {
-		return late(q) && (q.seeks || q.final && slices.ContainsFunc(q.mops, func(m micro) bool { return !m.send }))
+		return o.late(q) && (q.seeks || q.final && slices.ContainsFunc(q.mops, func(m micro) bool { return !m.send }))
 	})
-	o.vacuous = attempted && len(errors) < len(unseen) || !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && o.polled(u.record) })
+	o.vacuous = doubtful || attempted && len(errors) < len(unseen) || !slices.ContainsFunc(o.uses, func(u use) bool { return u.send && o.polled(u.record) })
 	if o.harmless = len(errors) == 0; !o.harmless {
 		unseen = errors
 	}
@@ -285,7 +296,7 @@ func (o *oracle) judgeOrder(q *request, key int, send bool, verb string) {
 		return
 	}
 	for _, p := range o.earlier(q) {
-		if p.reassigns() && (p.seeks || !slices.Contains(p.keys, key)) {
+		if p.reassigns() && (p.seeks || !slices.Contains(p.keys, key)) || !send && p.blank && o.unrecorded(p) {
 			return
 		}
 		if before := o.of(p, key, send); p.ok() && len(before) > 0 {

@@ -42,6 +42,9 @@ func (a *analysis) judgeOrder() {
 				s.position[c.client] = retained(s.position[c.client], a.keysOf(c), c.seeks)
 			}
 		}
+		if c.unrecorded() && c.blank { // it has moved the consumer by an unknown distance
+			polls.position[c.client] = nil
+		}
 		for i := c.items.from; i < c.items.to; i++ {
 			it, s := a.items[i], polls
 			if it.send {

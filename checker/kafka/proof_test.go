@@ -8,6 +8,12 @@ import (
 // prove notes the ops that an anomaly of these uses must name: their calls and the others, the
 // senders, the polls that prove their commits, and a successful poll of each message.
 func (o *oracle) prove(kind string, uses []use, others ...*request) {
+	if needsFinal := (kind == "lost-write" || kind == "unseen") && len(uses) > 1 && o.returnedInDoubt(uses[0].record); needsFinal && others == nil {
+		for _, q := range o.finalsMissing(uses[0].record) {
+			o.prove(kind, uses, filter(o.earlier(q), (*request).reassigns)[0], q)
+		}
+		return
+	}
 	calls := slices.Clone(others)
 	for _, u := range uses {
 		calls = append(calls, u.by)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -234,7 +235,15 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 			slices.ContainsFunc(got.Permitted, func(a checker.Anomaly) bool { return a.Steps != nil })
 		// Without the lowest offset of a duplicate, a message of unknown outcome may be lost instead of unseen.
 		stronger = stronger || a.Kind == "unseen" && counts(r)["duplicate"] > 0 && found["lost-write"] > 0
-		if found[a.Kind] == 0 && !stronger {
+		// An unchanged sender may have a poll without a result, which the excerpt leaves out.
+		doubted := n == 1 && (a.Kind == "unseen" || a.Kind == "lost-write") && slices.ContainsFunc(slices.Collect(cut.Spans()), func(s histories.Span) bool {
+			last := s.End
+			if last == histories.Never {
+				last = s.Begin
+			}
+			return s.Outcome == histories.Info && strings.Contains(string(cut.Value(last)), `["poll"]`)
+		})
+		if found[a.Kind] == 0 && !stronger && !doubted {
 			t.Errorf("%s %v is not in its excerpt %d: %s %v\n%s", a.Kind, a.Ops, n, got.Why, sentences(got), checkertest.ShowJSON(cut))
 		}
 	}

@@ -124,7 +124,7 @@ func (r *reader) transaction(c *call) error {
 			return r.errorAt(c.begin)
 		}
 	}
-	sends := 0
+	sends, answered := 0, false
 	if c.outcome == histories.OK || bytes.HasPrefix(value, []byte("[[")) || c.begin == c.op && value != nil {
 		r.mops(value, func(m int32, offset int64) {
 			if compare && (sends >= len(r.invoked) || r.invoked[sends] != m) {
@@ -133,6 +133,7 @@ func (r *reader) transaction(c *call) error {
 			sends++
 			r.send(c, m, offset)
 		}, func(key, result []byte) {
+			answered = true
 			if c.polls = true; key != nil {
 				r.answerFetch(c, key, result)
 			} else {
@@ -141,6 +142,7 @@ func (r *reader) transaction(c *call) error {
 			}
 		})
 	}
+	c.blank = c.blank || c.polls && !answered
 	if c.outcome == histories.OK && r.pending < len(r.fetches) {
 		r.failf("it lacks the poll of key %s, which op %d invoked", r.keys[r.fetches[r.pending].key].name, c.begin)
 	}

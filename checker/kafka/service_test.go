@@ -28,6 +28,7 @@ type request struct {
 	mops                []micro
 	keys                []int // of an assign, or rebalanced
 	seeks, final        bool
+	blank               bool // its outcome is unknown, and its completion repeats the invocation
 }
 
 // stored is a message in the service's log.
@@ -313,7 +314,7 @@ func render(requests []*request) []histories.Op {
 			}
 			if q.mops == nil {
 				op.Value = histories.Encode(q.keys)
-			} else if op.Value = q.value(i == q.begin); q.keys != nil && i == q.end {
+			} else if op.Value = q.value(i == q.begin || q.blank); q.keys != nil && i == q.end {
 				events := []any{map[string]any{"keys": q.keys[:len(q.keys)/2]}, map[string]any{"keys": q.keys[len(q.keys)/2:]}, map[string]any{}}
 				op.Ext = map[string]json.RawMessage{rebalanceField: histories.Encode(events)}
 			}

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/number"
@@ -14,13 +15,16 @@ import (
 // unseen. A correct log has unseen messages whenever the history ends before the consumers
 // catch up. So they are errors only if they are lost, or if final polls missed them.
 //
-// A poll without a recorded result may have returned any message, and so proves no loss.
+// A poll without a recorded result may have returned any message, and so proves no loss. Neither
+// do the final polls of a history that was cut short.
 func (a *analysis) judgeUnpolled() {
 	furthest := a.furthest()
-	finals, attempted := a.finalPolls()
+	finals, marked, attempted := a.finalPolls()
 	var pending []int32 // unseen messages that a later poll might have returned
 	proven := false
 	blank := slices.IndexFunc(a.calls, func(c call) bool { return c.blank && c.outcome == histories.OK })
+	blind, cutShort := a.findBlindSpots(), a.h.Completeness().Incomplete()
+	doubt := ""                               // about the first message that only an unrecorded poll saves from being an error
 	lastPolled := map[int32]map[int32]int32{} // by call
 	for n, m := range a.messages {
 		sender := a.sender(int32(n))
@@ -48,8 +52,23 @@ func (a *analysis) judgeUnpolled() {
 		case m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset:
 			later, w = far.poll, a.witness(m.send, m.last, far.poll, far.first)
 		}
+		taker := blind.taker(m, math.MaxInt32)
+		if marked.poll != none && taker == none { // without a rewind, it need not return what another poll took
+			final = a.later(final, marked)
+		}
+		missed := !cutShort && final.poll != none && a.provenBy(sender, a.calls[final.poll].op)
+		tellDoubt := func() {
+			if doubt == "" {
+				doubt = fmt.Sprintf("%s, and no successful poll returned it; a poll of unknown outcome, such as op %d, may have", a.tell(m.send), a.calls[taker].op)
+			}
+		}
 		switch {
+		case later != none && !missed && blind.hide(m, later):
+			tellDoubt()
 		case later != none:
+			if blind.returnedInDoubt(m) { // only the final poll proves the loss
+				w.calls = append(w.calls, final.assign, final.poll)
+			}
 			why := func() string {
 				return fmt.Sprintf("%s, and no successful poll returned it, although %s", a.tell(m.send), a.tell(later))
 			}
@@ -58,27 +77,34 @@ func (a *analysis) judgeUnpolled() {
 				proven = true
 				a.report("unseen", m.key, w, why)
 			}
-		case final.poll != none && a.provenBy(sender, a.calls[final.poll].op):
+		case cutShort:
+			pending = append(pending, m.send)
+		case missed:
 			proven = true
 			w := a.witness(m.send)
 			w.calls = append(w.calls, final.assign, final.poll)
 			a.report("unseen", m.key, w, func() string {
 				return fmt.Sprintf("%s, and no successful poll returned it, up to the final poll op %d", a.tell(m.send), a.calls[final.poll].op) + a.tellProof(sender)
 			})
-		case a.Drained && blank == none:
+		case a.Drained && taker == none:
 			proven = true
 			a.reportUnseen(m.send)
 		default:
 			pending = append(pending, m.send)
+			if a.Drained {
+				tellDoubt()
+			}
 		}
 	}
-	if len(pending) == 0 {
+	if len(pending) == 0 && doubt == "" {
 		return
 	}
 	a.Skipped("whether the last messages can be polled: no final poll reached the end of their keys")
 	switch {
 	case blank != none:
 		a.Vacuous(fmt.Sprintf(`committed messages were never polled, but the result of the poll op %d was not recorded: want ["poll",{key:[[offset,value],…]}]`, a.calls[blank].op))
+	case doubt != "":
+		a.Vacuous(doubt)
 	case attempted:
 		a.Vacuous("committed messages were never polled, and the final polls failed or were still catching up")
 	}
@@ -149,21 +175,21 @@ func (a *analysis) furthest() []*message {
 // gave the key to the consumer. Both are the poll if it is marked as final.
 type finalPoll struct{ assign, poll int32 }
 
-// finalPolls returns the last final poll of each key; its poll is none if there is none. attempted
-// reports whether the history has a final phase at all.
+// finalPolls returns the last final poll of each rewound key, and the last one that is marked as final.
+// Their poll is none if there is none. attempted reports whether the history has a final phase at all.
 //
 // The final phase begins after the last acknowledged send. Its polls are marked as final, or
 // follow an assign that seeks to the beginning, as in Jepsen and Maelstrom. Of these, only
 // the consumer's last one counts, and only for the keys of which it returned nothing: in the
 // others, the consumer was still catching up.
-func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
+func (a *analysis) finalPolls() (finals []finalPoll, marked finalPoll, attempted bool) {
 	quiet := int32(none)
 	for _, it := range a.items {
 		if c := &a.calls[it.call]; it.send && c.outcome == histories.OK {
 			quiet = max(quiet, c.op)
 		}
 	}
-	marked := finalPoll{none, none}
+	marked = finalPoll{none, none}
 	var rewinds []finalPoll
 	current := map[int32]int{} // index in rewinds, by client
 	for n, c := range a.calls {
@@ -176,7 +202,12 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 		case c.seeks && c.outcome == histories.OK:
 			current[c.client] = len(rewinds)
 			rewinds = append(rewinds, finalPoll{int32(n), none})
-		case c.verb != transact && c.outcome != histories.Fail, c.blank && c.outcome == histories.OK:
+		case c.unrecorded():
+			if r, ok := current[c.client]; ok {
+				rewinds[r].poll = none
+			}
+			delete(current, c.client)
+		case c.verb != transact && c.outcome != histories.Fail:
 			delete(current, c.client)
 		case c.polls && c.outcome == histories.OK:
 			if final && !c.fetches {
@@ -187,10 +218,7 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 			}
 		}
 	}
-	finals = make([]finalPoll, len(a.keys))
-	for k := range finals {
-		finals[k] = marked
-	}
+	finals = slices.Repeat([]finalPoll{{none, none}}, len(a.keys))
 	var advanced number.Marks
 	for _, r := range rewinds {
 		if r.poll == none {
@@ -206,5 +234,5 @@ func (a *analysis) finalPolls() (finals []finalPoll, attempted bool) {
 			}
 		}
 	}
-	return finals, attempted
+	return finals, marked, attempted
 }

@@ -194,7 +194,7 @@ func (a *analysis) trimmed(c *call, keep map[int32]bool, invocation bool) []byte
 	}
 	switch {
 	case len(mops) > 0 || !c.polls:
-	case invocation || c.blank || c.outcome != histories.OK:
+	case invocation || c.blank:
 		mops = append(mops, `["poll"]`)
 	default:
 		mops = append(mops, `["poll",{}]`)
