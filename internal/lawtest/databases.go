@@ -18,6 +18,7 @@ func reading(f string, first int, value func(s state, key int) any) call {
 // transactions returns transactions that apply the micro-operation write to one key, or read two.
 func transactions(write string, value func(s state, key int) any) workload {
 	return workload{
+		stretch: 2,
 		write: func(c *client) call {
 			k := c.IntN(keys)
 			return call{"txn", nil, mop(write, k, c.n), func(s state) any { s.add(k, c.n); return mop(write, k, c.n) }}
@@ -35,10 +36,11 @@ func forks() workload {
 		return call{"write", nil, mop("w", k, 1), func(s state) any { s.add(k, 1); return mop("w", k, 1) }}
 	}
 	return workload{
-		lags:   true,
-		write:  func(c *client) call { return write(c.n) },
-		invent: func(c *client) call { return write(c.recent()) },
-		read:   func(c *client) call { return reading("read", c.recent()/2*2, state.last) },
+		lags:    true,
+		stretch: 4,
+		write:   func(c *client) call { return write(c.n) },
+		invent:  func(c *client) call { return write(c.recent()) },
+		read:    func(c *client) call { return reading("read", c.recent()/2*2, state.last) },
 	}
 }
 
@@ -48,15 +50,12 @@ func subkeys() workload {
 		return call{"write", nil, k, func(s state) any { s.add(k, 1); return k }}
 	}
 	return workload{
-		lags:   true,
-		write:  func(c *client) call { return write(c.n) },
-		invent: func(c *client) call { return write(c.recent()) },
+		lags:    true,
+		stretch: 4,
+		write:   func(c *client) call { return write(c.n) },
+		invent:  func(c *client) call { return write(c.recent()) },
 		read: func(c *client) call {
 			k := c.recent()
-			if last, ok := c.memory[0]; ok && c.IntN(2) == 0 {
-				k = last
-			}
-			c.memory[0] = c.n - 1
 			return call{"read", nil, k, func(s state) any {
 				if len(s[k]) == 0 {
 					return []any{k, []any{nil, nil}}

@@ -76,15 +76,16 @@ func linearizable() []Entry {
 }
 
 func transactional() []Entry {
+	const anyStep = "numbers may grow by any step, and the history need not have their updates"
 	lists := transactions("append", func(s state, key int) any { return s.list(key) })
 	values := transactions("w", state.last)
 	all := []Entry{
 		entry("append", lists),
 		entry("list-append", lists),
 		entry("rw-register", values),
-		entry("monotonic-keys", growingKeys().lagging()),
-		entry("monotonic-keys order=realtime", growingKeys()),
-		entry("bank", bank()),
+		entry("monotonic-keys", growingKeys().lagging()).but(InventsValues, anyStep),
+		entry("monotonic-keys order=realtime", growingKeys()).but(InventsValues, anyStep),
+		entry("bank", bank()).but(StopsReplicating, "balances do not tell their transfers, so only final reads show that two moving banks differ"),
 		entry("bank, final reads", bank().readInTheEnd()),
 	}
 	for _, model := range []string{"read-uncommitted", "read-committed", "read-atomic", "snapshot-isolation", "serializable"} {
@@ -138,7 +139,7 @@ func classic() []Entry {
 		entry("g2", inserts()),
 		entry("long-fork", forks()),
 		entry("causal-reverse", set("write").lagging()),
-		entry("causal-register", linkedSessions()),
+		entry("causal-register", linkedSessions()).but(StopsReplicating, "each session reads only its own writes"),
 		entry("monotonic", timestampedRows().readInTheEnd()),
 		entry("sequential-subkeys", subkeys()),
 		entry("dirty-reads", set("write").lagging()),

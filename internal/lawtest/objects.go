@@ -23,6 +23,7 @@ func (w workload) readInTheEnd() workload {
 // registers returns reads and writes of unique values. answer makes the result of either.
 func registers(answer func(value any, version int) any) workload {
 	return workload{
+		stretch: 2,
 		write: func(c *client) call {
 			k := c.IntN(keys)
 			return call{"write", k, c.n, func(s state) any { s.add(k, c.n); return answer(c.n, len(s[k])) }}
@@ -113,7 +114,8 @@ func counter(add string, result func(before int) any) workload {
 
 // container returns a queue or stack. choose returns the index of the element that leaves.
 func container(put, take string, choose func(c *client, held []int) int) workload {
-	return workload{consumes: true, write: adding(put), read: func(c *client) call {
+	invent := asking(put, func(s state) any { s.add(0, -1); return nil }) // leaves a priority queue first
+	return workload{consumes: true, invent: invent, write: adding(put), read: func(c *client) call {
 		return call{f: take, do: func(s state) any {
 			held := s[0]
 			if len(held) == 0 {
@@ -140,9 +142,11 @@ func drainedQueue() workload {
 	return w
 }
 
+// Keys of the state of a lock. A client remembers under holders whether it is one.
+const holders, grants = 0, 1
+
 // lock returns a lock with a number of permits. If it is fenced, an acquire returns a token.
 func lock(permits int, fenced bool) workload {
-	const holders, grants = 0, 1 // keys of the state
 	return workload{owned: true, write: func(c *client) call {
 		if c.memory[holders] > 0 {
 			return call{f: "release", do: func(s state) any {

@@ -13,7 +13,7 @@ import (
 
 const (
 	nodes  = 3   // each has one client
-	calls  = 300 // before the final phase
+	calls  = 300 // before the final phase, unless a workload stretches it
 	lagMax = 4   // writes by which a correct replica is behind
 )
 
@@ -69,6 +69,7 @@ type workload struct {
 	invent      func(*client) call // what InventsValues applies; by default a write
 	lags        bool               // the guarantee allows stale reads
 	consumes    bool               // reads change the state
+	stretch     int                // factor for the number of calls, if a read shows only one or two writes
 	owned       bool               // a process owns what it has acquired
 }
 
@@ -78,19 +79,25 @@ type store struct {
 	*rand.Rand
 	defect  Defect
 	variant bool // chooses between two forms of the defect
+	calls   int  // before the final phase
 	onset   int  // number of the first call that the defect affects
 	begun   int  // calls so far
 
 	log      []state    // of the primary, after each update
 	applied  [nodes]int // by node: index in log
-	detached state      // of the nodes that the defect has cut off, or nil
+	detached state      // at the onset, for the nodes that the defect cuts off
 	ops      []histories.Op
 }
 
 func newStore(w workload, defect Defect, seed uint64) *store {
 	s := &store{workload: w, Rand: rand.New(rand.NewPCG(seed, 1)), defect: defect, variant: seed%2 == 1, log: []state{{}}}
+	s.calls = calls * max(1, w.stretch)
 	if defect == Freezes || defect == StopsReplicating || defect == InventsValues {
-		s.onset = calls/10 + s.IntN(calls/4)
+		s.onset = calls/10 + s.IntN(calls/10)
+	}
+	if defect == StopsReplicating && (w.owned || w.consumes) {
+		// A node that only refuses locks, or only leaves all elements to the others, does no harm.
+		s.onset, s.variant = 0, false
 	}
 	return s
 }
@@ -100,10 +107,11 @@ func (s *store) run() histories.History {
 	for node := range nodes {
 		clients = append(clients, &client{Rand: s.Rand, node: node, memory: map[int]int{}})
 	}
-	for s.begun < calls {
+	for s.begun < s.calls {
 		switch c := clients[s.IntN(nodes)]; {
 		case c.op.Type != 0:
 			s.advance(c)
+		case s.owned && c.memory[holders] > 0 && s.IntN(3) > 0: // it keeps its lock for a while
 		case s.read == nil || s.IntN(2) == 0:
 			s.invoke(c, s.write, true)
 		default:
@@ -133,7 +141,7 @@ func (s *store) invoke(c *client, next func(*client) call, writes bool) {
 	c.n = s.begun
 	c.call, c.writes = next(c), writes
 	c.op = histories.Op{
-		Process: histories.Process(c.node), Node: fmt.Sprint("n", c.node+1), Type: histories.Invoke, Final: s.begun > calls,
+		Process: histories.Process(c.node), Node: fmt.Sprint("n", c.node+1), Type: histories.Invoke, Final: s.begun > s.calls,
 		F: c.call.f, Key: histories.Encode(c.call.key), Value: histories.Encode(c.call.value),
 	}
 	s.record(c.op)
@@ -181,7 +189,7 @@ func (s *store) stateFor(c *client) state {
 	active := s.begun >= s.onset
 	isolated := active && s.defect == StopsReplicating && c.node == 0
 	frozen := active && (s.defect == DropsWrites || s.defect == Freezes)
-	if s.detached == nil && (isolated || frozen) {
+	if s.detached == nil && active {
 		s.detached = maps.Clone(s.log[len(s.log)-1])
 	}
 	if active && s.defect == InventsValues && s.IntN(4) == 0 {

@@ -1,0 +1,148 @@
+package all
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/checker/linear"
+	"github.com/torture-harness/torture/checker/pattern"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/lawtest"
+)
+
+// The checkers of patterns and of health read the records of nodes. The tests of targets/all hold
+// each of them to the laws, with simulated runs.
+func TestLawsCoverEveryChecker(t *testing.T) {
+	covered, models := map[string]bool{}, map[string]bool{}
+	for _, d := range slices.Concat(pattern.Declarations(), health.Declarations()) {
+		covered[d.Name] = d.Name != "broadcast"
+	}
+	for _, e := range lawtest.Entries() {
+		covered[e.Checker] = true
+		if e.Checker == "linearizable" {
+			models[string(e.Options["model"])] = true
+		}
+	}
+	for _, d := range Checkers() {
+		if !covered[d.Name] {
+			t.Errorf("the checker %s has no entry in internal/lawtest/entries.go", d.Name)
+		}
+	}
+	for _, m := range linear.Models() {
+		if !models[strconv.Quote(m.Name)] {
+			t.Errorf("the model %s of linearizable has no entry in internal/lawtest/entries.go", m.Name)
+		}
+	}
+}
+
+// eachEntry runs a subtest for each entry, with its checker.
+func eachEntry(t *testing.T, test func(*testing.T, lawtest.Entry, checker.Checker)) {
+	for _, e := range lawtest.Entries() {
+		t.Run(e.Name, func(t *testing.T) {
+			options := maps.Clone(e.Options)
+			if e.Checker == "linearizable" { // many timeouts exhaust any budget, the default one after seconds
+				options["budget"] = checkertest.Raw("5000")
+			}
+			c, err := Checkers().ByName(e.Checker, options)
+			if err != nil {
+				t.Fatal(err)
+			}
+			test(t, e, c)
+		})
+	}
+}
+
+func outline(r checker.Result) string {
+	if len(r.Anomalies) > 0 {
+		return fmt.Sprintf("%v: %s: %s", r.Verdict, r.Anomalies[0].Kind, r.Anomalies[0].Why)
+	}
+	return fmt.Sprintf("%v: %s", r.Verdict, r.Why)
+}
+
+// cuts returns lengths of prefixes of n ops: all that end in the final phase, and some others.
+func cuts(r *rand.Rand, n int) (lengths []int) {
+	for i := range 7 {
+		lengths = append(lengths, n-i, r.IntN(n>>i))
+	}
+	return lengths
+}
+
+func TestLawMissingEvidenceBlamesNobody(t *testing.T) {
+	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
+		checkertest.Sample(t, 10, func(t *testing.T, r *rand.Rand) {
+			whole := e.History(r.Uint64(), lawtest.Correct)
+			if result := c.Check(t.Context(), whole); result.Verdict != checker.Valid {
+				t.Errorf("a correct store is %s", outline(result))
+			}
+			for _, timeouts := range []struct {
+				name string
+				lose func(histories.Op) bool
+			}{
+				{"no", func(histories.Op) bool { return false }},
+				{"few", func(histories.Op) bool { return r.IntN(20) == 0 }},
+				{"many", func(histories.Op) bool { return r.IntN(3) > 0 }},
+				{"final", func(op histories.Op) bool { return op.Index >= whole.Len()-6 }},
+			} {
+				h := e.Timeouts(whole, r, timeouts.lose)
+				for _, n := range cuts(r, h.Len()) {
+					prefix := lawtest.Prefix(h, n)
+					if e.TrustsEnd != "" && n < h.Len() {
+						prefix = prefix.WithCompleteness(histories.Truncated)
+					}
+					if result := c.Check(t.Context(), prefix); result.Verdict == checker.Invalid {
+						t.Errorf("%d of %d ops with %s timeouts are %s", n, h.Len(), timeouts.name, outline(result))
+						break
+					}
+				}
+			}
+		})
+	})
+}
+
+func TestLawValidCouldHaveFailed(t *testing.T) {
+	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
+		for _, defect := range lawtest.Defects {
+			if e.Exempt[defect] != "" {
+				continue
+			}
+			t.Run(string(defect), func(t *testing.T) {
+				checkertest.Sample(t, 10, func(t *testing.T, r *rand.Rand) {
+					first := r.Uint64N(1 << 20)
+					for _, seed := range []uint64{first, first + 1} { // both variants of the defect
+						result := c.Check(t.Context(), e.History(seed, defect))
+						if result.Verdict == checker.Valid || result.Verdict != checker.Invalid && result.Why == "" {
+							t.Errorf("the store of seed %d is %s", seed, outline(result))
+						}
+					}
+				})
+			})
+		}
+	})
+}
+
+// Files of Jepsen and Maelstrom name no nodes, and may end during a partition.
+func TestLawForIslandsOfOtherTools(t *testing.T) {
+	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
+		if !slices.Contains([]string{"broadcast", "key-value model=causal", "rw-register model=read-committed"}, e.Name) {
+			return
+		}
+		ops := []histories.Op{{Process: histories.Named("nemesis"), Type: histories.Info, F: "start-partition"}}
+		for _, op := range e.History(0, lawtest.StopsReplicating).All() {
+			op.Node = ""
+			ops = append(ops, op)
+		}
+		if r := c.Check(t.Context(), checkertest.History(t, ops[1:])); r.Verdict != checker.Vacuous {
+			t.Errorf("without a fault, the history is %s", outline(r))
+		}
+		if r := c.Check(t.Context(), checkertest.History(t, ops)); r.Verdict != checker.Valid {
+			t.Errorf("during a partition, the history is %s", outline(r))
+		}
+	})
+}
