@@ -30,7 +30,7 @@ func withoutBlame(c checker.Checker) checker.Checker {
 		if r.Verdict != checker.Invalid {
 			return r
 		}
-		why := r.Anomalies[0].Why + ", and torture cannot see the cause"
+		why := r.Anomalies[0].Why + "; torture cannot see the cause"
 		r.Anomalies = slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "no-recovery" })
 		delete(r.Truncated, "no-recovery")
 		if len(r.Anomalies) == 0 {
