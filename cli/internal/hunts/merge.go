@@ -65,7 +65,9 @@ func merge(folders, stores, paths []string, program string, open func(run string
 	}
 	m := merger{model: mostCommon(records), seen: sightings{}, problems: append(problems, shardless(stores, paths)...)}
 	m.sort(records)
-	return m.result(open), nil
+	res := m.result(open)
+	res.unmerged = huntsBeside(paths)
+	return res, nil
 }
 
 // readRecord returns the record at path, with the present paths of its runs.

@@ -140,6 +140,12 @@ func TestMergeSkipsNoStore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	links := t.TempDir()
+	for name, to := range map[string]string{"a": shard, "b": whole} {
+		if err := os.Symlink(to, filepath.Join(links, name)); err != nil {
+			t.Skip(err)
+		}
+	}
 	for _, c := range []struct {
 		folders []string
 		problem string
@@ -148,11 +154,15 @@ func TestMergeSkipsNoStore(t *testing.T) {
 		{[]string{filepath.Dir(shard), shard, run}, ""},
 		{[]string{shard, empty}, empty + " has no record"},
 		{[]string{whole, shard}, whole + " has only hunts without --shard"},
+		{[]string{links}, "b has only hunts without --shard"},
 		{[]string{root}, whole + " has only hunts without --shard"},
 	} {
 		r, err := Merge(c.folders, "torture", store.Limits{})
 		if err != nil || (r.Verdict == checker.Valid) != (c.problem == "") || !strings.Contains(r.String(), c.problem) {
 			t.Errorf("%q: %v, %v", c.folders, r, err)
+		}
+		if !strings.Contains(r.String(), "are no part of this result") {
+			t.Errorf("%q: the hunt beside the shard is not named: %v", c.folders, r)
 		}
 	}
 }

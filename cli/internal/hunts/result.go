@@ -19,6 +19,8 @@ type Result struct {
 	Coverage
 	// Warning is the reason why a valid hunt says little, or "".
 	Warning string `json:"warning,omitempty"`
+	// unmerged are the folders of hunts without shards in the stores of a merge.
+	unmerged []string
 
 	Shards   int      `json:"shards,omitempty"`   // of a merge: number of shards of the hunt
 	Problems []string `json:"problems,omitempty"` // of a merge: reasons why the shards are not one whole hunt
@@ -59,6 +61,9 @@ func (r Result) String() string {
 	parts := []string{r.Tally.String()}
 	if r.Warning != "" {
 		parts = append(parts, "warning: "+r.Warning)
+	}
+	if len(r.unmerged) > 0 {
+		parts = append(parts, "note: the hunts without --shard in "+strings.Join(r.unmerged, ", ")+" are no part of this result. Merge each folder there by itself")
 	}
 	for i, p := range r.Problems {
 		if i == problemsShown {

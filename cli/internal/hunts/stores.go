@@ -14,7 +14,8 @@ import (
 // themselves, and those below them that hold a run or a whole hunt.
 func findRecords(folders []string) (paths, stores []string, err error) {
 	seen := map[string]bool{}
-	for _, folder := range folders {
+	for queue := slices.Clone(folders); len(queue) > 0; queue = queue[1:] {
+		folder := queue[0]
 		if info, err := os.Stat(folder); err != nil {
 			return nil, nil, err
 		} else if info.IsDir() {
@@ -34,6 +35,9 @@ func findRecords(folders []string) (paths, stores []string, err error) {
 				}
 				return nil
 			}
+			if linksToStore(path, e) && !seen[identity(path)] {
+				seen[identity(path)], queue = true, append(queue, path)
+			}
 			if !IsRecord(e.Name()) {
 				return nil
 			}
@@ -47,6 +51,26 @@ func findRecords(folders []string) (paths, stores []string, err error) {
 		}
 	}
 	return paths, slices.Compact(stores), nil
+}
+
+// linksToStore reports whether the entry at path is a link to a folder with a shard or with whole hunts.
+func linksToStore(path string, e fs.DirEntry) bool {
+	if e.Type()&fs.ModeSymlink == 0 {
+		return false
+	}
+	entries, _ := os.ReadDir(path) // a link to a file has none
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return IsRecord(e.Name()) || e.Name() == store.HuntsName })
+}
+
+// huntsBeside returns the folders of the whole hunts that share a store with one of the records at paths.
+func huntsBeside(paths []string) (folders []string) {
+	for _, path := range paths {
+		folder := filepath.Join(filepath.Dir(path), store.HuntsName)
+		if _, err := os.Stat(folder); err == nil {
+			folders = append(folders, folder)
+		}
+	}
+	return slices.Compact(folders)
 }
 
 // identity returns the same text for all paths of a file, as far as they can be resolved.
