@@ -50,7 +50,7 @@ func (a *account) covered() bool {
 	return true
 }
 
-// unserved reports whether s has a class that succeeded in the main phase, and that no node serves now.
+// unserved reports whether s has a class that has succeeded earlier, and that no node serves now.
 func (a *account) unserved(s *series) bool {
 	if s.f == "" || s.node != "" || s.count[served] > 0 {
 		return false
@@ -60,7 +60,7 @@ func (a *account) unserved(s *series) bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(a.finals, func(f *finalOp) bool { return f.succeeded && f.first.class == s.class })
 }
 
 // failsLately reports whether the latest canaries of s do worse than the baseline. The more canaries

@@ -53,7 +53,7 @@ var witnesses = map[Defect][]witness{
 	skippedMessages: {{"kafka", "txn:n1:s1 txn:n1:p1"}},
 
 	doubleGrants:    {{"lock", "acquire:n1:x:1 acquire:n2:x!held"}},
-	foreignReleases: {{"lock", "acquire:n1:x:2 release:n2:x:1!not-holder"}},
+	foreignReleases: {{"lock", "acquire:n1:x:2 release:n2:x:1!not-holder release:n1:x:2"}},
 	lossyResumption: {{"watch", `watch:n1:x watch:n1:x! watch:n1:x:[{"revision":1}]`}},
 	earlyProgress:   {{"watch", `watch:n1:x:[{"progress":1}]`}},
 
@@ -194,7 +194,7 @@ func TestNearMisses(t *testing.T) {
 		{WallClockLeases, "set", "+clock -clock +cut add:n2:x read:n1:x?", false},
 		{lossyResumption, "watch", `watch:n1:x watch:n1:x!compacted watch:n1:x:[{"revision":1}]`, false},
 		{foreignReleases, "lock", "acquire:n1:x:2 release:n1:x:2 release:n2:x:1!not-holder", false},
-		{foreignReleases, "lock", "acquire:n1:x:2 wait release:n2:x:1!not-holder", false},
+		{foreignReleases, "lock", "acquire:n1:x:2 wait release:n2:x:1!not-holder release:n1:x:2", false},
 
 		// A dequeue of unknown outcome excuses a missing element.
 		{lostElements, "queue exactly-once", "enqueue:n1:q:1 enqueue:n1:q:2 dequeue:n1:q? dequeue:n1:q:2", false},

@@ -36,6 +36,7 @@ func (e *evidence) doubleGrants() (bool, string) {
 }
 
 // foreignReleases needs an answered release with an old token, early in the lease of a later hold.
+// Some release must succeed, since a system that refuses them all has checked no holder.
 func (e *evidence) foreignReleases() (bool, string) {
 	h, grants := e.h, map[int]int{} // the completion of the current hold's acquire, by key
 	for i := range e.ops(0, h.Len(), histories.OK, histories.Fail, histories.Info) {
@@ -48,7 +49,7 @@ func (e *evidence) foreignReleases() (bool, string) {
 		case bytes.Equal(h.Value(h.Pair(i)), h.Value(grant)):
 			delete(grants, h.KeyID(i))
 		case answered && h.Time(i) < h.Time(grant).Add(time.Second):
-			return true, ""
+			return e.anyOp(0, h.Len(), histories.OK, func(i int) bool { return h.F(i) == "release" }), "no release succeeded"
 		}
 	}
 	return false, longer

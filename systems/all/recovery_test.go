@@ -63,6 +63,13 @@ func TestStoreThatDoesNotServeHasNotRecovered(t *testing.T) {
 	})
 }
 
+func TestFinalReadsAloneAreNoService(t *testing.T) {
+	underLoad := func(op histories.Op) bool { return gen.ReadOnly(op) && !op.Final }
+	if o := subjectOf(anySystem(), "register", "", 1).run(t, behaviour{answer: answering(histories.Fail, "503", underLoad)}); !o.has("no-recovery") {
+		t.Error(o)
+	}
+}
+
 func TestSlowRecoveryGetsTheWholeTime(t *testing.T) {
 	eachSubject(t, func(t *testing.T, s subject) {
 		s.Recovery, s.Timeout = time.Second, 400*time.Millisecond
