@@ -201,6 +201,7 @@ jobs:
       # The shrunk find of every planted bug passes on correct nodes.
       - run: go test ./targets/all -v -timeout 100m -run TestShrunkRuns -bugs -first 0
       - run: go test ./targets/all -run TestLaw -seeds 20
+      - run: go test ./systems/all -timeout 30m -rounds 3
   fuzz:
     runs-on: ubuntu-latest
     timeout-minutes: 150
