@@ -39,7 +39,8 @@ func (s *staleReleases) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		return s
 	case ev.Type == histories.OK:
 		next.holder, next.former = &ev, nil
-		if s.holder != nil && s.holder.Process != ev.Process {
+		// A reused token is an anomaly of its own, and its release would be in order.
+		if s.holder != nil && s.holder.Process != ev.Process && !bytes.Equal(s.holder.Value, ev.Value) {
 			next.former = s.holder
 		}
 	}
