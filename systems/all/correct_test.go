@@ -93,5 +93,8 @@ func obscured(t *testing.T, h histories.History, n int, timesOut func(i int) boo
 			t.Fatal(err)
 		}
 	}
+	if n < h.Len() {
+		return b.History().WithCompleteness(histories.Truncated)
+	}
 	return b.History()
 }

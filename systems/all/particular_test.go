@@ -26,8 +26,16 @@ func TestLaggingStoreIsValidUnderWeakModels(t *testing.T) {
 		{"kafka", "", lagging.withPrimary()},
 	} {
 		for seed := range uint64(max(1, *rounds)) {
-			if o := subjectOf(anySystem(), c.workload, c.model, seed+1).run(t, c.behaviour); o.Verdict != checker.Valid {
+			s := subjectOf(anySystem(), c.workload, c.model, seed+1)
+			if o := s.run(t, c.behaviour); o.Verdict != checker.Valid {
 				t.Errorf("%s %s: %v", c.workload, c.model, o)
+			}
+			if c.workload == "eventual-set" || c.workload == "watch" { // these demand that the lag ends within the time for recovery
+				continue
+			}
+			s.Recovery = 100 * time.Millisecond
+			if o := s.run(t, c.behaviour); o.Verdict != checker.Valid {
+				t.Errorf("%s %s, without a pause: %v", c.workload, c.model, o)
 			}
 		}
 	}

@@ -64,7 +64,7 @@ func (t *Tracker) poolMisses(writes []Call, r Read) {
 	for _, w := range writes[max(0, len(writes)-lookBack):] {
 		t.eachPool(w, r.Call, func(p *pool) {
 			if r.Source.End < w.Begin && w.Begin > p.seen {
-				p.misses = append(p.misses, miss{w, r.Call})
+				p.misses = append(p.misses, miss{w, r.Call, w.End})
 			}
 		})
 	}

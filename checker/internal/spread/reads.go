@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// enoughSettled takes the place of Enough if a final read is stale too, which lag does not explain.
+// enoughSettled takes the place of Enough if a final read is stale too.
 const enoughSettled = 3
 
 // A Call has the indices of an invocation and of its completion.
@@ -54,7 +54,10 @@ type route struct {
 }
 
 // A miss is a read that returned an older value than that of the latest acknowledged write.
-type miss struct{ write, read Call }
+type miss struct {
+	write, read Call
+	since       int32 // completion of the first write after the one that the read returned
+}
 
 // Track returns a Tracker for the calls of h, to which the caller adds each key.
 func Track(h histories.History) *Tracker {
@@ -93,7 +96,8 @@ func (t *Tracker) AddKey(writes []Call, reads []Read) {
 		}
 		n := sort.Search(len(writes), func(i int) bool { return writes[i].End >= r.Begin })
 		if n > 0 && r.Source.End < writes[n-1].Begin {
-			t.addMiss(writes[n-1], r.Call)
+			next := sort.Search(n, func(i int) bool { return writes[i].End > r.Source.End })
+			t.addMiss(miss{writes[n-1], r.Call, writes[next].End})
 			t.poolMisses(writes[:n], r)
 		}
 	}
@@ -115,14 +119,14 @@ func (t *Tracker) addSeen(write, read Call) {
 	}
 }
 
-func (t *Tracker) addMiss(write, read Call) {
-	r := t.route(write, read)
+func (t *Tracker) addMiss(m miss) {
+	r := t.route(m.write, m.read)
 	t.all.missed++
 	if r.from != r.to {
 		t.cross.missed++
 	}
-	if write.Begin > r.seen && !t.mayBeCached(write, read) {
-		r.misses = append(r.misses, miss{write, read})
+	if !t.mayBeCached(m.write, m.read) {
+		r.misses = append(r.misses, m)
 	}
 }
 
@@ -178,14 +182,20 @@ type stall struct {
 	writes  int  // number of missed writes
 	calm    int  // those that were acknowledged while no fault was in force
 	settled bool // a final read is among the misses
+	last    int  // completion of the last missed write
+	lag     int  // the most ops by which a read was behind before the stall, outside of faults
 }
 
 func (t *Tracker) stallOf(r *route) stall {
 	s, counted := stall{period: period{from: t.h.Len()}}, map[Call]bool{}
 	for _, m := range r.misses {
 		if m.write.Begin <= r.seen {
+			if since, read := int(m.since), int(m.read.Begin); !t.h.Final(read) && t.calm(since) && t.calm(read) {
+				s.lag = max(s.lag, read-since)
+			}
 			continue
 		}
+		s.last = max(s.last, int(m.write.End))
 		s.from, s.to = min(s.from, int(m.write.End)), max(s.to, int(m.read.End))
 		s.settled = s.settled || t.Settled(int(m.read.Begin))
 		if !counted[m.write] && t.calm(int(m.write.End)) {
@@ -200,9 +210,12 @@ func (t *Tracker) stallOf(r *route) stall {
 // proven reports whether neither lag nor a failover explains a stall.
 func (t *Tracker) proven(r *route, s stall) bool {
 	// A failover may roll back the last writes of the former primary. The store then goes on without them.
-	rolledBack := len(t.faults) > 0 && s.calm < Enough && r.from.kept <= r.seen && int(r.to.seen) > s.from
+	beforeLastCure := len(t.faults) > 0 && s.from < t.faults[len(t.faults)-1].to
+	rolledBack := beforeLastCure && s.calm < Enough && r.from.kept <= r.seen && int(r.to.seen) > s.from
+	// A replica may stay some commits behind until further ones arrive, and so even in the final phase.
+	trails := s.last-s.from <= 2*s.lag && !t.Lasts(s.from, s.last)
 	switch {
-	case rolledBack:
+	case rolledBack, trails:
 		return false
 	case r.to.settled:
 		return s.settled && s.writes >= enoughSettled

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -20,7 +21,7 @@ const Enough = 20
 // A Timeline tells the times of a history at which a correct store may be behind.
 type Timeline struct {
 	h      histories.History
-	ending checker.Ending
+	rested bool     // the final phase began after all faults, and after a pause
 	faults []period // disjoint and ascending
 }
 
@@ -29,7 +30,7 @@ type period struct{ from, to int }
 
 // TimelineOf returns the Timeline of h.
 func TimelineOf(h histories.History) Timeline {
-	t := Timeline{h: h, ending: checker.EndingOf(h)}
+	t := Timeline{h: h, rested: rested(h)}
 	for _, v := range h.Intervals() {
 		p := period{v.Inject, v.Over}
 		if v.Over < 0 {
@@ -45,6 +46,23 @@ func TimelineOf(h histories.History) Timeline {
 		t.faults = foreignFaults(h)
 	}
 	return t
+}
+
+// pauseMin is the least time without load after which replicas are expected to have caught up.
+const pauseMin = histories.Time(time.Second)
+
+// rested reports whether h has a final phase that follows all faults and a pause. A history without
+// times is taken to have the pause.
+func rested(h histories.History) bool {
+	end := checker.EndingOf(h)
+	if !end.Judged || end.From == h.Len() {
+		return false
+	}
+	load := end.From - 1
+	for load >= 0 && !h.Process(load).Client() {
+		load--
+	}
+	return load < 0 || h.Time(end.From) == 0 || h.Time(end.From)-h.Time(load) >= pauseMin
 }
 
 // cures are the beginnings of the names by which the nemeses of Jepsen end a fault.
@@ -68,7 +86,7 @@ func foreignFaults(h histories.History) (faults []period) {
 }
 
 // Settled reports whether op i is a final operation, after all faults and the time for recovery.
-func (t Timeline) Settled(i int) bool { return t.ending.Judged && t.h.Final(i) }
+func (t Timeline) Settled(i int) bool { return t.rested && t.h.Final(i) }
 
 // Lasts reports whether the ops between two indices are a quarter of the history. Those during faults
 // do not count.

@@ -41,6 +41,8 @@ func TestStalled(t *testing.T) {
 		"w*200 x*30":                            "",
 		"w*50 x*50 w":                           "",
 		"w*50 x*50 c f":                         "",
+		"w*200 x*5 w x*5 f":                     "",
+		"w*200 x*5 w x*15 f":                    "missed 15",
 		"w*200 x*5 f":                           "missed 5",
 		"w*50 inject x*50":                      "",
 		"w*50 inject x*50 cure x*5":             "",

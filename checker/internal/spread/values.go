@@ -185,7 +185,7 @@ func (l *linker) addList(o *object, list []byte, read Call) {
 		}
 		l.poolMisses(o.writes[i:i+1], Read{read, Initial})
 		if i == n-1 {
-			l.addMiss(write, read)
+			l.addMiss(miss{write, read, write.End})
 		}
 	}
 }
