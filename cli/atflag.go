@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/external"
 	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/system"
 )
@@ -40,7 +41,7 @@ func (f *runFlags) declareRunning() (system.System, error) {
 	}
 	f.nemesis, f.m.FirstKey = "none", realsystem.NewFirstKey()
 	traits := workload.Of("", ownSystem().WorkloadOf(f.m.Workload, ""))
-	weakModel := f.m.Model != "" && !traits.Registers
+	weakModel := traits.Stale || f.m.Model != "" && f.m.Model != registers.Linearizable
 	if mayLag := f.programs.generator != "" || weakModel && len(s.Nodes) > 1; !mayLag {
 		f.m.Recovery = cmp.Or(f.m.Recovery, external.Recovery(traits))
 	}

@@ -12,6 +12,8 @@ import (
 type Traits struct {
 	// Immediate means that the default guarantee holds at any moment, and not only after some time.
 	Immediate bool
+	// Stale means that the default guarantee allows stale reads, so that replicas may lag.
+	Stale bool
 	// Registers means that its operations read and write registers, in any proportion. None of its
 	// models needs the replicas to converge.
 	Registers bool
@@ -55,9 +57,9 @@ var workloads = map[string]Traits{
 		defects: isolationDefects, footprint: txnFootprint},
 	"rw-register": {Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
 		defects: isolationDefects, footprint: registerFootprint},
-	"long-fork": {Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
+	"long-fork": {Immediate: true, Stale: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
 		defects: []Defect{longForks}, footprint: txnFootprint},
-	"bank": {Immediate: true, beyond: anyLoss + " (they keep the total: --workload set)",
+	"bank": {Immediate: true, Stale: true, beyond: anyLoss + " (they keep the total: --workload set)",
 		defects: []Defect{lostUpdates, readSkew}, footprint: bankFootprint},
 
 	// Messages. They show no stale reads: a poll or a dequeue may always come up empty.
