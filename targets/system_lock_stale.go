@@ -20,13 +20,13 @@ type staleReleases struct {
 
 func (s *staleReleases) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	next := *s
-	if s.former != nil {
-		if op := ctx.FillFor(gen.Op{F: "release", Key: s.key, Value: s.former.Value}, s.former.Process); op != nil {
-			next.former = nil
-			return op, &next, 0
-		}
-	}
 	op, rest, at := s.g.Op(ctx)
+	// The release precedes an acquire, when its process holds no other lock. A timeout would end the
+	// process, and its successor could not release that lock in its name.
+	if op != nil && op.F == "acquire" && s.former != nil && op.Process == s.former.Process {
+		next.former = nil
+		return ctx.FillFor(gen.Op{F: "release", Key: s.key, Value: s.former.Value}, op.Process), &next, 0
+	}
 	next.g = rest
 	return op, &next, at
 }

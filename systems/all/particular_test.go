@@ -51,6 +51,11 @@ func TestReleaseOfAnExpiredToken(t *testing.T) {
 		if o := s.run(t, behaviour{hidesStale: true}); o.Verdict != checker.Valid {
 			t.Errorf("it succeeds without an effect: %v", o)
 		}
+		late := func(op histories.Op) bool { return op.F == "release" && string(op.Key) == `"k0"` }
+		s.TimeLimit = 30 * time.Second
+		if o := s.run(t, behaviour{answer: answering(histories.Info, "timeout", late)}); o.Verdict != checker.Valid {
+			t.Errorf("it times out: %v", o)
+		}
 	}
 }
 

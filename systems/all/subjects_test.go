@@ -54,8 +54,12 @@ func anySystem() targets.Target {
 }
 
 func subjectOf(target targets.Target, workload, model string, seed uint64) subject {
+	rate := 50.0
+	if workload == "lock" { // most acquires find their lock held
+		rate = 150
+	}
 	return subject{target, store.Manifest{
-		Workload: workload, Model: model, Seed: seed, Clients: 9, Rate: 50,
+		Workload: workload, Model: model, Seed: seed, Clients: 9, Rate: rate,
 		TimeLimit: 6 * time.Second, Recovery: 2 * time.Second, Timeout: 200 * time.Millisecond,
 	}}
 }
