@@ -55,7 +55,8 @@ func anySystem() targets.Target {
 
 func subjectOf(target targets.Target, workload, model string, seed uint64) subject {
 	rate := 50.0
-	if workload == "lock" { // most acquires find their lock held
+	// Most acquires find their lock held. Few writes of sessions go to a fresh key, and last until the final reads.
+	if workload == "lock" || workload == "register" && model != "" {
 		rate = 150
 	}
 	return subject{target, store.Manifest{
