@@ -149,6 +149,9 @@ func (s *store) invoke(c *client, next func(*client) call, writes bool) {
 
 func (s *store) record(op histories.Op) {
 	op.Time = histories.Time(time.Duration(len(s.ops)) * 100 * time.Millisecond)
+	if op.Final { // after a pause for recovery, as in a run
+		op.Time = op.Time.Add(time.Second)
+	}
 	s.ops = append(s.ops, op)
 }
 
