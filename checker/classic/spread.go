@@ -82,21 +82,27 @@ func (c *subkeys) stalled() string {
 		if c.h.F(s.Begin) != "read" {
 			return
 		}
-		show := func(object, value []byte) {
-			if c.unlessInitial(object, value) == nil {
-				yield(object, nil)
-			} else {
+		show := func(object []byte, found bool) {
+			if found {
 				yield(object, object)
+			} else {
+				yield(object, nil)
 			}
 		}
 		if part, n := jsontext.Parts(c.h.Value(s.End)); n == 2 && part[0][0] != '[' && part[1][0] == '[' {
-			subkeys, _ := jsontext.Parts(part[1])
-			show(part[0], subkeys[0]) // the last one to be written, since a write that fails may leave the others
+			found, missed := false, false
+			jsontext.Elements(part[1], func(subkey []byte) {
+				isThere := c.unlessInitial(subkey, subkey) != nil
+				found, missed = found || isThere, missed || !isThere
+			})
+			if found != missed { // a write that fails may leave some of its subkeys
+				show(part[0], found)
+			}
 			return
 		}
 		jsontext.Elements(c.h.Value(s.End), func(entry []byte) {
 			if part, n := jsontext.Parts(entry); n == 2 {
-				show(part[0], part[1])
+				show(part[0], c.unlessInitial(part[0], part[1]) != nil)
 			}
 		})
 	}
