@@ -1,6 +1,7 @@
 package all
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -145,4 +146,21 @@ func TestLawForIslandsOfOtherTools(t *testing.T) {
 			t.Errorf("during a partition, the history is %s", outline(r))
 		}
 	})
+}
+
+// One late value without a write is no initial value, unless the user says so.
+func TestLawForOneInventedValue(t *testing.T) {
+	text := ""
+	for n := range 30 {
+		text += fmt.Sprintf("0 write %d; 1 read %[1]d; ", n)
+	}
+	h := checkertest.Compactly(t, text+"1 read 99")
+	for _, name := range []string{"staleness", "dirty-reads"} {
+		for init, want := range map[string]checker.Verdict{"null": checker.Vacuous, "99": checker.Valid} {
+			g := golden{Checker: name, Opts: map[string]json.RawMessage{"init": json.RawMessage(init)}, history: h}
+			if r := g.check(t); r.Verdict != want {
+				t.Errorf("%s with init %s: %s, want %v", name, init, outline(r), want)
+			}
+		}
+	}
 }

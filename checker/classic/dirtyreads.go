@@ -44,7 +44,7 @@ func dirtyReadsFrom(o initial.Option) checker.Checker {
 		} else {
 			d.Skipped(final + ": none succeeded")
 		}
-		d.Vacuous(spread.Collections(h, "write", "read", "strong-read").Stalled(h))
+		d.Vacuous(spread.Collections(h, "write", "read", "strong-read").From(o.Init).Stalled(h))
 		d.Undecided(d.doubt)
 		switch {
 		case d.values == 0:

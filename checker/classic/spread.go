@@ -38,7 +38,7 @@ func (c *causalRegister) stalled() string {
 		}
 		return spread.GetsNothing
 	})
-	return cmp.Or(spread.Reads("read", "read-init").Refused(h), drought)
+	return cmp.Or(spread.Reads("read", "read-init").Unserved(h), drought)
 }
 
 func (l *longFork) stalled() string {
@@ -56,7 +56,7 @@ func (l *longFork) stalled() string {
 			}
 		}
 	}
-	return spread.Shape{Written: each(histories.WriteMop), Read: each(histories.ReadMop), Complete: true}.Stalled(l.h)
+	return spread.Shape{Written: each(histories.WriteMop), Read: each(histories.ReadMop), Complete: true, BeginsEmpty: true}.Stalled(l.h)
 }
 
 // unlessInitial returns the value of an object, or nil if it stands for "not written yet".
@@ -106,5 +106,5 @@ func (c *subkeys) stalled() string {
 			}
 		})
 	}
-	return spread.Shape{Written: written, Read: read, Complete: true}.Stalled(c.h)
+	return spread.Shape{Written: written, Read: read, Complete: true, BeginsEmpty: true}.Stalled(c.h)
 }

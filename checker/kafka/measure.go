@@ -35,12 +35,13 @@ func (a *analysis) measure() {
 	a.measureRepeats()
 }
 
-// stalled returns the reason for a vacuous verdict if polls have ceased to return messages, and else "".
+// stalled returns the reason for a vacuous verdict if polls have ceased to return new messages, and else "".
 // A subscriber may have no keys, so its node is not judged by itself.
 func (a *analysis) stalled() string {
 	subscribes := slices.ContainsFunc(a.calls, func(c call) bool { return c.verb == subscribe })
 	rest := a.calls
-	return spread.Drought(a.h, !subscribes, "polls returned nothing, although sends went on", func(s histories.Span) (part spread.Supply) {
+	reached := map[string][]int64{} // by node and key: the offset after the greatest that was polled
+	return spread.Drought(a.h, !subscribes, "polls returned nothing new, although sends went on", func(s histories.Span) (part spread.Supply) {
 		if len(rest) == 0 || int(rest[0].begin) != s.Begin {
 			return 0
 		}
@@ -49,10 +50,16 @@ func (a *analysis) stalled() string {
 		if c.outcome != histories.OK {
 			return 0
 		}
+		next := reached[a.h.Node(s.Begin)]
+		if next == nil {
+			next = make([]int64, len(a.keys))
+			reached[a.h.Node(s.Begin)] = next
+		}
 		for _, it := range a.itemsOf(c) {
 			if it.send {
 				part |= spread.Puts
-			} else {
+			} else if it.offset == none || it.offset >= next[it.key] {
+				next[it.key] = max(next[it.key], it.offset+1)
 				part |= spread.Gets
 			}
 		}

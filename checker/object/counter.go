@@ -116,7 +116,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 		if all.worst > 0 {
 			f.Stats["worst-relative"] = all.worstShare
 		}
-		f.Vacuous(spread.Reads("read").Refused(h))
+		f.Vacuous(spread.Reads("read").Unserved(h))
 		switch {
 		case all.reads == 0:
 			f.Vacuous("no read succeeded")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -85,6 +86,7 @@ func Session(o SessionOptions) checker.Checker {
 			return s.Unknown(err)
 		}
 		s.Vacuous(s.shape().Stalled(h))
+		s.Vacuous(spread.Reads("read").Unserved(h))
 		s.conclude()
 		return s.Result()
 	})

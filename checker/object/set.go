@@ -78,9 +78,9 @@ func setFrom(o initial.Option) checker.Checker {
 			f.Skipped(behind)
 		}
 		f.Stats["attempts"], f.Stats["acknowledged"], f.Stats["recovered"], f.Stats["read"] = attempts, acknowledged, recovered, read
-		f.Vacuous(spread.Reads("read").Refused(h))
+		f.Vacuous(spread.Reads("read").Unserved(h))
 		if unjudged {
-			f.Vacuous(spread.Collections(h, "add", "read").Stalled(h))
+			f.Vacuous(spread.Collections(h, "add", "read").From(o.Init).Stalled(h))
 		}
 		if attempts == 0 {
 			f.Vacuous("nothing was added")

@@ -82,7 +82,7 @@ func setFullFrom(o setFullFlags) checker.Checker {
 		}
 		sum.report(f.Stats)
 		if !o.Linearizable {
-			f.Vacuous(spread.Collections(h, "add", "read").Stalled(h))
+			f.Vacuous(spread.Collections(h, "add", "read").From(o.Init).Stalled(h))
 		}
 		if sum.stable == 0 {
 			f.Vacuous("no element stayed until the last read")

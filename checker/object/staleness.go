@@ -103,7 +103,8 @@ func stalenessFrom(o stalenessFlags) checker.Checker {
 			}
 			s.judge(r)
 		}
-		s.Vacuous(spread.Registers(h).Stalled(h))
+		s.Vacuous(spread.Registers(h).From(o.Init).Stalled(h))
+		s.Vacuous(spread.Reads("read").Unserved(h))
 		s.summarize()
 		return s.Result()
 	})

@@ -85,7 +85,7 @@ func Bank(o BankOptions) checker.Checker {
 		}
 		b.Stats["reads"], b.Stats["transfers"] = b.reads, transfers
 		b.measures.report(b.Stats)
-		b.Vacuous(spread.Reads("read").Refused(h))
+		b.Vacuous(spread.Reads("read").Unserved(h))
 		switch {
 		case b.reads == 0:
 			b.Vacuous("no read succeeded")

@@ -242,7 +242,7 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 		objects = "lists"
 	}
 	f.Stats[objects], f.Stats["reads"], f.Stats["transactions"] = len(c.keys), c.reads, len(c.txns)
-	f.Vacuous(spread.Transactions.Refused(c.h))
+	f.Vacuous(spread.Transactions.Unserved(c.h))
 	switch {
 	case c.ctx.Err() != nil:
 		f.Undecided(c.ctx.Err().Error())

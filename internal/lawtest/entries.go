@@ -117,6 +117,7 @@ func replicated() []Entry {
 		entry("kafka", offsetPolls(false)),
 		entry("kafka, final polls", offsetPolls(false).readInTheEnd()),
 		entry("kafka, named offsets", offsetPolls(true)),
+		entry("kafka, repeated polls", repeatedPolls()),
 		entry("kafka drained=true", offsetPolls(false).readInTheEnd()).trustingEnd("the option declares that the logs were read to their ends"),
 		entry("broadcast", set("broadcast").lagging()),
 		entry("broadcast, final reads", set("broadcast").lagging().readInTheEnd()),

@@ -19,7 +19,7 @@ const (
 	Freezes          Defect = "freezes"           // it drops writes from some time on
 	StopsReplicating Defect = "stops-replicating" // from some time on, a node gets no writes of the others
 	InventsValues    Defect = "invents-values"    // it applies writes that no client has sent
-	AnswersNoRead    Defect = "answers-no-read"   // each read fails or times out
+	AnswersNoRead    Defect = "answers-no-read"   // each read after the first write fails or times out
 )
 
 // Defects are the behaviours of broken stores.

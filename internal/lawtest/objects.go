@@ -214,6 +214,17 @@ func offsetPolls(named bool) workload {
 	}
 }
 
+// repeatedPolls returns a log whose polls begin a little before the client's position.
+func repeatedPolls() workload {
+	w := offsetPolls(true)
+	poll := w.read
+	w.read = func(c *client) call {
+		c.memory[0] = max(0, c.memory[0]-2)
+		return poll(c)
+	}
+	return w
+}
+
 func watches() workload {
 	return workload{
 		lags: true,

@@ -107,6 +107,11 @@ func (s *store) run() histories.History {
 	for node := range nodes {
 		clients = append(clients, &client{Rand: s.Rand, node: node, memory: map[int]int{}})
 	}
+	if s.defect == AnswersNoRead && s.variant && s.read != nil { // one answer, which can show no write
+		s.onset = 2
+		s.invoke(clients[0], s.read, false)
+		s.finish(clients)
+	}
 	for s.begun < s.calls {
 		switch c := clients[s.IntN(nodes)]; {
 		case c.op.Type != 0:
@@ -162,7 +167,7 @@ func (s *store) advance(c *client) {
 		c.op.Type = 0
 		return
 	}
-	if s.defect == AnswersNoRead && !c.writes || s.defect == RefusesWrites && c.writes {
+	if s.defect == AnswersNoRead && !c.writes && s.begun >= s.onset || s.defect == RefusesWrites && c.writes {
 		c.op.Type, c.op.Error = histories.Fail, "unavailable"
 		if s.variant {
 			c.op.Type, c.op.Error = histories.Info, "timeout"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/plural"
@@ -97,6 +98,7 @@ func (c *check) describe() {
 	case writes == 0:
 		c.Vacuous("no write succeeded")
 	default:
+		c.Vacuous(spread.Reads("read").Unserved(c.h))
 		c.Vacuous(c.stalled())
 	}
 }

@@ -48,6 +48,36 @@ func (q Queries) Weigh(f *checker.Findings, h histories.History) {
 	if q.roles == nil {
 		return
 	}
+	a := q.answers(h)
+	switch {
+	case !a.asked:
+		f.Skipped("whether updates can be read: the history has no " + q.noun)
+	case !a.answered:
+		f.Vacuous("no " + q.noun + " succeeded")
+	case a.unanswered > 0:
+		f.Vacuous(q.silence(a))
+	default:
+		f.Vacuous(q.refused(h))
+	}
+}
+
+// Unserved is Weigh for checkers that have rules of their own for short histories. It returns the reason for a
+// vacuous verdict if Enough updates, or Enough queries of updated objects, were all in vain, and else "".
+func (q Queries) Unserved(h histories.History) string {
+	if a := q.answers(h); a.unanswered >= Enough {
+		return q.silence(a)
+	}
+	return q.refused(h)
+}
+
+// answers says what has become of the queries.
+type answers struct {
+	asked, answered bool
+	// unanswered counts the queries of updated objects if none of them succeeded, and first is the earliest.
+	unanswered, first int
+}
+
+func (q Queries) answers(h histories.History) (a answers) {
 	updated := slices.Repeat([]int{histories.Never}, len(h.Keys())+1) // by KeyID + 1: the first update that did not fail
 	for s := range h.Spans() {
 		k := h.KeyID(s.Begin) + 1
@@ -58,36 +88,31 @@ func (q Queries) Weigh(f *checker.Findings, h histories.History) {
 			updated[k] = s.Begin
 		}
 	}
-	asked, answered, unanswered := false, false, histories.Never
 	for s := range h.Spans() {
 		if asks, _ := q.roles(h, s.Begin); !asks {
 			continue
 		}
-		afterUpdate := updated[h.KeyID(s.Begin)+1] < s.End
-		if afterUpdate && s.Outcome == histories.OK {
-			answered, asked, unanswered = true, true, histories.Never
-			break
-		}
-		asked, answered = true, answered || s.Outcome == histories.OK
-		if afterUpdate {
-			unanswered = min(unanswered, s.Begin)
+		a.asked, a.answered = true, a.answered || s.Outcome == histories.OK
+		switch afterUpdate := updated[h.KeyID(s.Begin)+1] < s.End; {
+		case !afterUpdate:
+		case s.Outcome == histories.OK:
+			return answers{asked: true, answered: true}
+		case a.unanswered == 0:
+			a.unanswered, a.first = 1, s.Begin
+		default:
+			a.unanswered++
 		}
 	}
-	switch {
-	case !asked:
-		f.Skipped("whether updates can be read: the history has no " + q.noun)
-	case !answered:
-		f.Vacuous("no " + q.noun + " succeeded")
-	case unanswered != histories.Never:
-		f.Vacuous(fmt.Sprintf("no %s of an updated object succeeded, from op %d on", q.noun, unanswered))
-	default:
-		f.Vacuous(q.Refused(h))
-	}
+	return a
 }
 
-// Refused returns the reason for a vacuous verdict if h has Enough updates and none succeeded. Otherwise it
+func (q Queries) silence(a answers) string {
+	return fmt.Sprintf("no %s of an updated object succeeded, from op %d on", q.noun, a.first)
+}
+
+// refused returns the reason for a vacuous verdict if h has Enough updates and none succeeded. Otherwise it
 // returns "".
-func (q Queries) Refused(h histories.History) string {
+func (q Queries) refused(h histories.History) string {
 	tried := 0
 	for s := range h.Spans() {
 		if _, updates := q.roles(h, s.Begin); !updates || slices.Contains(checker.OwnOperations, h.F(s.Begin)) {

@@ -3,6 +3,7 @@ package spread
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -17,6 +18,16 @@ type Shape struct {
 	Collects bool
 	// Complete means that Written knows all values, so that any other is initial or invented.
 	Complete bool
+	// BeginsEmpty means that objects have no initial values.
+	BeginsEmpty bool
+
+	init initial.Values
+}
+
+// From returns the shape with the initial values that the user has named.
+func (shape Shape) From(init initial.Values) Shape {
+	shape.init = init
+	return shape
 }
 
 // Collections returns the Shape of sets. The operation add adds its argument. The operations reads

@@ -59,15 +59,19 @@ type object struct {
 	writes []Call // acknowledged ones, in the order of their completions
 	reads  []Read // of a register
 	// hasInitial means that the initial values are known. For a register that is the first value without a
-	// write. For a collection they are such values in its first list.
+	// write. For a collection they are such values in its first list. None appears after Enough reads.
 	hasInitial bool
+	asked      int // reads so far
 }
 
 func (l *linker) object(s histories.Span, name []byte) *object {
 	id := objectName{l.h.KeyID(s.Begin), string(name)}
 	o := l.byName[id]
 	if o == nil {
-		o = &object{}
+		o = &object{hasInitial: l.BeginsEmpty}
+		for _, value := range l.init.Elements(l.h.Key(s.Begin)) {
+			l.writers[objectValue{o, string(value)}] = []Call{Initial}
+		}
 		l.byName[id], l.objects = o, append(l.objects, o)
 	}
 	return o
@@ -129,6 +133,8 @@ func Invented(read int, value []byte) string {
 func (l *linker) addRead(s histories.Span) {
 	l.Read(s, func(name, value []byte) {
 		o := l.object(s, name)
+		o.asked++
+		o.hasInitial = o.hasInitial || o.asked > Enough
 		if l.Collects {
 			l.addList(o, value, callOf(s))
 		} else if source, known := l.source(o, value, callOf(s)); known {
