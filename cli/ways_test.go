@@ -4,10 +4,15 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/filecheck"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 var waysSeeds = flag.Int("ways.seeds", 1, "seeds of each run in TestOneAnswerOfARun")
@@ -24,9 +29,9 @@ func TestOneAnswerOfARun(t *testing.T) {
 		{"total --nemesis none", ""},
 	} {
 		for seed := 1; seed <= *waysSeeds; seed++ {
-			store, out := t.TempDir(), t.TempDir()
-			ran := do(t, append(strings.Fields(fmt.Sprintf("run %s --world sim --time-limit 2s --seed %d --store", test.run, seed)), store)...)
-			dir := onlyRun(t, store)
+			runs, out := t.TempDir(), t.TempDir()
+			ran := do(t, append(strings.Fields(fmt.Sprintf("run %s --world sim --time-limit 2s --seed %d --store", test.run, seed)), runs)...)
+			dir := onlyRun(t, runs)
 			do(t, "check", dir).want(t, ran.code)
 			check := func(args ...string) done {
 				if test.model != "" {
@@ -58,5 +63,80 @@ func TestOneAnswerOfARun(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// The history of each workload of real systems is asked the question of its run: in the run's
+// directory, as a copy, converted and classified. No prefix of a valid one is invalid.
+func TestOneAnswerOfEachWorkload(t *testing.T) {
+	runs, err := store.List(releasedRuns(t, "d8e3c38"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	covered := map[string]bool{}
+	for _, r := range runs {
+		if m := r.Manifest; m.System || m.Model != "" {
+			covered[m.Workload] = covered[m.Workload] || m.System
+			t.Run(r.Name, func(t *testing.T) { testWaysOf(t, string(r.Dir), m.Model) })
+		}
+	}
+	for _, w := range targets.OfSystem(system.System{}).Workloads {
+		if !covered[w.Name] {
+			t.Errorf("the workload %s has no stored run: add one, and its checker to filecheck/origin.go", w.Name)
+		}
+	}
+}
+
+// testWaysOf compares the verdict of the run in dir, which has this model, with those of its history.
+func testWaysOf(t *testing.T, dir, model string) {
+	out := t.TempDir()
+	check := func(args ...string) done {
+		return do(t, append([]string{"check", "--json", "--store", out}, args...)...)
+	}
+	withModel := func(args ...string) done {
+		if model != "" {
+			args = append(args, "--model", model)
+		}
+		return check(args...)
+	}
+	ran, file := check(dir), filepath.Join(dir, "history.jsonl.zst")
+	inPlace := check(file)
+	inPlace.want(t, ran.code, "as in the run's workload")
+	ofRun := decode[conduct.Outcome](t, ran).Result.Checked
+	for _, rule := range decode[filecheck.Result](t, inPlace).Checked {
+		if !slices.ContainsFunc(ofRun, func(own string) bool { return strings.HasPrefix(own, rule) }) {
+			t.Errorf("the file is checked for %q, but the run for %q", rule, ofRun)
+		}
+	}
+
+	create := func(name, content string) string {
+		if err := store.Dir(out).SaveFile(name, []byte(content)); err != nil {
+			t.Fatal(err)
+		}
+		return filepath.Join(out, name)
+	}
+	copies := []string{create("copy.jsonl.zst", read(t, file)), filepath.Join(out, "h.edn"), filepath.Join(out, "h.jsonl")}
+	for _, converted := range copies[1:] {
+		do(t, "convert", dir, converted).want(t, exitValid)
+	}
+	for _, path := range copies {
+		withModel(path).want(t, ran.code)
+		if guessed := check(path); guessed.code != ran.code {
+			guessed.want(t, guessed.code, "the run's own guarantee, which may be")
+		}
+	}
+	for _, path := range []string{dir, file, copies[1]} {
+		if d := withModel(path, "--classify"); !strings.Contains(d.errors, "no order of models") {
+			d.want(t, ran.code)
+		}
+	}
+
+	if ran.code != exitValid {
+		return
+	}
+	lines := strings.SplitAfter(read(t, copies[2]), "\n")
+	for _, percent := range []int{25, 50, 75, 98} {
+		prefix := create("prefix.jsonl", strings.Join(lines[:len(lines)*percent/100], ""))
+		withModel(prefix).want(t, exitUnknown, "the history is incomplete")
 	}
 }

@@ -38,9 +38,9 @@ func Guess(h histories.History) (Workload, error) {
 		return Workload{}, fmt.Errorf("the history has no operations of clients")
 	}
 	if s.hasField("dot") {
-		return Workload{}, fmt.Errorf("the operations %s have dots, and so belong to the checker crdt or gossip, whose options they do not show", s.describe())
+		return Workload{}, fmt.Errorf("the operations %s have dots, and so belong to the checker crdt or gossip, whose options they do not show: --checker crdt needs --option kind=TYPE, such as pn-counter, and --checker gossip needs --option resolve=siblings, lww or lww-wall", s.describe())
 	}
-	for _, guess := range []func(sample) Workload{guessTransactions, guessLog, guessRegister, guessWrites, guessAdds, guessCollection, guessLock, guessLease, guessOthers} {
+	for _, guess := range []func(sample) Workload{guessTransactions, guessLog, guessRegister, guessWrites, guessAdds, guessCollection, guessLease, guessLock, guessOthers} {
 		if w := guess(s); w.Fits != nil {
 			w.Records = hasRecords(h)
 			return w, nil
@@ -274,7 +274,8 @@ func guessLock(s sample) Workload {
 
 // guessLease recognises the workload lock of a real system, whose acquires name their lease.
 func guessLease(s sample) Workload {
-	if !s.within("acquire", "release", "locked") || !s.has("locked") || !s.has("acquire") {
+	hasTokens := s.has("locked") || s.of("acquire").answered.is(integer) // only the final phase asks locked
+	if !s.within("acquire", "release", "locked") || !s.has("acquire") || !hasTokens {
 		return Workload{}
 	}
 	seconds, ok := jsontext.Integer(jsontext.Field(s.of("acquire").sampled[0].argument, "lease"))

@@ -44,6 +44,9 @@ func (c *classifier) family() (f classify.Family, workload string, err error) {
 // alone. It returns a phrase about the initial value, or "" if it has guessed none.
 func (c *classifier) guessOptions(models []classify.Model) (phrase string) {
 	models[0].Choice = asInRun(c.history, models[0].Choice)
+	if weakest := &models[len(models)-1].Choice; weakest.Checker == "set-full" && shapes.OfRun(c.history) {
+		weakest.Options = withOptions([]string{settles}, weakest.Options)
+	}
 	if _, given := shapes.OptionOf(c.f.Options, "init"); given || !judgesRegisters(models[0].Choice) {
 		return ""
 	}

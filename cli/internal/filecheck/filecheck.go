@@ -94,7 +94,7 @@ func (judge *Judge) judgeFile(ctx context.Context, path string, stdin io.Reader,
 	if programFailed != nil {
 		return j, r, ProgramError{programFailed}
 	}
-	r.Unchecked = slices.Concat(r.Unchecked, j.unseen(f))
+	r.Unchecked = slices.Concat(j.origin.caveat(r.Verdict), r.Unchecked, j.unseen(f))
 	byRunCheckers := j.choice.Checker == "" && f.Program == nil
 	if !byRunCheckers {
 		r.Unchecked = append(r.Unchecked, restOfRun(j.history, runDirOf(path))...)
@@ -110,6 +110,7 @@ type job struct {
 	checker checker.Checker // a shapes.Guard, except for the checkers of a run
 	choice  all.Choice      // name and options of the checker; empty for the checkers of a run
 	guess   *Guess          // nil if the user chose the checker
+	origin  *origin         // nil if no run recorded the history, or if the user stated the guarantee
 	skipped []string        // parts of the file that the checker does not see
 }
 

@@ -35,19 +35,24 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 	}
 	name, runDir := nameOf(path), runDirOf(path)
 	ofRun := judge.Program + " check " + shell.Path(runDir)
-	w, err := judge.choose(j.history, f.Options)
+	if !namesGuarantee(f.Options) {
+		j.origin = originOf(j.history, runDir)
+	}
+	w, err := judge.chooseAsRun(j.history, j.origin, f.Options)
 	if errors.As(err, new(mismatch)) {
 		return j, fmt.Errorf("%s: %w", name, err)
 	} else if err != nil {
 		if runDir != "" && len(f.Options) == 0 && len(f.Renames) == 0 && judge.takeRunCheckers(&j, runDir) {
-			j.guess = &Guess{Workload: "the workload that run.json names", Flags: ofRun}
+			j.guess, j.origin = &Guess{Workload: "the workload that run.json names", Flags: ofRun}, nil
 			return j, nil
 		}
 		if j.history.Len() == 0 {
 			return j, errEmpty(path)
 		}
 		advice := "Pass --checker, or give the operations the names of a checker with --rename"
-		if renames := shapes.RenamesToGuess(j.history); renames != nil {
+		if restOfRun(j.history, runDir) != nil {
+			advice = "A run has recorded this history: pass its directory, which names its checkers. Or pass --checker"
+		} else if renames := shapes.RenamesToGuess(j.history); renames != nil {
 			f.Renames = slices.Concat(f.Renames, renames)
 			advice += fmt.Sprintf(", for example: %s check %s%s", judge.Program, shell.Path(path), f.readFlags()+optionFlags(f.Options))
 		}
@@ -120,6 +125,12 @@ func (judge *Judge) choose(h histories.History, options []string) (all.Workload,
 	w.Fits = slices.DeleteFunc(w.Fits, func(c all.Choice) bool { return !slices.Contains(known, c.Checker) })
 	if len(w.Fits) == 0 {
 		return w, fmt.Errorf("this program has no checker for %s", w.Name)
+	}
+	if slices.Contains(queueModels, model) {
+		if !slices.ContainsFunc(w.Fits, func(c all.Choice) bool { return c.Checker == "total-queue" }) {
+			return w, mismatch{model, "queues", w}
+		}
+		w.Fits, options = slices.Insert(w.Fits, 0, queueChoice(model)), withoutModel(options)
 	}
 	if model == linearizable {
 		objects := slices.DeleteFunc(slices.Clone(w.Fits), func(c all.Choice) bool { return c.Checker != linearizable })

@@ -70,7 +70,11 @@ type mismatch struct {
 }
 
 func (m mismatch) Error() string {
-	return fmt.Sprintf("%s is a model of %s, but the operations are those of %s, which %s judges", m.model, m.subject, m.workload.Name, flagsOf(m.workload.Fits[0]))
+	text := fmt.Sprintf("%s is a model of %s, but the operations are those of %s, which %s judges", m.model, m.subject, m.workload.Name, flagsOf(m.workload.Fits[0]))
+	if meant := otherNames[m.model]; meant != "" && judgesRegisters(m.workload.Fits[0]) {
+		text += ". Did you mean " + meant + "?"
+	}
+	return text
 }
 
 // readAnyForm is readTuples, and returns f with the flags that stand for the way in which it read.

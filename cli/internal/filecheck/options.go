@@ -46,8 +46,8 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 	switch {
 	case !given || f.Classify:
 		return nil
-	case model == linearizable && f.Checker == "":
-		return nil // the guess finds the object
+	case f.Checker == "" && (model == linearizable || slices.Contains(queueModels, model)):
+		return nil // the guess finds the checker
 	case model == linearizable && f.Checker == linearizable:
 		f.Options = withoutModel(f.Options)
 		return nil
@@ -113,7 +113,7 @@ func (judge *Judge) knownModel(name, model string) error {
 func ModelsOf(name string) []string {
 	switch name {
 	case "":
-		return slices.Concat(txn.Models(), []string{linearizable}, object.KeyValueModels(), objectModels())
+		return slices.Concat(txn.Models(), []string{linearizable}, object.KeyValueModels(), objectModels(), queueModels)
 	case keyValue:
 		return object.KeyValueModels()
 	case linearizable:
