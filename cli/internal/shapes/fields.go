@@ -64,7 +64,10 @@ func (j *judgement) valueless() string {
 func (j *judgement) doubtValues() string {
 	why := j.valueless()
 	if why == "" {
-		return j.tryFields(j.valueCandidates(), "value")
+		isLinked := func(name string) bool {
+			return j.Choice.Checker == "causal-register" && (name == "position" || name == "link")
+		}
+		return j.tryFields(slices.DeleteFunc(j.valueCandidates(), isLinked), "value")
 	}
 	j.result = checker.Result{Checker: j.result.Checker, Why: why, Unchecked: slices.Concat(j.result.Unchecked, j.result.Checked)}
 	if advice := j.tryFields(j.valueCandidates(), "value"); advice != "" {
