@@ -155,7 +155,8 @@ func (d *feed) judge(total *watchTotals) {
 	}
 }
 
-// judgeRead reports a final read that returned an older value than a change which was known before.
+// judgeRead reports a final read that returned an older value than a change which was known before,
+// or a value that no write explains.
 func (d *feed) judgeRead(read histories.Span) {
 	known, ok := d.greatestBefore(read.Begin)
 	if !ok {
@@ -163,7 +164,11 @@ func (d *feed) judgeRead(read histories.Span) {
 	}
 	value := jsontext.Text(d.h.Value(read.End))
 	s, sighted := d.byValue[value]
+	_, written := d.writes[value]
 	switch {
+	case !written && value != "null":
+		d.report("unexpected", []int{known.op, read.End}, proof{revisions: []int64{known.revision}},
+			"op %d read the value %.80s, which no client had written, after op %d had got revision %d for the value %s", read.End, value, known.op, known.revision, known.value)
 	case sighted && s.revision < known.revision:
 		d.report("lost-write", []int{s.op, known.op, read.End}, proof{revisions: []int64{s.revision, known.revision}},
 			"op %d read the value %s of revision %d, although op %d had got revision %d for the value %s", read.End, value, s.revision, known.op, known.revision, known.value)

@@ -61,7 +61,8 @@ func (b *banks) stalled() string {
 	return ""
 }
 
-// frozen returns a sentence if the last reads of a node stayed the same during many transfers, and else "".
+// frozen returns a sentence if the last reads of a node stayed the same during many transfers, or if
+// its accounts have become empty. Otherwise it returns "".
 func (b *banks) frozen(t spread.Timeline, l ledger, node string) string {
 	reads := l.reads[node]
 	n := len(reads) - 1
@@ -70,6 +71,11 @@ func (b *banks) frozen(t spread.Timeline, l ledger, node string) string {
 		n--
 	}
 	first := reads[n]
+	// With few accounts, transfers may lead back to 0 by chance.
+	emptied := len(balances) == 0 && n > 0 && len(b.balancesOf(reads[n-1])) > 3
+	if emptied && b.h.Final(last.Begin) && len(l.transfers) >= spread.Enough {
+		return fmt.Sprintf("the final read%s (op %d) shows none of %d transfers, although op %d had shown some", spread.At(node), last.End, len(l.transfers), reads[n-1].End)
+	}
 	if !t.Settled(last.Begin) && !t.Lasts(first.End, last.Begin) {
 		return ""
 	}

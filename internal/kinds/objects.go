@@ -33,7 +33,7 @@ var staleness = []Kind{
 }
 
 var watch = []Kind{
-	unexpected.reword("a watch may only return values that a client wrote"),
+	unexpected.reword("a watch or a final read may only return values that a client wrote"),
 	revived.note("A watch returned a value, although its write failed."),
 	versionConflict.reword("each revision of a key belongs to one write, and all watches must agree on it"),
 	appliedTwice.note("One write has two revisions."),

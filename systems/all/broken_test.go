@@ -61,6 +61,7 @@ var brokenStores = []struct {
 	{"one node stops sending", losing(midway, fromN3), true, nil},
 	{"one follower stays empty", losing(0, toN3).withPrimary(), true, withoutLocalReads},
 	{"one follower freezes", losing(midway, toN3).withPrimary(), true, withoutLocalReads},
+	{"loses all data in the end", behaviour{forgets: true}, false, map[string]string{"lock": "all leases have expired by then"}},
 	{"invents values", behaviour{invents: true}, false, map[string]string{"unique-ids": "any new value is a correct id"}},
 	{"answers no read", behaviour{answer: answering(histories.Info, "timeout", returnsData)}, false, nil},
 	{"redirects all reads", behaviour{answer: answering(histories.Fail, "not-leader", returnsData)}, false, nil},

@@ -85,3 +85,15 @@ func TestExcuseOfCompaction(t *testing.T) {
 		t.Errorf("n3 compacts each second: %v", o)
 	}
 }
+
+func TestOneKeyThatDropsWritesIsVacuous(t *testing.T) {
+	if o := subjectOf(anySystem(), "register", "monotonic-reads", 1).run(t, behaviour{stuck: `"k1"`}); o.Verdict != checker.Vacuous {
+		t.Error(o)
+	}
+}
+
+func TestInventedFinalReadOfAWatchedKey(t *testing.T) {
+	if o := subjectOf(anySystem(), "watch", "", 1).run(t, behaviour{misreads: true}); o.Verdict != checker.Invalid || o.Anomalies[0].Kind != "unexpected" {
+		t.Error(o)
+	}
+}

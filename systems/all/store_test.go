@@ -38,6 +38,12 @@ type transaction struct {
 
 // perform executes op atomically, and returns its completion.
 func (w *world) perform(op histories.Op) histories.Op {
+	if w.forgets && op.Final {
+		w.forgets = false
+		for _, r := range w.replicas {
+			clear(r)
+		}
+	}
 	from := op.Node
 	if w.replica != nil {
 		from = w.replica(op)
@@ -51,6 +57,10 @@ func (w *world) perform(op histories.Op) histories.Op {
 	default:
 		op.Value = histories.Encode(result)
 	}
+	if w.misreads && op.Final && op.F == "read" {
+		op.Value = raw("-7")
+	}
+	tx.writes = slices.DeleteFunc(tx.writes, func(v version) bool { return w.stuck != "" && v.key == w.stuck })
 	for _, to := range w.nodes {
 		switch {
 		case w.loses != nil && w.loses(from, to, w.now):

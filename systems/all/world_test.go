@@ -25,6 +25,9 @@ type behaviour struct {
 	latency     time.Duration // the most that a request or an answer takes, beyond a millisecond
 	lag         time.Duration // until a write reaches the other replicas
 	invents     bool          // the store keeps other values than those that clients wrote
+	forgets     bool          // the first final operation finds all data gone
+	stuck       string        // a key that drops all writes
+	misreads    bool          // final reads return a value that no client wrote
 	releasesAny bool          // a release frees a lock whatever its token
 	hidesStale  bool          // a release with a stale token succeeds without an effect
 }

@@ -33,6 +33,7 @@ type Tracker struct {
 	pools      []*pool // the first is that of anyReader
 	poolOf     map[reader]*pool
 	nodes      map[string]*node
+	writes     int   // acknowledged ones
 	all, cross tally // all reads, and those that concern a write of another node
 }
 
@@ -44,6 +45,7 @@ type node struct {
 	settled bool  // it has answered a final read
 	seen    int32 // invocation of the latest write that its reads returned
 	kept    int32 // invocation of its latest write that a final read returned
+	lost    loss
 }
 
 // A route leads from the writes of one node to the reads of another node, or of the same one.
@@ -87,6 +89,7 @@ func (t *Tracker) AddKey(writes []Call, reads []Read) {
 	for len(writes) > 0 && t.h.Final(int(writes[len(writes)-1].Begin)) {
 		writes = writes[:len(writes)-1]
 	}
+	t.addLosses(writes, reads)
 	for _, r := range reads {
 		if t.Settled(int(r.Begin)) {
 			t.nodeOf(r.Call).settled = true
@@ -171,7 +174,7 @@ func (t *Tracker) Stalled() string {
 				At(r.to.name), At(r.from.name), s.from, s.to, s.writes, stallAdvice)
 		}
 	}
-	return t.stalledPool()
+	return cmp.Or(t.stalledPool(), t.lostWrites())
 }
 
 const stallAdvice = "A store that stops committing or replicating satisfies this model too. If this one only lags, let it recover for longer before the last reads"

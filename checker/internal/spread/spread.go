@@ -21,6 +21,7 @@ const Enough = 20
 // A Timeline tells the times of a history at which a correct store may be behind.
 type Timeline struct {
 	h      histories.History
+	load   int      // number of ops before the final phase
 	rested bool     // the final phase began after all faults, and after a pause
 	faults []period // disjoint and ascending
 }
@@ -30,7 +31,8 @@ type period struct{ from, to int }
 
 // TimelineOf returns the Timeline of h.
 func TimelineOf(h histories.History) Timeline {
-	t := Timeline{h: h, rested: rested(h)}
+	end := checker.EndingOf(h)
+	t := Timeline{h: h, load: end.From, rested: rested(h, end)}
 	for _, v := range h.Intervals() {
 		p := period{v.Inject, v.Over}
 		if v.Over < 0 {
@@ -53,8 +55,7 @@ const pauseMin = histories.Time(time.Second)
 
 // rested reports whether h has a final phase that follows all faults and a pause. A history without
 // times is taken to have the pause.
-func rested(h histories.History) bool {
-	end := checker.EndingOf(h)
+func rested(h histories.History, end checker.Ending) bool {
 	if !end.Judged || end.From == h.Len() {
 		return false
 	}
