@@ -139,6 +139,9 @@ func (j *judgement) valueCandidates() (names []string) {
 // describesCall reports whether a field is known to hold something else than a value or a key.
 // In a history of torture's own, all fields are.
 func (j *judgement) describesCall(name string) bool {
+	if j.Choice.Checker == "causal-register" && (name == "position" || name == "link") { // the checker reads them
+		return true
+	}
 	return j.ofRun && j.original.Completeness() != histories.Unmarked || hasWord(name, incidental...) || among(ownerNames, name) || name == "version" || name == "idx"
 }
 
