@@ -86,6 +86,7 @@ func TestVerdicts(t *testing.T) {
 		"as flaky as before":        {course{200, flaky, flaky, flaky}, false, checker.Valid},
 		"a few failures":            {course{200, healthy, healthy, failing("", 0.04, "busy")}, false, checker.Valid},
 		"a quarter fails":           {course{200, healthy, healthy, failing("", 0.25, "busy")}, false, checker.Invalid},
+		"too short a baseline":      {course{30, healthy, healthy, failing("", 0.22, "busy")}, false, checker.Vacuous},
 		"far flakier":               {course{200, flaky, flaky, failing("", 0.8, "busy")}, false, checker.Invalid},
 		"half fail at one node":     {course{200, healthy, healthy, failing("n2", 0.5, "busy")}, false, checker.Invalid},
 		"the fault's error stays":   {course{0, healthy, failing("n2", 1, "no quorum"), failing("n2", 1, "no quorum")}, false, checker.Invalid},

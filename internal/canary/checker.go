@@ -139,7 +139,7 @@ func (j judge) reportDegraded() (found bool) {
 			if worst == nil || j.excess(s) >= j.excess(worst)+farAbove {
 				worst = s
 			}
-		case min(before.all, after.all) < windowMax:
+		case min(before.all, after.all) < windowMax && after.suspicious(j.baseline.failures[scope{}]):
 			found = true
 			j.Vacuous(j.comparison(s) + ". These are too few to show whether the system has recovered: raise --rate, or begin the faults later")
 		}
