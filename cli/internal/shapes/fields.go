@@ -64,10 +64,7 @@ func (j *judgement) valueless() string {
 func (j *judgement) doubtValues() string {
 	why := j.valueless()
 	if why == "" {
-		isLinked := func(name string) bool {
-			return j.Choice.Checker == "causal-register" && (name == "position" || name == "link")
-		}
-		return j.tryFields(slices.DeleteFunc(j.valueCandidates(), isLinked), "value")
+		return j.tryFields(j.valueCandidates(), "value")
 	}
 	j.result = checker.Result{Checker: j.result.Checker, Why: why, Unchecked: slices.Concat(j.result.Unchecked, j.result.Checked)}
 	if advice := j.tryFields(j.valueCandidates(), "value"); advice != "" {
