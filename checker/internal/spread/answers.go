@@ -111,9 +111,9 @@ func (q Queries) silence(a answers) string {
 }
 
 // refused returns the reason for a vacuous verdict if h has Enough updates and none succeeded. Otherwise it
-// returns "".
+// returns "". Updates of unknown outcome count as successes if the results of queries change.
 func (q Queries) refused(h histories.History) string {
-	tried := 0
+	tried, anyUnknown := 0, false
 	for s := range h.Spans() {
 		if _, updates := q.roles(h, s.Begin); !updates || slices.Contains(checker.OwnOperations, h.F(s.Begin)) {
 			continue
@@ -122,11 +122,33 @@ func (q Queries) refused(h histories.History) string {
 			return ""
 		}
 		tried++
+		anyUnknown = anyUnknown || s.Outcome != histories.Fail
 	}
-	if tried < Enough {
+	if tried < Enough || anyUnknown && q.resultsChange(h) {
 		return ""
 	}
 	return refusal(tried)
+}
+
+// resultsChange reports whether two queries of one object returned different results. It leaves out
+// transactions, whose results differ by the keys that they name.
+func (q Queries) resultsChange(h histories.History) bool {
+	type query struct {
+		key int
+		f   string
+	}
+	results := map[query]string{}
+	for s := range h.Spans() {
+		if asks, _ := q.roles(h, s.Begin); !asks || s.Outcome != histories.OK || h.F(s.Begin) == "txn" {
+			continue
+		}
+		asked, result := query{h.KeyID(s.Begin), h.F(s.Begin)}, string(h.Value(s.End))
+		if earlier, repeated := results[asked]; repeated && earlier != result {
+			return true
+		}
+		results[asked] = result
+	}
+	return false
 }
 
 func refusal(tried int) string { return fmt.Sprintf("none of %d updates succeeded", tried) }
