@@ -13,10 +13,7 @@ import (
 // unrecovered tells which final requests a node did not serve, and when it last served one.
 func unrecovered(s *scene) []string {
 	asked := slices.DeleteFunc(slices.Clone(s.ops), func(i int) bool { return !s.h.Process(i).Client() })
-	if fact.WholeSystem.In(s.Facts) {
-		return []string{capital(s.reason())}
-	}
-	if len(asked) == 0 {
+	if len(asked) == 0 || fact.WholeSystem.In(s.Facts) {
 		return nil
 	}
 	first, last := s.begin(asked[0]), asked[len(asked)-1]

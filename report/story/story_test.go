@@ -20,6 +20,7 @@ import (
 	checkers "github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/canary"
 	"github.com/torture-harness/torture/internal/kinds"
 	_ "github.com/torture-harness/torture/internal/testgc"
 	"github.com/torture-harness/torture/nemesis"
@@ -157,6 +158,9 @@ func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) 
 		d.ScanArgs(t, "kind", &a.Kind)
 		d.MaybeScanArgs(t, "ops", &a.Ops)
 		return r, []checker.Anomaly{a}
+	}
+	if d.Cmd == "service" { // only runs have this checker
+		return r, canary.Checker(canary.Options{Patience: time.Second}).Check(t.Context(), r.History).Anomalies
 	}
 	if d.HasArg("rough") {
 		r.Simulated, r.Conditions = true, store.Conditions{Mean: time.Millisecond, Loss: 0.01, Skew: time.Second}
