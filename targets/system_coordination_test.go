@@ -13,10 +13,7 @@ func TestLastAcquiresFindTheLeader(t *testing.T) {
 		g, ctx := SystemWorkload("lock").CatchUp(p), gen.NewContext(1, p.Nodes, p.Clients, nil, nil)
 		g = g.Update(ctx, gen.Op{Type: histories.OK, F: "locked", Final: true})
 		acquired, acquires := map[string]bool{}, 0
-		for steps := 0; g != nil; steps++ {
-			if steps == 1000 {
-				t.Fatalf("leader %s: the final acquires do not end", leader)
-			}
+		for steps := 0; g != nil && steps < 1000; steps++ {
 			op, rest, at := g.Op(ctx)
 			if g = rest; op == nil {
 				ctx.Time = max(ctx.Time, at)
@@ -29,6 +26,10 @@ func TestLastAcquiresFindTheLeader(t *testing.T) {
 				acquires++
 			}
 			g = gen.Tell(gen.Tell(g, ctx, *op), ctx, done)
+		}
+		// Without a leader they go on until the run ends its final phase, since one may yet be elected.
+		if ended := g == nil; ended != (leader != "none") {
+			t.Errorf("leader %s: the final acquires have ended: %v", leader, ended)
 		}
 		if len(acquired) != want || acquires != want {
 			t.Errorf("leader %s: %d acquires of %d locks, want %d", leader, acquires, len(acquired), want)

@@ -14,7 +14,7 @@ import (
 // its end thus reuses an offset or skips a message, which proves the loss. Empty polls would not.
 func sweepRound(p Params, write string, done []gen.Op) gen.Generator {
 	s := sweepIn(done)
-	if (done[len(done)-1].Time - s.advanced).Duration() >= stallLimit(p) && !awaitsService(done) {
+	if (done[len(done)-1].Time-s.advanced).Duration() >= stallLimit(p) && !awaitsService(done) {
 		return nil
 	}
 	keys := slices.Sorted(maps.Keys(s.ends))
