@@ -30,6 +30,7 @@ var worldAware = map[string]struct {
 	"generated":       {1, "a report has only the manifest"},
 	"foreignClients":  {1, "a report has only the manifest"},
 	"simulatedClocks": {1, "a report has only the manifest"},
+	"originOf":        {1, "a history file has only the manifest"},
 	"away":            {1, "a report has only the manifest"},
 
 	// Here a name of a world is looked up.
