@@ -22,7 +22,7 @@ The first request is {"f":"hello",…}. Answer {}, or {"setup":true} to get one 
 Send each operation once, and never retry. Besides the answers above, every request may get:
   {"type":"fail","error":"…"}           it has not taken effect, and never will
   {"type":"fail","error":"not-leader"}  the same, from a healthy node that does not serve it
-  {"type":"fail","error":"gone"}        the same, since the table or queue exists no more
+  {"type":"fail","error":"object-gone"} the same, since the table or queue exists no more
   {"type":"info","error":"…"}           the outcome is unknown, as after a timeout
 With run --at, each run has keys of its own, whose numbers have 14 digits (SQL: BIGINT).
 `

@@ -68,7 +68,7 @@ const (
 	NotLeader NoEffect = "not-leader"
 	// Gone is the answer of a node that says that the object does not exist, although it was created:
 	// a table, a queue or a stream. If that lasts, the object counts as lost.
-	Gone NoEffect = "gone"
+	Gone NoEffect = "object-gone"
 )
 
 // ErrBroken marks a defect of the client itself. The run then has no verdict.

@@ -9,7 +9,9 @@ import (
 )
 
 // saysGone reports whether an error is system.Gone, alone or before a colon and the system's own words.
-func saysGone(err string) bool { return err == "gone" || strings.HasPrefix(err, "gone:") }
+func saysGone(err string) bool {
+	return err == "object-gone" || strings.HasPrefix(err, "object-gone:")
+}
 
 // objectsOf returns the keys of the objects that op i uses: its own key, or those of its steps. The
 // only object of a workload without keys is "".
@@ -32,7 +34,7 @@ func objectsOf(h histories.History, i int) (keys []string) {
 // A fate has what clients last heard of an object, as indices of completions.
 type fate struct {
 	served      int // its latest success
-	first, last int // the first and the latest final answer "gone" since then; 0: none
+	first, last int // the first and the latest final answer "object-gone" since then; 0: none
 }
 
 // lostObjects reports the objects that existed, that no node serves in the final phase, and that nodes

@@ -41,7 +41,7 @@ class Nats:
     def api(self, subject: str, body: Any) -> Any:
         answer, _ = self.call(subject, body)
         if answer.get("error", {}).get("description") == "stream not found":
-            raise Refused("gone: stream not found")
+            raise Refused("object-gone: stream not found")
         if "error" in answer and answer["error"]["description"] not in HARMLESS:
             raise OSError(answer["error"]["description"])
         return answer

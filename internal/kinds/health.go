@@ -14,7 +14,7 @@ var contract = []Kind{
 }
 
 var recovery = []Kind{
-	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client says so with the error `gone`."),
+	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client says so with the error `object-gone`."),
 	kind("no-recovery", "once the faults are over, every node must serve requests again within the recovery time"),
 }
 
