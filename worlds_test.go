@@ -34,10 +34,11 @@ var worldAware = map[string]struct {
 	"away":            {1, "a report has only the manifest"},
 
 	// Here a name of a world is looked up.
-	"app.choosePlace":  {1, "it reads --world"},
-	"app.huntTarget":   {1, "it reads --world"},
-	"Conductor.Trial":  {2, "it finds the place of an explored run"},
-	"Conductor.Replay": {2, "a replay may move to another world, and repeats only the faults of a real system"},
+	"app.choosePlace":   {1, "it reads --world"},
+	"runTarget":         {1, "it reads --world"},
+	"Spec.InContainers": {1, "it reads --world"},
+	"Conductor.Trial":   {2, "it finds the place of an explored run"},
+	"Conductor.Replay":  {2, "a replay may move to another world, and repeats only the faults of a real system"},
 
 	// These work on the declaration of a real system.
 	"Conductor.prepare": {1, "it gets the images"},
@@ -59,10 +60,9 @@ var worldAware = map[string]struct {
 	"app.perTarget":        {1, "the help lists real systems apart"},
 	"app.newRunTarget":     {1, "the examples for a real system name no planted bug"},
 	"app.newHuntTarget":    {1, "the examples for a real system name no planted bug"},
-	"app.addHuntFlags":     {1, "real systems have flags of their own"},
 	"targetHelp":           {1, "a real system has published defects instead of planted bugs"},
-	"app.addRunFlags":      {1, "real systems have flags of their own"},
-	"trialFlags.manifest":  {1, "real systems have other default faults"},
+	"Form.real":            {1, "real systems have flags of their own"},
+	"Spec.Manifest":        {1, "real systems have other default faults"},
 }
 
 // TestNoConditionsOnWorlds keeps new conditions on the kind of world out of the callers of worlds.

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/stranger/strangertest"
@@ -151,7 +152,7 @@ func TestAtTwice(t *testing.T) {
 	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	var all sync.WaitGroup // the runs mostly wait, so more go at once than t.Parallel allows
-	for part := range slices.Chunk(ownSystem().WorkloadNames(), 4) {
+	for part := range slices.Chunk(spec.OwnSystem().WorkloadNames(), 4) {
 		all.Go(func() {
 			for _, workload := range part {
 				t.Run(workload, func(t *testing.T) {

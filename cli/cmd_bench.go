@@ -15,6 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
@@ -54,8 +55,8 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 			if err := requirePositive(cmd, "run-limit"); err != nil {
 				return err
 			}
-			if b.Workers.Count > workersMax {
-				return fmt.Errorf("--workers %d: want at most %d", b.Workers.Count, workersMax)
+			if b.Workers.Count > spec.WorkersMax {
+				return fmt.Errorf("--workers %d: want at most %d", b.Workers.Count, spec.WorkersMax)
 			}
 			if b.Latency != "" && !slices.Contains(run.Latencies, b.Latency) {
 				return fmt.Errorf("--latency %s: want one of %s", b.Latency, strings.Join(run.Latencies, ", "))
@@ -92,8 +93,8 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "run every measure of every target")
-	cmd.Flags().StringVar(&world, "world", run.Simulator().Name, "where nodes run: "+strings.Join(a.worlds(), ", "))
-	complete(cmd, "world", a.worlds()...)
+	cmd.Flags().StringVar(&world, "world", run.Simulator().Name, "where nodes run: "+strings.Join(spec.Worlds(), ", "))
+	complete(cmd, "world", spec.Worlds()...)
 	cmd.Flags().StringVar(&b.Latency, "latency", "", "latency between three regions of nodes, unless the measure sets it: "+strings.Join(run.Latencies, ", "))
 	complete(cmd, "latency", run.Latencies...)
 	cmd.Flags().Uint64Var(&b.Seed, "seed", 1, "seed of the runs")

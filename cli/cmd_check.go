@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/shapes"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -220,4 +221,17 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 		fmt.Fprintln(a.stdout, "report  none: pass --report DIR for a page with the timeline and drawings")
 	}
 	return errorOf(o.Result.Verdict)
+}
+
+// judgeProgram returns the program that the flag --judge of check names, or nil.
+func judgeProgram(cmd *cobra.Command, command string) (*system.Program, error) {
+	if err := spec.CheckCommand("judge", command); err != nil && cmd.Flags().Changed("judge") {
+		return nil, err
+	}
+	for _, name := range []string{"checker", "option", "model", "lattice"} {
+		if command != "" && cmd.Flags().Changed(name) {
+			return nil, fmt.Errorf("--judge and --%s: a file has one checker. Check it once with each flag", name)
+		}
+	}
+	return realsystem.Program(command)
 }

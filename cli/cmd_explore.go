@@ -15,6 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -77,7 +78,7 @@ type exploreFlags struct {
 	explore.Options
 	gigabytes uint16
 	given     map[string]*bool // by the usual name of each flag: the user has set it
-	own       trialFlags       // only for the flags of the target
+	own       targetFlags
 }
 
 func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
@@ -94,7 +95,7 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 		cmd.Long = err.Error() + ".\n\n" + cmd.Long
 	}
 	fs, usual := pflag.NewFlagSet("", pflag.ContinueOnError), explore.Defaults(t, "", nil)
-	fs.StringVar(&f.Workload, "workload", "", "what clients do: "+cmp.Or(join(t.ExplorableWorkloads()), "none can be explored")+workloadDefault)
+	fs.StringVar(&f.Workload, "workload", "", "what clients do: "+cmp.Or(join(t.ExplorableWorkloads()), "none can be explored")+spec.WorkloadDefault)
 	fs.StringVar(&f.Bug, "bug", "", "plant a bug: "+cmp.Or(strings.Join(t.BugNames(), ", "), "none is known"))
 	fs.IntVar(&f.Nodes, "nodes", usual.Nodes, fmt.Sprintf("number of nodes, at most %d", explore.NodesMax))
 	fs.IntVar(&f.Ops, "ops", usual.Ops, "largest number of operations, besides the final ones")
@@ -107,12 +108,12 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	fs.IntVar(&f.Depth, "depth", 0, "end after executions of this many events; unlike --for, this gives the same output each time (default: none)")
 	fs.Uint16Var(&f.gigabytes, "memory", uint16(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
 	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
-	help.General(fs.Lookup("workload"), generalWorkload)
-	help.General(fs.Lookup("bug"), generalBug)
+	help.General(fs.Lookup("workload"), spec.GeneralWorkload)
+	help.General(fs.Lookup("bug"), spec.GeneralBug)
 	help.General(fs.Lookup("nodes"), fs.Lookup("nodes").Usage+" (default 3, or the target's smallest cluster)")
 	fs.VisitAll(func(flag *pflag.Flag) {
 		added := *flag
-		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return spelled(own).Name == flag.Name }) {
+		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return spec.Spelled(own).Name == flag.Name }) {
 			added.Name = "explore-" + flag.Name // a flag of the target has the same name in all commands
 		}
 		cmd.Flags().AddFlag(&added)
@@ -121,7 +122,7 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 	complete(cmd, "bug", t.BugNames()...)
 	complete(cmd, "workload", t.ExplorableWorkloads()...)
 	a.addJobFlags(cmd, &t)
-	a.addTargetFlags(cmd, t, &f.own)
+	f.own = a.addTargetFlags(cmd, t)
 	groupExploreFlags(cmd, t)
 	return cmd
 }
@@ -129,7 +130,7 @@ func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
 // options returns the options of the search. The bug and the target's flags decide the bounds that
 // the user has not given.
 func (f *exploreFlags) options(t targets.Target) explore.Options {
-	o, usual := f.Options, explore.Defaults(t, f.Bug, f.own.givenFlags(t))
+	o, usual := f.Options, explore.Defaults(t, f.Bug, t.Stored(f.own.given()))
 	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes)<<30
 	o.Forbidden = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Forbidden, o.Until))))
 	if !*f.given["nodes"] {
@@ -155,7 +156,7 @@ func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) 
 	if err := o.Check(t); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, when(t.Spelled(changedFlags(t, o))), o.Bounds)
+	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, spec.When(t.Spelled(changedFlags(t, o))), o.Bounds)
 	if b, _ := t.Bug(o.Bug); b.Explored.Beyond != "" {
 		a.warn("note: a search hardly finds this bug, since %s. %s hunt finds it", b.Explored.Beyond, a.torture())
 	}

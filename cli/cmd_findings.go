@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/targets"
 )
@@ -56,13 +57,13 @@ appears. torture reproduce NAME runs one.`,
 					workload += ", judged as " + f.Model
 				}
 				for _, row := range [][2]string{
-					{"system", f.System + " " + f.Version + when(f.Flags)},
+					{"system", f.System + " " + f.Version + spec.When(f.Flags)},
 					{"source", f.Source},
 					{"workload", workload},
 					{"faults", cmp.Or(join(f.Under), "none")},
 					{"anomaly", join(f.Anomalies)},
 					{"frequency", fmt.Sprintf("%d of %s", f.Seen, plural.Count(f.Runs, "run"))},
-					{"control", "valid" + when(f.Control)},
+					{"control", "valid" + spec.When(f.Control)},
 				} {
 					fmt.Fprintf(a.stdout, "  %-10s %s\n", row[0], row[1])
 				}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
@@ -53,8 +54,8 @@ A target has a line for each set of flags with which its promises differ.
 			if err := requirePositive(cmd, "seeds", "workers", "run-limit"); err != nil {
 				return err
 			}
-			if workers > workersMax {
-				return fmt.Errorf("--workers %d: want at most %d", workers, workersMax)
+			if workers > spec.WorkersMax {
+				return fmt.Errorf("--workers %d: want at most %d", workers, spec.WorkersMax)
 			}
 			if m.Latency != "" && !slices.Contains(run.Latencies, m.Latency) {
 				return fmt.Errorf("--latency %s: want one of %s", m.Latency, strings.Join(run.Latencies, ", "))
@@ -91,7 +92,7 @@ A target has a line for each set of flags with which its promises differ.
 	}
 	cmd.Flags().StringSliceVar(&m.Needs, "need", nil, "comma-separated questions that a target must answer with yes, such as linearizable,minority-answers")
 	cmd.Flags().StringVar(&faults, "nemesis", "all", "comma-separated faults, or none")
-	cmd.Flags().StringVar(&m.Latency, "latency", "", latencyUsage)
+	cmd.Flags().StringVar(&m.Latency, "latency", "", spec.LatencyUsage)
 	cmd.Flags().Uint64Var(&m.Seed, "seed", 1, "first seed of each target and fault")
 	cmd.Flags().IntVar(&m.Seeds, "seeds", 5, "number of seeds for each target and fault")
 	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)

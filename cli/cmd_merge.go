@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/site"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
 )
@@ -36,8 +37,8 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 			"hunt TARGET --seeds 4 --shard 2/2 --store shards/2",
 			"merge shards --junit junit.xml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			switch err := checkOn(cmd, on); {
-			case err != nil:
+			switch err := spec.CheckOn(on); {
+			case err != nil && cmd.Flags().Changed("on"):
 				return err
 			case on != "" && page != "":
 				return errors.New("--html: a hunt on Kubernetes gets its page in the store. Leave the flag out")
@@ -59,7 +60,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 		},
 	}
 	cmd.Flags().StringVar(&on, "on", "", "kubernetes: first collect the shards of a hunt in your cluster")
-	complete(cmd, "on", onKubernetes)
+	complete(cmd, "on", spec.OnKubernetes)
 	cmd.Flags().StringVar(&page, "html", "", "write a page with the finds, and links to their runs, to this file")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)

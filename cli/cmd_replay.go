@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -44,8 +45,8 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 			if times < 1 {
 				return fmt.Errorf("--times %d: want 1 or more", times)
 			}
-			if world != "" && !slices.Contains(a.worlds(), world) {
-				return fmt.Errorf("--world %s: want %s", world, strings.Join(a.worlds(), " or "))
+			if world != "" && !slices.Contains(spec.Worlds(), world) {
+				return fmt.Errorf("--world %s: want %s", world, strings.Join(spec.Worlds(), " or "))
 			}
 			c := a.conductor()
 			replay, err := c.Replay(args[0], world)
@@ -96,7 +97,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 	a.addLimitFlags(cmd)
 	a.addContainerFlags(cmd)
 	cmd.Flags().StringVar(&world, "world", "", "where nodes run: sim or docker (default: the world of the run)")
-	complete(cmd, "world", a.worlds()...)
+	complete(cmd, "world", spec.Worlds()...)
 	cmd.Flags().IntVar(&times, "times", 1, "number of replays")
 	help.Group(cmd, "Main flags", "world times")
 	help.Group(cmd, "Containers and input", containerFlagNames+" "+limitFlags)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/plural"
@@ -100,7 +101,7 @@ func (a *app) reproduce(ctx context.Context, f finding, times int) (reproduction
 		if r.Runs = append(r.Runs, tried); !tried.Seen && times == 0 {
 			continue
 		}
-		control, err := a.attempt(ctx, f, "control"+when(f.Control), f.manifest(seed, f.Control))
+		control, err := a.attempt(ctx, f, "control"+spec.When(f.Control), f.manifest(seed, f.Control))
 		if r.Controls = append(r.Controls, control); err != nil || times == 0 {
 			return r, err
 		}

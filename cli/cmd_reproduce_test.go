@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/run"
 	systems "github.com/torture-harness/torture/systems/all"
@@ -37,7 +38,7 @@ func TestFindingsCanRun(t *testing.T) {
 	for _, f := range all {
 		for _, changed := range []map[string]string{nil, f.Control} {
 			if _, err := run.NewTrial(f.target, f.manifest(1, changed), nil, containers.Options{}.Place()); err != nil {
-				t.Errorf("%s%s: %v", f.ID, when(changed), err)
+				t.Errorf("%s%s: %v", f.ID, spec.When(changed), err)
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -52,8 +53,8 @@ listed as beyond, with the reason, and do not make selftest invalid.` + exitStat
 			"selftest TARGET --explore"),
 		ValidArgs: a.targets.Names(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if workers > workersMax {
-				return fmt.Errorf("--workers %d: want at most %d", workers, workersMax)
+			if workers > spec.WorkersMax {
+				return fmt.Errorf("--workers %d: want at most %d", workers, spec.WorkersMax)
 			}
 			if within < 0 {
 				return fmt.Errorf("--within %d: want 0 or more. Bugs that may need more seeds than this number are left out; 0 tests all bugs", within)

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
@@ -189,7 +189,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		if len(r.Plays) > 0 {
 			about += "; plays " + join(r.Plays)
 		}
-		about += when(t.Spelled(r.When))
+		about += spec.When(t.Spelled(r.When))
 		rows = append(rows, [2]string{r.Name, about})
 	}
 	section("ROLES (--aim)")
@@ -199,7 +199,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	section("WORKLOADS (--workload)")
 	fmt.Fprintln(out, "  So many operations must succeed in the whole run, and while each kind of fault is in force.")
 	for _, p := range t.Promises {
-		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(when(t.Spelled(p.When))+" "+under(p.Under, t.Offered())))})
+		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(spec.When(t.Spelled(p.When))+" "+under(p.Under, t.Offered())))})
 	}
 	section("PROMISES")
 	if slices.Contains(t.Offered(), nemesis.Disk) {
@@ -210,12 +210,12 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		fmt.Fprintf(out, "  Promises under power hold with --writeback %s. Those under disk hold for all its shapes.\n", join(models))
 	}
 	for _, s := range t.Serves {
-		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(when(t.Spelled(s.When)))})
+		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(spec.When(t.Spelled(s.When)))})
 	}
 	section("SERVED WHILE OTHER NODES ARE OUT OF SERVICE")
 	for _, p := range t.Permits {
 		doc := p.Doc
-		if only := strings.TrimLeft(when(t.Spelled(p.When))+after(p.Under), " ,"); only != "" {
+		if only := strings.TrimLeft(spec.When(t.Spelled(p.When))+after(p.Under), " ,"); only != "" {
 			doc += " Only " + only + "."
 		}
 		rows = append(rows, [2]string{p.Anomaly, doc})
@@ -231,7 +231,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	}
 	section("FINDINGS (" + a.torture() + " reproduce)")
 	for _, f := range t.Flags {
-		f = spelled(f)
+		f = spec.Spelled(f)
 		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s)", f.Doc, f.Takes(), f.Default)})
 	}
 	section("FLAGS")
@@ -292,19 +292,6 @@ func after(faults []nemesis.Kind) string {
 		return ""
 	}
 	return ", after a fault of " + join(faults)
-}
-
-// when returns " with --reads index" for a guarantee that holds only with these flags,
-// and "" if flags is empty.
-func when(flags map[string]string) string {
-	if len(flags) == 0 {
-		return ""
-	}
-	s := " with"
-	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		s += fmt.Sprintf(" --%s %s", name, flags[name])
-	}
-	return s
 }
 
 // texts returns list as strings.

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system/program"
@@ -54,9 +55,9 @@ must write, for one workload of your own system, or for all. With the name of a
 shipped system it prints that system's workloads.` + seeAlso("own-system"),
 		Example:   examples(a.sample(), "workloads", "workloads register"),
 		Args:      cobra.MaximumNArgs(1),
-		ValidArgs: append(ownSystem().WorkloadNames(), a.systems.Names()...),
+		ValidArgs: append(spec.OwnSystem().WorkloadNames(), a.systems.Names()...),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			views := viewProtocols(ownSystem())
+			views := viewProtocols(spec.OwnSystem())
 			if len(args) > 0 {
 				views = slices.DeleteFunc(views, func(v protocolView) bool { return v.Name != args[0] })
 				if t, err := a.systems.Named(args[0]); err == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/kube"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -78,7 +79,7 @@ func (a *app) mergeOnKubernetes(ctx context.Context, name string) error {
 	for _, h := range all {
 		if h.Name == name || name == "" && len(all) == 1 {
 			a.warn("collecting the Job %s in %s: %s", h.Name, cluster, h.Command)
-			return a.collect(end, cluster, h, following{heartbeat: defaultHeartbeat})
+			return a.collect(end, cluster, h, following{heartbeat: spec.HeartbeatDefault})
 		}
 		lines = append(lines, report.Plain(h.Name+"  "+h.Command, 400))
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/run"
 )
@@ -21,9 +22,6 @@ func (a *app) addContainerFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&a.containers.Binary, "binary", "", "torture for linux, to run in the containers (default: this program, or a build of its source)")
 }
 
-// worlds returns the names of the worlds, as --world takes them.
-func (a *app) worlds() []string { return []string{run.Simulator().Name, containers.Name} }
-
 // choosePlace returns the world that --world names. For auto it returns containers if an
 // engine answers and has the image, else the simulator, and the reason in one line. For
 // docker it fails if the engine cannot run containers.
@@ -34,13 +32,13 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 	switch asked {
 	case run.Simulator().Name:
 		return run.Simulator(), "", nil
-	case engine.Name, auto:
+	case engine.Name, spec.Auto:
 	default:
-		return place, "", fmt.Errorf("--world %s: want %s, %s or %s", asked, auto, run.Simulator().Name, engine.Name)
+		return place, "", fmt.Errorf("--world %s: want %s, %s or %s", asked, spec.Auto, run.Simulator().Name, engine.Name)
 	}
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
-	if asked == auto {
+	if asked == spec.Auto {
 		err = containers.AnswersSoon(ctx)
 	}
 	if err == nil {
@@ -49,13 +47,10 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 	switch {
 	case ctx.Err() != nil:
 		return place, "", verdictError(checker.Unknown)
-	case err == nil && asked == auto:
+	case err == nil && asked == spec.Auto:
 		return engine, why, nil
-	case asked == auto:
+	case asked == spec.Auto:
 		return run.Simulator(), strings.Join(strings.Fields(err.Error()), " "), nil
 	}
 	return engine, "", failed(err)
 }
-
-// auto is the value of --world that leaves the choice to choosePlace.
-const auto = "auto"

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	checkers "github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/short"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -194,7 +195,7 @@ func TestPagesAreWhole(t *testing.T) {
 	}
 	for _, target := range all.Targets() {
 		for _, f := range target.Flags {
-			lacks("targets.md", "`--"+spelled(f).Name+"`")
+			lacks("targets.md", "`--"+spec.Spelled(f).Name+"`")
 		}
 		for _, b := range target.Bugs {
 			found := "`" + strings.Join(b.Anomalies, "`, `") + "`"

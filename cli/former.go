@@ -1,7 +1,5 @@
 package cli
 
-// Command lines of earlier releases keep working. This file translates them.
-
 import (
 	"fmt"
 	"os"
@@ -11,8 +9,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
+
+// Command lines of earlier releases keep working. This file translates them.
 
 // renamed makes flags accept the flag name by its former name too. Help,
 // completion and messages show only the present name.
@@ -43,7 +44,7 @@ func (a *app) acceptFormerName(cmd *cobra.Command, t targets.Target, former targ
 		hidden.Hidden, hidden.NoOptDefVal = true, own.NoOptDefVal
 		return
 	}
-	path.Value = sharedFlag{path.Value, set}
+	path.Value = &sharedFlag{Value: path.Value, setEnum: set}
 	earlier := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if earlier != nil {
@@ -95,7 +96,7 @@ func joinSwitches(args []string, of targets.Catalogue) []string {
 	for _, t := range of {
 		for _, flag := range t.Flags {
 			if flag.Type == "bool" {
-				switches = append(switches, "--"+flag.Name, "--"+spelled(flag).Name)
+				switches = append(switches, "--"+flag.Name, "--"+spec.Spelled(flag).Name)
 			}
 		}
 	}

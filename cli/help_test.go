@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
@@ -132,8 +133,8 @@ func TestHelpOfInstalledProgram(t *testing.T) {
 
 func TestHelpOfRunHasTheDefaultsOfAnOwnSystem(t *testing.T) {
 	page := strings.Join(strings.Fields(do(t, "run", "--help", "--verbose").out), " ")
-	timeout := ownSystem().Timeout(node.Options{})
-	for _, want := range []string{"default " + timeout.String() + " for real systems and your own", "for your own system " + ownFaults} {
+	timeout := spec.OwnSystem().Timeout(node.Options{})
+	for _, want := range []string{"default " + timeout.String() + " for real systems and your own", "for your own system " + spec.OwnFaults} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the help lacks %q:\n%s", want, page)
 		}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -143,15 +142,5 @@ func TestWrongUsesOfHunts(t *testing.T) {
 		"merge missing":                          "missing: no such file",
 	} {
 		do(t, strings.Fields(line)...).want(t, exitUsage, want)
-	}
-}
-
-func TestRunsGetTheFlagsOfTheirHunt(t *testing.T) {
-	a := &app{}
-	cmd, _, _ := newTopLevel(a).Find([]string{"hunt"})
-	hunt := strings.Fields("--store hunt -v hunt --image store --seeds 9 --json --client hunt --for=1h --keep-going --env A=--first --nemesis all --junit x -- serve --for 2")
-	want := strings.Fields("run --store hunt --image store --client hunt --env A=--first --world docker --nemesis kill --swarm --seed 7 --json -- serve --for 2")
-	if got := runArgs(cmd, hunt, "kill", true)(7, "--json"); !slices.Equal(got, want) {
-		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }

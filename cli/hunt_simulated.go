@@ -8,11 +8,10 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -24,35 +23,35 @@ import (
 )
 
 // huntSimulated hunts in the simulator, with a worker process for each core.
-func (a *app) huntSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags, settings hunts.Settings) error {
-	base, tr, err := a.planSimulated(cmd, t, f)
+func (a *app) huntSimulated(ctx context.Context, t targets.Target, s spec.Spec, settings hunts.Settings) error {
+	base, tr, note, err := a.planSimulated(t, s)
 	if err != nil {
 		return err
 	}
 	a.noteBudget(base.Budget, run.Largest(t, base))
 	settings.Guarantees = jobfiles.Guarantees(tr)
-	recorder, err := a.beginHunt(settings, f.shard)
+	recorder, err := a.beginHunt(settings, s.Search.Shard)
 	if err != nil {
 		return err
 	}
-	ctx, stop := a.process.NotifyContext(cmd.Context())
+	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
 
-	h, workers := &f.hunt, cmp.Or(f.workers, runtime.NumCPU())
+	h, workers := newHunt(s.Search, settings.Known), cmp.Or(s.Search.Workers, runtime.NumCPU())
 	h.Target, h.Base, h.Workers, h.Judged, h.Longer = t, base, huntWorkers(workers), recorder.Judged, "raise --seed-limit"
-	keeper := a.keeperOf(f)
+	keeper := a.keeperOf(h, s)
 	h.Keep = func(s *hunt.Seed) {
 		terminal.Redraw(a.stderr, "")
 		keeper.Keep(ctx, s)
 	}
-	h.Beat, h.Each = f.heartbeat, func(t *hunt.Tally) { fmt.Fprintln(a.stderr, progressText(t, h.Limit)) }
+	h.Beat, h.Each = s.Search.Heartbeat, func(t *hunt.Tally) { fmt.Fprintln(a.stderr, progressText(t, h.Limit)) }
 	if terminal.Is(a.stderr) && !a.json {
 		h.Beat, h.Each = 200*time.Millisecond, func(t *hunt.Tally) { terminal.Redraw(a.stderr, shortProgress(t, h.Limit)) }
 	}
-	if f.note != "" {
-		fmt.Fprintln(a.stderr, f.note)
+	if note != "" {
+		fmt.Fprintln(a.stderr, note)
 	}
-	fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s, %s\n", t.Name, f.seedsText(), plural.Count(workers, "worker"))
+	fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s, %s\n", t.Name, s.Search.SeedsText(), plural.Count(workers, "worker"))
 	tally, err := h.Run(ctx)
 	terminal.Redraw(a.stderr, "")
 	if err != nil {
@@ -62,58 +61,51 @@ func (a *app) huntSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags, 
 		tally.Run = k.Run
 		recorder.Kept(k.Run.Manifest.Seed, k.Run.Run)
 	}
-	a.keepKnown(ctx, f, recorder)
+	a.keepKnown(ctx, h, s, recorder)
 	result, unsaved := recorder.End(tally, hunts.Coverage{})
 	if !a.json {
 		a.printSums(result)
 	}
-	if !f.noShrink && a.shrinkFound(ctx, tally, keeper.First) {
+	if !s.Search.NoShrink && a.shrinkFound(ctx, tally, keeper.First) {
 		_, unsaved = recorder.End(tally, hunts.Coverage{})
 	}
-	if f.shard.Of == 0 { // merge writes the page of shards
+	if s.Search.Shard.Of == 0 { // merge writes the page of shards
 		a.writeHuntPage(recorder.Dir(), result)
 	}
 	return errors.Join(failed(unsaved), a.printHunt(result, true))
 }
 
 // planSimulated returns the settings that all seeds of a simulated hunt have, and their trial.
-func (a *app) planSimulated(cmd *cobra.Command, t targets.Target, f *huntFlags) (base store.Manifest, tr *run.Trial, err error) {
-	if f.m.Triggers != nil {
-		return base, nil, errors.New("--trigger: a hunt has triggers only in containers. Pass --world docker, or leave it out")
+func (a *app) planSimulated(t targets.Target, s spec.Spec) (base store.Manifest, tr *run.Trial, note string, err error) {
+	if s.Base.Triggers != nil {
+		return base, nil, "", errors.New("--trigger: a hunt has triggers only in containers. Pass --world docker, or leave it out")
 	}
-	if base, err = f.manifest(cmd, t, run.Simulator()); err != nil {
-		return base, nil, err
+	if base, note, err = s.Manifest(t, run.Simulator()); err != nil {
+		return base, nil, "", err
 	}
 	tr, err = a.conductor().Trial(t, base, nil)
-	return base, tr, err
+	return base, tr, note, err
 }
 
 // keeperOf returns a Keeper for the seeds of a simulated hunt, and sets the commands that repeat them.
-func (a *app) keeperOf(f *huntFlags) *hunt.Keeper {
-	h := &f.hunt
-	swarm, steady := " --swarm", ""
-	if h.Steady {
-		swarm, steady = "", " --steady"
-	}
-	h.Again = func(seed uint64) string {
-		return fmt.Sprintf("%s run %s%s --world sim%s --seed %d", a.torture(), h.Target.Name, f.commandLine(), swarm, seed)
-	}
+func (a *app) keeperOf(h *hunt.Hunt, s spec.Spec) *hunt.Keeper {
+	h.Again = func(seed uint64) string { return a.torture() + " " + s.OfSeed(seed).String() }
 	return &hunt.Keeper{Target: h.Target, Conductor: a.conductor(), Start: startWorker, Lost: func(s hunt.Seed, why error) {
 		printError(a.stderr, fmt.Sprintf("torture: seed %d: the run could not be kept: ", s.Seed), why)
 		fmt.Fprintf(a.stderr, "repeat  %s\n", h.Again(s.Seed))
 	}, Twice: func(seed uint64) string {
-		return fmt.Sprintf("%s hunt %s%s%s --first %d --seeds 1 --twice 1", a.torture(), h.Target.Name, f.commandLine(), steady, seed)
+		return a.torture() + " " + s.Twice(seed).String()
 	}}
 }
 
 // keepKnown keeps one run of each known group that has none.
-func (a *app) keepKnown(ctx context.Context, f *huntFlags, recorder *hunts.Recorder) {
-	keeper := a.keeperOf(f)
+func (a *app) keepKnown(ctx context.Context, h *hunt.Hunt, s spec.Spec, recorder *hunts.Recorder) {
+	keeper := a.keeperOf(h, s)
 	keeper.Apart = true // a node may get stuck
 	kept := map[uint64]bool{}
 	for _, g := range recorder.Groups() {
 		if g.Known && g.Run == "" && !kept[g.Seed] && ctx.Err() == nil {
-			s := hunt.Seed{Seed: g.Seed, Manifest: f.hunt.Manifest(g.Seed)}
+			s := hunt.Seed{Seed: g.Seed, Manifest: h.Manifest(g.Seed)}
 			keeper.Keep(ctx, &s)
 			recorder.Kept(s.Seed, s.Run)
 			kept[s.Seed] = true

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
@@ -45,10 +45,15 @@ func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command
 		Class: cmd.Name(), Program: a.torture(), Args: a.args, Checks: cmd.Name() == "check",
 	}
 	if t != nil {
-		c.Class = classOf(cmd.Flags(), *t)
+		c.Class = classOf(*t, func(name string) string {
+			if f := cmd.Flags().Lookup(name); f != nil && f.Changed {
+				return f.Value.String()
+			}
+			return ""
+		})
 	}
 	for _, name := range []string{"world", "seed"} {
-		if f := cmd.Flags().Lookup(name); f != nil && (!f.Changed || f.Value.String() == auto) {
+		if f := cmd.Flags().Lookup(name); f != nil && (!f.Changed || f.Value.String() == spec.Auto) {
 			c.Chooses = append(c.Chooses, name)
 		}
 	}
@@ -59,21 +64,16 @@ func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command
 // "raft.register[reads=lease]". It consists of the target, the workload, and those of
 // --bug, --world and the target's own flags that the user gave. Settings drawn from a
 // seed are left out, so that the class is the same every night.
-func classOf(fs *pflag.FlagSet, t targets.Target) string {
-	text := func(name string) string {
-		if f := fs.Lookup(name); f != nil && f.Changed {
-			return f.Value.String()
-		}
-		return ""
-	}
+// text returns the value of a flag, or "" if it is not given.
+func classOf(t targets.Target, text func(name string) string) string {
 	names, values := []string{"bug", "world"}, map[string]string{"bug": text("bug"), "world": text("world")}
 	for _, f := range t.Flags {
-		names, values[spelled(f).Name] = append(names, f.Name), text(spelled(f).Name)
+		names, values[spec.Spelled(f).Name] = append(names, f.Name), text(spec.Spelled(f).Name)
 	}
 	values = t.Stored(values) // a renamed flag does not rename the class
 	var given []string
 	for _, name := range names {
-		if value := values[name]; value != "" && value != auto {
+		if value := values[name]; value != "" && value != spec.Auto {
 			given = append(given, name+"="+strings.ReplaceAll(value, ".", "_")) // a dot would end Jenkins' package
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -58,27 +59,7 @@ func targetHelp(command string, t targets.Target, topics ...string) string {
 func ownFlags(t targets.Target) string {
 	var names []string
 	for _, f := range t.Flags {
-		names = append(names, spelled(f).Name)
+		names = append(names, spec.Spelled(f).Name)
 	}
 	return strings.Join(names, " ")
-}
-
-// hasOwnFlag reports whether t has a flag with one of these names, which are between spaces.
-func hasOwnFlag(t targets.Target, names string) bool {
-	return slices.ContainsFunc(strings.Fields(ownFlags(t)), func(own string) bool { return slices.Contains(strings.Fields(names), own) })
-}
-
-// groupTrialFlags arranges the help of run or hunt. main are the flags that a new user needs
-// first, and search those that control a hunt. t is the zero Target for the command itself.
-func groupTrialFlags(cmd *cobra.Command, t targets.Target, main, search string) {
-	help.Group(cmd, "Main flags", main)
-	help.Group(cmd, "Flags of "+t.Name, ownFlags(t))
-	help.Group(cmd, "Search", search)
-	help.Group(cmd, "Faults", "nemesis=KINDS aim=VICTIMS trigger=[KINDS=]EVENT budget=NODES interval schedule=FILE writeback=MODE")
-	help.Group(cmd, "Load and timing", "clients rate read-share keys latency timeout recovery quiet-time service-time sync-time")
-	help.Group(cmd, "Containers", "compose=FILE client=COMMAND client-in=SERVICE image=REF treat=NAME=KIND,… port=[NAME=]PORT,… alive=[NAME=]PATH data=[NAME=]DIR fatal-log=REGEXP env=NAME=VALUE cpus publish=ADDRESS binary=FILE")
-	help.Group(cmd, "Your own system", "at=HOST:PORT,… generator=COMMAND judge=COMMAND")
-	help.Group(cmd, "Input and output", jobFlags+" store=DIR json verbose "+limitFlags)
-	help.Rare(cmd, podFlags+" max-ratio max-record binary publish heartbeat twice sync-time service-time cpus quiet-time writeback recovery seed-limit steady "+
-		"verbose env data alive fatal-log timeout keys interval read-share summary schedule trigger budget swarm latency rate clients client-in no-shrink")
 }

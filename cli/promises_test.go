@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/containers"
@@ -38,10 +39,10 @@ func TestNewFaultsAreNamedOrDeclared(t *testing.T) {
 	if all := place.Promised(target, store.Manifest{}); !slices.Contains(all, nemesis.Disk) || slices.Contains(all, nemesis.Clock) {
 		t.Errorf("with survives, all is %v", all)
 	}
-	if added := declaredFaults(target, s); !slices.Equal(slices.Sorted(slices.Values(added)), []string{"disk", "power"}) {
+	if added := spec.DeclaredFaults(target, s); !slices.Equal(slices.Sorted(slices.Values(added)), []string{"disk", "power"}) {
 		t.Errorf("survives adds %v to the default", added)
 	}
-	if added := declaredFaults(targets.OfSystem(own()), own()); added != nil {
+	if added := spec.DeclaredFaults(targets.OfSystem(own()), own()); added != nil {
 		t.Errorf("a file without survives adds %v to the default", added)
 	}
 }

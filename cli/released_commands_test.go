@@ -88,7 +88,7 @@ func TestReleasedFlags(t *testing.T) {
 		}
 		for _, name := range flags {
 			if cmd.Flag(name) == nil {
-				t.Errorf("%s has lost --%s: keep it with renamed, in former.go", command, name)
+				t.Errorf("%s has lost --%s: keep it as Former in the table of package spec, or with renamed", command, name)
 			}
 		}
 	}

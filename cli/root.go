@@ -38,6 +38,9 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
+// storeDefault is the default of --store.
+const storeDefault = "runs"
+
 // app holds the state that all commands share.
 type app struct {
 	stdout, stderr io.Writer
@@ -154,7 +157,7 @@ Easily confused:
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		fmt.Fprint(cmd.OutOrStdout(), help.Page(cmd, cmp.Or(a.installed, a.torture()), a.verbose))
 	})
-	root.PersistentFlags().StringVar(&a.store, "store", "runs", "folder of the recorded runs")
+	root.PersistentFlags().StringVar(&a.store, "store", storeDefault, "folder of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -88,7 +89,7 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 func (a *app) ownerOfFlag(cmd *cobra.Command, name string) string {
 	var sameTarget, commands, owners []string
 	for _, t := range a.catalogue() {
-		if slices.ContainsFunc(t.Flags, func(f targets.Flag) bool { return spelled(f).Name == name }) {
+		if slices.ContainsFunc(t.Flags, func(f targets.Flag) bool { return spec.Spelled(f).Name == name }) {
 			owners = append(owners, t.Name)
 		}
 	}

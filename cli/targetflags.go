@@ -1,42 +1,43 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
+// targetFlags are the flags that only one target has. Their values are of type targetFlag.
+type targetFlags []*pflag.Flag
+
 // addTargetFlags adds the flags that only t has to cmd, whose other flags must already be there.
-func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target, f *trialFlags) {
+func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added targetFlags) {
 	fs := cmd.Flags()
 	for _, stored := range t.Flags {
-		flag := spelled(stored)
+		flag := spec.Spelled(stored)
 		own := &pflag.Flag{Name: flag.Name, Usage: targetFlagUsage(flag), Value: &targetFlag{flag, flag.Default}, DefValue: flag.Default}
 		if flag.Type == "bool" {
 			own.NoOptDefVal = "true"
 		}
-		f.targetFlags = append(f.targetFlags, own)
+		added = append(added, own)
 		if stored.Renamed != nil {
 			a.acceptFormerName(cmd, t, stored, own)
 		}
 		if other := a.commandFlag(cmd, flag.Name); other != nil && flag.Type == "enum" {
 			other.Usage += fmt.Sprintf("; or %s (for a path of the same name, write ./%s)", own.Usage, flag.Values[len(flag.Values)-1])
-			other.Value = sharedFlag{other.Value, func(s string) error { return setFlag(own, s) }}
+			other.Value = &sharedFlag{Value: other.Value, setEnum: func(s string) error { return setFlag(own, s) }}
 			continue
 		}
 		fs.AddFlag(own)
 		help.General(own, "")
 		complete(cmd, flag.Name, flag.Values...)
 	}
-	f.all = append(f.all, f.targetFlags...)
-	slices.SortFunc(f.all, func(a, b *pflag.Flag) int { return cmp.Compare(a.Name, b.Name) })
+	return added
 }
 
 // targetFlagUsage returns the description of a target's flag, with the values that it takes.
@@ -52,18 +53,15 @@ func targetFlagUsage(f targets.Flag) string {
 	return fmt.Sprintf("%s; %s to %s", f.Doc, help.Short(f.Min), help.Short(f.Max))
 }
 
-// spelled returns a target's flag with the name and the values that users write.
-func spelled(f targets.Flag) targets.Flag { return *cmp.Or(f.Renamed, &f) }
-
-// givenFlags returns the target's own flags that the user has set, as run.json stores them.
-func (f *trialFlags) givenFlags(t targets.Target) map[string]string {
+// given returns the values of the flags that the user has set.
+func (flags targetFlags) given() map[string]string {
 	given := map[string]string{}
-	for _, flag := range f.targetFlags {
+	for _, flag := range flags {
 		if flag.Changed {
 			given[flag.Name] = flag.Value.String()
 		}
 	}
-	return t.Stored(given)
+	return given
 }
 
 // commandFlag returns the flag of cmd with this name, or nil. All commands share the flag
@@ -89,13 +87,23 @@ func setFlag(f *pflag.Flag, value string) error {
 type sharedFlag struct {
 	pflag.Value                    // the command's
 	setEnum     func(string) error // sets the target's; it fails for a value that the enum lacks
+	given       bool               // the command has got a value
 }
 
-func (f sharedFlag) Set(s string) error {
+func (f *sharedFlag) Set(s string) error {
 	if f.setEnum(s) == nil {
 		return nil
 	}
+	f.given = true
 	return f.Value.Set(s)
+}
+
+// givenToCommand reports whether f has got a value that is not for the target.
+func givenToCommand(f *pflag.Flag) bool {
+	if shared, ok := f.Value.(*sharedFlag); ok {
+		return shared.given
+	}
+	return f.Changed
 }
 
 // targetFlag is a flag that only one target has. It implements pflag.Value.

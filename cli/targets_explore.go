@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -23,7 +24,7 @@ func viewExploration(t targets.Target) explorationView {
 	e := t.Exploration
 	v := explorationView{Workloads: t.ExplorableWorkloads(), Limits: slices.Clone(e.Limits)}
 	for _, flags := range e.CommonClock {
-		v.Limits = append(v.Limits, fmt.Sprintf("Guarantees depend on time%s: all nodes share an exact clock, and none is paused.", when(flags)))
+		v.Limits = append(v.Limits, fmt.Sprintf("Guarantees depend on time%s: all nodes share an exact clock, and none is paused.", spec.When(flags)))
 	}
 	if len(t.Admin) > 0 {
 		var names []string

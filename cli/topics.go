@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/generators/synth"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -182,7 +183,7 @@ Nodes are called n1, n2, and so on. Each has its name in TORTURE_NODE, and all i
 --client-in SERVICE or IMAGE, it runs in a container in which the nodes' names resolve. The
 program reads a JSON request from each line of stdin, and prints a JSON answer as a line. torture
 workloads shows these lines. --workload selects one of these, by default the first:
-`+help.List(ownSystem().WorkloadNames())+`
+`+help.List(spec.OwnSystem().WorkloadNames())+`
 
 --model names a weaker guarantee for register, such as causal; each client is then a session. For
 transactions, pass --workload list-append, and their isolation as --model. See torture help models.
@@ -198,7 +199,7 @@ that changes nothing, each "next" with an operation or null, and "final" with a 
   {"kind":"double-booking","why":"seat 3 was sold twice","ops":[5,9]}
   {"verdict":"invalid"}, or {"verdict":"valid","checked":["no seat is sold twice"]}
 
-The flags of every target apply, with the defaults --nemesis `+ownFaults+` and --timeout 2s.
+The flags of every target apply, with the defaults --nemesis `+spec.OwnFaults+` and --timeout 2s.
 The fault power needs a data directory. --writeback says which unsynced writes survive it:
 
 `+help.Table(

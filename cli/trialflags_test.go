@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
@@ -68,7 +69,7 @@ func TestShippedFlagsHaveOwnNames(t *testing.T) {
 			}
 			sub.InitDefaultHelpFlag()
 			for _, f := range target.Flags {
-				f = spelled(f)
+				f = spec.Spelled(f)
 				if compared++; sub.Flag(f.Name) != nil || slices.Contains(f.Values, "seed") {
 					t.Errorf("%s: --%s is also a flag of the command, or has the value seed", sub.CommandPath(), f.Name)
 				}

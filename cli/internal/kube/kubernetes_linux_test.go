@@ -246,7 +246,7 @@ func testPrintedJob(t *testing.T, s site) {
 	apply := s.inside(s.user, "kubectl", "apply", "--filename", "-")
 	apply.Stdin = &s.start(t, "hunt retry --seeds 9 --pods 2 --known known.txt --print-job"+onCluster).want(t, 0, "merge --on kubernetes").out
 	must(t, apply)
-	s.start(t, "merge --on kubernetes torture-other").want(t, 254, "hunt retry --seeds 9")
+	s.start(t, "merge --on kubernetes torture-other").want(t, 254, "hunt retry --known known.txt --seeds 9")
 	s.start(t, "merge --on kubernetes --junit junit.xml").want(t, 0, "VALID  2 shards", "9 seeds", "absent  lost")
 	if _, err := os.Stat(s.dir + "/junit.xml"); err != nil {
 		t.Error(err)

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
@@ -65,6 +66,15 @@ type Spec struct {
 	Shards  int      `json:"shards"`
 	Dir     string   `json:"dir"`   // working directory; "": ScratchDir
 	Store   string   `json:"store"` // absolute, or relative to Dir
+}
+
+// ShardArgs returns the command line of the shard with this index, which counts from 1.
+func (s Spec) ShardArgs(index int) []string {
+	runs := s.Store
+	if !path.IsAbs(runs) {
+		runs = "./" + runs // a bare word may be a value of the target's own --store
+	}
+	return shell.WithFlags(s.Args, "--shard", hunts.Shard{Index: index, Of: s.Shards}.String(), "--store", runs)
 }
 
 // A Bundle is the content of the pods' image, in a temporary directory.

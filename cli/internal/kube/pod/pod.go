@@ -16,7 +16,6 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/shell"
 )
 
 // ReadyVariable names the environment variable with the address at which a pod listens once its shard has
@@ -166,9 +165,7 @@ func (p *Pod) command() (*exec.Cmd, error) {
 			return nil, err
 		}
 	}
-	shard := hunts.Shard{Index: index + 1, Of: p.spec.Shards}
-	args := shell.WithFlags(p.spec.Args, "--shard", shard.String(), "--store", p.spec.Store)
-	cmd := exec.Command(filepath.Join(p.bundle, executableName), args...)
+	cmd := exec.Command(filepath.Join(p.bundle, executableName), p.spec.ShardArgs(index+1)...)
 	cmd.Args[0], cmd.Dir = p.spec.Program, p.spec.Dir
 	if declared := filepath.Join(p.bundle, systemName); exists(declared) {
 		cmd.Env = append(cmd.Environ(), DeclaredVariable+"="+declared)

@@ -1,0 +1,144 @@
+package spec
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/shell"
+)
+
+// Args returns the command line of s, without the program. Parsing it gives the same settings, and equal
+// settings have the same command line. It is the form in which a Spec reaches another process: run.json
+// records it, and a pod's --binary of another revision can read it.
+func (s Spec) Args() []string {
+	return slices.Concat([]string{s.Command}, s.subject(), s.flagWords(), s.imageCommand())
+}
+
+// String returns Args as a line for a shell.
+func (s Spec) String() string { return line(s.Args()) }
+
+func line(args []string) string {
+	var words []string
+	for _, arg := range args {
+		words = append(words, shell.Word(arg))
+	}
+	return strings.Join(words, " ")
+}
+
+func (s Spec) subject() []string {
+	if s.Target == "" {
+		return nil
+	}
+	return []string{s.Target}
+}
+
+func (s Spec) imageCommand() []string {
+	if len(s.System.Command) == 0 {
+		return nil
+	}
+	return append([]string{"--"}, s.System.Command...)
+}
+
+// trailing are the flags that end a command line, in this order. They select a run among those of a hunt.
+var trailing = []string{"world", "swarm", "seed", "steady", "first", "seeds", "twice"}
+
+// flagWords returns the given flags with their values. All but the trailing ones are sorted by name.
+func (s Spec) flagWords() (words []string) {
+	byName := map[string][]string{}
+	for _, f := range table {
+		if s.given[f.Name] {
+			byName[f.Name] = f.words(s)
+		}
+	}
+	for name, value := range s.Modes {
+		if slices.Contains(s.switches, name) {
+			byName[name] = append(byName[name], "--"+name+"="+value)
+		} else {
+			byName[name] = append(byName[name], "--"+name, value)
+		}
+	}
+	order := func(a, b string) int {
+		return cmp.Or(cmp.Compare(slices.Index(trailing, a), slices.Index(trailing, b)), cmp.Compare(a, b))
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(byName), order) {
+		words = append(words, byName[name]...)
+	}
+	return words
+}
+
+// words returns the arguments that give f its value in s.
+func (f Flag) words(s Spec) (words []string) {
+	if on, isSwitch := f.field(&s).(*bool); isSwitch {
+		if *on {
+			return []string{"--" + f.Name}
+		}
+		return []string{"--" + f.Name + "=false"}
+	}
+	for _, text := range f.texts(s) {
+		words = append(words, "--"+f.Name, text)
+	}
+	return words
+}
+
+// WithFaults returns s with exactly these kinds of faults.
+func (s Spec) WithFaults(kinds []string) Spec {
+	s.Nemesis = cmp.Or(strings.Join(kinds, ","), "none")
+	return s.Giving("nemesis")
+}
+
+// OfSeed returns the run of one seed of the hunt s. A simulated run is the same on every machine, so it has
+// only the flags that decide it.
+func (s Spec) OfSeed(seed uint64) Spec {
+	kept := within(ofRun)
+	if s.InContainers() {
+		kept = within(ofRun, ofReader, ofMachine)
+	}
+	s = s.keeping(kept).Giving("world", "seed")
+	s.Command, s.Seed, s.Swarm = Run, seed, !s.Search.Steady
+	if s.Swarm {
+		s = s.Giving("swarm")
+	}
+	return s
+}
+
+// OfChild returns OfSeed for a child process, which prints its outcome as JSON.
+func (s Spec) OfChild(seed uint64) Spec {
+	s.Common.JSON = true
+	return s.OfSeed(seed).Giving("json")
+}
+
+// Twice returns the hunt that simulates one seed of s twice, and compares the histories.
+func (s Spec) Twice(seed uint64) Spec {
+	s.Search.First, s.Search.Seeds, s.Search.Twice = seed, 1, 1
+	return s.draw().Giving("first", "seeds", "twice")
+}
+
+// draw returns s with only the flags that decide the run of each seed in its world.
+func (s Spec) draw() Spec {
+	return s.keeping(func(f Flag) bool {
+		return f.scope == ofRun && f.Name != "world" || f.Name == "steady" && s.Search.Steady
+	})
+}
+
+// Identity returns the target and the flags that decide the run of each seed. Shards merge only if they agree on it.
+func (s Spec) Identity() string {
+	return line(slices.Concat(s.subject(), []string{"--world", s.World}, s.draw().flagWords(), s.imageCommand()))
+}
+
+// OfPod returns the hunt of each pod of s, which adds its own --shard and --store. known is the path of the
+// file of --known in a pod.
+func (s Spec) OfPod(known string) Spec {
+	s.Search.Workers, s.Search.Known = cmp.Or(s.Search.Workers, 1), known
+	return s.keeping(within(ofRun, ofReader, ofSearch)).Giving("workers")
+}
+
+// Public returns s as the annotation of its Job shows it to all users of the cluster.
+func (s Spec) Public() Spec {
+	return s.keeping(func(f Flag) bool { return f.scope != ofJob && !f.has(secret) })
+}
+
+// InContainers reports whether --world names containers.
+func (s Spec) InContainers() bool { return s.World == containers.Name }

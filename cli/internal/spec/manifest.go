@@ -1,0 +1,91 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Manifest returns the settings of a run in place. Apart from the faults, a setting that
+// the user did not give stays zero, so that a planted bug or a hunt's seed can set it.
+// note tells the user of a setting that was adapted to the cluster, or is "".
+func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, note string, err error) {
+	m = s.Base
+	if s.Given("read-share") {
+		m.ReadShare = &s.ReadShare
+	}
+	if err := s.checkPositive(within(ofRun)); err != nil {
+		return m, "", err
+	}
+	if err := checkBounds(m); err != nil {
+		return m, "", err
+	}
+	m.Target, m.World = t.Name, place.Name
+	m.Flags = t.Stored(s.Modes)
+	open := func(name string) bool { return !s.Given(name) }
+	if m.Services != nil {
+		m.Nodes = len(m.Services)
+	} else if open("nodes") {
+		m.Nodes = 0
+	}
+	if open("rate") {
+		m.Rate = 0
+	}
+	if !open("quiet-time") && m.Quiet == 0 {
+		m.Quiet = run.NoQuiet
+	}
+	if open("budget") {
+		m.Budget = ""
+	}
+	able := place.Faults(t)
+	if s.Nemesis == "all" {
+		able = place.Promised(t, m)
+	}
+	kinds, err := nemesis.ParseKinds(s.Nemesis, able)
+	if err != nil {
+		return m, "", fmt.Errorf("--nemesis: %w", err)
+	}
+	if t.System != nil && open("nemesis") && s.Nemesis == "all" { // with all kinds at once, three nodes rarely have a quorum
+		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return k != nemesis.Partition && !halts(k) })
+	}
+	m.Nemesis = names(kinds)
+	if !s.Given("budget") && s.Schedule == "" {
+		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"))
+	}
+	if len(able) == 0 && len(place.Faults(t)) > 0 {
+		note = fmt.Sprintf("no faults are injected: with these flags, %s promises nothing under faults. Pass --nemesis to inject some", t.Name)
+	}
+	return m, note, err
+}
+
+// checkBounds returns an error for each setting of m that is too small or too large. The
+// error names the flag, which is called like the field, except for --quiet-time.
+func checkBounds(m store.Manifest) error {
+	err := m.Validate()
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		var errs []error
+		for _, err := range several.Unwrap() {
+			if b, ok := err.(*store.BoundError); ok {
+				err = fmt.Errorf("--%s %v: want %s", strings.Replace(b.Field, "quiet", "quiet-time", 1), b.Got, b.Want)
+			}
+			errs = append(errs, err)
+		}
+		err = errors.Join(errs...)
+	}
+	return err
+}
+
+// PromisedFaults returns the value of --nemesis with all kinds that the system t promises to survive.
+func (s Spec) PromisedFaults(t targets.Target, place run.Place) string {
+	t.Faults = t.Offered()
+	workload, _, _ := strings.Cut(s.Base.Workload, ",")
+	kinds := place.Promised(t, store.Manifest{Workload: workload, Model: s.Base.Model, Flags: t.Stored(s.Modes)})
+	return cmp.Or(strings.Join(names(kinds), ","), "all")
+}

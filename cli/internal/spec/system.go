@@ -1,0 +1,124 @@
+package spec
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/external"
+	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/system/compose"
+	"github.com/torture-harness/torture/targets"
+)
+
+// OwnSystem returns the target that stands for a user's system before its declaration is read.
+func OwnSystem() targets.Target {
+	return targets.OfSystem(system.System{Nodes: slices.Repeat([]system.Node{{Role: "SERVICE"}}, 3)})
+}
+
+// OwnFaults is the default of --nemesis for a user's system. These faults need nothing declared.
+const OwnFaults = "kill,partition,pause"
+
+// DeclaredFaults returns the kinds of faults that the declaration s of the target t adds to OwnFaults.
+func DeclaredFaults(t targets.Target, s system.System) (kinds []string) {
+	for _, k := range t.Faults {
+		named := slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return slices.Contains(n.Survives, string(k)) })
+		if named || !slices.Contains(targets.SystemFaults, k) {
+			kinds = append(kinds, string(k))
+		}
+	}
+	return kinds
+}
+
+// Declare returns the user's system that s describes. warn gets the lines that say how a compose file is
+// understood, even if it has mistakes, since a flag may be the remedy. inform gets notes on slow work.
+func (s Spec) Declare(ctx context.Context, warn, inform func(string)) (system.System, error) {
+	own := s.System
+	if len(own.At) > 0 {
+		running, err := external.System(own.At)
+		if err != nil {
+			return running, fmt.Errorf("--at: %w", err)
+		}
+		return running, own.Nodes.Apply(running.Nodes)
+	}
+	if dir := os.Getenv(pod.DeclaredVariable); dir != "" {
+		return realsystem.Load(store.Dir(dir))
+	}
+	if len(own.Compose) == 0 {
+		declared := realsystem.OfImage(own.Image, s.Base.Nodes, system.Node{Command: own.Command, Env: own.Env})
+		return declared, own.Nodes.Apply(declared.Nodes)
+	}
+	p, err := compose.Load(ctx, compose.Options{
+		Files: own.Compose, Treat: own.Nodes.Treat, Ports: own.Nodes.Port, Data: own.Nodes.Data, Alive: own.Nodes.Alive, FatalLogs: own.Nodes.FatalLog,
+		Volumes: func(image system.Image) []string { return containers.Volumes(ctx, image, inform) },
+	})
+	for _, line := range slices.AppendSeq(p.Notes, strings.Lines(p.Summary)) {
+		warn(strings.TrimSuffix(line, "\n"))
+	}
+	if err != nil {
+		return p.System, err
+	}
+	return p.System, realsystem.CheckClientIn(p.System, p.Services, own.ClientIn)
+}
+
+// For returns s with the defaults for the system from Declare, and the target of that system.
+func (s Spec) For(declared system.System) (Spec, targets.Target) {
+	if len(s.System.At) > 0 {
+		s.Nemesis, s.Base.FirstKey = "none", realsystem.NewFirstKey()
+		traits := workload.Of("", OwnSystem().WorkloadOf(s.Base.Workload, ""))
+		weakModel := traits.Stale || s.Base.Model != "" && s.Base.Model != registers.Linearizable
+		if mayLag := s.System.Generator != "" || weakModel && len(declared.Nodes) > 1; !mayLag {
+			s.Base.Recovery = cmp.Or(s.Base.Recovery, external.Recovery(traits))
+		}
+	}
+	for _, n := range declared.Nodes {
+		s.Base.Services = append(s.Base.Services, n.Role)
+	}
+	t := targets.OfSystem(declared)
+	if !s.Given("nemesis") {
+		s.Nemesis = strings.Join(append([]string{s.Nemesis}, DeclaredFaults(t, declared)...), ",")
+	}
+	return s, t
+}
+
+// Amended returns t with the programs and the image that s names.
+func (s Spec) Amended(t targets.Target) (_ targets.Target, err error) {
+	if t, err = s.withPrograms(t); err != nil {
+		return t, err
+	}
+	if t, err = realsystem.Amended(t, s.System.Client, s.System.Image); err != nil {
+		return t, err
+	}
+	return realsystem.WithClientIn(t, s.System.ClientIn, s.System.Client)
+}
+
+// withPrograms returns t with the generator and the judge of s.
+func (s Spec) withPrograms(t targets.Target) (targets.Target, error) {
+	programs := s.givenFlags(named("generator", "judge"))
+	if len(programs) == 0 {
+		return t, nil
+	}
+	for _, f := range programs {
+		if err := CheckCommand(f.Name, s.Text(f.Name)); err != nil {
+			return t, err
+		}
+	}
+	if name := s.firstGiven(having(drawsOps)); name != "" && s.Given("generator") {
+		return t, fmt.Errorf("--generator and --%s: the generator chooses all operations, and --judge judges them. Leave out --%[1]s", name)
+	}
+	declared := t.System(targets.Params{})
+	var errs [2]error
+	declared.Generator, errs[0] = realsystem.Program(s.System.Generator)
+	declared.Judge, errs[1] = realsystem.Program(s.System.Judge)
+	return realsystem.OfSystem(declared), errors.Join(errs[:]...)
+}

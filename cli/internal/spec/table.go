@@ -1,0 +1,302 @@
+package spec
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/internal/treat"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
+)
+
+// Defaults that other commands and the help topics share.
+const (
+	HeartbeatDefault = 30 * time.Second // time between two lines of progress
+	PodsDefault      = 8
+)
+
+// table has all flags of run and hunt, except for those that a target declares. A row without a scope
+// decides the run. A new row needs the trait yields, since a user's target may have a flag of its name.
+var table = slices.Concat(
+	group("Main flags", []Flag{{
+		Name: "world", field: func(s *Spec) any { return &s.World },
+		traits: hiddenForReal | starts, adapt: adaptWorld,
+	}, {
+		Name: "time-limit", field: func(s *Spec) any { return &s.Base.TimeLimit },
+		traits: positive, adapt: adaptTimeLimit,
+		Usage: "duration of a run, such as 30s (default 1m in containers, from 20s in sim)",
+	}, {
+		Name: "nodes", field: func(s *Spec) any { return &s.Base.Nodes },
+		traits: positive | starts | declares, adapt: adaptNodes,
+		Usage: "number of nodes",
+	}, {
+		Name: "workload", field: func(s *Spec) any { return &s.Base.Workload },
+		traits: drawsOps, adapt: adaptWorkload,
+	}, {
+		Name: "model", field: func(s *Spec) any { return &s.Base.Model },
+		traits: yields | drawsOps, adapt: adaptModel,
+		Usage: "consistency model to check, such as causal or sequential for registers (default: the target's own guarantees)",
+	}, {
+		Name: "nemesis", Value: "KINDS", field: func(s *Spec) any { return &s.Nemesis },
+		traits: injects | drawsFaults, initial: "all", List: true, adapt: adaptNemesis,
+	}, {
+		Name: "bug", field: func(s *Spec) any { return &s.Base.Bug },
+		traits: hiddenForReal, adapt: adaptBug,
+	}, {
+		Name: "seed", field: func(s *Spec) any { return &s.Seed },
+		traits: runOnly,
+		Usage:  "seed of the faults and load; in sim, of the whole run (default: random)",
+	}, {
+		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
+		traits: runOnly,
+		Usage:  "draw all other settings from --seed: repeats that seed of a hunt",
+	}, {
+		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
+		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
+		Usage: "largest number of runs, one for each seed; also with --for",
+	}, {
+		Name: "for", field: func(s *Spec) any { return &s.Search.For },
+		scope: ofSearch, traits: huntOnly | positive,
+		Usage: "real time after which the hunt ends, such as 10m (default: no limit)",
+	}}),
+	group("Search", []Flag{{
+		Name: "first", field: func(s *Spec) any { return &s.Search.First },
+		scope: ofSearch, traits: huntOnly,
+		Usage: "first seed (default 0)",
+	}, {
+		Name: "workers", field: func(s *Spec) any { return &s.Search.Workers },
+		scope: ofSearch, traits: huntOnly | positive,
+		Usage: "runs at once (default: one for each core; in containers, by the load)",
+	}, {
+		Name: "keep-going", field: func(s *Spec) any { return &s.Search.KeepGoing },
+		scope: ofSearch, traits: huntOnly,
+		Usage: "continue after a broken guarantee, keep every failing run, and group them",
+	}, {
+		Name: "known", Value: "FILE", field: func(s *Spec) any { return &s.Search.Known },
+		scope: ofSearch, traits: huntOnly | yields,
+		Usage: "file of known finds, which do not fail the hunt",
+	}, {
+		Name: "shard", Value: "I/N", field: func(s *Spec) any { return &s.Search.Shard },
+		scope: ofSearch, traits: huntOnly | yields,
+		Usage: "take only this share of the seeds, such as 2/8; merge joins the shards",
+	}, {
+		Name: "on", Value: "kubernetes", field: func(s *Spec) any { return &s.Pods.On },
+		scope: ofJob, traits: huntOnly, Choices: []string{OnKubernetes},
+		Usage: "kubernetes: hunt in pods of your cluster; see the help topic kubernetes",
+	}, {
+		Name: "no-shrink", field: func(s *Spec) any { return &s.Search.NoShrink },
+		scope: ofSearch, traits: huntOnly | hiddenForReal,
+		Usage: "do not shrink the failing run",
+	}, {
+		Name: "steady", field: func(s *Spec) any { return &s.Search.Steady },
+		scope: ofSearch, traits: huntOnly,
+		Usage: "use the defaults of settings that are not given, instead of drawing them",
+	}, {
+		Name: "seed-limit", field: func(s *Spec) any { return &s.Search.SeedLimit },
+		scope: ofSearch, traits: huntOnly | positive,
+		Usage: "real time that a seed may take (default 1m; no limit in containers)",
+	}, {
+		Name: "twice", field: func(s *Spec) any { return &s.Search.Twice },
+		scope: ofSearch, traits: huntOnly | hiddenForReal, initial: "50",
+		Usage: "run every Nth simulated seed twice and compare the histories; 0: none",
+	}, {
+		Name: "heartbeat", field: func(s *Spec) any { return &s.Search.Heartbeat },
+		scope: ofOutput, traits: huntOnly, initial: HeartbeatDefault.String(),
+		Usage: "time between lines of progress if stderr is no terminal; 0: no lines",
+	}, {
+		Name: "registry", Value: "REPOSITORY", field: func(s *Spec) any { return &s.Pods.Registry },
+		scope: ofJob, traits: huntOnly,
+		Usage: "repository that gets the image of the pods",
+	}, {
+		Name: "pods", field: func(s *Spec) any { return &s.Pods.Count },
+		scope: ofJob, traits: huntOnly | positive, initial: strconv.Itoa(PodsDefault),
+		Usage: "number of pods, each with one shard",
+	}, {
+		Name: "pod-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.Image },
+		scope: ofJob, traits: huntOnly,
+		Usage: "image with all that your programs need, such as python:3 (default: the engine's)",
+	}, {
+		Name: "engine-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.EngineImage },
+		scope: ofJob, traits: huntOnly, initial: "docker:28-dind",
+		Usage: "image of the Docker Engine in each pod",
+	}, {
+		Name: "print-job", field: func(s *Spec) any { return &s.Pods.PrintJob },
+		scope: ofJob, traits: huntOnly,
+		Usage: "push the image, and print the Job instead of creating it",
+	}}),
+	group("Faults", []Flag{{
+		Name: "aim", Value: "VICTIMS", field: func(s *Spec) any { return &s.Base.Aim },
+		traits: injects | drawsFaults, Former: "targets", adapt: adaptAim,
+	}, {
+		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
+		traits: injects | drawsFaults, adapt: adaptTrigger,
+		Usage: "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), or log:REGEXP; can be repeated",
+	}, {
+		Name: "budget", Value: "NODES", field: func(s *Spec) any { return &s.Base.Budget },
+		traits: injects | drawsFaults, initial: "minority", Choices: []string{"minority", "all", "1", "2"},
+		Usage: "nodes that may be down at once: none, minority, all, 2",
+	}, {
+		Name: "interval", field: func(s *Spec) any { return &s.Base.Interval },
+		traits: positive | injects | drawsFaults,
+		Usage:  "typical duration of a fault (default 3s in containers, 1.5s in sim)",
+	}, {
+		Name: "schedule", Value: "FILE", field: func(s *Spec) any { return &s.Schedule },
+		traits: runOnly | injects,
+		Usage:  "file of faults to inject, instead of drawn ones",
+	}, {
+		Name: "writeback", Value: "MODE", field: func(s *Spec) any { return &s.Base.Writeback },
+		traits: realOnly | injects, Choices: names(system.Writebacks),
+		Usage: "unsynced writes that survive a power loss: " + strings.Join(names(system.Writebacks), ", ") + " (default none)",
+	}}),
+	group("Load and timing", []Flag{{
+		Name: "clients", field: func(s *Spec) any { return &s.Base.Clients },
+		traits: positive, adapt: adaptClients,
+		Usage: "concurrent clients (default: two for each node, more if answers are slow)",
+	}, {
+		Name: "rate", field: func(s *Spec) any { return &s.Base.Rate },
+		traits: positive, initial: "100", adapt: adaptRate,
+		Usage: "operations per second of all clients together; 1e6: no limit",
+	}, {
+		Name: "read-share", field: func(s *Spec) any { return &s.ReadShare },
+		traits: drawsOps,
+		Usage:  "share of read-only operations, from 0 to 1 (default: the workload's own)",
+	}, {
+		Name: "keys", field: func(s *Spec) any { return &s.Base.Keys },
+		traits: drawsOps,
+		Usage:  "distribution of keys: " + strings.Join(gen.Distributions, ", ") + "; uniform:1000 also sets their number (default: the workload's own)",
+	}, {
+		Name: "latency", field: func(s *Spec) any { return &s.Base.Latency },
+		traits: injects, Choices: run.Latencies,
+		Usage: LatencyUsage,
+	}, {
+		Name: "timeout", field: func(s *Spec) any { return &s.Base.Timeout },
+		traits: positive, adapt: adaptTimeout,
+		Usage: "time limit of a client's operation (default 5s in containers, 1s in sim)",
+	}, {
+		Name: "recovery", field: func(s *Spec) any { return &s.Base.Recovery },
+		traits: positive,
+		Usage:  "time from the last cure to the final operations (default 10s)",
+	}, {
+		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
+		traits: injects, Former: "quiet",
+		Usage: "time at the end of --time-limit with faults, but without client load",
+	}, {
+		Name: "service-time", field: func(s *Spec) any { return &s.Base.ServiceTime },
+		traits: positive | hiddenForReal,
+		Usage:  "in the simulator: time that a node needs for each message, request and timer",
+	}, {
+		Name: "sync-time", field: func(s *Spec) any { return &s.Base.SyncTime },
+		traits: positive | hiddenForReal,
+		Usage:  "in the simulator: time that a node needs for each sync of its disk",
+	}}),
+	group("Containers", []Flag{{
+		Name: "compose", Value: "FILE", field: func(s *Spec) any { return &s.System.Compose },
+		traits: ownOnly | starts,
+		Usage:  "test your own system: the services of this compose file or directory; repeat it for override files",
+	}, {
+		Name: "client", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Client },
+		traits: realOnly | secret,
+		Usage:  "your client program, a shell command: JSON lines on stdin and stdout",
+	}, {
+		Name: "client-in", Value: "SERVICE", field: func(s *Spec) any { return &s.System.ClientIn },
+		traits: realOnly | starts,
+		Usage:  "run the client in a container of this service or image, on the nodes' network",
+	}, {
+		Name: "image", Value: "REF", field: func(s *Spec) any { return &s.System.Image },
+		traits: realOnly | starts,
+		Usage:  "image of all nodes",
+	}, {
+		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
+		traits: ownOnly,
+		Usage:  "what a service or a node is: " + treat.Kinds + "; a name can have *",
+	}, {
+		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
+		traits: ownOnly | starts,
+		Usage:  "port for clients, in the container (default: inferred from the compose file or the image)",
+	}, {
+		Name: "alive", Value: "[NAME=]PATH", field: func(s *Spec) any { return &s.System.Nodes.Alive },
+		traits: ownOnly | starts,
+		Usage:  "HTTP path that a running node answers, even without a quorum",
+	}, {
+		Name: "data", Value: "[NAME=]DIR", field: func(s *Spec) any { return &s.System.Nodes.Data },
+		traits: ownOnly | starts,
+		Usage:  "directory of a node's state, besides its volumes; can be repeated",
+	}, {
+		Name: "fatal-log", Value: "REGEXP", field: func(s *Spec) any { return &s.System.Nodes.FatalLog },
+		traits: ownOnly | starts,
+		Usage:  "a line of a node's log that matches this is an anomaly; can be repeated",
+	}, {
+		Name: "env", Value: "NAME=VALUE", field: func(s *Spec) any { return &s.System.Env },
+		traits: ownOnly | starts | declares | secret,
+		Usage:  "with --image: environment variable as NAME=value; can be repeated",
+	}, {
+		Name: "cpus", field: func(s *Spec) any { return &s.Base.CPUs },
+		traits: positive | starts,
+		Usage:  "in containers: CPU limit of each node, such as 0.1 (default: none)",
+	}, {
+		Name: "publish", Value: "ADDRESS", field: func(s *Spec) any { return &s.Common.Publish },
+		scope: ofMachine, traits: common | starts,
+	}, {
+		Name: "binary", Value: "FILE", field: func(s *Spec) any { return &s.Common.Binary },
+		scope: ofMachine, traits: common | starts,
+	}}),
+	group("Your own system", []Flag{{
+		Name: "at", Value: "HOST:PORT,…", field: func(s *Spec) any { return (*commaList)(&s.System.At) },
+		traits: runOnly | ownOnly,
+		Usage:  "test a system that already runs, without faults: its nodes are at these addresses. The run writes to it",
+	}, {
+		Name: "generator", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Generator },
+		traits: ownOnly | secret,
+		Usage:  "your program that supplies the operations, in place of --workload; a shell command",
+	}, {
+		Name: "judge", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Judge },
+		traits: ownOnly | secret,
+		Usage:  "your program that judges the history, besides the workload's checker; a shell command",
+	}}),
+	group("Input and output", []Flag{{
+		Name: "junit", Value: "FILE", field: func(s *Spec) any { return &s.Common.JUnit },
+		scope: ofOutput, traits: common,
+	}, {
+		Name: "summary", Value: "FILE", field: func(s *Spec) any { return &s.Common.Summary },
+		scope: ofOutput, traits: common,
+	}, {
+		Name: "store", Value: "DIR", field: func(s *Spec) any { return &s.Common.Store },
+		scope: ofMachine, traits: common,
+	}, {
+		Name: "json", field: func(s *Spec) any { return &s.Common.JSON },
+		scope: ofOutput, traits: common,
+	}, {
+		Name: "verbose", field: func(s *Spec) any { return &s.Common.Verbose },
+		scope: ofSearch, traits: common,
+	}, {
+		Name: "max-record", field: func(s *Spec) any { return (*Size)(&s.Common.Limits.Record) },
+		scope: ofReader, traits: common,
+	}, {
+		Name: "max-ratio", field: func(s *Spec) any { return &s.Common.Limits.Ratio },
+		scope: ofReader, traits: common,
+	}}),
+)
+
+// group returns flags under a heading of the help.
+func group(title string, flags []Flag) []Flag {
+	for i := range flags {
+		flags[i].Group = title
+	}
+	return flags
+}
+
+// MainFlags returns the names of the flags with which the help begins.
+func (c Form) MainFlags() []string {
+	if c.Command == Hunt {
+		return strings.Fields("seeds for world nodes workload model nemesis bug time-limit")
+	}
+	return strings.Fields("world time-limit nodes workload model nemesis bug seed swarm")
+}
+
+// RareFlags are the flags that a full page of help lists without a description, the rarest first.
+const RareFlags = "registry pods pod-image engine-image print-job max-ratio max-record binary publish heartbeat twice " +
+	"sync-time service-time cpus quiet-time writeback recovery seed-limit steady verbose env data alive fatal-log " +
+	"timeout keys interval read-share summary schedule trigger budget swarm latency rate clients client-in no-shrink"
