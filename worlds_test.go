@@ -41,15 +41,15 @@ var worldAware = map[string]struct {
 	"Conductor.Replay":  {2, "a replay may move to another world, and repeats only the faults of a real system"},
 
 	// These work on the declaration of a real system.
-	"Conductor.prepare": {1, "it gets the images"},
-	"app.planHunt":      {2, "it reads the promises, and gets the images"},
-	"app.resolveHunt":   {1, "it gets the images for the pods"},
-	"NewPlan":           {1, "only a real system has disks, and promises to outlive all of its nodes"},
-	"Options.launch":    {1, "it starts the containers"},
-	"Target":            {1, "it restores the declaration"},
-	"leaderless":        {1, "it reads the probes"},
-	"strayClient":       {1, "only the client of a real system chooses its addresses"},
-	"Outcome.weigh":     {1, "the nodes of a real system have no files of records"},
+	"Conductor.prepare":    {1, "it gets the images"},
+	"Engine.Plan":          {2, "it reads the promises, and gets the images"},
+	"app.huntOnKubernetes": {1, "it gets the images for the pods"},
+	"NewPlan":              {1, "only a real system has disks, and promises to outlive all of its nodes"},
+	"Options.launch":       {1, "it starts the containers"},
+	"Target":               {1, "it restores the declaration"},
+	"leaderless":           {1, "it reads the probes"},
+	"strayClient":          {1, "only the client of a real system chooses its addresses"},
+	"Outcome.weigh":        {1, "the nodes of a real system have no files of records"},
 
 	// These word a refusal or an advice, or choose flags.
 	"replayable":           {1, "an explored run cannot move to another world"},

@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -62,38 +63,58 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 	if err := s.CheckHunt(); err != nil {
 		return err
 	}
-	search := s.Search
-	settings := hunts.Settings{Command: s.Identity(), First: search.First, Seeds: search.Seeds, KeepGoing: search.KeepGoing, Class: classOf(t, s.Text)}
-	if search.Known != "" {
-		if settings.Known, err = hunts.ReadKnown(search.Known); err != nil {
+	env := campaign.Env{Conductor: a.conductor(), Class: classOf(t, s.Text), Warn: func(line string) { a.warn("%s", line) }}
+	if s.Search.Known != "" {
+		if env.Known, err = hunts.ReadKnown(s.Search.Known); err != nil {
 			return fmt.Errorf("--known: %w", err)
 		}
 	}
-	switch {
-	case s.Given("on"):
-		return a.huntOnKubernetes(ctx, t, s)
-	case s.InContainers():
-		return a.huntInContainers(ctx, t, s, settings)
+	view := newHuntView(a, t, s)
+	if s.Given("on") {
+		return a.huntOnKubernetes(ctx, t, s, func() (*campaign.Campaign, error) { return view.plan(ctx, env) })
 	}
-	return a.huntSimulated(ctx, t, s, settings)
+	c, err := view.plan(ctx, env)
+	if err != nil {
+		return err
+	}
+	return huntHere(ctx, a, c, view)
 }
 
-// newHunt returns the search through the seeds of a shard, without its target and its workers.
-func newHunt(s spec.Search, known hunts.Known) *hunt.Hunt {
-	share := s.Share()
-	return &hunt.Hunt{
-		First: share.First, Stride: share.Stride, Seeds: share.Seeds, Known: known.Covers,
-		Steady: s.Steady, Limit: s.For, SeedLimit: s.SeedLimit, Twice: s.Twice, KeepGoing: s.KeepGoing,
-	}
-}
-
-// beginHunt returns the recorder of a hunt, after a test of the store.
-func (a *app) beginHunt(settings hunts.Settings, shard hunts.Shard) (*hunts.Recorder, error) {
+// huntHere drives a hunt on this machine, and prints the result.
+func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) error {
 	if err := checkWritable(a.store); err != nil {
-		return nil, failed(err)
+		return failed(err)
 	}
-	r, err := hunts.Begin(settings, shard, a.store)
-	return r, failed(err)
+	folder, err := c.Begin()
+	if err != nil {
+		return failed(err)
+	}
+	ctx, stop := a.process.NotifyContext(ctx)
+	defer stop()
+	defer a.process.SetAdvice("")
+	if c.Note != "" {
+		a.inform(c.Note)
+	}
+	tally, err := c.Run(ctx, view.announce(c))
+	terminal.Redraw(a.stderr, "")
+	if err != nil {
+		return failed(err)
+	}
+	result, unsaved := c.End(tally)
+	if !a.json {
+		a.printSums(result)
+	}
+	if view.shrink(ctx, tally) {
+		_, unsaved = c.End(tally)
+	}
+	if c.Spec.Search.Shard.Of == 0 { // merge writes the page of shards
+		a.writeHuntPage(folder, result)
+	}
+	err = a.printHunt(result, true)
+	if c.Spec.InContainers() && tally.Run != nil && !a.json {
+		fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(tally.Run.Run))
+	}
+	return errors.Join(failed(unsaved), err)
 }
 
 // writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -82,7 +83,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	case !place.Repeatable() && s.World == spec.Auto:
 		return errors.New("--swarm repeats a seed of a hunt, and each world draws other settings. Pass --world sim or --world docker")
 	case !place.Repeatable():
-		plan, _, err := a.planOf(t, m, false)
+		plan, _, err := campaign.Draws(a.conductor(), t, m, false)
 		if err != nil {
 			return err
 		}

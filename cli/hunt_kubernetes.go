@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/kube"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/kube/registry"
@@ -24,8 +25,8 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// huntOnKubernetes hunts in the pods of a Job.
-func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spec) error {
+// huntOnKubernetes hunts in the pods of a Job. plan checks s, and gets the images of a real system.
+func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spec, plan func() (*campaign.Campaign, error)) error {
 	k := s.Pods
 	repository, err := registry.Parse(k.Registry)
 	if err != nil {
@@ -35,16 +36,20 @@ func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spe
 		Name: kube.NewName(t.Name), Repository: repository, Pods: min(k.Count, s.Search.Seeds), Seeds: s.Search.Seeds,
 		Command: s.Public().String(),
 	}}
-	// Wrong flags are reported here, and not by each pod.
-	var declared *system.System
-	if s.InContainers() {
-		job.EngineImage, job.PodImage = k.EngineImage, cmp.Or(k.Image, k.EngineImage)
-		declared, err = a.resolveHunt(ctx, t, s)
-	} else {
-		_, _, _, err = a.planSimulated(t, s)
-	}
+	c, err := plan() // wrong flags are reported here, and not by each pod
 	if err != nil {
 		return err
+	}
+	if s.InContainers() {
+		job.EngineImage, job.PodImage = k.EngineImage, cmp.Or(k.Image, k.EngineImage)
+	}
+	var declared *system.System // with the IDs of its images
+	if c.Trial.System != nil {
+		resolved, err := docker.Resolve(ctx, *c.Trial.System, func(string) {}) // plan has reported on them
+		if err != nil {
+			return failed(err)
+		}
+		declared = &resolved
 	}
 	end := a.watchEnd(ctx)
 	defer end.stop()
@@ -74,21 +79,6 @@ func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spe
 	a.warn("hunting %s on Kubernetes: %s, %s, as the Job %s in %s", t.Name, s.Search.SeedsText(), plural.Count(job.Pods, "pod"), job.Name, cluster)
 	a.warn("if this command is closed, the hunt goes on. Collect it with: %s", a.collectCommand(job.Hunt))
 	return a.collect(end, cluster, job.Hunt, following{limit: s.Search.For, heartbeat: s.Search.Heartbeat, owner: true})
-}
-
-// resolveHunt checks the flags of a hunt in containers. For a real system it gets the images, and returns
-// the declaration with their IDs. For torture's own nodes it returns nil.
-func (a *app) resolveHunt(ctx context.Context, t targets.Target, s spec.Spec) (*system.System, error) {
-	t, err := s.Amended(t)
-	if err != nil {
-		return nil, err
-	}
-	_, tr, err := a.planHunt(ctx, t, s)
-	if err != nil || tr.System == nil {
-		return nil, err
-	}
-	resolved, err := docker.Resolve(ctx, *tr.System, func(string) {}) // planHunt has reported on them
-	return &resolved, failed(err)
 }
 
 // connect returns the user's cluster, if the store is writable and the user may hunt there.

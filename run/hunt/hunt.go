@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/steer"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )
@@ -53,12 +54,19 @@ type Hunt struct {
 	Beat  time.Duration // how often Each is called, in real time; 0: never
 	Each  func(*Tally)  // shows progress; it must not keep the tally
 
+	steering
+
 	mu      sync.Mutex
+	ended   sync.Cond // signals that running has fallen
+	running int       // seeds in progress
 	next    uint64
 	tally   Tally
 	errs    []error
 	keeping sync.Mutex
 }
+
+// steering lets the command choose the seeds and the number of runs at once.
+type steering = steer.Slot
 
 // Manifest returns the manifest of a seed.
 func (h *Hunt) Manifest(seed uint64) store.Manifest {
@@ -82,6 +90,7 @@ func (h *Hunt) Run(ctx context.Context) (*Tally, error) {
 		hunting, cancel = context.WithTimeout(hunting, h.Limit)
 		defer cancel()
 	}
+	h.ended.L = &h.mu
 	h.tally.Asked = h.Seeds
 	began := time.Now()
 	stop := h.report(began)
@@ -142,30 +151,37 @@ func (h *Hunt) work(ctx context.Context) error {
 	s := &simulator{start: h.Workers.starter(h.Target), limit: cmp.Or(h.SeedLimit, time.Minute), longer: h.Longer}
 	defer s.close()
 	for {
-		seed, ok := h.take(ctx)
+		m, ok := h.take(ctx)
 		if !ok {
 			return nil
 		}
-		if err := s.ready(); err != nil {
+		err := s.ready()
+		if err == nil {
+			h.try(ctx, s, m)
+		}
+		h.release()
+		if err != nil {
 			return err
 		}
-		m, again := h.Manifest(seed), h.Twice > 0 && (seed-h.First)/max(h.Stride, 1)%uint64(h.Twice) == 0
-		var res Seed
-		var err error
-		if again {
-			res, err = s.twice(ctx, h.request(m))
-		} else {
-			res, err = s.simulate(ctx, h.request(m))
-		}
-		if recorded := res.Run != "" && res.Verdict == checker.Invalid; ctx.Err() != nil && !recorded {
-			return nil // it may be half a seed: nobody waits for it
-		}
-		if err != nil {
-			res = Seed{Seed: seed, Error: err.Error()}
-		}
-		res.Manifest = m
-		h.add(res, again)
 	}
+}
+
+// try performs the run m, and adds its result.
+func (h *Hunt) try(ctx context.Context, s *simulator, m store.Manifest) {
+	again := h.Twice > 0 && (m.Seed-h.First)/max(h.Stride, 1)%uint64(h.Twice) == 0
+	perform := s.simulate
+	if again {
+		perform = s.twice
+	}
+	res, err := perform(ctx, h.request(m))
+	if recorded := res.Run != "" && res.Verdict == checker.Invalid; ctx.Err() != nil && !recorded {
+		return // it may be half a seed: nobody waits for it
+	}
+	if err != nil {
+		res = Seed{Seed: m.Seed, Error: err.Error()}
+	}
+	res.Manifest = m
+	h.add(res, again)
 }
 
 func (h *Hunt) request(m store.Manifest) Request { return Request{Manifest: m, Clients: h.ClientsOnly} }
@@ -201,12 +217,28 @@ func (h *Hunt) wanted(s Seed) bool {
 	return s.Verdict == checker.Invalid
 }
 
-func (h *Hunt) take(ctx context.Context) (seed uint64, ok bool) {
+// take returns the next run as soon as there is room for it. If ok is set, the caller must call release.
+func (h *Hunt) take(ctx context.Context) (m store.Manifest, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	controls := steer.Of(&h.steering)
+	for controls.Capacity != nil && h.running >= controls.Capacity() {
+		h.ended.Wait() // the end of ctx ends the runs in progress
+	}
 	if ctx.Err() != nil || h.enough() || h.next >= uint64(h.Seeds) {
-		return 0, false
+		return m, false
 	}
 	h.next++
-	return h.First + (h.next-1)*max(h.Stride, 1), true
+	h.running++
+	if controls.Next != nil {
+		return controls.Next(), true
+	}
+	return h.Manifest(h.First + (h.next-1)*max(h.Stride, 1)), true
+}
+
+func (h *Hunt) release() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.running--
+	h.ended.Broadcast()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -87,22 +88,22 @@ func TestGivenSettingsStay(t *testing.T) {
 func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 	p, _ := planOf(t, store.Manifest{})
 	share := hunts.Share{First: 1000, Stride: 3, Seeds: 60}
-	q := newQueue(p, share)
+	q := NewQueue(p, share)
 	var seeds []uint64
 	var leads []int
 	for range share.Seeds {
-		seed := q.take()
+		seed := q.Next()
 		seeds, leads = append(seeds, seed), append(leads, p.leadOf(seed))
 		o := &conduct.Outcome{Verdict: checker.Valid}
 		if l := p.leadOf(seed); l >= 0 && len(seeds) > 1 {
 			o.Exposed = []string{string(p.leads[l].defect)}
 		}
-		q.done(seed, o)
+		q.Done(hunt.Seed{Seed: seed}, o)
 	}
 	if want := []int{0, 1, 2, 3, 4, 5, 6, 0}; !slices.Equal(leads[:len(want)], want) {
 		t.Errorf("leads %v, want %v first", leads, want)
 	}
-	if c := q.coverage(); len(c.Had) != 7 || !slices.Equal(c.Lacked, []string{"answers that race with their fsync"}) {
+	if c := q.Coverage(); len(c.Had) != 7 || !slices.Equal(c.Lacked, []string{"answers that race with their fsync"}) {
 		t.Errorf("coverage %+v", c)
 	}
 	slices.Sort(seeds)
@@ -115,15 +116,15 @@ func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 
 func TestHuntClaimsOnlyWhatItsRunsExposed(t *testing.T) {
 	p, _ := planOf(t, store.Manifest{})
-	q := newQueue(p, hunts.Share{Stride: 1, Seeds: 30})
+	q := NewQueue(p, hunts.Share{Stride: 1, Seeds: 30})
 	for i := range 29 {
-		q.done(q.take(), []*conduct.Outcome{nil, {Verdict: checker.Valid}, {Verdict: checker.Invalid}}[i%3])
+		q.Done(hunt.Seed{Seed: q.Next()}, []*conduct.Outcome{nil, {Verdict: checker.Valid}, {Verdict: checker.Invalid}}[i%3])
 	}
-	if c := q.coverage(); c.Had != nil {
+	if c := q.Coverage(); c.Had != nil {
 		t.Errorf("verdicts alone give %+v", c)
 	}
-	q.done(q.take(), &conduct.Outcome{Verdict: checker.Valid, Exposed: []string{"bad-shutdown", "memory-only"}})
-	if c := q.coverage(); !slices.Equal(c.Had, []string{"state kept only in memory", "failures of an orderly shutdown"}) {
+	q.Done(hunt.Seed{Seed: q.Next()}, &conduct.Outcome{Verdict: checker.Valid, Exposed: []string{"bad-shutdown", "memory-only"}})
+	if c := q.Coverage(); !slices.Equal(c.Had, []string{"state kept only in memory", "failures of an orderly shutdown"}) {
 		t.Errorf("coverage %+v", c)
 	}
 }

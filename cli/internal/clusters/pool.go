@@ -2,10 +2,12 @@ package clusters
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"strings"
@@ -23,8 +25,7 @@ import (
 
 // Config describes the runs of a Pool.
 type Config struct {
-	Plan  *Plan
-	Share hunts.Share
+	KeepGoing bool // a find does not end the hunt
 	// Clusters is the number of runs at once. With 0, it begins at one and follows the machine's load.
 	Clusters int
 	// Args returns the arguments with which this program performs the run of a seed, and prints its outcome as JSON.
@@ -42,59 +43,60 @@ type Pool struct {
 	cfg Config
 
 	mu       sync.Mutex
-	changed  *sync.Cond // of running and limit
-	queue    *queue
+	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
 	running  int
 	limit    int
 	epoch    int  // number of changes of limit
 	verdicts bool // some run has reached its end
 	failures int  // runs that have not
-	hopeless bool
+	hopeless bool // a run of each cluster has failed, and none has had a verdict
 }
 
 // NewPool returns the Pool for one hunt.
 func NewPool(cfg Config) *Pool {
-	p := &Pool{cfg: cfg, queue: newQueue(cfg.Plan, cfg.Share), limit: max(cfg.Clusters, 1)}
-	p.changed = sync.NewCond(&p.mu)
-	return p
+	return &Pool{cfg: cfg, limit: max(cfg.Clusters, 1), outcomes: map[uint64]*conduct.Outcome{}}
 }
 
-// Workers returns the workers for a hunt.Hunt with as many seeds as the share. They choose the order
-// of the seeds, so the result of a request may be that of another seed of the share.
-func (p *Pool) Workers() hunt.Workers {
-	count := p.cfg.Clusters
-	if count == 0 {
-		count = Most
+// Equip gives h a worker for each cluster that the pool may reach.
+func (p *Pool) Equip(_ context.Context, h *hunt.Hunt) {
+	h.Workers = hunt.Workers{Count: cmp.Or(p.cfg.Clusters, Most), Start: func() (hunt.Worker, error) { return worker{p}, nil }}
+	h.SeedLimit = math.MaxInt64 // Config.Limit holds for each try of a seed
+}
+
+// Capacity returns the number of clusters that may run at once.
+func (p *Pool) Capacity() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.limit
+}
+
+// Judged returns the outcome of a seed's run, or nil, and forgets it. abort reports whether further runs
+// would be wasted: the hunt has its result, or they would fail too.
+func (p *Pool) Judged(s hunt.Seed) (o *conduct.Outcome, abort bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	o = p.outcomes[s.Seed]
+	delete(p.outcomes, s.Seed)
+	found := s.Error != "" || s.Verdict == checker.Invalid && !s.Known
+	return o, found && !p.cfg.KeepGoing || p.hopeless
+}
+
+// Finish adds the run of the first find to t.
+func (p *Pool) Finish(_ context.Context, t *hunt.Tally, _ *hunts.Recorder) {
+	if len(t.Found) > 0 {
+		t.Run, _ = hunts.OpenRun(t.Found[0].Run, p.cfg.Program, p.cfg.Limits) // the tally names the seed in any case
 	}
-	return hunt.Workers{Count: count, Start: func() (hunt.Worker, error) { return worker{p}, nil }}
-}
-
-// Coverage returns the common defects that have had a chance so far, and the others.
-func (p *Pool) Coverage() hunts.Coverage {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.queue.coverage()
-}
-
-// Running returns the number of runs in progress.
-func (p *Pool) Running() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.running
 }
 
 type worker struct{ *Pool }
 
 func (worker) Close() {}
 
-// Simulate waits until the machine has room, and performs the next run. A real system may fail to
+// Simulate performs the run of the requested seed. A real system may fail to
 // start now and then, so a failed start may get a second try. A later failure gets none, since it may be the
 // only sign of a rare defect.
-func (w worker) Simulate(ctx context.Context, _ hunt.Request) (hunt.Seed, error) {
-	seed, epoch, err := w.admit(ctx)
-	if err != nil {
-		return hunt.Seed{}, err
-	}
+func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
+	seed, epoch := r.Manifest.Seed, w.begin()
 	earlier, failedStart := w.storedRuns(seed), ""
 	o, err := w.perform(ctx, seed)
 	if errors.As(err, new(runFailure)) && ctx.Err() == nil && w.neverBegan(seed, o, earlier) && w.mayRetry() {
@@ -114,7 +116,7 @@ func (w worker) Simulate(ctx context.Context, _ hunt.Request) (hunt.Seed, error)
 	if err != nil && !isFind {
 		res = hunt.Seed{Seed: seed, Error: err.Error(), Excused: res.Excused}
 	}
-	res.FailedStart = failedStart
+	res.Manifest, res.FailedStart = r.Manifest, failedStart
 	w.release(ctx, res, o, epoch)
 	return res, nil
 }
@@ -147,30 +149,12 @@ func (p *Pool) say(line string) {
 	p.cfg.Say(line)
 }
 
-// Hopeless reports whether a run of each cluster has failed, and none has had a verdict. Further runs would fail too.
-func (p *Pool) Hopeless() bool {
+// begin counts a run as in progress, and returns the present epoch.
+func (p *Pool) begin() (epoch int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.hopeless
-}
-
-// admit returns the seed to run as soon as fewer than p.limit are running, and the present epoch.
-func (p *Pool) admit(ctx context.Context) (seed uint64, epoch int, err error) {
-	defer context.AfterFunc(ctx, func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.changed.Broadcast()
-	})()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for p.running >= p.limit && ctx.Err() == nil {
-		p.changed.Wait()
-	}
-	if ctx.Err() != nil {
-		return 0, 0, context.Cause(ctx)
-	}
 	p.running++
-	return p.queue.take(), p.epoch, nil
+	return p.epoch
 }
 
 // mayRetry reports whether a failed start gets a second try. A first run that fails by itself gets none, since
@@ -185,13 +169,12 @@ func (p *Pool) mayRetry() bool {
 func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome, epoch int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	defer p.changed.Broadcast()
 	p.running--
-	p.queue.done(res.Seed, o)
+	p.outcomes[res.Seed] = o
 	if ctx.Err() != nil && (res.Verdict != checker.Invalid || res.Run == "") {
 		return
 	}
-	p.cfg.Say(describe(res, p.cfg.Plan.Manifest(res.Seed)))
+	p.cfg.Say(describe(res, res.Manifest))
 	if res.Error != "" {
 		p.failures++
 		p.hopeless = !p.verdicts && p.failures >= p.limit

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
@@ -52,7 +51,6 @@ func TestRunProcess(t *testing.T) {
 }
 
 func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
-	plan, _ := planOf(t, store.Manifest{})
 	for _, c := range []struct {
 		ends, failedStart, failure string
 		kept                       int // runs in the store
@@ -66,7 +64,7 @@ func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
 		{"crash valid", "", "crash", 1},
 	} {
 		runs, tries := t.TempDir(), 0
-		p := NewPool(Config{Plan: plan, Share: hunts.Share{Stride: 1, Seeds: 1}, Clusters: 1, Store: runs, Say: func(string) {}, Args: func(seed uint64) []string {
+		p := NewPool(Config{Clusters: 1, Store: runs, Say: func(string) {}, Args: func(seed uint64) []string {
 			tries++
 			return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprintf("try%d-%d", tries, seed)), strings.Fields(c.ends)[tries-1]}
 		}})
@@ -76,5 +74,22 @@ func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
 		if kept := p.storedRuns(s.Seed); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
 			t.Errorf("%s: %+v, %v, with %d runs kept", c.ends, s, err, kept)
 		}
+	}
+}
+
+func TestPoolRunsTheRequestedSeed(t *testing.T) {
+	runs, said := t.TempDir(), ""
+	p := NewPool(Config{Store: runs, Say: func(line string) { said = line }, Args: func(seed uint64) []string {
+		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint("run-", seed)), "unproven"}
+	}})
+	s, err := worker{p}.Simulate(t.Context(), hunt.Request{Manifest: store.Manifest{Seed: 17, Workload: "set", Nemesis: []string{"kill"}}})
+	if err != nil || s.Seed != 17 || !strings.HasPrefix(said, "seed 17, set under kill: ") {
+		t.Fatalf("%+v, %v, with the line %q", s, err, said)
+	}
+	if o, abort := p.Judged(s); o == nil || filepath.Base(o.Run) != "run-17" || abort {
+		t.Errorf("outcome %+v, abort: %t", o, abort)
+	}
+	if _, abort := p.Judged(hunt.Seed{Verdict: checker.Invalid}); !abort {
+		t.Error("a find does not end the other runs")
 	}
 }

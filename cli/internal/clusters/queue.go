@@ -5,19 +5,21 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
 )
 
 // leadTries is the number of runs after which a lead loses its priority, even if its defect has had no chance.
 const leadTries = 2
 
-// lookahead is the number of seeds among which a queue searches for one that follows a lead.
+// lookahead is the number of seeds among which a Queue searches for one that follows a lead.
 const lookahead = 1000
 
-// A queue hands out each seed of a share once. Seeds come in their order, except that a seed goes
+// A Queue hands out each seed of a share once. Seeds come in their order, except that a seed goes
 // first if its lead's defect has had no chance yet, and has none in a run in progress.
-type queue struct {
+type Queue struct {
 	plan  *Plan
 	share hunts.Share
 	next  int          // all earlier positions are taken
@@ -32,12 +34,13 @@ type leadState struct {
 	hadChance      bool // one of its own runs has exposed its defect
 }
 
-func newQueue(p *Plan, share hunts.Share) *queue {
-	return &queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads)), exposed: map[workload.Defect]bool{}}
+// NewQueue returns the source of seeds for one hunt.
+func NewQueue(p *Plan, share hunts.Share) *Queue {
+	return &Queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads)), exposed: map[workload.Defect]bool{}}
 }
 
-// take returns the next seed. The caller must not take more seeds than the share has.
-func (q *queue) take() uint64 {
+// Next returns the next seed. The caller must not take more seeds than the share has.
+func (q *Queue) Next() uint64 {
 	chosen, urgent := q.next, -1
 	for i := q.next; i < min(q.next+lookahead, q.share.Seeds); i++ {
 		if l := q.plan.leadOf(q.share.Seed(i)); l >= 0 && !q.taken[i] && q.leads[l].due() && (urgent < 0 || q.precedes(l, urgent)) {
@@ -55,16 +58,19 @@ func (q *queue) take() uint64 {
 	return seed
 }
 
+// Manifest returns the run of a seed.
+func (q *Queue) Manifest(seed uint64) store.Manifest { return q.plan.Manifest(seed) }
+
 // precedes reports whether the lead a goes before b. Second tries come after all first ones, since
 // the workload or the cluster may be unable to expose a defect.
-func (q *queue) precedes(a, b int) bool {
+func (q *Queue) precedes(a, b int) bool {
 	return cmp.Or(cmp.Compare(q.leads[a].tries, q.leads[b].tries), cmp.Compare(a, b)) < 0
 }
 
 func (s leadState) due() bool { return !s.hadChance && s.running == 0 && s.tries < leadTries }
 
-// done notes the end of a seed's run. o is nil if it has no outcome.
-func (q *queue) done(seed uint64, o *conduct.Outcome) {
+// Done notes the end of a seed's run. o is nil if it has no outcome.
+func (q *Queue) Done(s hunt.Seed, o *conduct.Outcome) {
 	var exposed []string
 	if o != nil {
 		exposed = o.Exposed
@@ -72,14 +78,14 @@ func (q *queue) done(seed uint64, o *conduct.Outcome) {
 	for _, id := range exposed {
 		q.exposed[workload.Defect(id)] = true
 	}
-	if l := q.plan.leadOf(seed); l >= 0 {
+	if l := q.plan.leadOf(s.Seed); l >= 0 {
 		q.leads[l].running--
 		q.leads[l].hadChance = q.leads[l].hadChance || slices.Contains(exposed, string(q.plan.leads[l].defect))
 	}
 }
 
-// coverage divides the defects of the leads into those that some run has exposed, and the others.
-func (q *queue) coverage() (c hunts.Coverage) {
+// Coverage divides the defects of the leads into those that some run has exposed, and the others.
+func (q *Queue) Coverage() (c hunts.Coverage) {
 	for _, l := range q.plan.leads {
 		for _, d := range l.defects() {
 			if q.exposed[d] {

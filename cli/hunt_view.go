@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// A huntView joins a hunt in one world to the terminal and the signals of this process.
+type huntView interface {
+	plan(context.Context, campaign.Env) (*campaign.Campaign, error)
+	// announce prints the first line of a hunt, and returns the display of its progress.
+	announce(*campaign.Campaign) campaign.Progress
+	// shrink adds a shrunk run to the tally, and reports whether there is one.
+	shrink(context.Context, *hunt.Tally) bool
+}
+
+func newHuntView(a *app, t targets.Target, s spec.Spec) huntView {
+	if s.InContainers() {
+		return containerView{a, t, s}
+	}
+	return simulatorView{a, t, s, &campaign.Simulator{
+		Start:   startWorker,
+		Keeping: func() { terminal.Redraw(a.stderr, "") },
+		Lost: func(seed uint64, why error, repeat string) {
+			terminal.Redraw(a.stderr, "")
+			printError(a.stderr, fmt.Sprintf("torture: seed %d: the run could not be kept: ", seed), why)
+			fmt.Fprintf(a.stderr, "repeat  %s\n", repeat)
+		},
+	}}
+}
+
+type simulatorView struct {
+	app       *app
+	target    targets.Target
+	spec      spec.Spec
+	simulator *campaign.Simulator
+}
+
+func (v simulatorView) plan(_ context.Context, env campaign.Env) (*campaign.Campaign, error) {
+	return v.simulator.Plan(env, v.target, v.spec)
+}
+
+func (v simulatorView) announce(*campaign.Campaign) campaign.Progress {
+	a, search, base := v.app, v.spec.Search, v.simulator.Base()
+	a.noteBudget(base.Budget, run.Largest(v.target, base))
+	fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s, %s\n", v.target.Name, search.SeedsText(), plural.Count(v.simulator.Capacity(), "worker"))
+	if terminal.Is(a.stderr) && !a.json {
+		return campaign.Progress{Interval: 200 * time.Millisecond, Show: func(t *hunt.Tally, _, _ int) {
+			terminal.Redraw(a.stderr, shortProgress(t, search.For))
+		}}
+	}
+	return campaign.Progress{Interval: search.Heartbeat, Show: func(t *hunt.Tally, _, _ int) { a.inform(progressText(t, search.For)) }}
+}
+
+func (v simulatorView) shrink(ctx context.Context, tally *hunt.Tally) bool {
+	a, k := v.app, v.simulator.First()
+	if v.spec.Search.NoShrink || k == nil || k.Run == nil || k.Err != nil || k.Run.Verdict != checker.Invalid {
+		return false
+	}
+	if !a.json {
+		fmt.Fprintf(a.stdout, "whole run: %s\n", report.Plain(k.Run.Run, 4000))
+	}
+	if ctx.Err() != nil {
+		fmt.Fprintf(a.stderr, "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
+		return false
+	}
+	opened, err := a.limits.Open(k.Run.Run)
+	if err == nil {
+		tally.Shrunk, err = a.shrink(ctx, k.Trial, opened.History, k.Run.Run, time.Minute)
+	}
+	if err != nil && !errors.As(err, new(verdictError)) { // an interrupt has been reported already
+		printError(a.stderr, "torture: the run could not be shrunk: ", err)
+	}
+	return tally.Shrunk != nil
+}
+
+type containerView struct {
+	app    *app
+	target targets.Target
+	spec   spec.Spec
+}
+
+func (v containerView) plan(ctx context.Context, env campaign.Env) (*campaign.Campaign, error) {
+	a := v.app
+	engine := campaign.Engine{Place: a.containers.Place()}
+	engine.Ready = func() (err error) {
+		if !v.spec.Given("on") { // else the pods run the containers
+			_, _, err = a.choosePlace(ctx, containers.Name)
+		}
+		return err
+	}
+	engine.Resolve = func(tr *run.Trial) (system.System, error) {
+		ctx, stop := a.process.NotifyContext(ctx)
+		defer stop()
+		resolved, err := engine.Place.Resolve(ctx, tr, a.inform)
+		if ctx.Err() != nil {
+			return resolved, commandError(conduct.ErrInterrupted)
+		}
+		return resolved, failed(err)
+	}
+	return engine.Plan(env, v.target, v.spec)
+}
+
+func (v containerView) announce(c *campaign.Campaign) campaign.Progress {
+	a, search := v.app, v.spec.Search
+	a.process.SetAdvice("the runs in progress remove their clusters, and " + a.torture() + " clean lists any leftovers")
+	fmt.Fprintf(a.stderr, "hunting %s in containers: %s, faults: %s\n", v.target.Name, search.SeedsText(), strings.ReplaceAll(c.Spec.Nemesis, ",", ", "))
+	return campaign.Progress{Interval: search.Heartbeat, Show: func(t *hunt.Tally, finds, running int) {
+		a.inform(clustersProgress(t, search.For, finds, running))
+	}}
+}
+
+// shrink leaves the work to the command shrink, since it takes many runs in real time.
+func (containerView) shrink(context.Context, *hunt.Tally) bool { return false }

@@ -1,0 +1,97 @@
+package campaign
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/torture-harness/torture/cli/internal/clusters"
+	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// An Engine prepares a hunt in containers. Plan returns the errors of its functions unchanged.
+type Engine struct {
+	Place   run.Place
+	Ready   func() error                            // fails if no containers can run
+	Resolve func(*run.Trial) (system.System, error) // gets the images of a real system
+}
+
+// Plan returns the hunt of t in containers, with a process of the command run for each seed. It gets
+// the images, so that the runs need not.
+func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) {
+	t, err := s.Amended(t)
+	if err != nil {
+		return nil, err
+	}
+	search, open := s.Search, !s.Given("nemesis")
+	if s.Given("twice") && search.Twice > 0 {
+		return nil, errors.New("--twice compares two simulated runs, and no run in containers repeats exactly. Leave it out")
+	}
+	if open && !search.Steady && t.System != nil {
+		s.Nemesis = s.PromisedFaults(t, e.Place)
+	}
+	given, note, err := s.Manifest(t, e.Place)
+	if err != nil {
+		return nil, err
+	}
+	plan, tr, err := Draws(env.Conductor, t, given, search.Steady)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.Ready(); err != nil {
+		return nil, err
+	}
+	if tr.System != nil {
+		if given.Nemesis, err = e.possibleFaults(env, *tr, given.Nemesis, open); err != nil {
+			return nil, err
+		}
+		if plan, tr, err = Draws(env.Conductor, t, given, search.Steady); err != nil {
+			return nil, err
+		}
+	}
+	c := newCampaign(env, s.WithFaults(given.Nemesis), tr, note)
+	c.Source = clusters.NewQueue(plan, search.Share())
+	c.Executor = clusters.NewPool(clusters.Config{
+		Clusters: search.Workers, Limit: search.SeedLimit, KeepGoing: search.KeepGoing, Known: env.Known.Covers,
+		Store: s.Common.Store, Limits: s.Common.Limits, Program: c.program, Say: env.Warn,
+		Args: func(seed uint64) []string { return c.Spec.OfChild(seed).Args() },
+	})
+	return c, nil
+}
+
+// possibleFaults returns the kinds that the images of a real system allow. Unless the user has left
+// the kinds open, an impossible one is an error.
+func (e Engine) possibleFaults(env Env, tr run.Trial, kinds []string, open bool) ([]string, error) {
+	if open {
+		tr.Manifest.Nemesis = nil
+	}
+	resolved, err := e.Resolve(&tr)
+	if err != nil {
+		return nil, err
+	}
+	needsDisk := func(kind string) bool { return realsystem.CheckDisks(resolved, []string{kind}, nil) != nil }
+	if i := slices.IndexFunc(kinds, needsDisk); i >= 0 {
+		env.Warn(fmt.Sprintf("no node has a data directory, so the hunt goes without %s and other faults of disks", kinds[i]))
+	}
+	return slices.DeleteFunc(slices.Clone(kinds), needsDisk), nil
+}
+
+// Draws returns the plan for the seeds of t in containers, and the trial of the given settings. If
+// steady is set, the seeds draw nothing.
+func Draws(c *conduct.Conductor, t targets.Target, given store.Manifest, steady bool) (*clusters.Plan, *run.Trial, error) {
+	plan, err := clusters.NewPlan(t, given, steady, func(m store.Manifest) error {
+		_, err := c.Trial(t, m, nil)
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	tr, err := c.Trial(t, plan.First(), nil)
+	return plan, tr, err
+}
