@@ -80,7 +80,7 @@ var rules = []rule{
 	{dir: "host", may: []string{"node", "histories", "host/wire"}, not: []string{"histories/store"}, why: "it is all that a node's container needs beside the node", world: true},
 	{dir: "docker", may: []string{"…"}, not: []string{"run", "sim", "targets", "cli"}, why: "a world knows nothing of the loop that drives it, nor of the targets in it", world: true},
 	{dir: "system", alone: true, may: []string{"histories"}, not: []string{"histories/store"}, why: "a declaration is data, which targets write and the world of containers reads"},
-	{dir: "internal/child", may: []string{"system"}, why: "it runs any program of the user: a client, a generator or a judge", world: true},
+	{dir: "internal/child", may: []string{"system", "internal/proc"}, why: "it runs any program of the user: a client, a generator or a judge", world: true},
 	{dir: "internal/treat", may: []string{"system"}, why: "it applies flags to a declaration, for compose files and for the command line"},
 	{dir: "system", may: []string{"system", "histories", "nemesis", "node", "internal/child", "internal/treat"}, why: "it reads declarations and runs clients, for any world", world: true},
 	{dir: "systems", may: []string{"systems", "system", "targets", "checker", "internal/kinds", "generators", "nemesis", "node", "histories", "run"}, why: "a real system has a declaration and a client, and leaves containers to others", world: true},

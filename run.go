@@ -16,6 +16,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/internal/testclient"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -97,9 +98,8 @@ func runCommand(t testing.TB, connect system.Connect, flags []string) (*conduct.
 	for _, flag := range flags {
 		os.Stat(flag) // go test then repeats the test after a change to a file such as compose.yaml
 	}
-	cmd := exec.CommandContext(ctx, program, append(args, flags...)...)
+	cmd := proc.Torture(ctx, program, append(args, flags...)...)
 	cmd.Stderr, cmd.WaitDelay = t.Output(), cleanupTime
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	stdout, exit := cmd.Output()
 	broken := clients.Close()
 	o, err := readOutcome(stdout)

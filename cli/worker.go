@@ -1,13 +1,14 @@
 package cli
 
 import (
+	"context"
 	"os"
-	"os/exec"
 	"os/signal"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -16,12 +17,10 @@ import (
 func huntWorkers(n int) hunt.Workers { return hunt.Workers{Count: n, Start: startWorker} }
 
 func startWorker() (hunt.Worker, error) {
-	exe, err := os.Executable()
+	cmd, err := proc.Self(context.Background(), "hunt-worker")
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(exe, "hunt-worker")
-	cmd.Args[0] = os.Args[0] // so that it names commands as this process does
 	// There is a worker for each core, so its garbage collector should use only one.
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
 	cmd.Stderr = os.Stderr

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/torture-harness/torture/internal/proc"
 )
 
 // command returns a command that keeps its temporary files in the build's directory.
@@ -15,7 +17,7 @@ func (b *build) command(ctx context.Context, name string, args ...string) *exec.
 	cmd.Dir = b.dir
 	cmd.Env = append(cmd.Environ(), "LC_ALL=C", "TMPDIR="+b.dir, "GOTMPDIR="+b.dir)
 	cmd.WaitDelay = 5 * time.Second
-	cancelWithChildren(cmd)
+	proc.CancelWithChildren(cmd) // else a compiler would write to the directory during its removal
 	return cmd
 }
 

@@ -18,6 +18,7 @@ import (
 	buildapi "github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/client"
 
+	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -104,7 +105,7 @@ func buildWithBuildKit(ctx context.Context, want system.Image) error {
 	}
 	cmd := exec.CommandContext(ctx, "docker", append(args, b.Context)...)
 	cmd.Stdin, cmd.WaitDelay = strings.NewReader(b.Inline), 5*time.Second
-	cancelWithChildren(cmd)
+	proc.CancelWithChildren(cmd)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("docker build: %w. Its output ends with:\n%s", err, tail(string(out), buildLines))
 	}

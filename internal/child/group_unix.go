@@ -4,7 +4,8 @@ package child
 
 import (
 	"os/exec"
-	"syscall"
+
+	"github.com/torture-harness/torture/internal/proc"
 )
 
 func shell(command string) *exec.Cmd {
@@ -23,7 +24,7 @@ func startGroup(cmd *exec.Cmd) (kill func(), err error) {
 		return startUnguarded(cmd)
 	}
 	guard := shell(`trap "" HUP INT TERM; read line; kill -s KILL 0`)
-	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	proc.OwnGroup(guard)
 	pipe, err := guard.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -32,11 +33,11 @@ func startGroup(cmd *exec.Cmd) (kill func(), err error) {
 		return nil, err
 	}
 	kill = func() {
-		syscall.Kill(-guard.Process.Pid, syscall.SIGKILL)
+		proc.KillGroup(guard.Process)
 		pipe.Close()
 		guard.Wait()
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: guard.Process.Pid}
+	proc.JoinGroup(cmd, guard.Process)
 	if err := cmd.Start(); err != nil {
 		kill()
 		return nil, err

@@ -8,9 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 
 	"github.com/mattn/go-shellwords"
+
+	"github.com/torture-harness/torture/internal/proc"
 )
 
 // shellPath is the shell that runs commands. Tests change it.
@@ -46,9 +47,9 @@ func withoutShell(command string) *exec.Cmd {
 // startUnguarded is like startGroup, but without a guard, which is a shell. A system without a shell
 // is a container, and all of its processes end with it.
 func startUnguarded(cmd *exec.Cmd) (kill func(), err error) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	proc.OwnGroup(cmd)
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	return func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }, nil
+	return func() { proc.KillGroup(cmd.Process) }, nil
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -230,27 +230,21 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 // perform runs a seed in another process, since a run that hangs ends its process. If ctx ends, that
 // process removes its cluster. There may be an outcome beside an error.
 func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
 	limited := ctx
 	if p.cfg.Limit > 0 {
 		var cancel context.CancelFunc
 		limited, cancel = context.WithTimeout(ctx, p.cfg.Limit)
 		defer cancel()
 	}
-	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(limited, self, p.cfg.Args(seed)...)
-	cmd.Args[0] = os.Args[0] // so that it names commands as this process does
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	cmd.Cancel = func() error {
-		if cmd.Process.Signal(os.Interrupt) != nil { // as on Windows
-			return cmd.Process.Kill()
-		}
-		return nil
+	cmd, err := proc.Self(limited, p.cfg.Args(seed)...)
+	if err != nil {
+		return nil, err
 	}
-	ownGroup(cmd)
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	// A run that the hunt has interrupted would take the terminal's signal as its second interrupt, and would
+	// exit without removing its cluster.
+	proc.OwnGroup(cmd)
 	ended := cmd.Run()
 	if cmd.ProcessState == nil {
 		return nil, ended
