@@ -34,7 +34,11 @@ func startLocalPod(t *testing.T, args ...string) localPod {
 	defer bundle.Remove()
 	root := t.TempDir()
 	for _, layer := range bundle.Layers() {
-		if err := os.CopyFS(root, os.DirFS(layer)); err != nil {
+		// A child of a parallel test would inherit the open executable, which then cannot run: "text file busy".
+		syscall.ForkLock.RLock()
+		err := os.CopyFS(root, os.DirFS(layer))
+		syscall.ForkLock.RUnlock()
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
