@@ -89,7 +89,7 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 			if err != nil {
 				return failed(err)
 			}
-			return a.printMeasured(measured, pages)
+			return a.console().printMeasured(measured, pages)
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "run every measure of every target")
@@ -150,7 +150,7 @@ func (a *app) measures(args []string, all bool) (tasks []hunt.Task, err error) {
 // printMeasured prints the figures of all measures, and returns an error for the worst
 // verdict. pages maps the formats markdown and html to files that get the figures too; ""
 // means no file.
-func (a *app) printMeasured(all []targets.Measured, pages map[string]*string) error {
+func (con console) printMeasured(all []targets.Measured, pages map[string]*string) error {
 	verdict := checker.Valid
 	for _, m := range all {
 		verdict = checker.Worse(verdict, m.Verdict)
@@ -166,14 +166,14 @@ func (a *app) printMeasured(all []targets.Measured, pages map[string]*string) er
 			}
 		}
 	}
-	if a.json {
-		printJSON(a.stdout, all)
+	if con.json {
+		printJSON(con.stdout, all)
 	} else {
 		for i, m := range all {
 			if i > 0 {
-				fmt.Fprintln(a.stdout)
+				fmt.Fprintln(con.stdout)
 			}
-			if err := report.MeasuredText(a.stdout, m); err != nil {
+			if err := report.MeasuredText(con.stdout, m); err != nil {
 				return failed(err)
 			}
 		}

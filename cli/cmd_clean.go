@@ -48,11 +48,11 @@ Clean removes only what has torture's label. For the directories of runs, use to
 			case built && everything:
 				return errors.New("--images cannot be combined with --all, which also ends runs under way. Pass only one of them")
 			case built:
-				return a.cleanImages(ctx)
+				return a.console().cleanImages(ctx)
 			case everything || len(args) > 0:
 				return a.cleanRuns(ctx, args)
 			}
-			return a.printLeftovers(ctx)
+			return a.console().printLeftovers(ctx)
 		},
 	}
 	cmd.Flags().BoolVar(&everything, "all", false, "remove everything of torture, also the nodes of runs under way")
@@ -88,51 +88,51 @@ func (a *app) cleanRuns(ctx context.Context, args []string) error {
 }
 
 // cleanImages removes the built images, and lists the removed ones.
-func (a *app) cleanImages(ctx context.Context) error {
+func (con console) cleanImages(ctx context.Context) error {
 	r, err := docker.CleanImages(ctx)
-	if a.json {
-		printJSON(a.stdout, r)
+	if con.json {
+		printJSON(con.stdout, r)
 	} else {
-		printNames(a.stdout, "removed", namesWithSizes(r.Built))
+		printNames(con.stdout, "removed", namesWithSizes(r.Built))
 	}
 	if err != nil {
 		return failed(err)
 	}
 	if len(r.Built) == 0 {
-		fmt.Fprintln(a.stderr, "no built images")
+		fmt.Fprintln(con.stderr, "no built images")
 	}
 	return nil
 }
 
 // printLeftovers lists the runs under way, and what earlier runs left on the engine.
-func (a *app) printLeftovers(ctx context.Context) error {
+func (con console) printLeftovers(ctx context.Context) error {
 	r, err := docker.Left(ctx)
 	if err != nil {
 		return failed(err)
 	}
-	if a.json {
-		printJSON(a.stdout, r)
+	if con.json {
+		printJSON(con.stdout, r)
 	} else {
-		printNames(a.stdout, "under way", r.UnderWay)
-		printNames(a.stdout, "container", r.Containers)
-		printNames(a.stdout, "network", r.Networks)
-		printNames(a.stdout, "volume", r.Volumes)
-		printNames(a.stdout, "image", r.Images)
-		printNames(a.stdout, "built", namesWithSizes(r.Built))
+		printNames(con.stdout, "under way", r.UnderWay)
+		printNames(con.stdout, "container", r.Containers)
+		printNames(con.stdout, "network", r.Networks)
+		printNames(con.stdout, "volume", r.Volumes)
+		printNames(con.stdout, "image", r.Images)
+		printNames(con.stdout, "built", namesWithSizes(r.Built))
 	}
 	if len(r.Unclear) > 0 {
-		a.warn("%s: started by another version of torture, so it may be under way or not", join(r.Unclear))
+		con.warn("%s: started by another version of torture, so it may be under way or not", join(r.Unclear))
 	}
 	switch {
 	case !r.Empty():
-		fmt.Fprintf(a.stderr, "nothing removed: %[1]s clean RUN removes one run's leftovers, %[1]s clean --all everything, also the nodes of runs under way\n", a.torture())
+		fmt.Fprintf(con.stderr, "nothing removed: %[1]s clean RUN removes one run's leftovers, %[1]s clean --all everything, also the nodes of runs under way\n", con.program)
 	case len(r.UnderWay) > 0:
-		fmt.Fprintln(a.stderr, "no leftovers of other runs")
+		fmt.Fprintln(con.stderr, "no leftovers of other runs")
 	default:
-		fmt.Fprintln(a.stderr, "no runs under way, and no leftovers")
+		fmt.Fprintln(con.stderr, "no runs under way, and no leftovers")
 	}
 	if len(r.Built) > 0 {
-		fmt.Fprintf(a.stderr, "built images are kept for later runs: %s clean --images removes them\n", a.torture())
+		fmt.Fprintf(con.stderr, "built images are kept for later runs: %s clean --images removes them\n", con.program)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ first line of the output shows those in use.
 
 Flags follow the target's name, and torture explore TARGET --help adds the target's own.` + exitStatus + seeAlso("anomalies"),
 		Example: exploreExamples(a.sample()),
-	}, a.newExploreTarget)
+	}, newExploreTarget)
 	a.subcommands.later(cmd, func() {
 		var refused []*cobra.Command
 		for _, sub := range cmd.Commands() {
@@ -81,7 +81,7 @@ type exploreFlags struct {
 	own       targetFlags
 }
 
-func (a *app) newExploreTarget(t targets.Target) *cobra.Command {
+func newExploreTarget(a *app, t targets.Target) *cobra.Command {
 	f := &exploreFlags{given: map[string]*bool{}}
 	cmd := &cobra.Command{
 		Use:     t.Name,

@@ -34,12 +34,12 @@ your own system, pass --compose or --image in place of a target, and --client.` 
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",
 			`hunt --compose compose.yaml --client "python3 client.py" --for 8h`,
 			"run TARGET --world sim --swarm --seed 17  # repeat seed 17 of a hunt"),
-	}, a.newHuntTarget)
+	}, newHuntTarget)
 	acceptSettings(a, cmd, spec.Form{Command: spec.Hunt, Target: spec.OwnSystem(), Own: true}, huntTarget)
 	return cmd
 }
 
-func (a *app) newHuntTarget(t targets.Target) *cobra.Command {
+func newHuntTarget(a *app, t targets.Target) *cobra.Command {
 	lines := []string{"hunt TARGET --seeds 2000", "hunt TARGET --bug BUG", "hunt TARGET --for 10m --seeds 1000000 --keep-going"}
 	if t.System != nil {
 		lines = []string{"hunt TARGET --seeds 20", "hunt TARGET --for 8h --keep-going --known known.txt"}
@@ -102,13 +102,13 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 	}
 	result, unsaved := c.End(tally)
 	if !a.json {
-		a.printSums(result)
+		a.console().printSums(result)
 	}
 	if view.shrink(ctx, tally) {
 		_, unsaved = c.End(tally)
 	}
 	if c.Spec.Search.Shard.Of == 0 { // merge writes the page of shards
-		a.writeHuntPage(folder, result)
+		a.console().writeHuntPage(folder, result)
 	}
 	err = a.printHunt(result, true)
 	if c.Spec.InContainers() && tally.Run != nil && !a.json {
@@ -119,12 +119,12 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 
 // writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The
 // hunt's verdict stands without the page.
-func (a *app) writeHuntPage(folder string, r hunts.Result) {
+func (con console) writeHuntPage(folder string, r hunts.Result) {
 	file := filepath.Join(folder, site.HuntPageName)
 	if err := site.WriteHunt(file, r); err != nil {
-		printError(a.stderr, "torture: the page of the hunt is not written: ", err)
+		printError(con.stderr, "torture: the page of the hunt is not written: ", err)
 	} else if len(r.Groups) > 0 {
-		a.warn("finds   %s", file)
+		con.warn("finds   %s", file)
 	}
 }
 
@@ -137,7 +137,7 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 		printJSON(a.stdout, r)
 	} else {
 		if !summed {
-			a.printSums(r)
+			a.console().printSums(r)
 		}
 		if last != nil {
 			if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
@@ -150,11 +150,11 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 }
 
 // printSums prints the counts and the groups of a hunt.
-func (a *app) printSums(r hunts.Result) {
-	terminal.Redraw(a.stderr, "")
-	fmt.Fprintln(a.stdout, r)
+func (con console) printSums(r hunts.Result) {
+	terminal.Redraw(con.stderr, "")
+	fmt.Fprintln(con.stdout, r)
 	if r.Vacuous > 0 {
-		fmt.Fprintln(a.stdout, "the command printed under a vacuous seed shows what to change")
+		fmt.Fprintln(con.stdout, "the command printed under a vacuous seed shows what to change")
 	}
 }
 

@@ -87,7 +87,7 @@ A target has a line for each set of flags with which its promises differ.
 			if err != nil {
 				return failed(err)
 			}
-			return a.printMatrix(all, len(args) > 0, page)
+			return a.console().printMatrix(all, len(args) > 0, page)
 		},
 	}
 	cmd.Flags().StringSliceVar(&m.Needs, "need", nil, "comma-separated questions that a target must answer with yes, such as linearizable,minority-answers")
@@ -139,19 +139,19 @@ func (a *app) compared(names []string) (targets.Catalogue, error) {
 
 // printMatrix prints a comparison, and returns an error for its verdict. details adds a table for
 // each target. page is a file for the comparison as HTML, or "".
-func (a *app) printMatrix(m *compare.Matrix, details bool, page string) error {
+func (con console) printMatrix(m *compare.Matrix, details bool, page string) error {
 	if page != "" {
 		var b bytes.Buffer
-		if err := report.MatrixHTML(&b, m, page, a.torture()); err != nil {
+		if err := report.MatrixHTML(&b, m, page, con.program); err != nil {
 			return failed(err)
 		}
 		if err := os.WriteFile(page, b.Bytes(), 0o666); err != nil {
 			return failed(fmt.Errorf("--html: %w", err))
 		}
 	}
-	if a.json {
-		printJSON(a.stdout, m)
-	} else if err := report.MatrixText(a.stdout, m, details, a.torture()); err != nil {
+	if con.json {
+		printJSON(con.stdout, m)
+	} else if err := report.MatrixText(con.stdout, m, details, con.program); err != nil {
 		return failed(err)
 	}
 	return errorOf(m.Verdict)

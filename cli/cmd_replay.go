@@ -58,7 +58,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 					return err
 				}
 			}
-			a.announceSystem(replay.Trial.System)
+			a.console().announceSystem(replay.Trial.System)
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
 			verdict, hits, done := checker.Valid, 0, 0
@@ -105,18 +105,18 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 }
 
 // announceSystem tells the user what the replay of the system s executes. s may be nil.
-func (a *app) announceSystem(s *system.System) {
+func (con console) announceSystem(s *system.System) {
 	if s == nil {
 		return
 	}
 	if s.Nodes[0].Address == "" {
-		a.warn("the nodes have the recorded images and files: test a repair with %s run", a.torture())
+		con.warn("the nodes have the recorded images and files: test a repair with %s run", con.program)
 	}
 	announce := func(role string, p *system.Program) {
 		if p != nil && p.In != nil {
-			a.warn("%s program: %s, in a container of %s, with files from %s", role, p.Command, p.In.Role, p.Dir)
+			con.warn("%s program: %s, in a container of %s, with files from %s", role, p.Command, p.In.Role, p.Dir)
 		} else if p != nil {
-			a.warn("%s program: %s, in %s", role, p.Command, p.Dir)
+			con.warn("%s program: %s, in %s", role, p.Command, p.Dir)
 		}
 	}
 	announce("client", s.Client)

@@ -35,12 +35,12 @@ runs, pass --at and --client. --generator and --judge give either a workload of 
 		Example: examples(a.sample(), slices.Concat(
 			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
 			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),
-	}, a.newRunTarget)
+	}, newRunTarget)
 	acceptSettings(a, cmd, spec.Form{Command: spec.Run, Target: spec.OwnSystem(), Own: true}, runTarget)
 	return cmd
 }
 
-func (a *app) newRunTarget(t targets.Target) *cobra.Command {
+func newRunTarget(a *app, t targets.Target) *cobra.Command {
 	second := "run TARGET --world sim --seed 7 --bug BUG"
 	if t.System != nil {
 		second = "run TARGET --nemesis none"
@@ -114,7 +114,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	if s.Swarm && place.Repeatable() { // the same note as in a hunt, where other seeds draw more nodes
 		size = run.Largest(t, drawn)
 	}
-	a.noteBudget(tr.Manifest.Budget, size)
+	a.console().noteBudget(tr.Manifest.Budget, size)
 	if note != "" {
 		fmt.Fprintln(a.stderr, note)
 	}

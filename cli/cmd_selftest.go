@@ -91,7 +91,7 @@ listed as beyond, with the reason, and do not make selftest invalid.` + exitStat
 				return failed(err)
 			}
 			var text strings.Builder
-			a.printSelftest(&text, test)
+			a.console().printSelftest(&text, test)
 			if a.job.AddSelftest(test, text.String()); a.json {
 				printJSON(a.stdout, test)
 			} else {
@@ -157,7 +157,7 @@ func selftestError(s *hunt.Selftest) error {
 	return errorOf(s.Verdict)
 }
 
-func (a *app) printSelftest(out io.Writer, s *hunt.Selftest) {
+func (con console) printSelftest(out io.Writer, s *hunt.Selftest) {
 	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(w, "TARGET\tBUG\tFOUND\tSEEDS\tANOMALIES")
 	hits, hidden := 0, 0
@@ -187,12 +187,12 @@ func (a *app) printSelftest(out io.Writer, s *hunt.Selftest) {
 				more = fmt.Sprintf("selftest %s --clients-only --first %d", p.Target, p.Seeds)
 			}
 			fmt.Fprintf(out, "%s %s was not found within %s. Try more: %s %s. Perhaps too few faults trigger it, or no operation reveals it\n",
-				p.Target, p.Bug, plural.Count(p.Seeds, "seed"), a.torture(), more)
+				p.Target, p.Bug, plural.Count(p.Seeds, "seed"), con.program, more)
 		}
 	}
 	if i := slices.IndexFunc(s.Bugs, func(p hunt.Power) bool { return p.Found }); i >= 0 {
 		p := s.Bugs[i]
-		fmt.Fprintf(out, "to see the first bug in a run: %s run %s --bug %s%s --world sim --swarm --seed %d\n", a.torture(), p.Target, p.Bug, settings(p), p.Seed)
+		fmt.Fprintf(out, "to see the first bug in a run: %s run %s --bug %s%s --world sim --swarm --seed %d\n", con.program, p.Target, p.Bug, settings(p), p.Seed)
 	}
 	fmt.Fprintf(out, "%d of %s found", hits, plural.Count(len(s.Bugs)-hidden, "planted bug"))
 	if hidden > 0 {

@@ -98,7 +98,7 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 	if _, _, err := a.choosePlace(ctx, tr.Place.Name); err != nil {
 		return err
 	}
-	a.announceSystem(tr.System)
+	a.console().announceSystem(tr.System)
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
 	small, err := failing.Shrink(ctx, limit)

@@ -306,8 +306,8 @@ func join[S ~string](list []S) string { return strings.Join(texts(list), ", ") }
 
 // uncoveredFaults returns the kinds of faults in a run under which its target guarantees
 // nothing.
-func (a *app) uncoveredFaults(m store.Manifest) (kinds []string) {
-	t, err := a.catalogue().Named(m.Target)
+func uncoveredFaults(m store.Manifest, all targets.Catalogue) (kinds []string) {
+	t, err := all.Named(m.Target)
 	t.Faults = t.Offered()
 	for _, k := range m.Nemesis {
 		withKind := run.Place{Kinds: []nemesis.Kind{nemesis.Kind(k)}}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/kube"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -31,10 +32,10 @@ type ending struct {
 	signals chan os.Signal
 }
 
-func (a *app) watchEnd(ctx context.Context) ending {
+func watchEnd(ctx context.Context, p *process.Process) ending {
 	e := ending{signals: make(chan os.Signal, 1)}
 	signal.Notify(e.signals, os.Interrupt, syscall.SIGTERM)
-	ctx, stop := a.process.NotifyContext(ctx)
+	ctx, stop := p.NotifyContext(ctx)
 	e.ctx, e.stop = ctx, func() {
 		signal.Stop(e.signals)
 		stop()
@@ -65,9 +66,9 @@ type following struct {
 
 // mergeOnKubernetes collects the hunt with that name. "" names the only one.
 func (a *app) mergeOnKubernetes(ctx context.Context, name string) error {
-	end := a.watchEnd(ctx)
+	end := watchEnd(ctx, a.process)
 	defer end.stop()
-	cluster, err := a.connect(end.ctx)
+	cluster, err := connect(end.ctx, a.store)
 	if err != nil {
 		return end.explain(err)
 	}
@@ -98,7 +99,7 @@ func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how follow
 	goesOn := fmt.Sprintf("the hunt goes on. Collect it with %s, or drop it with kubectl delete job %s, which leaves its image in the registry", a.collectCommand(h), h.Name)
 	a.process.SetAdvice(goesOn)
 	defer a.process.SetAdvice("")
-	c := &kube.Collector{Cluster: cluster, Hunt: h, Store: a.store, Progress: a.podsProgress(how), Say: func(line string) {
+	c := &kube.Collector{Cluster: cluster, Hunt: h, Store: a.store, Progress: a.console().podsProgress(how), Say: func(line string) {
 		terminal.Redraw(a.stderr, "")
 		a.warn("%s", line)
 	}}
@@ -117,7 +118,7 @@ func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how follow
 		return failed(errors.Join(err, errors.New(goesOn)))
 	}
 	terminal.Redraw(a.stderr, "")
-	a.removeHunt(cluster, h)
+	a.console().removeHunt(cluster, h)
 	pod.RemoveIncoming(c.Folder())
 	r, unmerged := hunts.Merge([]string{c.Folder()}, a.torture(), a.limits)
 	if unmerged != nil { // no shard has begun
@@ -137,30 +138,30 @@ func (a *app) collect(end ending, cluster *kube.Cluster, h kube.Hunt, how follow
 		printError(a.stderr, "torture: ", err)
 		err = nil
 	}
-	a.writeHuntPage(c.Folder(), r)
+	a.console().writeHuntPage(c.Folder(), r)
 	return errors.Join(failed(err), a.printMerged(r))
 }
 
 // removeHunt removes the Job, the pods and the image of h, and reports what stays.
-func (a *app) removeHunt(cluster *kube.Cluster, h kube.Hunt) {
+func (con console) removeHunt(cluster *kube.Cluster, h kube.Hunt) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	if err := cluster.Remove(ctx, h); err != nil {
-		printError(a.stderr, "torture: ", err)
+		printError(con.stderr, "torture: ", err)
 	} else if err := h.Repository.Remove(ctx, h.Name); err != nil {
-		a.warn("the image %s stays in its registry: %v", h.Image(), err)
+		con.warn("the image %s stays in its registry: %v", h.Image(), err)
 	}
 }
 
 // podsProgress returns a function that shows the progress of a hunt on Kubernetes.
-func (a *app) podsProgress(how following) func(t *hunt.Tally, finds, running int) {
+func (con console) podsProgress(how following) func(t *hunt.Tally, finds, running int) {
 	shown := time.Now()
 	return func(t *hunt.Tally, finds, running int) {
 		line := fmt.Sprintf("%d of %s: %s; %s; %s%s", t.Seeds, plural.Count(t.Asked, "seed"), outcomes(t), plural.Count(finds, "find"), plural.Count(running, "pod"), timeLeft(t, how.limit))
-		if terminal.Is(a.stderr) && !a.json {
-			terminal.Redraw(a.stderr, withoutZeros(line))
+		if terminal.Is(con.stderr) && !con.json {
+			terminal.Redraw(con.stderr, withoutZeros(line))
 		} else if how.heartbeat > 0 && time.Since(shown) >= how.heartbeat {
-			fmt.Fprintln(a.stderr, line)
+			fmt.Fprintln(con.stderr, line)
 			shown = time.Now()
 		}
 	}

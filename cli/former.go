@@ -55,14 +55,14 @@ func (a *app) acceptFormerName(cmd *cobra.Command, t targets.Target, former targ
 		if !path.Changed || own.Changed {
 			return nil
 		}
-		return a.checkPathOrMode(t, former, path.Value.String())
+		return a.console().checkPathOrMode(t, former, path.Value.String())
 	}
 }
 
 // checkPathOrMode guards against a misspelt value of the renamed enum former, which would be
 // taken for a path while the default is tested. If path looks like such a value, it returns an
 // error. If that path exists, it only prints a note.
-func (a *app) checkPathOrMode(t targets.Target, former targets.Flag, path string) error {
+func (con console) checkPathOrMode(t targets.Target, former targets.Flag, path string) error {
 	present := former.Renamed
 	values := slices.Concat(present.Values, former.Values)
 	i := slices.IndexFunc(values, func(value string) bool { return misspells(path, value) })
@@ -71,7 +71,7 @@ func (a *app) checkPathOrMode(t targets.Target, former targets.Flag, path string
 	}
 	meant := "--" + present.Name + " " + present.Values[i%len(present.Values)]
 	if _, err := os.Stat(path); err == nil {
-		a.warn("note: --%s %s names a path. To select the mode of %s, pass %s", former.Name, path, t.Name, meant)
+		con.warn("note: --%s %s names a path. To select the mode of %s, pass %s", former.Name, path, t.Name, meant)
 		return nil
 	}
 	return fmt.Errorf("--%s %s: did you mean %s? For a path of this name, write --%[1]s ./%[2]s", former.Name, path, meant)

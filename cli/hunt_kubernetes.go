@@ -51,11 +51,11 @@ func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spe
 		}
 		declared = &resolved
 	}
-	end := a.watchEnd(ctx)
+	end := watchEnd(ctx, a.process)
 	defer end.stop()
 	var cluster *kube.Cluster
 	if !k.PrintJob {
-		if cluster, err = a.connect(end.ctx); err != nil {
+		if cluster, err = connect(end.ctx, a.store); err != nil {
 			return end.explain(err)
 		}
 	}
@@ -73,7 +73,7 @@ func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spe
 	}
 	// The server may create the Job even if the request is cancelled.
 	if err := cluster.Start(context.WithoutCancel(end.ctx), job); err != nil {
-		a.removeHunt(cluster, job.Hunt)
+		a.console().removeHunt(cluster, job.Hunt)
 		return failed(err)
 	}
 	a.warn("hunting %s on Kubernetes: %s, %s, as the Job %s in %s", t.Name, s.Search.SeedsText(), plural.Count(job.Pods, "pod"), job.Name, cluster)
@@ -82,8 +82,8 @@ func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spe
 }
 
 // connect returns the user's cluster, if the store is writable and the user may hunt there.
-func (a *app) connect(ctx context.Context) (*kube.Cluster, error) {
-	if err := checkWritable(a.store); err != nil {
+func connect(ctx context.Context, runs string) (*kube.Cluster, error) {
+	if err := checkWritable(runs); err != nil {
 		return nil, err
 	}
 	cluster, err := kube.Connect(ctx)
@@ -95,7 +95,7 @@ func (a *app) connect(ctx context.Context) (*kube.Cluster, error) {
 
 // pushJob sets the architecture of job, and pushes its image. declared and cluster may be nil.
 func (a *app) pushJob(ctx context.Context, s spec.Spec, job *kube.Job, declared *system.System, cluster *kube.Cluster) (err error) {
-	if job.Arch, err = a.podArch(ctx, declared, cluster); err != nil {
+	if job.Arch, err = podArch(ctx, declared, cluster, a.containers.Binary); err != nil {
 		return err
 	}
 	executable, err := docker.Executable(ctx, a.containers.Binary, job.Arch, a.inform)
@@ -126,12 +126,12 @@ func (a *app) pushJob(ctx context.Context, s spec.Spec, job *kube.Job, declared 
 }
 
 // podArch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.
-func (a *app) podArch(ctx context.Context, s *system.System, cluster *kube.Cluster) (string, error) {
+func podArch(ctx context.Context, s *system.System, cluster *kube.Cluster, binary string) (string, error) {
 	if s != nil {
 		engine, err := docker.Available(ctx)
 		return engine.Arch, err
 	}
-	if info, err := buildinfo.ReadFile(a.containers.Binary); err == nil {
+	if info, err := buildinfo.ReadFile(binary); err == nil {
 		for _, setting := range info.Settings {
 			if setting.Key == "GOARCH" {
 				return setting.Value, nil

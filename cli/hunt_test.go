@@ -193,7 +193,7 @@ func TestSelftestSaysWhatItFoundInstead(t *testing.T) {
 		{Target: "total", Bug: "shy", Tried: true, Seeds: 50},
 	}}
 	var out strings.Builder
-	new(app).printSelftest(&out, test)
+	new(app).console().printSelftest(&out, test)
 	if want := `TARGET   BUG                     FOUND   SEEDS  ANOMALIES
 primary  replica-accepts-writes  no      2      others: lost replica-wrote
 raft     stale                   seed 7  8      stale-read

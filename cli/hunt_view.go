@@ -59,7 +59,7 @@ func (v simulatorView) plan(_ context.Context, env campaign.Env) (*campaign.Camp
 
 func (v simulatorView) announce(*campaign.Campaign) campaign.Progress {
 	a, search, base := v.app, v.spec.Search, v.simulator.Base()
-	a.noteBudget(base.Budget, run.Largest(v.target, base))
+	a.console().noteBudget(base.Budget, run.Largest(v.target, base))
 	fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s, %s\n", v.target.Name, search.SeedsText(), plural.Count(v.simulator.Capacity(), "worker"))
 	if terminal.Is(a.stderr) && !a.json {
 		return campaign.Progress{Interval: 200 * time.Millisecond, Show: func(t *hunt.Tally, _, _ int) {

@@ -34,7 +34,7 @@ func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
 		if err := a.job.Begin(a.jobCommand(cmd, t)); err != nil {
 			return failed(err)
 		}
-		return a.endJob(work(cmd, args))
+		return endJob(work(cmd, args), &a.job)
 	}
 }
 
@@ -89,13 +89,13 @@ func classOf(t targets.Target, text func(name string) string) string {
 
 // endJob writes the files of a command that ended with err, and returns err. If a file cannot
 // be written, it returns a failure, which outranks a verdict.
-func (a *app) endJob(err error) error {
+func endJob(err error, job *jobfiles.Files) error {
 	verdict := verdictError(checker.Valid)
 	var broken error // why the command has no verdict
 	if err != nil && (errors.As(err, new(failure)) || !errors.As(err, &verdict)) {
 		broken = errors.Join(err, remedy(err))
 	}
-	unwritten := failed(a.job.End(checker.Verdict(verdict), broken))
+	unwritten := failed(job.End(checker.Verdict(verdict), broken))
 	switch {
 	case unwritten == nil:
 		return err

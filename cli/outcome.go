@@ -25,7 +25,7 @@ import (
 func (a *app) conductor() *conduct.Conductor {
 	return &conduct.Conductor{
 		Targets: a.catalogue(), Places: []run.Place{a.containers.Place(), external.Place()}, Sabotage: a.sabotage,
-		Store: a.store, Args: a.args, Program: a.torture(), Limits: a.limits, Logger: a.logger, Say: a.inform, Leaves: a.process.SetAdvice, Watch: a.watch,
+		Store: a.store, Args: a.args, Program: a.torture(), Limits: a.limits, Logger: a.logger, Say: a.inform, Leaves: a.process.SetAdvice, Watch: a.console().watch,
 		Exit: func() { a.process.Exit(exitFailed) }, Hang: a.hangLimit, Handler: a.handlerLimit,
 	}
 }
@@ -90,10 +90,10 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 		if e := o.Manifest.Explored; e != nil && len(e.Forbidden) > 0 {
 			fmt.Fprintln(a.stdout, report.Plain("note: the exploration has forbidden "+join(e.Forbidden)+", even where the target permits it", 2000))
 		}
-		if kinds := a.uncoveredFaults(o.Manifest); len(kinds) > 0 {
+		if kinds := uncoveredFaults(o.Manifest, a.catalogue()); len(kinds) > 0 {
 			fmt.Fprintf(a.stdout, "note: the guarantees of %s do not cover %s, but were checked all the same: see %s targets show %s\n", o.Manifest.Target, join(kinds), a.torture(), o.Manifest.Target)
 		}
-		if m := o.Manifest; o.Verdict == checker.Invalid && a.replacesGuarantee(m) {
+		if m := o.Manifest; o.Verdict == checker.Invalid && replacesGuarantee(m, a.catalogue()) {
 			fmt.Fprintf(a.stdout, "note: the run was held to --model %s. For the guarantees of %s itself, see %s targets show %[2]s\n", m.Model, m.Target, a.torture())
 		}
 	}
@@ -102,8 +102,8 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 
 // replacesGuarantee reports whether a run holds the registers of a named target to another model
 // than the target's own. Correct nodes may violate such a model.
-func (a *app) replacesGuarantee(m store.Manifest) bool {
-	t, err := a.catalogue().Named(m.Target)
+func replacesGuarantee(m store.Manifest, all targets.Catalogue) bool {
+	t, err := all.Named(m.Target)
 	i := slices.Index(t.WorkloadNames(), m.Workload)
 	if err != nil || i < 0 || m.Services != nil || m.Model == "" {
 		return false

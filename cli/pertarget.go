@@ -14,11 +14,11 @@ import (
 
 // perTarget adds a subcommand to cmd for each target in all, since each target has its own
 // flags and help. make returns the subcommand. The help of cmd shows the flags that all have.
-func (a *app) perTarget(all targets.Catalogue, cmd *cobra.Command, make func(targets.Target) *cobra.Command) *cobra.Command {
+func (a *app) perTarget(all targets.Catalogue, cmd *cobra.Command, make func(*app, targets.Target) *cobra.Command) *cobra.Command {
 	a.subcommands.later(cmd, func() {
 		var simulated, real []*cobra.Command
 		for _, t := range all {
-			sub := make(t)
+			sub := make(a, t)
 			if t.System == nil {
 				simulated = append(simulated, sub)
 			} else {

@@ -16,7 +16,7 @@ import (
 // progress shows the progress of a run, with the faults in force, in the last line of a
 // terminal. If stderr is no terminal, it shows nothing.
 type progress struct {
-	a     *app
+	con   console
 	limit time.Duration
 	most  time.Duration // replaces limit if clients go on after it; 0: they do not
 	done  chan struct{}
@@ -30,9 +30,9 @@ type progress struct {
 
 // watch shows the progress of the run tr until stop is called. The caller passes each
 // recorded op to note.
-func (a *app) watch(tr *run.Trial) (note func(histories.Op), stop func()) {
-	p := &progress{a: a, limit: tr.Manifest.TimeLimit, most: tr.Manifest.TimeLimitMax, done: make(chan struct{})}
-	if terminal.Is(a.stderr) && !a.json {
+func (con console) watch(tr *run.Trial) (note func(histories.Op), stop func()) {
+	p := &progress{con: con, limit: tr.Manifest.TimeLimit, most: tr.Manifest.TimeLimitMax, done: make(chan struct{})}
+	if terminal.Is(con.stderr) && !con.json {
 		p.wait.Go(p.draw)
 	}
 	return p.note, p.stop
@@ -71,10 +71,10 @@ func (p *progress) draw() {
 	for {
 		select {
 		case <-p.done:
-			terminal.Redraw(p.a.stderr, "")
+			terminal.Redraw(p.con.stderr, "")
 			return
 		case <-tick.C:
-			terminal.Redraw(p.a.stderr, p.line())
+			terminal.Redraw(p.con.stderr, p.line())
 		}
 	}
 }

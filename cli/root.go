@@ -33,7 +33,6 @@ import (
 	"github.com/torture-harness/torture/internal/containers"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/relay"
-	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
 )
@@ -125,7 +124,7 @@ func (a *app) execute() (code int) {
 	root.SetArgs(joinSwitches(a.args, a.catalogue()))
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
-	return exitCode(a.explainUnknownCommand(root, root.ExecuteContext(context.Background())), a.stderr)
+	return exitCode(a.adviser().explainUnknownCommand(root, root.ExecuteContext(context.Background())), a.stderr)
 }
 
 // newTopLevel returns the command torture with its commands. a.subcommands adds the levels below.
@@ -150,7 +149,7 @@ Easily confused:
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.SetFlagErrorFunc(a.flagError)
+	root.SetFlagErrorFunc(a.adviser().flagError)
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: a.torture()} // of messages and usage lines
 	root.Version = version()
 	root.SetVersionTemplate("{{.Version}}\n")
@@ -187,14 +186,6 @@ func oneArgument(what string) cobra.PositionalArgs {
 		return fmt.Errorf("%s needs one %s, and got %s (see %s --help)", cmd.Name(), what, plural.Count(len(args), "argument"), cmd.CommandPath())
 	}
 }
-
-// warn prints a line to stderr. It may contain text from outside, such as file names.
-func (a *app) warn(format string, args ...any) {
-	fmt.Fprintln(a.stderr, report.Plain(fmt.Sprintf(format, args...), 4000))
-}
-
-// inform prints a message to stderr about work that takes long, such as building an image.
-func (a *app) inform(what string) { fmt.Fprintln(a.stderr, what) }
 
 // logger returns a logger that writes everything to file, unless file is nil. On stderr
 // it shows warnings, and with --verbose also information.

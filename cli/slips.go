@@ -18,11 +18,24 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
+// An adviser explains a mistake in a command line, and suggests what the user may have meant.
+type adviser struct {
+	program     string
+	args        []string
+	catalogue   targets.Catalogue
+	simulated   func(name string) (targets.Target, error)
+	subcommands *subcommands
+}
+
+func (a *app) adviser() adviser {
+	return adviser{a.torture(), a.args, a.catalogue(), a.simulated, &a.subcommands}
+}
+
 // flagError explains err, an error of pflag about a flag of cmd, and suggests the flag or
 // value that the user may have meant.
-func (a *app) flagError(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); len(words) > 0 && slices.ContainsFunc(cmd.Commands(), func(c *cobra.Command) bool { return slices.Contains(a.catalogue().Names(), c.Name()) }) {
-		if _, unknown := a.simulated(words[0]); unknown != nil { // so that cmd does not know the target's flags
+func (ad adviser) flagError(cmd *cobra.Command, err error) error {
+	if words := cmd.Flags().Args(); len(words) > 0 && slices.ContainsFunc(cmd.Commands(), func(c *cobra.Command) bool { return slices.Contains(ad.catalogue.Names(), c.Name()) }) {
+		if _, unknown := ad.simulated(words[0]); unknown != nil { // so that cmd does not know the target's flags
 			return unknown
 		}
 	}
@@ -31,7 +44,7 @@ func (a *app) flagError(cmd *cobra.Command, err error) error {
 	meant := ""
 	switch {
 	case errors.As(err, &unknown):
-		meant = a.suggestFlag(cmd, unknown)
+		meant = ad.suggestFlag(cmd, unknown)
 	case errors.As(err, &wrong):
 		cause := errors.Unwrap(wrong) // only errors of Go's parsers need an explanation
 		if want := expectedValue(wrong.GetFlag().Value.Type(), wrong.GetValue()); want != "" && (errors.As(cause, new(*strconv.NumError)) || strings.HasPrefix(cause.Error(), "time: ")) {
@@ -68,7 +81,7 @@ func expectedValue(kind, value string) string {
 
 // explainUnknownCommand replaces cobra's error about an unknown command by one with a
 // suggestion. It returns other errors unchanged.
-func (a *app) explainUnknownCommand(root *cobra.Command, err error) error {
+func (ad adviser) explainUnknownCommand(root *cobra.Command, err error) error {
 	var word string
 	if err == nil {
 		return nil
@@ -76,31 +89,31 @@ func (a *app) explainUnknownCommand(root *cobra.Command, err error) error {
 	if n, _ := fmt.Sscanf(err.Error(), "unknown command %q for", &word); n != 1 {
 		return err
 	}
-	cmd, _, findErr := root.Find(a.args)
+	cmd, _, findErr := root.Find(ad.args)
 	if findErr == nil && cmd.Name() == "help" {
-		return fmt.Errorf("unknown command or topic %q%s (see %s --help)", word, a.suggestHelp(cmd, word), root.CommandPath())
+		return fmt.Errorf("unknown command or topic %q%s (see %s --help)", word, ad.suggestHelp(cmd, word), root.CommandPath())
 	}
 	if findErr != nil || cmd == nil || !cmd.HasParent() {
-		return fmt.Errorf("unknown command %q%s (see %s --help)", word, a.suggestCommand(root, word), root.CommandPath())
+		return fmt.Errorf("unknown command %q%s (see %s --help)", word, ad.suggestCommand(root, word), root.CommandPath())
 	}
 	return fmt.Errorf("%s takes no argument, and got %q%s (see %s --help)",
-		strings.TrimPrefix(cmd.CommandPath(), root.CommandPath()+" "), word, a.suggestArgument(cmd, word), cmd.CommandPath())
+		strings.TrimPrefix(cmd.CommandPath(), root.CommandPath()+" "), word, ad.suggestArgument(cmd, word), cmd.CommandPath())
 }
 
 // suggestCommand returns a suggestion for word, which is no command. It begins with ": ",
 // or is "" without a suggestion.
-func (a *app) suggestCommand(root *cobra.Command, word string) string {
-	if slices.Contains(a.catalogue().Names(), word) {
+func (ad adviser) suggestCommand(root *cobra.Command, word string) string {
+	if slices.Contains(ad.catalogue.Names(), word) {
 		command := "run"
-		for _, arg := range a.args {
+		for _, arg := range ad.args {
 			if c, _, err := root.Find([]string{arg}); err == nil && c.HasParent() && c.HasSubCommands() && c.Name() != "targets" && c.Name() != "help" {
 				command = c.Name()
 			}
 		}
-		return fmt.Sprintf(": a target comes after the command: %s %s %s", a.torture(), command, word)
+		return fmt.Sprintf(": a target comes after the command: %s %s %s", ad.program, command, word)
 	}
 	if flagOf(root, word) != nil {
-		return fmt.Sprintf(": did you mean %s --%s?", a.torture(), word)
+		return fmt.Sprintf(": did you mean %s --%s?", ad.program, word)
 	}
 	for _, c := range root.Commands() {
 		for _, sub := range c.Commands() {
@@ -110,15 +123,15 @@ func (a *app) suggestCommand(root *cobra.Command, word string) string {
 		}
 	}
 	if near := root.SuggestionsFor(word); len(near) > 0 {
-		return fmt.Sprintf(": did you mean %s %s?", a.torture(), cmp.Or(targets.Closest(word, near), near[0]))
+		return fmt.Sprintf(": did you mean %s %s?", ad.program, cmp.Or(targets.Closest(word, near), near[0]))
 	}
 	return ""
 }
 
 // suggestHelp returns a suggestion for word, which is neither a command nor a topic of the command
 // help. It begins with ": ", or is "" without a suggestion.
-func (a *app) suggestHelp(help *cobra.Command, word string) string {
-	known := a.catalogue().Checkers()
+func (ad adviser) suggestHelp(help *cobra.Command, word string) string {
+	known := ad.catalogue.Checkers()
 	pages := map[string]string{} // arguments of help, by a word that may stand for them
 	var words []string
 	add := func(page string, names ...string) {
@@ -133,7 +146,7 @@ func (a *app) suggestHelp(help *cobra.Command, word string) string {
 			add(c.Name(), append([]string{c.Name()}, c.Aliases...)...)
 		}
 	}
-	for _, name := range a.catalogue().Names() {
+	for _, name := range ad.catalogue.Names() {
 		add("run "+name, name)
 	}
 	for _, name := range known.Names() {
@@ -160,30 +173,30 @@ func didYouMean(meant string) string {
 
 // suggestArgument returns a suggestion for word, an argument of cmd, which takes only flags.
 // It begins with ": ", or is "" without a suggestion.
-func (a *app) suggestArgument(cmd *cobra.Command, word string) string {
+func (ad adviser) suggestArgument(cmd *cobra.Command, word string) string {
 	name, _, _ := strings.Cut(word, "=")
 	if flagOf(cmd, name) != nil {
 		return ": did you mean --" + word + "?"
 	}
-	if slices.Contains(a.catalogue().Names(), word) {
+	if slices.Contains(ad.catalogue.Names(), word) {
 		switch show, _, _ := cmd.Find([]string{"show"}); {
 		case show != cmd:
 			return fmt.Sprintf(": did you mean %s %s?", show.CommandPath(), word)
 		case flagOf(cmd, "target") != nil:
 			return ": did you mean --target " + word + "?"
-		case slices.Contains(a.catalogue().Names(), cmd.Name()):
+		case slices.Contains(ad.catalogue.Names(), cmd.Name()):
 			return ": it works on one target"
 		}
 	}
 	// The word may belong to the value of the flag before it.
-	at := slices.Index(a.args, word)
+	at := slices.Index(ad.args, word)
 	for i := at - 1; i >= 0; i-- {
-		name, value, joined := strings.Cut(a.args[i], "=")
-		if name = strings.TrimPrefix(name, "--"); name == a.args[i] {
+		name, value, joined := strings.Cut(ad.args[i], "=")
+		if name = strings.TrimPrefix(name, "--"); name == ad.args[i] {
 			continue
 		}
 		f := flagOf(cmd, name)
-		values := a.args[i+1 : at+1]
+		values := ad.args[i+1 : at+1]
 		switch {
 		case f == nil:
 		case f.NoOptDefVal != "" && !joined && i == at-1 && isSwitchValue(word):
@@ -208,14 +221,14 @@ func isSwitchValue(word string) bool {
 
 // noteBudget prints a note if budget, the number of nodes that may be out of service at
 // once, is larger than the cluster. Such a budget limits nothing, and may be a typing error.
-func (a *app) noteBudget(budget string, nodes int) {
+func (con console) noteBudget(budget string, nodes int) {
 	for _, limit := range strings.Split(budget, ";") {
 		_, amount, ofRole := strings.Cut(limit, "=")
 		if !ofRole {
 			amount = limit
 		}
 		if n, err := strconv.Atoi(strings.TrimSpace(amount)); err == nil && n > nodes {
-			a.warn("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
+			con.warn("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
 			return
 		}
 	}

@@ -25,7 +25,7 @@ var flagSynonyms = map[string][]string{
 
 // suggestFlag returns a suggestion for a flag that cmd does not have: the nearest of its flags,
 // and the commands or targets that have it. It begins with ": ", or is "" without a suggestion.
-func (a *app) suggestFlag(cmd *cobra.Command, unknown *pflag.NotExistError) string {
+func (ad adviser) suggestFlag(cmd *cobra.Command, unknown *pflag.NotExistError) string {
 	name := unknown.GetSpecifiedName()
 	if short := unknown.GetSpecifiedShortnames(); len(short) > 1 { // -seed 7
 		name, _, _ = strings.Cut(short, "=")
@@ -37,8 +37,8 @@ func (a *app) suggestFlag(cmd *cobra.Command, unknown *pflag.NotExistError) stri
 		return ""
 	}
 	hasIt := func(c *cobra.Command) bool { return flagOf(c, name) != nil }
-	if t, err := a.catalogue().Named(cmd.Name()); err == nil && name == "model" {
-		return ": " + t.Name + " is judged by its own guarantees. " + a.torture() + " check FILE --model judges the transactions in a run's history.jsonl"
+	if t, err := ad.catalogue.Named(cmd.Name()); err == nil && name == "model" {
+		return ": " + t.Name + " is judged by its own guarantees. " + ad.program + " check FILE --model judges the transactions in a run's history.jsonl"
 	}
 	if cmd.HasParent() && slices.ContainsFunc(cmd.Commands(), hasIt) {
 		if meant := flagSynonyms[name]; len(meant) > 0 && flagOf(cmd, meant[0]) != nil {
@@ -46,7 +46,7 @@ func (a *app) suggestFlag(cmd *cobra.Command, unknown *pflag.NotExistError) stri
 		}
 		return ": flags of a target come after its name"
 	}
-	owner, nearest := a.ownerOfFlag(cmd, name), nearestFlag(cmd, name)
+	owner, nearest := ad.ownerOfFlag(cmd, name), nearestFlag(cmd, name)
 	switch {
 	case owner != "" && nearest != "":
 		return ": " + owner + "; did you mean --" + nearest + "?"
@@ -86,14 +86,14 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 
 // ownerOfFlag returns the commands or targets other than cmd that have the flag name, as
 // "torture check has it". It returns "" if there is none.
-func (a *app) ownerOfFlag(cmd *cobra.Command, name string) string {
+func (ad adviser) ownerOfFlag(cmd *cobra.Command, name string) string {
 	var sameTarget, commands, owners []string
-	for _, t := range a.catalogue() {
+	for _, t := range ad.catalogue {
 		if slices.ContainsFunc(t.Flags, func(f targets.Flag) bool { return spec.Spelled(f).Name == name }) {
 			owners = append(owners, t.Name)
 		}
 	}
-	a.subcommands.addAll()
+	ad.subcommands.addAll()
 	hasIt := func(c *cobra.Command) bool { return flagOf(c, name) != nil }
 	for _, c := range cmd.Root().Commands() {
 		if c.Hidden || c == cmd.Parent() {
@@ -106,7 +106,7 @@ func (a *app) ownerOfFlag(cmd *cobra.Command, name string) string {
 			commands = append(commands, c.Name())
 		}
 	}
-	isOfTarget := slices.Contains(a.catalogue().Names(), cmd.Name())
+	isOfTarget := slices.Contains(ad.catalogue.Names(), cmd.Name())
 	switch {
 	case len(sameTarget) > 0:
 		return sameTarget[0] + " has it"

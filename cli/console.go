@@ -1,0 +1,28 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/torture-harness/torture/report"
+)
+
+// A console is the output of a command. Its methods need none of the program's targets, runs or limits.
+type console struct {
+	stdout, stderr io.Writer
+	json           bool   // results are printed as JSON
+	program        string // the beginning of printed commands
+}
+
+// console returns the output of the command, whose flags must be parsed.
+func (a *app) console() console { return console{a.stdout, a.stderr, a.json, a.torture()} }
+
+// warn prints a line to stderr. It may contain text from outside, such as file names.
+func (con console) warn(format string, args ...any) {
+	fmt.Fprintln(con.stderr, report.Plain(fmt.Sprintf(format, args...), 4000))
+}
+
+func (a *app) warn(format string, args ...any) { a.console().warn(format, args...) }
+
+// inform prints a message to stderr about work that takes long, such as building an image.
+func (a *app) inform(what string) { fmt.Fprintln(a.stderr, what) }
