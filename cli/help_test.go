@@ -49,7 +49,8 @@ func TestHelpPages(t *testing.T) {
 			wrong := func(format string, args ...any) {
 				t.Errorf("%s: "+format, append([]any{cmd.CommandPath()}, args...)...)
 			}
-			if lines := strings.Count(page, "\n"); lines > 80 || cmd.Short == "" {
+			isTopic := below(cmd, "help") && cmd.Name() != "help"
+			if lines := strings.Count(page, "\n"); lines > 80 && !isTopic || cmd.Short == "" {
 				wrong("%d lines, and the short description %q", lines, cmd.Short)
 			}
 			for line := range strings.SplitSeq(page, "\n") {
@@ -77,6 +78,22 @@ func TestHelpPages(t *testing.T) {
 			}
 			if foreign := regexp.MustCompile(`torture (run|hunt|help|check|targets)\b|\b(run|hunt|show) raft\b`).FindString(page); program != "torture" && foreign != "" {
 				wrong("the help of another program says %q", foreign)
+			}
+		}
+	}
+}
+
+func TestHelpDescribesTheMostNeededFlags(t *testing.T) {
+	for program, a := range programs() {
+		for _, cmd := range visibleCommands(a) {
+			if !below(cmd, "run") && !below(cmd, "hunt") {
+				continue
+			}
+			page := help.Page(cmd, program, false)
+			for _, name := range []string{"rate", "clients", "time-limit", "nodes", "workload", "nemesis", "aim", "budget"} {
+				if !regexp.MustCompile(`(?m)^  --` + name + ` [A-Z]+\s+\w`).MatchString(page) {
+					t.Errorf("%s does not describe --%s", cmd.CommandPath(), name)
+				}
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // The size of a page.
 const (
 	Width  = 100 // columns
-	Height = 80  // lines
+	Height = 80  // lines of a command's help; a topic has no limit
 )
 
 // columnMax is the greatest column at which the descriptions of a table begin.

@@ -299,4 +299,4 @@ func (c Form) MainFlags() []string {
 // RareFlags are the flags that a full page of help lists without a description, the rarest first.
 const RareFlags = "registry pods pod-image engine-image print-job max-ratio max-record binary publish heartbeat twice " +
 	"sync-time service-time cpus quiet-time writeback recovery seed-limit steady verbose env data alive fatal-log " +
-	"timeout keys interval read-share summary schedule trigger budget swarm latency rate clients client-in no-shrink"
+	"client-in no-shrink keys read-share summary latency trigger treat generator judge first timeout schedule interval swarm budget"
