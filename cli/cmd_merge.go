@@ -23,8 +23,8 @@ func newMergeCommand(a *app) *cobra.Command {
 		Use:   "merge [STORE...]",
 		Short: "Join the shards of a hunt into one verdict",
 		Long: `Merge reads the records that hunt --shard has left in the stores, or in folders below them, and
-prints the result of the whole hunt. Without an argument it reads --store. It changes no file.
-Only --on kubernetes adds to a store.
+prints the result of the whole hunt. Without an argument it reads --store. It writes the files
+that --html, --junit and --summary name. Only --on kubernetes adds to a store.
 
 The verdict is invalid if any shard has a find that is not known. Otherwise it is unknown if a shard is
 missing, repeated or unfinished, or is of another hunt or another build of torture. It is also unknown

@@ -275,6 +275,7 @@ func runFilesTopic() *cobra.Command {
 		help.Row{"history.jsonl", "every operation, fault and record of a node"},
 		help.Row{"run.json", "all that torture replay needs: target, flags, seed, load and faults"},
 		help.Row{"schedule.jsonl", "the operations and faults of a shrunk or replayed run"},
+		help.Row{"trace.jsonl", "the messages, writes and syncs of a shrunk simulated run, or of an explored one"},
 		help.Row{"nodes/n1/log", "the output of a node in its container"},
 		help.Row{"system.json", "for a real system: its containers, images and client command"},
 		help.Row{"torture.log", "what torture did"},

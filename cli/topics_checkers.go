@@ -29,6 +29,10 @@ func checkersTopic(known checker.Registry) *cobra.Command {
 	cmd := topic("checkers", "All checkers; help checkers NAME has the options and anomalies of one", `torture check FILE --checker NAME judges a history with one of these checkers.
 torture help checkers NAME shows its operations, options and anomalies.
 
+The result of a run may name further checkers, which --checker cannot select. read-back makes the run
+vacuous unless a final read succeeded for every written key. logs searches the logs of the nodes.
+service requires that the system serves requests again after the faults. judge is the program of --judge.
+
 `+help.Table(rows...), "checker")
 	cmd.AddCommand(each...)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
