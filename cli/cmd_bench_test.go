@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/targets/all"
 )
 
-// docs/measured.md shows the same figures as targets/all/measured.json, and both have today's
+// docs/reference/generated/measured.md shows the same figures as targets/all/measured.json, and both have today's
 // claims and conclusions about these figures. With -rewrite it updates these sentences.
 func TestMeasuredPage(t *testing.T) {
 	var known []targets.Measured
@@ -30,7 +30,7 @@ func TestMeasuredPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	printJSON(&figures, known)
-	for path, want := range map[string]string{"../docs/measured.md": page.String(), "../targets/all/measured.json": figures.String()} {
+	for path, want := range map[string]string{"../docs/reference/generated/measured.md": page.String(), "../targets/all/measured.json": figures.String()} {
 		if *rewrite {
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 				t.Fatal(err)

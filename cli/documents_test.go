@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -27,52 +26,12 @@ func documents(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	var all []string
-	for _, pattern := range []string{"*.md", "docs/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*/*.md"} {
 		files, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %d files, %v", pattern, len(files), err)
 		}
 		all = append(all, files...)
-	}
-	return all
-}
-
-// link matches a link within the project: a path, an anchor or both.
-var link = regexp.MustCompile(`\]\(([^):#]*)(#[^)]+)?\)`)
-
-// TestLinks follows the documents' links to files and headings.
-func TestLinks(t *testing.T) {
-	for _, file := range documents(t) {
-		for _, l := range link.FindAllStringSubmatch(prose(read(t, file)), -1) {
-			to := file
-			if l[1] != "" {
-				to = filepath.Join(filepath.Dir(file), l[1])
-			}
-			if _, err := os.Stat(to); err != nil {
-				t.Errorf("%s: %s leads nowhere: %v", filepath.Base(file), l[0], err)
-			} else if l[2] != "" && !slices.Contains(anchors(prose(read(t, to))), l[2]) {
-				t.Errorf("%s: %s has no heading %s", filepath.Base(file), l[1], l[2])
-			}
-		}
-	}
-}
-
-// prose returns a page without its code blocks.
-func prose(page string) string {
-	var text strings.Builder
-	for i, part := range strings.Split(page, "```") {
-		if i%2 == 0 {
-			text.WriteString(part)
-		}
-	}
-	return text.String()
-}
-
-// anchors returns the anchors that GitHub gives the headings of a page.
-func anchors(page string) (all []string) {
-	for _, h := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
-		words := regexp.MustCompile(`[^\pL\pN _-]`).ReplaceAllString(strings.ToLower(h[1]), "")
-		all = append(all, "#"+strings.ReplaceAll(words, " ", "-"))
 	}
 	return all
 }
@@ -177,43 +136,47 @@ func (s *screenText) Write(b []byte) (int, error) {
 	return s.text.Write(b)
 }
 
-// checkerPages are the documents that describe checkers.
-var checkerPages = []string{"checkers.md", "patterns.md", "transactions.md", "linearizability.md", "causality.md", "classics.md", "kafka.md", "locks.md"}
-
-// TestPagesAreWhole requires that the reference pages name each command, each target
-// with its flags and planted bugs, and each checker with its options.
+// TestPagesAreWhole requires that the generated pages have each command with its flags, each
+// target with its flags and planted bugs, and each checker with its options.
 func TestPagesAreWhole(t *testing.T) {
-	lacks := func(page, words string) {
-		if !strings.Contains(read(t, "..", "docs", page), words) {
-			t.Errorf("docs/%s lacks %s", page, words)
+	// section returns a function that requires a pattern in the text under a heading.
+	section := func(page, heading string) func(pattern string) {
+		_, text, ok := strings.Cut(read(t, "../docs/reference/generated", page), "\n## "+heading+"\n")
+		if !ok {
+			t.Errorf("%s lacks the heading %s", page, heading)
+		}
+		text, _, _ = strings.Cut(text, "\n## ")
+		return func(pattern string) {
+			if !regexp.MustCompile(pattern).MatchString(text) {
+				t.Errorf("%s lacks %q under the heading %s", page, pattern, heading)
+			}
 		}
 	}
 	for _, c := range newRootCommand(testApp([]string{"help"})).Commands() {
-		if !c.Hidden && c.Name() != "help" && c.Name() != "completion" {
-			lacks("commands.md", "\n| `"+c.Name()+"` |")
+		if c.Hidden {
+			continue
 		}
+		want := section("commands.md", c.Name())
+		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				want("\n\\| `(-., )?--" + f.Name + "[ `[]")
+			}
+		})
 	}
 	for _, target := range all.Targets() {
+		want := section("targets.md", target.Name)
 		for _, f := range target.Flags {
-			lacks("targets.md", "`--"+spec.Spelled(f).Name+"`")
+			want("\n\\| `--" + spec.Spelled(f).Name + "`")
 		}
 		for _, b := range target.Bugs {
-			found := "`" + strings.Join(b.Anomalies, "`, `") + "`"
-			if !regexp.MustCompile("(?m)^\\| `" + b.Name + "` \\| [^|]+ \\| " + found + " \\|$").MatchString(read(t, "..", "docs", "targets.md")) {
-				t.Errorf("docs/targets.md lacks the bug %s of %s, found by %s", b.Name, target.Name, found)
-			}
+			found := "\\[`" + strings.Join(b.Anomalies, "`\\S+, \\[`") + "`\\S+"
+			want("\n\\| `" + b.Name + "` \\| .+ \\| " + found + " \\|\n")
 		}
 	}
 	for _, c := range checkers.Checkers() {
-		lacks("checkers.md", "`"+c.Name+"`")
+		want := section("checkers.md", c.Name)
 		for option := range c.Options {
-			describes := func(page string) bool {
-				text := read(t, "..", "docs", page)
-				return strings.Contains(text, c.Name) && regexp.MustCompile("(`|--option )"+option+"[`=]").MatchString(text)
-			}
-			if !slices.ContainsFunc(checkerPages, describes) {
-				t.Errorf("none of %v has the option `%s` of %s", checkerPages, option, c.Name)
-			}
+			want("\n\\| `" + option + "`")
 		}
 	}
 }

@@ -4,158 +4,162 @@ import (
 	"fmt"
 	"go/ast"
 	"go/constant"
-	"go/parser"
 	"go/token"
 	"go/types"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// limits has the rows of the table in limits.md: the limit, its value, and what happens beyond it.
+// limits has the rows of the tables in limits.md: the quantity, its limit, and what happens beyond it.
 // A line without a | names the area of the following ones. {FILE NAME} stands for the value of a
 // constant, and {FILE NAME bytes} for it as a size.
 const limits = `
 files
-a line, op or JSON document of a history, run or schedule | {histories/store/limits.go RecordDefault bytes} | refused; '--max-record' raises it up to {histories/store/limits.go RecordMax bytes}; 'run.json' may have a quarter
-ratio of a compressed file's content to its size, above {histories/store/limits.go unpackAlways bytes} | {histories/store/limits.go RatioDefault} | refused; '--max-ratio' raises it
-window of zstd | {histories/store/limits.go zstdWindow bytes} | refused
-ops of a history | 2³¹ − 1 | refused
-number of a client | 64 bits | refused
-processes with names, or with numbers below 0 or above 1,999,999,999 | {histories/process.go namesMax} | refused
-absolute value of a time | below 2⁶² ns | refused
-levels of nesting in a value | {internal/jsontext/skip.go DepthMax} | refused
-levels of EDN sets, and of map keys that are not keywords | {histories/edn/collections.go nestMax} | refused
-digits of a hexadecimal number in EDN, and of an exponent | {histories/edn/atom.go hexMax}; {internal/jsontext/number.go exponentMax} | refused
+size of a line, event or JSON document in a history, run or schedule | {histories/store/limits.go RecordDefault bytes} | Refused. '--max-record' raises the limit up to {histories/store/limits.go RecordMax bytes}. 'run.json' may have a quarter of the limit.
+compression ratio of a file whose content exceeds {histories/store/limits.go unpackAlways bytes} | {histories/store/limits.go RatioDefault} | Refused. '--max-ratio' raises the limit.
+window size of a zstd file | {histories/store/limits.go zstdWindow bytes} | Refused.
+events in a history | 2³¹ − 1 | Refused.
+size of a client's process number | 64 bits | Refused.
+processes that have a name, or a number below 0 or above 1,999,999,999 | {histories/process.go namesMax} | Refused.
+absolute value of a timestamp | below 2⁶² ns | Refused.
+nesting depth of a value | {internal/jsontext/skip.go DepthMax} | Refused.
+nesting depth of EDN sets, and of EDN map keys that are not keywords | {histories/edn/collections.go nestMax} | Refused.
+digits of a hexadecimal number in EDN; digits of an exponent | {histories/edn/atom.go hexMax}; {internal/jsontext/number.go exponentMax} | Refused.
 flags
-'--nodes', and the nodes of a compose file | {histories/store/bounds.go NodesMax} | refused
-'--clients' | {histories/store/bounds.go ClientsMax} | refused
-'--rate' | 10⁻⁶ to {histories/store/bounds.go RateMax} | refused
-keys of '--keys' | {generators/keydist.go keysMax} | refused
-'--time-limit', and other durations of a run or a fault | {histories/store/bounds.go DurationMax} hours | refused
-'--service-time', '--sync-time' | 1 hour | refused
-'--cpus' | 1,000 | refused
-'--workers' | {cli/cmd_hunt.go workersMax} | refused
-'--nodes', '--ops' and '--faults' of 'explore' | {run/explore/world.go NodesMax}, {run/explore/options.go OpsMax}, {run/explore/options.go FaultsMax} | refused
-calls, clients and keys of 'gen' | 10⁹, 10⁶, 10⁷ | refused
+'--nodes', and the number of nodes in a compose file | {histories/store/bounds.go NodesMax} | Refused.
+'--clients' | {histories/store/bounds.go ClientsMax} | Refused.
+'--rate', in operations per second | 10⁻⁶ to {histories/store/bounds.go RateMax} | Refused.
+number of keys in '--keys' | {generators/keydist.go keysMax} | Refused.
+'--time-limit', and other durations of a run or a fault | {histories/store/bounds.go DurationMax} hours | Refused.
+'--service-time' and '--sync-time' | 1 hour | Refused.
+'--cpus' | 1,000 | Refused.
+'--workers' | {cli/cmd_hunt.go workersMax} | Refused.
+'--nodes', '--ops' and '--faults' of 'explore', in this order | {run/explore/world.go NodesMax}, {run/explore/options.go OpsMax}, {run/explore/options.go FaultsMax} | Refused.
+'--ops', '--clients' and '--keys' of 'gen', in this order | 10⁹, 10⁶, 10⁷ | Refused.
 schedules
-bytes a second of a 'bandwidth' fault | {nemesis/kinds.go rateMax} | refused
-further crashes after a crash | {nemesis/series.go thenMax} | refused
+rate of a 'bandwidth' fault, in bytes per second | {nemesis/kinds.go rateMax} | Refused.
+crashes that follow the first one in a series of crashes | {nemesis/series.go thenMax} | Refused.
 compose
-a compose or env file | {system/compose/copy.go bytesMax bytes} | refused
-its line breaks, commas and brackets | {system/compose/limits.go marksMax} | refused
-its levels of nesting | {system/compose/limits.go depthMax} | refused
-elements of a list or mapping | {system/compose/limits.go childrenMax} | refused
-keys and values, after aliases, merges, 'extends' and ranges of ports | {system/compose/limits.go valuesMax} | refused
-text that aliases, variables and env files add | {system/compose/limits.go growthMax bytes} | refused
-a 'command' or 'entrypoint' as one string | about 45 KiB | refused; a list may be longer
-commands and variables of all nodes | {system/compose/copy.go bytesMax bytes} | refused
-bytes of the project's name | {system/compose/limits.go nameMax} | refused
-further published ports of a node | {docker/reach.go publishedMax} | others need a direct route
-active services | {system/compose/limits.go servicesMax} | refused
-jobs and bystanders, with their replicas | {histories/store/bounds.go NodesMax} | refused
-a node's further ports for clients | {system/compose/ports.go portsMax} | a note names those left out
-mounted content of a service | {system/compose/copy.go bytesMax bytes} | refused
-mounted files of a service | {system/compose/copy.go filesMax} | refused
+size of a compose file or an env file | {system/compose/copy.go bytesMax bytes} | Refused.
+line breaks, commas and brackets in such a file | {system/compose/limits.go marksMax} | Refused.
+nesting depth of such a file | {system/compose/limits.go depthMax} | Refused.
+elements in one list or mapping | {system/compose/limits.go childrenMax} | Refused.
+keys and values, after expanding aliases, merges, 'extends' and port ranges | {system/compose/limits.go valuesMax} | Refused.
+text that aliases, variables and env files add | {system/compose/limits.go growthMax bytes} | Refused.
+length of a 'command' or 'entrypoint' that is written as one string | about 45 KiB | Refused. A command that is written as a list may be longer.
+total size of the commands and variables of all nodes | {system/compose/copy.go bytesMax bytes} | Refused.
+length of the project's name, in bytes | {system/compose/limits.go nameMax} | Refused.
+published ports of a node, besides its main port | {docker/reach.go publishedMax} | Clients reach the other ports only by a direct route to the node.
+active services | {system/compose/limits.go servicesMax} | Refused.
+containers of jobs and bystanders (services that are not nodes) | {histories/store/bounds.go NodesMax} | Refused.
+ports of a node that clients can use, besides its main port | {system/compose/ports.go portsMax} | The other ports are left out, and a note names them.
+total size of the files that a service mounts | {system/compose/copy.go bytesMax bytes} | Refused.
+number of files that a service mounts | {system/compose/copy.go filesMax} | Refused.
 runs
-a line of a client, generator or judge | {internal/child/process.go LineMax bytes} | the run fails
-time for a generator's answer, after the first | 10 s | the run fails
-time for a judge, besides 1 ms for each op | 5 min | the run fails
-a request to one of torture's nodes in a container | {host/op.go bodyMax bytes} | refused
-a message between such nodes | {host/frame.go frameMax bytes} | refused
-an answer to an HTTP probe | {docker/internal/probe/probe.go answerMax bytes} | the rest is not searched
-timers of a node that fire in one second | {sim/budget.go timersMax} | the node counts as livelocked
-events that wait for a busy simulated node | {sim/service.go inboxMax} | further ones are lost or fail
-results of reads of a growing collection, besides {run/reads.go readBytesPerOp} bytes for each operation | {run/reads.go readBytesAtFirst bytes} | clients skip reads, except final ones; '--read-share' lifts it
-the log of a node, and that of its clients | {internal/runlog/runlog.go Limit bytes} | its middle is cut out
-a line of a log | {checker/health/logs.go logLineMax bytes} | the rest is not searched for patterns
-saved data of a node | {docker/native_disk.go diskMax bytes} | the rest is not saved
-a file that a program's command names | {internal/realsystem/stored.go clientFileMax bytes} | the run keeps no copy
-files that the client's command names, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | refused
-a file's unsynced changes that a power loss undoes | {docker/internal/volatile/undo_linux.go recordsMax} | older ones become durable
+length of a line that a client, generator or judge program writes | {internal/child/process.go LineMax bytes} | The run fails.
+time for each response of a generator program, except the first | 10 s | The run fails.
+running time of a judge program, plus 1 ms for each event of the history | 5 min | The run fails.
+size of a request to a built-in target's node in a container | {host/op.go bodyMax bytes} | Refused.
+size of a message between a built-in target's nodes in containers | {host/frame.go frameMax bytes} | Refused.
+size of the response to an HTTP probe | {docker/internal/probe/probe.go answerMax bytes} | The rest of the response is not searched.
+timers that fire at one node in one second | {sim/budget.go timersMax} | The node counts as livelocked.
+events that wait for a busy node in the simulator | {sim/service.go inboxMax} | Further events are lost or fail.
+total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
+size of a node's log, and of the log of its clients | {internal/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
+length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
+size of a node's data that is saved with the run | {docker/native_disk.go diskMax bytes} | The rest of the data is not saved.
+size of a file named in the command of a client, generator or judge | {internal/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
+total size of the files named in the client's command, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | Refused.
+unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
 faults
-time from a new leader or a log line to its fault | 1 s | the event is given up
-a schedule's wait for such an event, without 'within' | 10 s | the fault falls without it
-output of a command of 'members' or 'admin' | {docker/command.go outputMax bytes} | the rest is ignored
-kinds of files with crash points, at a node and in a directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | further ones share a pattern
-wait for a crash point, unless a schedule sets it | 10 s | the victims crash elsewhere
-unsynced names of a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | all its names become durable
-data of a node, with '--nemesis corrupt' | {docker/internal/damage/snapshot_linux.go snapshotMax bytes} | refused
-processes of a real system's node that verify a clock fault | {docker/internal/vdso/keeper_linux_amd64.go readMax} | others are shifted, but not read
+delay between a trigger (a new leader or a log line) and its fault | 1 s | No fault is injected for this event.
+time that a schedule waits for a trigger, unless it sets 'within' | 10 s | The fault is injected without the trigger.
+output of a command under 'members' or 'admin' | {docker/command.go outputMax bytes} | The rest of the output is ignored.
+file name patterns with crash points: at one node, and in one directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | Further files share a pattern.
+time that a fault waits for a crash point, unless a schedule sets it | 10 s | The victims crash at another point.
+unsynced directory entries in a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | All entries of the directory become durable.
+size of a node's data, with '--nemesis corrupt' | {docker/internal/damage/snapshot_linux.go snapshotMax bytes} | Refused.
+processes of a real system's node in which a clock fault is verified | {docker/internal/vdso/keeper_linux_amd64.go readMax} | The clocks of further processes are shifted, but not read.
 checkers
-configurations of a search for a linearization, besides {checker/linear/budget.go budgetPerCall} for each call | {checker/linear/budget.go budgetBase} | UNKNOWN; '--option budget' raises it
-'--option budget' of other searches | {checker/txn/check.go budgetDefault} | UNKNOWN, or VALID without a proof
-sum of a counter's adds | 2⁶¹ | UNKNOWN
+configurations that a linearizability search visits, plus {checker/linear/budget.go budgetPerCall} per operation | {checker/linear/budget.go budgetBase} | The verdict is UNKNOWN. '--option budget' raises the limit.
+passes over the history by other searches (the default of '--option budget') | {checker/txn/check.go budgetDefault} | The verdict is UNKNOWN, or VALID without a proof.
+sum of all additions to a counter | 2⁶¹ | The verdict is UNKNOWN.
 results
-anomalies of one kind | {checker/checker.go CasesMax} | further ones are only counted
-a value among the facts of an anomaly | {internal/fact/fact.go textMax bytes} | it is left out
-events of an explanation | {report/story/timeline.go eventsMax} | others are left out
-ops of which an explanation follows records | {report/story/family.go tracedMax} | it lists no events
-anomalies in a report, calls in a drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | others are left out
-faults, records and rows of a page | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | it shows a selection
+anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are only counted.
+size of one value in the facts of an anomaly | {internal/fact/fact.go textMax bytes} | The value is left out.
+events that an explanation lists | {report/story/timeline.go eventsMax} | Other events are left out.
+events in a history for which explanations use the records of nodes | {report/story/family.go tracedMax} | The explanation lists no events.
+anomalies in a report, and operations in one drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | The others are left out.
+faults, records of nodes, and rows in the timeline of a report | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | The report shows a selection.
 `
 
 // pageOnly is the area that torture help limits leaves out, since a page of the help has at most 80 lines.
 const pageOnly = "faults"
 
-var (
-	placeholder = regexp.MustCompile(`\{(\S+) (\w+)( bytes)?\}`)
-	quotedCode  = regexp.MustCompile(`(^|\W)'([^']+)'`)
-	limitTable  = regexp.MustCompile(`(?s)(<!-- generated limits -->\n).*?(<!-- end -->\n)`)
-)
+var placeholder = regexp.MustCompile(`\{(\S+) (\w+)( bytes)?\}`)
 
-// TestLimits requires that limits.md and the text of torture help limits have the values of today's
-// constants.
-func TestLimits(t *testing.T) {
+// An area is a group of limits.
+type area struct {
+	name string
+	rows []row
+}
+
+// areas returns the limits, with the values of their constants.
+func areas(t *testing.T) (all []area) {
 	filled := placeholder.ReplaceAllStringFunc(limits, func(text string) string {
 		m := placeholder.FindStringSubmatch(text)
 		return amount(constantIn(t, "../"+m[1], m[2]), m[3] != "")
 	})
-	table, help, area := "| area | limit | value | beyond it |\n|---|---|---|---|\n", "", ""
-	for line := range strings.Lines(strings.TrimSpace(filled) + "\n") {
-		line = strings.TrimSpace(line)
-		cells := strings.Split(quotedCode.ReplaceAllString(line, "$1$2"), " | ")
+	for line := range strings.SplitSeq(strings.TrimSpace(filled), "\n") {
+		cells := strings.Split(backticks(line), " | ")
 		if len(cells) == 1 {
-			if area = line; area != pageOnly {
-				help += "\n" + line + "\n"
-			}
+			all = append(all, area{name: line})
 			continue
 		}
-		table += fmt.Sprintf("| %s | %s |\n", area, quotedCode.ReplaceAllString(line, "$1`$2`"))
-		if area == pageOnly {
+		last := &all[len(all)-1]
+		last.rows = append(last.rows, cells)
+	}
+	return all
+}
+
+func writeLimits(t *testing.T, p *page) {
+	p.intro("Limits", `Input files can be malformed or huge, and nodes can print without end. The limits on this page bound the time, memory and
+disk space that torture spends on them. 'torture help limits' prints the values too, except those of faults.
+
+The size of a history in bytes and the number of its keys have no limit. The files in a run's directory must be regular files.
+[Exploration](../explore.md) says what an exhaustive search leaves out, and 'torture help timing' says how long the phases
+of a run last.`)
+	for _, a := range areas(t) {
+		p.text("## %s", capital(a.name))
+		p.table(row{"Quantity", "Limit", "Beyond the limit"}, a.rows)
+	}
+}
+
+// TestHelpLimits keeps the text of torture help limits fresh. A star marks a limit beyond which input
+// is not refused.
+func TestHelpLimits(t *testing.T) {
+	var paragraphs []string
+	for _, a := range areas(t) {
+		if a.name == pageOnly {
 			continue
 		}
-		if help += cells[1] + "\t" + cells[0]; cells[2] != "refused" {
-			help += ". Beyond it: " + cells[2] + "."
-		}
-		help += "\n"
-	}
-	for file, update := range map[string]func(string) string{
-		"limits.md":         func(old string) string { return limitTable.ReplaceAllString(old, "$1\n"+table+"\n$2") },
-		"../cli/limits.txt": func(string) string { return help[1:] },
-	} {
-		old, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if want := update(string(old)); want != string(old) && !*rewrite {
-			t.Errorf("%s has stale limits: go test ./docs -rewrite updates them", file)
-		} else if want != string(old) {
-			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-				t.Fatal(err)
+		text := a.name + "\n"
+		for _, r := range a.rows {
+			text += r[1] + "\t" + strings.ReplaceAll(r[0], "`", "")
+			if !strings.HasPrefix(r[2], "Refused") {
+				text += " *"
 			}
+			text += "\n"
 		}
+		paragraphs = append(paragraphs, text)
 	}
+	keepFresh(t, "../cli/limits.txt", strings.Join(paragraphs, "\n"))
 }
 
 // constantIn returns the value that a file declares for a name. A duration is in hours.
 func constantIn(t *testing.T, file, name string) int64 {
-	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for n := range ast.Preorder(parsed) {
+	for n := range ast.Preorder(parse(t, file)) {
 		if spec, ok := n.(*ast.ValueSpec); ok && spec.Names[0].Name == name && len(spec.Values) > 0 {
 			v, err := types.Eval(token.NewFileSet(), nil, token.NoPos, strings.ReplaceAll(types.ExprString(spec.Values[0]), "time.Hour", "1"))
 			if err != nil {

@@ -64,7 +64,7 @@ func Conclusion(f *targets.Finding) string {
 // repeats it.
 func MeasuredMarkdown(w io.Writer, all []targets.Measured) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# What the patterns cost\n\n%s\n`torture bench --all --markdown docs/measured.md` writes this page.\n", measuredAbout)
+	fmt.Fprintf(&b, "# What the patterns cost\n\n%s\n`torture bench --all --markdown docs/reference/generated/measured.md` writes this page.\n", measuredAbout)
 	target := ""
 	for _, m := range all {
 		if m.Target != target {

@@ -78,21 +78,19 @@ func TestTheManualListsEveryFact(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manual, err := os.ReadFile("../../docs/runs.md")
+	manual, err := os.ReadFile("../../docs/reference/generated/facts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(manual), "\n## Facts\n")
-	section, _, _ = strings.Cut(section, "\n## ")
 	names := func(pattern, text string) (all []string) {
 		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
 			all = append(all, m[1])
 		}
 		return all
 	}
-	declared, listed := names(`(?m)^\t\w+ \S+ = "(.+)"$`, string(source)), names("(?m)^\\| `(\\S+)` \\|", section)
+	declared, listed := names(`(?m)^\t\w+ \S+ = "(.+)"$`, string(source)), names("(?m)^\\| `(\\S+)` \\|", string(manual))
 	if len(declared) == 0 || !slices.Equal(listed, declared) {
-		t.Errorf("the section Facts of docs/runs.md lists\n%q, want\n%q", listed, declared)
+		t.Errorf("docs/reference/generated/facts.md lists\n%q, want\n%q", listed, declared)
 	}
 	if len(slices.Compact(slices.Sorted(slices.Values(declared)))) < len(declared) {
 		t.Errorf("two facts have the same name: %q", declared)

@@ -4,10 +4,10 @@ import "time"
 
 // Facts that any checker can state.
 const (
-	// Nodes take part in the anomaly. A node that recorded one of the anomaly's ops, or
+	// Nodes are the nodes that take part in the anomaly. A node that recorded one of the anomaly's ops, or
 	// received the request of one, takes part without being listed.
 	Nodes Names = "nodes"
-	// IDs name the log entries, messages, transactions or versions that the anomaly is
+	// IDs are the ids of the log entries, messages, transactions or versions that the anomaly is
 	// about. An id in a field of one of the anomaly's ops need not be listed.
 	IDs Names = "ids"
 	// AtEnd means that the anomaly is about the end of the run, such as a message that was
@@ -42,19 +42,17 @@ const (
 
 // Hop is a step from cause to effect between two ops.
 type Hop struct {
-	From int `json:"from"`
-	To   int `json:"to"`
-	// Read means that To returned the value that From wrote. Otherwise both belong to one session.
-	Read bool `json:"read,omitempty"`
+	From int  `json:"from"`           // the op of the cause
+	To   int  `json:"to"`             // the op of the effect
+	Read bool `json:"read,omitempty"` // true if the second op returned the value that the first wrote; otherwise both belong to one session
 }
 
 // Dependency is the reason why a transaction of a Cycle precedes the next.
 type Dependency struct {
-	Op   int    `json:"op"`   // the transaction's completion, or its invocation if it has none
-	Type string `json:"type"` // ww, wr, rw, process or realtime
-	Key  Text   `json:"key,omitempty"`
-	// Write is the value that the next transaction read (wr) or wrote (ww, rw).
-	Write Text `json:"write,omitempty"`
+	Op    int    `json:"op"`              // the transaction's completion, or its invocation if it has none
+	Type  string `json:"type"`            // ww, wr, rw, process or realtime
+	Key   Text   `json:"key,omitempty"`   // the key on which the next transaction depends
+	Write Text   `json:"write,omitempty"` // the value that the next transaction read (wr) or wrote (ww, rw)
 }
 
 // Facts about the health of nodes, and about runs in which too little happened.
@@ -85,8 +83,8 @@ const (
 
 // LogLine is a line of a node's log.
 type LogLine struct {
-	Number int    `json:"number"` // from 1
-	Text   string `json:"text"`
+	Number int    `json:"number"` // the number of the line, from 1
+	Text   string `json:"text"`   // the content of the line
 }
 
 // Facts about replicated logs.
@@ -109,14 +107,14 @@ const (
 
 // Replicas lists the replicas that had an entry on disk, without the primary.
 type Replicas struct {
-	Nodes    []string `json:"nodes,omitempty"`
-	Required int      `json:"required"`
+	Nodes    []string `json:"nodes,omitempty"` // the replicas that had the write on disk, without the primary
+	Required int      `json:"required"`        // the number of replicas that had to have it
 }
 
 // Entries has the ids of two entries at the same position of the log.
 type Entries struct {
-	Replica string `json:"replica"`
-	Primary string `json:"primary"`
+	Replica string `json:"replica"` // the id of the entry at the replica
+	Primary string `json:"primary"` // the id of the entry at the primary
 }
 
 // Facts about the order of messages and elements.
@@ -129,8 +127,8 @@ const (
 
 // Message identifies a broadcast by its place among those of its sender.
 type Message struct {
-	Sender string `json:"sender"`
-	Number int    `json:"number"` // from 1
+	Sender string `json:"sender"` // the node that broadcast the message
+	Number int    `json:"number"` // its place among the sender's messages, from 1
 }
 
 // Facts about shards.
@@ -138,7 +136,7 @@ const (
 	// Shards are the shards that the anomaly is about. A shard in a field of one of the
 	// anomaly's ops need not be listed.
 	Shards Names = "shards"
-	// Overlap is the first position that a map assigns to both Shards.
+	// Overlap is the first position that a map assigns to two shards.
 	Overlap Value[uint64] = "overlap"
 	// Hole has the first and the last position of a range that a map assigns to no shard.
 	Hole Value[[2]uint64] = "hole"
@@ -150,7 +148,7 @@ const (
 	RetryBudget Value[int] = "retry-budget"
 	// Window describes the recent results on which a circuit breaker's decision rests.
 	Window Value[Results] = "window"
-	// OpensAt is the condition for opening, if a breaker opened before its Window met it.
+	// OpensAt is the condition for opening, if a breaker opened before its recent results met it.
 	OpensAt Value[Threshold] = "opens-at"
 	// IdempotencyKey is the key of the request that the anomaly is about.
 	IdempotencyKey Value[string] = "idempotency-key"
@@ -162,8 +160,8 @@ const (
 
 // Results counts the results of calls.
 type Results struct {
-	Results  int `json:"results"`
-	Failures int `json:"failures"`
+	Results  int `json:"results"`  // the number of results
+	Failures int `json:"failures"` // the number of failures among them
 }
 
 // Threshold is the condition under which a circuit breaker opens.
@@ -175,12 +173,12 @@ type Threshold struct {
 
 // Age compares the time for which a service kept a key with the time for which it should.
 type Age struct {
-	Kept      time.Duration `json:"kept-ns"`
-	Retention time.Duration `json:"retention-ns"`
+	Kept      time.Duration `json:"kept-ns"`      // the time for which the key was kept
+	Retention time.Duration `json:"retention-ns"` // the time for which it should be kept
 }
 
 // Balance is an amount in an account.
 type Balance struct {
-	Account string `json:"account"`
-	Amount  int64  `json:"amount"`
+	Account string `json:"account"` // the name of the account
+	Amount  int64  `json:"amount"`  // its balance
 }

@@ -1,7 +1,7 @@
 package kinds
 
 var set = []Kind{
-	appliedTwice.note("One add put its element there twice."),
+	appliedTwice.note("One add put its element into the set twice."),
 	revivedElement,
 	unexpected,
 	lost.note("An element is missing, although its add succeeded."),
@@ -9,11 +9,11 @@ var set = []Kind{
 }
 
 var setFull = []Kind{
-	appliedTwice.note("One add put its element there twice, as at least two reads show."),
+	appliedTwice.note("One add put its element into the set twice, as at least two reads show."),
 	revivedElement,
 	unexpected,
 	duplicated.note("A read returns an element twice. `broadcast` and `crdt` call this `duplicate`."),
-	lost.note("An element is missing from some read on."),
+	lost.note("An element is missing from one read and from all later reads."),
 	kind("stale", "a read must return every element that was acknowledged or read before it began").note("Later reads return the missing element. Permitted unless `linearizable=true`."),
 }
 
@@ -83,7 +83,7 @@ var monotonic = []Kind{
 
 var sequentialSubkeys = []Kind{
 	missingPredecessor.reword("a reader that has found a subkey must also find those that its writer wrote before").
-		note("Sequential consistency demands it."),
+		note("Sequential consistency implies this rule."),
 }
 
 var dirtyReads = []Kind{
@@ -102,7 +102,7 @@ var kafka = []Kind{
 	lostWrite.reword("a committed message must reach the consumers if a later one does").
 		note("No successful poll returned the message, but one returned a later message."),
 	kind("precommitted-read", "a transaction must not poll its own message, which is not committed yet"),
-	kind("consumed-twice", "only one committed transaction may consume a message").note("Needs `exactly-once`."),
+	kind("consumed-twice", "only one committed transaction may consume a message").note("Reported only with `exactly-once`."),
 	kind("int-nonmonotonic-poll", "within a call, the polled offsets of a key must rise").note(rebalanced),
 	kind("int-poll-skip", "within a call, polls must not skip a message").note(rebalanced),
 	kind("nonmonotonic-poll", "a poll must begin at the offset that it names, or else after its process's last successful poll of the key").note(subscribed),

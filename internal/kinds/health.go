@@ -14,7 +14,7 @@ var contract = []Kind{
 }
 
 var recovery = []Kind{
-	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client says so with the error `object-gone`."),
+	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client reports a missing object with the error `object-gone`."),
 	kind("no-recovery", "once the faults are over, every node must serve requests again within the recovery time"),
 }
 
@@ -23,7 +23,7 @@ var availability = []Kind{
 }
 
 var storm = []Kind{
-	kind("message-storm", "nodes must not send more messages than their operations and the passing time account for").note("Any ten seconds count. If a cure releases held messages in them, the time and the operations since the fault began count, too."),
+	kind("message-storm", "nodes must not send more messages than their operations and the passing time account for").note("The limit applies to every period of ten seconds. If healing a fault releases held messages in that period, the time and the operations since the fault began count, too."),
 }
 
 var logs = []Kind{
@@ -38,5 +38,5 @@ var stats = []Kind{
 	kind("fault-not-verified", "each kind of fault in a run must be observed in force at least once"),
 	kind("fault-not-cured", "each fault that the harness undoes must be observed to end"),
 	kind("trigger-not-fired", "some verified fault must fall on an event of each trigger"),
-	kind("few-operations", "enough operations must succeed in a run, and during each kind of fault").note("That number is `min-ops`."),
+	kind("few-operations", "enough operations must succeed in a run, and during each kind of fault").note("The number is set by the option `min-ops`."),
 }

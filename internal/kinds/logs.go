@@ -23,14 +23,14 @@ var raft = []Kind{
 	kind("commit-regressed", "a node's commit index never decreases while the node runs"),
 	wrongOutcome.note("An acknowledged operation had other effects in the applied log than its client requested."),
 	wrongValue.note("A read contradicts the applied log."),
-	staleRead.note("An answer is behind an earlier answer."),
+	staleRead.note("An answer shows an older state than an earlier answer."),
 	narrow("no-progress", "once the faults are over, the cluster must commit again, and every member must apply what was committed before"),
 }
 
 var primaryReplica = []Kind{
 	idReused.note("A term has two primaries. Or a log position of one term, or a write's name, stands for two writes."),
 	appliedTwice.note("A log or a list has a write more often than clients requested it."),
-	lostAcknowledgedWrite.note("It is in no final log."),
+	lostAcknowledgedWrite.note("The write is in no node's final log."),
 	durabilityLost.note("A node has less after a crash than it had on disk."),
 	underReplicated.note("A write was acknowledged before `copies` replicas had it."),
 	divergence.note("A replica's log has another entry than the primary's."),
@@ -79,7 +79,7 @@ var chain = []Kind{
 	staleRead,
 	wrongValue.note("A client got another result than the log gives up to the position that the answer names."),
 	noConvergence,
-	kind("no-rejoin", "once the faults are over, every running node must return to the chain in time").note("That time is `rejoin`."),
+	kind("no-rejoin", "once the faults are over, every running node must return to the chain in time").note("The time is set by the option `rejoin`."),
 	stalled.note("A node in contact with the whole chain does not join it within `progress`."),
 }
 
@@ -95,14 +95,14 @@ var broadcast = []Kind{
 	duplicate.note("A read returns a message twice. `set-full` calls this `duplicated`."),
 	durabilityLost.note("A node lost a delivered message in a crash."),
 	lost.reword("an acknowledged message must reach every node, and a node must keep each message that it has delivered").
-		note("A read lacks such a message."),
+		note("A read lacks an acknowledged or delivered message."),
 	kind("lost-at-disconnect", "a message must reach every node, even if a connection ends while it is on its way").
 		note("Reported only with `connections`, and then permitted."),
 	kind("total-order", "all nodes must deliver messages in the same order").note("Permitted with `order=causal`."),
 	kind("order-gap", "all nodes must deliver the same sequence of messages, without skipping one"),
 	kind("fifo-order", "a node must deliver the messages of one sender in the order in which they were sent"),
 	kind("causal-order", "a node may deliver a message only after all messages that its sender had delivered or sent before").note("Permitted with `order=fifo`."),
-	staleRead.reword("a read must return every message that its node had delivered before").note("The newest of them are missing."),
+	staleRead.reword("a read must return every message that its node had delivered before").note("The read lacks the newest of these writes."),
 	nonMonotonicRead.note("A log shrank or changed between two reads."),
 	kind("agreement", "a message that one correct node delivers must be delivered by all correct nodes"),
 	kind("uniform-agreement", "a message that any node delivers, even one that then crashes, must be delivered by all correct nodes"),

@@ -1,8 +1,8 @@
 package kinds
 
 var linearizable = []Kind{
-	appliedTwice.note("Reported beside one of the others, if the history is linearizable once one write of a register may take effect twice."),
-	kind("nonlinearizable", "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers").note("Any violation but a `stale-read`, or one for which the budget did not suffice to tell."),
+	appliedTwice.note("Reported in addition to another anomaly, if the history is linearizable once one write of a register may take effect twice."),
+	kind("nonlinearizable", "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers").note("The violation is not a `stale-read`, or the search budget was too small to decide that."),
 	staleRead.note("The history is linearizable once reads before the final phase may return older values."),
 }
 
@@ -29,7 +29,7 @@ var session = []Kind{
 var staleness = []Kind{
 	olderVersion,
 	kind("k-stale", "a read must return one of the k newest values that were known when it began"),
-	kind("delta-stale", "a read must not miss a write that has been known for longer than the permitted time").note("That time is `max-delta`."),
+	kind("delta-stale", "a read must not miss a write that has been known for longer than the permitted time").note("The time is set by the option `max-delta`."),
 }
 
 var watch = []Kind{
@@ -54,7 +54,7 @@ var (
 )
 
 var lock = []Kind{
-	kind("mutual-exclusion", "a lock must not have more holders at a time than it has permits").note("Only certain holds count."),
+	kind("mutual-exclusion", "a lock must not have more holders at a time than it has permits").note("A client counts as a holder only while it certainly holds the lock."),
 	kind("stale-token-accepted", "a resource must refuse a write with a smaller fencing token than one that it accepted before the write began"),
 	kind("token-reused", "each grant of a lock must have a fencing token of its own"),
 	kind("token-not-monotonic", "an acquire must return a greater fencing token than every acquire that ended before it began"),

@@ -40,12 +40,12 @@ var retry = []Kind{
 	kind("retry-after-ignored", "a caller must wait at least as long before a retry as the dependency has requested"),
 	kind("reset-too-often", "the wait must grow with each retry of a call, whatever happens to other calls").note("The backoff began anew, because another call succeeded."),
 	kind("state-not-reset", "the backoff of each call must begin with the shortest wait, whatever happened to other calls").
-		note("The backoff went on from another call."),
+		note("The call continued another call's backoff."),
 	kind("delay-too-short", "the wait before a retry must be at least the configured backoff"),
 	kind("delay-too-long", "the wait before a retry must not exceed the configured backoff and its cap"),
 	kind("no-jitter", "waits before retries must vary at random, so that callers do not retry in step").note("Too many delays are equal."),
 	kind("uneven-jitter", "waits before retries must be distributed uniformly over the range that the jitter allows").
-		note("Chance explains this anomaly once in a million histories."),
+		note("A correct caller shows this anomaly by chance once in a million histories."),
 	kind("thundering-herd", "attempts that failed together must not be retried together").note("Reported for 30 attempts or more."),
 	misclassified.note("The end of an attempt contradicts the dependency's reply. Or a client gets an error without a cause, or the dependency is `busy` although it has room."),
 	stalled.note("An attempt ends long after `timeout`. Or many end after it, and none on time."),
@@ -68,13 +68,13 @@ var idempotency = []Kind{
 	kind("different-reply", "a repeated request must get the reply of the first one"),
 	kind("false-conflict", "a request may be refused as a conflict only if a different request has used its idempotency key"),
 	kind("false-progress", "a request may be refused as in progress only while another with its idempotency key is"),
-	kind("stuck-in-progress", "an abandoned request must stop blocking its idempotency key in time").note("That time is `takeover`. With records of `claim`, it is judged during faults, too."),
-	kind("unrelated-error", "a duplicate of a request in progress must get its result, or be told that it is in progress").note("It got an error that is none of `conflict`, `progress` and `errors`."),
+	kind("stuck-in-progress", "an abandoned request must stop blocking its idempotency key in time").note("The time is set by the option `takeover`. With records of `claim`, it is judged during faults, too."),
+	kind("unrelated-error", "a duplicate of a request in progress must get its result, or be told that it is in progress").note("The duplicate got an error that is none of `conflict`, `progress` and `errors`."),
 	kind("cached-error", "a repeated request must be tried anew if the earlier one failed without an effect").note("A request got the error `overdrawn`, although the payer had enough all the time. Needs records of `effect`."),
 	misclassified.note("A request got the error `contended`, although no other transfer changed its accounts. Needs records of `effect`."),
 	kind("error-not-repeated", "a service that stores errors must answer a repeated request with the error of the first one").
 		note("The repeated request succeeded, or got another error."),
 	kind("expired-early", "an idempotency key must be remembered until its retention time is over"),
-	kind("not-expired", "an idempotency key must be forgotten when its time is over").note("The service still had it after `retention` and `sweep`."),
+	kind("not-expired", "an idempotency key must be forgotten when its time is over").note("The service still had the key after `retention` and `sweep`."),
 	kind("duplicate-after-retention", "a request that is sent again should take effect only once, even after its idempotency key has expired").note(always),
 }

@@ -21,7 +21,7 @@ var listAppend = slices.Concat([]Kind{
 	futureRead,
 	internal,
 	nonRepeatableRead,
-	kind("lost-append", "an acknowledged append must stay in its list").note("The reads of the final phase lack it."),
+	kind("lost-append", "an acknowledged append must stay in its list").note("The final reads lack the appended element."),
 	partialRead,
 	overwrittenUpdate,
 	gCursor,
@@ -30,7 +30,7 @@ var listAppend = slices.Concat([]Kind{
 
 var rwRegister = slices.Concat([]Kind{
 	garbageRead.reword("a register may only hold values that a client wrote"),
-	kind("cyclic-versions", "the values of a register must have one order").note("The [sources of that order](#the-order-of-a-registers-values) contradict each other."),
+	kind("cyclic-versions", "the values of a register must have one order").note("The [sources of that order](../transactions.md#the-order-of-a-registers-values) contradict each other."),
 	g1a,
 	futureRead,
 	internal.reword("a transaction must see its own earlier reads and writes"),
@@ -48,7 +48,7 @@ var rwRegister = slices.Concat([]Kind{
 // Kinds with the same note for lists and registers.
 var (
 	partialRead       = g1b.note("A read shows only some of a transaction's writes to a key.")
-	overwrittenUpdate = lostUpdate.note("Both read the same version of a key, and wrote the key.")
+	overwrittenUpdate = lostUpdate.note("Both transactions read the same version of a key, and wrote the key.")
 )
 
 // IsCycle reports whether the named kind is a cycle of dependencies between transactions.
@@ -62,17 +62,17 @@ var listCycles = cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime)
 // whose rules differ between the two.
 func cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime Kind) []Kind {
 	return []Kind{
-		g0.note("A cycle of only ww."),
-		g1c.note("A cycle of ww and wr."),
+		g0.note("A cycle of write-write dependencies (ww) only."),
+		g1c.note("A cycle of write-write (ww) and write-read (wr) dependencies."),
 		kind("fractured-read", "a transaction must see all writes of another, or none").note("A transaction saw one write of another, and missed another."),
 		nonMonotonicRead.reword("a transaction that has seen a write of another must see all of that one's writes from then on").
 			note("A fractured read that missed the write after it had seen the other."),
 		kind("causality-violation", "a transaction that sees a write must see all that its writer had seen").note("A transaction missed a write that precedes it through reads."),
-		kind("G-single-item", "a transaction must see all writes of the transactions on which it depends").note("A cycle with one rw: read skew, or a stale read."),
-		longFork.note("A `prefix-cycle` with several rw."),
-		kind("prefix-cycle", prefix).note("A cycle in which each rw directly follows a wr."),
-		kind("G-nonadjacent-item", serial).note("A cycle with several rw, none directly after another."),
-		kind("G2-item", serial).note("A cycle with two rw in a row: write skew."),
+		kind("G-single-item", "a transaction must see all writes of the transactions on which it depends").note("A cycle with exactly one read-write dependency (rw): read skew, or a stale read."),
+		longFork.note("A `prefix-cycle` with several read-write dependencies (rw)."),
+		kind("prefix-cycle", prefix).note("A cycle in which each read-write dependency (rw) directly follows a write-read dependency (wr)."),
+		kind("G-nonadjacent-item", serial).note("A cycle with several read-write dependencies (rw), none directly after another."),
+		kind("G2-item", serial).note("A cycle with two read-write dependencies (rw) in a row: write skew."),
 
 		g0Process,
 		g1cProcess,
@@ -112,6 +112,6 @@ var weakIsolation = []Kind{
 
 var monotonicKeys = []Kind{
 	narrow("cycle", growing).note("Operations disagree on the order of two keys."),
-	narrow("cycle-process", growing+", and which keeps the order of each client").note("Needs `order=process` or `order=realtime`."),
-	narrow("cycle-realtime", growing+", and which keeps the order of real time").note("Needs `order=realtime`."),
+	narrow("cycle-process", growing+", and which keeps the order of each client").note("Reported only with `order=process` or `order=realtime`."),
+	narrow("cycle-realtime", growing+", and which keeps the order of real time").note("Reported only with `order=realtime`."),
 }

@@ -59,7 +59,7 @@ var measures = map[string][]targets.Measure{
 }
 
 const (
-	evenly    = "All owners do about the same amount of work, even if keys are used in order."
+	evenly    = "All owners do about the same amount of work, even if keys are used in order, unless a few keys are hot."
 	everybody = "A scan asks every owner."
 	uneven    = 1.5 // the load is uneven if the busiest owner does this many times the mean
 )

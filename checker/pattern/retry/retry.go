@@ -140,7 +140,7 @@ func declare() checker.Declaration {
 			"transient": "errors of the dependency that allow a retry, separated by |; its others are permanent",
 			"rotates":   "true if callers ask several servers in turn; needs timeout",
 			"busy":      "error of a dependency that has too many attempts under way",
-			"parallel":  "that number of attempts; 0: the dependency is never busy",
+			"parallel":  "number of attempts under way at which the dependency is busy; 0: the dependency is never busy",
 			"slack":     "time by which timers may be late",
 		},
 		Example: "--option base=100ms --option cap=400ms --option jitter=100ms --option limit=5",
