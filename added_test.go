@@ -21,7 +21,7 @@ func TestKindsAreWhole(t *testing.T) {
 	if len(kinds) < 13 {
 		t.Fatalf("nemesis/kinds.go names %d kinds", len(kinds))
 	}
-	admin, page := text(t, "nemesis/ledger/admin.go"), text(t, "docs/faults.md") // both worlds leave administrative faults to the ledger
+	admin, page := text(t, "nemesis/ledger/admin.go"), text(t, "docs/reference/faults.md") // both worlds leave administrative faults to the ledger
 	simulator, containers := admin+text(t, "sim/*.go"), admin+text(t, "docker/*.go")
 	for _, k := range kinds {
 		name, kind := k[1], k[2]
@@ -33,7 +33,7 @@ func TestKindsAreWhole(t *testing.T) {
 			t.Errorf("containers do not know %s: enact it in docker/faults.go, or docker/leases.go if agents do, look at its victims in docker/observe.go or docker/observe_traffic.go, and say what it needs in docker/doctor.go", kind)
 		}
 		if !strings.Contains(page, "\n| `"+kind+"` |") {
-			t.Errorf("docs/faults.md lacks a row for %s", kind)
+			t.Errorf("docs/reference/faults.md lacks a row for %s", kind)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func TestCheckersAreListed(t *testing.T) {
 
 // A target is one that the command line has, and people are told of it.
 func TestTargetsAreListed(t *testing.T) {
-	all, page := text(t, "targets/all/all.go"), text(t, "docs/targets.md")
+	all, page := text(t, "targets/all/all.go"), text(t, "docs/reference/targets.md")
 	for _, dir := range folders(t, "targets/*") {
 		name := filepath.Base(dir)
 		if _, err := os.Stat(dir + "/target.go"); err != nil || name == "unruly" { // which is for tests
@@ -79,7 +79,7 @@ func TestTargetsAreListed(t *testing.T) {
 				shown += "-" + strings.ToLower(v[1])
 			}
 			if !strings.Contains(page, "\n| `"+shown+"` |") {
-				t.Errorf("docs/targets.md lacks a row for %s", shown)
+				t.Errorf("docs/reference/targets.md lacks a row for %s", shown)
 			}
 		}
 	}

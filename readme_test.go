@@ -33,13 +33,13 @@ func TestReadmeIsShort(t *testing.T) {
 	}
 }
 
-// The README links to every page.
+// The README links to the index, and to every page of the manual. TestIndex of package docs covers the others.
 func TestReadmeListsPages(t *testing.T) {
-	pages, err := filepath.Glob("docs/*.md")
+	pages, err := filepath.Glob("docs/manual/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("%d pages, %v", len(pages), err)
 	}
-	for _, page := range pages {
+	for _, page := range append(pages, "docs/README.md") {
 		if !strings.Contains(text(t, "README.md"), "]("+filepath.ToSlash(page)+")") {
 			t.Errorf("README.md lacks a link to %s", page)
 		}

@@ -74,7 +74,7 @@ type Anomaly struct {
 	Steps []string `json:"steps,omitempty"`
 	// Facts are values that Why states in words, as JSON by name: for example, the element
 	// that a set has lost. Programs read them instead of Why, whose wording may change.
-	// The page docs/runs.md lists those that explanations use. Findings.With adds one.
+	// docs/reference/generated/facts.md lists those that explanations use. Findings.With adds one.
 	Facts map[string]json.RawMessage `json:"facts,omitempty"`
 	// Log has the last lines of the node's log, if the anomaly is a crash in a container.
 	Log []string `json:"log,omitempty"`

@@ -1,6 +1,6 @@
 package cli
 
-// What docs/library.md shows, so that it compiles and does what it says.
+// What docs/reference/library.md shows, so that it compiles and does what it says.
 
 import (
 	"context"
@@ -175,12 +175,8 @@ func with(t targets.Target, m targets.Measure) targets.Target {
 	return t
 }
 
-// docs/library.md shows code of this file, and of others that compile, to the letter.
+// The pages on the library show code of this file, and of others that compile, to the letter.
 func TestLibraryPageShowsWhatCompiles(t *testing.T) {
-	doc, err := os.ReadFile("../docs/library.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var code []byte
 	for _, name := range []string{"example_test.go", "../drive_test.go", "../examples/counter/main.go", "../examples/counter/counter_test.go", "../examples/python-register/run_test.go"} {
 		b, err := os.ReadFile(name)
@@ -189,14 +185,21 @@ func TestLibraryPageShowsWhatCompiles(t *testing.T) {
 		}
 		code = append(code, b...)
 	}
-	parts := strings.Split(string(doc), "```go\n")[1:]
-	for _, part := range parts {
-		block, _, _ := strings.Cut(part, "```")
-		if !strings.Contains(string(code), block) {
-			t.Errorf("docs/library.md shows what no example has:\n%s", block)
+	blocks := 0
+	for _, page := range []string{"docs/manual/go.md", "docs/reference/library.md"} {
+		doc, err := os.ReadFile("../" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, part := range strings.Split(string(doc), "```go\n")[1:] {
+			blocks++
+			block, _, _ := strings.Cut(part, "```")
+			if !strings.Contains(string(code), block) {
+				t.Errorf("%s shows what no example has:\n%s", page, block)
+			}
 		}
 	}
-	if len(parts) < 7 {
-		t.Error("docs/library.md has lost its examples")
+	if blocks < 7 {
+		t.Error("the pages on the library have lost their examples")
 	}
 }

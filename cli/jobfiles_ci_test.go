@@ -27,7 +27,7 @@ type workflow struct {
 	}
 }
 
-// workflows returns the workflows of the project and the one in docs/ci.md, by file.
+// workflows returns the workflows of the project and the one in docs/reference/ci.md, by file.
 func workflows(t *testing.T) map[string]workflow {
 	t.Helper()
 	texts := map[string]string{}
@@ -38,8 +38,8 @@ func workflows(t *testing.T) map[string]workflow {
 	for _, path := range own {
 		texts[path] = read(t, path)
 	}
-	_, block, _ := strings.Cut(read(t, "../docs/ci.md"), "```yaml\n")
-	texts["docs/ci.md"], _, _ = strings.Cut(block, "```")
+	_, block, _ := strings.Cut(read(t, "../docs/reference/ci.md"), "```yaml\n")
+	texts["docs/reference/ci.md"], _, _ = strings.Cut(block, "```")
 	parsed := map[string]workflow{}
 	for path, text := range texts {
 		var w workflow

@@ -37,7 +37,7 @@ func doOwn(t *testing.T, args ...string) done {
 }
 
 // Every command works for a target that declares only what it must. The example of
-// docs/library.md has no bugs, flags, guarantees or final phase.
+// docs/reference/library.md has no bugs, flags, guarantees or final phase.
 func TestExampleTarget(t *testing.T) {
 	short.Skip(t, "every command for a target of one's own")
 	store := t.TempDir()

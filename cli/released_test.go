@@ -38,11 +38,11 @@ func releasedRuns(t *testing.T, revision string) (folder string) {
 func TestReleasedRuns(t *testing.T) {
 	short.Skip(t, "the runs of released revisions")
 	versions := map[int]bool{}
-	manual := read(t, "..", "docs", "runs.md")
+	manual := read(t, "..", "docs", "reference", "runs.md")
 	for revision, version := range released {
 		versions[version] = true
 		if !regexp.MustCompile(fmt.Sprintf(`\n\| %d \| .*%s`, version, revision)).MatchString(manual) {
-			t.Errorf("docs/runs.md does not name %s in the row of format %d", revision, version)
+			t.Errorf("docs/reference/runs.md does not name %s in the row of format %d", revision, version)
 		}
 		folder := releasedRuns(t, revision)
 		runs, err := store.List(folder)

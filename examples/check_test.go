@@ -60,7 +60,7 @@ func TestCheckJudgesKindsAndFrequencies(t *testing.T) {
 
 // The page's table has each finding of the script with its kinds of anomalies, and no other.
 func TestPageListsTheFindings(t *testing.T) {
-	page := read(t, "../docs/examples.md")
+	page := read(t, "../docs/reference/examples.md")
 	listed := map[string]string{}
 	for _, row := range regexp.MustCompile("(?m)^\\|[^|]*\\| `([\\w-]+/[\\w-]+)` \\|[^|]*\\|([^|]*)\\|").FindAllStringSubmatch(page, -1) {
 		listed[row[1]] = strings.NewReplacer("`", "", ", ", "|", " or ", "|", " ", "").Replace(row[2])
@@ -73,13 +73,13 @@ func TestPageListsTheFindings(t *testing.T) {
 		if words := strings.Fields(line); len(words) > 2 && words[0] == "finding" {
 			name, kinds := system+"/"+words[1], strings.Trim(words[2], "'")
 			if listed[name] != kinds {
-				t.Errorf("check wants %q of %s, but the table of docs/examples.md has %q", kinds, name, listed[name])
+				t.Errorf("check wants %q of %s, but the table of docs/reference/examples.md has %q", kinds, name, listed[name])
 			}
 			delete(listed, name)
 		}
 	}
 	for name := range listed {
-		t.Errorf("docs/examples.md lists the finding %s, which check lacks", name)
+		t.Errorf("docs/reference/examples.md lists the finding %s, which check lacks", name)
 	}
 }
 

@@ -29,7 +29,7 @@ type System struct {
 	// client does.
 	Client *Program `json:"client,omitempty"`
 	// Generator supplies the operations of a user's system in place of a workload, and Judge judges
-	// its history. Each may be nil. docs/own-workload.md has their protocols.
+	// its history. Each may be nil. docs/reference/own-workload.md has their protocols.
 	Generator *Program `json:"generator,omitempty"`
 	Judge     *Program `json:"judge,omitempty"`
 }

@@ -136,7 +136,7 @@ jobs:
         with:
           name: failing-systems
           path: runs/
-  # The findings and controls of docs/examples.md, and the container tests that are too long for CI.
+  # The findings and controls of docs/reference/examples.md, and the container tests that are too long for CI.
   long:
     runs-on: ubuntu-latest
     timeout-minutes: 120

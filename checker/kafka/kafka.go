@@ -69,7 +69,7 @@ func (o Options) validate() error {
 }
 
 // New returns a checker of logs with offsets. Each key is a log, and the values sent to a key
-// must be unique. Offsets may have gaps. docs/kafka.md describes operations and anomalies.
+// must be unique. Offsets may have gaps. docs/reference/classics.md#kafka has the details.
 func New(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		a := &analysis{Findings: checker.Find(declareKafka()), Options: o, h: h, cases: map[string]*cases{}}

@@ -83,7 +83,7 @@ func (o Options) validate() error {
 //
 // A process certainly holds a lock from the completion of a successful acquire to the
 // invocation of its next release that does not fail. At no time may there be more certain holds
-// than permits. docs/locks.md describes the other rules.
+// than permits. docs/reference/classics.md#locks describes the other rules.
 func New(o Options) checker.Checker {
 	o.Permits = cmp.Or(o.Permits, 1)
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {

@@ -28,7 +28,7 @@ import (
 // claims that the watch has returned all changes up to a revision.
 //
 // The verdict is Vacuous unless watches reach the last acknowledged write of each key.
-// docs/watches.md lists the anomalies.
+// docs/reference/generated/checkers.md#watch lists the anomalies.
 func Watch() checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(declareWatch(), h)

@@ -1,4 +1,5 @@
-# Three nodes of MariaDB 10.11 with Galera. The client is ../mariadb/client.go, and docs/examples.md has the commands.
+# Three nodes of MariaDB 10.11 with Galera. The client is ../mariadb/client.go.
+# docs/reference/examples.md has the commands.
 x-node: &node
   command:
     - sh

@@ -2,7 +2,7 @@
 // itself, such as a vote. The targets write these structs, and explanations read them. The
 // checkers have their own readers, so that they share no code with what they judge.
 //
-// Each file has the records of one checker. The tables of docs/patterns.md are generated from its
+// Each file has the records of one checker. The tables of docs/reference/generated/records.md are generated from its
 // comments. The comment of a type has the form "X records that …". That of a field begins with
 // "optional:" if the checker can do without the field.
 //

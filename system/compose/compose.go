@@ -1,6 +1,6 @@
 // Package compose reads the declaration of a system from compose files. It decides which services
 // are nodes, jobs and bystanders. A feature that torture does not support is an error with its
-// line. docs/compose.md lists the supported ones.
+// line. docs/reference/compose.md lists the supported ones.
 //
 // In this package, a member is a service that becomes nodes, and a helper is a job or a bystander. A
 // product is a well-known system, such as Kafka. A tier is a group of members that run the same program.

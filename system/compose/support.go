@@ -87,7 +87,7 @@ func (r *reader) supported(e *entry, path string, table keys) bool {
 		r.wrong(e, "%s looks like a service. Move it directly below services", e.key)
 		return false
 	default:
-		r.wrong(e, "%s is not supported. %s", join(e.key), cmp.Or(remedies[e.key], "Remove it; docs/compose.md lists the supported keys"))
+		r.wrong(e, "%s is not supported. %s", join(e.key), cmp.Or(remedies[e.key], "Remove it; docs/reference/compose.md lists the supported keys"))
 		return false
 	}
 	for _, c := range e.children {

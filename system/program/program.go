@@ -1,5 +1,5 @@
 // Package program runs clients that are programs in any language. A program reads one request
-// a line from stdin, and writes one answer a line to stdout. docs/clients.md has the protocol.
+// a line from stdin, and writes one answer a line to stdout. docs/reference/clients.md has the protocol.
 package program
 
 import (

@@ -47,7 +47,7 @@
 //
 // # Records
 //
-// Nodes add the records of the checker atomic-commit to the history, which docs/patterns.md
+// Nodes add the records of the checker atomic-commit to the history, which docs/reference/generated/records.md
 // describes.
 //
 // A successful answer has the field tx, the name of the transaction. To the operation final,

@@ -8,7 +8,7 @@
 //
 // # Records
 //
-// Callers add the records call, result and state to the history, which docs/patterns.md describes.
+// Callers add the records call, result and state to the history, which docs/reference/generated/records.md describes.
 // An ignored error is the fault of the client.
 package breaker
 

@@ -21,7 +21,7 @@
 //
 // # Records
 //
-// Nodes add the records of the checker chain to the history, which docs/patterns.md describes. The
+// Nodes add the records of the checker chain to the history, which docs/reference/generated/records.md describes. The
 // configuration node adds chain. A node adds snapshot when it joins behind the tail, and lease
 // only with the flag leases=true.
 //

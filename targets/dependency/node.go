@@ -10,7 +10,7 @@
 //
 // # Records
 //
-// The node adds the records hit, reply and effect to the history, which docs/patterns.md describes.
+// The node adds the records hit, reply and effect to the history, which docs/reference/generated/records.md describes.
 // Each attempt of a call is a hit. The result of an effect is the number of effects so far.
 package dependency
 

@@ -19,7 +19,7 @@
 //
 // # Records
 //
-// Replicas add the records of the checker gossip to the history, which docs/patterns.md describes.
+// Replicas add the records of the checker gossip to the history, which docs/reference/generated/records.md describes.
 // They add final-state for each key in response to the operation final.
 package gossip
 

@@ -3,7 +3,7 @@
 //
 // # Records
 //
-// Nodes add the records bcast, deliver and held to the history, which docs/patterns.md describes.
+// Nodes add the records bcast, deliver and held to the history, which docs/reference/generated/records.md describes.
 // A node adds held when it restarts.
 package group
 

@@ -22,7 +22,7 @@
 // # Records
 //
 // Servers add the records execute and reply to the history, and the store adds claim, effect and
-// expire, which docs/patterns.md describes.
+// expire, which docs/reference/generated/records.md describes.
 //
 // Callers add the records of package resilience.
 package idempotency

@@ -16,7 +16,7 @@
 //
 // # Records
 //
-// Nodes add the records of the checker primary-replica to the history, which docs/patterns.md
+// Nodes add the records of the checker primary-replica to the history, which docs/reference/generated/records.md
 // describes. A replica adds held before it acknowledges new entries, and every node adds it at its
 // start. A node adds final-log in response to the operation final.
 //

@@ -15,7 +15,7 @@
 //
 // # Records
 //
-// Nodes add the records of the checker raft to the history, which docs/patterns.md describes.
+// Nodes add the records of the checker raft to the history, which docs/reference/generated/records.md describes.
 // Records of votes, log entries and received snapshots appear only once these are durable on the
 // node's disk. Other events are recorded at once.
 package raft

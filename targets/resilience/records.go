@@ -3,7 +3,7 @@ package resilience
 import "github.com/torture-harness/torture/internal/record"
 
 // These types are the values of the records by which callers report what they do. The packages
-// retry and breaker in checker/pattern read them, and docs/patterns.md describes their fields.
+// retry and breaker in checker/pattern read them, and docs/reference/generated/records.md describes their fields.
 type (
 	// Attempt is the record attempt: attempt N of a call begins, from 0.
 	Attempt = record.Attempt

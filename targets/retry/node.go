@@ -11,7 +11,7 @@
 //
 // # Records
 //
-// Callers add the records attempt, attempt-end and give-up to the history, which docs/patterns.md
+// Callers add the records attempt, attempt-end and give-up to the history, which docs/reference/generated/records.md
 // describes.
 package retry
 

@@ -21,7 +21,7 @@
 //
 // # Records
 //
-// Nodes add the records of the checker partitioning to the history, which docs/patterns.md
+// Nodes add the records of the checker partitioning to the history, which docs/reference/generated/records.md
 // describes. The configuration node adds map. When an owner switches to a new map, it releases all
 // of its shards, and then adds own for each that it keeps. It adds final-keys in response to the
 // operation final.

@@ -36,7 +36,7 @@ func TestWhatSyncs(t *testing.T) {
 		{"MS_ASYNC", 0, func(fd int) error { r.store(fd, data, 0, unix.MS_ASYNC); return nil }, false},
 		{"sync_file_range", 0, func(fd int) error { return unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT) }, false},
 		{"fsync of the directory", 0, func(int) error { return fsync(r.at) }, false},
-		{"syncfs, a limit in power.md", 0, unix.Syncfs, false},
+		{"syncfs, a limit in disks.md", 0, unix.Syncfs, false},
 		{"Disk.Sync", 0, func(int) error { r.Sync(); return nil }, true},
 	} {
 		fd := r.open(test.name, test.flags)
