@@ -154,10 +154,10 @@ func TestManualQuotesTheExample(t *testing.T) {
 	for file, manual := range map[string]string{"client.py": "clients.md", "compose.yaml": "compose.md"} {
 		code, err := os.ReadFile(file)
 		must(t, err)
-		text, err := os.ReadFile("../../docs/" + manual)
+		text, err := os.ReadFile("../../docs/reference/" + manual)
 		must(t, err)
 		if !strings.Contains(string(text), string(code)) {
-			t.Errorf("docs/%s differs from %s. Copy the file into it", manual, file)
+			t.Errorf("docs/reference/%s differs from %s. Copy the file into it", manual, file)
 		}
 	}
 }
