@@ -15,10 +15,10 @@ import (
 	"github.com/torture-harness/torture/internal/short"
 )
 
-var picture = flag.Bool("picture", false, "draw docs/page.png anew, from the tutorial's first bug")
+var picture = flag.Bool("picture", false, "draw the pictures in docs/manual anew, from the tutorials' reports")
 
 // block matches a block of code, with the name of the file that the line before it gives, if any.
-var block = regexp.MustCompile("(?s)(?:as `([^`]+)`:\n\n)?```(\\w+)\n(.*?)```")
+var block = regexp.MustCompile("(?s)(?:`([^`\n]+)`:\n\n)?```(\\w+)\n(.*?)```")
 
 // A reader follows the tutorial in a folder.
 type reader struct {
@@ -26,17 +26,17 @@ type reader struct {
 	dir string
 }
 
-// TestTutorial does what docs/tutorial.md says. In its commands, a comment is a part of the output.
+// TestTutorial does what docs/manual/go-tutorial.md says. In its commands, a comment is a part of the output.
 func TestTutorial(t *testing.T) {
 	short.Skip(t, "two builds of a program")
 	t.Parallel()
 	r := reader{t, t.TempDir()}
-	for _, found := range block.FindAllStringSubmatch(text(t, "docs/tutorial.md"), -1) {
+	for _, found := range block.FindAllStringSubmatch(text(t, "docs/manual/go-tutorial.md"), -1) {
 		switch file, language, code := found[1], found[2], found[3]; language {
 		case "go":
 			r.save(file, code)
 		case "diff":
-			r.patch(code)
+			r.patch("replica.go", code)
 		case "sh":
 			r.commands(code)
 		case "yaml": // its hunt is shortened
@@ -49,12 +49,26 @@ func TestTutorial(t *testing.T) {
 		t.Fatalf("want one page in which a partition drops the message: %v", pages)
 	}
 	if *picture {
-		b := browser.Start(t)
-		b.Open("file://" + pages[0])
-		b.Screen(1100, browser.Eval[int](b, `Math.ceil(byId("evidence").getBoundingClientRect().bottom) + 40`), "light")
-		if err := os.WriteFile("docs/page.png", b.Screenshot(), 0o666); err != nil {
-			t.Fatal(err)
-		}
+		r.draw("messages.png", pages[0], "html", "#evidence")
+	}
+}
+
+// draw saves a part of a report as a picture of the manual. The CSS selectors first and last
+// name the elements at its top and bottom.
+func (r reader) draw(name, report, first, last string) {
+	const width, margin = 1100, 10
+	b := browser.Start(r.T)
+	b.Screen(width, 2000, "light")
+	b.Open("file://" + report)
+	b.Await(`!byId("controls").hidden`)
+	const edge = `Math.round(document.querySelector(%q).getBoundingClientRect().%s + scrollY)`
+	top := max(0, browser.Eval[int](b, edge, first, "top")-margin)
+	bottom := browser.Eval[int](b, edge, last, "bottom") + margin
+	var shot struct{ Data []byte }
+	clip := map[string]int{"x": 0, "y": top, "width": width, "height": bottom - top, "scale": 1}
+	b.Call("Page.captureScreenshot", map[string]any{"clip": clip}, &shot)
+	if err := os.WriteFile(filepath.Join("docs/manual", name), shot.Data, 0o666); err != nil {
+		r.Fatal(err)
 	}
 }
 
@@ -64,8 +78,8 @@ func (r reader) save(name, content string) {
 	}
 }
 
-// patch applies a diff to replica.go.
-func (r reader) patch(diff string) {
+// patch applies a diff to a file, in which its old lines must occur once.
+func (r reader) patch(file, diff string) {
 	var before, after string
 	for line := range strings.Lines(diff) {
 		if line[0] != '+' {
@@ -75,11 +89,11 @@ func (r reader) patch(diff string) {
 			after += line[1:]
 		}
 	}
-	source := text(r.T, filepath.Join(r.dir, "replica.go"))
+	source := text(r.T, filepath.Join(r.dir, file))
 	if strings.Count(source, before) != 1 {
-		r.Fatalf("replica.go must have this once:\n%s", before)
+		r.Fatalf("%s must have this once:\n%s", file, before)
 	}
-	r.save("replica.go", strings.Replace(source, before, after, 1))
+	r.save(file, strings.Replace(source, before, after, 1))
 }
 
 // commands runs the lines of a script. The new module gets this tree in place of a published torture.

@@ -1,0 +1,92 @@
+package torture_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const (
+	systemTutorial = "docs/manual/tutorial.md"
+	tutorialFiles  = "examples/tutorial"
+)
+
+func TestTutorialQuotesItsFiles(t *testing.T) {
+	for _, file := range []string{"compose.yaml", "client.py"} {
+		if !strings.Contains(text(t, systemTutorial), "\n"+text(t, filepath.Join(tutorialFiles, file))+"```") {
+			t.Errorf("%s differs from %s/%s. Copy the file into it", systemTutorial, tutorialFiles, file)
+		}
+	}
+}
+
+// TestTutorialInContainers applies the diffs of docs/manual/tutorial.md and runs its commands.
+func TestTutorialInContainers(t *testing.T) {
+	if os.Getenv("TORTURE_DOCKER") == "" {
+		t.Skip("it needs a Docker Engine: set TORTURE_DOCKER=1")
+	}
+	bin := t.TempDir()
+	if out, err := exec.Command("go", "build", "-o", bin, "./cmd/torture").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("GITHUB_STEP_SUMMARY", "summary.md")
+	r := reader{t, filepath.Join(t.TempDir(), "kv")}
+	if err := os.CopyFS(r.dir, os.DirFS(tutorialFiles)); err != nil {
+		t.Fatal(err)
+	}
+
+	page := text(t, systemTutorial)
+	for _, found := range block.FindAllStringSubmatch(page, -1) {
+		switch file, language, code := found[1], found[2], found[3]; language {
+		case "diff":
+			r.patch(file, code)
+		case "console":
+			command, shown, _ := strings.Cut(strings.TrimPrefix(code, "$ "), "\n")
+			r.expect(command, shown)
+		}
+	}
+
+	// One short run with a mild fault stands for the nightly hunt, since a random one may be vacuous.
+	shorter := strings.NewReplacer("${{ github.run_number }}", "7",
+		"--for 1h", "--for 1h --seeds 1 --nemesis partition --aim one --rate 100 --time-limit 8s --recovery 1s")
+	r.expect(shorter.Replace(regexp.MustCompile(`torture hunt --compose .*`).FindString(page)), "1 seed: 1 valid")
+	if text(t, filepath.Join(r.dir, "summary.md")) == "" {
+		t.Error("the hunt's summary is empty")
+	}
+
+	reports, _ := filepath.Glob(filepath.Join(r.dir, "runs/*-docker-1/report.html"))
+	if len(reports) != 2 {
+		t.Fatalf("want the reports from before and after the repair: %v", reports)
+	}
+	if *picture {
+		r.draw("report.png", reports[0], "html", "#evidence")
+		r.draw("explorer.png", reports[0], "#explorer", "#keys")
+	}
+}
+
+// expect runs a command, and requires the output shown and the exit code that belongs to it.
+// Numbers may differ, and "…" at the end of a line stands for any text.
+func (r reader) expect(command, shown string) {
+	cmd := exec.Command("sh", "-c", command)
+	cmd.Dir = r.dir
+	out, err := cmd.CombinedOutput()
+	r.Logf("$ %s\n%s", command, out)
+
+	code := 0
+	switch {
+	case strings.Contains(shown, "torture failed"):
+		code = 255
+	case strings.Contains(shown, "INVALID"):
+		code = 1
+	}
+	if cmd.ProcessState.ExitCode() != code {
+		r.Fatalf("the command ended with %v: want the exit code %d", err, code)
+	}
+	pattern := regexp.MustCompile(`\d+`).ReplaceAllLiteralString(regexp.QuoteMeta(shown), `\d+`)
+	if !regexp.MustCompile(strings.ReplaceAll(pattern, "…\n", "(?s:.*)")).Match(out) {
+		r.Fatalf("the output differs from the tutorial, which shows\n%s", shown)
+	}
+}
