@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/minimize"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -318,24 +319,23 @@ func (s *shrinker) dropOps() {
 // returns the script without the items for which dropped is true. After each success,
 // kept is called with the indices of the items that remain.
 func (s *shrinker) drop(n int, without func(dropped func(int) bool) []histories.Op, kept func([]int)) {
-	for chunk := n; chunk > 0 && s.ctx.Err() == nil; chunk /= 2 {
-		for from := 0; from < n && s.ctx.Err() == nil; {
-			to := min(from+chunk, n)
-			script := without(func(i int) bool { return i >= from && i < to })
-			if !s.fails(script, s.end()) && (!s.reseed || chunk < n/4 || !s.failsElsewhere(script)) {
-				from = to
-				continue
-			}
-			var left []int
-			for i := range n {
-				if i < from || i >= to {
-					left = append(left, i)
-				}
-			}
-			kept(left)
-			n -= to - from
+	minimize.Ranges(n, func() bool { return s.ctx.Err() != nil }, func(from, to, size int) bool {
+		script := without(func(i int) bool { return i >= from && i < to })
+		worthOtherSeeds := s.reseed && size >= n/4
+		stillFails := s.fails(script, s.end()) || worthOtherSeeds && s.failsElsewhere(script)
+		if !stillFails {
+			return false
 		}
-	}
+		var left []int
+		for i := range n {
+			if i < from || i >= to {
+				left = append(left, i)
+			}
+		}
+		kept(left)
+		n = len(left)
+		return true
+	})
 }
 
 // shortenFaults removes victims from faults that have several.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/minimize"
 )
 
 const (
@@ -199,22 +200,21 @@ func (e *explainer[S, C]) minimise(part []span[C], stuck int) []int {
 
 // shrink returns a small subset of all that satisfies ok; all itself must. It stops when t runs
 // out. The cause of a violation is usually recent, so it first tries ever longer ends of all. It
-// goes on by delta debugging (Zeller and Hildebrandt, IEEE TSE 28(2), 2002).
+// goes on by delta debugging.
 func shrink(all []int, t *meter, ok func([]int) bool) []int {
 	for n := 16; n < len(all)/2 && t.allows(0); n *= 4 {
 		if ok(lastOf(all, n)) {
 			all = lastOf(all, n)
 		}
 	}
-	for size := len(all); size > 0; size /= 2 {
-		for from := 0; from < len(all) && t.allows(0); {
-			if rest := slices.Concat(all[:from], all[min(from+size, len(all)):]); ok(rest) {
-				all = rest
-			} else {
-				from += size
-			}
+	minimize.Ranges(len(all), func() bool { return !t.allows(0) }, func(from, to, _ int) bool {
+		rest := slices.Concat(all[:from], all[to:])
+		if !ok(rest) {
+			return false
 		}
-	}
+		all = rest
+		return true
+	})
 	return all
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/minimize"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -270,18 +271,18 @@ func (s *search) dropKinds() {
 
 // dropFaults removes ranges of faults, of ever smaller length, while the rest fails.
 func (s *search) dropFaults() {
-	for length := len(s.Schedule.Faults()); length > 0; {
-		length = (min(length, len(s.Schedule.Faults())) + 1) / 2
-		for from := 0; from < len(s.Schedule.Faults()) && !s.stopped; {
-			faults := s.Schedule.Faults()
-			to, what := min(from+length, len(faults)), faults[from].ID
-			if to-from > 1 {
-				what = fmt.Sprintf("the %d faults from %s on", to-from, what)
-			}
-			if !s.try(what, func(i int, _ nemesis.Fault) bool { return i < from || i >= to }) {
-				from = to
-			}
+	drop := func(from, to, _ int) bool {
+		what := s.Schedule.Faults()[from].ID
+		if to-from > 1 {
+			what = fmt.Sprintf("the %d faults from %s on", to-from, what)
 		}
+		return s.try(what, func(i int, _ nemesis.Fault) bool { return i < from || i >= to })
+	}
+	// Each try costs runs in containers, so no range is longer than half of the remaining faults.
+	left := len(s.Schedule.Faults())
+	for length := left; left > 0; {
+		length = (min(length, left) + 1) / 2
+		left = minimize.Sweep(left, length, func() bool { return s.stopped }, drop)
 		if length == 1 {
 			return
 		}
