@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // injectTimeout and cureTimeout are the longest times that an injection and a cure
@@ -137,7 +137,7 @@ func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesi
 			e.Model = corruptModel
 		}
 		return e, w.enactCorruption(ctx, f, inject)
-	case ledger.TakesDown(f.Kind) || f.Kind == nemesis.Pause || f.Kind == nemesis.Disk || f.Kind == nemesis.Clock:
+	case faultkind.Of(f.Kind).Silences() || f.Kind == nemesis.Clock:
 		return e, parallel.Each(w.faults.Struck(f), func(name string) error {
 			m := w.byName[name]
 			if inject && f.Kind != nemesis.Clock {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 )
@@ -141,7 +142,7 @@ func (ls leases) holders(f nemesis.Fault, node string) (ids []string) {
 		return nil
 	}
 	for _, l := range ls {
-		silent := ledger.TakesDown(l.Kind) || l.Kind == nemesis.Pause || l.Kind == nemesis.Disk
+		silent := faultkind.Of(l.Kind).Silences()
 		if l.ID != f.ID && (silent || l.Kind == f.Kind) && slices.Contains(l.Targets, node) {
 			ids = append(ids, l.ID)
 		}
@@ -178,6 +179,4 @@ func (ls leases) hidden(f nemesis.Fault, node string) (ids []string) {
 }
 
 // linked reports whether faults of kind k act on messages between nodes.
-func linked(k nemesis.Kind) bool {
-	return slices.Contains([]nemesis.Kind{nemesis.Partition, nemesis.Loss, nemesis.Delay, nemesis.Duplicate, nemesis.Reorder, nemesis.Bandwidth}, k)
-}
+func linked(k nemesis.Kind) bool { return faultkind.Of(k).Links }

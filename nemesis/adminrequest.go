@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // causeField names an additional field of administrative operations, in Op.Ext. It has
@@ -22,7 +23,7 @@ func Cause(op histories.Op) (id string) {
 
 // Petitions reports whether faults of kind k consist of administrative operations,
 // which nodes can refuse. This holds for Membership and Maintenance.
-func (k Kind) Petitions() bool { return k == Membership || k == Maintenance }
+func (k Kind) Petitions() bool { return faultkind.Of(k).Admin }
 
 // A Petition identifies an administrative operation that a fault requests. The
 // simulator and the containers use it as a key to remember which requests a node has

@@ -25,7 +25,6 @@ const (
 
 var corruptTraits = traits{
 	params:   []string{"bit", "byte", "file", "length", "shape", "source"},
-	halts:    true,
 	aims:     []string{"one", "primaries"},
 	validate: Params.checkCorrupt,
 }

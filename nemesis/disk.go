@@ -15,7 +15,7 @@ import (
 // sees each shape.
 const diskBrevity = 2
 
-var diskTraits = traits{params: []string{"delay", "file", "once", "shape"}, halts: true, validate: Params.checkDisk}
+var diskTraits = traits{params: []string{"delay", "file", "once", "shape"}, validate: Params.checkDisk}
 
 // A LostName is a change of a directory that a power loss has undone, because the directory was not synced.
 type LostName struct {

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // Kind is the name of a kind of fault, as it appears in flags, schedules and histories.
-// The variable table has the properties of each kind. A new kind needs a row there, and
-// code in the packages sim and docker.
+// A new kind needs a row in the variable table, one in package faultkind, and code in the
+// packages sim and docker.
 type Kind string
 
 const (
@@ -37,13 +38,9 @@ const (
 	Corrupt     Kind = "corrupt" // the process is killed, and one of its files is damaged before the restart
 )
 
-// traits are the properties of a kind of fault. They are the same in the simulator and in
-// containers.
+// traits say how faults of one kind are drawn and validated. Package faultkind has their effects.
 type traits struct {
 	params []string // names of its parameters in JSON, sorted
-	// halts is set if the fault takes its victims out of service. A second fault of
-	// such a kind would then have hardly any visible effect on them.
-	halts bool
 	// aims are the default aims, from which the schedule draws if the user gives none.
 	// nil means one, minority, majority, all and primaries.
 	aims []string
@@ -76,12 +73,12 @@ var table = map[Kind]traits{
 		},
 		draw: func(r *rand.Rand) Params { return Params{Held: r.IntN(2) == 0} },
 	},
-	Kill:       {params: []string{"at", "then"}, halts: true},
-	Stop:       {halts: true},
-	Power:      {params: []string{"at", "then"}, halts: true},
-	Pause:      {halts: true},
+	Kill:       {params: []string{"at", "then"}},
+	Stop:       {},
+	Power:      {params: []string{"at", "then"}},
+	Pause:      {},
 	Client:     {aims: []string{"one", "minority", "primaries"}},
-	Membership: {halts: true, aims: []string{"one", "minority", "primaries"}},
+	Membership: {aims: []string{"one", "minority", "primaries"}},
 	Disk:       diskTraits,
 	Corrupt:    corruptTraits,
 	Maintenance: {
@@ -168,7 +165,7 @@ var Kinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return
 
 // StorageKinds lists the kinds of faults that act on files, sorted by name. Only real systems in
 // containers can be given them, since torture's own nodes have no files in the simulator.
-var StorageKinds = []Kind{Corrupt, Disk}
+var StorageKinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !faultkind.Of(k).Files })
 
 // allKinds lists Kinds and StorageKinds, sorted by name.
 var allKinds = slices.Sorted(maps.Keys(table))
@@ -201,11 +198,11 @@ func (k Kind) Process() histories.Process { return histories.Named("nemesis/" + 
 // Disabling reports whether faults of kind k can keep nodes from answering. Such faults
 // count against the budget, the limit for nodes out of service. They are partitions, and
 // all faults that halt their victims, such as kill.
-func (k Kind) Disabling() bool { return k.halting() || k == Partition }
+func (k Kind) Disabling() bool { return faultkind.Of(k).Disables() }
 
-// halting reports whether faults of kind k take the victims themselves out of service:
-// kill, stop, power, pause and membership.
-func (k Kind) halting() bool { return table[k].halts }
+// halting reports whether faults of kind k take the victims themselves out of service.
+// A second such fault would have hardly any visible effect on them.
+func (k Kind) halting() bool { return faultkind.Of(k).Halts }
 
 // perLink reports whether a fault of kind k can be restricted to a single link, by
 // Params.From and Params.To.

@@ -405,13 +405,9 @@ func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
 		return slices.ContainsFunc(sc.inForce, func(f Fault) bool { return f.Kind.Disabling() && !s.isSlow(f) })
 	}
 	return s.rules.separate && ctx.Time < s.rules.start.Add(s.rules.limit/3*2) && slices.ContainsFunc(sc.inForce, func(f Fault) bool {
-		return k == Partition && f.Kind.silencing() && !s.isSlow(f) || k.silencing() && f.Kind == Partition
+		return k == Partition && f.Kind.haltsProcess() && !s.isSlow(f) || k.haltsProcess() && f.Kind == Partition
 	})
 }
-
-// silencing reports whether the victims of faults of kind k answer nothing. A removed member may
-// stay up, and then shows its defects in a partition.
-func (k Kind) silencing() bool { return k.halting() && k != Membership }
 
 // terms returns the aims of the kind of fault with index i, in the order in which its
 // next fault tries them. An aim, such as majority, selects the victims. If there are

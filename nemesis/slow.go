@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // A cure ends when its victims answer again, which takes some systems half a minute. A paced
@@ -21,7 +22,7 @@ import (
 const slowMin = 3 * time.Second
 
 // haltsProcess reports whether faults of kind k end or suspend the processes of their victims.
-func (k Kind) haltsProcess() bool { return k.halting() && !k.Petitions() }
+func (k Kind) haltsProcess() bool { return faultkind.Of(k).Silences() }
 
 // keepsState reports whether faults of kind k count against the budget, but leave the memory and
 // the disks of their victims intact.

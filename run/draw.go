@@ -12,6 +12,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -221,7 +222,7 @@ func (d drawing) faults(m *store.Manifest) {
 	case d.longOutages(m.Nemesis):
 		m.Interval = time.Duration(magnitude(r, 3, 5) * float64(time.Second))
 		m.Nemesis = slices.DeleteFunc(d.withMoves(m.Nemesis, able), func(k string) bool {
-			return slices.Contains(degrading, nemesis.Kind(k)) && !slices.Contains(keep, k)
+			return faultkind.Of(k).Degrades && !slices.Contains(keep, k)
 		})
 	default:
 		// Half a second to one and a half, each ratio as likely; longer where
@@ -248,9 +249,6 @@ func (d drawing) longOutages(kinds []string) bool {
 	disables := slices.ContainsFunc(kinds, func(k string) bool { return nemesis.Kind(k).Disabling() })
 	return disables && !drawsBrief(d.seed) && d.rand("outages").IntN(5) < 2
 }
-
-// degrading are the kinds of faults under which no time limit holds for the nodes in contact.
-var degrading = []nemesis.Kind{nemesis.Loss, nemesis.Delay, nemesis.Bandwidth}
 
 // budget draws how many nodes may be out of service at once, from none to a minority.
 // able holds the kinds of m.Nemesis that are possible within this budget. It has all

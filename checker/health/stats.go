@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
@@ -237,7 +238,7 @@ func (s *stats) faults(h histories.History) {
 			}
 			verified++
 			begin, end := v.InForce, v.Cure
-			if end < 0 || s.blackout(v) || kind == "corrupt" { // damage outlasts its cure
+			if end < 0 || s.blackout(v) || faultkind.Of(kind).Damages { // damage outlasts its cure
 				end = h.Len()
 			}
 			if kind == "maintenance" && len(s.o.Serving) > 0 { // a real system's command is confirmed only when it has ended

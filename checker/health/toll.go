@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // tollEvidence is the part of a fault's evidence that only a foreign system has.
@@ -109,7 +110,9 @@ func (s *stats) wroteBefore(h histories.History, index int) bool {
 // operation before the final phase. In a system without failover, that is the primary.
 func (s *stats) blackout(v histories.Interval) bool {
 	var f struct{ Targets []string }
-	if len(s.o.Serving) == 0 || len(s.served) == 0 || !slices.Contains([]string{"kill", "stop", "power", "pause", "disk"}, v.Kind) || json.Unmarshal(v.Value, &f) != nil {
+	traits := faultkind.Of(v.Kind)
+	silentUntilCure := traits.Silences() && !traits.Damages
+	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure || json.Unmarshal(v.Value, &f) != nil {
 		return false
 	}
 	return !slices.ContainsFunc(s.o.Serving, func(node string) bool { return s.served[node] && !slices.Contains(f.Targets, node) })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // Contact is the state of a cluster over time, as far as faults determine it: which nodes
@@ -141,21 +142,21 @@ func (c *Contact) add(from int, at histories.Time, down []bool, faults []*fault)
 	n := len(c.Nodes)
 	s := State{From: from, At: at, Out: slices.Clone(down), Mute: make([]bool, n), Drifts: make([]bool, n), Cut: make([]bool, n*n)}
 	for _, f := range faults {
-		switch f.kind {
-		case "kill", "stop", "power", "pause", "membership":
+		switch traits := faultkind.Of(f.kind); {
+		case traits.Halts && !traits.Files:
 			c.mark(s.Out, f.Targets)
-			s.Admin = s.Admin || f.kind == "membership"
-		case "client":
+			s.Admin = s.Admin || traits.Admin
+		case traits.Clients:
 			c.mark(s.Mute, f.Targets)
-		case "partition":
+		case traits.Cuts:
 			for node, from := range f.Params.Drop { // the order makes no difference
 				if i := slices.Index(c.Nodes, node); i >= 0 {
 					c.mark(s.Cut[i*n:(i+1)*n], from)
 				}
 			}
-		case "maintenance":
+		case traits.Admin:
 			s.Admin = true
-		case "clock":
+		case f.kind == "clock":
 			if f.Params.Shape == "drift" {
 				c.mark(s.Drifts, f.Targets)
 			}

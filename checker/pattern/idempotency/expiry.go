@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -93,10 +94,10 @@ func (c *history) outagesOf(node histories.Process) []histories.Interval {
 	}
 	all := []histories.Interval{}
 	for _, v := range c.h.Intervals() {
-		switch v.Kind {
-		case "bandwidth", "client", "delay", "duplicate", "loss", "partition", "reorder":
+		switch traits := faultkind.Of(v.Kind); {
+		case traits.Links, traits.Clients:
 			continue
-		case "clock": // the time of day does not matter
+		case v.Kind == "clock": // the time of day does not matter
 			if display.Name(string(jsontext.Field(jsontext.Field(v.Value, "params"), "shape"))) != "drift" {
 				continue
 			}

@@ -1,0 +1,3 @@
+package faultkind
+
+var Table = table
