@@ -83,20 +83,19 @@ type shortfall struct{ Wanted, Seen string }
 func shortfalls(r checker.Result) (all []shortfall) {
 	for _, a := range r.Anomalies[:min(len(r.Anomalies), anomaliesMax)] {
 		family, subject, _ := strings.Cut(a.Kind, ":")
-		seen, least, _ := strings.Cut(a.Why, ": want ")
 		wanted := map[string]string{
 			"no-operations":      "some operations",
 			"never-ok":           "a successful " + subject,
 			"final-never-ok":     "a successful final " + subject,
-			"few-operations":     strings.TrimSuffix(least+" successful operations under "+subject, " under "),
+			"few-operations":     strings.TrimSuffix("more successful operations under "+subject, " under "),
 			"fault-not-verified": "a " + subject + " fault that is seen to work",
 			"fault-not-cured":    "a verified end of each " + subject + " fault",
 			"trigger-not-fired":  "a fault at the event " + subject,
 		}[family]
-		if wanted == "" || family != "few-operations" && least != "" {
-			wanted, seen = "no "+a.Kind, a.Why
+		if wanted == "" {
+			wanted = "no " + a.Kind
 		}
-		all = append(all, shortfall{Plain(strings.TrimSpace(wanted), 200), Plain(seen, 2000)})
+		all = append(all, shortfall{Plain(strings.TrimSpace(wanted), 200), Plain(a.Why, 2000)})
 	}
 	return all
 }

@@ -104,6 +104,15 @@ func vacuousRun(t testing.TB) Input {
 	return in
 }
 
+func TestShortfallsDoNotDependOnWords(t *testing.T) {
+	for _, why := range []string{"none was observed", "0 were observed: want 1"} {
+		got := shortfalls(checker.Result{Anomalies: []checker.Anomaly{{Kind: "fault-not-verified:kill", Why: why}}})
+		if want := []shortfall{{"a kill fault that is seen to work", why}}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 var tags = regexp.MustCompile(`(\s*<[^>]*>)+\s*`)
 
 // The first section of each page has these texts, in this order.
@@ -122,7 +131,7 @@ func TestEvidenceComesFirst(t *testing.T) {
 		"cycle":   {cycleRun(t), []string{"|T1 · client 0 → n1 · 0.002s|", "|rw: T1 read key x without the 2 that T2 wrote|T2 ·", "|wr: T1 read the 3 that T2 wrote to key y|"}},
 		"chain":   {chainRun(t), []string{"|write 7|the next call reads this write|", "|read → 7|the same session goes on|", "|read → null|"}},
 		"crash":   {crashedRun(t), []string{"|The log of n2 ends with:|starting\npanic: <index> out of range|"}},
-		"vacuous": {vacuousRun(t), []string{"|10 or more successful operations under kill|3 operations succeeded during kill faults|", "|no pause fault was injected|", "|Try|a longer --time-limit", "|kill|3|2|3|", "|pause|0|0|0|–|", "|Not checked|message storms|"}},
+		"vacuous": {vacuousRun(t), []string{"|more successful operations under kill|3 operations succeeded during kill faults: want 10 or more|", "|no pause fault was injected|", "|Try|a longer --time-limit", "|kill|3|2|3|", "|pause|0|0|0|–|", "|Not checked|message storms|"}},
 	} {
 		_, section, _ := strings.Cut(render(t, name, c.in), `<section id="evidence"`)
 		section, _, _ = strings.Cut(section, "</section>")
