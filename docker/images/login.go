@@ -3,18 +3,18 @@ package images
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/docker/docker/api/types/registry"
+	"oras.land/oras-go/v2/registry/remote/auth"
+	"oras.land/oras-go/v2/registry/remote/credentials"
 )
 
 // The default registry has one name in references, and another in config.json.
@@ -23,11 +23,13 @@ const (
 	defaultRegistryServer = "https://index.docker.io/v1/"
 )
 
-// logins is the part of the docker command's config.json that says how to log in to registries.
+// logins says where the docker command keeps its logins. The library's own choice of a store does not
+// suffice: a build needs the list of all registries, and the file must stand in for a helper that fails.
 type logins struct {
-	Auths       map[string]registry.AuthConfig
-	CredsStore  string            // credential helper for all registries
-	CredHelpers map[string]string // credential helpers by registry
+	Auths       map[string]struct{} // registries that config.json names
+	CredsStore  string              // credential helper for all registries
+	CredHelpers map[string]string   // credential helpers by registry
+	file        credentials.Store   // logins in config.json itself
 }
 
 // readLogins returns the docker command's logins. An unreadable file has none, since public images
@@ -41,9 +43,15 @@ func readLogins() (l logins) {
 		}
 		dir = filepath.Join(home, ".docker")
 	}
-	if text, err := os.ReadFile(filepath.Join(dir, "config.json")); err != nil || json.Unmarshal(text, &l) != nil {
+	path := filepath.Join(dir, "config.json")
+	if text, err := os.ReadFile(path); err != nil || json.Unmarshal(text, &l) != nil {
 		return logins{}
 	}
+	file, err := credentials.NewFileStore(path)
+	if err != nil {
+		return logins{}
+	}
+	l.file = file
 	return l
 }
 
@@ -69,13 +77,9 @@ func (l logins) at(ctx context.Context, host string) (login registry.AuthConfig,
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(l.Auths)) {
-		stored := l.Auths[key]
-		if pair, _ := base64.StdEncoding.DecodeString(stored.Auth); len(pair) > 0 {
-			stored.Username, stored.Password, _ = strings.Cut(string(pair), ":")
-		}
-		if stored.Auth, stored.ServerAddress = "", ""; hostOf(key) == host && stored != (registry.AuthConfig{}) {
-			stored.ServerAddress = server
-			return stored, err
+		stored, _ := l.file.Get(ctx, key) // a malformed entry counts as none
+		if hostOf(key) == host && stored != auth.EmptyCredential {
+			return forEngine(stored, server), err
 		}
 	}
 	return login, err
@@ -95,21 +99,31 @@ func (l logins) all(ctx context.Context) map[string]registry.AuthConfig {
 
 // askHelper returns the login for server from a credential helper, or the zero value if it has none.
 func askHelper(ctx context.Context, helper, server string) (login registry.AuthConfig, err error) {
-	cmd := exec.CommandContext(ctx, "docker-credential-"+helper, "get")
-	cmd.Stdin, cmd.WaitDelay = strings.NewReader(server), time.Second
-	out, err := output(cmd)
-	var found struct{ Username, Secret string }
+	var found auth.Credential
+	ended := make(chan error, 1)
+	go func() {
+		var err error
+		found, err = credentials.NewNativeStore(helper).Get(ctx, server)
+		ended <- err
+	}()
+	select {
+	case err = <-ended:
+	case <-ctx.Done(): // Get kills the helper, but would wait for a child that holds its output open
+		return login, context.Cause(ctx)
+	}
 	switch {
-	case err != nil && strings.Contains(out, "credentials not found"):
-		return login, nil
+	case errors.As(err, new(*json.SyntaxError)): // the output may have a password, so it is not quoted
+		return login, fmt.Errorf("the credential helper %s did not print JSON", helper)
 	case err != nil:
 		return login, fmt.Errorf("the credential helper %s failed: %w", helper, err)
-	case json.Unmarshal([]byte(out), &found) != nil: // the output may have a password, so it is not quoted
-		return login, fmt.Errorf("the credential helper %s did not print JSON", helper)
-	case found.Secret == "":
+	case found.Password == "" && found.RefreshToken == "":
 		return login, nil
-	case found.Username == "<token>":
-		return registry.AuthConfig{IdentityToken: found.Secret, ServerAddress: server}, nil
 	}
-	return registry.AuthConfig{Username: found.Username, Password: found.Secret, ServerAddress: server}, nil
+	return forEngine(found, server), nil
+}
+
+func forEngine(c auth.Credential, server string) registry.AuthConfig {
+	return registry.AuthConfig{
+		Username: c.Username, Password: c.Password, IdentityToken: c.RefreshToken, RegistryToken: c.AccessToken, ServerAddress: server,
+	}
 }
