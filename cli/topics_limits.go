@@ -16,7 +16,7 @@ import (
 var limitsText string
 
 func limitsTopic() *cobra.Command {
-	long := "Input beyond a limit is refused, except on lines with a *. docs/reference/generated/limits.md says what happens there, and has the limits of faults. --max-record and --max-ratio raise the first two limits, and --option budget raises those of searches."
+	long := "Input beyond a limit is refused, unless its line says otherwise."
 	for area := range strings.SplitSeq(strings.TrimSpace(limitsText), "\n\n") {
 		lines := strings.Split(area, "\n")
 		var rows []help.Row

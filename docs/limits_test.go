@@ -34,7 +34,7 @@ number of keys in '--keys' | {generators/keydist.go keysMax} | Refused.
 '--time-limit', and other durations of a run or a fault | {histories/store/bounds.go DurationMax} hours | Refused.
 '--service-time' and '--sync-time' | 1 hour | Refused.
 '--cpus' | 1,000 | Refused.
-'--workers' | {cli/cmd_hunt.go workersMax} | Refused.
+'--workers' | {cli/internal/spec/check.go WorkersMax} | Refused.
 '--nodes', '--ops' and '--faults' of 'explore', in this order | {run/explore/world.go NodesMax}, {run/explore/options.go OpsMax}, {run/explore/options.go FaultsMax} | Refused.
 '--ops', '--clients' and '--keys' of 'gen', in this order | 10⁹, 10⁶, 10⁷ | Refused.
 schedules
@@ -94,9 +94,6 @@ anomalies in a report, and operations in one drawing | {report/html.go anomalies
 faults, records of nodes, and rows in the timeline of a report | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | The report shows a selection.
 `
 
-// pageOnly is the area that torture help limits leaves out, since a page of the help has at most 80 lines.
-const pageOnly = "faults"
-
 var placeholder = regexp.MustCompile(`\{(\S+) (\w+)( bytes)?\}`)
 
 // An area is a group of limits.
@@ -125,7 +122,7 @@ func areas(t *testing.T) (all []area) {
 
 func writeLimits(t *testing.T, p *page) {
 	p.intro("Limits", `Input files can be malformed or huge, and nodes can print without end. The limits on this page bound the time, memory and
-disk space that torture spends on them. 'torture help limits' prints the values too, except those of faults.
+disk space that torture spends on them. 'torture help limits' prints them too.
 
 The size of a history in bytes and the number of its keys have no limit. The files in a run's directory must be regular files.
 [Exploration](../explore.md) says what an exhaustive search leaves out, and 'torture help timing' says how long the phases
@@ -136,19 +133,15 @@ of a run last.`)
 	}
 }
 
-// TestHelpLimits keeps the text of torture help limits fresh. A star marks a limit beyond which input
-// is not refused.
+// TestHelpLimits keeps the text of torture help limits fresh.
 func TestHelpLimits(t *testing.T) {
 	var paragraphs []string
 	for _, a := range areas(t) {
-		if a.name == pageOnly {
-			continue
-		}
 		text := a.name + "\n"
 		for _, r := range a.rows {
 			text += r[1] + "\t" + strings.ReplaceAll(r[0], "`", "")
-			if !strings.HasPrefix(r[2], "Refused") {
-				text += " *"
+			if r[2] != "Refused." {
+				text += ". Beyond it: " + strings.ReplaceAll(r[2], "`", "")
 			}
 			text += "\n"
 		}

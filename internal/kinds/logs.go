@@ -102,7 +102,7 @@ var broadcast = []Kind{
 	kind("order-gap", "all nodes must deliver the same sequence of messages, without skipping one"),
 	kind("fifo-order", "a node must deliver the messages of one sender in the order in which they were sent"),
 	kind("causal-order", "a node may deliver a message only after all messages that its sender had delivered or sent before").note("Permitted with `order=fifo`."),
-	staleRead.reword("a read must return every message that its node had delivered before").note("The read lacks the newest of these writes."),
+	staleRead.reword("a read must return every message that its node had delivered before").note("The read lacks the newest of these messages."),
 	nonMonotonicRead.note("A log shrank or changed between two reads."),
 	kind("agreement", "a message that one correct node delivers must be delivered by all correct nodes"),
 	kind("uniform-agreement", "a message that any node delivers, even one that then crashes, must be delivered by all correct nodes"),
