@@ -14,25 +14,11 @@ import (
 // What is added is to be added everywhere. What is forgotten is named here by its
 // file, unless another test of it fails anyway and says so.
 
-// A kind of fault is enacted by both worlds, and is documented. Simulated nodes have no files, so
-// only containers enact nemesis.StorageKinds.
-func TestKindsAreWhole(t *testing.T) {
-	kinds := regexp.MustCompile(`(?m)^\t(\w+) +Kind = "(\w+)"`).FindAllStringSubmatch(text(t, "nemesis/kinds.go"), -1)
-	if len(kinds) < 13 {
-		t.Fatalf("nemesis/kinds.go names %d kinds", len(kinds))
-	}
-	admin, page := text(t, "nemesis/ledger/admin.go"), text(t, "docs/reference/faults.md") // both worlds leave administrative faults to the ledger
-	simulator, containers := admin+text(t, "sim/*.go"), admin+text(t, "docker/*.go")
-	for _, k := range kinds {
-		name, kind := k[1], k[2]
-		uses := regexp.MustCompile(`\bnemesis\.` + name + `\b`)
-		if onFiles := slices.Contains(nemesis.StorageKinds, nemesis.Kind(kind)); !onFiles && !uses.MatchString(simulator) {
-			t.Errorf("the simulator does not know %s: enact it in sim/fault.go, or sim/network.go if it is of links, and show what its victims see in sim/evidence.go or sim/evidence_links.go", kind)
-		}
-		if !uses.MatchString(containers) {
-			t.Errorf("containers do not know %s: enact it in docker/faults.go, or docker/leases.go if agents do, look at its victims in docker/observe.go or docker/observe_traffic.go, and say what it needs in docker/doctor.go", kind)
-		}
-		if !strings.Contains(page, "\n| `"+kind+"` |") {
+// The sabotage tests of cli and docker verify that the worlds enact each kind.
+func TestKindsAreDocumented(t *testing.T) {
+	page := text(t, "docs/reference/faults.md")
+	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
+		if !strings.Contains(page, "\n| `"+string(kind)+"` |") {
 			t.Errorf("docs/reference/faults.md lacks a row for %s", kind)
 		}
 	}
@@ -81,19 +67,6 @@ func TestTargetsAreListed(t *testing.T) {
 			if !strings.Contains(page, "\n| `"+shown+"` |") {
 				t.Errorf("docs/reference/targets.md lacks a row for %s", shown)
 			}
-		}
-	}
-}
-
-// The nightly run hunts through whatever targets declare, and runs each in containers.
-func TestNightlyIsWhole(t *testing.T) {
-	nightly := text(t, ".github/workflows/nightly.yml")
-	for _, want := range []string{
-		"hunts=$(jq -c '[.[] | {target: .name, flags: .configurations[]}] | to_entries", "hunt: ${{ fromJSON(needs.targets.outputs.hunts) }}", "torture merge shards",
-		"names=$(jq -c 'map(.name)'", "target: ${{ fromJSON(needs.targets.outputs.names) }}",
-	} {
-		if !strings.Contains(nightly, want) {
-			t.Errorf("nightly.yml lacks %q, by which no target or flag is forgotten", want)
 		}
 	}
 }

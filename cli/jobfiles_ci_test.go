@@ -19,7 +19,8 @@ import (
 type workflow struct {
 	On   map[string]any `yaml:"on"`
 	Jobs map[string]struct {
-		Steps []struct {
+		Strategy struct{ Matrix map[string]any }
+		Steps    []struct {
 			Uses string
 			Run  string
 			With map[string]string
