@@ -58,7 +58,7 @@ containers-docker:
 # These need an idle machine, since a run on a busy one gets no verdict.
 containers-cli:
 	$(CONTAINER_TEST) -run Container ./cli
-	$(CONTAINER_TEST) -run TestTutorialInContainers .
+	$(CONTAINER_TEST) -run TestTutorialInContainers ./internal/repotest
 	TORTURE_DOCKER=1 go -C examples $(TEST) -count=1 -run UnderFaults ./python-register
 	go -C examples run ./counter run counter --world docker --seed 1 --nemesis partition --time-limit 15s
 

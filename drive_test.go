@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets/total"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/proc"
-	"github.com/torture-harness/torture/internal/testclient"
+	"github.com/torture-harness/torture/internal/real/testclient"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"

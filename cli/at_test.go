@@ -15,11 +15,11 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// A runningDepot is a process of internal/stranger/depot on loopback.
+// A runningDepot is a process of internal/testaid/stranger/depot on loopback.
 type runningDepot struct{ address, client string }
 
 // depotAt starts the depot with a defect, or with none for "". It ends with the test.

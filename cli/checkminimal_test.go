@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/filecheck/filechecktest"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // invalidGolden is a golden history that breaks a guarantee.

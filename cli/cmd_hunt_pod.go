@@ -11,7 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 )
 
 func newHuntPodCommand() *cobra.Command {

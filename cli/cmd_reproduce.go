@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/conduct"
 )

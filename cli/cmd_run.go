@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/external"
+	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// A depotCase is a short run of internal/stranger/depot, and its expected result.
+// A depotCase is a short run of internal/testaid/stranger/depot, and its expected result.
 type depotCase struct {
 	workload string   // "": the flags name a generator
 	defect   string   // "": the store is correct, and the run must be valid

@@ -13,11 +13,11 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/reduce"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// strangersBeside returns the runner of internal/stranger that shares the program and the turns of v.
+// strangersBeside returns the runner of internal/testaid/stranger that shares the program and the turns of v.
 func strangersBeside(t *testing.T, v vaults) strangers {
 	executable, image := strangertest.Build(t)
 	return strangers{v.torture, executable + " client", image, v.turns}

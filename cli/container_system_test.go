@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -27,7 +27,7 @@ const (
 	powerAll = `"power","targets":["n1","n2","n3"]`
 )
 
-// strangers runs clusters of internal/stranger with the command line.
+// strangers runs clusters of internal/testaid/stranger with the command line.
 type strangers struct {
 	torture, client, image string
 	turns                  chan struct{} // limits the clusters that run at once

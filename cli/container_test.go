@@ -29,7 +29,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets/all"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -24,7 +24,7 @@ var (
 	vaultClusters = flag.Int("vault.clusters", 3, "number of vaults that run at once, at most 8")
 )
 
-// A vaultCase is a cluster of internal/stranger/vault under drawn faults.
+// A vaultCase is a cluster of internal/testaid/stranger/vault under drawn faults.
 type vaultCase struct {
 	defect string // "": the store is correct
 	nodes  int
@@ -74,7 +74,7 @@ var vaultControls = []vaultCase{
 	{"", 3, "--nemesis all --interval 1s --read-share 0.3 --time-limit 3m"}, // sixteen kinds take turns
 }
 
-// vaults runs clusters of internal/stranger/vault.
+// vaults runs clusters of internal/testaid/stranger/vault.
 type vaults struct{ strangers }
 
 func newVaults(t *testing.T) vaults {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/run"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // engineWithoutImages starts an engine for machines of this architecture that refuses

@@ -5,7 +5,7 @@ package cli
 import (
 	"testing"
 
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 )
 
 func TestCoordinationDefects(t *testing.T) {

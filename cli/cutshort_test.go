@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	checkers "github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets/all"
 )
 

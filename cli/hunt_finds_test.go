@@ -13,7 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // shortHunt returns the command line of a hunt in which some seeds fail, with more arguments.

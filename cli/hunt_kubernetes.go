@@ -19,7 +19,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"

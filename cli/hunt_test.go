@@ -16,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"

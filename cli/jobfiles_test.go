@@ -15,7 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets/all"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 )

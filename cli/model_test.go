@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 

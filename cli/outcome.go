@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/external"
+	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/report"

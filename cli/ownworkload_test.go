@@ -11,7 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 

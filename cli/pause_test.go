@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // A leader that is paused while the others elect a successor can answer requests

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"

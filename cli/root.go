@@ -30,9 +30,9 @@ import (
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/relay"
+	"github.com/torture-harness/torture/internal/real/relay"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
 )

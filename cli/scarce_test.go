@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // On a full disk, check prints the verdict and what to do. This also holds for a run

@@ -12,7 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // 16 file descriptors are enough for torture.

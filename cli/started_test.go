@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets/all"
 )
 

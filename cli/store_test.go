@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // Without arguments, clean lists the runs under way and all leftovers, and removes

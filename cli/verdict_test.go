@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"

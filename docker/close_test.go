@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // If the Docker engine did not confirm the creation of an object, removeAll waits for the

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -11,14 +11,14 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/logmark"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	clients "github.com/torture-harness/torture/system/program"
 	"github.com/torture-harness/torture/targets"
 )
 
-// TestCorrupt damages the logs of internal/stranger.
+// TestCorrupt damages the logs of internal/testaid/stranger.
 func TestCorrupt(t *testing.T) {
 	needsEngine(t)
 	executable, image := strangertest.Build(t)

@@ -22,7 +22,7 @@ import (
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 )
 

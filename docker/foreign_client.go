@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/clients"
+	"github.com/torture-harness/torture/internal/real/clients"
 )
 
 // newClients returns the clients of a foreign system. For torture's own nodes the group stays empty.

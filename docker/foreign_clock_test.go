@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	clients "github.com/torture-harness/torture/system/program"

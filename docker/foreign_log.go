@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/ansi"
 	"github.com/torture-harness/torture/internal/logmark"
-	"github.com/torture-harness/torture/internal/runlog"
+	"github.com/torture-harness/torture/internal/real/runlog"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/system"
@@ -21,7 +21,7 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// TestForeign runs clusters of internal/stranger.
+// TestForeign runs clusters of internal/testaid/stranger.
 func TestForeign(t *testing.T) {
 	needsEngine(t)
 	executable, image := strangertest.Build(t)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/clients"
+	"github.com/torture-harness/torture/internal/real/clients"
 )
 
 // A client cannot distinguish a node that is down from a broken network. The node's agent

@@ -18,7 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/logmark"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	clients "github.com/torture-harness/torture/system/program"
@@ -36,7 +36,7 @@ func TestMentions(t *testing.T) {
 	}
 }
 
-// TestForeignMembership runs the commands of internal/stranger/vault.
+// TestForeignMembership runs the commands of internal/testaid/stranger/vault.
 func TestForeignMembership(t *testing.T) {
 	needsEngine(t)
 	t.Parallel()

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // watched returns the error with which a run ends if the Docker engine gives these

@@ -57,7 +57,7 @@ ports of a node that clients can use, besides its main port | {system/compose/po
 total size of the files that a service mounts | {system/compose/copy.go bytesMax bytes} | Refused.
 number of files that a service mounts | {system/compose/copy.go filesMax} | Refused.
 runs
-length of a line that a client, generator or judge program writes | {internal/child/process.go LineMax bytes} | The run fails.
+length of a line that a client, generator or judge program writes | {internal/real/child/process.go LineMax bytes} | The run fails.
 time for each response of a generator program, except the first | 10 s | The run fails.
 running time of a judge program, plus 1 ms for each event of the history | 5 min | The run fails.
 size of a request to a built-in target's node in a container | {host/op.go bodyMax bytes} | Refused.
@@ -66,10 +66,10 @@ size of the response to an HTTP probe | {docker/internal/probe/probe.go answerMa
 timers that fire at one node in one second | {sim/budget.go timersMax} | The node counts as livelocked.
 events that wait for a busy node in the simulator | {sim/service.go inboxMax} | Further events are lost or fail.
 total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
-size of a node's log, and of the log of its clients | {internal/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
+size of a node's log, and of the log of its clients | {internal/real/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
 length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
 size of a node's data that is saved with the run | {docker/native_disk.go diskMax bytes} | The rest of the data is not saved.
-size of a file named in the command of a client, generator or judge | {internal/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
+size of a file named in the command of a client, generator or judge | {internal/real/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
 total size of the files named in the client's command, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | Refused.
 unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
 faults

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	"github.com/torture-harness/torture/internal/testaid/short"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // TestRandomTrees runs random combinations of all generators. None may break a rule of

@@ -16,7 +16,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/conformance"
+	"github.com/torture-harness/torture/internal/testaid/conformance"
 	"github.com/torture-harness/torture/node"
 )
 

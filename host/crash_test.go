@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/node"
 )
 

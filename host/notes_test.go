@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // A restarted is a fault of a kind that restarts its victims. others are the faults in

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // spans returns the durations of faults, and of the pauses between faults of one kind,

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // Some faults strike a node just as it recovers from another one. Every listed pair of

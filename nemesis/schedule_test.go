@@ -12,8 +12,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	"github.com/torture-harness/torture/internal/testaid/short"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 var (

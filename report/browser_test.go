@@ -13,7 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/browser"
+	"github.com/torture-harness/torture/internal/testaid/browser"
 )
 
 // stored writes the page of a run to a file, and returns its address.

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/canary"
+	"github.com/torture-harness/torture/internal/real/canary"
 )
 
 // Plan is the input of Loop besides the world.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets/all"
 )

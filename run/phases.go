@@ -6,7 +6,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/canary"
+	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/nemesis"
 )
 

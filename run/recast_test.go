@@ -11,7 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets/raft"
 )

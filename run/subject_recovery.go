@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/canary"
+	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // TestNodesArePure checks the code of all nodes, that is every file of a target's package except

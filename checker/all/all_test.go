@@ -13,8 +13,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	"github.com/torture-harness/torture/internal/testaid/short"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // A checker has the same bytes for the same history, whatever the machine.

@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/lawtest"
+	"github.com/torture-harness/torture/internal/testaid/lawtest"
 )
 
 // The checkers of patterns and of health read the records of nodes. The tests of targets/all hold
@@ -33,12 +33,12 @@ func TestLawsCoverEveryChecker(t *testing.T) {
 	}
 	for _, d := range Checkers() {
 		if !covered[d.Name] {
-			t.Errorf("the checker %s has no entry in internal/lawtest/entries.go", d.Name)
+			t.Errorf("the checker %s has no entry in internal/testaid/lawtest/entries.go", d.Name)
 		}
 	}
 	for _, m := range linear.Models() {
 		if !models[strconv.Quote(m.Name)] {
-			t.Errorf("the model %s of linearizable has no entry in internal/lawtest/entries.go", m.Name)
+			t.Errorf("the model %s of linearizable has no entry in internal/testaid/lawtest/entries.go", m.Name)
 		}
 	}
 }

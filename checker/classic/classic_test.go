@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/checker/internal/witness/witnesstest"
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // outcome is what a definition says about a history.

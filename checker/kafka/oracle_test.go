@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // oracle applies the definitions of the anomalies and the measures, by brute force.

@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // byDefinition tells whether a part is linearizable.

@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // replicas is a small replicated store. A write has a number, and names those that

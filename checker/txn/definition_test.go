@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // definition decides consistency models by trying every order of commits. Its axioms are those

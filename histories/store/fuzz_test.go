@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories/edn"
 	"github.com/torture-harness/torture/histories/internal/historytest"
 	"github.com/torture-harness/torture/histories/jsonl"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // Every history that can be read can be written, and stays the same when it is read again.

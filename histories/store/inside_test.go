@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // irregularFiles create files at a path where a run has none of that kind, such as links and

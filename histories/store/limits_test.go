@@ -16,7 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/internal/historytest"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 const invoked = `{"process":0,"type":"invoke","f":"read","value":"0123456789012345678901234567890123456789"}` + "\n"

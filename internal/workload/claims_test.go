@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/system"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets/all"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/conformance"
+	"github.com/torture-harness/torture/internal/testaid/conformance"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/runlog"
+	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )

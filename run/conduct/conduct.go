@@ -17,8 +17,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/ownwork"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/adapter/ownwork"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/sim"

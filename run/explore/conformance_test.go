@@ -8,7 +8,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/conformance"
+	"github.com/torture-harness/torture/internal/testaid/conformance"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/run"
 )

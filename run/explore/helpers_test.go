@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"

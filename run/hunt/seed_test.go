@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets/all"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/histories/store"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/compare"
 	"github.com/torture-harness/torture/run/hunt"

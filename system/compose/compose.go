@@ -16,7 +16,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/torture-harness/torture/internal/treat"
+	"github.com/torture-harness/torture/internal/real/treat"
 	"github.com/torture-harness/torture/system"
 )
 

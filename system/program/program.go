@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/child"
+	"github.com/torture-harness/torture/internal/real/child"
 	"github.com/torture-harness/torture/system"
 )
 

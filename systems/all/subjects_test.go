@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"

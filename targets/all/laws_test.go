@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )

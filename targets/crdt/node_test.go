@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	"github.com/torture-harness/torture/internal/testaid/short"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/node/nodetest"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )

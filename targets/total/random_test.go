@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/short"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	"github.com/torture-harness/torture/internal/testaid/short"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // logs defines the delivery orders a second time, by comparing all pairs of messages in the

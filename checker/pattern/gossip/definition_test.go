@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	_ "github.com/torture-harness/torture/internal/testgc"
+	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
 
 // This file defines the anomalies of the checker gossip a second time, as simply as possible

@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"

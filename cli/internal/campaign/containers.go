@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clusters"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"

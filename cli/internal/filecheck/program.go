@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/ownwork"
+	"github.com/torture-harness/torture/internal/adapter/ownwork"
 )
 
 // readForProgram reads a file for the program that --judge names. failed gets that program's error.

@@ -20,7 +20,7 @@ import (
 	"github.com/torture-harness/torture/histories/edn"
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/lawtest"
+	"github.com/torture-harness/torture/internal/testaid/lawtest"
 )
 
 var (

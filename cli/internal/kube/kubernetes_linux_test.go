@@ -18,7 +18,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 )
 
 // onCluster are the flags of a hunt in the test's cluster.

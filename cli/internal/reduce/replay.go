@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"

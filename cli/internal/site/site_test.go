@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/browser"
+	"github.com/torture-harness/torture/internal/testaid/browser"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )

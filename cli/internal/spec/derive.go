@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/shell"
 )
 

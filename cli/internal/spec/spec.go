@@ -12,9 +12,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/containers"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/treat"
+	"github.com/torture-harness/torture/internal/real/treat"
 	"github.com/torture-harness/torture/run"
 )
 

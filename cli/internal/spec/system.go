@@ -11,9 +11,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/containers"
-	"github.com/torture-harness/torture/internal/external"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/adapter/external"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/system"

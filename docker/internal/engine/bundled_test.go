@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // put writes an executable file, with its folders.

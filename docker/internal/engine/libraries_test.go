@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // compile runs the C compiler in dir. It skips the test if there is no compiler.

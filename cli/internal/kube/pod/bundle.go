@@ -17,7 +17,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )

@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"os"
@@ -15,6 +15,7 @@ const (
 )
 
 func TestTutorialQuotesItsFiles(t *testing.T) {
+	inRoot(t)
 	for _, file := range []string{"compose.yaml", "client.py"} {
 		if !strings.Contains(text(t, systemTutorial), "\n"+text(t, filepath.Join(tutorialFiles, file))+"```") {
 			t.Errorf("%s differs from %s/%s. Copy the file into it", systemTutorial, tutorialFiles, file)
@@ -24,6 +25,7 @@ func TestTutorialQuotesItsFiles(t *testing.T) {
 
 // TestTutorialInContainers applies the diffs of docs/manual/tutorial.md and runs its commands.
 func TestTutorialInContainers(t *testing.T) {
+	inRoot(t)
 	if os.Getenv("TORTURE_DOCKER") == "" {
 		t.Skip("it needs a Docker Engine: set TORTURE_DOCKER=1")
 	}

@@ -9,7 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"

@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"os"
@@ -11,6 +11,7 @@ import (
 // Workflows take mirrors and registries from variables. They and .ci/run call only tasks
 // that the Makefile has.
 func TestWorkflows(t *testing.T) {
+	inRoot(t)
 	workflows, err := filepath.Glob(".github/workflows/*.yml")
 	if err != nil || len(workflows) == 0 {
 		t.Fatalf("workflows: %v, %v", workflows, err)
@@ -46,6 +47,7 @@ func TestWorkflows(t *testing.T) {
 
 // CI does not run these commands, so nothing else would notice that the nightly job has lost one.
 func TestNightlyRunsWhatContributingSays(t *testing.T) {
+	inRoot(t)
 	guide, err := os.ReadFile("CONTRIBUTING.md")
 	if err != nil {
 		t.Fatal(err)

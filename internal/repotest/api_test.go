@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"flag"
@@ -13,16 +13,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/apilist"
+	"github.com/torture-harness/torture/internal/testaid/apilist"
 )
 
 var rewrite = flag.Bool("rewrite", false, "add new exported names to "+apiList)
 
-const apiList = "testdata/api.txt"
+const apiList = "internal/repotest/testdata/api.txt"
 
 // TestAPI compares the exported API with its checked-in list. -rewrite adds lines to the
 // list, and never removes one.
 func TestAPI(t *testing.T) {
+	inRoot(t)
 	if runtime.GOOS != "linux" {
 		t.Skip(apiList + " describes the API on Linux")
 	}
@@ -45,7 +46,7 @@ func TestAPI(t *testing.T) {
 		}
 	} else if len(added) > 0 {
 		t.Errorf("this API is new, and will have to stay for ever:\n%s\n"+
-			"If it cannot be unexported or internal, add it to %s: go test . -run TestAPI -rewrite", strings.Join(added, "\n"), apiList)
+			"If it cannot be unexported or internal, add it to %s: go test ./internal/repotest -run TestAPI -rewrite", strings.Join(added, "\n"), apiList)
 	}
 }
 

@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"os"
@@ -16,6 +16,7 @@ import (
 
 // The sabotage tests of cli and docker verify that the worlds enact each kind.
 func TestKindsAreDocumented(t *testing.T) {
+	inRoot(t)
 	page := text(t, "docs/reference/faults.md")
 	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
 		if !strings.Contains(page, "\n| `"+string(kind)+"` |") {
@@ -26,6 +27,7 @@ func TestKindsAreDocumented(t *testing.T) {
 
 // A checker that is declared can be named.
 func TestCheckersAreListed(t *testing.T) {
+	inRoot(t)
 	for list, pattern := range map[string]string{"checker/all/all.go": "checker/*", "checker/pattern/pattern.go": "checker/pattern/*"} {
 		all := text(t, list)
 		for _, dir := range folders(t, pattern) {
@@ -48,6 +50,7 @@ func TestCheckersAreListed(t *testing.T) {
 
 // A target is one that the command line has, and people are told of it.
 func TestTargetsAreListed(t *testing.T) {
+	inRoot(t)
 	all, page := text(t, "targets/all/all.go"), text(t, "docs/reference/targets.md")
 	for _, dir := range folders(t, "targets/*") {
 		name := filepath.Base(dir)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/realsystem"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"

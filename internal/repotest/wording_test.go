@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"go/ast"
@@ -30,6 +30,7 @@ var unclear = []struct {
 // TestDocComments applies the rules of CONTRIBUTING.md to every doc comment
 // outside of tests, as far as a program can check them.
 func TestDocComments(t *testing.T) {
+	inRoot(t)
 	files := token.NewFileSet()
 	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

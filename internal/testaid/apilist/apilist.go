@@ -1,6 +1,6 @@
 // Package apilist describes the exported API of a module, one line for each fact on which
 // a program of another module can rely. A change that breaks such a program removes a line.
-// TestAPI in the module's root compares the lines with the list in testdata/api.txt.
+// TestAPI in internal/repotest compares the lines with the list in testdata/api.txt.
 package apilist
 
 import (

@@ -20,7 +20,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runlog"
+	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/program"

@@ -45,11 +45,11 @@ func DepotExecutable(t *testing.T) string {
 	return compile(t, "stranger/depot")
 }
 
-// compile builds the command in a directory below internal, and returns its path.
+// compile builds the command in a directory below internal/testaid, and returns its path.
 func compile(t *testing.T, dir string) string {
 	t.Helper()
 	executable := filepath.Join(t.TempDir(), path.Base(dir))
-	build := exec.Command("go", "build", "-o", executable, "github.com/torture-harness/torture/internal/"+dir)
+	build := exec.Command("go", "build", "-o", executable, "github.com/torture-harness/torture/internal/testaid/"+dir)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v: %s", build, err, out)
@@ -57,7 +57,7 @@ func compile(t *testing.T, dir string) string {
 	return executable
 }
 
-// buildCommand builds the command in a directory below internal, and its image.
+// buildCommand builds the command in a directory below internal/testaid, and its image.
 func buildCommand(t *testing.T, dir string) (executable, image string) {
 	t.Helper()
 	name := path.Base(dir)

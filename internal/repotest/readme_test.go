@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"path/filepath"
@@ -14,6 +14,7 @@ const (
 // The README stays short, and its first screen has two commands: one runs torture, and
 // one its tests.
 func TestReadmeIsShort(t *testing.T) {
+	inRoot(t)
 	lines := strings.Split(strings.TrimSuffix(text(t, "README.md"), "\n"), "\n")
 	if len(lines) > readmeLinesMax {
 		t.Errorf("README.md has %d lines, more than %d: move details to a page under docs", len(lines), readmeLinesMax)
@@ -35,6 +36,7 @@ func TestReadmeIsShort(t *testing.T) {
 
 // The README links to the index, and to every page of the manual. TestIndex of package docs covers the others.
 func TestReadmeListsPages(t *testing.T) {
+	inRoot(t)
 	pages, err := filepath.Glob("docs/manual/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("%d pages, %v", len(pages), err)

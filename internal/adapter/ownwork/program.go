@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/child"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/real/child"
 	"github.com/torture-harness/torture/system"
 )
 

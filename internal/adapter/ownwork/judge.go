@@ -16,9 +16,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/canary"
-	"github.com/torture-harness/torture/internal/child"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/real/child"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/canary"
-	"github.com/torture-harness/torture/internal/runlog"
+	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -1,4 +1,4 @@
-package torture_test
+package repotest
 
 import (
 	"cmp"
@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/browser"
-	"github.com/torture-harness/torture/internal/short"
+	"github.com/torture-harness/torture/internal/testaid/browser"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 var picture = flag.Bool("picture", false, "draw the pictures in docs/manual anew, from the tutorials' reports")
@@ -28,6 +28,7 @@ type reader struct {
 
 // TestTutorial does what docs/manual/go-tutorial.md says. In its commands, a comment is a part of the output.
 func TestTutorial(t *testing.T) {
+	inRoot(t)
 	short.Skip(t, "two builds of a program")
 	t.Parallel()
 	r := reader{t, t.TempDir()}

@@ -1,0 +1,388 @@
+package repotest
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+)
+
+const module = "github.com/torture-harness/torture/"
+
+// root is the path of the module's own package, from the module's root.
+const root = "."
+
+// fromRoot is the path of a package from the module's root; ours tells whether it is
+// of this module.
+func fromRoot(path string) (of string, ours bool) {
+	if of, ours = strings.CutPrefix(path+"/", module); !ours {
+		return path, false
+	}
+	return cmp.Or(strings.TrimSuffix(of, "/"), root), true
+}
+
+// A selector lists packages, between spaces. "dir" stands for that package and those below it, and
+// "dir/." for that package alone.
+type selector string
+
+// match returns the length of the longest word of s that selects path, or 0.
+func (s selector) match(path string) (length int) {
+	for word := range strings.FieldsSeq(string(s)) {
+		if word == path+"/." || under(path, word) {
+			length = max(length, len(word))
+		}
+	}
+	return length
+}
+
+func (s selector) has(path string) bool { return s.match(path) > 0 }
+
+// leaf is the package that reads and writes JSON text. Every package may import it.
+const leaf = "internal/jsontext"
+
+// layers lists the components of the module, from the bottom up. A package belongs to the component
+// that names it most precisely. It may import its own component, and those of lower layers. Tests are free.
+var layers = [][]selector{
+	{leaf},
+	{"histories", "node/."},
+	{"internal"},
+	{"generators", "checker", "system/.", "host", "node"},
+	{"nemesis/.", "internal/registers"},
+	{"nemesis"},
+	{"sim", "targets", "internal/workload"},
+	{"system internal/real"},
+	{"run", "docker", "systems"},
+	{"report", "run/explore", "internal/adapter"},
+	{"run/conduct"},
+	{"run/hunt"},
+	{"run/matrix"},
+	{"cli", root},
+	{"cmd"},
+	{"internal/testaid"},
+}
+
+// componentOf returns the component of a package and its layer. The component is "" if layers lacks it.
+func componentOf(path string) (component selector, layer int) {
+	for i, components := range layers {
+		for _, c := range components {
+			if c.match(path) > component.match(path) {
+				component, layer = c, i
+			}
+		}
+	}
+	return component, layer
+}
+
+// bans forbid imports that the layers would allow.
+var bans = []struct {
+	from, except, to selector
+	why              string
+}{
+	{"histories checker targets generators/synth nemesis/ledger host", "histories/store", "histories/store", "it works on histories, wherever they are stored"},
+	{"checker", "checker/all checker/pattern/. checker/internal/keyvalue", subjects, "checkers know nothing of each other, and share code through checker/internal"},
+	{"system/. internal/trace internal/corruption internal/registers internal/workload internal/real/canary", "", "histories/store", "it works on histories, wherever they are stored"},
+	{"checker/internal/keyvalue", "", selector(strings.Replace(string(subjects), "checker/linear", "", 1)), "it needs only linear, since a linearizable history is sequentially consistent"},
+	{"generators/synth", "", "generators/. node internal", "its histories test the checkers, so it shares no code with them"},
+	{"checker", "", "internal/record", "a checker has its own reader of records, so that it shares no mistake with the nodes"},
+	{"sim nemesis", "", "checker", "faults and worlds do not depend on how a history is judged"},
+	{"sim docker nemesis/ledger", "", "generators targets", "a world knows nothing of the targets in it, nor of their workloads"},
+	{"docker", "", "sim", "the worlds share code through nemesis/ledger"},
+	{"run report targets sim cli/internal " + root, "", "docker host", "it sees containers only as a run.Place"},
+	{"run report " + root, "", "internal/adapter/containers", "the library must not link Docker's client"},
+	{"internal/real", "", "system/compose targets/all", "run imports it, and must not link large modules"},
+	{"cli/internal", "", "cli/process cli/terminal", "it works for a command, and knows nothing of the terminal"},
+	{"cli", "", "systems targets/all targets/raft targets/primary targets/total", "it is the command for whatever targets it is given"},
+	{"cmd", "", "docker run sim internal " + root, "it only passes the targets to cli"},
+}
+
+// pure reports whether a package must do without the network, files and the time of day.
+func pure(path string) bool {
+	const (
+		included selector = "histories node internal generators checker system/. nemesis sim targets run internal/real/canary internal/real/treat internal/testaid/conformance"
+		exempt   selector = "histories/store internal/proc internal/real internal/adapter internal/testaid run/conduct run/explore run/hunt run/matrix"
+	)
+	return included.match(path) > exempt.match(path)
+}
+
+// subjects are the packages of checkers.
+const subjects selector = "checker/all checker/linear checker/txn checker/object checker/classic checker/kafka checker/lock checker/pattern checker/health"
+
+// A loan is a module of others that only the packages under a directory may import,
+// and of it only some packages; tests are free.
+type loan struct {
+	module string
+	only   []string // from the module's root, with those below
+	dir    string
+	why    string
+}
+
+var loans = []loan{
+	{"github.com/docker/docker", []string{"client", "api", "pkg/stdcopy"}, "docker", "its successor has another path, and what is reported of its engine is not about torture: see docker/internal/engine/engine.go"},
+}
+
+// breaks reports whether the package at path may not import imp.
+func (l loan) breaks(path, imp string) bool {
+	of, theirs := strings.CutPrefix(imp+"/", l.module+"/")
+	return theirs && !(under(path, l.dir) && slices.ContainsFunc(l.only, func(dir string) bool { return under(strings.TrimSuffix(of, "/"), dir) }))
+}
+
+func under(path, dir string) bool {
+	return path == dir || strings.HasPrefix(path, dir+"/")
+}
+
+func TestImports(t *testing.T) {
+	inRoot(t)
+	for _, p := range packages(t) {
+		for _, wrong := range wrongImports(p.path, p.Imports) {
+			t.Error(wrong)
+		}
+	}
+}
+
+func wrongImports(path string, imports []string) (wrong []string) {
+	component, layer := componentOf(path)
+	if component == "" {
+		return []string{path + " has no place among the layers of deps_test.go"}
+	}
+	for _, imp := range imports {
+		for _, l := range loans {
+			if l.breaks(path, imp) {
+				wrong = append(wrong, fmt.Sprintf("%s imports %s: only packages of %s may, and of it only %v: %s", path, imp, l.dir, l.only, l.why))
+			}
+		}
+		of, ours := fromRoot(imp)
+		if pure(path) && selector("net os syscall internal/proc").has(of) {
+			wrong = append(wrong, fmt.Sprintf("%s imports %s: its results must follow from its arguments alone, or a run cannot be repeated", path, imp))
+		}
+		if !ours {
+			continue
+		}
+		if other, otherLayer := componentOf(of); other != component && otherLayer >= layer {
+			wrong = append(wrong, fmt.Sprintf("%s imports %s, which is not in a lower layer", path, of))
+		}
+		for _, b := range bans {
+			if b.from.has(path) && !b.except.has(path) && b.to.has(of) {
+				wrong = append(wrong, fmt.Sprintf("%s imports %s, and may not: %s", path, of, b.why))
+			}
+		}
+	}
+	return wrong
+}
+
+// realTime are the functions of package time that are about real time.
+var realTime = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
+
+// TestNoRealTime finds uses of real time in packages whose time is the run's.
+func TestNoRealTime(t *testing.T) {
+	inRoot(t)
+	for _, p := range packages(t) {
+		if !pure(p.path) {
+			continue
+		}
+		for _, name := range p.GoFiles {
+			file := filepath.Join(p.Dir, name)
+			wrong, err := realTimeIn(file, nil)
+			if err != nil {
+				t.Error(err)
+			}
+			for _, w := range wrong {
+				t.Error(w)
+			}
+		}
+	}
+}
+
+// realTimeIn parses a file, or src in its place.
+func realTimeIn(file string, src any) (wrong []string, err error) {
+	fset := token.NewFileSet()
+	f, err := parser.ParseFile(fset, file, src, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	name := ""
+	for _, imp := range f.Imports {
+		if path, _ := strconv.Unquote(imp.Path.Value); path == "time" {
+			if name = "time"; imp.Name != nil {
+				name = imp.Name.Name
+			}
+		}
+	}
+	ast.Inspect(f, func(n ast.Node) bool {
+		sel, ok := n.(*ast.SelectorExpr)
+		if !ok {
+			return true
+		}
+		if x, ok := sel.X.(*ast.Ident); ok && x.Name == name && slices.Contains(realTime, sel.Sel.Name) {
+			wrong = append(wrong, fmt.Sprintf("%s: time.%s: here time is that of the run, or it cannot be repeated", fset.Position(sel.Pos()), sel.Sel.Name))
+		}
+		return true
+	})
+	return wrong, nil
+}
+
+// pkg is a package of this module, as go list tells of it.
+type pkg struct {
+	path       string // from the module's root
+	ImportPath string
+	Dir        string
+	GoFiles    []string
+	Imports    []string
+}
+
+// packages returns the packages of the module that have more than tests.
+func packages(t *testing.T) []pkg {
+	t.Helper()
+	all, err := listed()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+var listed = sync.OnceValues(func() (all []pkg, err error) {
+	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Dir,GoFiles,Imports", "./...")
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%v: %w", cmd, err)
+	}
+	d := json.NewDecoder(strings.NewReader(string(out)))
+	for {
+		var p pkg
+		err := d.Decode(&p)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%v: %w", cmd, err)
+		}
+		if len(p.GoFiles) > 0 {
+			p.path, _ = fromRoot(p.ImportPath)
+			all = append(all, p)
+		}
+	}
+	if len(all) < 8 {
+		return nil, fmt.Errorf("%v: %d packages only", cmd, len(all))
+	}
+	return all, nil
+})
+
+// TestRules checks the checks.
+func TestRules(t *testing.T) {
+	inRoot(t)
+	for _, test := range []struct {
+		path, imp string
+		wrong     bool
+	}{
+		{"node", "encoding/json", false},
+		{"node", module + "histories", true},
+		{"node", "os", true},
+		{"node", module + leaf, false},
+		{"node", module + "internal/testaid/short", true},
+		{leaf, module + "node", true},
+		{leaf, "os", true},
+		{"node/nodetest", module + "node", false},
+		{"node/nodetest", module + "targets", true},
+		{"histories", "os", true},
+		{"histories", module + "node", true},
+		{"histories", module + "histories/store", true},
+		{"histories/edn", module + "histories", false},
+		{"histories/edn", module + "histories/store", true},
+		{"histories/store", module + "histories/edn", false},
+		{"histories/store", "os", false},
+		{"histories", module + "generators", true},
+		{"checker", module + "node", false},
+		{"checker", module + "checker/internal/display", false},
+		{"checker", module + "checker/linear", true},
+		{"checker/linear", module + "checker", false},
+		{"checker/linear", module + "node", false},
+		{"checker/linear", module + "checker/internal/display", false},
+		{"checker/linear", module + "checker/txn", true},
+		{"checker/linear", "os", true},
+		{"checker/all", module + "checker/linear", false},
+		{"checker/pattern", module + "checker/pattern/raft", false},
+		{"checker/pattern/raft", module + "checker/pattern/chain", true},
+		{"checker/pattern/raft", module + "checker/internal/records", false},
+		{"checker/internal/checkertest", "os", true},
+		{"checker", module + "sim", true},
+		{"checker/pattern/raft", module + "internal/record", true},
+		{"checker", module + "histories/store", true},
+		{"generators", module + "histories", false},
+		{"generators", module + "nemesis", true},
+		{"checker", module + "generators", true},
+		{"checker/elle", module + "checker", false},
+		{"checker", "net/http", true},
+		{"nemesis", module + "sim", true},
+		{"nemesis", module + "nemesis/ledger", true},
+		{"nemesis/ledger", module + "nemesis", false},
+		{"nemesis/ledger", module + "generators", true},
+		{"nemesis/ledger", module + "sim", true},
+		{"nemesis/ledger", "os", true},
+		{"sim", module + "node", false},
+		{"sim", module + "run", true},
+		{"sim", "os/exec", true},
+		{"host", "net", false},
+		{"host", module + "sim", true},
+		{"docker", module + "nemesis", false},
+		{"docker", module + "run", true},
+		{"docker", module + "targets/all", true},
+		{"docker", "github.com/docker/docker/client", false},
+		{"docker/internal/harness", "github.com/docker/docker/api/types/container", false},
+		{"docker", "github.com/docker/docker/daemon", true},
+		{"docker", "github.com/docker/docker", true},
+		{"docker", "github.com/docker/go-connections/nat", false},
+		{"cli", "github.com/docker/docker/client", true},
+		{"targets/raft", module + "node", false},
+		{"targets/raft", module + "sim", true},
+		{"run", module + "sim", false},
+		{"run", module + "histories/store", false},
+		{"run", module + "docker", true},
+		{"run", "os", true},
+		{"run", module + "run/hunt", true},
+		{"run/conduct", module + "run/hunt", true},
+		{"run/conduct", module + "report", false},
+		{"run/hunt", module + "run/conduct", false},
+		{"run/hunt", "os/exec", false},
+		{"run/hunt", module + "docker", true},
+		{"run/hunt", module + "cli", true},
+		{root, module + "run/hunt", false},
+		{root, module + "cli", true},
+		{root, module + "docker", true},
+		{"cli", strings.TrimSuffix(module, "/"), true},
+		{"run/hunt", strings.TrimSuffix(module, "/"), true},
+		{"report", module + "cli", true},
+		{"internal/plural", module + "run", true},
+		{"internal/real/clients", module + "docker", true},
+		{"internal/adapter/containers", module + "docker", false},
+		{"cli", module + "internal/testaid/short", true},
+		{"novel", "fmt", true},
+		{"cli", module + "docker", false},
+		{"cli", module + "targets/all", true},
+		{"cmd/torture", module + "docker", true},
+	} {
+		if got := wrongImports(test.path, []string{test.imp}); (len(got) > 0) != test.wrong {
+			t.Errorf("%s imports %s: got %q, want a complaint: %v", test.path, test.imp, got, test.wrong)
+		}
+	}
+	for src, want := range map[string]int{
+		`package x; import "time"; var a = time.Now`:                          1,
+		`package x; import "time"; func f() { time.Sleep(1); time.Since(a) }`: 2,
+		`package x; import clock "time"; var a = clock.Now()`:                 1,
+		`package x; import "time"; const a = time.Second`:                     0,
+		`package x; var time struct{ Now int }; var a = time.Now`:             0,
+	} {
+		if got, err := realTimeIn("x.go", src); err != nil || len(got) != want {
+			t.Errorf("%s: got %q, %v, want %d complaints", src, got, err, want)
+		}
+	}
+}
