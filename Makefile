@@ -8,7 +8,7 @@ export CGO_ENABLED = 0
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 15m
 
-.PHONY: help build run test lint lint-python lint-page selftest containers containers-docker containers-cli release release-check
+.PHONY: help build run test quick lint lint-python lint-page selftest containers containers-docker containers-cli release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -23,6 +23,13 @@ run: build ## build, and test raft: in containers if a Docker Engine answers, el
 test: ## all tests that need no containers
 	go $(TEST) ./...
 	go -C examples $(TEST) ./...
+
+quick: ## test the packages that uncommitted changes affect; SINCE=main includes the commits after main
+	@for dir in . examples; do \
+		packages=$$(cd $$dir && "$(CURDIR)/.ci/affected" $(SINCE)) || exit 1; \
+		[ -z "$$packages" ] || go -C $$dir $(TEST) -short $$packages || exit 1; \
+	done
+	go $(TEST) -short ./docs ./internal/repotest
 
 lint: lint-python lint-page ## gofmt, go vet and staticcheck; flake8 and mypy for Python; tsc and eslint for the page
 	@files=$$(gofmt -l .) && [ -z "$$files" ] || { printf 'not formatted (gofmt -w):\n%s\n' "$$files"; exit 1; }
