@@ -71,7 +71,7 @@ func (t *tree) dirty(f func(spot) bool) (all []spot) {
 	return all
 }
 
-// sync adds the spots that docs/reference/disks.md names, until none is missing.
+// sync adds the spots that docs/internals/containers.md names, until none is missing.
 func (t *tree) sync(dir *object) {
 	of := func(dir *object, s spot) bool { return s.dir == dir || slices.Contains(dir.arrivals, s) }
 	above := func(o, dir *object) bool {
