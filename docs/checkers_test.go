@@ -11,7 +11,7 @@ import (
 )
 
 func writeCheckers(_ *testing.T, p *page) {
-	p.intro("Checkers and their options", `This page lists the checkers that 'torture check FILE --checker NAME' accepts. Pass an option as
+	p.intro("Checkers and their options", `This page lists the checkers. 'torture check FILE --checker NAME' selects one. Pass an option as
 '--option NAME=VALUE'. In the operations, an arrow precedes the result. Anomalies are listed with the most severe first.
 [Checkers](../checkers.md) explains how a history is judged.`)
 	known := catalogue().Checkers()
@@ -28,7 +28,11 @@ func writeCheckers(_ *testing.T, p *page) {
 		if operations != "" {
 			p.text("Operations: %s.", inline(operations))
 		}
-		p.listing("sh", strings.TrimSpace("torture check FILE --checker "+d.Name+" "+d.Example))
+		if slices.Contains(known.Names(), d.Name) {
+			p.listing("sh", strings.TrimSpace("torture check FILE --checker "+d.Name+" "+d.Example))
+		} else {
+			p.text("Only a run has this checker, so `--checker` cannot select it.")
+		}
 		var options []row
 		for _, name := range slices.Sorted(maps.Keys(d.Options)) {
 			options = append(options, row{code(name), inline(d.Options[name])})
@@ -38,9 +42,8 @@ func writeCheckers(_ *testing.T, p *page) {
 			p.text("Anomalies: %s.", links("anomalies.md", d.Kinds...))
 		}
 	}
-	p.text("## Checkers that only a run has\n\nThe result of a run may name these checkers too. `--checker` cannot select them.")
+	p.text("## Further checkers of runs\n\nThe result of a run may name these checkers too. `--checker` cannot select them.")
 	p.text("### judge\n\nThis checker is [your program](../own-workload.md), which `--judge` names.")
-	p.text("### logs\n\nThis checker searches the logs of the nodes. Anomalies: %s.", links("anomalies.md", kinds.Names("logs")...))
 	p.text("### read-back\n\nThis checker makes a run vacuous unless a final read has succeeded for every written key.")
 	p.text("### service\n\nThis checker requires that the system as a whole [serves requests again](../recovery.md) after the faults.")
 }
