@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -47,7 +48,7 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 			if folder := filepath.Dir(out); !exists(folder) {
 				a.warn("note: creating the folder %s", folder)
 			}
-			h, err := a.historyOf(cmd, in, independent)
+			h, err := a.historyOf(cmd.InOrStdin(), in, independent)
 			if err != nil {
 				return err
 			}
@@ -77,7 +78,7 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 
 // historyOf reads the history at path: a file, a run's directory, or a run of Jepsen's
 // store. Path "-" is standard input.
-func (a *app) historyOf(cmd *cobra.Command, path string, independent bool) (histories.History, error) {
+func (a *app) historyOf(stdin io.Reader, path string, independent bool) (histories.History, error) {
 	if info, err := os.Stat(path); path != "-" && err == nil && info.IsDir() {
 		if filecheck.IsRun(path) {
 			opened, err := a.limits.Open(path)
@@ -98,6 +99,6 @@ func (a *app) historyOf(cmd *cobra.Command, path string, independent bool) (hist
 		}
 		path = found
 	}
-	h, _, err := a.fileJudge().Read(path, cmd.InOrStdin(), histories.ReadOptions{Independent: independent, Compact: true})
+	h, _, err := a.fileJudge().Read(path, stdin, histories.ReadOptions{Independent: independent, Compact: true})
 	return h, err
 }
