@@ -23,7 +23,7 @@ func newHuntCommand(a *app) *cobra.Command {
 	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "hunt TARGET",
 		Short: "Run many seeds, simulated or in containers, until one breaks a guarantee",
-		Long: `Hunt performs one run for each seed, several at once. The seed draws the settings that the command
+		Long: `Hunt performs one run for each seed, several at once. The seed picks the settings that the command
 line leaves open, such as workload, load and faults. Hunt stops at the first broken guarantee, keeps
 that run, and prints the command that repeats it. It also shrinks a simulated run.
 

@@ -26,7 +26,7 @@ func newRunCommand(a *app) *cobra.Command {
 		Use:   "run TARGET",
 		Short: "Run a target, or your own system, once under faults, and judge it",
 		Long: `Run starts a cluster of a target's nodes. It injects faults while clients send operations, and
-verifies each fault at its victims. Then it cures all faults, waits until the cluster has recovered,
+verifies each fault at its victims. Then it heals all faults, waits until the cluster has recovered,
 and reads the final state. The target's checkers judge the recorded history.
 
 Flags follow the target's name, and torture run TARGET --help adds the target's own. To test your

@@ -23,7 +23,7 @@ func newServeCommand(a *app) *cobra.Command {
 		Use:   "serve",
 		Short: "Show your recorded runs and hunts in a browser",
 		Long: `Serve shows the runs and the hunts in the folder of --store, until you interrupt it. It has filters,
-the finds of each hunt, and each run's page and files.
+the finds of each hunt, and each run's report and files.
 
 It listens only on 127.0.0.1, serves nothing outside the store, and changes nothing. Other users of
 this machine can read the store through it.` + seeAlso("list", "run-files"),

@@ -67,7 +67,7 @@ corrupt and disk are for real systems. These get them, and clock, only by name, 
 file lists them in x-torture.survives. x-torture.members and x-torture.admin declare the commands
 of membership and maintenance.
 
---aim selects the victims. Without it, they are drawn for each fault.
+--aim selects the victims. Without it, each fault has random victims.
 
 `+help.Table(
 		help.Row{"one", "a random node"},
@@ -101,11 +101,11 @@ A kind and = limit an aim to that kind, and semicolons separate several aims:
 	)+`
 
 --budget limits the nodes that are out of service at once: none, minority (the default), all or a
-number. Brief restarts do not count. A hunt draws the budget, up to a minority. A role can have a
+number. Brief restarts do not count. A hunt picks the budget, up to a minority. A role can have a
 limit of its own:
   --budget "2; ROLE=none"
 
---schedule FILE replaces the drawn faults by those of a file, such as a run's schedule.jsonl:
+--schedule FILE replaces the random faults by those of a file, such as a run's schedule.jsonl:
   {"time":"2s","process":"nemesis/kill","f":"inject",
    "value":{"id":"k","kind":"kill","targets":["n1"]}}
   {"time":"5s","process":"nemesis/kill","f":"cure",
@@ -115,7 +115,7 @@ See also: torture help timing.`, "fault", "nemesis")
 }
 
 func timingTopic() *cobra.Command {
-	return topic("timing", "Phases of a run, speed of nodes and links, and the defaults of both", `A run has three phases. Clients work while faults come and go. Then all faults are cured, and the
+	return topic("timing", "Phases of a run, speed of nodes and links, and the defaults of both", `A run has three phases. Clients work while faults come and go. Then all faults are healed, and the
 cluster recovers. Last, every node must answer the final operations, and a real system must serve
 writes and reads again. A TIME is written as 500ms, 90s or 1h30m. In the simulator it is virtual,
 and passes much faster.
@@ -123,8 +123,8 @@ and passes much faster.
 `+help.Table(
 		help.Row{"--time-limit", "duration of client load and faults. In containers the default is 1m, and up to 3m while too few operations have succeeded. In the simulator it is 20s, and for each kind of fault 2s more, or 5s if the kind keeps nodes from answering."},
 		help.Row{"--interval", "typical duration of a fault: a fault lasts up to 4 intervals, and the pause before the next up to 1.5. The default is 3s in containers, and 1.5s in the simulator."},
-		help.Row{"--quiet-time", "time without client load at the end of --time-limit, while faults go on. The default is 0, and a hunt draws it."},
-		help.Row{"--recovery", "time from the last cure to the final operations. The default is 10s."},
+		help.Row{"--quiet-time", "time without client load at the end of --time-limit, while faults go on. The default is 0, and a hunt varies it."},
+		help.Row{"--recovery", "time from healing all faults to the final operations. The default is 10s."},
 		help.Row{"--timeout", "time after which a client gives up an operation. The default is 1s in the simulator, and 5s in containers. A real system has its own, and yours 2s."},
 	)+`
 

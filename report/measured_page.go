@@ -17,7 +17,7 @@ var measuredPage = template.Must(template.New("measured.html").ParseFS(assets, "
 // measuredAbout states the conditions under which the figures were measured.
 const measuredAbout = `All runs are simulated, in virtual time, so repeating them gives the same figures. A node takes 100 µs for each message,
 request or timer, one at a time and whatever its size, and 1 ms for each sync of its disk. Links are those of a quiet rack,
-unless a table says otherwise. Only valid runs have figures.`
+unless a table says otherwise. Only valid runs have figures. A percentage in parentheses is a percentile: (99 %) is p99.`
 
 // measuredView is the data of one measure in measured.html.
 type measuredView struct {

@@ -174,7 +174,7 @@ func counters() Workload {
 func uniqueIDs() Workload {
 	generate := func(p Params) gen.Op { return gen.Op{F: "generate", Key: p.nthKey(0)} }
 	return Workload{
-		Name: "unique-ids", Doc: "draws ids from one generator",
+		Name: "unique-ids", Doc: "requests ids from one generator",
 		Requests: []system.Request{{
 			F: "generate", Doc: "asks the node for an id that the generator has never given out",
 			Key: json.RawMessage(`"k0"`), Results: examples(`7`, `"a3f9"`),

@@ -126,7 +126,7 @@ func declare() checker.Declaration {
 		New:     checker.Bind(Check),
 		Options: map[string]string{
 			"reads":    "tail if only the tail answers reads, craq if every node of the chain does",
-			"rejoin":   `time after the last cure in which every node must be back in the chain, such as "10s"; without it, not judged`,
+			"rejoin":   `time in which every node must be back in the chain after all faults are healed, such as "10s"; without it, not judged`,
 			"lease":    `duration of a lease, such as "700ms"; a restarted configuration node must remove no node for that long; without it, not judged`,
 			"progress": "time within which a node in contact with the whole chain must join it, even during faults; as long again for each 10,000 updates",
 		},

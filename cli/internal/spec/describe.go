@@ -62,8 +62,8 @@ func adaptWorkload(f *Flag, c Form) {
 	f.Usage = "what clients do: " + strings.Join(f.Choices, ", ")
 	switch {
 	case c.Command == Hunt:
-		f.Usage += " (default: that of --bug, else drawn)"
-		f.General = "what clients do, such as register; in containers also a list to draw from"
+		f.Usage += " (default: that of --bug, else random)"
+		f.General = "what clients do, such as register; in containers also a list to pick from"
 	case c.real():
 		f.Usage += " (default: the first)"
 	default:
@@ -113,7 +113,7 @@ func adaptBug(f *Flag, c Form) {
 }
 
 func adaptAim(f *Flag, c Form) {
-	const usage = "victims: primaries (leaders), !primaries, one, minority, majority, all, a role%s, n1,n3, or a partition's shape (default: drawn)"
+	const usage = "victims: primaries (leaders), !primaries, one, minority, majority, all, a role%s, n1,n3, or a partition's shape (default: random)"
 	roles := c.Target.RoleNames()
 	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, "")
 	f.Choices = append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, roles...)

@@ -52,7 +52,7 @@ var table = slices.Concat(
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
 		traits: runOnly,
-		Usage:  "draw all other settings from --seed: repeats that seed of a hunt",
+		Usage:  "derive all other settings from --seed: repeats that seed of a hunt",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
 		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
@@ -93,7 +93,7 @@ var table = slices.Concat(
 	}, {
 		Name: "steady", field: func(s *Spec) any { return &s.Search.Steady },
 		scope: ofSearch, traits: huntOnly,
-		Usage: "use the defaults of settings that are not given, instead of drawing them",
+		Usage: "use the defaults of settings that are not given, instead of random values",
 	}, {
 		Name: "seed-limit", field: func(s *Spec) any { return &s.Search.SeedLimit },
 		scope: ofSearch, traits: huntOnly | positive,
@@ -145,7 +145,7 @@ var table = slices.Concat(
 	}, {
 		Name: "schedule", Value: "FILE", field: func(s *Spec) any { return &s.Schedule },
 		traits: runOnly | injects,
-		Usage:  "file of faults to inject, instead of drawn ones",
+		Usage:  "file of faults to inject, instead of random ones",
 	}, {
 		Name: "writeback", Value: "MODE", field: func(s *Spec) any { return &s.Base.Writeback },
 		traits: realOnly | injects, Choices: names(system.Writebacks),
@@ -178,7 +178,7 @@ var table = slices.Concat(
 	}, {
 		Name: "recovery", field: func(s *Spec) any { return &s.Base.Recovery },
 		traits: positive,
-		Usage:  "time from the last cure to the final operations (default 10s)",
+		Usage:  "time from healing all faults to the final operations (default 10s)",
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects, Former: "quiet",
