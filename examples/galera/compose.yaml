@@ -1,5 +1,5 @@
 # Three nodes of MariaDB 10.11 with Galera. The client is ../mariadb/client.go.
-# docs/reference/examples.md has the commands.
+# README.md has the commands.
 x-node: &node
   command:
     - sh

@@ -1,4 +1,4 @@
-# Three nodes of the store in ./server. docs/reference/examples.md has the commands.
+# Three nodes of the store in ./server. README.md has the commands.
 services:
   store:
     command:

@@ -1,4 +1,4 @@
-# One MariaDB 10.11. docs/reference/examples.md has the commands.
+# One MariaDB 10.11. README.md has the commands.
 services:
   db:
     command:

@@ -1,4 +1,4 @@
-# One PostgreSQL 15. docs/reference/examples.md has the commands.
+# One PostgreSQL 15. README.md has the commands.
 services:
   db:
     command: sh /start.sh

@@ -1,4 +1,4 @@
-# Three nodes of RabbitMQ 3.10. docs/reference/examples.md has the commands.
+# Three nodes of RabbitMQ 3.10. README.md has the commands.
 services:
   broker:
     command:

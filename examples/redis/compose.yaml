@@ -1,4 +1,4 @@
-# One Redis 7. docs/reference/examples.md has the commands.
+# One Redis 7. README.md has the commands.
 services:
   redis:
     command: redis-server --dir /data --protected-mode no --appendonly yes --appendfsync ${APPENDFSYNC:-always}

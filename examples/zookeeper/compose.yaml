@@ -1,4 +1,4 @@
-# Three ZooKeepers 3.8. docs/reference/examples.md has the commands.
+# Three ZooKeepers 3.8. README.md has the commands.
 services:
   zookeeper:
     command:
