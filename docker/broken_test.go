@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/client"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
@@ -123,8 +124,8 @@ func TestNodesWithoutAnswers(t *testing.T) {
 // A cure does not wait for a slow injection. Here a node ignores the request to stop, and
 // has an hour for it.
 func TestCureFirst(t *testing.T) {
-	defer func(d time.Duration) { stopGrace = d }(stopGrace)
-	stopGrace = time.Hour
+	defer func(d time.Duration) { cluster.StopGrace = d }(cluster.StopGrace)
+	cluster.StopGrace = time.Hour
 	cfg := config(t, 1)
 	cfg.Target = "stubborn"
 	d := start(t, cfg)
@@ -140,7 +141,7 @@ func TestCureFirst(t *testing.T) {
 // says so.
 func TestAgentDies(t *testing.T) {
 	d := start(t, config(t, 1))
-	if err := d.w.cli.ContainerKill(t.Context(), d.w.byName["n1"].agentID, "KILL"); err != nil {
+	if err := d.w.cluster.Engine.ContainerKill(t.Context(), d.w.cluster.ByName["n1"].AgentID, "KILL"); err != nil {
 		t.Fatal(err)
 	}
 	_, _, err := d.w.Wait(t.Context(), d.w.Now().Add(time.Minute))
@@ -320,6 +321,6 @@ func TestHarnessKilled(t *testing.T) {
 }
 
 func containerName(cfg Config, parts ...string) string {
-	w := &World{cfg: cfg}
-	return w.name(parts...)
+	cl := &cluster.Cluster{Config: cfg}
+	return cl.Name(parts...)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/vdso"
@@ -28,8 +29,8 @@ var plainRuntimes = []string{"", "runc", "crun", "youki", "oci", "nvidia", "io.c
 // kernel ends it together with the node's process 1.
 type clockAgent struct {
 	mu      sync.Mutex
-	link    *link // nil: there is no container yet
-	life    int   // of the node, for which the container was created
+	link    *cluster.Link // nil: there is no container yet
+	life    int           // of the node, for which the container was created
 	started bool
 	created int // number of containers so far
 }
@@ -39,28 +40,28 @@ const noLife = -1
 
 // ask sends r to the agent beside the container with that ID, which belongs to m. It starts the agent if
 // there is none for the current process of m.
-func (a *clockAgent) ask(ctx context.Context, m *member, id string, r vdso.Request) ([]vdso.Reading, error) {
-	l, err := a.connect(ctx, m, id)
+func (a *clockAgent) ask(ctx context.Context, cl *cluster.Cluster, m *cluster.Member, id string, r vdso.Request) ([]vdso.Reading, error) {
+	l, err := a.connect(ctx, cl, m, id)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()
-	answer, err := l.control(ctx, control.Request{Clock: &r})
-	if err == errLost {
+	answer, err := l.Control(ctx, control.Request{Clock: &r})
+	if err == cluster.ErrLost {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.link == l {
 			a.life = noLife
 		}
-		return nil, fmt.Errorf("the clock's agent has ended: %q", l.lastOutput())
+		return nil, fmt.Errorf("the clock's agent has ended: %q", l.LastOutput())
 	}
 	return answer.Clock, err
 }
 
 // connect returns the link to the running agent for the current process of m.
-func (a *clockAgent) connect(ctx context.Context, m *member, id string) (*link, error) {
-	if err := a.prepare(ctx, m, id); err != nil {
+func (a *clockAgent) connect(ctx context.Context, cl *cluster.Cluster, m *cluster.Member, id string) (*cluster.Link, error) {
+	if err := a.prepare(ctx, cl, m, id); err != nil {
 		return nil, err
 	}
 	a.mu.Lock()
@@ -68,7 +69,7 @@ func (a *clockAgent) connect(ctx context.Context, m *member, id string) (*link, 
 	if a.started {
 		return a.link, nil
 	}
-	if err := m.w.cli.ContainerStart(ctx, a.link.id, container.StartOptions{}); err != nil {
+	if err := cl.Engine.ContainerStart(ctx, a.link.ID, container.StartOptions{}); err != nil {
 		a.life = noLife
 		return nil, fmt.Errorf("start the clock's agent: %w", err)
 	}
@@ -78,21 +79,21 @@ func (a *clockAgent) connect(ctx context.Context, m *member, id string) (*link, 
 
 // prepare creates the agent's container for the current process of m, unless it exists. That process
 // need not run yet.
-func (a *clockAgent) prepare(ctx context.Context, m *member, id string) error {
+func (a *clockAgent) prepare(ctx context.Context, cl *cluster.Cluster, m *cluster.Member, id string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	life := m.currentLife()
+	life := m.Life()
 	if a.link != nil && a.life == life {
 		return nil
 	}
 	if a.link != nil { // two agents must not undo each other's offsets
-		a.link.close()
-		if err := engine.RemoveContainer(ctx, m.w.cli, a.link.id); err != nil {
+		a.link.Close()
+		if err := engine.RemoveContainer(ctx, cl.Engine, a.link.ID); err != nil {
 			return err
 		}
 	}
 	a.created++
-	l, err := m.w.createClockAgent(ctx, m.w.name(m.name, "clock", strconv.Itoa(a.created)), id)
+	l, err := createClockAgent(ctx, cl, cl.Name(m.Name, "clock", strconv.Itoa(a.created)), id)
 	if err == nil {
 		a.link, a.life, a.started = l, life, false
 	}
@@ -100,49 +101,48 @@ func (a *clockAgent) prepare(ctx context.Context, m *member, id string) error {
 }
 
 // createClockAgent creates an agent with this name for the PID namespace of the container with that ID.
-func (w *World) createClockAgent(ctx context.Context, name, id string) (*link, error) {
-	c, err := engine.InspectContainer(ctx, w.cli, id)
+func createClockAgent(ctx context.Context, cl *cluster.Cluster, name, id string) (*cluster.Link, error) {
+	c, err := engine.InspectContainer(ctx, cl.Engine, id)
 	if err != nil {
 		return nil, err
 	}
 	if runtime := c.HostConfig.Runtime; !slices.Contains(plainRuntimes, runtime) {
 		return nil, fmt.Errorf("the container has the runtime %s, which may hide its processes in a sandbox; runc and crun do not", runtime)
 	}
-	host := confined()
+	host := cluster.Confined()
 	host.PidMode, host.NetworkMode, host.Runtime = container.PidMode("container:"+id), "none", c.HostConfig.Runtime
 	host.LogConfig = container.LogConfig{Type: "none"}
 	host.CapAdd = []string{"SYS_PTRACE", "DAC_OVERRIDE"}
 	// SELinux and AppArmor let a process trace only those with its own label or profile.
 	host.SecurityOpt = append(host.SecurityOpt, "label=disable", "apparmor=unconfined")
 	env := []string{"GOMAXPROCS=1"}
-	switch w.cfg.Sabotage {
+	switch cl.Config.Sabotage {
 	case Powerless:
 		host.CapAdd = nil
 	case Liar:
 		env = append(env, agent.Sabotage+"="+agent.SabotageAck)
 	}
-	creating, done := uncancelled(ctx)
+	creating, done := cluster.Uncancelled(ctx)
 	defer done()
-	created, err := w.cli.ContainerCreate(creating, &container.Config{
-		Image: w.image, Cmd: agentCommand(), Env: env, User: "0:0", Labels: w.labels(engine.RoleAgent),
+	created, err := cl.Engine.ContainerCreate(creating, &container.Config{
+		Image: cl.Image, Cmd: cluster.AgentCommand(), Env: env, User: "0:0", Labels: cl.Labels(engine.RoleAgent),
 		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}, host, nil, nil, name)
-	if w.noteUnconfirmed(name, err); err != nil {
+	if cl.NoteUnconfirmed(name, err); err != nil {
 		return nil, fmt.Errorf("create the clock's agent: %w", err)
 	}
-	// The next request notices a connection that stays broken.
-	l := &link{cli: w.cli, id: created.ID, resume: func() {}, lost: func(error) {}}
-	if err := l.attach(creating); err != nil {
+	l := cluster.NewPlainLink(cl.Engine, created.ID)
+	if err := l.Attach(creating); err != nil {
 		return nil, fmt.Errorf("attach to the clock's agent: %w", err)
 	}
-	context.AfterFunc(w.ctx, l.close)
+	context.AfterFunc(cl.Ctx, l.Close)
 	return l, nil
 }
 
 // tryClock returns an error unless a clock's agent can shift the time of day of m's own agent.
-func (m *member) tryClock(ctx context.Context) error {
+func (ck *clockFaults) tryClock(ctx context.Context, m *cluster.Member) error {
 	offset := time.Hour
-	readings, err := new(clockAgent).ask(ctx, m, m.agentID, vdso.Request{Offset: &offset, Read: true})
+	readings, err := new(clockAgent).ask(ctx, ck.cluster, m, m.AgentID, vdso.Request{Offset: &offset, Read: true})
 	if err != nil {
 		return err
 	}

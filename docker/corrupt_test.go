@@ -152,7 +152,7 @@ func (d *driver) refuses(node, how string, restored bool) {
 func (d *driver) refusal(from int, node, how string, restored bool) {
 	d.t.Helper()
 	r, _ := histories.Decode[corruption.Refusal](d.record(from, node, corruption.RefusalRecord))
-	if down := d.w.byName[node].staysDown(); !strings.HasPrefix(r.How, how) || r.Restored != restored || down == restored {
+	if down := d.w.corrupt.staysDown(d.w.cluster.ByName[node]); !strings.HasPrefix(r.How, how) || r.Restored != restored || down == restored {
 		d.t.Errorf("%+v, stays down: %v; want %s, restored: %v", r, down, how, restored)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/docker/docker/client"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -24,16 +25,25 @@ type Capability struct {
 	Reason string       `json:"reason,omitempty"`
 }
 
-// needs maps kinds of faults to the ability that an agent needs for them. Kinds that are
-// missing here need only the Docker engine and the node.
-var needs = map[nemesis.Kind]string{
-	nemesis.Partition: agent.AbleFilter,
-	nemesis.Client:    agent.AbleFilter,
-	nemesis.Loss:      agent.AbleLoss,
-	nemesis.Duplicate: agent.AbleDuplicate,
-	nemesis.Delay:     agent.AbleQueue,
-	nemesis.Reorder:   agent.AbleQueue,
-	nemesis.Bandwidth: agent.AbleQueue,
+// needsData is the condition of the kinds that act on files.
+const needsData = "for a real system with a data directory"
+
+// limitedToOwnNodes returns the capability of a kind that always works for torture's own nodes. err says why
+// it does not work for real systems, or is nil.
+func limitedToOwnNodes(k nemesis.Kind, err error) Capability {
+	if err != nil {
+		return Capability{Kind: k, OK: true, Reason: "but not for real systems: " + err.Error()}
+	}
+	return Capability{Kind: k, OK: true}
+}
+
+// abilities are the results of Doctor's trials on a Docker engine.
+type abilities struct {
+	agent    map[string]string // for each ability of an agent, the error of trying it, or ""
+	selinux  bool              // the engine confines its containers with SELinux
+	pause    error             // of pausing a container
+	clock    error             // of shifting the clock of a process
+	volatile error             // of mounting a disk that loses unsynced writes
 }
 
 // Doctor tries what each kind of fault needs, with an agent of its own, and returns the
@@ -44,71 +54,51 @@ func Doctor(ctx context.Context, say func(string)) ([]Capability, error) {
 	return doctor(ctx, Config{Say: say})
 }
 
-func doctor(ctx context.Context, cfg Config) (found []Capability, err error) {
-	err = withAgent(ctx, cfg, func(ctx context.Context, m *member) error {
-		w := m.w
-		if err := w.chooseAddresses(ctx); err != nil {
+func doctor(ctx context.Context, cfg Config) ([]Capability, error) {
+	cfg.RunID, cfg.Nodes = fmt.Sprintf("doctor-%d", os.Getpid()), []string{"n1"}
+	w, err := newWorld(cfg)
+	if err != nil {
+		return nil, err
+	}
+	var a abilities
+	err = w.cluster.TryAgent(ctx, func(ctx context.Context, m *cluster.Member) error {
+		cli := w.cluster.Engine
+		if err := w.cluster.ChooseAddresses(ctx); err != nil {
 			return err
 		}
-		able, err := m.link.ask(ctx, agent.Request{Able: true})
+		answer, err := m.Link.Ask(ctx, agent.Request{Able: true})
 		if err != nil {
 			return err
 		}
-		selinux, err := enforcesSELinux(ctx, w.cli)
-		if err != nil {
+		a.agent = answer.Able
+		if a.selinux, err = enforcesSELinux(ctx, cli); err != nil {
 			return err
 		}
-		pause := errors.Join(w.cli.ContainerPause(ctx, m.agentID), w.cli.ContainerUnpause(ctx, m.agentID))
-		found = capabilities(able.Able, pause, selinux)
-		if err := m.tryClock(ctx); err != nil {
-			found[slices.Index(nemesis.Kinds, nemesis.Clock)].Reason = "but not for real systems: " + err.Error()
-		}
+		a.pause = errors.Join(cli.ContainerPause(ctx, m.AgentID), cli.ContainerUnpause(ctx, m.AgentID))
+		a.clock = w.clock.tryClock(ctx, m)
 		return ctx.Err()
 	})
 	if err != nil {
 		return nil, err
 	}
-	const needsData = "for a real system with a data directory"
-	disk := Capability{Kind: nemesis.Disk, OK: true, Reason: needsData}
-	if err := tryVolatile(ctx, cfg); err != nil {
-		found[slices.Index(nemesis.Kinds, nemesis.Power)].Reason = "but not for real systems: " + err.Error()
-		disk.OK, disk.Reason = false, err.Error()
-	}
-	return append(found, Capability{Kind: nemesis.Corrupt, OK: true, Reason: needsData}, disk), ctx.Err()
+	a.volatile = tryVolatile(ctx, cfg)
+	return w.capabilities(a), ctx.Err()
 }
 
 // tryVolatile returns an error unless an agent can mount a disk that loses unsynced writes.
 func tryVolatile(ctx context.Context, cfg Config) error {
-	n := system.Node{Name: "n1", Port: httpPort, Data: []string{engine.DataDir}}
+	n := system.Node{Name: "n1", Port: cluster.HTTPPort, Data: []string{engine.DataDir}}
 	cfg.Say, cfg.Foreign = nil, &Foreign{System: system.System{Nodes: []system.Node{n}}, Writeback: system.WritebackNone}
-	return withAgent(ctx, cfg, func(ctx context.Context, m *member) error {
-		if err := m.sendHello(ctx); err != nil {
-			return err
-		}
-		_, err := m.guest.(*foreign).mountVolatile(ctx)
-		return err
-	})
-}
-
-// withAgent calls try with the running agent of a node that is never started.
-func withAgent(ctx context.Context, cfg Config, try func(context.Context, *member) error) (err error) {
-	cfg.RunID, cfg.Nodes = fmt.Sprintf("doctor-%d", os.Getpid()), []string{"n1"}
 	w, err := newWorld(cfg)
 	if err != nil {
 		return err
 	}
-	if w.info, err = engine.Inspect(ctx, w.cli); err != nil {
-		return errors.Join(err, w.cli.Close())
-	}
-	if err := w.chooseBindings(ctx); err != nil {
-		return errors.Join(err, w.cli.Close())
-	}
-	defer func() { err = errors.Join(err, w.Close()) }()
-	return w.prepareAndStart(ctx, func(ctx context.Context) error {
-		if err := w.members[0].startAgent(ctx); err != nil {
+	return w.cluster.TryAgent(ctx, func(ctx context.Context, m *cluster.Member) error {
+		if err := m.SendHello(ctx); err != nil {
 			return err
 		}
-		return try(ctx, w.members[0])
+		_, err := m.Guest.(*cluster.ForeignNode).MountVolatile(ctx)
+		return err
 	})
 }
 
@@ -121,35 +111,10 @@ func enforcesSELinux(ctx context.Context, cli *client.Client) (bool, error) {
 	return slices.ContainsFunc(info.SecurityOptions, func(o string) bool { return strings.HasPrefix(o, "name=selinux") }), nil
 }
 
-// capabilities returns which kinds of faults can be injected. able maps each ability of
-// an agent to "", or to the error of trying it. pause is the error of pausing a
-// container. If selinux is true, SELinux is named as a possible cause.
-func capabilities(able map[string]string, pause error, selinux bool) (found []Capability) {
-	for _, k := range nemesis.Kinds {
-		c := Capability{Kind: k, OK: true}
-		if what, ok := needs[k]; ok && able[what] != "" {
-			c.OK, c.Reason = false, "the kernel or the engine's settings do not allow an agent to "+abilityText[what]+": "+able[what]
-			if selinux {
-				c.Reason += ". SELinux may be the cause: ausearch -m avc lists what it has denied"
-			}
-		}
-		switch {
-		case k == nemesis.Pause && pause != nil:
-			c.OK, c.Reason = false, pause.Error()
-		case k == nemesis.Membership:
-			c.Reason = "if the target has operations to join and leave, or a compose file has x-torture.members"
-		case k == nemesis.Maintenance:
-			c.Reason = "if the target has other operations for administrators, or a compose file has x-torture.admin"
-		}
-		found = append(found, c)
+// capabilities returns the capability of each kind of fault on an engine with the abilities a.
+func (w *World) capabilities(a abilities) (found []Capability) {
+	for _, k := range allKinds {
+		found = append(found, w.families[k].capability(k, a))
 	}
 	return found
-}
-
-// abilityText maps each ability of an agent to its description in messages.
-var abilityText = map[string]string{
-	agent.AbleFilter:    "drop packets",
-	agent.AbleLoss:      "drop packets by chance",
-	agent.AbleDuplicate: "send packets twice",
-	agent.AbleQueue:     "hold packets",
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
@@ -103,7 +104,7 @@ func TestContainerElsewhere(t *testing.T) {
 	}
 	reader, writer := io.Pipe()
 	defer reader.Close()
-	go func() { writer.CloseWithError(demultiplex(writer, said.Reader)) }()
+	go func() { writer.CloseWithError(cluster.Demultiplex(writer, said.Reader)) }()
 	lines := bufio.NewScanner(reader)
 	if !lines.Scan() || lines.Text() != "read: ok" {
 		t.Fatalf("output of the harness: %q, %v", lines.Text(), lines.Err())

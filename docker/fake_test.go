@@ -1,91 +1,56 @@
 package docker
 
 import (
-	"bufio"
-	"context"
 	"encoding/json"
-	"io"
 	"math"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/docker/docker/api/types"
-	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/fake"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// fakeWorld returns a world with the running nodes n1, n2 and n3. The functions engine
-// and agents answer requests to the Docker engine and to the agents. If engine is nil,
-// the engine knows no container. If agents is nil, agents acknowledge everything.
-func fakeWorld(t *testing.T, engine http.HandlerFunc, agents func(node string, r agent.Request) agent.Response) *World {
+// fakeWorld returns a world with the running nodes n1, n2 and n3. See package fake for engine and agents.
+func fakeWorld(t *testing.T, engine http.HandlerFunc, agents fake.Agents) *World {
 	t.Helper()
-	if engine == nil {
-		engine = http.NotFound
-	}
-	if agents == nil {
-		agents = func(string, agent.Request) agent.Response { return agent.Response{} }
-	}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Api-Version", "1.41")
-		if !strings.HasSuffix(r.URL.Path, "/_ping") {
-			engine(w, r)
-		}
-	}))
-	t.Cleanup(server.Close)
-	t.Setenv("DOCKER_HOST", "tcp://"+server.Listener.Addr().String())
-	w, err := newWorld(Config{RunID: "fake", Dir: t.TempDir(), Nodes: three})
+	return fakeWorldOf(t, Config{Nodes: three}, engine, agents)
+}
+
+func fakeWorldOf(t *testing.T, cfg Config, engine http.HandlerFunc, agents fake.Agents) *World {
+	t.Helper()
+	fake.Engine(t, engine)
+	cfg.RunID, cfg.Dir = "fake", t.TempDir()
+	w, err := newWorld(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		w.cancel()
-		w.working.Wait()
-		w.cli.Close()
-	})
-	for _, m := range w.members {
-		m.nodeID, m.agentID = m.name, m.name+"-agent"
-		m.state, m.life, m.exited = running, 1, make(chan struct{})
-		m.link = fakeLink(t, m, func(r agent.Request) agent.Response { return agents(m.name, r) })
-	}
+	t.Cleanup(w.cluster.Adopt(func(node string) types.HijackedResponse { return agents.Connect(t, node) }))
 	return w
 }
 
+// assume sets the state of a node behind a fake engine.
+func assume(m *cluster.Member, s cluster.State) { m.WithState(func(now *cluster.State) { *now = s }) }
+
 // fakeLink returns a link to a fake agent, whose answers are the results of serve.
-func fakeLink(t *testing.T, m *member, serve func(agent.Request) agent.Response) *link {
-	near, far := net.Pipe()
-	conn := types.HijackedResponse{Conn: near, Reader: bufio.NewReader(near)}
-	l := &link{cli: m.w.cli, id: m.agentID, records: m.records.add, lost: m.agentLost, conn: &conn, pending: map[uint64]chan<- agent.Response{}}
-	go l.listen(conn)
-	t.Cleanup(l.close)
-	go func() {
-		var writing sync.Mutex
-		out := stdcopy.NewStdWriter(far, stdcopy.Stdout)
-		for s := bufio.NewScanner(far); s.Scan(); {
-			var r agent.Request
-			if err := json.Unmarshal(s.Bytes(), &r); err != nil {
-				t.Errorf("request %[2]q to the agent of %[1]s: %[3]v", m.name, s.Bytes(), err)
-			}
-			go func() {
-				resp := serve(r)
-				resp.ID = r.ID
-				writing.Lock()
-				defer writing.Unlock()
-				_, _ = out.Write(append(histories.Encode(resp), '\n')) // the test may be over
-			}()
-		}
-	}()
+func fakeLink(t *testing.T, m *cluster.Member, serve func(agent.Request) agent.Response) *cluster.Link {
+	agents := fake.Agents(func(_ string, r agent.Request) agent.Response { return serve(r) })
+	m.Link.Close()
+	l := cluster.NewPlainLink(nil, m.AgentID)
+	if err := l.Use(agents.Connect(t, m.Name)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(l.Close)
 	return l
 }
 
@@ -107,44 +72,6 @@ func seen(t *testing.T, w *World, f nemesis.Fault, inForce bool) nemesis.Evidenc
 	e := nemesis.Evidence{ID: f.ID, Kind: f.Kind}
 	w.observe(t.Context(), f, inForce, &e)
 	return e.Conclude()
-}
-
-// If the Docker engine stops answering during a start, the start fails in time.
-func TestEngineThatHangs(t *testing.T) {
-	short.Skip(t, "the build of a node")
-	program, err := testnode()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, hangs := range map[string]string{"at the image": "/images/", "at the network": "/networks/create", "at the containers": "/containers/create"} {
-		t.Run(name, func(t *testing.T) {
-			w := fakeWorld(t, func(w http.ResponseWriter, r *http.Request) {
-				switch {
-				case strings.Contains(r.URL.Path, hangs):
-					_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice when the client disconnects
-					<-r.Context().Done()
-				case strings.HasSuffix(r.URL.Path, "/attach"):
-					conn, _, err := http.NewResponseController(w).Hijack()
-					if err != nil {
-						t.Error(err)
-						return
-					}
-					t.Cleanup(func() { conn.Close() })
-					_, _ = io.WriteString(conn, "HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n")
-				case r.Method == http.MethodGet:
-					_, _ = io.WriteString(w, "{}")
-				default:
-					w.WriteHeader(http.StatusCreated)
-					_, _ = io.WriteString(w, `{"Id":"x"}`)
-				}
-			}, nil)
-			w.cfg.Binary, w.upTimeout = program, 50*time.Millisecond
-			err := w.prepareAndStart(t.Context(), w.startNodes)
-			if err == nil || !strings.Contains(err.Error(), "not up after 50ms") {
-				t.Errorf("error %v, want one with the timeout", err)
-			}
-		})
-	}
 }
 
 // A partition is observed only on links that it cuts. One that cuts no link is not
@@ -223,9 +150,9 @@ func TestClockRateIsMeasured(t *testing.T) {
 // A node that refuses connections does not count as cut from its clients.
 func TestRefusalIsNoCut(t *testing.T) {
 	w := fakeWorld(t, nil, func(node string, r agent.Request) agent.Response { return probeAnswer(node, r, true) })
-	m := w.byName["n1"]
-	m.address = "127.0.0.1:1"
-	if checks := m.checkUnreachable(t.Context(), true); checks[0].OK {
+	m := w.cluster.ByName["n1"]
+	m.Address = "127.0.0.1:1"
+	if checks := checkUnreachable(t.Context(), m, true); checks[0].OK {
 		t.Errorf("a node that refuses connections counts as cut from its clients: %+v", checks)
 	}
 }
@@ -234,7 +161,7 @@ func TestRefusalIsNoCut(t *testing.T) {
 func TestHiddenInjection(t *testing.T) {
 	w := fakeWorld(t, nil, nil)
 	kill, jump := on(nemesis.Kill, "k", "n1"), fault("j", nemesis.Clock, nemesis.Params{Shape: "jump", Offset: ms}, "n1")
-	w.byName["n1"].state = down
+	assume(w.cluster.ByName["n1"], cluster.Down)
 	w.faults.Active = leases{kill}
 	w.Invoke(nemesis.InjectOp(jump))
 	op, ok, err := w.Wait(t.Context(), w.Now().Add(injectTimeout))
@@ -252,7 +179,7 @@ func TestOneMessageDisprovesCut(t *testing.T) {
 	var looks atomic.Int32
 	w := fakeWorld(t, nil, func(node string, r agent.Request) agent.Response { return probeAnswer(node, r, looks.Add(1) == 1) })
 	f := fault("p", nemesis.Partition, nemesis.Params{Drop: map[string][]string{"n1": {"n2"}}})
-	if c := w.checkLink(t.Context(), leases{f}, w.byName["n2"], w.byName["n1"], true); c.OK {
+	if c := w.network.checkLink(t.Context(), leases{f}, w.cluster.ByName["n2"], w.cluster.ByName["n1"], true); c.OK {
 		t.Errorf("a link on which a probe arrived counts as cut: %+v", c)
 	}
 	client, visits := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -261,11 +188,11 @@ func TestOneMessageDisprovesCut(t *testing.T) {
 			return
 		}
 		_ = json.NewEncoder(w).Encode(wire.State{ID: "n1", Ready: true})
-	})), w.byName["n1"]
+	})), w.cluster.ByName["n1"]
 	defer client.Close()
 	looks.Store(0)
-	visits.address = client.Listener.Addr().String()
-	if checks := visits.checkUnreachable(t.Context(), true); checks[0].OK {
+	visits.Address = client.Listener.Addr().String()
+	if checks := checkUnreachable(t.Context(), visits, true); checks[0].OK {
 		t.Errorf("a node that answered a client counts as unreachable: %+v", checks)
 	}
 }
@@ -289,7 +216,7 @@ func TestLinkUnderLoss(t *testing.T) {
 		return agent.Response{Links: []agent.Link{l}}
 	})
 	ls := leases{fault("l", nemesis.Loss, nemesis.Params{Probability: loss}, "n1")}
-	if c := w.checkLink(t.Context(), ls, w.byName["n2"], w.byName["n1"], false); !c.OK {
+	if c := w.network.checkLink(t.Context(), ls, w.cluster.ByName["n2"], w.cluster.ByName["n1"], false); !c.OK {
 		t.Errorf("a lossy link counts as cut: %+v", c)
 	}
 }
@@ -313,52 +240,4 @@ func TestNarrowLink(t *testing.T) {
 			}
 		}
 	}
-}
-
-// If an agent runs but cannot be reached any more, the run ends with an error.
-func TestLinkLost(t *testing.T) {
-	w := fakeWorld(t, func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "/json") {
-			io.WriteString(w, `{"State":{"Running":true},"NetworkSettings":{}}`)
-			return
-		}
-		http.Error(w, `{"message":"not now"}`, http.StatusInternalServerError)
-	}, nil)
-	m := w.byName["n1"]
-	m.link.mu.Lock()
-	m.link.conn.Close()
-	m.link.mu.Unlock()
-	select {
-	case <-w.failed:
-	case <-time.After(10 * time.Second):
-		t.Error("the run goes on without an agent")
-	}
-}
-
-// If an agent reads no requests, ask returns when its context ends, and close returns at
-// once.
-func TestLinkStuck(t *testing.T) {
-	w := fakeWorld(t, nil, nil)
-	near, far := net.Pipe()
-	defer far.Close()
-	l := &link{cli: w.cli, conn: &types.HijackedResponse{Conn: near, Reader: bufio.NewReader(near)}, pending: map[uint64]chan<- agent.Response{}}
-	ctx, cancel := context.WithCancel(t.Context())
-	asked := make(chan error)
-	go func() {
-		_, err := l.ask(ctx, agent.Request{Able: true})
-		asked <- err
-	}()
-	if _, err := far.Read(make([]byte, 1)); err != nil { // ask has begun to write
-		t.Fatal(err)
-	}
-	cancel()
-	select {
-	case err := <-asked:
-		if err == nil {
-			t.Error("ask succeeded, but the agent has not read the request")
-		}
-	case <-time.After(10 * time.Second):
-		t.Fatal("ask does not return when its context ends")
-	}
-	l.close()
 }

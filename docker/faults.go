@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/faultkind"
@@ -32,13 +33,13 @@ func Kinds() []nemesis.Kind { return slices.Clone(nemesis.Kinds) }
 // end, was observed at the victims.
 func (w *World) nemesis(op histories.Op) {
 	if op.Process == nemesis.Administrator {
-		w.administer(op)
+		w.admin.administer(op)
 		return
 	}
 	f, err := w.begin(op)
 	if err != nil {
 		op.Type, op.Error, op.Lamport = histories.Fail, err.Error(), 0
-		w.out.put(op, 0)
+		w.cluster.Out.Put(op, 0)
 		return
 	}
 	// A cure outlasts the wait for its victims, so that time is left to observe them.
@@ -46,28 +47,28 @@ func (w *World) nemesis(op histories.Op) {
 	if inject {
 		timeout = injectTimeout + w.slack
 	}
-	if f.Kind == nemesis.Corrupt && !inject {
+	if faultkind.Of(f.Kind).Damages && !inject {
 		timeout += recoveryLimit(w.slack) // a victim that refuses to start is started once more
 	}
-	w.working.Go(func() {
-		struck, unstruck := w.awaitPoint(f, inject)
-		ctx, cancel := context.WithTimeout(w.ctx, timeout)
+	w.cluster.Working.Go(func() {
+		struck, unstruck := w.points.awaitPoint(f, inject)
+		ctx, cancel := context.WithTimeout(w.cluster.Ctx, timeout)
 		defer cancel()
 		begun := time.Now()
 		e, err := w.enact(ctx, f, inject)
 		e.Latency = w.latency(op, f)
-		if err == nil && !f.Kind.Petitions() {
+		if err == nil {
 			w.observe(ctx, f, inject, &e)
-			w.addStrike(ctx, struck, &e)
+			w.points.addStrike(ctx, struck, &e)
 			err = w.countToll(ctx, f, inject, &e)
 		}
 		err = errors.Join(unstruck, err)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		done := w.faults.Complete(op, e, err)
-		w.log.Debug(op.F, zap.String("fault", f.ID), zap.Duration("elapsed", time.Since(begun)), zap.Bool("verified", done[0].Type == histories.OK), zap.Error(err))
+		w.cluster.Log.Debug(op.F, zap.String("fault", f.ID), zap.Duration("elapsed", time.Since(begun)), zap.Bool("verified", done[0].Type == histories.OK), zap.Error(err))
 		for _, op := range done {
-			w.out.put(op, 0)
+			w.cluster.Out.Put(op, 0)
 		}
 	})
 }
@@ -82,7 +83,7 @@ func (w *World) begin(op histories.Op) (nemesis.Fault, error) {
 		return f, err
 	}
 	if op.F == histories.Inject {
-		w.postpone(f)
+		w.points.postpone(f)
 	}
 	w.change()
 	return f, nil
@@ -112,50 +113,51 @@ func (w *World) enacted() {
 func (w *World) held() (ls leases, version uint64, changed <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Concat(w.cfg.Far, w.fallen(w.faults.Enacted())), w.version, w.changed
+	return slices.Concat(w.cluster.Config.Far, w.points.fallen(w.faults.Enacted())), w.version, w.changed
 }
 
-// enact adjusts the containers to the active faults, after f was injected or cured.
-// After a cure, it waits until the victims answer again. For faults that consist of
-// administrative operations, the result also contains the evidence.
+// snapshot returns the active faults, including the permanent delays in Config.Far.
+// version is the number of changes so far. calm reports whether all changes have been
+// carried out.
+func (w *World) snapshot() (ls leases, version uint64, calm bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Concat(w.cluster.Config.Far, w.points.fallen(w.faults.Active)), w.version, w.enacting == 0
+}
+
+// victims returns the nodes at which f is enacted. These are its targets, unless the run is sabotaged.
+func (w *World) victims(f nemesis.Fault) (all []*cluster.Member) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, name := range w.faults.Struck(f) {
+		all = append(all, w.cluster.ByName[name])
+	}
+	return all
+}
+
+// enact has the family of f adjust the containers, after f was injected or cured. It returns the
+// evidence that the family has so far.
 func (w *World) enact(ctx context.Context, f nemesis.Fault, inject bool) (nemesis.Evidence, error) {
 	defer w.enacted()
 	e := nemesis.Evidence{ID: f.ID, Kind: f.Kind}
-	if f.Kind == nemesis.Clock && w.cfg.Foreign != nil {
-		e.Model = clockModel
+	err := w.families[f.Kind].enact(ctx, f, inject, &e)
+	return e, err
+}
+
+// countToll adds to e what f has cost a foreign system, if the family of f counts that.
+func (w *World) countToll(ctx context.Context, f nemesis.Fault, inject bool, e *nemesis.Evidence) error {
+	if c, ok := w.families[f.Kind].(tollCounter); ok && w.cluster.Config.Foreign != nil {
+		return c.countToll(ctx, f, inject, e)
 	}
-	switch {
-	case f.Kind.Petitions() && w.cfg.Foreign != nil:
-		var err error
-		e.Checks, err = w.awaitCommands(ctx, f, inject)
-		return e, err
-	case f.Kind.Petitions():
-		e.Checks = w.awaitAccepted(ctx, f, inject)
-		return e, nil
-	case f.Kind == nemesis.Corrupt:
-		if inject {
-			e.Model = corruptModel
-		}
-		return e, w.enactCorruption(ctx, f, inject)
-	case faultkind.Of(f.Kind).Silences() || f.Kind == nemesis.Clock:
-		return e, parallel.Each(w.faults.Struck(f), func(name string) error {
-			m := w.byName[name]
-			if inject && f.Kind != nemesis.Clock {
-				m.forgetRecovery()
-			}
-			err := m.settle(ctx)
-			if err == nil && !inject && m.now() == running {
-				m.awaitRecovery(ctx, f.Targets...)
-				m.guest.refreshRole(ctx) // the next fault may be drawn at once
-			}
-			return err
-		})
+	return nil
+}
+
+// latency returns the time since the event on which the injection op of f has fallen, or 0 if it had none.
+func (w *World) latency(op histories.Op, f nemesis.Fault) histories.Duration {
+	if t := f.Params.Trigger; op.F == histories.Inject && t != nil && t.Node != "" {
+		return t.Late + histories.Duration(w.cluster.Now()-op.Time)
 	}
-	var uncounted error
-	if inject {
-		uncounted = w.markDropped(ctx, f)
-	}
-	return e, errors.Join(uncounted, parallel.Each(w.members, func(m *member) error { return m.obey(ctx) }))
+	return 0
 }
 
 // Heal ends all active faults at once. It returns an error if a node does not answer
@@ -166,13 +168,13 @@ func (w *World) Heal(ctx context.Context) error {
 	w.change()
 	w.mu.Unlock()
 	defer w.enacted()
-	return parallel.Each(w.members, func(m *member) error {
-		if err := m.obey(ctx); err != nil {
+	return parallel.Each(w.cluster.Members, func(m *cluster.Member) error {
+		if err := w.network.obey(ctx, m); err != nil {
 			return err
 		}
-		if err := m.settle(ctx); err != nil || m.now() != running {
+		if err := w.settle(ctx, m); err != nil || m.State() != cluster.Running {
 			return err
 		}
-		return m.healthy(ctx)
+		return m.Healthy(ctx)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
@@ -252,13 +253,13 @@ func TestCluster(t *testing.T) {
 		if e := d.cure(kill); len(e.Holders) == 0 || len(e.Checks) != 0 {
 			t.Errorf("the kill was cured while others held the node: %+v", e)
 		}
-		if got := d.w.byName["n2"].now(); got != down {
+		if got := d.w.cluster.ByName["n2"].State(); got != cluster.Down {
 			t.Errorf("n2 is %v while a lease holds it down", got)
 		}
 		if e := d.cure(stop); len(e.Holders) != 1 || e.Holders[0] != "l3" {
 			t.Errorf("stop cured, paused still: %+v", e)
 		}
-		if got := d.w.byName["n2"].now(); got != paused {
+		if got := d.w.cluster.ByName["n2"].State(); got != cluster.Paused {
 			t.Errorf("n2 is %v while a lease pauses it", got)
 		}
 		d.cure(pause)
@@ -276,7 +277,7 @@ func TestCluster(t *testing.T) {
 			t.Errorf("a jump of a dead node's clock: %s %+v", done.Type, e)
 		}
 		d.cure(kill)
-		r, err := d.w.byName["n2"].readClock(t.Context())
+		r, err := readClock(t.Context(), d.w.cluster.ByName["n2"])
 		if err != nil || wallOffset(r) != 5*time.Second {
 			t.Errorf("clock after the restart: %+v %v", r, err)
 		}
@@ -294,14 +295,12 @@ func TestCluster(t *testing.T) {
 	})
 
 	part("agent reconnects", func(t *testing.T) {
-		l := d.w.byName["n1"].link
-		l.mu.Lock()
-		l.conn.Close()
-		l.mu.Unlock()
-		eventually(t, "the agent is there again", func() bool { return d.w.byName["n1"].guest.alive(t.Context(), time.Second) == nil })
+		l := d.w.cluster.ByName["n1"].Link
+		l.Disconnect()
+		eventually(t, "the agent is there again", func() bool { return d.w.cluster.ByName["n1"].Guest.Alive(t.Context(), time.Second) == nil })
 		d.do("n1", "write", "after the break")
 		eventually(t, "records go on", func() bool { return strings.Contains(read(t, cfg, "n1", "records.jsonl"), "after the break") })
-		if err := d.w.failure(); err != nil {
+		if err := d.w.cluster.Failure(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -356,7 +355,8 @@ func TestEvidenceOfEachEnd(t *testing.T) {
 		want []bool // of each check
 	}{{nemesis.Kill, []bool{true}}, {nemesis.Stop, []bool{false}}, {nemesis.Power, []bool{true, false}}} {
 		var got []bool
-		checks := d.w.byName["n1"].checkDown(t.Context(), on(c.kind, "x", "n1"), true)
+		f := on(c.kind, "x", "n1")
+		checks, _ := d.w.families[c.kind].observations(t.Context(), f, true)[0].check(nil)
 		for _, check := range checks {
 			got = append(got, check.OK)
 		}

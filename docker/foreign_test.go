@@ -142,7 +142,7 @@ func (d *driver) sabotaged(f nemesis.Fault) {
 	d.inject(f)
 	d.w.mu.Lock()
 	active := d.w.faults.Active
-	d.w.faults = ledger.New(d.w.cfg.Nodes, false, "") // so that no earlier fault comes back
+	d.w.faults = ledger.New(d.w.cluster.Config.Nodes, false, "") // so that no earlier fault comes back
 	d.w.faults.Active = active
 	d.w.mu.Unlock()
 	unseen(Uncured, nemesis.CureOp(f))
@@ -152,7 +152,7 @@ func (d *driver) sabotaged(f nemesis.Fault) {
 // An unsynced write survives a kill of all nodes, but not a power loss.
 func foreignPower(t *testing.T, d *driver) {
 	d.do("n1", "add", 1)
-	f := nemesis.Fault{ID: "kill", Kind: nemesis.Kill, Targets: d.w.cfg.Nodes}
+	f := nemesis.Fault{ID: "kill", Kind: nemesis.Kill, Targets: d.w.cluster.Config.Nodes}
 	d.inject(f)
 	d.cure(f)
 	d.do("n1", "add", 2)

@@ -22,8 +22,8 @@ func TestHealedWhenCured(t *testing.T) {
 	f := fault("l", nemesis.Loss, nemesis.Params{Probability: 0.5}, "n1")
 	heals := func(op histories.Op) (n int) {
 		w.Invoke(op)
-		w.working.Wait()
-		for op, ok := w.out.take(); ok; op, ok = w.out.take() {
+		w.cluster.Working.Wait()
+		for op, ok := w.cluster.Out.Take(); ok; op, ok = w.cluster.Out.Take() {
 			if op.F == "heal" {
 				n++
 			}

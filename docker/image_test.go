@@ -2,14 +2,10 @@ package docker
 
 import (
 	"context"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -85,29 +81,6 @@ func TestNewImageReplaces(t *testing.T) {
 	last := ensure("last")
 	if there(held) || there(unneeded) || there(newest) || !there(last) {
 		t.Errorf("there are: held %v, unneeded %v, newest %v, last %v; want the last", there(held), there(unneeded), there(newest), there(last))
-	}
-}
-
-// If another run removes the image before it has a container, the image is created again.
-func TestImageVanishes(t *testing.T) {
-	var imported, created atomic.Int32
-	w := fakeWorld(t, func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body)
-		switch {
-		case strings.HasSuffix(r.URL.Path, "/images/create"):
-			imported.Add(1)
-			_, _ = io.WriteString(w, `{}`)
-		case strings.HasSuffix(r.URL.Path, "/images/json"):
-			_, _ = io.WriteString(w, `[]`)
-		case strings.HasSuffix(r.URL.Path, "/containers/create") && created.Add(1) > 1:
-			http.Error(w, `{"message":"enough"}`, http.StatusInternalServerError)
-		default:
-			http.Error(w, `{"message":"no such image"}`, http.StatusNotFound)
-		}
-	}, nil)
-	err := w.openLifeline(t.Context(), []engine.File{{Name: "torture"}})
-	if err == nil || !strings.Contains(err.Error(), "enough") || imported.Load() != 2 {
-		t.Errorf("%v; imported %d times, want 2", err, imported.Load())
 	}
 }
 

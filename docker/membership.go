@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -17,23 +16,27 @@ import (
 // listEvery is the pause after a reading of the lists of members that has not confirmed a change.
 const listEvery = 300 * time.Millisecond
 
-// A seat is the standing of a foreign node in its group.
-type seat struct {
-	// vacatedBy is the ID of the fault that has asked for the node's removal, until its cure is verified.
-	vacatedBy atomic.Pointer[string]
-	// doubted means that a removal was given up, although it may still take effect.
-	doubted atomic.Bool
-	parked  atomic.Bool // the process has ended, and only the cure of that fault may start it
-	listing atomic.Bool // readLists is asking the node
+// membershipFaults is the family that removes a node from its group, and adds it again.
+type membershipFaults struct {
+	inWorld
+	seats perNode[seat]
+	group group
 }
 
-// removalExplains reports whether the end of the process with the number life is put down to a removal.
-// A doubted removal ends the run, so a damaged file or a failing disk prevails over it.
-func (m *member) removalExplains(life int) bool {
-	if m.seat.vacatedBy.Load() != nil {
-		return true
+func (mf *membershipFaults) capability(k nemesis.Kind, _ abilities) Capability {
+	return Capability{Kind: k, OK: true, Reason: "if the target has operations to join and leave, or a compose file has x-torture.members"}
+}
+
+func (mf *membershipFaults) enact(ctx context.Context, f nemesis.Fault, inject bool, e *nemesis.Evidence) error {
+	test := mf.checkReturn
+	if inject {
+		test = mf.checkRemoval
 	}
-	return m.seat.doubted.Load() && m.harmed().present == 0 && !m.diskExcuses(m.w.ctx, life)
+	return mf.w.admin.await(ctx, f, inject, test, e)
+}
+
+func (mf *membershipFaults) observations(context.Context, nemesis.Fault, bool) []observation {
+	return nil // enact collects the evidence
 }
 
 // A group has the one change of a foreign system's members that is in progress.
@@ -47,7 +50,7 @@ type group struct {
 // A change is the removal of one node and its return.
 type change struct {
 	fault    string
-	node     *foreign
+	node     *cluster.ForeignNode
 	removed  bool      // the lists have confirmed the removal
 	kept     bool      // the lists still had the node at the cure
 	renewed  bool      // the node has a new container
@@ -64,138 +67,138 @@ func (g *group) changeOf(fault string) *change {
 }
 
 // stayers returns the members other than the named one.
-func (w *World) stayers(name string) []string {
-	return slices.DeleteFunc(w.system().Group(), func(n string) bool { return n == name })
+func (mf *membershipFaults) stayers(name string) []string {
+	return slices.DeleteFunc(mf.cluster.System().Group(), func(n string) bool { return n == name })
 }
 
 // refuseRemoval returns an error unless the target may be removed now. A schedule file knows no budget,
-// and a node may have failed by itself. The caller must hold w.group.mu.
-func (w *World) refuseRemoval(fault string, target *foreign) error {
-	w.mu.Lock()
-	f, active := w.faults.Find(fault)
-	faults := w.faults.Active
-	w.mu.Unlock()
-	stayers := w.stayers(target.name)
-	halted := nemesis.Fault{Kind: nemesis.Kill, Targets: slices.DeleteFunc(slices.Clone(stayers), w.runs)}
+// and a node may have failed by itself. The caller must hold mf.group.mu.
+func (mf *membershipFaults) refuseRemoval(fault string, target *cluster.ForeignNode) error {
+	mf.w.mu.Lock()
+	f, active := mf.w.faults.Find(fault)
+	faults := mf.w.faults.Active
+	mf.w.mu.Unlock()
+	stayers := mf.stayers(target.Name)
+	halted := nemesis.Fault{Kind: nemesis.Kill, Targets: slices.DeleteFunc(slices.Clone(stayers), mf.cluster.Runs)}
 	others := slices.DeleteFunc(slices.Clone(faults), func(o nemesis.Fault) bool { return o.Kind == nemesis.Membership })
 	able := len(stayers) - nemesis.Unable(stayers, append(others, halted)...)
-	switch c := w.group.change; {
-	case target.node.Members == nil:
-		return unusable(fmt.Sprintf("%s is no member: want one of %v", target.name, stayers))
+	switch c := mf.group.change; {
+	case target.Node.Members == nil:
+		return cluster.Unusable(fmt.Sprintf("%s is no member: want one of %v", target.Name, stayers))
 	case !active || len(f.Targets) != 1:
-		return unsent("the fault is not in force")
+		return cluster.Unsent("the fault is not in force")
 	case c != nil && c.fault != fault:
-		return unsent(fmt.Sprintf("%s has not returned from %s, and one change runs at a time", c.node.name, c.fault))
+		return cluster.Unsent(fmt.Sprintf("%s has not returned from %s, and one change runs at a time", c.node.Name, c.fault))
 	case able <= len(stayers)/2:
-		return unsent(fmt.Sprintf("only %d of the %d other members are in service, which is no quorum", able, len(stayers)))
+		return cluster.Unsent(fmt.Sprintf("only %d of the %d other members are in service, which is no quorum", able, len(stayers)))
 	}
 	return nil
 }
 
 // removeMember makes one attempt to remove the target, at the node at.
-func (w *World) removeMember(ctx context.Context, fault string, at, target *foreign) error {
-	w.group.mu.Lock()
-	defer w.group.mu.Unlock()
-	if err := w.refuseRemoval(fault, target); err != nil {
+func (mf *membershipFaults) removeMember(ctx context.Context, fault string, at, target *cluster.ForeignNode) error {
+	mf.group.mu.Lock()
+	defer mf.group.mu.Unlock()
+	if err := mf.refuseRemoval(fault, target); err != nil {
 		return err
 	}
 	// A list that lacks the target from the start would confirm any removal.
-	switch listed, err := at.lists(ctx, target); {
-	case errors.As(err, new(unusable)):
+	switch listed, err := mf.lists(ctx, at, target); {
+	case errors.As(err, new(cluster.Unusable)):
 		return err
 	case err != nil:
-		return unsent(err.Error())
+		return cluster.Unsent(err.Error())
 	case !listed:
-		return unsent(fmt.Sprintf("the list at %s has none of the names %v", at.name, target.ownNames()))
+		return cluster.Unsent(fmt.Sprintf("the list at %s has none of the names %v", at.Name, mf.ownNames(target)))
 	}
-	first := w.group.change == nil
+	first := mf.group.change == nil
 	if first {
-		w.group.change = &change{fault: fault, node: target}
-		target.seat.vacatedBy.Store(&fault)
+		mf.group.change = &change{fault: fault, node: target}
+		mf.seats[target.Name].vacatedBy.Store(&fault)
 	}
-	err := at.request(ctx, fault, system.RemoveMember, target.node.Members.Remove, target)
-	if first && ineffective(err) && !target.seat.parked.Load() {
-		w.group.change = nil
-		target.seat.vacatedBy.Store(nil)
+	err := mf.w.admin.request(ctx, at, fault, system.RemoveMember, target.Node.Members.Remove, target)
+	if first && cluster.Ineffective(err) && !mf.seats[target.Name].parked.Load() {
+		mf.group.change = nil
+		mf.seats[target.Name].vacatedBy.Store(nil)
 	}
 	return err
 }
 
 // checkRemoval tests whether the lists confirm the removal of the victim of f. final means that it is
 // useless to test again.
-func (w *World) checkRemoval(ctx context.Context, f nemesis.Fault, _ bool, giveUp time.Time) (check nemesis.Check, final bool) {
-	victim := w.foreigner(f.Targets[0])
-	check = nemesis.Check{Node: victim.name, Want: "no member"}
-	w.group.mu.Lock()
-	c := w.group.changeOf(f.ID)
+func (mf *membershipFaults) checkRemoval(ctx context.Context, f nemesis.Fault, _ bool, giveUp time.Time) (check nemesis.Check, final bool) {
+	victim := mf.cluster.Foreigner(f.Targets[0])
+	check = nemesis.Check{Node: victim.Name, Want: "no member"}
+	mf.group.mu.Lock()
+	c := mf.group.changeOf(f.ID)
 	if c != nil {
-		v := w.readLists(ctx, victim)
+		v := mf.readLists(ctx, victim)
 		check.Got, check.OK = v.text, v.absent && c.node == victim
 		c.removed = c.removed || check.OK
 	}
-	w.group.mu.Unlock()
-	tried := w.admin.count(f.ID, system.RemoveMember, nil)
+	mf.group.mu.Unlock()
+	tried := mf.w.admin.count(f.ID, system.RemoveMember, nil)
 	if check.OK {
-		victim.seat.doubted.Store(false)
+		mf.seats[victim.Name].doubted.Store(false)
 		return check, true
 	}
 	if !tried.accepted {
 		check.Got = tried.failure()
 	}
-	return check, tried.hopeless(giveUp) || c != nil && w.rest(ctx, listEvery) != nil
+	return check, tried.hopeless(giveUp) || c != nil && mf.cluster.Rest(ctx, listEvery) != nil
 }
 
 // resolve finds out whether an unconfirmed removal has happened. It returns an error as long as that
-// is unknown. The caller must hold w.group.mu.
-func (w *World) resolve(ctx context.Context, c *change) error {
+// is unknown. The caller must hold mf.group.mu.
+func (mf *membershipFaults) resolve(ctx context.Context, c *change) error {
 	if c.removed || c.kept {
 		return nil
 	}
-	if w.lingers(ctx, c.fault) {
-		return unsent("the command " + system.RemoveMember + " still runs")
+	if mf.cluster.Commands.Lingers(ctx, c.fault) {
+		return cluster.Unsent("the command " + system.RemoveMember + " still runs")
 	}
-	switch v := w.readLists(ctx, c.node); {
+	switch v := mf.readLists(ctx, c.node); {
 	case v.absent:
 		c.removed = true
-		c.node.seat.doubted.Store(false)
+		mf.seats[c.node.Name].doubted.Store(false)
 	case v.present:
 		c.kept, c.admitted = true, time.Now()
 	default:
-		return unsent("the outcome of the removal is unknown: " + v.text)
+		return cluster.Unsent("the outcome of the removal is unknown: " + v.text)
 	}
 	return nil
 }
 
 // addMember makes one attempt to add the target again, at the node at.
-func (w *World) addMember(ctx context.Context, fault string, at, target *foreign) error {
-	w.group.mu.Lock()
-	defer w.group.mu.Unlock()
-	c := w.group.changeOf(fault)
+func (mf *membershipFaults) addMember(ctx context.Context, fault string, at, target *cluster.ForeignNode) error {
+	mf.group.mu.Lock()
+	defer mf.group.mu.Unlock()
+	c := mf.group.changeOf(fault)
 	if c == nil || c.node != target {
-		return unsent(target.name + " was not removed")
+		return cluster.Unsent(target.Name + " was not removed")
 	}
-	if err := w.resolve(ctx, c); err != nil {
+	if err := mf.resolve(ctx, c); err != nil {
 		return err
 	}
 	if c.kept || c.listed {
-		return unsent(target.name + " is a member")
+		return cluster.Unsent(target.Name + " is a member")
 	}
-	members := target.node.Members
+	members := target.Node.Members
 	if members.Rejoin != nil && !c.renewed {
-		if err := target.withContainer(ctx, func() error { return target.renew(ctx) }); err != nil {
+		if err := target.WithContainer(ctx, func() error { return mf.renew(ctx, target) }); err != nil {
 			if ctx.Err() == nil {
-				w.fail(err)
+				mf.cluster.Fail(err)
 			}
-			return unsent(err.Error())
+			return cluster.Unsent(err.Error())
 		}
 		c.renewed = true
 	}
 	if members.Add.At == system.AtTarget {
-		if err := target.unpark(ctx); err != nil {
-			return unsent(err.Error())
+		if err := mf.unpark(ctx, target); err != nil {
+			return cluster.Unsent(err.Error())
 		}
 	}
-	err := at.request(ctx, fault, system.AddMember, members.Add, target)
+	err := mf.w.admin.request(ctx, at, fault, system.AddMember, members.Add, target)
 	if err == nil && c.admitted.IsZero() {
 		c.admitted = time.Now()
 	}
@@ -204,44 +207,44 @@ func (w *World) addMember(ctx context.Context, fault string, at, target *foreign
 
 // checkReturn brings the victim of f back as far as the lists allow, and tests whether it is a member
 // that answers. final means that it is useless to test again.
-func (w *World) checkReturn(ctx context.Context, f nemesis.Fault, _ bool, giveUp time.Time) (check nemesis.Check, final bool) {
+func (mf *membershipFaults) checkReturn(ctx context.Context, f nemesis.Fault, _ bool, giveUp time.Time) (check nemesis.Check, final bool) {
 	check = nemesis.Check{Node: f.Targets[0], Want: "member"}
-	w.group.mu.Lock()
-	c := w.group.changeOf(f.ID)
+	mf.group.mu.Lock()
+	c := mf.group.changeOf(f.ID)
 	if c == nil {
-		w.group.mu.Unlock()
+		mf.group.mu.Unlock()
 		check.Got, check.OK = "member: it was never removed", true
 		return check, true
 	}
-	check.Got, check.OK = w.advanceReturn(ctx, c)
-	tried := w.admin.count(f.ID, system.AddMember, nil)
+	check.Got, check.OK = mf.advanceReturn(ctx, c)
+	tried := mf.w.admin.count(f.ID, system.AddMember, nil)
 	if final = tried.hopeless(giveUp); !c.admitted.IsZero() {
-		final = time.Since(c.admitted) > recoveryLimit(c.node.node.BootTime()) && time.Now().After(giveUp)
+		final = time.Since(c.admitted) > recoveryLimit(c.node.Node.BootTime()) && time.Now().After(giveUp)
 	}
 	if check.OK {
-		w.endChange(c)
+		mf.endChange(c)
 	}
-	w.group.mu.Unlock()
-	if faults, _, _ := w.snapshot(); final && !check.OK && len(faults) == len(w.cfg.Far) {
-		w.setFailed(c.node.name, true) // no other fault is in the way
+	mf.group.mu.Unlock()
+	if faults, _, _ := mf.w.snapshot(); final && !check.OK && len(faults) == len(mf.cluster.Config.Far) {
+		mf.cluster.Roster.SetFailed(c.node.Name, true) // no other fault is in the way
 	}
-	return check, check.OK || final || w.rest(ctx, listEvery) != nil
+	return check, check.OK || final || mf.cluster.Rest(ctx, listEvery) != nil
 }
 
 // advanceReturn starts the node of c once it is admitted. It returns the state of the return, and whether
-// it is complete. The caller must hold w.group.mu.
-func (w *World) advanceReturn(ctx context.Context, c *change) (state string, done bool) {
+// it is complete. The caller must hold mf.group.mu.
+func (mf *membershipFaults) advanceReturn(ctx context.Context, c *change) (state string, done bool) {
 	m := c.node
-	if err := w.resolve(ctx, c); err != nil {
+	if err := mf.resolve(ctx, c); err != nil {
 		return err.Error(), false
 	}
 	state = "the lists have it"
-	if tried := w.admin.count(c.fault, system.AddMember, nil); !c.kept && !c.listed {
+	if tried := mf.w.admin.count(c.fault, system.AddMember, nil); !c.kept && !c.listed {
 		if !tried.effective && c.admitted.IsZero() {
 			return tried.failure(), false
 		}
 		// An attempt that failed may have had its effect. A list may lack a node until it has started.
-		v := w.readLists(ctx, m)
+		v := mf.readLists(ctx, m)
 		if state, c.listed = v.text, v.present; c.listed && c.admitted.IsZero() {
 			c.admitted = time.Now()
 		}
@@ -249,64 +252,44 @@ func (w *World) advanceReturn(ctx context.Context, c *change) (state string, don
 			return tried.failure(), false
 		}
 	}
-	err := m.unpark(ctx)
+	err := mf.unpark(ctx, m)
 	if err == nil {
-		err = m.serves(ctx, c.renewed)
+		err = mf.serves(ctx, m, c.renewed)
 	}
 	switch {
 	case err != nil:
 		return fmt.Sprintf("%s, but it does not serve: %v", state, err), false
-	case w.lingers(ctx, c.fault):
+	case mf.cluster.Commands.Lingers(ctx, c.fault):
 		return "the command " + system.AddMember + " still runs", false
 	}
 	return state, c.kept || c.listed
 }
 
-// endChange makes the node of c an ordinary member. The caller must hold w.group.mu.
-func (w *World) endChange(c *change) {
+// endChange makes the node of c an ordinary member. The caller must hold mf.group.mu.
+func (mf *membershipFaults) endChange(c *change) {
 	m := c.node
-	if c.kept && !m.seat.doubted.Swap(true) {
-		w.working.Go(func() { w.watchDoubted(m, c.fault) })
+	if c.kept && !mf.seats[m.Name].doubted.Swap(true) {
+		mf.cluster.Working.Go(func() { mf.watchDoubted(m, c.fault) })
 	}
-	w.group.change = nil
-	m.seat.vacatedBy.Store(nil)
-	m.recovered()
-	if !c.kept && m.seat.parked.Swap(false) { // it has ended since its last answer
-		w.working.Go(m.restart)
+	mf.group.change = nil
+	mf.seats[m.Name].vacatedBy.Store(nil)
+	mf.w.recovery.recovered(m.Member)
+	if !c.kept && mf.seats[m.Name].parked.Swap(false) { // it has ended since its last answer
+		mf.cluster.Working.Go(func() { mf.w.restart(m.Member) })
 	}
 }
 
 // watchDoubted ends the run if a removal takes effect after its cure. No fault would add the node
 // again, and the checkers would blame the system for its silence.
-func (w *World) watchDoubted(m *foreign, fault string) {
-	for w.rest(w.ctx, watchEvery) == nil && m.seat.doubted.Load() {
-		w.group.mu.Lock()
-		gone := w.group.change == nil && (m.seat.parked.Load() || w.readLists(w.ctx, m).absent)
-		w.group.mu.Unlock()
+func (mf *membershipFaults) watchDoubted(m *cluster.ForeignNode, fault string) {
+	for mf.cluster.Rest(mf.cluster.Ctx, cluster.WatchEvery) == nil && mf.seats[m.Name].doubted.Load() {
+		mf.group.mu.Lock()
+		gone := mf.group.change == nil && (mf.seats[m.Name].parked.Load() || mf.readLists(mf.cluster.Ctx, m).absent)
+		mf.group.mu.Unlock()
 		if gone {
-			w.fail(m.errorf("it left the group after the cure of %s, whose removal the list had not confirmed. "+
+			mf.cluster.Fail(m.Errorf("it left the group after the cure of %s, whose removal the list had not confirmed. "+
 				"Make the command remove wait for its effect, or raise --timeout", fault))
 			return
 		}
 	}
-}
-
-// absence returns the ID of the membership fault because of which the named node has no process. It
-// hides the effect of f there, unless f acts on links.
-func (w *World) absence(f nemesis.Fault, node string) []string {
-	if m := w.byName[node]; m != nil && !linked(f.Kind) && m.seat.parked.Load() {
-		if fault := m.seat.vacatedBy.Load(); fault != nil {
-			return []string{*fault}
-		}
-	}
-	return nil
-}
-
-// refuseFinal returns the error of a final operation at a node whose return has failed, or "". The
-// checkers would take the old data of such a node for that of a member.
-func (m *member) refuseFinal(op histories.Op) string {
-	if op.Final && m.seat.vacatedBy.Load() != nil {
-		return histories.NotReceived + ": the node has not returned to its group"
-	}
-	return ""
 }

@@ -6,18 +6,20 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/docker/internal/cluster"
 )
 
 // listCommand is the name of Members.List in messages.
 const listCommand = "members.list"
 
 // ownNames returns the names and addresses of the node that no other node has.
-func (m *foreign) ownNames() []string {
-	names := slices.DeleteFunc(m.node.Names(), func(name string) bool {
-		return slices.ContainsFunc(m.w.foreigners(), func(o *foreign) bool { return o != m && slices.Contains(o.node.Names(), name) })
+func (mf *membershipFaults) ownNames(m *cluster.ForeignNode) []string {
+	names := slices.DeleteFunc(m.Node.Names(), func(name string) bool {
+		return slices.ContainsFunc(mf.cluster.Foreigners(), func(o *cluster.ForeignNode) bool { return o != m && slices.Contains(o.Node.Names(), name) })
 	})
-	for _, n := range m.nics {
-		names = append(names, n.ip)
+	for _, n := range m.NICs {
+		names = append(names, n.IP)
 	}
 	return names
 }
@@ -31,18 +33,18 @@ func mentions(text string, names []string) bool {
 }
 
 // lists reports whether the node's list of members has the target.
-func (m *foreign) lists(ctx context.Context, target *foreign) (bool, error) {
-	if m.node.Members == nil {
-		return false, unsent(m.name + " is no member")
+func (mf *membershipFaults) lists(ctx context.Context, m *cluster.ForeignNode, target *cluster.ForeignNode) (bool, error) {
+	if m.Node.Members == nil {
+		return false, cluster.Unsent(m.Name + " is no member")
 	}
-	output, err := m.perform(ctx, listCommand, m.node.Members.List, target.name, listCommand+" "+m.name)
+	output, err := m.Perform(ctx, listCommand, m.Node.Members.List, target.Name, listCommand+" "+m.Name)
 	switch {
 	case err != nil:
-		return false, fmt.Errorf("%s at %s: %w", listCommand, m.name, err)
-	case !mentions(output, m.ownNames()): // such a list would confirm any removal
-		return false, fmt.Errorf("%s at %s prints none of that node's own names %v, but %q", listCommand, m.name, m.ownNames(), ending(output))
+		return false, fmt.Errorf("%s at %s: %w", listCommand, m.Name, err)
+	case !mentions(output, mf.ownNames(m)): // such a list would confirm any removal
+		return false, fmt.Errorf("%s at %s prints none of that node's own names %v, but %q", listCommand, m.Name, mf.ownNames(m), cluster.OutputTail(output))
 	}
-	return mentions(output, target.ownNames()), nil
+	return mentions(output, mf.ownNames(target)), nil
 }
 
 // A view is the result of reading the lists of members. Without a majority, the node is neither
@@ -54,23 +56,23 @@ type view struct {
 
 // readLists asks the other members whether the target is a member, until a majority of them agrees.
 // A single list may be stale, and a node's data must not be erased on the strength of it.
-func (w *World) readLists(ctx context.Context, target *foreign) view {
+func (mf *membershipFaults) readLists(ctx context.Context, target *cluster.ForeignNode) view {
 	type answer struct {
 		node   string
 		listed bool
 		err    error
 	}
-	stayers := w.stayers(target.name)
+	stayers := mf.stayers(target.Name)
 	answers := make(chan answer, len(stayers))
 	for _, name := range stayers {
-		m := w.foreigner(name)
-		if m.seat.listing.Swap(true) {
+		m := mf.cluster.Foreigner(name)
+		if mf.seats[m.Name].listing.Swap(true) {
 			answers <- answer{err: fmt.Errorf("%s at %s has not ended", listCommand, name)}
 			continue
 		}
-		w.working.Go(func() { // with w.ctx, since it may outlast this call
-			listed, err := m.lists(w.ctx, target)
-			m.seat.listing.Store(false)
+		mf.cluster.Working.Go(func() { // with w.Ctx, since it may outlast this call
+			listed, err := mf.lists(mf.cluster.Ctx, m, target)
+			mf.seats[m.Name].listing.Store(false)
 			answers <- answer{name, listed, err}
 		})
 	}

@@ -6,16 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/docker/docker/api/types/container"
+
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
 )
 
-// renewable reports whether the node gets a new container after each removal from its group.
-func (m *member) renewable() bool {
-	n, _ := m.w.system().Node(m.name)
-	return n.Members != nil && n.Members.Rejoin != nil
+// equip lets the agent of a renewable node erase the files of any user.
+func (mf *membershipFaults) equip(m *cluster.ForeignNode, host *container.HostConfig) {
+	if m.Renewable() {
+		host.CapAdd = append(host.CapAdd, "DAC_OVERRIDE", "FOWNER")
+	}
 }
 
 // rejoining returns n with the settings with which it rejoins its group.
@@ -32,52 +36,52 @@ func rejoining(n system.Node) system.Node {
 }
 
 // renew ends the process of a removed node, erases its data, and replaces its container, since the
-// engine cannot change a container's variables. The node stays down until unpark. The caller holds
-// m.containerLock.
-func (m *foreign) renew(ctx context.Context) error {
-	m.seat.parked.Store(true)
-	if s := m.now(); s == running || s == paused {
-		if err := m.kill(ctx, histories.CrashRemoved); err != nil {
+// engine cannot change a container's variables. The node stays down until unpark. The caller runs within
+// m.WithContainer.
+func (mf *membershipFaults) renew(ctx context.Context, m *cluster.ForeignNode) error {
+	mf.seats[m.Name].parked.Store(true)
+	if s := m.State(); s == cluster.Running || s == cluster.Paused {
+		if err := m.Kill(ctx, histories.CrashRemoved); err != nil {
 			return err
 		}
 	}
-	if err := retry(ctx, func() error { return engine.RemoveContainer(ctx, m.w.cli, m.nodeID) }); err != nil {
-		return m.errorf("remove the container: %w", err)
+	if err := cluster.Retry(ctx, func() error { return engine.RemoveContainer(ctx, mf.cluster.Engine, m.NodeID) }); err != nil {
+		return m.Errorf("remove the container: %w", err)
 	}
-	if len(m.node.Data) > 0 {
-		if _, err := m.link.control(ctx, control.Request{Erase: disksDir}); err != nil {
-			return m.errorf("erase the data directories: %w", err)
+	if len(m.Node.Data) > 0 {
+		if _, err := m.Link.Control(ctx, control.Request{Erase: cluster.DisksDir}); err != nil {
+			return m.Errorf("erase the data directories: %w", err)
 		}
-		m.noteErasure()
+		mf.w.corrupt.noteErasure(m.Member)
 	}
-	n, err := m.w.inherit(ctx, m.node)
+	n, err := mf.cluster.Companions.Inherit(ctx, m.Node)
 	if err != nil {
-		return m.errorf("%w", err)
+		return m.Errorf("%w", err)
 	}
-	return m.create(ctx, rejoining(n))
+	return m.Create(ctx, rejoining(n))
 }
 
 // unpark starts the process of a node that is out of its group, if it has none.
-func (m *foreign) unpark(ctx context.Context) error {
-	if !m.seat.parked.Swap(false) && m.now() != down {
+func (mf *membershipFaults) unpark(ctx context.Context, m *cluster.ForeignNode) error {
+	if !mf.seats[m.Name].parked.Swap(false) && m.State() != cluster.Down {
 		return nil
 	}
-	return m.settle(ctx)
+	return mf.w.settle(ctx, m.Member)
 }
 
 // serves returns an error unless a node that returns to its group answers. A renewed node must also be
 // ready, as after a first start, and its writes so far then survive a power loss.
-func (m *foreign) serves(ctx context.Context, renewed bool) error {
-	if m.now() != running {
+func (mf *membershipFaults) serves(ctx context.Context, m *cluster.ForeignNode, renewed bool) error {
+	if m.State() != cluster.Running {
 		return errors.New("its process has ended")
 	}
-	if err := m.alive(ctx, callTimeout); err != nil || !renewed {
+	if err := m.Alive(ctx, cluster.CallTimeout); err != nil || !renewed {
 		return err
 	}
-	if p := m.node.Ready; p != nil {
-		if err := m.ask(ctx, *p, callTimeout); err != nil {
+	if p := m.Node.Ready; p != nil {
+		if err := m.Ask(ctx, *p, cluster.CallTimeout); err != nil {
 			return err
 		}
 	}
-	return m.syncDisks(ctx)
+	return mf.w.power.syncDisks(ctx, m)
 }

@@ -13,10 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/logmark"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
@@ -163,12 +165,12 @@ func foreignRemovals(d *driver) {
 	d.hurried("", func() { d.expectText(d.administered(second, true, "n1", false), "one change runs at a time") })
 	d.administered(second, false, "n1", true)
 	d.hurried(Uncured, func() { d.administered(f, false, "n1", false) })
-	if d.w.byName["n3"].refuseFinal(histories.Op{Final: true}) == "" {
+	if d.w.membership.refuseFinal(d.w.cluster.ByName["n3"], histories.Op{Final: true}) == "" {
 		d.t.Error("a node that has not returned gets final operations")
 	}
 	d.administered(f, false, "n1", true)
-	if m := d.w.byName["n3"]; m.currentLife() != 1 || m.refuseFinal(histories.Op{Final: true}) != "" {
-		d.t.Errorf("n3 has the life %d, or gets no final operations", m.currentLife())
+	if m := d.w.cluster.ByName["n3"]; m.Life() != 1 || d.w.membership.refuseFinal(m, histories.Op{Final: true}) != "" {
+		d.t.Errorf("n3 has the life %d, or gets no final operations", m.Life())
 	}
 
 	pause := nemesis.Fault{ID: "pause", Kind: nemesis.Pause, Targets: []string{"n2"}}
@@ -203,11 +205,11 @@ func foreignMaintenance(d *driver) {
 // A node is erased if its removal was confirmed, and only then.
 func foreignRejoin(d *driver) {
 	ctx := d.t.Context()
-	state := func(node string) string {
-		id := d.w.byName[node].nodeID
-		_, old := d.w.cli.ContainerStatPath(ctx, id, "/data/old")
-		_, given := d.w.cli.ContainerStatPath(ctx, id, "/data/given")
-		c, err := engine.InspectContainer(ctx, d.w.cli, id)
+	describe := func(node string) string {
+		id := d.w.cluster.ByName[node].NodeID
+		_, old := d.w.cluster.Engine.ContainerStatPath(ctx, id, "/data/old")
+		_, given := d.w.cluster.Engine.ContainerStatPath(ctx, id, "/data/given")
+		c, err := engine.InspectContainer(ctx, d.w.cluster.Engine, id)
 		if err != nil {
 			d.t.Fatal(err)
 		}
@@ -215,26 +217,24 @@ func foreignRejoin(d *driver) {
 		return fmt.Sprintf("%s %v, old file: %v, given file: %v", c.State.Status, env, old == nil, given == nil)
 	}
 	for _, node := range []string{"n2", "n3"} {
-		if err := d.w.copyFiles(ctx, d.w.byName[node].nodeID, []system.File{{Path: "/data/old"}}); err != nil {
+		if err := d.w.cluster.Storage.CopyFiles(ctx, d.w.cluster.ByName[node].NodeID, []system.File{{Path: "/data/old"}}); err != nil {
 			d.t.Fatal(err)
 		}
 	}
 	f := removal("confirmed", "n3")
 	d.administered(f, true, "n1", true)
-	if err := d.w.cli.ContainerKill(ctx, d.w.byName["n3"].nodeID, "SIGTERM"); err != nil { // as if it had noticed its removal
+	if err := d.w.cluster.Engine.ContainerKill(ctx, d.w.cluster.ByName["n3"].NodeID, "SIGTERM"); err != nil { // as if it had noticed its removal
 		d.t.Fatal(err)
 	}
 	d.expectText(string(d.record(0, "n3", histories.CrashRecord).Value), histories.CrashRemoved)
-	n3 := d.w.byName["n3"]
-	n3.mu.Lock()
-	n3.harm.present = 1 // as after a corruption
-	n3.mu.Unlock()
+	n3 := d.w.cluster.ByName["n3"]
+	d.w.corrupt.withHarm(n3, func(h *harm, _ *cluster.State) { h.present = 1 }) // as after a corruption
 	d.administered(f, false, "n1", true)
-	if d.record(0, "n3", corruption.ErasureRecord); n3.harmed().present != 0 {
+	if d.record(0, "n3", corruption.ErasureRecord); d.w.corrupt.harmed(n3).present != 0 {
 		d.t.Error("an erased node counts as damaged")
 	}
-	d.expectText(state("n3"), "running [STATE=existing], old file: false, given file: true")
-	log, _ := os.ReadFile(store.Dir(d.w.cfg.Dir).NodePath("n3", store.NodeLogName))
+	d.expectText(describe("n3"), "running [STATE=existing], old file: false, given file: true")
+	log, _ := os.ReadFile(store.Dir(d.w.cluster.Config.Dir).NodePath("n3", store.NodeLogName))
 	if strings.Count(string(log), "listening") != 2 || strings.Count(string(log), logmark.OutOfGroup) != 1 {
 		d.t.Errorf("want an excuse for the second start alone:\n%s", log)
 	}
@@ -242,29 +242,32 @@ func foreignRejoin(d *driver) {
 	f = removal("unconfirmed", "n2")
 	d.hurried("", func() { d.administered(f, true, "n1", false) })
 	d.administered(f, false, "n1", true)
-	d.expectText(state("n2"), "running [STATE=new], old file: true, given file: true")
+	d.expectText(describe("n2"), "running [STATE=new], old file: true, given file: true")
 
 	// The removal takes effect after its cure.
 	late := system.Command{Exec: []string{"/vault", "leave", "n2"}}
-	for giveUp := time.Now().Add(40 * time.Second); d.w.failure() == nil && time.Now().Before(giveUp); time.Sleep(time.Second) {
-		_, _ = d.w.foreigner("n1").perform(ctx, "late", late, "n2", "late") // it is repeated
+	for giveUp := time.Now().Add(40 * time.Second); d.w.cluster.Failure() == nil && time.Now().Before(giveUp); time.Sleep(time.Second) {
+		_, _ = d.w.cluster.Foreigner("n1").Perform(ctx, "late", late, "n2", "late") // it is repeated
 	}
-	d.expectText(fmt.Sprint(d.w.failure()), "it left the group after the cure of unconfirmed")
+	d.expectText(fmt.Sprint(d.w.cluster.Failure()), "it left the group after the cure of unconfirmed")
 }
 
 func TestOtherFaultsExplainAnExitAfterADoubtedRemoval(t *testing.T) {
 	for name, c := range map[string]struct {
-		strike func(*member)
+		strike func(*World)
 		want   string
 	}{
-		"none":    {func(*member) {}, histories.CrashRemoved},
-		"disk":    {func(m *member) { m.trouble.spoiled = 1 }, "exit 1"},
-		"corrupt": {func(m *member) { m.harm.present = 1 }, "exit 1"},
+		"none":    {func(*World) {}, histories.CrashRemoved},
+		"disk":    {func(w *World) { w.disk.troubles["n1"].spoiled = 1 }, diskfault.Exit},
+		"corrupt": {func(w *World) { w.corrupt.harms["n1"].present = 1 }, "exit 1"},
 	} {
-		m := &foreign{member: &member{w: &World{}}}
-		m.seat.doubted.Store(true)
-		c.strike(m.member)
-		if got, parked := m.crashKind(1, 1, ""), m.seat.parked.Load(); got != c.want || parked != (got == histories.CrashRemoved) {
+		s := system.System{Nodes: []system.Node{{Name: "n1"}}}
+		w := fakeWorldOf(t, Config{Nodes: []string{"n1"}, Foreign: &Foreign{System: s}}, nil, nil)
+		m := w.cluster.ByName["n1"]
+		w.membership.seats["n1"].doubted.Store(true)
+		c.strike(w)
+		got := supervisor{w}.ExplainExit(t.Context(), m, cluster.Exit{Life: 1, Code: 1, Kind: "exit 1"})
+		if parked := w.membership.parked(m); got != c.want || parked != (got == histories.CrashRemoved) {
 			t.Errorf("%s: the crash is %q, parked: %t; want %q", name, got, parked, c.want)
 		}
 	}
@@ -274,18 +277,18 @@ func TestOtherFaultsExplainAnExitAfterADoubtedRemoval(t *testing.T) {
 // starting command, the engine would not answer the request to unpause the node.
 func pausesBetweenCommands(d *driver) {
 	ctx, stop := context.WithCancel(d.t.Context())
-	m := d.w.foreigner("n1")
+	m := d.w.cluster.Foreigner("n1")
 	var commands sync.WaitGroup
 	defer commands.Wait()
 	defer stop()
 	commands.Go(func() {
-		for d.w.rest(ctx, time.Millisecond) == nil {
-			_ = m.askLeader(ctx)
+		for d.w.cluster.Rest(ctx, time.Millisecond) == nil {
+			_ = m.AskLeader(ctx)
 		}
 	})
 	for range 10 {
 		time.Sleep(30 * time.Millisecond)
-		if err := m.withContainer(ctx, func() error { return errors.Join(m.pause(ctx), m.unpause(ctx)) }); err != nil {
+		if err := m.WithContainer(ctx, func() error { return errors.Join(m.Pause(ctx), m.Unpause(ctx)) }); err != nil {
 			d.t.Fatal(err)
 		}
 	}

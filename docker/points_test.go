@@ -40,7 +40,7 @@ func (d *driver) strike(f nemesis.Fault) (e nemesis.Evidence, acknowledged []int
 // foreignPoints crashes a store that syncs each write before it answers.
 func foreignPoints(d *driver) {
 	t := d.t
-	f := crashAt(nemesis.Power, nemesis.Trigger{Call: "sync", File: "log", Side: "before"}, d.w.cfg.Nodes...)
+	f := crashAt(nemesis.Power, nemesis.Trigger{Call: "sync", File: "log", Side: "before"}, d.w.cluster.Config.Nodes...)
 	e, acknowledged := d.strike(f)
 	if p := e.Point; p.Node == "" || p.Path != "log" || p.String() != "just before a sync of log" || *e.Lost == 0 {
 		t.Errorf("want that the write before the sync is lost: %s", histories.Encode(e))
@@ -68,8 +68,8 @@ func foreignPoints(d *driver) {
 	d.sabotaged(f)
 
 	// The run ends while calls are held.
-	for _, m := range d.w.members {
-		if _, err := m.askGate(t.Context(), volatile.GateRequest{Freeze: true}); err != nil {
+	for _, m := range d.w.cluster.Members {
+		if _, err := m.AskGate(t.Context(), volatile.GateRequest{Freeze: true}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -254,62 +252,5 @@ func TestAnswerTimeout(t *testing.T) {
 		if got, want := y.answerTimeout(), agent.Backlog(rate); got < want {
 			t.Errorf("at %d bytes/s the timeout is %v, but a probe may take %v", rate, got, want)
 		}
-	}
-}
-
-func TestComplete(t *testing.T) {
-	for _, c := range []struct {
-		answer string
-		want   histories.Op
-		after  uint64
-		err    string
-	}{
-		{`{"type":"ok","value":[1],"lamport":7}`, histories.Op{Type: histories.OK, Value: json.RawMessage("[1]")}, 7, ""},
-		{`{"type":"ok","value":1,"dot":"a"}`, histories.Op{Type: histories.OK, Value: json.RawMessage("1"), Ext: map[string]json.RawMessage{"dot": json.RawMessage(`"a"`)}}, 0, ""},
-		{`{"type":"fail","error":"mismatch","lamport":9}`, histories.Op{Type: histories.Fail, Value: json.RawMessage("5"), Error: "mismatch"}, 9, ""},
-		{`{"type":"ok","value":{"b":1.0,"a":"\u003c"}}`, histories.Op{Type: histories.OK, Value: json.RawMessage(`{"a":"<","b":1}`)}, 0, ""},
-		{`{"type":"ok","value":{"a":1,"a":2}}`, histories.Op{}, 0, `value: member "a" appears twice`},
-		{`{"type":"maybe"}`, histories.Op{}, 0, "neither ok nor fail"},
-		{`{"type":"ok","lamport":"x"}`, histories.Op{}, 0, "field lamport"},
-		{`<html>`, histories.Op{}, 0, "answer"},
-	} {
-		op := histories.Op{Value: json.RawMessage("5")}
-		after, err := complete(&op, []byte(c.answer))
-		switch {
-		case c.err != "":
-			if err == nil || !strings.Contains(err.Error(), c.err) {
-				t.Errorf("%s: error %v, want %q", c.answer, err, c.err)
-			}
-		case err != nil || after != c.after || !reflect.DeepEqual(op, c.want):
-			t.Errorf("%s: %+v %d %v, want %+v %d", c.answer, op, after, err, c.want, c.after)
-		}
-	}
-}
-
-func TestStamps(t *testing.T) {
-	clock := &wire.Clock{}
-	o := newOutbox(clock, func() histories.Time { return 1 })
-	first := clock.Stamp()
-	far := first + 1<<40 // a node whose clock is ahead
-	o.put(histories.Op{F: "a"}, far)
-	o.put(histories.Op{F: "b"}, 0)
-	a, _ := o.take()
-	b, _ := o.take()
-	if !(first < far && far < a.Lamport && a.Lamport < b.Lamport) || a.F != "a" || a.Time != 1 {
-		t.Errorf("Lamport times %d, %d, %d, %d: not in the order of the events", first, far, a.Lamport, b.Lamport)
-	}
-	if op, ok := o.take(); ok {
-		t.Errorf("take returns %+v from an empty outbox", op)
-	}
-	w := &World{clock: clock}
-	op := histories.Op{Lamport: 5}
-	if w.Stamp(&op); op.Lamport != 5 {
-		t.Errorf("Stamp changed an existing Lamport time to %d", op.Lamport)
-	}
-}
-
-func TestName(t *testing.T) {
-	if got := containerName(Config{RunID: "2024-05-01T10:20 raft/x"}, "n1"); got != "torture-2024-05-01T10-20-raft-x-n1" {
-		t.Errorf("name %q", got)
 	}
 }

@@ -3,16 +3,32 @@ package docker
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
-)
 
-// recovery is how long a node may take to answer again after a cure. Tests change it.
-var recovery = 10 * time.Second
+	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/nemesis"
+)
 
 // recoveryLimit returns the time after which a node has failed if it should answer within d.
 func recoveryLimit(d time.Duration) time.Duration { return d * 3 / 2 }
 
-// awaitRecovery waits until the node answers after a cure. It returns early if another fault halts
+// recoveries waits for nodes to answer after cures.
+type recoveries struct {
+	inWorld
+	mu    sync.Mutex
+	since perNode[time.Time] // when a cure began to wait for the node; zero: none waits
+}
+
+// awaitCured waits for a victim of the cured fault f, unless another fault keeps it from running.
+func (rc *recoveries) awaitCured(ctx context.Context, m *cluster.Member, f nemesis.Fault) {
+	if m.State() == cluster.Running {
+		rc.await(ctx, m, f.Targets...)
+		m.Guest.RefreshRole(ctx) // the next fault may be drawn at once
+	}
+}
+
+// await waits until the node answers after a cure. It returns early if another fault halts
 // the node. The evidence shows whether the node answers.
 //
 // The wait has one limit for all attempts to cure: one and a half times the time that the guest may
@@ -20,83 +36,73 @@ func recoveryLimit(d time.Duration) time.Duration { return d * 3 / 2 }
 //
 // victims are all nodes of the cure. If one of them has ended for good, the cure cannot succeed, and
 // the node may wait for that peer for ever. It then gets only twice the time of its first start.
-func (m *member) awaitRecovery(ctx context.Context, victims ...string) {
-	m.mu.Lock()
-	if m.awaited.IsZero() {
-		m.awaited = time.Now()
+func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...string) {
+	rc.mu.Lock()
+	since := rc.since[m.Name]
+	if since.IsZero() {
+		*since = time.Now()
 	}
-	giveUp := m.awaited.Add(recoveryLimit(m.guest.traits().recovery))
-	giveUpAlone := m.awaited.Add(max(recovery, 2*m.firstBoot))
-	m.mu.Unlock()
+	giveUp := since.Add(recoveryLimit(m.Guest.Traits().Recovery))
+	giveUpAlone := since.Add(max(cluster.DefaultRecovery, 2*m.FirstBoot))
+	rc.mu.Unlock()
 
-	limited, cancel := context.WithTimeout(ctx, max(time.Until(giveUp), callTimeout))
+	limited, cancel := context.WithTimeout(ctx, max(time.Until(giveUp), cluster.CallTimeout))
 	defer cancel()
 	go func() {
 		defer cancel()
-		m.awaitHalt(limited)
+		rc.awaitHalt(limited, m)
 	}()
 	go func(wait time.Duration) {
-		for m.w.rest(limited, wait) == nil && !m.w.anyBroken(victims) {
-			wait = askEvery
+		for rc.cluster.Rest(limited, wait) == nil && !rc.anyBroken(victims) {
+			wait = cluster.AskEvery
 		}
 		cancel()
-	}(max(time.Until(giveUpAlone), callTimeout))
-	if m.healthy(limited) == nil {
-		m.recovered()
+	}(max(time.Until(giveUpAlone), cluster.CallTimeout))
+	if m.Healthy(limited) == nil {
+		rc.recovered(m)
 		return
 	}
-	if halted, _ := m.halted(); halted {
-		m.forgetRecovery()
+	if halted, _ := rc.halted(m); halted {
+		rc.forget(m)
 	} else if time.Now().After(giveUp) {
-		m.w.setFailed(m.name, true)
+		rc.cluster.Roster.SetFailed(m.Name, true)
 	}
 }
 
 // anyBroken reports whether one of the named nodes has ended for good.
-func (w *World) anyBroken(names []string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return w.byName[name].now() == broken })
+func (rc *recoveries) anyBroken(names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return rc.cluster.ByName[name].State() == cluster.Broken })
 }
 
 // recovered notes that the node has answered after a cure.
-func (m *member) recovered() {
-	m.mu.Lock() // so that the end of the process cannot come in between
-	defer m.mu.Unlock()
-	m.awaited = time.Time{}
-	m.w.setFailed(m.name, m.state == broken)
+func (rc *recoveries) recovered(m *cluster.Member) {
+	rc.forget(m)
+	// The end of the process must not come in between.
+	m.WithState(func(s *cluster.State) { rc.cluster.Roster.SetFailed(m.Name, *s == cluster.Broken) })
 }
 
-// forgetRecovery gives the node its whole time to answer after the next cure.
-func (m *member) forgetRecovery() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.awaited = time.Time{}
+// forget gives the node its whole time to answer after the next cure.
+func (rc *recoveries) forget(m *cluster.Member) {
+	rc.mu.Lock()
+	defer rc.mu.Unlock()
+	*rc.since[m.Name] = time.Time{}
 }
 
 // halted reports whether the active faults keep the node down or paused, or its disk faulty. changed is
 // closed at their next change.
-func (m *member) halted() (_ bool, changed <-chan struct{}) {
-	ls, _, changed := m.w.held()
-	want := ls.intent(m.name)
-	return want.down || want.paused || ls.diskFault(m.name).ID != "", changed
+func (rc *recoveries) halted(m *cluster.Member) (_ bool, changed <-chan struct{}) {
+	ls, _, changed := rc.w.held()
+	want := ls.intent(m.Name)
+	return want.down || want.paused || ls.diskFault(m.Name).ID != "", changed
 }
 
 // awaitHalt waits until a fault keeps the node down or paused, or until ctx ends.
-func (m *member) awaitHalt(ctx context.Context) {
-	for halted, changed := m.halted(); !halted; halted, changed = m.halted() {
+func (rc *recoveries) awaitHalt(ctx context.Context, m *cluster.Member) {
+	for halted, changed := rc.halted(m); !halted; halted, changed = rc.halted(m) {
 		select {
 		case <-changed:
 		case <-ctx.Done():
 			return
 		}
-	}
-}
-
-// setFailed stores whether a node is not expected to serve again.
-func (w *World) setFailed(name string, failed bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if i := slices.Index(w.cfg.Nodes, name); w.players[i].Failed != failed {
-		w.players = slices.Clone(w.players) // generators may still use the old slice
-		w.players[i].Failed = failed
 	}
 }

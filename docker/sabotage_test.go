@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -12,13 +13,13 @@ import (
 // A fault of any kind is not verified if it is acknowledged but not carried out, or
 // carried out on another node. A cure is not verified if the fault continues.
 func TestSabotage(t *testing.T) {
-	defer func(d time.Duration) { recovery = d }(recovery)
+	defer func(d time.Duration) { cluster.DefaultRecovery = d }(cluster.DefaultRecovery)
 	cfg := config(t, 3)
 	cfg.Timeout = 300 * time.Millisecond
 	d := start(t, cfg)
 	d.do("n2", "write", "not synced") // so that a power loss has something to discard
 	sabotage := func(s Sabotage) {
-		d.w.working.Wait()
+		d.w.cluster.Working.Wait()
 		d.w.mu.Lock()
 		defer d.w.mu.Unlock()
 		d.w.faults.Sabotage = s
@@ -45,14 +46,14 @@ func TestSabotage(t *testing.T) {
 				sabotage("")
 				d.cure(one)
 			}
-			recovery = 300 * time.Millisecond // do not wait long for a node that is not cured
+			cluster.DefaultRecovery = 300 * time.Millisecond // do not wait long for a node that is not cured
 			d.inject(f)
 			sabotage(Uncured)
 			if e, done := d.nemesis(nemesis.CureOp(f)); e.Verified || done.Type != histories.Info {
 				t.Errorf("cure: %s: %+v", done.Type, e)
 			}
 			sabotage("")
-			recovery = 10 * time.Second
+			cluster.DefaultRecovery = 10 * time.Second
 			d.cure(f)
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -102,7 +103,7 @@ func (d *driver) sees(node string, pairs ...string) {
 // ends expects that the run ends as disturbed, with an error that contains want.
 func (d *driver) ends(want string) {
 	d.t.Helper()
-	if err := d.w.rest(d.t.Context(), 40*time.Second); !errors.As(err, new(*Disturbed)) || !strings.Contains(err.Error(), want) {
+	if err := d.w.cluster.Rest(d.t.Context(), 40*time.Second); !errors.As(err, new(*Disturbed)) || !strings.Contains(err.Error(), want) {
 		d.t.Errorf("the run ends with %v, want %q", err, want)
 	}
 }
@@ -132,11 +133,11 @@ func testNetworks(t *testing.T, image system.Image) {
 		},
 	})
 	d := start(t, cfg)
-	n2 := []string{ring + "3:7001", d.w.byName["n2"].ip + ":7001"}
+	n2 := []string{ring + "3:7001", d.w.cluster.ByName["n2"].IP + ":7001"}
 	d.sees("n1", "dial?"+n2[0], "connected", "dial?"+n2[1], "connected", "flush", "done") // no fault is in force
 	d.sees("n3", "dial?beta.ring:7000", "connected to "+ring+"3:7000", "dial?n1:7000", "connected to "+ring+"2:7000")
 
-	if ip := d.w.byName["n3"].ip; ip != ring+"128" {
+	if ip := d.w.cluster.ByName["n3"].IP; ip != ring+"128" {
 		t.Errorf("n3 has the address %s, want the first of the half without static addresses", ip)
 	}
 
@@ -152,7 +153,7 @@ func testNetworks(t *testing.T, image system.Image) {
 		t.Errorf("a client gets the ports %v: %v", ports, err)
 	}
 	reached := func() bool {
-		return callForWord(t.Context(), ports["n2:7001"], "") == nil && askInspector(t.Context(), ports["n2:7001"], "owner?/") == "0:0"
+		return cluster.CallForWord(t.Context(), ports["n2:7001"], "") == nil && askInspector(t.Context(), ports["n2:7001"], "owner?/") == "0:0"
 	}
 	f := nemesis.Fault{ID: "client", Kind: nemesis.Client, Targets: []string{"n2", "n4"}}
 	if d.inject(f); reached() {

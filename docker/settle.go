@@ -3,120 +3,84 @@ package docker
 import (
 	"context"
 	"errors"
-	"time"
 
-	"github.com/torture-harness/torture/docker/agent"
-	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/parallel"
+	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/nemesis"
 )
+
+// settleVictims settles the victims of f, which was injected or cured. After a cure, it waits until they answer.
+func (w *World) settleVictims(ctx context.Context, f nemesis.Fault, inject bool) error {
+	return parallel.Each(w.victims(f), func(m *cluster.Member) error {
+		if inject && faultkind.Of(f.Kind).Silences() {
+			w.recovery.forget(m)
+		}
+		err := w.settle(ctx, m)
+		if err == nil && !inject {
+			w.recovery.awaitCured(ctx, m, f)
+		}
+		return err
+	})
+}
 
 // settle starts, stops, pauses or resumes the node's process, and sets its clocks, as the
 // active faults require. If the faults change meanwhile, it continues until the node's
 // state matches the latest ones.
-func (m *member) settle(ctx context.Context) error {
-	return m.withContainer(ctx, func() error { return m.settleLocked(ctx) })
+func (w *World) settle(ctx context.Context, m *cluster.Member) error {
+	return m.WithContainer(ctx, func() error { return w.settleLocked(ctx, m) })
 }
 
-// withContainer calls do while it holds m.containerLock, so that no other fault starts or ends the
-// node's process meanwhile.
-func (m *member) withContainer(ctx context.Context, do func() error) error {
-	select {
-	case m.containerLock <- struct{}{}:
-	case <-ctx.Done():
-		return m.errorf("gave up: another fault, start or stop of the node is still in progress: %w", ctx.Err())
-	}
-	defer func() { <-m.containerLock }()
-	return do()
-}
-
-func (m *member) settleLocked(ctx context.Context) error {
+func (w *World) settleLocked(ctx context.Context, m *cluster.Member) error {
 	var err error
 	for refused := 0; ; {
-		if m.stateUnknown && m.now() != broken {
-			if lookup := m.refreshState(ctx); lookup != nil {
+		if m.StateUnknown && m.State() != cluster.Broken {
+			if lookup := m.RefreshState(ctx); lookup != nil {
 				return errors.Join(err, lookup)
 			}
-			m.stateUnknown = false
+			m.StateUnknown = false
 		}
-		ls, _, changed := m.w.held()
-		want := ls.intent(m.name)
-		switch s, diskStep := m.now(), m.diskStep(ls); {
-		case s == broken:
+		ls, _, changed := w.held()
+		want := ls.intent(m.Name)
+		switch s, diskStep := m.State(), w.disk.step(m, ls); {
+		case s == cluster.Broken:
 			return nil
 		case diskStep != nil:
 			err = diskStep(ctx)
-		case m.powerDue.CompareAndSwap(true, false):
-			if err = m.guest.losePower(ctx); err != nil {
-				m.powerDue.Store(true)
-			}
-		case want.down && s != down && want.gently:
-			err = m.stop(ctx, changed)
-		case want.down && s != down:
-			err = m.kill(ctx, "kill")
-		case want.down, s == down && ls.diskFault(m.name).ID != "", s == down && m.seat.parked.Load():
+		case w.power.due(m):
+			err = w.power.cut(ctx, m)
+		case want.down && s != cluster.Down && want.gently:
+			err = w.process.stop(ctx, m, changed)
+		case want.down && s != cluster.Down:
+			err = m.Kill(ctx, "kill")
+		case want.down, s == cluster.Down && ls.diskFault(m.Name).ID != "", s == cluster.Down && w.membership.parked(m):
 			return nil
-		case s == down:
-			err = m.start(ctx)
-		case !want.paused && s == paused:
-			err = m.unpause(ctx)
-		case s == running && (m.ackedClocks == nil || !equal(ls.clockSetting(m.name), *m.ackedClocks)):
-			err = m.setClocks(ctx, ls.clockSetting(m.name))
-		case want.paused && s == running:
-			err = m.pause(ctx)
+		case s == cluster.Down:
+			err = m.Start(ctx)
+		case !want.paused && s == cluster.Paused:
+			err = m.Unpause(ctx)
+		case s == cluster.Running && !w.clock.has(m, ls.clockSetting(m.Name)):
+			err = w.clock.setClocks(ctx, m, ls.clockSetting(m.Name))
+		case want.paused && s == cluster.Running:
+			err = m.Pause(ctx)
 		default:
 			return nil
 		}
 		if err != nil {
-			m.stateUnknown = true
-			if refused++; refused == attempts || ctx.Err() != nil {
+			m.StateUnknown = true
+			if refused++; refused == cluster.Attempts || ctx.Err() != nil {
 				return err
 			}
 		}
 	}
 }
 
-// setClocks replaces the clock faults of the node by those in s.
-func (m *member) setClocks(ctx context.Context, s wire.ClockSetting) error {
-	if f, ok := m.guest.(*foreign); ok {
-		return f.shiftClock(ctx, s)
+// restart starts the node's process again, unless a fault keeps it down.
+func (w *World) restart(m *cluster.Member) {
+	if w.cluster.Rest(w.cluster.Ctx, cluster.RestartDelay) != nil {
+		return
 	}
-	if err := m.healthy(ctx); err != nil {
-		return err
+	if err := w.settle(w.cluster.Ctx, m); err != nil && w.cluster.Ctx.Err() == nil {
+		w.cluster.Fail(err)
 	}
-	m.ackedClocks = nil
-	if _, err := m.call(ctx, "PUT", wire.Clocks, histories.Encode(s), time.Second); err != nil {
-		return m.errorf("set the node's clocks: %w", err)
-	}
-	m.ackedClocks = &s
-	return nil
-}
-
-// obey makes the agent disturb the node's network traffic as the active faults require.
-func (m *member) obey(ctx context.Context) error {
-	select {
-	case m.rulesLock <- struct{}{}:
-	case <-ctx.Done():
-		return m.errorf("gave up: another change of the node's network rules is still in progress: %w", ctx.Err())
-	}
-	defer func() { <-m.rulesLock }()
-	ls, version, _ := m.w.held()
-	rules := ls.rules(m.name, m.w.cfg.Nodes)
-	text := string(histories.Encode(rules))
-	if text == m.ackedRules {
-		return nil
-	}
-	rules.Version = version
-	r, err := m.link.ask(ctx, agent.Request{Rules: &rules})
-	if err == errLost { // sending the same rules twice is harmless
-		r, err = m.link.ask(ctx, agent.Request{Rules: &rules})
-	}
-	if r.Tampered {
-		err = m.failTampered()
-	}
-	if err != nil {
-		m.ackedRules = "unknown"
-		return m.errorf("rules: %w", err)
-	}
-	m.ackedRules = text
-	return nil
 }

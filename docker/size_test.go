@@ -1,15 +1,12 @@
 package docker
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"net/netip"
 	"testing"
 
-	"github.com/docker/docker/api/types/network"
-
 	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -18,10 +15,10 @@ import (
 func TestRulesOfLargestCluster(t *testing.T) {
 	needsEngine(t)
 	d := start(t, config(t, 1))
-	m := d.w.members[0]
-	h := agent.Hello{Node: m.name, Peers: map[string]string{}, Hardware: map[string]string{}, HTTP: httpPort, Peer: peerPort, Foreign: true}
+	m := d.w.cluster.Members[0]
+	h := agent.Hello{Node: m.Name, Peers: map[string]string{}, Hardware: map[string]string{}, HTTP: cluster.HTTPPort, Peer: cluster.PeerPort, Foreign: true}
 	var rules agent.Rules
-	unused := netip.MustParseAddr(m.ip) // only addresses in the node's own network get ARP entries
+	unused := netip.MustParseAddr(m.IP) // only addresses in the node's own network get ARP entries
 	for i := 2; i <= store.NodesMax; i++ {
 		unused = unused.Next()
 		peer := fmt.Sprintf("n%d", i)
@@ -29,7 +26,7 @@ func TestRulesOfLargestCluster(t *testing.T) {
 		rules.Deaf, rules.Duplicate = append(rules.Deaf, peer), append(rules.Duplicate, agent.Duplicate{To: peer, Probability: 0.5})
 	}
 	for _, r := range []agent.Request{{Hello: &h}, {Rules: &rules}, {Dropped: true}} {
-		answer, err := m.link.ask(t.Context(), r)
+		answer, err := m.Link.Ask(t.Context(), r)
 		if err != nil || r.Dropped && len(answer.Dropped) != len(h.Peers) {
 			t.Fatalf("%d counters, %v", len(answer.Dropped), err)
 		}
@@ -38,16 +35,15 @@ func TestRulesOfLargestCluster(t *testing.T) {
 
 // Every node of a large partition is observed, on a few links each.
 func TestObservationsOfLargeCluster(t *testing.T) {
-	w := &World{}
 	var nodes []string
 	for i := range 25 {
 		nodes = append(nodes, fmt.Sprintf("n%d", i+1))
-		w.members = append(w.members, &member{name: nodes[i]})
 	}
+	w := fakeWorldOf(t, Config{Nodes: nodes}, nil, nil)
 	for kind, want := range map[nemesis.Kind]int{nemesis.Partition: cutsMax, nemesis.Loss: 1} {
 		f := fault("f", kind, nemesis.Params{Drop: nemesis.Groups(nemesis.Bisect(nodes))}, nodes...)
 		at := map[string]int{}
-		for _, o := range w.observations(t.Context(), f, true) {
+		for _, o := range w.families[kind].observations(t.Context(), f, true) {
 			at[o.node]++
 		}
 		for _, n := range nodes {
@@ -55,19 +51,5 @@ func TestObservationsOfLargeCluster(t *testing.T) {
 				t.Errorf("%s: %d observations at %s, want %d", kind, at[n], n, want)
 			}
 		}
-	}
-}
-
-// An engine may enable IPv6 by default, over which peers would cross a partition.
-func TestNetworkHasNoIPv6(t *testing.T) {
-	var asked network.CreateRequest
-	w := fakeWorld(t, func(w http.ResponseWriter, r *http.Request) {
-		if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
-			t.Error(err)
-		}
-		fmt.Fprint(w, `{"Id":"x"}`)
-	}, nil)
-	if err := w.createNetworks(t.Context()); err != nil || asked.EnableIPv6 == nil || *asked.EnableIPv6 {
-		t.Errorf("EnableIPv6 is %v: %v", asked.EnableIPv6, err)
 	}
 }

@@ -209,7 +209,7 @@ func (d *driver) requestAdmin(op histories.Op) {
 			do, undo, value = "leave", "join", histories.Encode(victim)
 		}
 		ask := histories.Op{
-			Process: nemesis.Administrator, Type: histories.Invoke, F: do, Node: ledger.Contact(d.w.Roles(), d.w.cfg.Primary, victim, d.w.runs), Value: value,
+			Process: nemesis.Administrator, Type: histories.Invoke, F: do, Node: ledger.Contact(d.w.Roles(), d.w.cluster.Config.Primary, victim, d.w.cluster.Runs), Value: value,
 			Ext: map[string]json.RawMessage{"fault": histories.Encode(f.ID)},
 		}
 		if op.F == histories.Cure {
@@ -266,16 +266,16 @@ func startAndWait(dir string) {
 // does not remove it.
 func TestOthersAreLeftAlone(t *testing.T) {
 	d := start(t, config(t, 1))
-	foreign, err := d.w.cli.ContainerCreate(t.Context(), &container.Config{Image: d.w.image, Cmd: []string{"help"}}, nil, nil, nil, "")
+	foreign, err := d.w.cluster.Engine.ContainerCreate(t.Context(), &container.Config{Image: d.w.cluster.Image, Cmd: []string{"help"}}, nil, nil, nil, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
-		if err := d.w.cli.ContainerRemove(context.Background(), foreign.ID, container.RemoveOptions{}); err != nil {
+		if err := d.w.cluster.Engine.ContainerRemove(context.Background(), foreign.ID, container.RemoveOptions{}); err != nil {
 			t.Error(err)
 		}
 	}()
-	found, err := d.w.cli.ContainerList(t.Context(), container.ListOptions{All: true, Filters: engine.RunFilter("")})
+	found, err := d.w.cluster.Engine.ContainerList(t.Context(), container.ListOptions{All: true, Filters: engine.RunFilter("")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -283,8 +283,8 @@ func TestOthersAreLeftAlone(t *testing.T) {
 	for _, c := range found {
 		ids[c.ID] = true
 	}
-	m := d.w.members[0]
-	if ids[foreign.ID] || !ids[m.nodeID] || !ids[m.agentID] {
-		t.Errorf("clean would remove %v: want %s and %s, and not %s", ids, m.nodeID, m.agentID, foreign.ID)
+	m := d.w.cluster.Members[0]
+	if ids[foreign.ID] || !ids[m.NodeID] || !ids[m.AgentID] {
+		t.Errorf("clean would remove %v: want %s and %s, and not %s", ids, m.NodeID, m.AgentID, foreign.ID)
 	}
 }

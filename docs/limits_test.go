@@ -50,7 +50,7 @@ text that aliases, variables and env files add | {system/compose/limits.go growt
 length of a 'command' or 'entrypoint' that is written as one string | about 45 KiB | Refused. A command that is written as a list may be longer.
 total size of the commands and variables of all nodes | {system/compose/copy.go bytesMax bytes} | Refused.
 length of the project's name, in bytes | {system/compose/limits.go nameMax} | Refused.
-published ports of a node, besides its main port | {docker/reach.go publishedMax} | Clients reach the other ports only by a direct route to the node.
+published ports of a node, besides its main port | {docker/internal/cluster/reach.go publishedMax} | Clients reach the other ports only by a direct route to the node.
 active services | {system/compose/limits.go servicesMax} | Refused.
 containers of jobs and bystanders (services that are not nodes) | {histories/store/bounds.go NodesMax} | Refused.
 ports of a node that clients can use, besides its main port | {system/compose/ports.go portsMax} | The other ports are left out, and a note names them.
@@ -68,14 +68,14 @@ events that wait for a busy node in the simulator | {sim/service.go inboxMax} | 
 total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
 size of a node's log, and of the log of its clients | {internal/real/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
 length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
-size of a node's data that is saved with the run | {docker/native_disk.go diskMax bytes} | The rest of the data is not saved.
+size of a node's data that is saved with the run | {docker/internal/cluster/native_disk.go diskMax bytes} | The rest of the data is not saved.
 size of a file named in the command of a client, generator or judge | {internal/real/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
-total size of the files named in the client's command, with '--client-in' | {docker/client_files.go clientFilesMax bytes} | Refused.
+total size of the files named in the client's command, with '--client-in' | {docker/internal/cluster/client_files.go clientFilesMax bytes} | Refused.
 unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
 faults
 delay between a trigger (a new leader or a log line) and its fault | 1 s | No fault is injected for this event.
 time that a schedule waits for a trigger, unless it sets 'within' | 10 s | The fault is injected without the trigger.
-output of a command under 'members' or 'admin' | {docker/command.go outputMax bytes} | The rest of the output is ignored.
+output of a command under 'members' or 'admin' | {docker/internal/cluster/command.go outputMax bytes} | The rest of the output is ignored.
 file name patterns with crash points: at one node, and in one directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | Further files share a pattern.
 time that a fault waits for a crash point, unless a schedule sets it | 10 s | The victims crash at another point.
 unsynced directory entries in a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | All entries of the directory become durable.

@@ -1,0 +1,197 @@
+package cluster
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/mount"
+	"github.com/docker/docker/api/types/volume"
+
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/system"
+)
+
+// rootFilesDir is the directory of the temporary container with the single files of a read-only root.
+const rootFilesDir = "/.torture"
+
+// Storage makes the volumes of a foreign system's containers, and copies files into them.
+type Storage struct{ cl *Cluster }
+
+// A filePlan says how the declared files get into a container of a foreign system.
+//
+// Volumes are filled through a temporary container that never runs. The engine copies an image's
+// content and owner into a volume when it creates a container, and it copies no file into a container
+// with a read-only root.
+type filePlan struct {
+	cl        *Cluster
+	name      string // of the container on the engine
+	node      system.Node
+	host      *container.HostConfig
+	volumes   []mount.Mount // of the temporary container
+	inVolumes []system.File
+	inRoot    []system.File // in the container's root file system
+}
+
+// planFiles returns the plan for the files of n, and adds the mounts for them and for n.Scratch to host. data are
+// the volumes of n.Data, which the caller mounts; planFiles changes their options.
+func (st *Storage) planFiles(name string, n system.Node, data []mount.Mount, host *container.HostConfig) *filePlan {
+	f := &filePlan{cl: st.cl, name: name, node: n, host: host, volumes: slices.Clone(data)}
+	dirs := slices.Clone(n.Data)
+	for _, file := range n.Files {
+		// A read-only root needs a volume for any directory.
+		ownVolume := file.Hides || host.ReadonlyRootfs && !file.Inside(dirs)
+		if dir := path.Clean(file.Path); ownVolume && strings.HasSuffix(file.Path, "/") && !slices.Contains(dirs, dir) {
+			v := st.diskVolume(name+"-files-"+strconv.Itoa(len(dirs)), dir)
+			dirs, f.volumes, host.Mounts = append(dirs, dir), append(f.volumes, v), append(host.Mounts, v)
+		}
+	}
+	for _, v := range f.volumes {
+		v.VolumeOptions.NoCopy = hides(n, v.Target)
+	}
+	for _, file := range n.Files {
+		if file.Inside(dirs) {
+			f.inVolumes = append(f.inVolumes, file)
+		} else {
+			f.inRoot = append(f.inRoot, file)
+		}
+	}
+	f.addScratch()
+	return f
+}
+
+// hides reports whether a directory among the files of n hides the image's files at dir.
+func hides(n system.Node, dir string) bool {
+	return slices.ContainsFunc(n.Files, func(f system.File) bool { return f.Hides && path.Clean(f.Path) == path.Clean(dir) })
+}
+
+// addScratch adds the directories that are empty at each start. At a restart, a tmpfs takes the mode of
+// the directory below it. A read-only root cannot get such a directory, so it gets volumes in memory.
+func (f *filePlan) addScratch() {
+	given := f.host.Tmpfs
+	f.host.Tmpfs = map[string]string{}
+	for i, dir := range f.node.Scratch {
+		options := strings.TrimSuffix("mode=1777,"+given[dir], ",")
+		below := system.File{Path: path.Clean(dir) + "/", Mode: 0o1777}
+		if f.host.ReadonlyRootfs {
+			v := mount.Mount{Type: mount.TypeVolume, Source: f.name + "-scratch-" + strconv.Itoa(i), Target: dir, VolumeOptions: f.cl.Storage.memoryVolume(options)}
+			v.VolumeOptions.NoCopy = true
+			f.host.Mounts = append(f.host.Mounts, v)
+			continue
+		}
+		f.host.Tmpfs[dir] = options
+		if below.Inside(f.node.Data) {
+			f.inVolumes = append(f.inVolumes, below)
+		} else {
+			f.inRoot = append(f.inRoot, below)
+		}
+	}
+}
+
+// diskVolume returns the mount of a volume on the engine's disk.
+func (st *Storage) diskVolume(name, target string) mount.Mount {
+	return mount.Mount{Type: mount.TypeVolume, Source: name, Target: target, VolumeOptions: &mount.VolumeOptions{Labels: engine.Labels(st.cl.Config.RunID)}}
+}
+
+// fillVolumes copies the files that lie in volumes. It must precede the creation of the container. more, if not nil, may add
+// to the volumes: it gets the ID of the temporary container.
+func (f *filePlan) fillVolumes(ctx context.Context, more func(id string) error) error {
+	if f.host.ReadonlyRootfs && len(f.inRoot) > 0 {
+		if err := f.bindRootFiles(ctx); err != nil {
+			return err
+		}
+	}
+	if len(f.volumes) == 0 {
+		return nil
+	}
+	cl, name := f.cl, f.name+"-disks"
+	config := containerConfig(f.node, cl.Config.Nodes)
+	config.Labels, config.Cmd = engine.Labels(cl.Config.RunID), []string{"none"}
+	creating, done := Uncancelled(ctx)
+	defer done()
+	created, err := cl.Engine.ContainerCreate(creating, config, &container.HostConfig{NetworkMode: "none", Mounts: f.volumes, Tmpfs: f.host.Tmpfs}, nil, nil, name)
+	if cl.NoteUnconfirmed(name, err); err != nil {
+		return fmt.Errorf("create: %w", err)
+	}
+	for i, file := range f.inVolumes {
+		if !file.Hides {
+			continue
+		}
+		// A mount follows a link of the image, but the copy of a directory would replace it.
+		if at, err := cl.Engine.ContainerStatPath(ctx, created.ID, path.Clean(file.Path)); err == nil && at.LinkTarget != "" {
+			f.inVolumes[i].Path = at.LinkTarget + "/"
+		}
+	}
+	if err = cl.Companions.copyInherited(ctx, created.ID, f.node.Inherits); err == nil {
+		err = cl.Storage.CopyFiles(ctx, created.ID, f.inVolumes)
+	}
+	if err == nil && more != nil {
+		err = more(created.ID)
+	}
+	return errors.Join(err, engine.RemoveContainer(ctx, cl.Engine, created.ID))
+}
+
+// bindRootFiles moves the files of a read-only root into a volume, and bind-mounts each at its path.
+func (f *filePlan) bindRootFiles(ctx context.Context) error {
+	ctx, done := Uncancelled(ctx)
+	defer done()
+	v, err := f.cl.Engine.VolumeCreate(ctx, volume.CreateOptions{Name: f.name + "-files", Labels: engine.Labels(f.cl.Config.RunID)})
+	if err != nil {
+		return fmt.Errorf("create a volume: %w", err)
+	}
+	f.volumes = append(f.volumes, f.cl.Storage.diskVolume(v.Name, rootFilesDir))
+	for i, file := range f.inRoot {
+		f.host.Mounts = append(f.host.Mounts, mount.Mount{Type: mount.TypeBind, Source: path.Join(v.Mountpoint, strconv.Itoa(i)), Target: file.Path})
+		file.Path = path.Join(rootFilesDir, strconv.Itoa(i))
+		f.inVolumes = append(f.inVolumes, file)
+	}
+	f.inRoot = nil
+	return nil
+}
+
+// fillRoot copies the files outside of volumes into the container with that ID.
+func (f *filePlan) fillRoot(ctx context.Context, id string) error {
+	return f.cl.Storage.CopyFiles(ctx, id, f.inRoot)
+}
+
+// CopyTime returns the modification time of copied files. It is a whole second before the run, so
+// that a file which a node has written has another one.
+func (st *Storage) CopyTime() time.Time { return st.cl.base.Truncate(time.Second).Add(-time.Second) }
+
+func (st *Storage) CopyFiles(ctx context.Context, id string, files []system.File) error {
+	if len(files) == 0 {
+		return nil
+	}
+	var archive bytes.Buffer
+	to := tar.NewWriter(&archive)
+	for _, f := range files {
+		h := &tar.Header{
+			Typeflag: tar.TypeReg, Name: f.Path[1:], Mode: int64(cmp.Or(f.Mode, 0o644)), Uid: int(f.UID), Gid: int(f.GID),
+			Size: int64(len(f.Content)), ModTime: st.CopyTime(),
+		}
+		if strings.HasSuffix(f.Path, "/") {
+			h.Typeflag, h.Mode = tar.TypeDir, int64(cmp.Or(f.Mode, 0o755))
+		}
+		err := to.WriteHeader(h)
+		if err == nil {
+			_, err = io.WriteString(to, string(f.Content))
+		}
+		if err != nil {
+			return fmt.Errorf("file %s: %w", f.Path, err)
+		}
+	}
+	if err := errors.Join(to.Close(), st.cl.Engine.CopyToContainer(ctx, id, "/", &archive, container.CopyToContainerOptions{})); err != nil {
+		return fmt.Errorf("copy files into the container: %w", err)
+	}
+	return nil
+}

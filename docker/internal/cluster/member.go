@@ -1,0 +1,236 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/docker/go-connections/nat"
+	"go.uber.org/zap"
+
+	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+)
+
+// State is the state of a node's container, as far as torture knows it.
+type State int
+
+const (
+	Down    State = iota // the node's process has not started yet, or a fault has ended it
+	Running              // the node answers, or will soon
+	Paused               // the node's process is suspended, and keeps its memory
+	Broken               // the node's process ended by itself or from outside, and is never restarted
+)
+
+// A Member is a node with its container and its agent.
+type Member struct {
+	cl        *Cluster
+	Name      string
+	Guest     Guest
+	process   histories.Process
+	AgentID   string
+	NodeID    string      // the name of the container instead, if the node is renewable
+	NICs      []NIC       // one for each of the node's networks
+	IP        string      // address in the first network
+	published nat.PortMap // ports of the engine's machine that lead to the node
+	addresses []string    // candidates for address, the best first
+	Address   string      // host:port at which clients reach the node
+	Link      *Link
+	records   *recordKeeper
+	FirstBoot time.Duration // time from the first start of a foreign node until it answered
+
+	// containerLock is a lock, held while the container's state or the node's clocks are
+	// changed. It guards the next two fields.
+	containerLock chan struct{}
+	LogSaved      <-chan struct{} // closed when the output of the latest process has ended
+	StateUnknown  bool            // a request to the Docker engine failed, so that state may be wrong
+	Holds         atomic.Bool     // the node's disks may hold calls, which a kill must release
+
+	// entering is held for reading while a command is started in the node's container, and for writing
+	// while the container is being paused.
+	entering sync.RWMutex
+
+	mu        sync.Mutex
+	state     State
+	life      int           // number of the node's current process, from 1
+	exitCause string        // kind of the crash that torture is about to cause; "": none
+	exited    chan struct{} // closed when the end of the current process is recorded
+}
+
+func newMember(cl *Cluster, name string) *Member {
+	m := &Member{cl: cl, Name: name, process: histories.Named(name), containerLock: make(chan struct{}, 1)}
+	m.records = &recordKeeper{member: m}
+	m.Guest = native{m}
+	return m
+}
+
+func (m *Member) State() State {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state
+}
+
+// WithState calls do, which may change the node's state. No end of the process is recorded meanwhile.
+// do must not wait, nor ask m for its state or its life.
+func (m *Member) WithState(do func(*State)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	do(&m.state)
+}
+
+// Life returns the number of the node's current or last process. The first is 1.
+func (m *Member) Life() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.life
+}
+
+// SetState changes the state of a running or paused node. If its process has ended
+// meanwhile, nothing changes.
+func (m *Member) SetState(s State) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.state == Running || m.state == Paused {
+		m.state = s
+	}
+}
+
+// Errorf returns an error that begins with the node's name.
+func (m *Member) Errorf(format string, args ...any) error {
+	return fmt.Errorf("node "+m.Name+": "+format, args...)
+}
+
+// Call sends an HTTP request to the node by way of its agent, so that no fault of the
+// network affects it. It returns the body of the answer. A status other than 2xx is an
+// error.
+func (m *Member) Call(ctx context.Context, method, path string, body []byte, timeout time.Duration) ([]byte, error) {
+	r, err := m.Link.Ask(ctx, agent.Request{Call: &agent.Call{Method: method, Path: path, Body: body, Timeout: timeout}})
+	switch {
+	case err != nil:
+		return nil, err
+	case r.Answer.Status/100 != 2:
+		return nil, fmt.Errorf("%s %s: HTTP status %d: %s", method, path, r.Answer.Status, strings.TrimSpace(string(r.Answer.Body)))
+	}
+	return r.Answer.Body, nil
+}
+
+// Healthy waits until the node answers. It returns an error if the node's process has
+// ended by itself, or when ctx ends. If the Docker engine has reported a start that did
+// not happen, the run ends with an error.
+func (m *Member) Healthy(ctx context.Context) error {
+	pause := 5 * time.Millisecond
+	idle, life := 0, m.Life() // consecutive queries that found this process not running
+	for look := time.Now().Add(5 * time.Second); ; {
+		err := m.Guest.Alive(ctx, time.Second)
+		if err == nil {
+			return nil
+		}
+		if m.State() == Running && time.Now().After(look) {
+			look = time.Now().Add(WatchEvery)
+			if c, err := engine.InspectContainer(ctx, m.cl.Engine, m.NodeID); err != nil || c.State.Running || life != m.Life() {
+				idle, life = 0, m.Life()
+			} else if idle++; idle == 2 {
+				err := m.cl.adviseDoctor(m.Errorf("the docker engine at %s confirmed the start of the node's container, but the container is %s", m.cl.info.Host, c.State.Status))
+				m.cl.Fail(err)
+				return err
+			}
+		}
+		if m.State() == Broken {
+			return m.Errorf("the node's process ended. See the log %s", store.Dir(m.cl.Config.Dir).NodePath(m.Name, store.NodeLogName))
+		}
+		select {
+		case <-ctx.Done():
+			return m.Errorf("no answer: %w", err)
+		case <-m.cl.failed:
+			return m.cl.failedErr
+		case <-time.After(pause):
+			pause = min(pause+pause/4, AskEvery)
+		}
+	}
+}
+
+// followLog writes the output of the next process of the container with that ID to the log that open
+// returns. saved is closed when the output has ended. If the process does not start, the caller must
+// call forget.
+func (cl *Cluster) followLog(ctx context.Context, id, name string, open func() (io.WriteCloser, error)) (forget func(), saved <-chan struct{}, err error) {
+	conn, err := engine.Attach(ctx, cl.Engine, id, false)
+	if err != nil {
+		return func() {}, nil, err
+	}
+	f, err := open()
+	if err != nil {
+		cl.Fail(fmt.Errorf("node %s: %w", name, err))
+		conn.Close()
+		return func() {}, nil, err
+	}
+	ended := make(chan struct{})
+	cl.logs.Go(func() {
+		defer close(ended)
+		defer f.Close()
+		defer conn.Close()
+		defer context.AfterFunc(cl.logsContext, conn.Close)()
+		if err := Demultiplex(f, conn.Reader); err != nil && cl.Ctx.Err() == nil {
+			cl.Log.Warn("a node's log is cut short", zap.String("node", name), zap.Error(err))
+		}
+	})
+	return conn.Close, ended, nil
+}
+
+// open opens a file in the node's directory for appending. If that fails, the run ends
+// with an error, since records or data of the node would be lost.
+func (m *Member) open(name string) (*os.File, error) {
+	f, err := store.Dir(m.cl.Config.Dir).NodeFile(m.Name, name)
+	if err != nil {
+		m.cl.Fail(m.Errorf("%w", err))
+	}
+	return f, err
+}
+
+// finish removes the node's container, and saves the node's disk and records. It works in
+// every state of the node, even if parts of it were never created.
+func (m *Member) finish(ctx context.Context) error {
+	var errs []error
+	if m.NodeID != "" {
+		m.ExpectExit("close")
+		errs = append(errs, m.releasing(ctx, func() error {
+			return Retry(ctx, func() error { return engine.RemoveContainer(ctx, m.cl.Engine, m.NodeID) })
+		}))
+	}
+	if m.Link != nil {
+		m.Link.Close()
+	}
+	if m.NodeID != "" {
+		errs = append(errs, m.Guest.saveDisk(ctx))
+	}
+	errs = append(errs, m.records.close())
+	if err := errors.Join(errs...); err != nil {
+		return m.Errorf("%w", err)
+	}
+	return nil
+}
+
+// WithContainer calls do while it holds m.containerLock, so that no other fault starts or ends the
+// node's process meanwhile.
+func (m *Member) WithContainer(ctx context.Context, do func() error) error {
+	select {
+	case m.containerLock <- struct{}{}:
+	case <-ctx.Done():
+		return m.Errorf("gave up: another fault, start or stop of the node is still in progress: %w", ctx.Err())
+	}
+	defer func() { <-m.containerLock }()
+	return do()
+}
+
+// Renewable reports whether the node gets a new container after each removal from its group.
+func (m *Member) Renewable() bool {
+	n, _ := m.cl.System().Node(m.Name)
+	return n.Members != nil && n.Members.Rejoin != nil
+}

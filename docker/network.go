@@ -1,0 +1,129 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/parallel"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// networkFaults is the family of faults that the agents enact with the kernel's packet filter.
+type networkFaults struct {
+	inWorld
+	filters perNode[filter]
+
+	mu            sync.Mutex
+	droppedBefore map[string]int64 // dropped packets on the links of each partition at its injection
+}
+
+// A filter is the state of the packet filter of one node.
+type filter struct {
+	lock       chan struct{} // held while the agent's rules are changed
+	acked      string        // rules that the agent last acknowledged, as JSON
+	findingCut sync.Mutex    // held while an operation checks whether torture has lost its connection to the node
+}
+
+func newNetworkFaults(in inWorld) *networkFaults {
+	nf := &networkFaults{inWorld: in, filters: newPerNode[filter](in), droppedBefore: map[string]int64{}}
+	for _, f := range nf.filters {
+		f.lock, f.acked = make(chan struct{}, 1), string(histories.Encode(agent.Rules{}))
+	}
+	return nf
+}
+
+// needs maps the kinds of this family to the ability that an agent needs for them.
+var needs = map[nemesis.Kind]string{
+	nemesis.Partition: agent.AbleFilter,
+	nemesis.Client:    agent.AbleFilter,
+	nemesis.Loss:      agent.AbleLoss,
+	nemesis.Duplicate: agent.AbleDuplicate,
+	nemesis.Delay:     agent.AbleQueue,
+	nemesis.Reorder:   agent.AbleQueue,
+	nemesis.Bandwidth: agent.AbleQueue,
+}
+
+// abilityText maps each ability of an agent to its description in messages.
+var abilityText = map[string]string{
+	agent.AbleFilter:    "drop packets",
+	agent.AbleLoss:      "drop packets by chance",
+	agent.AbleDuplicate: "send packets twice",
+	agent.AbleQueue:     "hold packets",
+}
+
+func (nf *networkFaults) capability(k nemesis.Kind, a abilities) Capability {
+	refusal := a.agent[needs[k]]
+	if refusal == "" {
+		return Capability{Kind: k, OK: true}
+	}
+	reason := "the kernel or the engine's settings do not allow an agent to " + abilityText[needs[k]] + ": " + refusal
+	if a.selinux {
+		reason += ". SELinux may be the cause: ausearch -m avc lists what it has denied"
+	}
+	return Capability{Kind: k, Reason: reason}
+}
+
+func (nf *networkFaults) enact(ctx context.Context, f nemesis.Fault, inject bool, _ *nemesis.Evidence) error {
+	var uncounted error
+	if inject {
+		uncounted = nf.markDropped(ctx, f)
+	}
+	return errors.Join(uncounted, nf.obeyAll(ctx))
+}
+
+func (nf *networkFaults) observations(ctx context.Context, f nemesis.Fault, inForce bool) []observation {
+	if f.Kind == nemesis.Client {
+		return nf.w.atTargets(f, func(m *cluster.Member, _ leases) []nemesis.Check {
+			return checkUnreachable(ctx, m, inForce)
+		})
+	}
+	if only := nf.unconnectedObservation(f, inForce); only != nil {
+		return only
+	}
+	if f.Kind == nemesis.Partition {
+		return nf.cutObservations(ctx, f, inForce)
+	}
+	return nf.trafficObservations(ctx, f, inForce)
+}
+
+// prepare enacts the permanent delays of Config.Far.
+func (nf *networkFaults) prepare(ctx context.Context) error { return nf.obeyAll(ctx) }
+
+func (nf *networkFaults) obeyAll(ctx context.Context) error {
+	return parallel.Each(nf.cluster.Members, func(m *cluster.Member) error { return nf.obey(ctx, m) })
+}
+
+// obey makes the agent disturb the node's network traffic as the active faults require.
+func (nf *networkFaults) obey(ctx context.Context, m *cluster.Member) error {
+	filter := nf.filters[m.Name]
+	select {
+	case filter.lock <- struct{}{}:
+	case <-ctx.Done():
+		return m.Errorf("gave up: another change of the node's network rules is still in progress: %w", ctx.Err())
+	}
+	defer func() { <-filter.lock }()
+	ls, version, _ := nf.w.held()
+	rules := ls.rules(m.Name, nf.cluster.Config.Nodes)
+	text := string(histories.Encode(rules))
+	if text == filter.acked {
+		return nil
+	}
+	rules.Version = version
+	r, err := m.Link.Ask(ctx, agent.Request{Rules: &rules})
+	if err == cluster.ErrLost { // sending the same rules twice is harmless
+		r, err = m.Link.Ask(ctx, agent.Request{Rules: &rules})
+	}
+	if r.Tampered {
+		err = nf.failTampered(m)
+	}
+	if err != nil {
+		filter.acked = "unknown"
+		return m.Errorf("rules: %w", err)
+	}
+	filter.acked = text
+	return nil
+}
