@@ -23,8 +23,8 @@ const module = "github.com/torture-harness/torture/"
 // root is the path of the module's own package, from the module's root.
 const root = "."
 
-// fromRoot is the path of a package from the module's root; ours tells whether it is
-// of this module.
+// fromRoot returns the path of a package relative to the module's root. If the package belongs to
+// another module, ours is false and the path is unchanged.
 func fromRoot(path string) (of string, ours bool) {
 	if of, ours = strings.CutPrefix(path+"/", module); !ours {
 		return path, false
