@@ -33,7 +33,7 @@ func newAdministrator(in inWorld) *administrator {
 type commandCheck func(ctx context.Context, f nemesis.Fault, inject bool, giveUp time.Time) (c nemesis.Check, final bool)
 
 // await waits until the operations that inject or cure f have had their effect, and stores the evidence
-// of that in e. So f needs no observations. Only a foreign system is asked by test.
+// of that in e. So f needs no observations. test is used only for a foreign system.
 func (ad *administrator) await(ctx context.Context, f nemesis.Fault, inject bool, test commandCheck, e *nemesis.Evidence) (err error) {
 	if ad.cluster.Config.Foreign == nil {
 		e.Checks = ad.awaitAccepted(ctx, f, inject)

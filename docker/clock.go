@@ -19,7 +19,7 @@ type clockFaults struct {
 	clocks perNode[nodeClock]
 }
 
-// nodeClock is the state of the clock faults at one node. Its first two fields are used only within Member.WithContainer.
+// nodeClock is the state of the clock faults at one node. acked and unknown are used only within Member.WithContainer.
 type nodeClock struct {
 	acked   wire.ClockSetting // the faults that the node last acknowledged; those of torture's own nodes outlive a process
 	unknown bool              // a later request has failed, and may have had an effect

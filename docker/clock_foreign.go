@@ -29,7 +29,7 @@ func (ck *clockFaults) prepare(ctx context.Context) error {
 		return nil
 	}
 	return parallel.Each(ck.cluster.Foreigners(), func(m *cluster.ForeignNode) error {
-		err := ck.cluster.Jobs.Do(func() error {
+		err := ck.cluster.Throttle.Do(func() error {
 			_, err := ck.askClock(ctx, m, vdso.Request{Read: true})
 			return err
 		})
@@ -113,7 +113,7 @@ func (ck *clockFaults) restarting(ctx context.Context, m *cluster.ForeignNode) (
 // node without a clock fault is the control.
 func (ck *clockFaults) foreignObservations(ctx context.Context, f nemesis.Fault, inForce bool) (all []observation) {
 	for _, name := range f.Targets {
-		m := ck.cluster.ByName[name].Guest.(*cluster.ForeignNode)
+		m := ck.cluster.Foreigner(name)
 		all = append(all, observation{node: name, check: func(ls leases) ([]nemesis.Check, []string) {
 			c, read := ck.checkOffset(ctx, m, totalOffset(ls.clockSetting(name)))
 			if stalls := ledger.On(ls, name, nemesis.Disk); !read && len(stalls) > 0 { // all threads may wait for the disk

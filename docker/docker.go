@@ -22,10 +22,11 @@ import (
 	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
-// Config describes a cluster in containers.
+// Config describes a cluster in containers. Its fields are described at [cluster.Config].
 type Config = cluster.Config
 
-// Foreign describes the cluster of a system that was not written for torture.
+// Foreign describes the cluster of a system that was not written for torture. Its fields are described
+// at [cluster.Foreign].
 type Foreign = cluster.Foreign
 
 // Disturbed is the error of a run in which somebody else changed a container, for example
@@ -38,7 +39,7 @@ type World struct {
 	slack   time.Duration // further time for injections and cures, for nodes that are slow to end or start
 
 	families map[nemesis.Kind]family
-	// These families act on the same process or disk, so settle and other families ask them by name.
+	// Faults interact, so the world and other families also reach these by name.
 	network     *networkFaults
 	process     *processFaults
 	power       *powerFaults
@@ -99,7 +100,8 @@ func newWorld(cfg Config) (*World, error) {
 	return w, nil
 }
 
-// prepare readies the families of faults and the clients, once all nodes answer.
+// prepare readies the families of faults and the clients, once all nodes answer. The writes of foreign
+// nodes until then survive a power loss.
 func (w *World) prepare(ctx context.Context) error {
 	for _, p := range familiesOf[preparer](w) {
 		if err := p.prepare(ctx); err != nil {
@@ -142,12 +144,12 @@ func (w *World) Invoke(op histories.Op) {
 func (w *World) invoke(ctx context.Context, m *cluster.Member, op histories.Op) (done histories.Op, after uint64) {
 	// A published port accepts connections even if the node is down. So check the state
 	// first: an operation that is not sent certainly has no effect.
-	switch now, refusal := m.State(), w.membership.refuseFinal(m, op); {
+	switch state, refusal := m.State(), w.membership.refuseFinal(m, op); {
 	case refusal != "":
 		op.Error = refusal
-	case now == cluster.Down:
+	case state == cluster.Down:
 		op.Error = histories.NotReceived
-	case now == cluster.Broken:
+	case state == cluster.Broken:
 		op.Error = w.corrupt.endedError(m)
 	default:
 		return m.Guest.Invoke(ctx, op)

@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/pkg/stdcopy"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
@@ -104,7 +104,10 @@ func TestContainerElsewhere(t *testing.T) {
 	}
 	reader, writer := io.Pipe()
 	defer reader.Close()
-	go func() { writer.CloseWithError(cluster.Demultiplex(writer, said.Reader)) }()
+	go func() {
+		_, err := stdcopy.StdCopy(writer, writer, said.Reader)
+		writer.CloseWithError(err)
+	}()
 	lines := bufio.NewScanner(reader)
 	if !lines.Scan() || lines.Text() != "read: ok" {
 		t.Fatalf("output of the harness: %q, %v", lines.Text(), lines.Err())

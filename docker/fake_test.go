@@ -42,7 +42,7 @@ func fakeWorldOf(t *testing.T, cfg Config, engine http.HandlerFunc, agents fake.
 // assume sets the state of a node behind a fake engine.
 func assume(m *cluster.Member, s cluster.State) { m.WithState(func(now *cluster.State) { *now = s }) }
 
-// fakeLink returns a link to a fake agent, whose answers are the results of serve.
+// fakeLink closes the link of m, and returns one to a fake agent, whose answers are the results of serve.
 func fakeLink(t *testing.T, m *cluster.Member, serve func(agent.Request) agent.Response) *cluster.Link {
 	agents := fake.Agents(func(_ string, r agent.Request) agent.Response { return serve(r) })
 	m.Link.Close()

@@ -30,6 +30,7 @@ type equipper interface {
 }
 
 // A preparer is a family that acts once after all nodes have started. Its error ends the run.
+// Preparers must not depend on each other's order.
 type preparer interface {
 	prepare(context.Context) error
 }
@@ -66,7 +67,7 @@ func addFamily[F family](w *World, f F, kinds ...nemesis.Kind) F {
 }
 
 // allKinds are the kinds of faults that containers have for some target.
-var allKinds = slices.Concat(nemesis.Kinds, slices.Sorted(slices.Values(nemesis.StorageKinds)))
+var allKinds = slices.Concat(nemesis.Kinds, nemesis.StorageKinds)
 
 // familiesOf returns the families that implement the interface T, in the order of their kinds.
 func familiesOf[T comparable](w *World) (all []T) {

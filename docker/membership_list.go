@@ -33,7 +33,7 @@ func mentions(text string, names []string) bool {
 }
 
 // lists reports whether the node's list of members has the target.
-func (mf *membershipFaults) lists(ctx context.Context, m *cluster.ForeignNode, target *cluster.ForeignNode) (bool, error) {
+func (mf *membershipFaults) lists(ctx context.Context, m, target *cluster.ForeignNode) (bool, error) {
 	if m.Node.Members == nil {
 		return false, cluster.Unsent(m.Name + " is no member")
 	}
@@ -70,7 +70,7 @@ func (mf *membershipFaults) readLists(ctx context.Context, target *cluster.Forei
 			answers <- answer{err: fmt.Errorf("%s at %s has not ended", listCommand, name)}
 			continue
 		}
-		mf.cluster.Working.Go(func() { // with w.Ctx, since it may outlast this call
+		mf.cluster.Working.Go(func() { // with the cluster's context, since it may outlast this call
 			listed, err := mf.lists(mf.cluster.Ctx, m, target)
 			mf.seats[m.Name].listing.Store(false)
 			answers <- answer{name, listed, err}

@@ -17,7 +17,7 @@ func (nf *networkFaults) guardRules() {
 		}
 		nf.cluster.Working.Go(func() {
 			for nf.cluster.Rest(nf.cluster.Ctx, cluster.WatchEvery) == nil {
-				if r, _ := m.Link.Ask(nf.cluster.Ctx, agent.Request{Inspect: true}); r.Tampered { // watchAgent notices a lost agent
+				if r, _ := m.Link.Ask(nf.cluster.Ctx, agent.Request{Inspect: true}); r.Tampered { // the cluster notices a lost agent
 					_ = nf.failTampered(m.Member)
 				}
 			}

@@ -41,7 +41,7 @@ func (nf *networkFaults) failIfCut(ctx context.Context, m *cluster.Member, done 
 	}
 	var lost error
 	for range cutAttempts {
-		// The timeout is that of chooseAddress, enough for distant nodes and busy machines.
+		// The timeout is that of Cluster.ChooseAddresses, enough for distant nodes and busy machines.
 		if lost = m.Guest.Reach(ctx, cluster.CallTimeout); lost == nil || clients.Starved(lost) || m.Guest.Alive(ctx, cluster.SilenceTimeout) != nil || !should() {
 			return
 		}

@@ -49,8 +49,8 @@ func (w *World) atTargets(f nemesis.Fault, check func(*cluster.Member, leases) [
 	return all
 }
 
-// checkUntilStable repeats the observation l until it succeeds, or until the time
-// recovery is over. It also accepts a failure if no other fault began or ended during the
+// checkUntilStable repeats the observation l until it succeeds, for at most
+// cluster.DefaultRecovery. It also accepts a failure if no other fault began or ended during the
 // observation. If other faults hide the effect of f, it returns their ids as holders.
 func (w *World) checkUntilStable(ctx context.Context, f nemesis.Fault, inForce bool, l observation) (checks []nemesis.Check, holders []string) {
 	for giveUp := time.Now().Add(cluster.DefaultRecovery); ; time.Sleep(50 * time.Millisecond) {

@@ -38,7 +38,7 @@ func (pw *powerFaults) enact(ctx context.Context, f nemesis.Fault, inject bool, 
 
 func (pw *powerFaults) observations(ctx context.Context, f nemesis.Fault, inForce bool) []observation {
 	return pw.w.atTargets(f, func(m *cluster.Member, _ leases) []nemesis.Check {
-		return pw.checkLoss(ctx, m, f, inForce)
+		return pw.checkPower(ctx, m, f, inForce)
 	})
 }
 
@@ -75,8 +75,8 @@ func (pw *powerFaults) cut(ctx context.Context, m *cluster.Member) (err error) {
 	return err
 }
 
-// checkLoss tests whether the node is down and has lost its unsynced writes. If inForce is false, it must answer again.
-func (pw *powerFaults) checkLoss(ctx context.Context, m *cluster.Member, f nemesis.Fault, inForce bool) []nemesis.Check {
+// checkPower tests whether the node is down and has lost its unsynced writes. If inForce is false, it must answer again.
+func (pw *powerFaults) checkPower(ctx context.Context, m *cluster.Member, f nemesis.Fault, inForce bool) []nemesis.Check {
 	checks := pw.w.process.checkDown(ctx, m, f, inForce)
 	if node, ok := m.Guest.(*cluster.ForeignNode); ok {
 		return append(checks, pw.checkForeignUnsynced(ctx, node, inForce))

@@ -77,7 +77,7 @@ func (rc *recoveries) anyBroken(names []string) bool {
 // recovered notes that the node has answered after a cure.
 func (rc *recoveries) recovered(m *cluster.Member) {
 	rc.forget(m)
-	// The end of the process must not come in between.
+	// WithState keeps the process's end from being recorded between the test and the update.
 	m.WithState(func(s *cluster.State) { rc.cluster.Roster.SetFailed(m.Name, *s == cluster.Broken) })
 }
 

@@ -43,7 +43,7 @@ func (cl *Cluster) Close() error {
 		go cl.cancelOnSilence(ctx, cancel)
 		cl.Companions.running.Wait() // so that no container appears after the removal
 		saved := parallel.Each(cl.Members, func(m *Member) error {
-			return cl.Jobs.Do(func() error { return m.finish(ctx) })
+			return cl.Throttle.Do(func() error { return m.finish(ctx) })
 		})
 		var astray error
 		if saved == nil && cl.Failure() == nil {

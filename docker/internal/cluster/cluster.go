@@ -41,7 +41,7 @@ type Cluster struct {
 	Commands   Commands
 	Companions Companions
 	Out        *Outbox
-	Jobs       engine.Throttle // for the start and the removal of the cluster
+	Throttle   engine.Throttle // for the start and the removal of the cluster
 
 	Ctx     context.Context // for work in the background; Close cancels it
 	Working sync.WaitGroup  // operations and faults in progress; Close waits for them
@@ -90,7 +90,7 @@ func New(cfg Config, s Supervisor) (*Cluster, error) {
 	}
 	cfg.Program = cmp.Or(cfg.Program, "torture")
 	cl := &Cluster{
-		Config: cfg, Log: cfg.Log, Jobs: engine.NewThrottle(), ByName: map[string]*Member{}, Roster: newRoster(cfg),
+		Config: cfg, Log: cfg.Log, Throttle: engine.NewThrottle(), ByName: map[string]*Member{}, Roster: newRoster(cfg),
 		supervisor: s, upTimeout: engine.StartTimeout + largeClusterTime(len(cfg.Nodes)), clock: &wire.Clock{}, base: time.Now(),
 		failed: make(chan struct{}),
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/ansi"
 	"github.com/torture-harness/torture/system"
@@ -137,7 +138,7 @@ func (m *ForeignNode) Perform(ctx context.Context, name string, c system.Command
 		}
 		ending, cancel := context.WithTimeout(ctx, CallTimeout)
 		defer cancel()
-		_, _, _ = m.cl.Commands.execute(ending, m.NodeID, m.enter, []string{"/bin/sh", "-c", endAttempt, "sh", mark}) // lingers tells the result
+		_, _, _ = m.cl.Commands.execute(ending, m.NodeID, m.enter, []string{"/bin/sh", "-c", endAttempt, "sh", mark}) // Lingers tells the result
 	}
 	return output, err
 }
@@ -177,6 +178,26 @@ func (cm *Commands) execute(ctx context.Context, containerID string, start start
 			return created.ID, out.String(), nil
 		}
 	}
+}
+
+// exec runs a command in the container with that ID, and returns an error unless it exits with 0.
+func (cm *Commands) exec(ctx context.Context, id string, command []string) error {
+	ctx, cancel := context.WithTimeout(ctx, engine.Timeout)
+	defer cancel()
+	attach := func(ctx context.Context, id string) (types.HijackedResponse, error) {
+		return cm.cl.Engine.ContainerExecAttach(ctx, id, container.ExecAttachOptions{})
+	}
+	_, _, err := cm.execute(ctx, id, attach, command)
+	var exit exitError
+	switch {
+	case errors.As(err, &exit):
+		return fmt.Errorf("%q exits with %d: %q", command, exit.code, exit.output)
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("%q does not end: %w", command, err)
+	case err != nil:
+		return fmt.Errorf("run %q: %w", command, err)
+	}
+	return nil
 }
 
 // OutputTail returns the part of a command's output that an error quotes.

@@ -127,7 +127,7 @@ func (c *companion) prepare(ctx context.Context) error {
 	if err == nil {
 		config := containerConfig(n, cl.Config.Nodes)
 		config.AttachStdout, config.AttachStderr, config.Labels = true, true, cl.Labels(engine.RoleCompanion)
-		err = cl.Jobs.Do(func() (err error) {
+		err = cl.Throttle.Do(func() (err error) {
 			c.id, err = cl.createPlain(ctx, cl.Name(engine.RoleCompanion, n.Name), n, config, &container.HostConfig{LogConfig: engineLog})
 			return err
 		})
@@ -155,7 +155,7 @@ func (c *companion) runOnce(ctx context.Context) (code int, err error) {
 	}
 	waiting, failed := cl.Engine.ContainerWait(ctx, c.id, container.WaitConditionNextExit)
 	if err = waitError(failed); err == nil {
-		err = cl.Jobs.Do(func() error { return cl.Engine.ContainerStart(ctx, c.id, container.StartOptions{}) })
+		err = cl.Throttle.Do(func() error { return cl.Engine.ContainerStart(ctx, c.id, container.StartOptions{}) })
 	}
 	if err != nil {
 		forget()
@@ -220,9 +220,6 @@ func (c *companion) ask(ctx context.Context, p system.Probe) error {
 	return errors.New("it shares no network with a node")
 }
 
-// Restarts reports whether the process of n is started again after it has ended with code.
-func Restarts(n system.Node, code int) bool { return n.Restart && (code != 0 || !n.OnFailure) }
-
 // awaitDependencies waits until all conditions hold.
 func (cs *Companions) awaitDependencies(ctx context.Context, all []system.Dependency) error {
 	for _, d := range all {
@@ -230,7 +227,7 @@ func (cs *Companions) awaitDependencies(ctx context.Context, all []system.Depend
 		if c := cs.named(d.Node); c != nil {
 			started, ready, done = c.started, c.ready, c.done
 		} else {
-			m := cs.cl.ByName[d.Node].Guest.(*ForeignNode)
+			m := cs.cl.Foreigner(d.Node)
 			started, ready = m.started, m.ready
 		}
 		met := started

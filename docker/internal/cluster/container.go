@@ -1,15 +1,16 @@
 package cluster
 
 import (
-	"archive/tar"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
+	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/system"
@@ -63,23 +64,45 @@ func (cl *Cluster) createPlain(ctx context.Context, name string, n system.Node, 
 	return created.ID, f.fillRoot(ctx, created.ID)
 }
 
-// openToAll lets every user write to those directories of a container that have the owner and the mode
-// of a new volume.
-func (st *Storage) openToAll(ctx context.Context, id string, dirs []string) error {
-	var opened []system.File
-	for _, dir := range dirs {
-		content, _, err := st.cl.Engine.CopyFromContainer(ctx, id, dir)
-		if err != nil {
-			return fmt.Errorf("read %s: %w", dir, err)
-		}
-		h, err := tar.NewReader(content).Next()
-		content.Close()
-		if err != nil {
-			return fmt.Errorf("read %s: %w", dir, err)
-		}
-		if h.Uid == 0 && h.Mode&0o777 == 0o755 {
-			opened = append(opened, system.File{Path: dir + "/", Mode: 0o777})
-		}
+// Uncancelled returns a context for a request that creates an object on the Docker
+// engine. Cancelling ctx does not cancel such a request: the engine might still carry it
+// out, and nobody would remove the object. The deadline is that of ctx, but at most
+// engine.Timeout from now. If ctx has already ended, so has the result.
+func Uncancelled(ctx context.Context) (context.Context, context.CancelFunc) {
+	until := time.Now().Add(engine.Timeout)
+	if limit, ok := ctx.Deadline(); ok && limit.Before(until) {
+		until = limit
 	}
-	return st.CopyFiles(ctx, id, opened)
+	made, cancel := context.WithDeadline(context.WithoutCancel(ctx), until)
+	if ctx.Err() != nil {
+		cancel() // no new request may begin
+	}
+	return made, cancel
+}
+
+// Confined returns the settings of a container without capabilities, and with a read-only file
+// system.
+func Confined() *container.HostConfig {
+	return &container.HostConfig{CapDrop: []string{"ALL"}, ReadonlyRootfs: true, SecurityOpt: []string{"no-new-privileges"}}
+}
+
+// checkWarnings returns an error if the Docker engine warns that it does not enforce a
+// limit, such as Config.CPUs. Without that limit, the run would measure something else.
+// Other warnings are logged. name is that of the node.
+func (cl *Cluster) checkWarnings(name string, warnings []string) error {
+	for _, warning := range warnings {
+		if discardsLimit(warning) {
+			return fmt.Errorf("node %s: the docker engine at %s does not enforce a limit: %q. Omit --cpus or the declared limit, or delegate its controller to a rootless engine", name, cl.info.Host, warning)
+		}
+		cl.Log.Warn("the docker engine warns", zap.String("node", name), zap.String("warning", warning))
+	}
+	return nil
+}
+
+// discardsLimit reports whether the Docker engine's warning says that it ignores a limit.
+// Engines also warn about ignored settings of other kinds.
+func discardsLimit(warning string) bool {
+	w := strings.ToLower(warning)
+	limits := []string{"limit", "quota", "period", "cpuset", "shares"}
+	return strings.Contains(w, "discarded") && slices.ContainsFunc(limits, func(l string) bool { return strings.Contains(w, l) })
 }

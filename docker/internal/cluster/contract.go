@@ -34,14 +34,3 @@ func nodeCommand(cl *Cluster, name string) []string {
 }
 
 func AgentCommand() []string { return []string{"agent"} }
-
-const (
-	// SilenceTimeout is how long a node must not answer to count as cut or paused.
-	SilenceTimeout = 300 * time.Millisecond
-	// Attempts is how often an action is tried before it counts as failed. On a busy
-	// machine, a single attempt can fail without a reason.
-	Attempts = 3
-)
-
-// DefaultRecovery is how long a node without a boot time may take to answer again after a cure. Tests change it.
-var DefaultRecovery = 10 * time.Second

@@ -103,6 +103,15 @@ func (st *Storage) diskVolume(name, target string) mount.Mount {
 	return mount.Mount{Type: mount.TypeVolume, Source: name, Target: target, VolumeOptions: &mount.VolumeOptions{Labels: engine.Labels(st.cl.Config.RunID)}}
 }
 
+// memoryVolume returns the options of a volume in memory. Syncs on a disk that all nodes share
+// would make the speed of runs vary tenfold.
+func (st *Storage) memoryVolume(options string) *mount.VolumeOptions {
+	return &mount.VolumeOptions{
+		Labels:       engine.Labels(st.cl.Config.RunID),
+		DriverConfig: &mount.Driver{Name: "local", Options: map[string]string{"type": "tmpfs", "device": "tmpfs", "o": options}},
+	}
+}
+
 // fillVolumes copies the files that lie in volumes. It must precede the creation of the container. more, if not nil, may add
 // to the volumes: it gets the ID of the temporary container.
 func (f *filePlan) fillVolumes(ctx context.Context, more func(id string) error) error {
@@ -194,4 +203,25 @@ func (st *Storage) CopyFiles(ctx context.Context, id string, files []system.File
 		return fmt.Errorf("copy files into the container: %w", err)
 	}
 	return nil
+}
+
+// openToAll lets every user write to those directories of a container that have the owner and the mode
+// of a new volume.
+func (st *Storage) openToAll(ctx context.Context, id string, dirs []string) error {
+	var opened []system.File
+	for _, dir := range dirs {
+		content, _, err := st.cl.Engine.CopyFromContainer(ctx, id, dir)
+		if err != nil {
+			return fmt.Errorf("read %s: %w", dir, err)
+		}
+		h, err := tar.NewReader(content).Next()
+		content.Close()
+		if err != nil {
+			return fmt.Errorf("read %s: %w", dir, err)
+		}
+		if h.Uid == 0 && h.Mode&0o777 == 0o755 {
+			opened = append(opened, system.File{Path: dir + "/", Mode: 0o777})
+		}
+	}
+	return st.CopyFiles(ctx, id, opened)
 }

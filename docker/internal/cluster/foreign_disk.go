@@ -22,15 +22,6 @@ import (
 // DisksDir is the directory in which the agent has the volumes of a foreign node, by number.
 const DisksDir = "/disks"
 
-// memoryVolume returns the options of a volume in memory. Syncs on a disk that all nodes share
-// would make the speed of runs vary tenfold.
-func (st *Storage) memoryVolume(options string) *mount.VolumeOptions {
-	return &mount.VolumeOptions{
-		Labels:       engine.Labels(st.cl.Config.RunID),
-		DriverConfig: &mount.Driver{Name: "local", Options: map[string]string{"type": "tmpfs", "device": "tmpfs", "o": options}},
-	}
-}
-
 // volumes returns a mount for each data directory of the node.
 func (m *ForeignNode) volumes() (all []mount.Mount) {
 	for i, dir := range m.Node.Data {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
 
@@ -53,26 +52,6 @@ func (m *ForeignNode) runs(ctx context.Context) error {
 		err = fmt.Errorf("the container is %s", c.State.Status)
 	}
 	return err
-}
-
-// exec runs a command in the container with that ID, and returns an error unless it exits with 0.
-func (cm *Commands) exec(ctx context.Context, id string, command []string) error {
-	ctx, cancel := context.WithTimeout(ctx, engine.Timeout)
-	defer cancel()
-	attach := func(ctx context.Context, id string) (types.HijackedResponse, error) {
-		return cm.cl.Engine.ContainerExecAttach(ctx, id, container.ExecAttachOptions{})
-	}
-	_, _, err := cm.execute(ctx, id, attach, command)
-	var exit exitError
-	switch {
-	case errors.As(err, &exit):
-		return fmt.Errorf("%q exits with %d: %q", command, exit.code, exit.output)
-	case err != nil && ctx.Err() != nil:
-		return fmt.Errorf("%q does not end: %w", command, err)
-	case err != nil:
-		return fmt.Errorf("run %q: %w", command, err)
-	}
-	return nil
 }
 
 func (m *ForeignNode) Alive(ctx context.Context, timeout time.Duration) error {

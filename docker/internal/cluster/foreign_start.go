@@ -11,9 +11,6 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// AskEvery is the pause between two questions to a foreign node that does not serve yet.
-const AskEvery = 100 * time.Millisecond
-
 // launch ends the run at the first node that does not start, so that no other node waits for it.
 func (m *ForeignNode) launch(ctx context.Context) (err error) {
 	defer func() {
@@ -25,13 +22,13 @@ func (m *ForeignNode) launch(ctx context.Context) (err error) {
 	if err != nil {
 		return m.Errorf("%w", err)
 	}
-	if err := m.cl.Jobs.Do(func() error { return m.Create(ctx, n) }); err != nil {
+	if err := m.cl.Throttle.Do(func() error { return m.Create(ctx, n) }); err != nil {
 		return err
 	}
 	if err := m.cl.Companions.awaitDependencies(ctx, n.After); err != nil {
 		return m.Errorf("%w", err)
 	}
-	if err := m.cl.Jobs.Do(func() error { return m.Start(ctx) }); err != nil {
+	if err := m.cl.Throttle.Do(func() error { return m.Start(ctx) }); err != nil {
 		return err
 	}
 	m.started.fire()
@@ -96,7 +93,7 @@ func (m *ForeignNode) startError(what string) error {
 	return fmt.Errorf("node %s (%s): %s%s", m.Name, m.Node.Role, what, runlog.Quote(store.Dir(m.cl.Config.Dir), m.Name, store.NodeLogName))
 }
 
-// startFailure is like failure, for the time before the run begins. It ends the run if a node has
+// startFailure is like Failure, for the time before the run begins. It ends the run if a node has
 // turned out to be a job, which no checker must blame for its end.
 func (cl *Cluster) startFailure() error {
 	for _, m := range cl.Foreigners() {

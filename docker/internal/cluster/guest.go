@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// A Guest is the process in a node's container, as the world sees it. A native guest is one
+// A Guest is the process in a node's container, as the cluster sees it. A native guest is one
 // of torture's own nodes, and a foreign one belongs to a system that knows nothing of torture.
 type Guest interface {
 	Traits() Traits

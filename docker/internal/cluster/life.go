@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/system"
 )
 
 // Start starts the node's process, and adds a restart record if it is not the first. It
@@ -149,6 +150,9 @@ func (m *Member) outOfMemory() error {
 	return &Disturbed{fmt.Sprintf("%s was killed because memory ran out", m.Name)}
 }
 
+// Restarts reports whether the process of n is started again after it has ended with code.
+func Restarts(n system.Node, code int) bool { return n.Restart && (code != 0 || !n.OnFailure) }
+
 // RestartDelay is the pause before a process that may end by itself is started again.
 const RestartDelay = 500 * time.Millisecond
 
@@ -169,7 +173,7 @@ func (m *Member) Kill(ctx context.Context, cause string) error {
 	return m.AwaitExit(ctx, exited)
 }
 
-// RefreshState corrects m.State with the Docker engine's description of the container. It
+// RefreshState corrects the node's state with the Docker engine's description of the container. It
 // is needed after a failed request, since the state may differ from the one that torture
 // assumed. If the process has ended, RefreshState waits until that is recorded.
 func (m *Member) RefreshState(ctx context.Context) error {

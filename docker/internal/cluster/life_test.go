@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/torture-harness/torture/histories"
 )
 
 // After a failed start, nothing waits for the end of the process, or copies its output.
@@ -74,4 +76,15 @@ func TestLogWithoutEnd(t *testing.T) {
 			t.Errorf("awaitLogs did not return within %v", closeTimeout)
 		}
 	})
+}
+
+func TestCrashKindsOfForeignNodes(t *testing.T) {
+	for _, c := range []struct {
+		code          int
+		planned, want string
+	}{{1, "", "exit 1"}, {137, "", histories.CrashExternal}, {137, "kill", "kill"}} {
+		if got := new(ForeignNode).crashKind(1, c.code, c.planned); got != c.want {
+			t.Errorf("exit code %d, planned %q: the crash is %q, want %q", c.code, c.planned, got, c.want)
+		}
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/docker/go-connections/nat"
 	"go.uber.org/zap"
 
@@ -41,18 +42,19 @@ type Member struct {
 	NICs      []NIC       // one for each of the node's networks
 	IP        string      // address in the first network
 	published nat.PortMap // ports of the engine's machine that lead to the node
-	addresses []string    // candidates for address, the best first
+	addresses []string    // candidates for Address, the best first
 	Address   string      // host:port at which clients reach the node
 	Link      *Link
 	records   *recordKeeper
-	FirstBoot time.Duration // time from the first start of a foreign node until it answered
+	FirstBoot time.Duration // time from the first start of a foreign node until it answered; constant after Cluster.Start
 
 	// containerLock is a lock, held while the container's state or the node's clocks are
-	// changed. It guards the next two fields.
+	// changed. It guards LogSaved and StateUnknown.
 	containerLock chan struct{}
 	LogSaved      <-chan struct{} // closed when the output of the latest process has ended
 	StateUnknown  bool            // a request to the Docker engine failed, so that state may be wrong
-	Holds         atomic.Bool     // the node's disks may hold calls, which a kill must release
+
+	Holds atomic.Bool // the node's disks may hold calls, which a kill must release
 
 	// entering is held for reading while a command is started in the node's container, and for writing
 	// while the container is being paused.
@@ -79,7 +81,7 @@ func (m *Member) State() State {
 }
 
 // WithState calls do, which may change the node's state. No end of the process is recorded meanwhile.
-// do must not wait, nor ask m for its state or its life.
+// do must not wait, ask m for its state or its life, or take the lock of docker.World, whose holders call State.
 func (m *Member) WithState(do func(*State)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -177,11 +179,18 @@ func (cl *Cluster) followLog(ctx context.Context, id, name string, open func() (
 		defer f.Close()
 		defer conn.Close()
 		defer context.AfterFunc(cl.logsContext, conn.Close)()
-		if err := Demultiplex(f, conn.Reader); err != nil && cl.Ctx.Err() == nil {
+		if err := demultiplex(f, conn.Reader); err != nil && cl.Ctx.Err() == nil {
 			cl.Log.Warn("a node's log is cut short", zap.String("node", name), zap.Error(err))
 		}
 	})
 	return conn.Close, ended, nil
+}
+
+// demultiplex copies a container's output to w. In r, the Docker engine has multiplexed
+// stdout and stderr.
+func demultiplex(w io.Writer, r io.Reader) error {
+	_, err := stdcopy.StdCopy(w, w, r)
+	return err
 }
 
 // open opens a file in the node's directory for appending. If that fails, the run ends

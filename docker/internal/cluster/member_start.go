@@ -4,35 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/docker/go-connections/nat"
-	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/engine"
 )
-
-// Uncancelled returns a context for a request that creates an object on the Docker
-// engine. Cancelling ctx does not cancel such a request: the engine might still carry it
-// out, and nobody would remove the object. The deadline is that of ctx, but at most
-// engine.Timeout from now. If ctx has already ended, so has the result.
-func Uncancelled(ctx context.Context) (context.Context, context.CancelFunc) {
-	until := time.Now().Add(engine.Timeout)
-	if limit, ok := ctx.Deadline(); ok && limit.Before(until) {
-		until = limit
-	}
-	made, cancel := context.WithDeadline(context.WithoutCancel(ctx), until)
-	if ctx.Err() != nil {
-		cancel() // no new request may begin
-	}
-	return made, cancel
-}
 
 // startAgent creates and starts the agent's container. This container brings the volume
 // that node and agent share, and the network namespace that the node will join.
@@ -213,38 +192,4 @@ func (m *Member) agentLost(err error) {
 	if m.cl.Ctx.Err() == nil {
 		m.cl.Fail(m.cl.diagnose(m.Errorf("reconnect to the fault agent: %w", err)))
 	}
-}
-
-// checkWarnings returns an error if the Docker engine warns that it does not enforce a
-// limit, such as Config.CPUs. Without that limit, the run would measure something else.
-// Other warnings are logged. name is that of the node.
-func (cl *Cluster) checkWarnings(name string, warnings []string) error {
-	for _, warning := range warnings {
-		if discardsLimit(warning) {
-			return fmt.Errorf("node %s: the docker engine at %s does not enforce a limit: %q. Omit --cpus or the declared limit, or delegate its controller to a rootless engine", name, cl.info.Host, warning)
-		}
-		cl.Log.Warn("the docker engine warns", zap.String("node", name), zap.String("warning", warning))
-	}
-	return nil
-}
-
-// discardsLimit reports whether the Docker engine's warning says that it ignores a limit.
-// Engines also warn about ignored settings of other kinds.
-func discardsLimit(warning string) bool {
-	w := strings.ToLower(warning)
-	limits := []string{"limit", "quota", "period", "cpuset", "shares"}
-	return strings.Contains(w, "discarded") && slices.ContainsFunc(limits, func(l string) bool { return strings.Contains(w, l) })
-}
-
-// Confined returns the settings of a container without capabilities, and with a read-only file
-// system.
-func Confined() *container.HostConfig {
-	return &container.HostConfig{CapDrop: []string{"ALL"}, ReadonlyRootfs: true, SecurityOpt: []string{"no-new-privileges"}}
-}
-
-// Demultiplex copies a container's output to w. In r, the Docker engine has multiplexed
-// stdout and stderr.
-func Demultiplex(w io.Writer, r io.Reader) error {
-	_, err := stdcopy.StdCopy(w, w, r)
-	return err
 }

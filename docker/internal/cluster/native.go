@@ -53,7 +53,7 @@ func (m native) greet(ctx context.Context, h agent.Hello) error {
 }
 
 func (m native) launch(ctx context.Context) error {
-	return m.cl.Jobs.Do(func() error {
+	return m.cl.Throttle.Do(func() error {
 		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()
 		host := Confined()

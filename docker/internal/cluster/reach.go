@@ -13,7 +13,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/go-connections/nat"
@@ -27,9 +26,6 @@ import (
 // The address of an engine does not show whether torture can reach its containers: a Unix
 // socket can be mounted into a container, or forwarded from another machine. So torture
 // tries several addresses of each node, and clients use one that works.
-
-// CallTimeout limits one attempt to connect to a node.
-const CallTimeout = time.Second
 
 // A binding is an address of the Docker engine's machine at which the nodes' ports are
 // published.
@@ -162,7 +158,7 @@ func advisePublish(err error) error {
 	return err
 }
 
-// portBindings returns cl.bindings in the format of the Docker engine's API.
+// portBindings returns pb.bindings in the format of the Docker engine's API.
 func (pb *publisher) portBindings() (all []nat.PortBinding) {
 	for _, b := range pb.bindings {
 		all = append(all, nat.PortBinding{HostIP: b.ip})

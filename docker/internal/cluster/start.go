@@ -12,13 +12,13 @@ import (
 	"github.com/torture-harness/torture/docker/internal/parallel"
 )
 
-// Start creates the containers. When all nodes answer, it calls prepare, which shares the time limit of
+// Start creates the containers. When all nodes answer, it calls whenUp, which shares the time limit of
 // the start. After an error, nothing is left on the engine, unless the error says so.
-func (cl *Cluster) Start(ctx context.Context, prepare func(context.Context) error) error {
+func (cl *Cluster) Start(ctx context.Context, whenUp func(context.Context) error) error {
 	if err := cl.inspectEngine(ctx); err != nil {
 		return errors.Join(err, cl.Engine.Close())
 	}
-	if err := cl.prepareAndStart(ctx, func(ctx context.Context) error { return cl.startNodes(ctx, prepare) }); err != nil {
+	if err := cl.prepareAndStart(ctx, func(ctx context.Context) error { return cl.startNodes(ctx, whenUp) }); err != nil {
 		if gone := cl.Failure(); gone != nil {
 			err = gone // other errors are consequences of this one
 		} else if ctx.Err() == nil {
@@ -103,11 +103,11 @@ func (cl *Cluster) prepare(ctx context.Context, files []engine.File) error {
 	return cl.Networks.createAll(ctx)
 }
 
-// startNodes starts all nodes, waits until they answer, and calls prepare.
-func (cl *Cluster) startNodes(ctx context.Context, prepare func(context.Context) error) error {
+// startNodes starts all nodes, waits until they answer, and calls whenUp.
+func (cl *Cluster) startNodes(ctx context.Context, whenUp func(context.Context) error) error {
 	begun := time.Now()
 	if err := parallel.Each(cl.Members, func(m *Member) error {
-		return cl.Jobs.Do(func() error { return m.startAgent(ctx) })
+		return cl.Throttle.Do(func() error { return m.startAgent(ctx) })
 	}); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (cl *Cluster) startNodes(ctx context.Context, prepare func(context.Context)
 	if err := parallel.Each(cl.Members, func(m *Member) error { return m.startNode(ctx) }); err != nil {
 		return err
 	}
-	if err := prepare(ctx); err != nil {
+	if err := whenUp(ctx); err != nil {
 		return err
 	}
 	cl.Log.Info("cluster is up", zap.Int("nodes", len(cl.Members)), zap.Duration("elapsed", time.Since(begun)))

@@ -56,7 +56,7 @@ func TestEngineThatHangs(t *testing.T) {
 				}
 			}, nil)
 			cl.Config.Binary, cl.upTimeout = program, 50*time.Millisecond
-			err := cl.prepareAndStart(t.Context(), func(ctx context.Context) error { return cl.startNodes(ctx, nil) })
+			err := cl.prepareAndStart(t.Context(), func(ctx context.Context) error { return cl.startNodes(ctx, context.Context.Err) })
 			if err == nil || !strings.Contains(err.Error(), "not up after 50ms") {
 				t.Errorf("error %v, want one with the timeout", err)
 			}

@@ -14,13 +14,14 @@ type Supervisor interface {
 	// crash by which torture ended the one before, or "". started is called when the process runs.
 	Restarting(ctx context.Context, m *Member, cause string) (started func())
 	// ExplainExit returns the kind of the crash to record for a process that torture did not end as planned.
+	// It is called once for each such exit, and may change the state of faults.
 	ExplainExit(ctx context.Context, m *Member, e Exit) string
 	// Broke is called when m has ended for good, with the kind of the crash. It runs as if within m.WithState.
 	Broke(m *Member, kind string)
 	// Restart is called after a crash that does not end m for good. It starts m again, unless a fault keeps it down.
 	Restart(m *Member)
-	// LogMark returns the mark of package logmark that excuses a fatal line which the process with the
-	// number life writes now, or "".
+	// LogMark returns the mark (see package logmark) that excuses a fatal line written now, or "". life is
+	// the number of the writing process.
 	LogMark(m *ForeignNode, life int) string
 }
 
