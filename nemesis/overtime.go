@@ -147,6 +147,14 @@ func (s *schedule) extend(ctx gen.Context) *schedule {
 	return s
 }
 
+// Prolong returns s in overtime until end, with faults of these kinds; nil means all kinds.
+// Package run calls it for simulated runs, which have no Pace.
+func (s *schedule) Prolong(ctx gen.Context, kinds []Kind, end histories.Time) gen.Generator {
+	s = s.withTurn(ctx, turn{kinds: kinds})
+	s.overtime, s.end = inOvertime, end
+	return s
+}
+
 // With returns a generator that injects and cures the plan's faults while work runs. The plan
 // must have kinds, a Pace and a time limit. work ends Pace.Quiet before the faults do, even if
 // the plan goes on after its time limit.

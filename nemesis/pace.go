@@ -158,12 +158,12 @@ func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool)
 	switch l.due, ok = s.fallbackTime(ctx, i); {
 	case !ok:
 		return 0, false
-	case s.rules.pace == nil:
-		return l.due, true
 	case l.spare, s.turn.excludes(l.kind) && l.victim == "":
 		return 0, false
 	case s.overtime == inOvertime && slices.ContainsFunc(s.states, func(o kindState) bool { return o.phase != idle && !o.slow }):
 		return 0, false
+	case s.rules.pace == nil:
+		return l.due, true
 	case s.waitsForService(ctx, i):
 		return max(l.due, s.recovery.until, s.recovery.respiteTo), true
 	}

@@ -31,7 +31,7 @@ type schedule struct {
 	failed    *failedAttempt // the last attempt to inject, if it failed; a cache that later schedules share
 	damaged   []string       // nodes that corruptions have struck; copied before a change
 
-	// The other fields stay zero unless the plan has a Pace.
+	// The other fields stay zero unless the plan has a Pace, or Prolong sets them.
 	turn     turn
 	recovery recovery
 	progress progress

@@ -15,7 +15,7 @@ import (
 type clock interface {
 	// timeLimitMax returns the time until which a run with faults and the default time limit may
 	// go on, or 0 if it ends at that limit.
-	timeLimitMax(limit time.Duration) time.Duration
+	timeLimitMax(store.Manifest) time.Duration
 	// minOps returns how many operations must succeed; with fewer, the run is vacuous.
 	minOps(targets.MinOps) int
 	// pace returns the plan of faults, adapted to the speed of the cluster.
@@ -31,15 +31,23 @@ type clock interface {
 }
 
 // virtualTime is the clock of a world that is never late. A hunt makes up for a run that tests
-// little, so nothing adapts to the cluster.
+// little, so faults do not wait for the cluster.
 type virtualTime struct{}
 
-func (virtualTime) timeLimitMax(time.Duration) time.Duration              { return 0 }
 func (virtualTime) minOps(n targets.MinOps) int                           { return n.Sim }
 func (virtualTime) pace(p nemesis.Plan, _ store.Manifest) nemesis.Plan    { return p }
 func (virtualTime) final(g gen.Generator, _ store.Manifest) gen.Generator { return g }
 func (virtualTime) checkers() []checker.Checker                           { return nil }
 func (virtualTime) excuse(c checker.Checker) checker.Checker              { return c }
+
+// timeLimitMax grants overtime to swarm runs, whose seed may draw too light a load for its faults.
+// A run with a planted bug gets none, so that the seeds that show the bug stay the same.
+func (virtualTime) timeLimitMax(m store.Manifest) time.Duration {
+	if !m.Swarm || m.Bug != "" {
+		return 0
+	}
+	return extensionMax * m.TimeLimit
+}
 
 // replay plays the script as it is, since the seed leads to the same leaders.
 func (virtualTime) replay(tr *Trial) gen.Generator {

@@ -37,6 +37,9 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 			return drawn.With(gen.Clients(work))
 		}
 		faults = drawn.Generator() // it watches clients' operations
+		if m.Swarm && m.TimeLimitMax > m.TimeLimit {
+			return tr.withOvertime(start, work, faults)
+		}
 	}
 	return gen.Any(gen.Clients(gen.TimeLimit(m.TimeLimit-m.Quiet, work)), faults)
 }

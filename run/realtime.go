@@ -26,9 +26,9 @@ const extensionMax = 3
 // unable to serve it.
 const enoughShare, enoughRate = 4, 100
 
-func (realTime) timeLimitMax(limit time.Duration) time.Duration { return extensionMax * limit }
-func (realTime) minOps(n targets.MinOps) int                    { return n.Containers }
-func (realTime) checkers() []checker.Checker                    { return []checker.Checker{health.Stalls()} }
+func (realTime) timeLimitMax(m store.Manifest) time.Duration { return extensionMax * m.TimeLimit }
+func (realTime) minOps(n targets.MinOps) int                 { return n.Containers }
+func (realTime) checkers() []checker.Checker                 { return []checker.Checker{health.Stalls()} }
 
 func (realTime) pace(p nemesis.Plan, m store.Manifest) nemesis.Plan {
 	asked := min(m.Rate, enoughRate) * (m.TimeLimit - m.Quiet).Seconds()

@@ -167,7 +167,7 @@ func (tr *Trial) complete() store.Manifest {
 			m.TimeLimit = max(m.TimeLimit, outageIntervals*m.Interval)
 		}
 		if tr.Script == nil && len(m.Nemesis) > 0 {
-			m.TimeLimitMax = cmp.Or(tr.clock().timeLimitMax(m.TimeLimit), m.TimeLimitMax)
+			m.TimeLimitMax = cmp.Or(tr.clock().timeLimitMax(*m), m.TimeLimitMax)
 		}
 	}
 	if m.Quiet == NoQuiet {
