@@ -1,4 +1,4 @@
-package all
+package all_test
 
 import (
 	"encoding/json"
@@ -16,7 +16,11 @@ import (
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
+	systems "github.com/torture-harness/torture/systems/all"
 )
+
+// known has the checkers of this package, and those that come with a real system.
+var known = systems.Systems().Checkers()
 
 // The checkers of patterns and of health read the records of nodes. The tests of targets/all hold
 // each of them to the laws, with simulated runs.
@@ -31,7 +35,7 @@ func TestLawsCoverEveryChecker(t *testing.T) {
 			models[string(e.Options["model"])] = true
 		}
 	}
-	for _, d := range Checkers() {
+	for _, d := range known {
 		if !covered[d.Name] {
 			t.Errorf("the checker %s has no entry in internal/testaid/lawtest/entries.go", d.Name)
 		}
@@ -51,7 +55,7 @@ func eachEntry(t *testing.T, test func(*testing.T, lawtest.Entry, checker.Checke
 			if e.Checker == "linearizable" { // many timeouts exhaust any budget, the default one after seconds
 				options["budget"] = checkertest.Raw("5000")
 			}
-			c, err := Checkers().ByName(e.Checker, options)
+			c, err := known.ByName(e.Checker, options)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -157,8 +161,11 @@ func TestLawForOneInventedValue(t *testing.T) {
 	h := checkertest.Compactly(t, text+"1 read 99")
 	for _, name := range []string{"staleness", "dirty-reads"} {
 		for init, want := range map[string]checker.Verdict{"null": checker.Vacuous, "99": checker.Valid} {
-			g := golden{Checker: name, Opts: map[string]json.RawMessage{"init": json.RawMessage(init)}, history: h}
-			if r := g.check(t); r.Verdict != want {
+			c, err := known.ByName(name, map[string]json.RawMessage{"init": json.RawMessage(init)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := c.Check(t.Context(), h); r.Verdict != want {
 				t.Errorf("%s with init %s: %s, want %v", name, init, outline(r), want)
 			}
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
+	systems "github.com/torture-harness/torture/systems/all"
 )
 
 var (
@@ -97,11 +98,13 @@ func storeQuestions() map[string][]question {
 // named or a guessed checker, and from a classification. TestOneAnswerOfARun of cli has whole runs.
 func TestOneAnswer(t *testing.T) {
 	golden, stores := goldenQuestions(t), storeQuestions()
-	for _, name := range all.Checkers().Names() {
+	known := systems.Systems().Checkers()
+	for _, name := range known.Names() {
 		t.Run(name, func(t *testing.T) {
 			questions := slices.Concat(golden[name], stores[name])
 			rand.New(rand.NewPCG(*waysSeed, 0)).Shuffle(len(questions), func(i, j int) { questions[i], questions[j] = questions[j], questions[i] })
 			b, asked := newBench(t), map[checker.Verdict]int{}
+			b.Checkers = known
 			for _, q := range questions {
 				if min(asked[checker.Valid], asked[checker.Invalid], asked[checker.Vacuous]) >= *waysCases {
 					break

@@ -71,6 +71,7 @@ func linearizable() []Entry {
 		entry("versioned-register", registers(versionInValue)),
 		entry("lock", lock(1, false)),
 		entry("lock fenced=true lease=true", lock(1, true)),
+		entry("lock-holders", fencedWrites()),
 		entry("leader-election", elections()),
 	}
 }

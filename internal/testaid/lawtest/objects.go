@@ -170,6 +170,27 @@ func lock(permits int, fenced bool) workload {
 	}}
 }
 
+// fencedWrites returns clients that take a lock over, as after the end of a lease, and write with its
+// token. The store refuses a write after it has granted a later token.
+func fencedWrites() workload {
+	return workload{write: func(c *client) call {
+		token := c.memory[grants]
+		if token == 0 || c.IntN(2) == 0 {
+			return call{f: "acquire", do: func(s state) any {
+				s.add(grants, c.node)
+				c.memory[grants] = len(s[grants])
+				return len(s[grants])
+			}}
+		}
+		return call{f: "write", do: func(s state) any {
+			if token < len(s[grants]) {
+				return refusal{}
+			}
+			return token
+		}}
+	}}
+}
+
 // elections returns clients that make their node the leader of the next term, and ask for the leader.
 func elections() workload {
 	leader := func(s state) any {
