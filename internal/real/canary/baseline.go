@@ -176,12 +176,12 @@ func (r ratio) differsFrom(other ratio) bool {
 	return min(r.all, other.all) >= attemptsMin && gain >= math.Log(1e5)
 }
 
-// suspicious reports whether r has more failures than the usual rate would give by chance, by 1,000 to 1.
-// It proves less than differsFrom does, since it takes an estimate of that rate for exact.
+// suspicious reports whether r has more failures than the usual rate would give by chance, by 20 to 1.
+// The threshold is low, since a suspicion only withholds the verdict. A single failure raises none.
 func (r ratio) suspicious(usual ratio) bool {
 	rate := ratio{usual.failed + 1, usual.all + 2}.share() // Laplace's estimate, which is never 0 or 1
 	atRate := float64(r.failed)*math.Log(rate) + float64(r.all-r.failed)*math.Log(1-rate)
-	return r.share() > rate && r.logLikelihood()-atRate >= math.Log(1e3)
+	return r.failed > 1 && r.share() > rate && r.logLikelihood()-atRate >= math.Log(20)
 }
 
 // logLikelihood returns that of the calls of r, if each fails with the probability r.share().

@@ -103,3 +103,21 @@ func TestVerdicts(t *testing.T) {
 		}
 	}
 }
+
+func TestSuspiciousSamples(t *testing.T) {
+	for _, c := range []struct {
+		sample, usual ratio
+		want          bool
+	}{
+		{ratio{1, 6}, ratio{0, 2000}, false},
+		{ratio{3, 6}, ratio{60, 200}, false},
+		{ratio{2, 3}, ratio{0, 30}, true},
+		{ratio{3, 6}, ratio{0, 30}, true},
+		{ratio{5, 25}, ratio{0, 30}, true},
+		{ratio{9, 10}, ratio{10, 30}, true},
+	} {
+		if got := c.sample.suspicious(c.usual); got != c.want {
+			t.Errorf("%+v after %+v: suspicious is %v, want %v", c.sample, c.usual, got, c.want)
+		}
+	}
+}
