@@ -130,25 +130,44 @@ func (q Queries) refused(h histories.History) string {
 	return refusal(tried)
 }
 
-// resultsChange reports whether two queries of one object returned different results. It leaves out
+// resultsChange reports whether two equal queries of one object returned different results. It leaves out
 // transactions, whose results differ by the keys that they name.
 func (q Queries) resultsChange(h histories.History) bool {
 	type query struct {
-		key int
-		f   string
+		key     int
+		f       string
+		element string // of contains
 	}
 	results := map[query]string{}
 	for s := range h.Spans() {
 		if asks, _ := q.roles(h, s.Begin); !asks || s.Outcome != histories.OK || h.F(s.Begin) == "txn" {
 			continue
 		}
-		asked, result := query{h.KeyID(s.Begin), h.F(s.Begin)}, string(h.Value(s.End))
+		asked, result := query{key: h.KeyID(s.Begin), f: h.F(s.Begin)}, content(h.Value(s.End))
+		if asked.f == "contains" {
+			part, _ := jsontext.Parts(h.Value(s.End))
+			asked.element = jsontext.Text(part[0])
+		}
 		if earlier, repeated := results[asked]; repeated && earlier != result {
 			return true
 		}
 		results[asked] = result
 	}
 	return false
+}
+
+// content returns a text that is equal for results that may show the same state. A set may list its
+// elements in any order, and an untouched object may read as null, 0 or [].
+func content(result []byte) string {
+	var elements []string
+	if jsontext.Elements(result, func(e []byte) { elements = append(elements, jsontext.Text(e)) }) {
+		slices.Sort(elements)
+		return strings.Join(elements, ",")
+	}
+	if text := jsontext.Text(result); text != "null" && text != "0" {
+		return text
+	}
+	return ""
 }
 
 func refusal(tried int) string { return fmt.Sprintf("none of %d updates succeeded", tried) }

@@ -103,3 +103,28 @@ func TestSplitQueue(t *testing.T) {
 		}
 	}
 }
+
+func TestTimedOutUpdatesCountOnlyIfTheStateChanges(t *testing.T) {
+	for _, c := range []struct {
+		f, first, second string
+		changes          bool
+	}{
+		{"read", `0`, `3`, true},
+		{"read", `[1]`, `[1,2]`, true},
+		{"contains", `[1,false]`, `[1,true]`, true},
+		{"contains", `[1,false]`, `[2,false]`, false},
+		{"read", `[1,2]`, `[2,1]`, false},
+		{"read", `null`, `[]`, false},
+		{"read", `null`, `0`, false},
+	} {
+		s := script{t: t}
+		for p := range Enough {
+			s.add(histories.Op{Process: histories.Process(p + 1), F: "add"}, histories.Invoke, histories.Info)
+		}
+		s.call(histories.Op{F: c.f, Value: []byte(c.first)})
+		s.call(histories.Op{F: c.f, Value: []byte(c.second)})
+		if why := Reads(c.f).Unserved(s.History()); (why == "") != c.changes {
+			t.Errorf("%s returns %s, then %s: the reason for a vacuous verdict is %q", c.f, c.first, c.second, why)
+		}
+	}
+}
