@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
@@ -132,9 +133,10 @@ func TestExamples(t *testing.T) {
 
 // The topic faults describes each kind of fault.
 func TestFaultsTopic(t *testing.T) {
+	text := strings.Join(strings.Fields(faultsTopic().Long), " ")
 	for _, k := range nemesis.Kinds {
-		if faultEffects[k] == "" {
-			t.Errorf("faultEffects in cli/topics.go lacks %s", k)
+		if !strings.Contains(text, string(k)+" "+faultkind.Of(k).Help) {
+			t.Errorf("the topic lacks the line of %s", k)
 		}
 	}
 }

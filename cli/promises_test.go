@@ -47,6 +47,15 @@ func TestNewFaultsAreNamedOrDeclared(t *testing.T) {
 	}
 }
 
+func TestShowNamesTheFaultsOfRealSystems(t *testing.T) {
+	onlyByName := slices.Sorted(slices.Values(append([]nemesis.Kind{nemesis.Clock}, nemesis.StorageKinds...)))
+	unpromised := slices.DeleteFunc(slices.Clone(nemesis.StorageKinds), func(k nemesis.Kind) bool { return k == nemesis.Disk })
+	var out, errs strings.Builder
+	a := &app{stdout: &out, stderr: &errs, args: []string{"targets", "show", "postgres"}, targets: targets.Catalogue{postgres.Target}}
+	done{a.args, a.execute(), out.String(), errs.String()}.want(t, exitValid,
+		"under all faults except "+join(unpromised)+"\n", "Only by name, and not in all: "+join(onlyByName)+"\n")
+}
+
 func TestUnpromisedFaultsAreNoAccusation(t *testing.T) {
 	for _, c := range []struct {
 		target targets.Target

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/generators/synth"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -32,30 +33,10 @@ func topic(name, short, long string, aliases ...string) *cobra.Command {
 	}
 }
 
-// faultEffects describes each kind of fault.
-var faultEffects = map[nemesis.Kind]string{
-	nemesis.Partition:   "messages between nodes are cut",
-	nemesis.Kill:        "the process crashes by SIGKILL, and restarts later; the page cache survives",
-	nemesis.Stop:        "the process is asked to end, may finish its step, and restarts later",
-	nemesis.Power:       "a power loss: the node is killed, and loses all unsynced writes",
-	nemesis.Disk:        "syncs are slow or stall, writes or syncs fail, or the disk is full",
-	nemesis.Pause:       "the process is suspended, and keeps its memory",
-	nemesis.Clock:       "the node's clocks jump, strobe or drift; in a real system the time of day jumps",
-	nemesis.Loss:        "messages to the node are lost",
-	nemesis.Delay:       "messages to the node take longer",
-	nemesis.Duplicate:   "messages to the node arrive twice",
-	nemesis.Reorder:     "later messages overtake some messages to the node",
-	nemesis.Bandwidth:   "messages from the node pass at a limited rate",
-	nemesis.Client:      "the node is cut off from clients only",
-	nemesis.Corrupt:     "the node is killed, and one of its files is damaged; always in the same minority",
-	nemesis.Membership:  "the node leaves the group, and joins it again",
-	nemesis.Maintenance: "an administrator requests an operation, such as a leadership transfer or a shard split",
-}
-
 func faultsTopic() *cobra.Command {
 	var kinds []help.Row
 	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
-		kinds = append(kinds, help.Row{string(k), faultEffects[k]})
+		kinds = append(kinds, help.Row{string(k), faultkind.Of(k).Help})
 	}
 	return topic("faults", "Kinds of faults, their victims and limits: --nemesis, --aim, --trigger, --budget", `--nemesis selects the kinds of faults, separated by commas. none injects no fault. all, the
 default, is every kind that the target's guarantees cover. torture targets show TARGET lists a
@@ -121,7 +102,7 @@ writes and reads again. A TIME is written as 500ms, 90s or 1h30m. In the simulat
 and passes much faster.
 
 `+help.Table(
-		help.Row{"--time-limit", "duration of client load and faults. In containers the default is 1m, and up to 3m while too few operations have succeeded. In the simulator it is 20s, and for each kind of fault 2s more, or 5s if the kind keeps nodes from answering."},
+		help.Row{"--time-limit", "duration of client load and faults. In containers the default is 1m, and up to 3m while too few operations have succeeded. In the simulator it is 20s, and for each kind of fault 2s more, or 5s if the kind keeps nodes from answering; a seed of a hunt may go on for up to 3 times that."},
 		help.Row{"--interval", "typical duration of a fault: a fault lasts up to 4 intervals, and the pause before the next up to 1.5. The default is 3s in containers, and 1.5s in the simulator."},
 		help.Row{"--quiet-time", "time without client load at the end of --time-limit, while faults go on. The default is 0, and a hunt varies it."},
 		help.Row{"--recovery", "time from healing all faults to the final operations. The default is 10s."},

@@ -163,9 +163,9 @@ var table = map[Kind]traits{
 // by name. These are all kinds but StorageKinds.
 var Kinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return slices.Contains(StorageKinds, k) })
 
-// StorageKinds lists the kinds of faults that act on files, sorted by name. Only real systems in
-// containers can be given them, since torture's own nodes have no files in the simulator.
-var StorageKinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !faultkind.Of(k).Files })
+// StorageKinds lists the kinds of faults that only real systems in containers can be given, sorted
+// by name. These include all that act on files, since torture's own nodes have none in the simulator.
+var StorageKinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !faultkind.Of(k).RealOnly })
 
 // allKinds lists Kinds and StorageKinds, sorted by name.
 var allKinds = slices.Sorted(maps.Keys(table))

@@ -10,6 +10,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // A Plan describes the faults of a run. The run's seed determines which ones occur,
@@ -212,7 +213,7 @@ func ParseKinds(s string, possible []Kind) ([]Kind, error) {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("nemesis %q: there is no fault %q: want all, none or some of %s", s, word, join(possible)))
 		case !slices.Contains(possible, k):
-			errs = append(errs, fmt.Errorf("nemesis %q: fault %q is not available for this target and --world: want all, none or some of %s%s", s, word, join(possible), requirements[k]))
+			errs = append(errs, fmt.Errorf("nemesis %q: fault %q is not available for this target and --world: want all, none or some of %s%s", s, word, join(possible), k.requirement()))
 		default:
 			named = append(named, k)
 		}
@@ -223,12 +224,19 @@ func ParseKinds(s string, possible []Kind) ([]Kind, error) {
 	return Plan{Kinds: named}.sorted(), nil
 }
 
-// requirements has a sentence for each kind that not every target can be given.
-var requirements = map[Kind]string{
-	Disk:        ". Only a real system in containers has a disk with files",
-	Corrupt:     ". Only a real system in containers has a disk with files",
-	Membership:  ". It needs operations that remove and add a member, which a compose file declares in x-torture.members",
-	Maintenance: ". It needs an administrative operation, which a compose file declares in x-torture.admin",
+// requirement returns a sentence about what a target needs for faults of kind k, or "".
+func (k Kind) requirement() string {
+	switch traits := faultkind.Of(k); {
+	case traits.Files:
+		return ". Only a real system in containers has a disk with files"
+	case traits.RealOnly:
+		return ". It needs a real system in containers"
+	case k == Membership:
+		return ". It needs operations that remove and add a member, which a compose file declares in x-torture.members"
+	case k == Maintenance:
+		return ". It needs an administrative operation, which a compose file declares in x-torture.admin"
+	}
+	return ""
 }
 
 func join(kinds []Kind) string {

@@ -3,20 +3,36 @@ package report
 import (
 	"hash/fnv"
 	"slices"
+
+	"github.com/torture-harness/torture/nemesis"
 )
 
-// colouredKinds are the kinds of faults in the order of their colours, --k0 and so on in page.css.
-var colouredKinds = []string{
+// kindColours is the number of colours for kinds of faults, --k0 and so on in page.css.
+const kindColours = 20
+
+// fixedKinds are the kinds of faults that have the first colours, in that order.
+var fixedKinds = []string{
 	"partition", "kill", "power", "pause", "stop", "clock", "disk", "corrupt", "loss",
 	"delay", "duplicate", "reorder", "bandwidth", "client", "membership", "maintenance", "asynchrony",
 }
 
+// colouredKinds are fixedKinds, followed by the other kinds of package nemesis.
+var colouredKinds = func() []string {
+	kinds := slices.Clone(fixedKinds)
+	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
+		if !slices.Contains(kinds, string(k)) {
+			kinds = append(kinds, string(k))
+		}
+	}
+	return kinds
+}()
+
 // kindColour returns the number of the colour that a kind of fault has in every page.
 func kindColour(kind string) int {
 	if i := slices.Index(colouredKinds, kind); i >= 0 {
-		return i
+		return i % kindColours
 	}
-	return hashed(kind, len(colouredKinds))
+	return hashed(kind, len(fixedKinds))
 }
 
 // roleColours is the number of colours for roles, --r0 and so on in page.css.

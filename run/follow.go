@@ -6,6 +6,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -66,7 +67,7 @@ func (f *following) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 		return nil, &next, at
 	}
 	fault, err := nemesis.Decode(*op)
-	if fault.Kind == nemesis.Corrupt && op.F != histories.Inject {
+	if faultkind.Of(fault.Kind).Damages && op.F != histories.Inject {
 		return op, &next, at // the damage lasts, and another exchange could spread it to a majority
 	}
 	if err != nil || op.F != histories.Inject {

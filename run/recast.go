@@ -12,6 +12,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -167,9 +168,6 @@ func (r *recast) plays(part string) string {
 	return part
 }
 
-// traces are the kinds of faults that leave a node changed after their cure.
-var traces = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.Clock, nemesis.Membership, nemesis.Maintenance, nemesis.Corrupt}
-
 // alike reports whether the schedule has treated a and b alike: no client used either,
 // and past faults would be the same with their names exchanged.
 func (r *recast) alike(a, b string) bool {
@@ -209,7 +207,7 @@ func (r *recast) translate(op *gen.Op) *gen.Op {
 		now.Value = histories.Encode(f.Renamed(r.plays))
 	case op.F == histories.Cure:
 		r.past = slices.DeleteFunc(slices.Clone(r.past), func(f nemesis.Fault) bool {
-			return f.ID == faultID(*op) && !slices.Contains(traces, f.Kind)
+			return f.ID == faultID(*op) && !faultkind.Of(f.Kind).LeavesTraces()
 		})
 	}
 	return &now

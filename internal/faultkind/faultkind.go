@@ -19,29 +19,36 @@ type Traits struct {
 	Clients bool
 	// Admin means that the fault is an administrative request, which the system itself carries out.
 	Admin bool
-	// Files means that the fault acts on files, which only real systems have.
+	// Skews means that the fault acts on the victims' clocks.
+	Skews bool
+	// Files means that the fault acts on files, and so needs a data directory.
 	Files bool
 	// Damages means that the fault leaves damaged data, which its cure does not repair.
 	Damages bool
+	// RealOnly means that only real systems in containers can be given the fault, and only by name.
+	RealOnly bool
+
+	// Help is the kind's line in torture help faults.
+	Help string
 }
 
 var table = map[string]Traits{
-	"partition":   {Links: true, Cuts: true},
-	"loss":        {Links: true, Degrades: true},
-	"delay":       {Links: true, Degrades: true},
-	"bandwidth":   {Links: true, Degrades: true},
-	"duplicate":   {Links: true},
-	"reorder":     {Links: true},
-	"client":      {Clients: true},
-	"kill":        {Halts: true, Ends: true},
-	"stop":        {Halts: true, Ends: true},
-	"power":       {Halts: true, Ends: true},
-	"pause":       {Halts: true},
-	"clock":       {},
-	"membership":  {Halts: true, Admin: true},
-	"maintenance": {Admin: true},
-	"disk":        {Halts: true, Files: true},
-	"corrupt":     {Halts: true, Ends: true, Files: true, Damages: true},
+	"partition":   {Links: true, Cuts: true, Help: "messages between nodes are cut"},
+	"loss":        {Links: true, Degrades: true, Help: "messages to the node are lost"},
+	"delay":       {Links: true, Degrades: true, Help: "messages to the node take longer"},
+	"bandwidth":   {Links: true, Degrades: true, Help: "messages from the node pass at a limited rate"},
+	"duplicate":   {Links: true, Help: "messages to the node arrive twice"},
+	"reorder":     {Links: true, Help: "later messages overtake some messages to the node"},
+	"client":      {Clients: true, Help: "the node is cut off from clients only"},
+	"kill":        {Halts: true, Ends: true, Help: "the process crashes by SIGKILL, and restarts later; the page cache survives"},
+	"stop":        {Halts: true, Ends: true, Help: "the process is asked to end, may finish its step, and restarts later"},
+	"power":       {Halts: true, Ends: true, Help: "a power loss: the node is killed, and loses all unsynced writes"},
+	"pause":       {Halts: true, Help: "the process is suspended, and keeps its memory"},
+	"clock":       {Skews: true, Help: "the node's clocks jump, strobe or drift; in a real system the time of day jumps"},
+	"membership":  {Halts: true, Admin: true, Help: "the node leaves the group, and joins it again"},
+	"maintenance": {Admin: true, Help: "an administrator requests an operation, such as a leadership transfer or a shard split"},
+	"disk":        {Halts: true, Files: true, RealOnly: true, Help: "syncs are slow or stall, writes or syncs fail, or the disk is full"},
+	"corrupt":     {Halts: true, Ends: true, Files: true, Damages: true, RealOnly: true, Help: "the node is killed, and one of its files is damaged; always in the same minority"},
 }
 
 // Of returns the traits of a kind. An unknown kind, as in the history of another tool, has none.
@@ -52,3 +59,9 @@ func (t Traits) Disables() bool { return t.Halts || t.Cuts }
 
 // Silences reports whether the victims' processes cannot answer. A node that has only left its group can.
 func (t Traits) Silences() bool { return t.Halts && !t.Admin }
+
+// Stops reports whether the victims' processes end or are suspended. A process with a faulty disk still runs.
+func (t Traits) Stops() bool { return t.Ends || t.Silences() && !t.Files }
+
+// LeavesTraces reports whether the victims may differ from other nodes after the cure.
+func (t Traits) LeavesTraces() bool { return t.Ends || t.Skews || t.Admin || t.Damages }

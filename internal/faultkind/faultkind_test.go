@@ -16,6 +16,12 @@ func TestEachKindHasTraits(t *testing.T) {
 		if !listed {
 			t.Errorf("the table in faultkind.go lacks %s", kind)
 		}
+		if traits.Help == "" {
+			t.Errorf("the row of %s lacks Help", kind)
+		}
+		if traits.Files && !traits.RealOnly {
+			t.Errorf("%s acts on files, so it needs the trait RealOnly", kind)
+		}
 		if traits.Ends != slices.Contains(ledger.Ending, kind) {
 			t.Errorf("the trait Ends of %s disagrees with ledger.Ending", kind)
 		}

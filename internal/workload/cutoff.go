@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -47,7 +47,7 @@ func (e *evidence) ableToAnswer(partition fault, node string) (from, to int) {
 	for _, f := range e.faults {
 		k := f.spec.Kind
 		switch {
-		case !ledger.TakesDown(k) && k != nemesis.Pause && k != nemesis.Client, !slices.Contains(f.spec.Targets, node):
+		case !faultkind.Of(k).Stops() && !faultkind.Of(k).Clients, !slices.Contains(f.spec.Targets, node):
 		case f.Inject > from:
 			to = min(to, f.Inject)
 		default:

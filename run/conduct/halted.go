@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/run"
@@ -79,7 +80,7 @@ func haltsIn(h histories.History) map[string][]halt {
 	for _, s := range spans {
 		var e nemesis.Evidence
 		kind := s.fault.Kind
-		if !s.Verified || kind != nemesis.Pause && !ledger.TakesDown(kind) || json.Unmarshal(h.Value(s.InForce), &e) != nil {
+		if !s.Verified || !faultkind.Of(kind).Stops() || json.Unmarshal(h.Value(s.InForce), &e) != nil {
 			continue
 		}
 		for _, node := range s.fault.Targets {

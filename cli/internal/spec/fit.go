@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // fitToCluster adapts the faults of m to a cluster of one or two nodes. By default only a
@@ -58,9 +58,10 @@ func fitToCluster(m store.Manifest, named bool) (_ store.Manifest, note string, 
 }
 
 // halts reports whether faults of kind k end or suspend a process.
-func halts(k nemesis.Kind) bool { return ledger.TakesDown(k) || k == nemesis.Pause }
+func halts(k nemesis.Kind) bool { return faultkind.Of(k).Stops() }
 
 // suitsSingleNode reports whether faults of kind k test a user's system that has only one node.
 func suitsSingleNode(k nemesis.Kind) bool {
-	return halts(k) || k == nemesis.Clock || k == nemesis.Disk || k == nemesis.Maintenance
+	traits := faultkind.Of(k)
+	return !traits.Links && !traits.Clients && k != nemesis.Membership
 }

@@ -20,6 +20,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -99,7 +100,7 @@ func Writeback(asked string, kinds []nemesis.Kind, triggers []nemesis.Trigger) (
 // or "" if there is none.
 func needsDisks(kinds []nemesis.Kind, triggers []nemesis.Trigger) string {
 	for _, k := range kinds {
-		if k == nemesis.Power || slices.Contains(nemesis.StorageKinds, k) {
+		if k == nemesis.Power || faultkind.Of(k).Files {
 			return "the fault " + string(k)
 		}
 	}
