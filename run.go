@@ -3,7 +3,6 @@ package torture
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -100,34 +99,25 @@ func runCommand(t testing.TB, connect system.Connect, flags []string) (*conduct.
 	}
 	cmd := proc.Torture(ctx, program, append(args, flags...)...)
 	cmd.Stderr, cmd.WaitDelay = t.Output(), cleanupTime
-	stdout, exit := cmd.Output()
+	var o conduct.Outcome
+	decoded, err := proc.Decode(cmd, &o)
 	broken := clients.Close()
-	o, err := readOutcome(stdout)
 	switch {
 	case broken != nil && !errors.Is(broken, testclient.ErrStuck): // the command has seen only the end of a relay
 		return nil, broken
 	case ctx.Err() != nil:
 		err = errors.New("the run was interrupted before the test's deadline: pass a longer -timeout to go test, or a shorter --time-limit")
-	case o == nil && len(stdout) == 0, exit != nil && cmd.ProcessState.ExitCode() == exitFailed:
-		err = fmt.Errorf("torture has failed (%v): its error is above", exit)
 	}
-	return o, errors.Join(err, broken)
-}
-
-// exitFailed is the exit code of the command if torture itself has failed.
-const exitFailed = 255
-
-func readOutcome(stdout []byte) (*conduct.Outcome, error) {
-	var o conduct.Outcome
-	if err := json.Unmarshal(stdout, &o); err != nil {
-		return nil, fmt.Errorf("torture printed no result: %.200s", stdout)
-	}
-	opened, err := store.Limits{}.Open(o.Run)
-	if err != nil {
+	err = errors.Join(err, broken)
+	if !decoded {
 		return nil, err
 	}
+	opened, unread := store.Limits{}.Open(o.Run)
+	if unread != nil {
+		return nil, errors.Join(err, unread)
+	}
 	o.History = opened.History
-	return &o, nil
+	return &o, err
 }
 
 func hasFlag(flags []string, name string) bool {

@@ -1,10 +1,8 @@
 package clusters
 
 import (
-	"errors"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -147,12 +145,5 @@ func TestClustersFollowTheLoad(t *testing.T) {
 		if got := bearable(b.History(), c.clusters); got != c.want {
 			t.Errorf("%+v: %d", c, got)
 		}
-	}
-}
-
-func TestFailureIsTheErrorOfTheRun(t *testing.T) {
-	got := failure("store in containers\ntorture failed: n1 is not ready\n                its log is empty\n", errors.New("exit status 255"))
-	if got.Error() != "n1 is not ready\nits log is empty" || !strings.Contains(failure("", errors.New("signal: killed")).Error(), "signal: killed") {
-		t.Errorf("got %q", got)
 	}
 }

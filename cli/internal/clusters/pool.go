@@ -1,10 +1,8 @@
 package clusters
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -99,7 +97,7 @@ func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error)
 	seed, epoch := r.Manifest.Seed, w.begin()
 	earlier, failedStart := w.storedRuns(seed), ""
 	o, err := w.perform(ctx, seed)
-	if errors.As(err, new(runFailure)) && ctx.Err() == nil && w.neverBegan(seed, o, earlier) && w.mayRetry() {
+	if errors.As(err, new(proc.Failure)) && ctx.Err() == nil && w.neverBegan(seed, o, earlier) && w.mayRetry() {
 		failedStart, _, _ = strings.Cut(err.Error(), "\n")
 		w.say(fmt.Sprintf("seed %d gets a second try: %s", seed, failedStart))
 		o, err = w.perform(ctx, seed)
@@ -107,7 +105,7 @@ func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error)
 	res := seedOf(seed, o)
 	isFind := res.Verdict == checker.Invalid && !w.cfg.Known(res)
 	switch {
-	case errors.As(err, new(runFailure)) && (isFind || ctx.Err() != nil): // the tally will not have this error
+	case errors.As(err, new(proc.Failure)) && (isFind || ctx.Err() != nil): // the tally will not have this error
 		w.say(fmt.Sprintf("seed %d: %v", seed, err))
 	case err != nil:
 	case provenValid(res), ctx.Err() != nil && o.State == store.Interrupted && !isFind:
@@ -240,47 +238,25 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	if err != nil {
 		return nil, err
 	}
-	var stdout, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	// A run that the hunt has interrupted would take the terminal's signal as its second interrupt, and would
 	// exit without removing its cluster.
 	proc.OwnGroup(cmd)
-	ended := cmd.Run()
-	if cmd.ProcessState == nil {
-		return nil, ended
-	}
-	var o *conduct.Outcome
 	var printed struct{ Run string }
-	if json.Unmarshal(stdout.Bytes(), &printed) == nil && printed.Run != "" {
-		o, err = hunts.OpenRun(printed.Run, p.cfg.Program, p.cfg.Limits)
+	decoded, err := proc.Decode(cmd, &printed)
+	var o *conduct.Outcome
+	var unread error
+	if decoded {
+		o, unread = hunts.OpenRun(printed.Run, p.cfg.Program, p.cfg.Limits)
 	}
-	switch code := cmd.ProcessState.ExitCode(); {
-	case (code < 0 || code > highestVerdict) && o != nil:
-		return o, runFailure{fmt.Errorf("%w\nrun: %s", failure(stderr.String(), ended), o.Run)}
-	case code < 0 || code > highestVerdict:
-		return nil, runFailure{failure(stderr.String(), ended)}
-	case err != nil:
-		return nil, fmt.Errorf("the run ended with exit code %d, but cannot be read: %w", code, err)
+	switch failed := errors.As(err, new(proc.Failure)); {
+	case failed && o != nil:
+		return o, fmt.Errorf("%w\nrun: %s", err, o.Run)
+	case failed:
+		return nil, err
+	case unread != nil:
+		return nil, fmt.Errorf("the run ended with exit code %d, but cannot be read: %w", cmd.ProcessState.ExitCode(), unread)
 	case limited.Err() != nil && ctx.Err() == nil && (o == nil || o.State == store.Interrupted):
 		return o, fmt.Errorf("not finished after %v: raise --seed-limit", p.cfg.Limit)
-	case o == nil:
-		return nil, failure(stderr.String(), ended)
 	}
-	return o, nil
-}
-
-// A runFailure is the error of a run in which torture has failed.
-type runFailure struct{ error }
-
-// highestVerdict is the highest exit code that stands for a verdict.
-const highestVerdict = 3
-
-// failure returns the error that a run has printed at the end of stderr, or else how its process ended.
-func failure(stderr string, ended error) error {
-	for _, prefix := range []string{"torture failed: ", "torture: "} {
-		if _, message, ok := strings.Cut("\n"+stderr, "\n"+prefix); ok {
-			return errors.New(strings.ReplaceAll(strings.TrimSpace(message), "\n"+strings.Repeat(" ", len(prefix)), "\n"))
-		}
-	}
-	return fmt.Errorf("the run has no result: %v", ended)
+	return o, err
 }
