@@ -23,6 +23,9 @@ import (
 // Delays need a queue at the receiver's input. At the sender's output, held packets would
 // count against the limit of TCP's small queues, and throughput would collapse. Bandwidth
 // limits need a queue at the output, because TCP's small queues are made for them.
+//
+// The queue does not use github.com/florianl/go-nfqueue, which takes two to three times the processor
+// time per packet (v2.0.3). That library reads each message twice, and allocates a page for it.
 type queue struct {
 	num   uint16
 	fd    int // netlink socket
