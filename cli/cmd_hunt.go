@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -70,19 +69,19 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 		}
 	}
 	view := newHuntView(a, t, s)
-	if s.Given("on") {
-		return a.huntOnKubernetes(ctx, t, s, func() (*campaign.Campaign, error) { return view.plan(ctx, env) })
-	}
 	c, err := view.plan(ctx, env)
 	if err != nil {
 		return err
+	}
+	if s.Given("on") {
+		return huntInPods(ctx, a, c)
 	}
 	return huntHere(ctx, a, c, view)
 }
 
 // huntHere drives a hunt on this machine, and prints the result.
 func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) error {
-	if err := checkWritable(a.store); err != nil {
+	if err := hunts.CheckWritable(a.store); err != nil {
 		return failed(err)
 	}
 	folder, err := c.Begin()
@@ -156,21 +155,4 @@ func (con console) printSums(r hunts.Result) {
 	if r.Vacuous > 0 {
 		fmt.Fprintln(con.stdout, "the command printed under a vacuous seed shows what to change")
 	}
-}
-
-// checkWritable fails if no run could be written to the folder store. It leaves no
-// files behind.
-func checkWritable(store string) error {
-	if !exists(store) {
-		defer os.Remove(store) // fails if another process has put files there
-	}
-	if err := os.MkdirAll(store, 0o777); err != nil {
-		return fmt.Errorf("--store %s: %w", store, err)
-	}
-	f, err := os.CreateTemp(store, ".try-*")
-	if err != nil {
-		return fmt.Errorf("--store %s: %w", store, err)
-	}
-	defer os.Remove(f.Name())
-	return f.Close()
 }

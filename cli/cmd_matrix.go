@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/plural"
@@ -73,7 +74,7 @@ A target has a line for each set of flags with which its promises differ.
 			if m.Targets, err = a.compared(args); err != nil {
 				return err
 			}
-			if err := checkWritable(a.store); err != nil {
+			if err := hunts.CheckWritable(a.store); err != nil {
 				return failed(err)
 			}
 			m.Store, m.Args, m.Longer, m.Workers = a.store, a.args, "raise --run-limit", huntWorkers(workers)

@@ -45,7 +45,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 			case on != "" && len(args) > 1:
 				return fmt.Errorf("merge --on kubernetes collects one hunt, and got %d names", len(args))
 			case on != "":
-				return a.mergeOnKubernetes(cmd.Context(), cmp.Or(args...))
+				return mergePods(cmd.Context(), a, cmp.Or(args...))
 			case len(args) == 0:
 				args = []string{a.store}
 			}

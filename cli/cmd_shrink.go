@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/reduce"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
@@ -47,7 +48,7 @@ the images and executes the commands in the run's system.json.` + exitStatus + s
 			if tr.Place.External {
 				return fmt.Errorf("%s is a run with --at, which has no faults to remove. Try a shorter --time-limit", args[0])
 			}
-			if err := checkWritable(filepath.Dir(filepath.Clean(args[0]))); err != nil {
+			if err := hunts.CheckWritable(filepath.Dir(filepath.Clean(args[0]))); err != nil {
 				return failed(err)
 			}
 			if !cmd.Flags().Changed("limit") {

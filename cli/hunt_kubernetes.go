@@ -1,189 +1,144 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"debug/buildinfo"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"path/filepath"
-	"runtime"
-	"slices"
+	"os/signal"
+	"syscall"
+	"time"
 
 	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/kube"
-	"github.com/torture-harness/torture/cli/internal/kube/pod"
-	"github.com/torture-harness/torture/cli/internal/kube/registry"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/cli/process"
+	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/run/hunt"
 )
 
-// huntOnKubernetes hunts in the pods of a Job. plan checks s, and gets the images of a real system.
-func (a *app) huntOnKubernetes(ctx context.Context, t targets.Target, s spec.Spec, plan func() (*campaign.Campaign, error)) error {
-	k := s.Pods
-	repository, err := registry.Parse(k.Registry)
-	if err != nil {
-		return fmt.Errorf("--registry %s: %w", k.Registry, err)
-	}
-	job := kube.Job{Workers: cmp.Or(s.Search.Workers, 1), Hunt: kube.Hunt{
-		Name: kube.NewName(t.Name), Repository: repository, Pods: min(k.Count, s.Search.Seeds), Seeds: s.Search.Seeds,
-		Command: s.Public().String(),
-	}}
-	c, err := plan() // wrong flags are reported here, and not by each pod
-	if err != nil {
-		return err
-	}
-	if s.InContainers() {
-		job.EngineImage, job.PodImage = k.EngineImage, cmp.Or(k.Image, k.EngineImage)
-	}
-	var declared *system.System // with the IDs of its images
-	if c.Trial.System != nil {
-		resolved, err := docker.Resolve(ctx, *c.Trial.System, func(string) {}) // plan has reported on them
-		if err != nil {
-			return failed(err)
-		}
-		declared = &resolved
-	}
+// huntInPods hunts in the pods of a Job and prints the result, or only prints the Job.
+func huntInPods(ctx context.Context, a *app, c *campaign.Campaign) error {
 	end := watchEnd(ctx, a.process)
 	defer end.stop()
-	var cluster *kube.Cluster
-	if !k.PrintJob {
-		if cluster, err = connect(end.ctx, a.store); err != nil {
+	pods := newPods(a, c.Spec.Search)
+	if !c.Spec.Pods.PrintJob {
+		if err := pods.Connect(end.ctx); err != nil {
 			return end.explain(err)
 		}
 	}
-	if job.EngineImage != "" {
-		a.warn("each pod gets a Docker Engine in a privileged container, which can take over its node")
-	}
-	if err := a.pushJob(end.ctx, s, &job, declared, cluster); err != nil {
+	job, err := pods.Push(end.ctx, c, campaign.Images{
+		Executable: docker.Executable, Resolve: docker.Resolve, Save: docker.SaveImages,
+		Arch: func(ctx context.Context) (string, error) {
+			engine, err := docker.Available(ctx)
+			return engine.Arch, err
+		},
+	})
+	if err != nil {
 		return end.explain(err)
 	}
-	if k.PrintJob {
-		manifest, err := job.Manifest()
-		fmt.Fprintf(a.stdout, "%s", manifest)
-		a.warn("after kubectl apply, collect the hunt with: %s", a.collectCommand(job.Hunt))
+	if c.Spec.Pods.PrintJob {
+		return failed(pods.Print(a.stdout, job))
+	}
+	if err := pods.Start(end.ctx, c, job); err != nil {
 		return failed(err)
 	}
-	// The server may create the Job even if the request is cancelled.
-	if err := cluster.Start(context.WithoutCancel(end.ctx), job); err != nil {
-		a.console().removeHunt(cluster, job.Hunt)
-		return failed(err)
-	}
-	a.warn("hunting %s on Kubernetes: %s, %s, as the Job %s in %s", t.Name, s.Search.SeedsText(), plural.Count(job.Pods, "pod"), job.Name, cluster)
-	a.warn("if this command is closed, the hunt goes on. Collect it with: %s", a.collectCommand(job.Hunt))
-	return a.collect(end, cluster, job.Hunt, following{limit: s.Search.For, heartbeat: s.Search.Heartbeat, owner: true})
+	pods.Stops = end.interrupted
+	return collect(end.ctx, a, pods, job.Hunt)
 }
 
-// connect returns the user's cluster, if the store is writable and the user may hunt there.
-func connect(ctx context.Context, runs string) (*kube.Cluster, error) {
-	if err := checkWritable(runs); err != nil {
-		return nil, err
+// mergePods collects the hunt with that name, and prints its result. "" names the only one.
+func mergePods(ctx context.Context, a *app, name string) error {
+	end := watchEnd(ctx, a.process)
+	defer end.stop()
+	pods := newPods(a, spec.Search{Heartbeat: spec.HeartbeatDefault})
+	if err := pods.Connect(end.ctx); err != nil {
+		return end.explain(err)
 	}
-	cluster, err := kube.Connect(ctx)
+	all, err := pods.Cluster.Hunts(end.ctx)
 	if err != nil {
-		return nil, err
+		return end.explain(err)
 	}
-	return cluster, cluster.Authorize(ctx)
-}
-
-// pushJob sets the architecture of job, and pushes its image. declared and cluster may be nil.
-func (a *app) pushJob(ctx context.Context, s spec.Spec, job *kube.Job, declared *system.System, cluster *kube.Cluster) (err error) {
-	if job.Arch, err = podArch(ctx, declared, cluster, a.containers.Binary); err != nil {
-		return err
-	}
-	executable, err := docker.Executable(ctx, a.containers.Binary, job.Arch, a.inform)
+	h, err := pods.Choose(all, name)
 	if err != nil {
 		return err
 	}
-	ofPods, err := podSpec(s, job.Pods)
-	if err != nil {
-		return err
-	}
-	bundle, err := pod.NewBundle(executable, ofPods)
-	if err != nil {
-		return err
-	}
-	defer bundle.Remove()
-	if s.Search.Known != "" {
-		if err := bundle.AddKnown(s.Search.Known); err != nil {
-			return err
-		}
-	}
-	a.warn("pushing the image %s", job.Image())
-	if declared != nil {
-		if err := addSystem(ctx, bundle, *declared, s.Base.Services != nil); err != nil {
-			return err
-		}
-	}
-	return job.Push(ctx, bundle)
+	a.warn("collecting the Job %s in %s: %s", h.Name, pods.Cluster, h.Command)
+	return collect(end.ctx, a, pods, h)
 }
 
-// podArch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.
-func podArch(ctx context.Context, s *system.System, cluster *kube.Cluster, binary string) (string, error) {
-	if s != nil {
-		engine, err := docker.Available(ctx)
-		return engine.Arch, err
+// collect waits for the result of h, and prints it.
+func collect(ctx context.Context, a *app, pods *campaign.Pods, h kube.Hunt) error {
+	r, err := pods.Collect(ctx, h)
+	terminal.Redraw(a.stderr, "")
+	if r == nil {
+		return commandError(err)
 	}
-	if info, err := buildinfo.ReadFile(binary); err == nil {
-		for _, setting := range info.Settings {
-			if setting.Key == "GOARCH" {
-				return setting.Value, nil
-			}
+	a.console().writeHuntPage(hunts.Folder(a.store, h.Name), *r)
+	return errors.Join(failed(err), a.printMerged(*r))
+}
+
+// newPods returns Pods that print to the terminal. search has the time limit and the heartbeat.
+func newPods(a *app, search spec.Search) *campaign.Pods {
+	return &campaign.Pods{
+		Conductor: a.conductor(), StoreGiven: a.storeFlag.Changed, Progress: a.console().podsProgress(search),
+		Warn: func(line string) {
+			terminal.Redraw(a.stderr, "")
+			a.warn("%s", line)
+		},
+		Report: func(err error) {
+			terminal.Redraw(a.stderr, "")
+			printError(a.stderr, "torture: ", err)
+		},
+	}
+}
+
+// podsProgress returns a function that shows the progress of a hunt on Kubernetes.
+func (con console) podsProgress(search spec.Search) func(t *hunt.Tally, finds, running int) {
+	shown := time.Now()
+	return func(t *hunt.Tally, finds, running int) {
+		line := fmt.Sprintf("%d of %s: %s; %s; %s%s", t.Seeds, plural.Count(t.Asked, "seed"), outcomes(t), plural.Count(finds, "find"), plural.Count(running, "pod"), timeLeft(t, search.For))
+		if terminal.Is(con.stderr) && !con.json {
+			terminal.Redraw(con.stderr, withoutZeros(line))
+		} else if search.Heartbeat > 0 && time.Since(shown) >= search.Heartbeat {
+			fmt.Fprintln(con.stderr, line)
+			shown = time.Now()
 		}
 	}
-	if cluster != nil {
-		return cluster.Arch(ctx), nil
-	}
-	return runtime.GOARCH, nil
 }
 
-// podSpec returns the hunt of the pods. As far as a pod allows, it has the user's directories, so
-// that the paths in its runs are right on this machine.
-func podSpec(s spec.Spec, pods int) (pod.Spec, error) {
-	ofPods := pod.Spec{Program: os.Args[0], Args: s.OfPod(pod.KnownFile).Args(), Shards: pods, Store: pod.PathOf(s.Common.Store)}
-	if !s.InContainers() {
-		if !filepath.IsLocal(s.Common.Store) || ofPods.Store == "." { // only the scratch directory is writable
-			ofPods.Store = storeDefault
-		}
-		return ofPods, nil
-	}
-	dir, err := os.Getwd()
-	ofPods.Dir = pod.PathOf(dir)
-	return ofPods, err
+// An ending tells an interrupt from the other causes that end a command, such as a closed terminal.
+type ending struct {
+	ctx     context.Context // ends by any of them
+	stop    func()
+	signals chan os.Signal
 }
 
-// addSystem adds the images and the programs of s to a bundle. If own is set, s is a user's system, and
-// the bundle also gets its declaration.
-func addSystem(ctx context.Context, bundle pod.Bundle, s system.System, own bool) error {
-	var ids []string
-	for _, n := range slices.Concat(s.Nodes, s.Jobs, s.Bystanders) {
-		ids = append(ids, n.Image.ID)
+func watchEnd(ctx context.Context, p *process.Process) ending {
+	e := ending{signals: make(chan os.Signal, 1)}
+	signal.Notify(e.signals, os.Interrupt, syscall.SIGTERM)
+	ctx, stop := p.NotifyContext(ctx)
+	e.ctx, e.stop = ctx, func() {
+		signal.Stop(e.signals)
+		stop()
 	}
-	if s.Client != nil && s.Client.In != nil {
-		ids = append(ids, s.Client.In.Image.ID)
-	}
-	errs := []error{bundle.AddImages(func(w io.Writer) error { return docker.SaveImages(ctx, ids, w) })}
-	for _, p := range realsystem.Programs(s) {
-		errs = append(errs, bundle.AddProgram(*p))
-	}
-	if own {
-		errs = append(errs, bundle.AddDeclaration(s))
-	}
-	return errors.Join(errs...)
+	return e
 }
 
-// collectCommand returns the command that collects h into this store.
-func (a *app) collectCommand(h kube.Hunt) string {
-	line := a.torture() + " merge --on kubernetes " + h.Name
-	if a.storeFlag.Changed {
-		line += " --store " + conduct.Quoted(a.store)
+// interrupted reports whether a signal has asked for the end of the work. It must be called after the end of e.ctx.
+func (e ending) interrupted() bool {
+	signal.Stop(e.signals) // waits for a delivery in progress
+	return len(e.signals) > 0
+}
+
+// explain returns err as the error of a command.
+func (e ending) explain(err error) error {
+	if e.ctx.Err() != nil {
+		return commandError(conduct.ErrInterrupted)
 	}
-	return line
+	return failed(err)
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
@@ -36,9 +37,6 @@ import (
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
 )
-
-// storeDefault is the default of --store.
-const storeDefault = "runs"
 
 // app holds the state that all commands share.
 type app struct {
@@ -156,7 +154,7 @@ Easily confused:
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		fmt.Fprint(cmd.OutOrStdout(), help.Page(cmd, cmp.Or(a.installed, a.torture()), a.verbose))
 	})
-	root.PersistentFlags().StringVar(&a.store, "store", storeDefault, "folder of the recorded runs")
+	root.PersistentFlags().StringVar(&a.store, "store", spec.StoreDefault, "folder of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")

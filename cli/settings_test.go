@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/adapter/containers"
@@ -41,7 +42,7 @@ func parse(tb testing.TB, t targets.Target, args ...string) (spec.Spec, *specPar
 
 // inPod returns the command line of the first of two pods of the hunt s.
 func inPod(t *testing.T, s spec.Spec) []string {
-	ofPods, err := podSpec(s, 2)
+	ofPods, err := campaign.PodSpec(s, 2)
 	if err != nil {
 		t.Fatal(err)
 	}

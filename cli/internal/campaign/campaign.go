@@ -1,5 +1,6 @@
 // Package campaign drives a hunt, or one shard of it. A Source chooses the seeds, an Executor performs their
-// runs, and the store gets a record of the results. On Kubernetes, each pod drives its own shard.
+// runs, and the store gets a record of the results. Pods hands the shards of a hunt to Kubernetes, where each
+// pod drives its own.
 package campaign
 
 import (
@@ -41,7 +42,8 @@ type Executor interface {
 	Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder)
 }
 
-// A Campaign is a hunt whose settings have been checked. Call Begin, Run and End in this order.
+// A Campaign is a hunt whose settings have been checked. Call Begin, Run and End in this order, or
+// pass it to Pods.
 type Campaign struct {
 	Spec     spec.Spec
 	Trial    *run.Trial // of the settings that all seeds have
@@ -49,6 +51,7 @@ type Campaign struct {
 	Source   Source
 	Executor Executor
 
+	given    spec.Spec // Spec without the faults that Engine.Plan has chosen
 	program  string
 	settings hunts.Settings
 	recorder *hunts.Recorder
@@ -63,7 +66,7 @@ type Env struct {
 }
 
 func newCampaign(env Env, s spec.Spec, tr *run.Trial, note string) *Campaign {
-	return &Campaign{Spec: s, Trial: tr, Note: note, program: env.Conductor.Program, settings: hunts.Settings{
+	return &Campaign{Spec: s, Trial: tr, Note: note, given: s, program: env.Conductor.Program, settings: hunts.Settings{
 		Command: s.Identity(), First: s.Search.First, Seeds: s.Search.Seeds, KeepGoing: s.Search.KeepGoing,
 		Known: env.Known, Class: env.Class, Guarantees: jobfiles.Guarantees(tr),
 	}}

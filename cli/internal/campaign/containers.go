@@ -33,10 +33,11 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 	if s.Given("twice") && search.Twice > 0 {
 		return nil, errors.New("--twice compares two simulated runs, and no run in containers repeats exactly. Leave it out")
 	}
+	planned := s
 	if open && !search.Steady && t.System != nil {
-		s.Nemesis = s.PromisedFaults(t, e.Place)
+		planned.Nemesis = s.PromisedFaults(t, e.Place)
 	}
-	given, note, err := s.Manifest(t, e.Place)
+	given, note, err := planned.Manifest(t, e.Place)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +57,7 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 		}
 	}
 	c := newCampaign(env, s.WithFaults(given.Nemesis), tr, note)
+	c.given = s
 	c.Source = clusters.NewQueue(plan, search.Share())
 	c.Executor = clusters.NewPool(clusters.Config{
 		Clusters: search.Workers, Limit: search.SeedLimit, KeepGoing: search.KeepGoing, Known: env.Known.Covers,

@@ -118,3 +118,20 @@ func upwards(dir string) (folders []string) {
 	}
 	return folders
 }
+
+// CheckWritable fails if no run could be written to the store dir. It leaves no
+// files behind.
+func CheckWritable(dir string) error {
+	if _, err := os.Stat(dir); err != nil {
+		defer os.Remove(dir) // fails if another process has put files there
+	}
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return fmt.Errorf("--store %s: %w", dir, err)
+	}
+	f, err := os.CreateTemp(dir, ".try-*")
+	if err != nil {
+		return fmt.Errorf("--store %s: %w", dir, err)
+	}
+	defer os.Remove(f.Name())
+	return f.Close()
+}

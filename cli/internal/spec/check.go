@@ -113,7 +113,8 @@ func (s Spec) checkPods() error {
 	case image != "" && !s.InContainers():
 		return fmt.Errorf("--%s applies to a hunt in containers. Pass --world docker, or leave it out", image)
 	}
-	return s.checkPositive(within(ofJob))
+	_, err := s.Pods.Repository()
+	return cmp.Or(s.checkPositive(within(ofJob)), err)
 }
 
 // CheckSystem returns an error unless s describes one system of the user. program names torture in

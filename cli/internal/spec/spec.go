@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/kube/registry"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/plural"
@@ -26,6 +27,9 @@ const (
 
 // Auto is the value of --world that chooses containers if an engine answers, and else the simulator.
 const Auto = "auto"
+
+// StoreDefault is the default of --store.
+const StoreDefault = "runs"
 
 // Worlds returns the names of the worlds, as --world takes them.
 func Worlds() []string { return []string{run.Simulator().Name, containers.Name} }
@@ -98,6 +102,15 @@ type Pods struct {
 	Count              int
 	Image, EngineImage string
 	PrintJob           bool
+}
+
+// Repository returns the parsed value of --registry.
+func (p Pods) Repository() (registry.Repository, error) {
+	r, err := registry.Parse(p.Registry)
+	if err != nil {
+		return r, fmt.Errorf("--registry %s: %w", p.Registry, err)
+	}
+	return r, nil
 }
 
 // Common holds the settings that other commands have too.

@@ -1,0 +1,128 @@
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"debug/buildinfo"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"github.com/torture-harness/torture/cli/internal/kube"
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/system"
+)
+
+// Images has the functions of package docker that supply the content of the pods' image.
+type Images struct {
+	Executable func(ctx context.Context, binary, arch string, say func(string)) ([]byte, error)
+	Resolve    func(ctx context.Context, s system.System, say func(string)) (system.System, error)
+	Save       func(ctx context.Context, ids []string, w io.Writer) error
+	Arch       func(context.Context) (string, error) // of this machine's engine
+}
+
+// Push stores the image of the pods in the registry, and returns the Job of c. It also works without Connect.
+func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.Job, err error) {
+	s := c.given
+	job = kube.Job{Workers: cmp.Or(s.Search.Workers, 1), Hunt: kube.Hunt{
+		Name: kube.NewName(c.Trial.Target.Name), Pods: min(s.Pods.Count, s.Search.Seeds), Seeds: s.Search.Seeds,
+		Command: s.Public().String(),
+	}}
+	if job.Repository, err = s.Pods.Repository(); err != nil {
+		return job, err
+	}
+	if s.InContainers() {
+		job.EngineImage, job.PodImage = s.Pods.EngineImage, cmp.Or(s.Pods.Image, s.Pods.EngineImage)
+		p.Warn("each pod gets a Docker Engine in a privileged container, which can take over its node")
+	}
+	if job.Arch, err = p.arch(ctx, c, images); err != nil {
+		return job, err
+	}
+	executable, err := images.Executable(ctx, s.Common.Binary, job.Arch, p.Conductor.Say)
+	if err != nil {
+		return job, err
+	}
+	ofPods, err := PodSpec(s, job.Pods)
+	if err != nil {
+		return job, err
+	}
+	bundle, err := pod.NewBundle(executable, ofPods)
+	if err != nil {
+		return job, err
+	}
+	defer bundle.Remove()
+	if s.Search.Known != "" {
+		if err := bundle.AddKnown(s.Search.Known); err != nil {
+			return job, err
+		}
+	}
+	p.Warn("pushing the image " + job.Image())
+	if c.Trial.System != nil {
+		if err := images.addSystem(ctx, bundle, *c.Trial.System, s.Base.Services != nil); err != nil {
+			return job, err
+		}
+	}
+	return job, job.Push(ctx, bundle)
+}
+
+// arch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.
+func (p *Pods) arch(ctx context.Context, c *Campaign, images Images) (string, error) {
+	if c.Trial.System != nil {
+		return images.Arch(ctx)
+	}
+	if info, err := buildinfo.ReadFile(c.Spec.Common.Binary); err == nil {
+		for _, setting := range info.Settings {
+			if setting.Key == "GOARCH" {
+				return setting.Value, nil
+			}
+		}
+	}
+	if p.Cluster != nil {
+		return p.Cluster.Arch(ctx), nil
+	}
+	return runtime.GOARCH, nil
+}
+
+// PodSpec returns the hunt of the pods. As far as a pod allows, it has the user's directories, so
+// that the paths in its runs are right on this machine.
+func PodSpec(s spec.Spec, pods int) (pod.Spec, error) {
+	ofPods := pod.Spec{Program: os.Args[0], Args: s.OfPod(pod.KnownFile).Args(), Shards: pods, Store: pod.PathOf(s.Common.Store)}
+	if !s.InContainers() {
+		if !filepath.IsLocal(s.Common.Store) || ofPods.Store == "." { // only the scratch directory is writable
+			ofPods.Store = spec.StoreDefault
+		}
+		return ofPods, nil
+	}
+	dir, err := os.Getwd()
+	ofPods.Dir = pod.PathOf(dir)
+	return ofPods, err
+}
+
+// addSystem adds the images and the programs of s to a bundle. If own is set, s is a user's system, and
+// the bundle also gets its declaration.
+func (images Images) addSystem(ctx context.Context, bundle pod.Bundle, s system.System, own bool) error {
+	s, err := images.Resolve(ctx, s, func(string) {}) // Engine.Plan has reported on them
+	if err != nil {
+		return err
+	}
+	var ids []string
+	for _, n := range slices.Concat(s.Nodes, s.Jobs, s.Bystanders) {
+		ids = append(ids, n.Image.ID)
+	}
+	if s.Client != nil && s.Client.In != nil {
+		ids = append(ids, s.Client.In.Image.ID)
+	}
+	errs := []error{bundle.AddImages(func(w io.Writer) error { return images.Save(ctx, ids, w) })}
+	for _, p := range realsystem.Programs(s) {
+		errs = append(errs, bundle.AddProgram(*p))
+	}
+	if own {
+		errs = append(errs, bundle.AddDeclaration(s))
+	}
+	return errors.Join(errs...)
+}
