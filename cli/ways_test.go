@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -69,7 +72,12 @@ func TestOneAnswerOfARun(t *testing.T) {
 // The history of each workload of real systems is asked the question of its run: in the run's
 // directory, as a copy, converted and classified. No prefix of a valid one is invalid.
 func TestOneAnswerOfEachWorkload(t *testing.T) {
-	runs, err := store.List(releasedRuns(t, "d8e3c38"))
+	folder := releasedRuns(t, "d8e3c38")
+	// These runs exist only while some workload is newer than the last release.
+	if err := os.CopyFS(folder, os.DirFS("testdata/unreleased")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		t.Fatal(err)
+	}
+	runs, err := store.List(folder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +90,7 @@ func TestOneAnswerOfEachWorkload(t *testing.T) {
 	}
 	for _, w := range targets.OfSystem(system.System{}).Workloads {
 		if !covered[w.Name] {
-			t.Errorf("the workload %s has no stored run: add one, and its checker to filecheck/origin.go", w.Name)
+			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Checker to internal/workload/traits.go", w.Name)
 		}
 	}
 }

@@ -17,6 +17,9 @@ type Traits struct {
 	// Registers means that its operations read and write registers, in any proportion. None of its
 	// models needs the replicas to converge.
 	Registers bool
+	// Checker is the checker that judges a history file of the workload, followed by its options, between spaces.
+	// It is empty if the choice depends on the model or the history; package filecheck then makes it.
+	Checker string
 
 	shows    symptoms   // those that its operations can reveal
 	access   accessFunc // needed if shows is not 0
@@ -45,11 +48,11 @@ const (
 // own, the key is TARGET/WORKLOAD.
 var workloads = map[string]Traits{
 	"register": {Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess, adapt: adaptToSessions},
-	"cas":      {Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess},
-	"set":      {Immediate: true, shows: allSymptoms, access: objectAccess, oneKey: true},
-	"eventual-set": {shows: allSymptoms, access: objectAccess, oneKey: true,
+	"cas":      {Checker: "linearizable model=cas-register", Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess},
+	"set":      {Checker: "set-full linearizable=true", Immediate: true, shows: allSymptoms, access: objectAccess, oneKey: true},
+	"eventual-set": {Checker: "set-full settles=true", shows: allSymptoms, access: objectAccess, oneKey: true,
 		allows: staleReads | loneWrites, stricter: "--workload set", converges: true},
-	"append": {Immediate: true, shows: allSymptoms, access: txnAccess,
+	"append": {Checker: "list-append each-list=true", Immediate: true, shows: allSymptoms, access: txnAccess,
 		beyond: "read skew, write skew and long forks (--workload list-append)"},
 
 	// Transactions over several keys.
@@ -65,18 +68,18 @@ var workloads = map[string]Traits{
 	// Messages. They show no stale reads: a poll or a dequeue may always come up empty.
 	"queue": {shows: loneWrites | lostWrites, access: queueAccess, adapt: adaptToMissingElements, oneKey: true,
 		defects: []Defect{lostElements, redelivery, overtaking}},
-	"kafka": {shows: loneWrites | lostWrites, access: logAccess, beyond: consumerGroups,
+	"kafka": {Checker: "kafka", shows: loneWrites | lostWrites, access: logAccess, beyond: consumerGroups,
 		defects: []Defect{skippedMessages}},
-	"kafka-txn": {shows: loneWrites | lostWrites, access: logAccess, beyond: consumerGroups,
+	"kafka-txn": {Checker: "kafka", shows: loneWrites | lostWrites, access: logAccess, beyond: consumerGroups,
 		defects: []Defect{abortedPolls, partialCommits, skippedMessages}},
 
 	// Coordination.
 	"lock": {Immediate: true, shows: loneWrites | lostWrites, access: numberingAccess("acquire"),
 		defects: []Defect{doubleGrants, foreignReleases}},
-	"counter": {shows: allSymptoms, access: objectAccess, adapt: discountBlurredReads},
-	"unique-ids": {Immediate: true, shows: loneWrites | lostWrites, access: numberingAccess("generate"), oneKey: true,
+	"counter": {Checker: "counter strict=true", shows: allSymptoms, access: objectAccess, adapt: discountBlurredReads},
+	"unique-ids": {Checker: "unique-ids", Immediate: true, shows: loneWrites | lostWrites, access: numberingAccess("generate"), oneKey: true,
 		adapt: adaptToRandomIDs},
-	"watch": {shows: loneWrites | lostWrites, access: numberingAccess("write"),
+	"watch": {Checker: "watch", shows: loneWrites | lostWrites, access: numberingAccess("write"),
 		defects: []Defect{lossyResumption, earlyProgress}},
 
 	// A generator program.

@@ -3,6 +3,7 @@ package filecheck
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
@@ -12,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/internal/workload"
 )
 
 // An origin is the workload of the run that recorded a history. The operations alone would often
@@ -84,14 +86,6 @@ func (o origin) choice(h histories.History) all.Choice {
 			return with(keyValue, "model="+o.model)
 		}
 		return with(linearizable, "model=register")
-	case "cas":
-		return with(linearizable, "model=cas-register")
-	case "set":
-		return with("set-full", "linearizable=true")
-	case "eventual-set":
-		return with("set-full", settles)
-	case "append":
-		return with("list-append", "each-list=true")
 	case "list-append", "rw-register":
 		return with(o.workload, "model="+cmp.Or(o.model, "strict-serializable"))
 	case "long-fork":
@@ -104,16 +98,13 @@ func (o origin) choice(h histories.History) all.Choice {
 		return c
 	case "queue":
 		return queueChoice(cmp.Or(o.model, queueModels[0]))
-	case "kafka", "kafka-txn":
-		return with("kafka")
-	case "counter":
-		return with("counter", "strict=true")
-	case "unique-ids", "watch":
-		return with(o.workload)
 	case "lock": // the guess reads the lease from the acquires
 		if w, err := shapes.Guess(h); err == nil && w.Fits[0].Checker == "lock" {
 			return w.Fits[0]
 		}
+	}
+	if words := strings.Fields(workload.Of("", o.workload).Checker); len(words) > 0 {
+		return with(words[0], words[1:]...)
 	}
 	return all.Choice{}
 }
