@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/generators/synth"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -38,13 +39,14 @@ func faultsTopic() *cobra.Command {
 	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
 		kinds = append(kinds, help.Row{string(k), faultkind.Of(k).Help})
 	}
+	realOnly := plural.List(texts(nemesis.StorageKinds), "and")
 	return topic("faults", "Kinds of faults, their victims and limits: --nemesis, --aim, --trigger, --budget", `--nemesis selects the kinds of faults, separated by commas. none injects no fault. all, the
 default, is every kind that the target's guarantees cover. torture targets show TARGET lists a
 target's faults and roles, and torture doctor the faults that this machine supports.
 
 `+help.Table(kinds...)+`
 
-corrupt and disk are for real systems. These get them, and clock, only by name, or if a compose
+`+realOnly+` are for real systems. These get them, and clock, only by name, or if a compose
 file lists them in x-torture.survives. x-torture.members and x-torture.admin declare the commands
 of membership and maintenance.
 
