@@ -49,7 +49,7 @@ func DepotExecutable(t *testing.T) string {
 func compile(t *testing.T, dir string) string {
 	t.Helper()
 	executable := filepath.Join(t.TempDir(), path.Base(dir))
-	build := exec.Command("go", "build", "-o", executable, "github.com/torture-harness/torture/internal/testaid/"+dir)
+	build := exec.Command("go", "build", "-ldflags=-w", "-o", executable, "github.com/torture-harness/torture/internal/testaid/"+dir)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v: %s", build, err, out)
