@@ -24,6 +24,7 @@ func TestContainerCompose(t *testing.T) {
 		t.Fatal(err)
 	}
 	executable, image := strangertest.Build(t)
+	takeTurn(t, sharedTurns)
 	dir := t.TempDir()
 	for _, f := range txtar.Parse([]byte(`-- .env --
 IMAGE=` + image + `
