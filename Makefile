@@ -7,6 +7,7 @@ export CGO_ENABLED = 0
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 15m
+SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
 .PHONY: help build run test quick lint lint-python lint-page selftest containers containers-docker containers-cli release release-check
 .NOTPARALLEL:
@@ -50,11 +51,11 @@ lint-page:
 	tsc --project report/ui
 	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix report/ui
 
-selftest: ## find every planted bug but the rare ones, by simulating and by exploring
-	go run ./cmd/torture selftest --within 300
-	go run ./cmd/torture selftest --explore --for 10m
-	go -C examples run ./counter selftest
-	go -C examples run ./counter selftest --explore
+selftest: ## find every planted bug but the rare ones, by simulating and by exploring; WORKERS=1 leaves processors free
+	go run ./cmd/torture $(SELFTEST) --within 300
+	go run ./cmd/torture $(SELFTEST) --explore --for 10m
+	go -C examples run ./counter $(SELFTEST)
+	go -C examples run ./counter $(SELFTEST) --explore --for 10m
 
 containers: containers-docker containers-cli ## the tests that need a Docker Engine
 
@@ -62,12 +63,13 @@ containers: containers-docker containers-cli ## the tests that need a Docker Eng
 containers-docker:
 	$(CONTAINER_TEST) ./docker ./docker/images
 
-# These need an idle machine, since a run on a busy one gets no verdict.
+# These need a nearly idle machine, since a run on a busy one gets no verdict. The tests
+# of cli cause the most load. They come last, since .ci/run starts selftest beside this task.
 containers-cli:
-	$(CONTAINER_TEST) -run Container ./cli
 	$(CONTAINER_TEST) -run TestTutorialInContainers ./internal/repotest
 	TORTURE_DOCKER=1 go -C examples $(TEST) -count=1 -run UnderFaults ./python-register
 	go -C examples run ./counter run counter --world docker --seed 1 --nemesis partition --time-limit 15s
+	$(CONTAINER_TEST) -run Container ./cli
 
 release: ## build archives, packages and images of HEAD in dist/; PLATFORMS=linux/amd64 builds fewer
 	packaging/build $(PLATFORMS)
