@@ -68,7 +68,7 @@ var static = sync.OnceValues(func() (string, error) { return buildStatic("tortur
 
 // staticTest builds the test program for the containers. It has the tests' own
 // targets too.
-var staticTest = sync.OnceValues(func() (string, error) { return buildStatic("test", ".", "test", "-c") })
+var staticTest = sync.OnceValues(func() (string, error) { return buildStatic("test", ".", "test", "-c", "-vet=off") })
 
 func buildStatic(name, pkg string, command ...string) (string, error) {
 	if builtDir == "" {
