@@ -343,7 +343,7 @@ func TestReplayInContainers(t *testing.T) {
 	lines := `{"schedule":1,"run":{"target":"raft","bug":"ack-before-commit","seed":5,"nodes":5,"service-time":1000,"schedule":true,"end":2500000000,"reigns":[{"from":1000000000,"leaders":["n4"]}]}}
 {"time":"1.1s","process":"nemesis/partition","f":"inject","value":{"id":"cut","kind":"partition","targets":["n4"],"params":{"drop":{"n1":["n4"],"n2":["n4"],"n3":["n4"],"n4":["n1","n2","n3","n5"],"n5":["n4"]}}}}
 {"time":"1.6s","process":0,"f":"write","value":610,"key":"k1","node":"n4"}
-{"time":"1.61s","process":1,"f":"read","key":"k1","node":"n1"}
+{"time":"1.7s","process":1,"f":"read","key":"k1","node":"n1"}
 `
 	if err := os.WriteFile(schedule, []byte(lines), 0o666); err != nil {
 		t.Fatal(err)
