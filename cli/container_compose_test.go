@@ -24,7 +24,6 @@ func TestContainerCompose(t *testing.T) {
 		t.Fatal(err)
 	}
 	executable, image := strangertest.Build(t)
-	takeTurn(t, sharedTurns)
 	dir := t.TempDir()
 	for _, f := range txtar.Parse([]byte(`-- .env --
 IMAGE=` + image + `

@@ -106,8 +106,7 @@ func TestContainerJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 	executable, image := strangertest.BuildUsher(t)
-	s := strangers{program, "/usher client /usher", image, sharedTurns}
-	t.Parallel()
+	s := strangers{program, "/usher client /usher", image, make(chan struct{}, 4)}
 	begin := func(t *testing.T, compose string, args ...string) (p *command, runs string) {
 		runs = t.TempDir()
 		file := write(t, "compose.yaml", strings.ReplaceAll(compose, "IMAGE", image))

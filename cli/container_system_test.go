@@ -36,7 +36,9 @@ type strangers struct {
 // part runs a parallel subtest.
 func (s strangers) part(t *testing.T, name string, f func(*testing.T)) {
 	t.Run(name, func(t *testing.T) {
-		takeTurn(t, s.turns)
+		t.Parallel()
+		s.turns <- struct{}{}
+		defer func() { <-s.turns }()
 		f(t)
 	})
 }
@@ -97,8 +99,7 @@ func TestContainerStranger(t *testing.T) {
 		t.Fatal(err)
 	}
 	executable, image := strangertest.Build(t)
-	s := strangers{program, executable + " client", image, sharedTurns}
-	t.Parallel()
+	s := strangers{program, executable + " client", image, make(chan struct{}, 3)}
 
 	s.part(t, "correct", func(t *testing.T) {
 		d, dir := s.run(t, append(s.compose(t, "", powerAll, isolate, killOne, pauseOne, stopOne), "--workload", "register", "--writeback", "pages")...)

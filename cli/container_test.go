@@ -39,7 +39,7 @@ import (
 func engine(t *testing.T) *client.Client {
 	t.Helper()
 	if os.Getenv("TORTURE_DOCKER") != "1" {
-		t.Skip("needs a docker engine: TORTURE_DOCKER=1 go test ./cli -run Container")
+		t.Skip("needs a docker engine: TORTURE_DOCKER=1 go test ./cli")
 	}
 	if _, err := docker.Available(t.Context()); err != nil {
 		t.Fatal(err)
@@ -50,17 +50,6 @@ func engine(t *testing.T) *client.Client {
 	}
 	t.Cleanup(func() { cli.Close() })
 	return cli
-}
-
-// sharedTurns limits the clusters that all parallel tests run at once. More would overload
-// two processors.
-var sharedTurns = make(chan struct{}, 3)
-
-// takeTurn makes the test parallel, and holds one of the turns until the test has cleaned up.
-func takeTurn(t *testing.T, turns chan struct{}) {
-	t.Parallel()
-	turns <- struct{}{}
-	t.Cleanup(func() { <-turns })
 }
 
 // static builds torture for the containers, once, in a folder that TestMain removes.
@@ -161,7 +150,6 @@ func TestContainers(t *testing.T) {
 // Once the engine is back, clean removes what is left.
 func TestContainersEngineGone(t *testing.T) {
 	cli := engine(t)
-	takeTurn(t, sharedTurns)
 	proxy := newProxy(t, cli.DaemonHost())
 	p, dir := clusterRun(t, t.TempDir(), []string{"DOCKER_HOST=unix://" + proxy.path}, "--nemesis", "none", "--time-limit", "1h")
 	proxy.close()
@@ -178,7 +166,6 @@ func TestContainersEngineGone(t *testing.T) {
 // It does not blame a node.
 func TestContainersDisturbed(t *testing.T) {
 	cli := engine(t)
-	t.Parallel()
 	for name, c := range map[string]struct {
 		do   func(ctx context.Context, id string) error
 		want string
@@ -188,7 +175,6 @@ func TestContainersDisturbed(t *testing.T) {
 		"paused":  {cli.ContainerPause, "n2 was paused"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			takeTurn(t, sharedTurns)
 			p, dir := clusterRun(t, t.TempDir(), nil, "--nemesis", "none", "--time-limit", "1h")
 			filter := mine(dir)
 			filter.Add("label", "torture.role=node")
@@ -212,7 +198,6 @@ func TestContainersDisturbed(t *testing.T) {
 // cluster.
 func TestContainersKilled(t *testing.T) {
 	cli := engine(t)
-	takeTurn(t, sharedTurns)
 	p, dir := clusterRun(t, t.TempDir(), nil, "--nemesis", "partition,kill,pause", "--interval", "1s", "--time-limit", "1h")
 	if err := syscall.Kill(child(t, p.Process.Pid), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -228,7 +213,6 @@ func TestContainersKilled(t *testing.T) {
 // so far.
 func TestContainersInterrupted(t *testing.T) {
 	cli := engine(t)
-	takeTurn(t, sharedTurns)
 	p, dir := clusterRun(t, t.TempDir(), nil, "--nemesis", "partition,pause", "--interval", "1s", "--time-limit", "1h")
 	if err := p.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
@@ -248,7 +232,6 @@ func TestContainersInterrupted(t *testing.T) {
 // After a second Ctrl-C, torture exits at once and says what is left.
 func TestContainersInterruptedTwice(t *testing.T) {
 	cli := engine(t)
-	takeTurn(t, sharedTurns)
 	slow := (&faultyEngine{wrong: "hang", only: http.MethodDelete, forGood: true}).start(t) // so that there is time to ask again
 	p, dir := clusterRun(t, t.TempDir(), []string{"DOCKER_HOST=unix://" + slow.path}, "--nemesis", "none", "--time-limit", "1h")
 	eventually(t, "it leaves at once", func() bool {

@@ -180,9 +180,7 @@ func TestContainerVault(t *testing.T) {
 		`"disk","targets":["n3"],"params":{"shape":"fail-sync"}`,
 		`"membership","targets":["n2"]`,
 		`"corrupt","targets":["n3"],"params":{"shape":"flip"}`)
-	v := newVaults(t)
-	takeTurn(t, sharedTurns)
-	v.wantValid(t, vaultCase{"", 3, strings.Join(flags, " ")})
+	newVaults(t).wantValid(t, vaultCase{"", 3, strings.Join(flags, " ")})
 }
 
 // TestVaultDefects expects to find each defect within three runs of 30 s.
