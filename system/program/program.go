@@ -97,7 +97,11 @@ func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 	} else if len(c.requests) > 0 {
 		return nil, fmt.Errorf("%w: the workload declares no request %q. Add it to the workload's Requests", system.ErrBroken, op.F)
 	}
-	return c.perform(ctx, request{op.F, op.Key, padding.Pad(op), int(op.Process), c.to, secondsLeft(ctx), op.Final}, op, r)
+	value := op.Value
+	if padding.InEffect(c.requests, c.supports) {
+		value = padding.Pad(op)
+	}
+	return c.perform(ctx, request{op.F, op.Key, value, int(op.Process), c.to, secondsLeft(ctx), op.Final}, op, r)
 }
 
 // perform sends message, which stands for op, and returns the outcome. r describes the answers.
