@@ -2,6 +2,7 @@ package canary
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -142,6 +143,7 @@ func (s *sending) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	if op != nil && p.refused[op.Process] && ctx.Time >= p.reconnected[op.Process].Add(reconnectEvery) {
 		marked := *op
 		marked.Ext = map[string]json.RawMessage{reconnectField: json.RawMessage("true")}
+		maps.Copy(marked.Ext, op.Ext)
 		op = &marked
 	}
 	if rest == nil {
