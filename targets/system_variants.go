@@ -15,6 +15,12 @@ var deleteRegisterRequest = system.Request{
 	F: "delete", Doc: "removes the register, as if it was never written; it also succeeds if there is none", Key: json.RawMessage(`"k0"`),
 }
 
+// createRegisterRequest belongs to the variants that add keys to the workload register. A run with this
+// request tests whether its client serves new keys.
+var createRegisterRequest = system.Request{
+	F: "write", Doc: "creates the register if there is none", Key: json.RawMessage(`"k123"`), Value: json.RawMessage(`7`),
+}
+
 // largeValue stands for a padded value in the examples of requests.
 const largeValue = `"7:4096:kq3v…"`
 

@@ -34,7 +34,8 @@ const (
 // target has replaced the checker by one that ignores it.
 func Registers(perKey int) Workload {
 	w := linearizableRegisters("register", "reads and writes a few registers; each value is written once", registerMenu, func(p Params) gen.Generator { return registerOps(p, gen.Register, perKey) })
-	w.Variants[variant.WriteOnce] = nil
+	w.Variants[variant.WriteOnce] = []system.Request{createRegisterRequest}
+	w.Variants[variant.ManyKeys] = []system.Request{createRegisterRequest}
 	ops, linearizable := w.Ops, w.Checker
 	w.Model, w.Models = func(Params) string { return "" }, registers.Models()
 	w.Ops = func(p Params) gen.Generator {

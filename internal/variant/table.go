@@ -42,8 +42,6 @@ var All = []Variant{
 	{Name: ChangesOnly, Doc: "asks for no progress events, since a wrong one hides other defects", Declared: true, Share: 0.8},
 }
 
-// WithoutSetup returns the variants of a client that has no setup, given those that it declares. Its
-// writes must create their keys, so it supports any key.
-func WithoutSetup(declared []string) []string {
-	return append([]string{WriteOnce, ManyKeys}, declared...)
-}
+// NoSetup is added to the declared variants of a client that has no setup. It is no variant itself. Such
+// a client usually serves any key, so it can get WriteOnce and ManyKeys without declaring them.
+const NoSetup = "(no setup)"

@@ -3,6 +3,8 @@ package program
 import (
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/internal/variant"
 )
 
 func TestSupportedVariants(t *testing.T) {
@@ -11,7 +13,7 @@ func TestSupportedVariants(t *testing.T) {
 		hasSetup bool
 		want     string
 	}{
-		{``, false, "write-once many-keys"},
+		{``, false, variant.NoSetup},
 		{``, true, ""},
 		{`["write-once"]`, true, "write-once"},
 		{`["deletes",1]`, true, ""},

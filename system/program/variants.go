@@ -19,7 +19,7 @@ func supportedVariants(declared json.RawMessage, hasSetup bool) (names []string)
 	if hasSetup {
 		return names
 	}
-	return variant.WithoutSetup(names)
+	return append(names, variant.NoSetup)
 }
 
 // Supports implements system.VariantClient.

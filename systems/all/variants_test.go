@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -146,6 +147,10 @@ func TestDrawnKeysOfRegistersNeedSupport(t *testing.T) {
 	} {
 		tr := varied(c.workload, c.variant).run(t, behaviour{}).trial
 		m := &tr.Manifest
+		ofVariant := func(r system.Request) bool { return r.Variant == c.variant }
+		if c.workload == "register" && !slices.ContainsFunc(tr.Workload.Requests, ofVariant) {
+			t.Errorf("%+v: the variant has no request, so its client is not tested for new keys", c)
+		}
 		m.VariantsDrawn = c.drawn
 		err := tr.FitClient(strings.Fields(c.supports))
 		if err != nil || slices.Contains(m.Variants, c.variant) != c.kept || slices.Contains(m.VariantsLacking, c.variant) == c.kept {

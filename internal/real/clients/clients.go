@@ -66,7 +66,7 @@ func New(cfg Config) *Group {
 	return g
 }
 
-// Supports returns the variants that the client has declared during Start, or supports since it has no setup.
+// Supports returns the variants that the client has declared during Start, and those of inferKeyVariants.
 func (g *Group) Supports() []string { return g.supports }
 
 // Close closes all clients, and returns the error of one that turns out to be broken.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -14,12 +15,7 @@ import (
 // setUp lets a client prepare the system. It asks the writable nodes in turn, since only the leader
 // may be able to do that. Each attempt may take the whole time limit, and none begins after it.
 func (g *Group) setUp(ctx context.Context) error {
-	var writable []string
-	for _, n := range g.cfg.System.Nodes {
-		if !n.Internal && !n.ReadOnly {
-			writable = append(writable, n.Name)
-		}
-	}
+	writable := g.writable()
 	if len(writable) == 0 {
 		return nil
 	}
@@ -39,6 +35,17 @@ func (g *Group) setUp(ctx context.Context) error {
 	}
 }
 
+// writable returns the nodes to which clients may send writes.
+func (g *Group) writable() []string {
+	var writable []string
+	for _, n := range g.cfg.System.Nodes {
+		if !n.Internal && !n.ReadOnly {
+			writable = append(writable, n.Name)
+		}
+	}
+	return writable
+}
+
 // setUpAt makes one attempt with a new client of node, and returns its outcome. A client that is no
 // system.SetupClient succeeds at once.
 func (g *Group) setUpAt(ctx context.Context, node string, timeout time.Duration) histories.Op {
@@ -54,7 +61,7 @@ func (g *Group) setUpAt(ctx context.Context, node string, timeout time.Duration)
 		defer cancel()
 		err = c.Setup(limited, g.cfg.FirstKey)
 	} else {
-		g.supports = variant.WithoutSetup(g.supports)
+		g.supports = append(slices.Clip(g.supports), variant.NoSetup)
 	}
 	done, broken := system.Complete(histories.Op{F: "setup", Node: node}, nil, err)
 	if broken = errors.Join(broken, closeClient(c)); broken != nil && ctx.Err() == nil {

@@ -20,9 +20,10 @@ type patience struct {
 	setup    time.Duration // for the set-up, which may take longer than a start
 	member   time.Duration // for the first answer of a member; then the run begins without it
 	stranger time.Duration // for the first answer of any other node; then the run ends
+	newKey   time.Duration // for each step of servesNewKeys
 }
 
-var defaultPatience = patience{setup: system.DefaultBoot, member: 10 * time.Second, stranger: system.DefaultBoot}
+var defaultPatience = patience{setup: system.DefaultBoot, member: 10 * time.Second, stranger: system.DefaultBoot, newKey: 2 * time.Second}
 
 // Start lets a client set the system up, waits until an operation has succeeded, and connects the
 // clients. So neither a broken client nor a slow start counts against the system. The nodes must be up.
@@ -34,6 +35,9 @@ func (g *Group) Start(ctx context.Context) error {
 	first, err := g.awaitFirst(ctx, serving)
 	if err == nil && g.cfg.AskAll {
 		err = g.awaitOthers(ctx, first)
+	}
+	if err == nil {
+		err = g.inferKeyVariants(ctx)
 	}
 	if err != nil {
 		return err
