@@ -5,6 +5,7 @@ from typing import Any, Optional
 CREATE, DELETE, GET_DATA, SET_DATA, SYNC = 1, 2, 4, 5, 9
 NO_NODE, NODE_EXISTS = -101, -110
 SESSION_MS = 10000
+VARIANTS = ["write-once", "many-keys", "deletes", "large-values"]
 ANY_VERSION = struct.pack(">i", -1)
 
 
@@ -78,4 +79,4 @@ def perform(request: dict[str, Any]) -> dict[str, Any]:
 
 for line in sys.stdin:
     request = json.loads(line)
-    print(json.dumps({"supports": ["deletes", "large-values"]} if request["f"] == "hello" else perform(request)), flush=True)
+    print(json.dumps({"supports": VARIANTS} if request["f"] == "hello" else perform(request)), flush=True)

@@ -44,9 +44,9 @@ func connect(_ context.Context, e system.Endpoint) (system.Client, error) {
 // if standbys serve the reads, deletes would make two nodes serve them.
 func (c *client) Supports() []string {
 	if c.standbyReads {
-		return nil
+		return []string{variant.WriteOnce, variant.ManyKeys}
 	}
-	return []string{variant.Deletes}
+	return []string{variant.WriteOnce, variant.ManyKeys, variant.Deletes}
 }
 
 // Do performs op at the client's node.

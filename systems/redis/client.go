@@ -28,7 +28,7 @@ func connect(_ context.Context, e system.Endpoint) (system.Client, error) {
 
 // Supports implements system.VariantClient.
 func (*client) Supports() []string {
-	return []string{variant.Deletes, variant.LargeValues, variant.SeveralSets}
+	return []string{variant.WriteOnce, variant.ManyKeys, variant.Deletes, variant.LargeValues, variant.SeveralSets}
 }
 
 // Do performs op at the client's node.
@@ -69,7 +69,7 @@ func (c *client) command(op histories.Op) (name string, args []any, err error) {
 	key, value := strings.Trim(string(op.Key), `"`), string(op.Value)
 	switch op.F {
 	case "read":
-		if c.sets {
+		if c.sets || key == "" {
 			return "SORT", []any{"elements" + key, "ALPHA"}, nil // as numbers, a corrupt element would fail the read
 		}
 		return "GETEX", []any{key}, nil
