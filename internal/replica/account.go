@@ -30,7 +30,7 @@ type Node struct {
 	group      string
 	asked      bool                 // it has a final sample
 	askedAt    histories.Time       // the start of the latest one
-	hasFinal   bool                 // a final probe has succeeded
+	hasFinal   bool                 // a final probe has succeeded; if the system rewinds, the latest one
 	progresses map[string]*progress // by stream, for those in the latest final answer
 }
 

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -29,6 +30,7 @@ func (a *Account) addFinal(n *Node, op histories.Op, s Sample) {
 	}
 	n.asked, n.askedAt, n.Error = true, s.Began, op.Error
 	if op.Error != "" {
+		n.hasFinal = n.hasFinal && !s.Rewinds // the node may have discarded what it reported before
 		return
 	}
 	current := map[string]Reading{} // an answer may also list earlier positions of a stream
@@ -58,18 +60,21 @@ func (a *Account) Members() []*Node {
 	return slices.DeleteFunc(slices.Clone(a.Nodes), func(n *Node) bool { return a.faults.doubted[n.Name] })
 }
 
-// Silent returns the members that have answered no final probe.
+// Silent returns the members that have answered no final probe. If the system rewinds, only the latest
+// probe counts.
 func (a *Account) Silent() []*Node {
 	return slices.DeleteFunc(a.Members(), func(n *Node) bool { return n.hasFinal })
 }
 
-// peers returns the progress of the other members that hold the named stream of n.
+// peers returns the progress of the other members that hold the named stream of n, in the order of their
+// first samples. It leaves out silent members.
 func (a *Account) peers(n *Node, name string) (all []*progress) {
 	for _, other := range a.Members() {
-		if other != n && other.group == n.group && other.progresses[name] != nil {
+		if other != n && other.hasFinal && other.group == n.group && other.progresses[name] != nil {
 			all = append(all, other.progresses[name])
 		}
 	}
+	slices.SortStableFunc(all, func(p, q *progress) int { return cmp.Compare(p.since, q.since) })
 	return all
 }
 
@@ -100,7 +105,7 @@ func (a *Account) Lags() (all []Lag) {
 	return all
 }
 
-// goalAmong returns a reading of the peers that p has not reached, and whether there is one. Another
+// goalAmong returns the reading of the first peer that p has not reached, and whether there is one. Another
 // digest counts only if at least as many nodes have other digests as have that of p.
 func (p *progress) goalAmong(peers []*progress) (goal Reading, lags bool) {
 	same, different := 1, 0
@@ -109,7 +114,7 @@ func (p *progress) goalAmong(peers []*progress) (goal Reading, lags bool) {
 		case p.latest.Position < peer.lowest.Position:
 			return peer.lowest, true
 		case p.latest.contradicts(peer.latest):
-			goal = peer.latest
+			goal = cmp.Or(goal, peer.latest)
 			different++
 		case p.latest.State == peer.latest.State:
 			same++

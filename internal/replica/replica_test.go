@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -82,5 +83,31 @@ func TestFallenPositionMustRiseAgain(t *testing.T) {
 		if lags := a.Lags(); len(lags) != 1 || lags[0].Stuck != (last == 0) {
 			t.Errorf("last position %d: got %+v", last, lags)
 		}
+	}
+}
+
+// A former primary may stop answering while it discards the end of its log.
+func TestSilentNodeSetsNoGoalIfItMayRewind(t *testing.T) {
+	for _, rewinds := range []bool{false, true} {
+		a := NewAccount(nil, 10)
+		a.Add(Sample{Final: true, Rewinds: rewinds, States: []State{{Position: 5}}}.Op("n1", nil), false)
+		a.Add(Sample{Final: true, Rewinds: rewinds, States: []State{{Position: 9}}}.Op("n2", nil), false)
+		a.Add(Sample{Began: 10, Final: true, Rewinds: rewinds, States: []State{{Position: 5}}}.Op("n1", nil), false)
+		a.Add(Sample{Began: 10, Final: true, Rewinds: rewinds}.Op("n2", errors.New("loading")), false)
+		lags := a.Lags()
+		if stuck := len(lags) > 0 && lags[0].Stuck; stuck == rewinds {
+			t.Errorf("rewinds is %v: got %+v", rewinds, lags)
+		}
+	}
+}
+
+func TestLateGoalHidesNoEarlierOne(t *testing.T) {
+	a := NewAccount([]string{"n1", "n2", "n3"}, 10)
+	a.Add(Sample{Final: true, States: []State{{Position: 9}}}.Op("n2", nil), false)
+	a.Add(Sample{Final: true, States: []State{{Position: 1}}}.Op("n3", nil), false)
+	a.Add(Sample{Began: 10, Final: true, States: []State{{Position: 9}}}.Op("n1", nil), false)
+	a.Add(Sample{Began: 10, Final: true, States: []State{{Position: 1}}}.Op("n3", nil), false)
+	if lags := a.Lags(); len(lags) != 1 || !lags[0].Stuck {
+		t.Errorf("got %+v, want that n3 is stuck", lags)
 	}
 }

@@ -164,6 +164,12 @@ func TestBrokenReplicasAndProbesDoNotPass(t *testing.T) {
 			}
 			return nil
 		}, "did not answer the probe"},
+		"silent while it rewinds": {rewinding(func(node string, idle time.Duration, s *probe.Sample) error {
+			if node == "n3" && idle > time.Second {
+				return errors.New("loading")
+			}
+			return atN3(time.Hour, runAhead)(node, idle, s)
+		}), "n3 did not answer the probe"},
 		"crawling": {func(node string, idle time.Duration, s *probe.Sample) error {
 			if node == "n3" {
 				s.States = healthyAt(uint64(idle / time.Second))
