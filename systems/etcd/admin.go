@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -97,6 +98,9 @@ func compactAt(ctx context.Context, kv pb.KVClient, revision int64) error {
 	_, again := kv.Compact(ctx, &pb.CompactionRequest{Revision: revision})
 	if again == nil || rpctypes.ErrorDesc(again) == rpctypes.ErrCompacted.Error() {
 		return nil
+	}
+	if errors.As(err, new(system.NoEffect)) {
+		return again
 	}
 	return err // the first request may have had an effect, even if the second has had none
 }
