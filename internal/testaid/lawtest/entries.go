@@ -54,6 +54,7 @@ func amount(int) any { return 1 }
 func linearizable() []Entry {
 	return []Entry{
 		entry("linearizable model=register", registers(valueAlone)),
+		entry("linearizable model=register, deletes", deletedRegisters()),
 		entry("linearizable model=cas-register mismatch=true", casRegisters()),
 		entry("linearizable model=multi-register", transactions("w", state.last)),
 		entry("linearizable model=counter", counter("add", amount)),

@@ -46,6 +46,26 @@ func versionInField(value any, version int) any {
 	return annotated{value, map[string]any{"version": version}}
 }
 
+// deletedRegisters returns registers of which a quarter of the updates are deletes.
+func deletedRegisters() workload {
+	deletes := func(n int) bool { return n%4 == 0 }
+	w := registers(func(value any, _ int) any {
+		if deletes(value.(int)) {
+			return nil
+		}
+		return value
+	})
+	write := w.write
+	w.write = func(c *client) call {
+		if !deletes(c.n) {
+			return write(c)
+		}
+		k := c.IntN(keys)
+		return call{"delete", k, nil, func(s state) any { s.add(k, c.n); return nil }}
+	}
+	return w
+}
+
 // casRegisters returns registers of which half of the updates are cas.
 func casRegisters() workload {
 	w := registers(valueAlone)
