@@ -12,7 +12,8 @@ import (
 // Triggers returns the events at which the trial's faults fall, each once. They come from the flag
 // --trigger, from the script and from the sequence. Only the fields On and Pattern are set.
 func (tr *Trial) Triggers() []nemesis.Trigger {
-	return slices.Concat(tr.triggers, tr.sequenceTriggers())
+	listed := func(t nemesis.Trigger) bool { return slices.Contains(tr.triggers, t) }
+	return slices.Concat(tr.triggers, slices.DeleteFunc(tr.sequenceTriggers(), listed))
 }
 
 // readTriggers sets the triggers of the trial and of its plan of faults. It returns an error for each
