@@ -15,7 +15,7 @@ func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
 		return op
 	}
 	catchUp := gen.Map(markFinal, tr.Workload.CatchUp(tr.params))
-	return &followed{g, gen.Clients(gen.TimeLimit(tr.finalPatience(), catchUp))}
+	return &followed{g, gen.Clients(gen.TimeLimit(tr.extendedPatience(), catchUp))}
 }
 
 // followed runs first, and then next. Unlike in gen.Phases, next learns of all events from the start.

@@ -66,7 +66,7 @@ func (tr *Trial) finalPhases(canaries *canary.Phase) []gen.Generator {
 func (tr *Trial) finalPatience() time.Duration { return tr.Manifest.Recovery + 20*tr.Manifest.Timeout }
 
 // extendedPatience returns finalPatience plus the time that an early end of the recovery may have saved. It limits
-// each read of the read-back, and the catch-up of replicas.
+// each read of the read-back, the workload's CatchUp, and the catch-up of replicas.
 func (tr *Trial) extendedPatience() time.Duration {
 	if tr.recoveryReads() != nil {
 		return tr.finalPatience() + tr.Manifest.Recovery

@@ -3,7 +3,6 @@ package run
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
@@ -12,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 const (
@@ -26,27 +25,25 @@ const (
 // strictModels are the values of Manifest.Model that allow no stale read. "" is the workload's own guarantee.
 var strictModels = []string{"", registers.Linearizable, "strict-serializable", "strong-serializable"}
 
-// strictGuarantees are the texts of promises that allow no stale read under a strict model.
-var strictGuarantees = []string{
-	"linearizable", "linearizable per key", "linearizable per list", "strict-serializable", "every read has all acknowledged elements",
-}
-
-// promisesNoLag reports whether the target has promises for the run's workload and flags, and all of them are
-// strict or refer to the model. The name of a workload does not suffice, since a target may replace its checker.
-func (tr *Trial) promisesNoLag() bool {
-	promised := tr.Target.Guarantees(tr.Workload.Name, tr.params.Options.Flags, nil)
-	return len(promised) > 0 && !slices.ContainsFunc(promised, func(g string) bool {
-		refersToModel := strings.HasPrefix(g, "--model ") || strings.HasPrefix(g, "the default model ")
-		return !refersToModel && !slices.Contains(strictGuarantees, g)
-	})
+// promisesNoLag reports whether the target has promises for the run's workload and flags, and all of them have NoLag.
+func (tr *Trial) promisesNoLag() (promised bool) {
+	for _, p := range tr.Target.Promises {
+		if p.Workload != tr.Workload.Name || !targets.Holds(p.When, tr.params.Options.Flags) {
+			continue
+		}
+		if !p.NoLag {
+			return false
+		}
+		promised = true
+	}
+	return promised
 }
 
 // allowsLag reports whether a correct system may need time after it has begun to serve: for its replicas to
 // converge, for a lease to expire, or for a redelivery. A judge program may allow any of these.
 func (tr *Trial) allowsLag() bool {
-	traits := workload.Of(tr.Target.Name, tr.Workload.Name)
-	strict := traits.Immediate && !traits.Stale && slices.Contains(strictModels, tr.Manifest.Model) && tr.promisesNoLag()
-	return !strict || tr.Workload.CatchUp != nil || len(tr.Target.Permits) > 0 || realsystem.JudgeOf(tr.System) != nil
+	strict := tr.promisesNoLag() && slices.Contains(strictModels, tr.Manifest.Model)
+	return !strict || len(tr.Target.Permits) > 0 || realsystem.JudgeOf(tr.System) != nil
 }
 
 // recoveryReads returns a read for each serving node, or nil if the run must wait for the whole recovery time.

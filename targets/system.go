@@ -22,6 +22,10 @@ var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), func(k nemesis.K
 // EventualSet names the only workload of OfSystem that allows stale reads.
 const EventualSet = "eventual-set"
 
+// withoutLag names the workloads of OfSystem whose promises have NoLag. The workload watch is not among
+// them, since a correct system may answer its final reads from a replica that is still catching up.
+var withoutLag = []string{"register", "cas", "set", "append", "list-append", "rw-register"}
+
 // OfSystem returns the target for a system of which only the declaration is known, such as that
 // of a compose file. The user states its guarantee by the choice of a workload.
 func OfSystem(s system.System) Target {
@@ -47,7 +51,8 @@ func OfSystem(s system.System) Target {
 			w.ClientsPerNode = max(2, (w.ClientsPerNode*serving+len(s.Nodes)-1)/len(s.Nodes))
 		}
 		t.Workloads = append(t.Workloads, o.workload.refusable(system.NotLeader))
-		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults})
+		noLag := slices.Contains(withoutLag, o.workload.Name)
+		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults, NoLag: noLag})
 	}
 	return t
 }

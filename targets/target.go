@@ -252,6 +252,9 @@ type Promise struct {
 	Guarantee string            `json:"guarantee"`       // such as "linearizable per key"
 	When      map[string]string `json:"when,omitempty"`  // flags with which it holds, such as reads=primary; nil: always
 	Under     []nemesis.Kind    `json:"under,omitempty"` // faults with which it holds; nil: only without faults
+	// NoLag means that the final operations of a real system must be right as soon as its nodes answer
+	// reads. The recovery may then end early, unless the run's model allows stale reads.
+	NoLag bool `json:"-"`
 }
 
 // Permit is an anomaly that the pattern's definition allows. A run with permitted anomalies alone is

@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/systems/etcd"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -32,6 +33,7 @@ func TestRecoveryEndsEarlyOnlyWithoutLag(t *testing.T) {
 		o := s.run(t, behaviour{})
 		strict := slices.Contains([]string{"", "linearizable", "strict-serializable", "strong-serializable"}, o.trial.Manifest.Model)
 		early := strict && slices.Contains([]string{"register", "cas", "set", "append", "list-append", "rw-register"}, s.Workload)
+		early = early || s.target.Name == etcd.Target.Name
 		if o.Verdict != checker.Valid || early && o.pause() > 2*time.Second || !early && o.pause() < defaultRecovery {
 			t.Fatalf("%v, after a pause of %v", o, o.pause())
 		}
@@ -39,7 +41,8 @@ func TestRecoveryEndsEarlyOnlyWithoutLag(t *testing.T) {
 			return
 		}
 		withholdEvidence(t, o)
-		if lost := s.run(t, behaviour{forgets: true}); lost.Verdict != checker.Invalid {
+		judgesFinalReads := s.Workload != "lock"
+		if lost := s.run(t, behaviour{forgets: true}); judgesFinalReads && lost.Verdict != checker.Invalid {
 			t.Errorf("data lost before the final reads: %v", lost)
 		}
 		s.Recovery = defaultRecovery
@@ -137,11 +140,32 @@ func TestStoreThatFailsRecoveryReadsHasNotRecovered(t *testing.T) {
 }
 
 func TestRecoveryIsWholeWithoutAStrictPromise(t *testing.T) {
-	for _, promises := range [][]targets.Promise{nil, {{Workload: "register", Guarantee: "replicas converge"}}} {
+	unmarked := targets.Promise{Workload: "register", Guarantee: "linearizable per key"}
+	for _, promises := range [][]targets.Promise{nil, {unmarked}, {{Workload: "register", NoLag: true}, unmarked}} {
 		s := subjectOf(anySystem(), "register", "", 1).withDefaultRecovery()
 		s.target.Promises = promises
 		if o := s.run(t, behaviour{}); o.pause() < defaultRecovery {
 			t.Errorf("%v: a pause of %v", promises, o.pause())
 		}
+	}
+}
+
+func TestRecoveryOfWatchesIsWholeWithStaleReads(t *testing.T) {
+	for reads, early := range map[string]bool{"linearizable": true, "serializable": false} {
+		s := subjectOf(etcd.Target, "watch", "", 1)
+		s.Recovery, s.Flags = 0, map[string]string{"reads": reads}
+		if o := s.run(t, behaviour{}); o.Verdict != checker.Valid || (o.pause() < defaultRecovery) != early {
+			t.Errorf("--reads %s: %v, after a pause of %v", reads, o, o.pause())
+		}
+	}
+}
+
+func TestFinalWatchesGetTheWholeTime(t *testing.T) {
+	s := subjectOf(etcd.Target, "watch", "", 1)
+	s.Recovery = 0
+	until := s.TimeLimit + 2*defaultRecovery + 20*s.Timeout - 2*time.Second
+	hangs := func(op histories.Op) bool { return op.Final && op.F == "watch" && op.Time.Duration() < until }
+	if o := s.run(t, behaviour{answer: answering(histories.Info, "timeout", hangs)}); o.Verdict != checker.Valid || o.pause() >= defaultRecovery {
+		t.Errorf("%v, after a pause of %v", o, o.pause())
 	}
 }

@@ -53,18 +53,22 @@ var Target = targets.Target{
 	Answers:  []string{"mismatch", string(errHeld), string(errNotHolder)},
 	Checkers: checker.Registry{declareHolders()},
 	Promises: []targets.Promise{
-		{Workload: "register", Guarantee: "linearizable per key", When: linearizable, Under: faults},
-		{Workload: "cas", Guarantee: "linearizable per key", When: linearizable, Under: faults},
-		{Workload: "set", Guarantee: "every read has all acknowledged elements", When: linearizable, Under: faults},
-		{Workload: "lock", Guarantee: "only the latest holder writes", When: map[string]string{"fencing": "true"}, Under: faults},
-		{Workload: "compact", Guarantee: "linearizable", When: linearizable, Under: faults},
-		{Workload: "list-append", Guarantee: "strict-serializable", When: linearizable, Under: faults},
-		{Workload: "list-append", Guarantee: "serializable", When: map[string]string{"reads": "serializable"}, Under: faults},
-		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", Under: faults},
+		{Workload: "register", Guarantee: "linearizable per key", When: linearizable, Under: faults, NoLag: true},
+		{Workload: "cas", Guarantee: "linearizable per key", When: linearizable, Under: faults, NoLag: true},
+		{Workload: "set", Guarantee: "every read has all acknowledged elements", When: linearizable, Under: faults, NoLag: true},
+		{Workload: "lock", Guarantee: "only the latest holder writes", When: map[string]string{"fencing": "true"}, Under: faults, NoLag: true},
+		{Workload: "compact", Guarantee: "linearizable", When: linearizable, Under: faults, NoLag: true},
+		{Workload: "list-append", Guarantee: "strict-serializable", When: linearizable, Under: faults, NoLag: true},
+		{Workload: "list-append", Guarantee: "serializable", When: serializable, Under: faults},
+		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", When: linearizable, Under: faults, NoLag: true},
+		{Workload: "watch", Guarantee: "watches return all changes once, in the same order", When: serializable, Under: faults},
 	},
 }
 
-var linearizable = map[string]string{"reads": "linearizable"}
+var (
+	linearizable = map[string]string{"reads": "linearizable"}
+	serializable = map[string]string{"reads": "serializable"}
+)
 
 const (
 	guarantees = "https://etcd.io/docs/v3.5/learning/api_guarantees/"

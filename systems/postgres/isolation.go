@@ -60,7 +60,7 @@ func transactionPromises() (all []targets.Promise) {
 			}
 			all = append(all, targets.Promise{
 				Workload: workload, Guarantee: "the default model of --isolation and --reads",
-				When: map[string]string{"synchronous-commit": commit}, Under: under,
+				When: map[string]string{"synchronous-commit": commit}, Under: under, NoLag: workload != longFork,
 			})
 		}
 	}

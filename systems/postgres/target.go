@@ -81,7 +81,7 @@ func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
 func promises(workload, guarantee string) []targets.Promise {
 	with := func(reads, commit string, under []nemesis.Kind) targets.Promise {
 		when := map[string]string{"reads": reads, "synchronous-commit": commit}
-		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
+		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under, NoLag: true}
 	}
 	all := []targets.Promise{
 		with("primary", "remote_apply", survived),

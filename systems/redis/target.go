@@ -65,7 +65,7 @@ func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {
 func promises(workload, guarantee string) []targets.Promise {
 	with := func(appendfsync string, under []nemesis.Kind) targets.Promise {
 		when := map[string]string{"failover": "off", "appendfsync": appendfsync}
-		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under}
+		return targets.Promise{Workload: workload, Guarantee: guarantee, When: when, Under: under, NoLag: true}
 	}
 	return []targets.Promise{
 		with("always", survived),
