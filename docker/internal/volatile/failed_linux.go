@@ -100,6 +100,9 @@ func (d *Disk) Evict() (lost []LostFile, err error) {
 	var ids []uint64
 	var server *fuse.Server
 	d.each(func(n *inode) {
+		if n.failed != nil {
+			n.syncPostponed() // it may rewrite all pages of the failed sync
+		}
 		if n.failed != nil && err == nil {
 			err = d.fs.evict(n)
 		}

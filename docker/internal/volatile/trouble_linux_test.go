@@ -341,3 +341,18 @@ func TestFormerDiskKeepsItsErrors(t *testing.T) {
 	r.fails("truncate", unix.Ftruncate(first, 2*pageSize), unix.ENOSPC)
 	r.fails("write", pwrite(first, "x", pageSize), unix.ENOSPC)
 }
+
+// A program that repeats its write after a failed sync may rely on the rename that follows.
+func TestEvictionKeepsRenamedData(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.synced("f", "old")
+	fd := r.synced("tmp", "")
+	r.troubler.Set(Trouble{FailSyncs: true})
+	r.ok(pwrite(fd, "new", 0))
+	r.fails("sync", unix.Fsync(fd), unix.EIO)
+	r.ok(errors.Join(pwrite(fd, "new", 0), os.Rename(r.path("tmp"), r.path("f"))))
+	r.troubler.Set(Trouble{})
+	_, err := r.Evict()
+	r.ok(err)
+	r.want("f", "new")
+}

@@ -32,7 +32,7 @@ type file struct {
 	renamed bool // the file has replaced another one with unsynced changes, and was not synced since
 	spared  bool // the log has a write that was accepted while writes failed, or without space for it
 	// postponed means that a rename has not synced the log, because syncs were failing. Unless a sync
-	// fails first, the log becomes durable before the next change or power loss.
+	// fails first, the log becomes durable before the next change, eviction or power loss.
 	postponed bool
 }
 
