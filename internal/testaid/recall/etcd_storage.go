@@ -92,21 +92,33 @@ func appliedTwice(r *run) string {
 	return fmt.Sprintf("%s crashed in a defragmentation, and %s", s.high.node, s)
 }
 
-// acknowledgedBeforeSync recognises 14370: the only member crashes while it saves its log, and goes back on one of its last answers.
+// acknowledgedBeforeSync recognises 14370: the only member crashes before it has saved its log, and goes back on one of its last answers.
 func acknowledgedBeforeSync(r *run) string {
 	if r.manifest.Nodes != 1 {
 		return ""
 	}
+	kinds := slices.Concat(staleKinds, []string{"incompatible-order", "lost-append"})
+	if !crashedInDefragmentation(r, "n1", never) && revisionBelowCompaction(r) == "" { // 14685 and 17780 change revisions too
+		kinds = append(kinds, "version-conflict", "version-order", "replica-divergence")
+	}
 	h := r.history
-	for _, f := range filter(r.crashes(""), interruptsLog) {
+	_, shifted := firstShift(r)
+	for _, f := range r.crashes("") {
 		from := lastUpdateBefore(h, f.inForce)
 		isLast := func(op int) bool {
-			isAnswer := h.Type(op) == histories.OK || h.F(op) == replica.Record
-			return isAnswer && op > from && h.Time(op) <= f.inForce
+			if op <= from || h.Time(op) > f.inForce {
+				return false
+			}
+			if interruptsLog(f) {
+				return h.Type(op) == histories.OK || h.F(op) == replica.Record
+			}
+			// A crash before the write to the log leaves no evidence at the disk. A read, a sample or
+			// a shifted revision would also fit an earlier entry that the member has skipped.
+			return h.Type(op) == histories.OK && isUpdate(h, op) && !shifted
 		}
-		for _, a := range r.anomalies(slices.Concat(staleKinds, []string{"version-conflict", "version-order", "incompatible-order", "lost-append", "replica-divergence"})...) {
+		for _, a := range r.anomalies(kinds...) {
 			if i := slices.IndexFunc(a.Ops, isLast); i >= 0 && h.Time(slices.Max(a.Ops)) > f.inForce {
-				return fmt.Sprintf("%s struck the only member's unsynced log, and undid op %d, one of its last answers", f.ID, a.Ops[i])
+				return fmt.Sprintf("%s struck the only member, and undid op %d, one of its last answers", f.ID, a.Ops[i])
 			}
 		}
 	}
@@ -123,13 +135,17 @@ func interruptsLog(f fault) bool {
 // saves one batch at a time, so all updates that it had acknowledged before that op are in its log.
 func lastUpdateBefore(h histories.History, t histories.Time) (op int) {
 	for c := range h.Spans() {
-		f := h.F(c.Begin)
-		onlyReads := f == "read" || f == "watch" || f == "txn" && !bytes.Contains(h.Value(c.Begin), []byte("append"))
-		if c.Outcome == histories.OK && !onlyReads && h.Time(c.End) <= t {
+		if c.Outcome == histories.OK && isUpdate(h, c.Begin) && h.Time(c.End) <= t {
 			op = c.Begin
 		}
 	}
 	return op
+}
+
+// isUpdate reports whether a client's op may change the store.
+func isUpdate(h histories.History, op int) bool {
+	f := h.F(op)
+	return f != "read" && f != "watch" && (f != "txn" || bytes.Contains(h.Value(op), []byte("append")))
 }
 
 // tornRecord recognises 15069: a member does not start, since the last record of its log reaches beyond the file's end.

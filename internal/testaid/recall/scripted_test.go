@@ -142,3 +142,27 @@ func TestScriptedCauses(t *testing.T) {
 		})
 	}
 }
+
+func TestLossAfterAKillWithoutACrashPoint(t *testing.T) {
+	const script = `
+		n1 log idle
+		n1 write 1 2
+		n1 write 2 3
+		n1 read null 2
+		n1 fault kill
+		n1 write 3 3
+		- anomaly {"kind":"version-conflict","ops":[3,7]}`
+	for _, test := range []struct{ what, old, new, want string }{
+		{"the loss of the last write", "", "", "14370"},
+		{"the loss of an earlier write", "[3,7]", "[1,7]", ""},
+		{"a conflict with the last read", "[3,7]", "[5,7]", ""},
+		{"a pause", "kill", "pause", ""},
+		{"a write with a new revision", "write 3 3", `watch {"after":1} [{"revision":2,"value":2}]`, ""},
+		{"a kill in a defragmentation", "idle", `"starting defragment"`, ""},
+		{"a kill in a compaction", "kill", "kill\n" + `n1 log "compaction encountered error": future revision`, "17780"},
+	} {
+		r := scripted(t, strings.ReplaceAll(script, test.old, test.new))
+		r.manifest.Nodes = 1
+		wantBugs(t, test.what, r, test.want)
+	}
+}
