@@ -78,8 +78,9 @@ func TestSelection(t *testing.T) {
 }
 
 func TestMovedRunKeepsItsSettings(t *testing.T) {
-	save := func(version, setting string, nodes int) store.Dir {
+	save := func(version, setting string, nodes int, kinds ...string) store.Dir {
 		dir, s := store.Dir(t.TempDir()), new(system.System)
+		must(t, os.CopyFS(string(dir), os.DirFS("testdata/etcd-14370"))) // it has power losses, but no kill
 		for i := range nodes {
 			s.Nodes = append(s.Nodes, system.Node{
 				Name: fmt.Sprint("n", i+1), Role: "member", Image: system.Image{ID: version}, Command: []string{setting},
@@ -87,14 +88,17 @@ func TestMovedRunKeepsItsSettings(t *testing.T) {
 			})
 		}
 		must(t, realsystem.Save(dir, s))
-		must(t, dir.Save(store.ManifestName, store.Manifest{Nodes: nodes, Flags: map[string]string{"release": version, "setting": setting}}))
+		var m store.Manifest
+		must(t, dir.Load(store.ManifestName, &m))
+		m.Nodes, m.Nemesis, m.Flags = nodes, kinds, map[string]string{"release": version, "setting": setting}
+		must(t, dir.Save(store.ManifestName, m))
 		return dir
 	}
-	found, before, after, moved := save("old", "drawn", 5), save("old", "default", 3), save("new", "default", 3), store.Dir(t.TempDir())
+	found, before, after, moved := save("old", "drawn", 5, "kill", "power"), save("old", "default", 3), save("new", "default", 3), store.Dir(t.TempDir())
 	must(t, moveRun(found, moved, before, after))
 	got, err := loadSetup(moved)
 	must(t, err)
-	want, err := loadSetup(save("new", "drawn", 5))
+	want, err := loadSetup(save("new", "drawn", 5, "power"))
 	must(t, err)
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the copy has %+v, want %+v", got, want)

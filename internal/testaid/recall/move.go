@@ -6,8 +6,10 @@ import (
 	"os"
 	"slices"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -50,6 +52,11 @@ func moveRun(from, to, before, after store.Dir) error {
 			moved.manifest.Flags[name] = value
 		}
 	}
+	opened, err := store.Open(string(from))
+	if err != nil {
+		return err
+	}
+	keepInjectedKinds(&moved.manifest, opened.History)
 	if err := os.RemoveAll(string(to)); err != nil {
 		return err
 	}
@@ -57,6 +64,19 @@ func moveRun(from, to, before, after store.Dir) error {
 		return err
 	}
 	return errors.Join(realsystem.Save(to, &moved.system), to.Save(store.ManifestName, moved.manifest))
+}
+
+// keepInjectedKinds removes the kinds of faults from m that h never injects, for example since the bug has
+// ended a node for good. A replay repeats only the faults of h, so such a kind would make each replay vacuous.
+func keepInjectedKinds(m *store.Manifest, h histories.History) {
+	injected := map[string]bool{}
+	for _, in := range h.Intervals() {
+		injected[in.Kind] = true
+	}
+	m.Nemesis = filter(m.Nemesis, func(kind string) bool { return injected[kind] })
+	if !injected[string(nemesis.Power)] {
+		m.Writeback = "" // torture refuses a model of power losses without one
+	}
 }
 
 // upgrade gives n the image and the files in which fixed differs from old. It reports whether there were any.
