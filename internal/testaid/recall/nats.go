@@ -99,7 +99,7 @@ func damagedBlockServed(r *run) string {
 		name, key := block[1], block[2]
 		leads := between(r.logged(d.node, `new stream leader for '.* > `+regexp.QuoteMeta(name)+`'`), d.time, never)
 		spansDamage := func(a checker.Anomaly) bool {
-			if a.Key != key || r.history.Time(slices.Min(a.Ops)) > d.time {
+			if a.Key != key || len(a.Ops) == 0 || r.history.Time(slices.Min(a.Ops)) > d.time {
 				return false
 			}
 			return a.Kind == "lost" || r.history.Time(slices.Max(a.Ops)) > d.time // a queue's loss may name only the enqueue
