@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
@@ -16,7 +18,7 @@ import (
 const (
 	controlReplays = 10 // on the fixed release, with a verdict
 	repeatReplays  = 3  // on the affected release, with a verdict
-	triesPerReplay = 2  // in one call of the benchmark
+	replaysAtOnce  = 3
 )
 
 // A series counts the replays of a find on one release.
@@ -49,7 +51,8 @@ func (b *benchmark) replay(ctx context.Context, row *bugRow, s *series, wanted i
 			return err
 		}
 	}
-	done := func() bool { return s.Clean+s.Shown >= wanted || ctx.Err() != nil }
+	missing := func() int { return wanted - s.Clean - s.Shown }
+	done := func() bool { return missing() <= 0 || ctx.Err() != nil }
 	if !b.controls || done() {
 		return nil
 	}
@@ -60,21 +63,44 @@ func (b *benchmark) replay(ctx context.Context, row *bugRow, s *series, wanted i
 			return err
 		}
 	}
+	var mu sync.Mutex // guards s and failed
 	var failed error
-	for range triesPerReplay * wanted {
-		log.Printf("%s %s: replay %d of %d on %s", row.System, row.ID, s.Clean+s.Shown+1, wanted, target.version)
+	try := func() {
 		var outcome struct{ Run string }
-		_, failed = b.call(ctx, target, []string{"replay", source}, replays, &outcome)
+		_, err := b.call(ctx, target, []string{"replay", source}, replays, &outcome)
+		mu.Lock()
+		defer mu.Unlock()
 		if outcome.Run != "" {
-			if err := s.add(outcome.Run, row.bug); err != nil {
-				return err
-			}
+			err = errors.Join(err, s.add(outcome.Run, row.bug))
 		}
-		if done() {
-			return nil
-		}
+		failed = cmp.Or(err, failed)
+		log.Printf("%s %s on %s", row.System, row.ID, s.describe())
+	}
+	inParallel(ctx, missing(), try)
+	for i := 0; i < wanted && !done(); i++ { // one at a time, since overload may have cost the others their verdicts
+		try()
+	}
+	if done() {
+		return nil
 	}
 	return failed
+}
+
+// inParallel calls f n times, with up to replaysAtOnce calls in progress. It begins none after the end of ctx.
+func inParallel(ctx context.Context, n int, f func()) {
+	var calls sync.WaitGroup
+	slots := make(chan struct{}, replaysAtOnce)
+	for range n {
+		slots <- struct{}{}
+		if ctx.Err() != nil {
+			break
+		}
+		calls.Go(func() {
+			f()
+			<-slots
+		})
+	}
+	calls.Wait()
 }
 
 // move writes a copy of f's run for another release to dir.
@@ -93,7 +119,7 @@ func (b *benchmark) move(ctx context.Context, f *find, target release, dir strin
 // add counts the replay in dir. It is clean only if it could have shown the bug.
 func (s *series) add(dir string, b bug) error {
 	head, err := store.Dir(dir).ReadResult(store.Limits{})
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || err == nil && head.Verdict == "" { // its history may be unreadable too
 		s.Undecided++
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 )
 
@@ -53,13 +54,13 @@ func (h huntRecord) checkRuns(runs string) error {
 	for _, e := range entries {
 		_, recorded := h.Ended[e.Name()]
 		if _, err := os.Stat(filepath.Join(runs, e.Name(), store.ResultName)); err == nil && !recorded {
-			return fmt.Errorf("%s: the run %s is not in %s, so its hunt was killed or still runs. Pass another -store", runs, e.Name(), recordName)
+			return fmt.Errorf("%s: the run %s is not in %s, so its hunt was killed or still runs. Remove the release's folder, or pass another -store", runs, e.Name(), recordName)
 		}
 	}
 	return nil
 }
 
-// hunt hunts r for the time that it has left, and updates its record.
+// hunt hunts r until its time is up or each of its bugs has a find, and updates its record.
 func (b *benchmark) hunt(ctx context.Context, r release) error {
 	build, err := hashOf(b.torture)
 	if err != nil {
@@ -82,6 +83,11 @@ func (b *benchmark) hunt(ctx context.Context, r release) error {
 	if left <= 0 {
 		return nil
 	}
+	missing := b.withoutFind(r)
+	if len(missing) == 0 {
+		log.Printf("%s: each of its bugs has a find", r.name())
+		return nil
+	}
 	if _, err := b.prepare(ctx, r); err != nil {
 		return err
 	}
@@ -96,10 +102,16 @@ func (b *benchmark) hunt(ctx context.Context, r release) error {
 	defer witness.remove()
 
 	log.Printf("%s: hunting for %v", r.name(), left)
+	hunting, end := context.WithCancel(ctx)
+	go func() {
+		awaitFinds(hunting, dir.Path(runsName), missing)
+		end()
+	}()
 	var counts tally
 	stop, started := witness.follow(), time.Now()
-	decoded, failed := b.call(ctx, r, args, dir.Path(runsName), &counts)
+	decoded, failed := b.call(hunting, r, args, dir.Path(runsName), &counts)
 	elapsed := time.Since(started)
+	end()
 	stop()
 	seen, unread := witness.read()
 	if !decoded { // the hunt has crashed, and its verdicts are lost
@@ -115,6 +127,42 @@ func (b *benchmark) hunt(ctx context.Context, r release) error {
 	record.add(counts)
 	record.Elapsed += elapsed
 	return errors.Join(failed, unread, dir.Save(recordName, record))
+}
+
+// withoutFind returns the bugs of r that no stored hunt of its subject has found.
+func (b *benchmark) withoutFind(r release) []bug {
+	stored := new(report)
+	for _, other := range releases {
+		if other.subject.name == r.subject.name {
+			_ = stored.judge(other, b.dir(other)) // a run that cannot be read is no find
+		}
+	}
+	return filter(r.bugs, func(wanted bug) bool { return stored.rowOf(r, wanted).Find == nil })
+}
+
+// awaitFinds returns once the folder runs has a find for each of the missing bugs, or ctx has ended.
+func awaitFinds(ctx context.Context, runs string, missing []bug) {
+	judged := map[string]bool{}
+	for len(missing) > 0 {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Second):
+		}
+		entries, _ := os.ReadDir(runs) // the hunt creates the folder
+		for _, e := range filter(entries, func(e fs.DirEntry) bool { return !judged[e.Name()] }) {
+			dir := filepath.Join(runs, e.Name())
+			head, _ := store.Dir(dir).ReadResult(store.Limits{})
+			judged[e.Name()] = head.Verdict != "" // torture saves a result without one before it checks the history
+			if head.Verdict != checker.Invalid.String() {
+				continue
+			}
+			if r, err := openRun(dir); err == nil { // the report has the error
+				causes, _ := attribute(r, missing)
+				missing = filter(missing, func(b bug) bool { return causes[b.id] == "" })
+			}
+		}
+	}
 }
 
 func (t *tally) add(more tally) {

@@ -31,7 +31,7 @@ func recall(ctx context.Context) error {
 	b := &benchmark{prepared: map[string]string{}}
 	flag.StringVar(&b.torture, "torture", "./torture", "the `executable` to measure")
 	flag.StringVar(&b.store, "store", "recall-runs", "`folder` of the results; a second call continues from it")
-	flag.DurationVar(&b.limit, "for", 30*time.Minute, "time of each release's hunt")
+	flag.DurationVar(&b.limit, "for", 30*time.Minute, "longest time of each release's hunt")
 	flag.Uint64Var(&b.first, "first", 0, "first `seed` of each hunt")
 	flag.BoolVar(&b.hunts, "hunt", true, "hunt the releases that have time left")
 	flag.BoolVar(&b.controls, "control", true, "perform the missing replays on fixed releases")
