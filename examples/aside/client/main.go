@@ -43,7 +43,7 @@ func main() {
 			if perform == nil {
 				log.Fatalf("workload %s: want register, set or list-append", r.Workload)
 			}
-			response = map[string]any{"setup": true, "supports": []string{"deletes", "large-values", "several-sets"}}
+			response = map[string]any{"setup": true, "supports": []string{"deletes", "large-values", "many-keys", "several-sets", "write-once"}}
 		case "setup":
 			response = outcome(r.post("/setup", nil))
 		default:
