@@ -97,7 +97,7 @@ func (c clusterState) keepsQuorum(f Fault) bool {
 // leaves the group are left out. If no other operation exists, the result is empty.
 func (c clusterState) maintenance(r *rand.Rand, pool []string) candidate {
 	able := slices.DeleteFunc(slices.Clone(c.Admin), func(a Admin) bool {
-		lacksFollower := a.At == atLeader && len(c.Nodes) == 1
+		lacksFollower := a.At == atLeader && (len(c.Nodes) == 1 || len(without(pool, c.primaries())) == 0)
 		return a.Leaves || lacksFollower
 	})
 	if len(able) == 0 {

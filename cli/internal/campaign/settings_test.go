@@ -195,3 +195,13 @@ func TestFlagsLimitTheDrawnSystem(t *testing.T) {
 		}
 	}
 }
+
+func TestHuntMayAimAtAPossibleLeader(t *testing.T) {
+	for _, aim := range []string{"n1", "primaries"} {
+		s := huntSpec().Giving("aim")
+		s.Base.Aim = aim
+		if _, err := planWithoutEngine(etcd.Target, s); err != nil {
+			t.Errorf("--aim %s: %v", aim, err)
+		}
+	}
+}
