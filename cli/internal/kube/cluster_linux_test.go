@@ -84,7 +84,7 @@ var users = map[string]struct{ role, standard string }{
 	"plain": {"edit", "restricted"}, "trusted": {"edit", "privileged"}, "rationed": {"edit", "restricted"}, "guest": {"view", "restricted"},
 }
 
-// startCluster returns a cluster whose nodes are ready. Its registry has the images pause:1 and engine:1.
+// startCluster returns a cluster whose nodes are ready. Its registry has the images pause:1 and docker:1.
 func startCluster(t *testing.T) *cluster {
 	dir, err := os.MkdirTemp("", "kube") // a short path, for the sockets in it
 	if err != nil {
@@ -269,7 +269,7 @@ func (c *cluster) pushImages(t *testing.T) {
 	c.write(t, "engine/etc/passwd", "root:x:0:0::/root:/bin/sh\n")
 	eventually(t, "the registry", func() bool { return c.helper("tags", "pause").Run() == nil })
 	must(t, c.helper("push", "pause", filepath.Join(c.dir, "pause"), "sleep", "infinity"))
-	must(t, c.helper("push", "engine", filepath.Join(c.dir, "engine")))
+	must(t, c.helper("push", "docker", filepath.Join(c.dir, "engine"))) // only an image of this name gets engineScript
 }
 
 func (c *cluster) copyPrograms(t *testing.T, image string, names ...string) {

@@ -210,10 +210,10 @@ func TestKubernetes(t *testing.T) {
 	})
 	const engines = "hunt raft --world docker --pods 1" + onCluster + " --engine-image " + registryHost
 	part("no privileges", "plain", func(t *testing.T, s site) {
-		s.start(t, engines+"/engine:1").want(t, 255, "privileged container", "no pod can start", "violates PodSecurity")
+		s.start(t, engines+"/docker:1").want(t, 255, "privileged container", "no pod can start", "violates PodSecurity")
 	})
 	part("no image", "trusted", func(t *testing.T, s site) {
-		s.start(t, engines+"/engine:2").want(t, 255, "no pod can start: the image "+registryHost+"/engine:2 cannot be pulled")
+		s.start(t, engines+"/docker:2").want(t, 255, "no pod can start: the image "+registryHost+"/docker:2 cannot be pulled")
 	})
 	part("compose", "trusted", func(t *testing.T, s site) { testCompose(t, s, executable, image) })
 	var local reference
@@ -261,7 +261,7 @@ func testCompose(t *testing.T, s site, executable, image string) {
 			t.Fatal(err)
 		}
 	}
-	r := s.start(t, "hunt --compose compose.yaml --nemesis power,partition --for 10m --pods 2 --json"+onCluster+" --engine-image "+registryHost+"/engine:1",
+	r := s.start(t, "hunt --compose compose.yaml --nemesis power,partition --for 10m --pods 2 --json"+onCluster+" --engine-image "+registryHost+"/docker:1",
 		"--client", "sh client.sh "+executable).want(t, 1, "privileged container").result(t)
 	if r.Run == nil || !slices.ContainsFunc(r.Groups, func(g hunts.Group) bool { return slices.Contains(g.Faults, "power") }) {
 		t.Fatalf("want a run, and a find under power: %+v", r)
