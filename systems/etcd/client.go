@@ -59,7 +59,7 @@ func (c *client) Close() error {
 // Supports implements system.VariantClient.
 func (*client) Supports() []string {
 	return []string{
-		variant.Deletes, variant.LargeValues, variant.SeveralSets,
+		variant.WriteOnce, variant.ManyKeys, variant.Deletes, variant.LargeValues, variant.SeveralSets,
 		variant.Compactions, variant.PrefixWatches, variant.SlowWatchers, variant.FutureWatches, variant.ChangesOnly,
 	}
 }
