@@ -39,6 +39,7 @@ type VariantClient interface {
 	Client
 	// Supports returns the names of the variants, such as deletes. They may depend on
 	// Endpoint.Workload, but not on the node. Names that the workload lacks are ignored.
+	// The name "stateless" lets all processes share the client, also after an unknown outcome.
 	Supports() []string
 }
 

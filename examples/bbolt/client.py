@@ -27,6 +27,6 @@ def perform(request: dict[str, Any]) -> dict[str, Any]:
 
 if json.loads(input())["workload"] != "register":
     sys.exit("this client serves only the workload register")
-print(json.dumps({"supports": ["write-once", "many-keys", "deletes", "large-values"]}), flush=True)
+print(json.dumps({"supports": ["stateless", "write-once", "many-keys", "deletes", "large-values"]}), flush=True)
 for line in sys.stdin:
     print(json.dumps(perform(json.loads(line))), flush=True)

@@ -22,6 +22,10 @@ class Nats:
         self.lines = self.socket.makefile("rb")
         self.write(f'CONNECT {{"verbose":false,"headers":true,"no_responders":true}}\r\nSUB {self.inbox}.* 1')
 
+    def close(self) -> None:
+        self.lines.close()
+        self.socket.close()
+
     def write(self, text: str) -> None:
         self.socket.sendall(text.encode() + b"\r\n")
 
@@ -114,6 +118,10 @@ def answer(request: dict[str, Any]) -> dict[str, Any]:
 
 nats: Optional[Nats] = None
 workload: str = json.loads(input())["workload"]
-print(json.dumps({"setup": True, "supports": ["large-values"]}), flush=True)
+print(json.dumps({"setup": True, "supports": ["stateless", "large-values"]}), flush=True)
 for line in sys.stdin:
-    print(json.dumps(answer(json.loads(line))), flush=True)
+    response = answer(json.loads(line))
+    if nats and response["type"] != "ok":
+        nats.close()
+        nats = None
+    print(json.dumps(response), flush=True)

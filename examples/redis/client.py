@@ -77,4 +77,4 @@ def perform(request: dict[str, Any]) -> dict[str, Any]:
 
 for line in sys.stdin:
     request = json.loads(line)
-    print(json.dumps({} if request["f"] == "hello" else perform(request)), flush=True)
+    print(json.dumps({"supports": ["stateless"]} if request["f"] == "hello" else perform(request)), flush=True)

@@ -29,6 +29,10 @@ const (
 	removedTimeout = 300 * time.Millisecond
 )
 
+// stateless is the name by which a client declares that no request depends on an earlier one. All processes
+// share such clients, which outlive unknown outcomes. That saves most starts of a client program.
+const stateless = "stateless"
+
 // Config describes the clients of a run.
 type Config struct {
 	System   system.System
@@ -126,11 +130,15 @@ func (g *Group) connect(ctx context.Context, node string) (system.Client, error)
 
 // Invoke performs op at op.Node, and returns its completion.
 func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
-	if canary.Reconnects(op) {
+	shared := slices.Contains(g.supports, stateless)
+	if canary.Reconnects(op) && !shared {
 		g.retire(op.Process)
 	}
 	idle := g.pools[op.Node]
 	c := idle.take(op.Process)
+	if c == nil && shared {
+		_, c = idle.takeUsed()
+	}
 	if c == nil {
 		var err error
 		if c, err = g.connect(ctx, op.Node); err != nil {
@@ -141,7 +149,6 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	limited, cancel := context.WithTimeout(ctx, g.cfg.Timeout)
 	defer cancel()
 	result, err := g.do(limited, c, op)
-	idle.keep(op.Process, c)
 	done, broken := system.Complete(op, result, err)
 	switch {
 	case ctx.Err() != nil:
@@ -155,9 +162,15 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 		g.cfg.Fail(fmt.Errorf("the client program answered none of %d final operations at %s within %v. Either it or the node hangs. "+
 			`Make it give up after the request's "timeout" and answer info, or raise --timeout%s`, silencesMax, op.Node, g.cfg.Timeout, g.QuoteLog(op.Node)))
 	}
+	if shared && (broken != nil || errors.Is(err, system.ErrSilent)) { // its program has ended, so no other process may take it
+		g.discard(c)
+		return done
+	}
+	idle.keep(op.Process, c)
 	// After an unknown outcome, the process has no further operations at any node. After a failed
 	// final operation, a client that never reconnects must not make the node look unrecovered.
-	if done.Type == histories.Info || done.Type == histories.Fail && op.Final {
+	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final
+	if spent && !shared {
 		g.retire(op.Process)
 	}
 	return done
@@ -167,10 +180,15 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 func (g *Group) retire(p histories.Process) {
 	for _, idle := range g.pools {
 		if c := idle.retire(p); c != nil {
-			if err := closeClient(c); err != nil {
-				g.cfg.Fail(err)
-			}
+			g.discard(c)
 		}
+	}
+}
+
+// discard closes c, and ends the run if c turns out to be broken.
+func (g *Group) discard(c system.Client) {
+	if err := closeClient(c); err != nil {
+		g.cfg.Fail(err)
 	}
 }
 

@@ -57,6 +57,24 @@ func TestClientLifetime(t *testing.T) {
 	}
 }
 
+func TestProcessesShareAStatelessClientUntilItHangs(t *testing.T) {
+	const processes = 3
+	for answer, want := range map[error]int{nil: 1, errors.New("reset"): 1, system.NoEffect("refused"): 1, system.ErrSilent: processes} {
+		client := &answering{err: answer}
+		g := New(Config{
+			System: oneNode, Address: func(string) string { return "" },
+			Connect: func(context.Context, system.Endpoint) (system.Client, error) { client.opened++; return client, nil },
+		})
+		g.supports = []string{stateless}
+		for p := range histories.Process(processes) {
+			g.Invoke(t.Context(), histories.Op{Process: p, Node: "n1", F: "read", Final: true})
+		}
+		if err := g.Close(); err != nil || client.opened != want || client.closed != want {
+			t.Errorf("%+v, %v: want %d clients", client, err, want)
+		}
+	}
+}
+
 func TestOnlyASuccessAtRemovedNodesIsAnError(t *testing.T) {
 	for _, answer := range []error{nil, system.NoEffect("refused"), system.ErrSilent, system.ErrBroken} {
 		g := New(Config{System: oneNode})

@@ -58,12 +58,14 @@ func (s *pool) retire(p histories.Process) system.Client {
 // takeUsed removes and returns the client of the latest process, or nil.
 func (s *pool) takeUsed() (histories.Process, system.Client) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	latest := histories.Process(0)
 	for p := range s.bound {
 		latest = max(latest, p)
 	}
-	s.mu.Unlock()
-	return latest, s.retire(latest)
+	c := s.bound[latest]
+	delete(s.bound, latest)
+	return latest, c
 }
 
 // close closes all clients, and returns the error of one that turns out to be broken.
