@@ -20,13 +20,14 @@ type Config struct {
 
 // Triggers returns the events that the world must record for the sequence.
 func (c Config) Triggers() []nemesis.Trigger {
+	catchUps := c.lines(logevent.CatchUp)
 	switch s, _ := lookup(c.Name); {
 	case s.lags:
-		return slices.Concat(c.lines(logevent.Snapshot), c.lines(logevent.CatchUp))
+		return append(catchUps, c.lines(logevent.Snapshot)...)
 	case s.hasty && c.probed():
-		return []nemesis.Trigger{{On: nemesis.OnLeader}}
+		return append(catchUps, nemesis.Trigger{On: nemesis.OnLeader})
 	}
-	return nil
+	return catchUps
 }
 
 // lines returns a trigger for each pattern by which nodes declare the event.

@@ -34,10 +34,11 @@ type observed struct {
 	election time.Duration // longest wait for a successor that had one
 	vainWait bool          // a wait for a successor had none
 
-	lags      int // lags so far
-	shortLags int // those that ended without the event catch-up
-	snapshot  bool
-	caughtUp  bool // like snapshot: some node has logged the event since the latest lag began
+	lags      int            // lags so far
+	shortLags int            // those that ended without the event catch-up
+	snapshot  bool           // some node has logged the event snapshot since the latest lag began
+	caughtUp  bool           // the same for the event catch-up
+	catchUpAt histories.Time // of the latest event catch-up
 }
 
 func (r *runner) noteOperation(ev gen.Op) {
@@ -65,7 +66,9 @@ func (r *runner) noteLine(ev gen.Op) {
 	record, _ := histories.Decode[histories.Trigger](ev)
 	matches := func(t nemesis.Trigger) bool { return t.String() == record.On }
 	r.snapshot = r.snapshot || slices.ContainsFunc(r.lines(logevent.Snapshot), matches)
-	r.caughtUp = r.caughtUp || slices.ContainsFunc(r.lines(logevent.CatchUp), matches)
+	if slices.ContainsFunc(r.lines(logevent.CatchUp), matches) {
+		r.caughtUp, r.catchUpAt = true, ev.Time
+	}
 }
 
 func (r *runner) watchLeaders() {
@@ -113,10 +116,14 @@ func (r *runner) failed() (nodes []string) {
 // warmUp is the least time before the first fault. It shows which nodes serve, and how well.
 const warmUp = time.Second
 
+// catchUpPause is the time without the event catch-up after which a laggard counts as caught up.
+const catchUpPause = 500 * ms
+
 // serves reports whether the cluster is ready for a round.
 func (r *runner) serves() bool {
 	if r.injected > 0 {
-		return r.wroteAt > r.calmSince || r.work == nil
+		catchingUp := r.caughtUp && !r.reached(r.catchUpAt.Add(catchUpPause))
+		return r.wroteAt > r.calmSince && !catchingUp || r.work == nil
 	}
 	warm := r.oks >= r.MinOps && r.wrote && r.led == r.probed() && r.reached(r.Start.Add(warmUp))
 	return warm || r.oks > 0 && r.reached(r.Start.Add(min(r.Pace.Patience, r.TimeLimit/4)))

@@ -58,7 +58,11 @@ func cutInMaintenance(b *builder) {
 		b.strike(b.kind(kinds{nemesis.Partition}, interruptions), target)
 		b.awaitWrites(between(b, 10, 200), 2*time.Second)
 		b.request(a, target, false)
-		b.sleep(50*ms, 2*time.Second)
+		if b.oneIn(3) {
+			b.sleep(50*ms, time.Second)
+		} else { // the command times out, and is repeated
+			b.sleep(1500*ms, 4*time.Second)
+		}
 		b.strike(cut, former)
 		b.heal(target)
 	case cut == nemesis.Partition: // the leader has not yet noticed that it is alone
@@ -101,7 +105,8 @@ func crashInCatchUp(b *builder) {
 	b.await(patience, (*runner).healed)
 }
 
-// crashInRecovery crashes one node or all, and crashes them again while they start.
+// crashInRecovery crashes one node or all, and crashes them again while they start. Some rounds begin
+// with a graceful restart, since a node may leave the files of its shutdown unsynced.
 func crashInRecovery(b *builder) {
 	nodes := victim
 	switch {
@@ -113,6 +118,10 @@ func crashInRecovery(b *builder) {
 		b.castAny(victim)
 	}
 	b.awaitWrites(between(b, 20, 200), time.Second)
+	if b.has(nemesis.Stop) && b.oneIn(2) {
+		b.strike(nemesis.Stop, nodes)
+		b.heal(nodes)
+	}
 	b.strikeAt(b.kind(crashes), nodes, oneOf(b.rand, nil, atCall("sync", "before", time.Second), atCall("write", "after", time.Second)))
 	start := max(b.restart, time.Second)
 	for range 1 + b.rand.IntN(3) {
@@ -128,7 +137,7 @@ func crashInRecovery(b *builder) {
 }
 
 // lagBehind lets a follower or a deposed leader lag until it needs a snapshot.
-func lagBehind(b *builder) { b.lag(b.oneIn(3)) }
+func lagBehind(b *builder) { b.lag(b.oneIn(2)) }
 
 // laggardLeads makes a former laggard the leader, from which another laggard must then catch up.
 func laggardLeads(b *builder) {
@@ -140,7 +149,7 @@ func laggardLeads(b *builder) {
 	b.strike(b.kind(outages), victim)
 	b.awaitWrites(between(b, 10, 500), 3*time.Second)
 	if b.oneIn(2) {
-		b.compact(false)
+		b.compact()
 	}
 }
 
@@ -262,23 +271,22 @@ func (b *builder) lag(deposed bool) {
 	if deposed && !b.vainWait {
 		b.castLeader(laggard)
 		b.strike(k, laggard)
+		if len(b.commands(atTarget)) > 0 && !b.oneIn(3) {
+			b.compactEarly()
+			return
+		}
 		b.awaitSuccessor(electionMax)
 	} else {
 		b.castFollowers(laggard, 1)
 		b.strike(k, laggard)
-	}
-	if deposed && len(b.commands(atTarget)) > 0 && !b.oneIn(3) { // the snapshot ends within the divergent entries
-		b.awaitWrites(between(b, 1, 20)-1, patience)
-		b.compact(true)
-		return
 	}
 	writes, limit := lagLengths[b.shortLags%len(lagLengths)], 4*time.Second
 	if b.Rate >= floodRate {
 		limit = 25 * time.Second
 	}
 	b.awaitWrites(writes, limit)
-	if !b.oneIn(4) {
-		b.compact(false)
+	if b.oneIn(2) {
+		b.compact()
 	}
 	if b.lines(logevent.Snapshot) != nil {
 		b.await(time.Second, func(r *runner) bool { return r.snapshot })
@@ -291,15 +299,26 @@ func (b *builder) lag(deposed bool) {
 }
 
 // compact runs one or two commands at the leader, since they may shorten its log.
-func (b *builder) compact(hush bool) {
+func (b *builder) compact() {
 	all := b.commands(atTarget)
 	if len(all) == 0 {
 		return
 	}
 	b.castLeader(leader)
 	for _, i := range b.rand.Perm(len(all))[:min(len(all), 1+b.rand.IntN(2))] {
-		b.perform(all[i], leader, hush)
+		b.perform(all[i], leader, false)
 	}
+}
+
+// compactEarly runs a command after the first few writes of a new leader. Its snapshot then ends within the
+// divergent entries of the former leader. The command goes to the node that has acknowledged the last
+// write, since a probe would show the new leader too late.
+func (b *builder) compactEarly() {
+	b.awaitWrites(between(b, 1, 6), electionMax)
+	b.castAs(target, 1, func(r *runner) []string {
+		return preferring(r.replicas, func(n string) bool { return n == r.writer })
+	})
+	b.perform(b.command(atTarget), target, true)
 }
 
 // promotionsMax is the number of leaders that a round deposes to make a certain node lead.

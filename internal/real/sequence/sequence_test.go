@@ -104,6 +104,17 @@ func TestBrokenClusterGetsNoFurtherRound(t *testing.T) {
 	}
 }
 
+func TestEndlessCatchUpGetsNoFurtherRound(t *testing.T) {
+	for _, name := range Names() {
+		w := newWorld(t, name, clusterOf(3), store.Manifest{Nemesis: allKinds}, 0)
+		w.System.Nodes[0].Events = map[string]string{"catch-up": "installing"}
+		w.logs = w.Config.Triggers()[0].String()
+		if s := Summarize(name, w.play()); s.Rounds != 1 {
+			t.Errorf("%s: %v", w, s)
+		}
+	}
+}
+
 func TestReplayInASlowerCluster(t *testing.T) {
 	given := store.Manifest{Nemesis: allKinds, Budget: "minority"}
 	file := filepath.Join(t.TempDir(), store.ScheduleName)

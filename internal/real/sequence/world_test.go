@@ -26,6 +26,7 @@ type world struct {
 	boot       time.Duration
 	stuckAt    time.Duration // from then on, no operation succeeds; 0: never
 	unverified bool          // no injection has evidence
+	logs       string        // a trigger that fires with each operation of a client; "": none
 	unhealed   bool          // no cure is confirmed
 
 	rand    *rand.Rand
@@ -153,6 +154,9 @@ func (w *world) run(g gen.Generator) histories.History {
 		ctx = ctx.After(op)
 		g = gen.Tell(g, ctx, op)
 		w.must(b.Add(op))
+		if w.logs != "" && op.Process.Client() {
+			g = gen.Tell(g, ctx, histories.Op{Time: op.Time, Process: histories.World, Type: histories.Info, Value: histories.Encode(histories.Trigger{On: w.logs})})
+		}
 	}
 	for g != nil || len(flying) > 0 {
 		ctx = ctx.WithRoles(w.elect(ctx.Time))
