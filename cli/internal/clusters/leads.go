@@ -123,7 +123,8 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	if p.real && !l.tears { // under other models, an unsynced write may survive
 		m.Writeback = cmp.Or(m.Writeback, string(system.WritebackNone))
 	}
-	if p.real && !(l.lags && r.IntN(2) == 0) { // otherwise the sequence chooses a high rate
+	sequenceChoosesRate := l.lags && p.target.Connect != nil && r.IntN(2) == 0 // a high one, which client programs cannot afford
+	if p.real && !sequenceChoosesRate {
 		m.Rate = cmp.Or(m.Rate, realRate(r, l.busy || l.lags))
 	}
 	if l.sequence != "" {
