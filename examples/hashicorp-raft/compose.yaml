@@ -34,7 +34,7 @@ services:
         REPLICAS: [3, 5]
         SNAPSHOT_INTERVAL: [2m, 2s, 300ms]
         SNAPSHOT_THRESHOLD: [8, 128]
-        TRAILING_LOGS: [16, 4, 1]
+        TRAILING_LOGS: [16, 1, 0]
         ELECTION_TIMEOUT: [500ms, 250ms]
         PRE_VOTE: [true, false]
         MAX_APPEND_ENTRIES: [64, 8]
