@@ -64,10 +64,18 @@ func (p Params) checkCorrupt() (all []string) {
 	return all
 }
 
-// corruptShape returns the shape of the current corruption of the state with index i.
+// corruptShape returns the shape of the current corruption of the state with index i. Once each shape has
+// had a turn, a flip comes before each further turn. Even a parser without checksums rejects most other damage.
 func (s *schedule) corruptShape(ctx gen.Context, i int) string {
+	turn := int(s.states[i].n)
+	if later := turn - len(corruptShapes); later >= 0 {
+		if later%2 == 0 {
+			return corruption.Flip
+		}
+		turn = later / 2
+	}
 	first := s.rand(ctx, i, 0, drawShape).IntN(len(corruptShapes))
-	return corruptShapes[(first+int(s.states[i].n))%len(corruptShapes)]
+	return corruptShapes[(first+turn)%len(corruptShapes)]
 }
 
 // corruption returns a possible corruption of one node of pool.

@@ -35,6 +35,11 @@ func TestCorruptionsKeepToOneMinority(t *testing.T) {
 		if len(shapes) < 4 || len(without(corruptShapes, shapes[:4])) > 0 {
 			t.Errorf("seed %d: the shapes %v do not take turns", seed, shapes)
 		}
+		for i := 4; i < len(shapes); i += 2 {
+			if shapes[i] != "flip" {
+				t.Errorf("seed %d: the shapes %v lack a flip at index %d", seed, shapes, i)
+			}
+		}
 		if len(without(p.Replicas[0], victims)) < 2 || len(without(p.Replicas[1], victims)) < 3 || slices.Contains(victims, "n9") {
 			t.Errorf("seed %d: victims %v", seed, victims)
 		}
