@@ -72,6 +72,15 @@ func streamsLostByCrashes(r *run) string {
 			return fmt.Sprintf("a stream is gone after crashes, and %s logged %q", l.node, message)
 		}
 	}
+	for _, a := range r.anomalies("lost-object") { // as in the report of 6888, no line may tell of the deletion
+		_, rest, _ := strings.Cut(a.Why, " that key ")
+		key, _, _ := strings.Cut(rest, " is gone")
+		for _, l := range r.logged("", `Restored [\d,]+ messages for stream '.* > (log)?`+regexp.QuoteMeta(key)+`'`) {
+			if crashedBefore(r, l.node, l.Time) {
+				return fmt.Sprintf("%s restored the stream of key %s after a crash, and the cluster then forgot it", l.node, key)
+			}
+		}
+	}
 	return ""
 }
 

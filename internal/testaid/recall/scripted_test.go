@@ -111,6 +111,13 @@ func TestScriptedCauses(t *testing.T) {
 		{"n1 fault", "n3 fault", ""},
 		{"ReadIndex", "a", ""},
 		{"n1 read", "n1 log later\nn1 read", ""},
+	}}, {"6888", `
+		n1 fault kill
+		n1 log Restored 7 messages for stream '$G > k'
+		- anomaly {"kind":"lost-object","why":"n2 answers a final dequeue that key k is gone"}`, []edit{
+		{"kill", "pause", ""},
+		{"> k", "> other", ""},
+		{"lost-object", "no-recovery", ""},
 	}}, {"7556", `
 		n2 fault kill
 		n1 corrupted {"file":"/data/jetstream/$SYS/_js_/_meta_/snapshots/snap.1.11"}
