@@ -33,6 +33,7 @@ type lead struct {
 	loses  bool // the defect loses a few writes, so most runs overwrite nothing
 	tears  bool // a power loss should keep parts of writes, or undo changes of names
 	lags   bool // a node must miss many writes
+	long   bool // the faults have many shapes or take seconds, so a run lasts twice as long
 	elects bool // the leader must be able to change
 }
 
@@ -51,13 +52,13 @@ var allLeads = []lead{
 	{defect: workload.PausedAnswers, needs: nemesis.Pause, aim: atLeader},
 	{defect: workload.BadShutdown, needs: nemesis.Stop, loses: true},
 	{defect: workload.TornFiles, needs: nemesis.Power, helps: nemesis.Kill, points: true, brief: true, local: true, loses: true, tears: true, weight: 4},
-	{defect: workload.IgnoredDiskError, needs: nemesis.Disk, helps: nemesis.Power, brief: true, local: true, loses: true, weight: 2},
+	{defect: workload.IgnoredDiskError, needs: nemesis.Disk, helps: nemesis.Power, brief: true, local: true, loses: true, long: true, weight: 2},
 	{defect: workload.WallClockLeases, needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
-	{defect: workload.UnnoticedDamage, needs: nemesis.Corrupt, brief: true, loses: true},
+	{defect: workload.UnnoticedDamage, needs: nemesis.Corrupt, brief: true, loses: true, long: true},
 	{defect: workload.BadMembership, needs: nemesis.Membership, busy: true, loses: true},
-	{defect: workload.BadMaintenance, needs: nemesis.Maintenance, busy: true, brief: true, loses: true},
+	{defect: workload.BadMaintenance, needs: nemesis.Maintenance, busy: true, brief: true, loses: true, nodes: replicated},
 	// Any two majorities of three nodes overlap, even if a node counts the members wrongly.
-	{defect: workload.BadMembership, needs: nemesis.Membership, helps: nemesis.Partition, aim: inHalves, nodes: replicated + 1},
+	{defect: workload.BadMembership, needs: nemesis.Membership, helps: nemesis.Partition, aim: inHalves, nodes: replicated + 1, long: true},
 
 	{sequence: "crash-in-maintenance", weight: 3, loses: true},
 	{sequence: "lag", weight: 3, nodes: replicated, lags: true},

@@ -209,8 +209,12 @@ func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) sto
 		}
 	}
 	if m.TimeLimit == 0 && m.Quiet < timeLimit/2 {
-		if m.TimeLimit = max(timeLimit, 6*m.Interval); len(m.Nemesis) > 0 {
+		m.TimeLimit = max(timeLimit, 6*m.Interval)
+		if len(m.Nemesis) > 0 {
 			m.TimeLimitMax = max(timeLimitMax, 3*m.TimeLimit)
+		}
+		if p.real && l.long {
+			m.TimeLimit *= 2
 		}
 	}
 	return p.withClientsAndSyncs(m)
