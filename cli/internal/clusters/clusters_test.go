@@ -97,7 +97,7 @@ func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 		}
 		q.Done(hunt.Seed{Seed: seed}, o)
 	}
-	if want := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 0}; !slices.Equal(leads[:len(want)], want) {
+	if want := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 0}; !slices.Equal(leads[:len(want)], want) {
 		t.Errorf("leads %v, want %v first", leads, want)
 	}
 	if c := q.Coverage(); len(c.Had) != 7 || !slices.Equal(c.Lacked, []string{"answers that race with their fsync"}) {

@@ -34,6 +34,7 @@ type lead struct {
 	tears  bool // a power loss should keep parts of writes, or undo changes of names
 	lags   bool // a node must miss many writes
 	long   bool // the faults have many shapes or take seconds, so a run lasts twice as long
+	peeks  bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
 	elects bool // the leader must be able to change
 }
 
@@ -42,6 +43,9 @@ const atLeader, atOne, atAll, inHalves = "primaries", "one", "all", "partition=r
 
 // busyRate is the number of operations per second of a high load.
 const busyRate = 400
+
+// slowSync is the time of a sync on a busy hard disk.
+const slowSync = 30 * time.Millisecond
 
 // allLeads has the most common defects first.
 var allLeads = []lead{
@@ -59,6 +63,7 @@ var allLeads = []lead{
 	{defect: workload.BadMaintenance, needs: nemesis.Maintenance, busy: true, brief: true, loses: true, nodes: replicated},
 	// Any two majorities of three nodes overlap, even if a node counts the members wrongly.
 	{defect: workload.BadMembership, needs: nemesis.Membership, helps: nemesis.Partition, aim: inHalves, nodes: replicated + 1, long: true},
+	{defect: workload.NoSync, needs: nemesis.Power, aim: atAll, busy: true, brief: true, local: true, peeks: true, weight: 2},
 
 	{sequence: "crash-in-maintenance", weight: 3, loses: true},
 	{sequence: "lag", weight: 3, nodes: replicated, lags: true},
@@ -140,6 +145,9 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	}
 	if l.brief {
 		m.Interval = cmp.Or(m.Interval, 500*time.Millisecond)
+	}
+	if l.peeks {
+		m.SyncTime = cmp.Or(m.SyncTime, slowSync)
 	}
 	if l.busy {
 		m.Rate = cmp.Or(m.Rate, busyRate)

@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 
@@ -58,8 +59,14 @@ func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manife
 	if m.Keys == "" && slices.Contains(freshKeys, m.Workload) && r.IntN(4) == 0 {
 		m.Keys = "uniform:50"
 	}
-	if l.lags && p.given.ReadShare == nil && m.Model == "" && workload.Of("", m.Workload).Registers {
+	if p.given.ReadShare != nil || m.Model != "" || !workload.Of("", m.Workload).Registers {
+		return m
+	}
+	switch {
+	case l.lags:
 		m.ReadShare = new(0.2)
+	case l.peeks:
+		m.ReadShare, m.Clients = new(0.95), cmp.Or(m.Clients, 2*max(clientsMin, p.size()))
 	}
 	return m
 }
@@ -71,7 +78,8 @@ func drawVariants[T any](r *rand.Rand, offered map[string]T, l lead) (chosen []s
 	for _, name := range variant.Names(offered) {
 		throttles := l.lags && name == variant.Compactions // its writers take turns, so a laggard misses little
 		wanted := slices.Contains(drawn, name) || helps[name] && r.IntN(2) == 0
-		if wanted && !throttles && variant.Named(name).Conflict(chosen) == "" {
+		scatters := l.peeks && variant.Named(name).OwnKeys
+		if wanted && !throttles && !scatters && variant.Named(name).Conflict(chosen) == "" {
 			chosen = append(chosen, name)
 		}
 	}
