@@ -279,7 +279,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 			parts = append(parts, readBackChecker(reads[0].F))
 		}
 	}
-	return tr.clock().excuse(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...))
+	return tr.clock().excuse(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...), tr.Manifest)
 }
 
 // Stats returns the part of the trial's checker that judges whether enough operations succeeded,

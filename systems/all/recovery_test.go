@@ -1,12 +1,14 @@
 package all
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
@@ -165,17 +167,23 @@ func TestInterruptedCanariesKeepAProvenLoss(t *testing.T) {
 
 // overloaded returns the outcome that o would have on a machine that was overloaded throughout.
 func overloaded(t *testing.T, o outcome) outcome {
-	var b histories.Builder
+	return overloadedUntil(t, o, o.history.Time(o.history.Len()-1))
+}
+
+func overloadedUntil(t *testing.T, o outcome, end histories.Time) outcome {
+	load := histories.Encode(histories.Load{Ready: 40, Processors: 2, For: end.Duration()})
+	var ops []histories.Op
 	for _, op := range o.history.All() {
+		ops = append(ops, op)
+	}
+	ops = append(ops, histories.Op{Time: end, Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: load})
+	slices.SortStableFunc(ops, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
+	var b histories.Builder
+	for i, op := range ops {
+		op.Index = i
 		if err := b.Add(op); err != nil {
 			t.Fatal(err)
 		}
-	}
-	n := o.history.Len()
-	end := o.history.Time(n - 1)
-	load := histories.Encode(histories.Load{Ready: 40, Processors: 2, For: end.Duration()})
-	if err := b.Add(histories.Op{Index: n, Time: end, Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: load}); err != nil {
-		t.Fatal(err)
 	}
 	o.history = b.History()
 	o.Result = o.trial.Checker().Check(t.Context(), o.history)
@@ -193,6 +201,18 @@ func TestInterruptedRecoveryHasNoVerdict(t *testing.T) {
 		cut := obscured(t, o.history, n, func(int) bool { return false }).WithCompleteness(histories.Unfinished)
 		if r := o.trial.Checker().Check(t.Context(), cut); r.Verdict == checker.Invalid {
 			t.Errorf("%s: %s", a.name, r.Anomalies[0].Why)
+		}
+	}
+}
+
+func TestOverloadExcusesNoFailureThatOutlastsIt(t *testing.T) {
+	s := subjectOf(anySystem(), "register", "", 1)
+	s.TimeLimit, s.Timeout = 30*time.Second, 2*time.Second // final reads are tried from 32 s to 74 s
+	o := s.run(t, behaviour{answer: answering(histories.Fail, "refused", func(op histories.Op) bool { return op.Final && op.Node == "n2" })})
+	for until, want := range map[time.Duration]checker.Verdict{40 * time.Second: checker.Invalid, 48 * time.Second: checker.Unknown} {
+		got := overloadedUntil(t, o, histories.Time(until))
+		if got.Verdict != want || health.Late(got.history) == "" {
+			t.Errorf("overloaded until %v (%q): %v, want %v", until, health.Late(got.history), got, want)
 		}
 	}
 }
