@@ -8,7 +8,7 @@ services:
         [ -d /data/db ] || mariadb-install-db --no-defaults --datadir=/data/db --innodb-log-file-size=8M
         exec mariadbd --no-defaults --datadir=/data/db --innodb-log-file-size=8M --socket=/tmp/mariadb.sock \
           --innodb-buffer-pool-size=${BUFFER_POOL:-128M} --innodb-max-dirty-pages-pct=${DIRTY_PAGES:-90} \
-          --skip-grant-tables --skip-name-resolve --innodb-snapshot-isolation=${SNAPSHOT_ISOLATION:-OFF}
+          --skip-grant-tables --skip-name-resolve --innodb-snapshot-isolation=${SNAPSHOT_ISOLATION:-OFF} ${BINLOG:+--log-bin=binlog --sync-binlog=1}
     user: app
     expose: [3306]
     volumes: [/data]
