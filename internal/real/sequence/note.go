@@ -18,10 +18,11 @@ type note struct {
 	Leader    string   `json:"leader,omitempty"`  // the leader in service, if one was known
 	Pending   []string `json:"pending,omitempty"` // faults whose injection or cure was not complete
 	Hush      bool     `json:"hush,omitempty"`    // see fault.hush
+	Covered   bool     `json:"covered,omitempty"` // enough operations had succeeded under faults of this kind
 }
 
 func (r *runner) noteFor(f fault) note {
-	n := note{Round: r.round, Completed: r.completed, Hush: f.hush}
+	n := note{Round: r.round, Completed: r.completed, Hush: f.hush, Covered: r.covered(f.Kind)}
 	if !r.blind() {
 		n.Leader = r.leader()
 	}

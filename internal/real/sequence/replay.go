@@ -74,6 +74,9 @@ func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histori
 		return r.reached(op.Time.Add(r.behind)) && (!slices.ContainsFunc(r.faults, awaited) || stuck(r))
 	}))
 	b.require(func(r *runner) bool { return !stuck(r) })
+	if op.F == histories.Cure && n.Covered { // the original may have had just enough operations for a verdict
+		b.await(time.Second, func(r *runner) bool { return r.covered(recorded.Kind) })
+	}
 	b.await(max(gap, patience), func(r *runner) bool { return n.Leader == "" || r.blind() || r.leader() != "" })
 	b.add(func(r *runner) status {
 		r.behind, r.round = (r.ctx.Time - op.Time).Duration(), n.Round

@@ -136,6 +136,19 @@ func TestReplayInASlowerCluster(t *testing.T) {
 	}
 }
 
+func TestSlowerReplayHasEnoughOperations(t *testing.T) {
+	for seed := range uint64(10) {
+		w := newWorld(t, "crash-in-recovery", clusterOf(3), store.Manifest{Nemesis: []string{"kill"}, Budget: "minority"}, seed)
+		w.TimeLimit = 2 * time.Second // one round
+		h := w.play()
+		w.slowness, w.TimeLimit = 40*ms, length(h)
+		stats := health.Stats(health.StatsOptions{MinOps: w.MinOps, Serving: w.Nodes, Faults: []string{"kill"}})
+		if r := stats.Check(t.Context(), w.run(w.Replay(scriptOf(h), load()))); r.Verdict != checker.Valid {
+			t.Errorf("%s: %s", w, r.Why)
+		}
+	}
+}
+
 func TestCheck(t *testing.T) {
 	for _, c := range []struct {
 		name  string

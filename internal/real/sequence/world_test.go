@@ -24,6 +24,7 @@ type world struct {
 	seed       uint64
 	election   time.Duration
 	boot       time.Duration
+	slowness   time.Duration // added to each operation of a client
 	stuckAt    time.Duration // from then on, no operation succeeds; 0: never
 	unverified bool          // no injection has evidence
 	logs       string        // a trigger that fires with each operation of a client; "": none
@@ -118,7 +119,7 @@ func (w *world) invoke(op histories.Op) histories.Op {
 		if !w.up(op.Node) || !w.up(w.leader) || w.stuckAt > 0 && op.Time.Duration() > w.stuckAt {
 			done.Type = histories.Fail
 		}
-		done.Time = op.Time.Add(took)
+		done.Time = op.Time.Add(took + w.slowness)
 		return done
 	}
 	f, err := nemesis.Decode(op)
