@@ -12,12 +12,13 @@ x-node: &node
           mariadb-install-db --defaults-file=/etc/galera.cnf --wsrep-on=OFF
           peers=
         fi
-      else # after a crash, only InnoDB knows the node's last commit
-        position=$$(mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
+      else # after a crash, only InnoDB knows the node's last commit. An open port would pass for the end of the restart
+        position=$$(mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-recover --skip-networking 2>&1 | sed -n 's/.*Recovered position: *//p')
       fi
       exec mariadbd --defaults-file=/etc/galera.cnf --wsrep-cluster-address=gcomm://$$peers --wsrep-node-address=$$TORTURE_NODE \
         --wsrep-slave-threads=${APPLIERS:-1} --innodb-max-dirty-pages-pct=${DIRTY_PAGES:-90} \
         $${position:+--wsrep-start-position=$$position} --wsrep-sync-wait=${SYNC_WAIT:-1} --innodb-flush-log-at-trx-commit=${FLUSH:-1}
+  restart: on-failure # a node aborts if it loses the donor of its state transfer
   user: app
   expose: [3306]
   volumes: [/data, ./galera.cnf:/etc/galera.cnf:ro]
