@@ -21,7 +21,9 @@ type Config struct {
 // Triggers returns the events that the world must record for the sequence.
 func (c Config) Triggers() []nemesis.Trigger {
 	catchUps := c.lines(logevent.CatchUp)
-	switch s, _ := lookup(c.Name); {
+	switch s, known := lookup(c.Name); {
+	case !known: // the run has no sequence
+		return nil
 	case s.lags:
 		return append(catchUps, c.lines(logevent.Snapshot)...)
 	case s.hasty && c.probed():

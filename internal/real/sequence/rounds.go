@@ -311,13 +311,19 @@ func (b *builder) compact() {
 }
 
 // compactEarly runs a command after the first few writes of a new leader. Its snapshot then ends within the
-// divergent entries of the former leader. The command goes to the node that has acknowledged the last
-// write, since a probe would show the new leader too late.
+// divergent entries of the former leader. If only a leader takes writes, they show it sooner than a probe does.
 func (b *builder) compactEarly() {
-	b.awaitWrites(between(b, 1, 6), electionMax)
-	b.castAs(target, 1, func(r *runner) []string {
-		return preferring(r.replicas, func(n string) bool { return n == r.writer })
-	})
+	onlyLeaderWrites := len(b.writers) == 1 && slices.Contains(b.replicas, b.writers[0])
+	if onlyLeaderWrites {
+		elected := func(r *runner) bool { return !r.struck(r.writer) }
+		b.await(electionMax, elected)
+		b.do(func(r *runner) { r.vainWait = !elected(r) })
+		b.castAs(target, 1, func(r *runner) []string { return []string{r.writer} })
+	} else {
+		b.awaitSuccessor(electionMax)
+		b.castLeader(target)
+	}
+	b.awaitWrites(between(b, 1, 6)-1, patience)
 	b.perform(b.command(atTarget), target, true)
 }
 

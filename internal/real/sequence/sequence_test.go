@@ -149,6 +149,13 @@ func TestSlowerReplayHasEnoughOperations(t *testing.T) {
 	}
 }
 
+func TestRunWithoutASequenceHasNoTriggers(t *testing.T) {
+	c := Config{System: system.System{Nodes: []system.Node{{Events: map[string]string{"catch-up": "installing"}}}}}
+	if got := c.Triggers(); got != nil {
+		t.Error(got)
+	}
+}
+
 func TestCheck(t *testing.T) {
 	for _, c := range []struct {
 		name  string
