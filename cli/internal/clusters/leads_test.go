@@ -28,7 +28,7 @@ func TestSeedsFollowTheirLeads(t *testing.T) {
 		if m.Sequence != l.sequence || l.points && m.Triggers == nil || l.tears && m.Writeback == "none" || m.Clients > programsMax {
 			t.Fatalf("seed %d has the lead %+v, but the run %+v", seed, l, m)
 		}
-		if l.peeks && (m.SyncTime != slowSync || m.Clients == 1 || slices.Contains(m.Variants, variant.ManyKeys)) {
+		if l.peeks && (m.SyncTime != slowSync || m.Clients < 2*clientsMin || slices.Contains(m.Variants, variant.ManyKeys)) {
 			t.Errorf("seed %d aims at reads during a sync, but has the run %+v", seed, m)
 		}
 		if l.loses {
