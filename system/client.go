@@ -10,7 +10,8 @@ import (
 )
 
 // Client performs the operations of one process at one node, one at a time. After an
-// operation of unknown outcome it is closed, and the next process gets a new one.
+// operation of unknown outcome it is closed, and the next process gets a new one. A stateless client
+// is kept instead, see VariantClient.
 type Client interface {
 	// Do sends op at most once, and returns when ctx ends at the latest. The result is
 	// encoded as JSON; an operation without a result returns op.Value.

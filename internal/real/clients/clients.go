@@ -1,6 +1,6 @@
 // Package clients keeps the clients of a real system during a run. It gives each process a client,
-// replaces the client after an unknown outcome, and ends the run if a client is broken. It does not
-// know where the nodes run.
+// replaces a stateful client after an unknown outcome, and ends the run if a client is broken. It does
+// not know where the nodes run.
 package clients
 
 import (
