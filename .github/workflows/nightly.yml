@@ -151,7 +151,9 @@ jobs:
           - name: clocks
             command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestSkewedClocks
           - name: hunts
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHunts -vault.clusters 1
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHunts -skip FindDefects -vault.clusters 1
+          - name: hunted-defects
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHuntsFindDefects -vault.clusters 1
           - name: platforms
             command: make platforms
           - name: kubernetes
