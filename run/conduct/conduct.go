@@ -219,6 +219,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	}
 	defer stop()
 	announce, traced := c.announceExtension(tr.Manifest), c.startTracing(world)
+	var toHunt hunted.Reporter
 
 	stuck, err := c.Loop(ctx, tr.Plan(world.Now()), world, func(op histories.Op) error {
 		if showsProgress(op) {
@@ -226,7 +227,9 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		}
 		note(op)
 		announce(op)
-		reportLoad(op)
+		if report, ok := toHunt.Note(op); ok {
+			hunted.Send(report)
+		}
 		if same != nil {
 			same.note(op)
 		}

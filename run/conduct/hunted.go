@@ -16,16 +16,6 @@ import (
 // copy of the disks that it could save.
 const previewLimit = 2 * time.Second
 
-// reportLoad passes op to the hunt if it is a record of the machine's load.
-func reportLoad(op histories.Op) {
-	if op.Process != histories.World || op.F != histories.LoadRecord {
-		return
-	}
-	if load, err := histories.Decode[histories.Load](op); err == nil {
-		hunted.Send(hunted.Report{Load: load})
-	}
-}
-
 // endHunted tells the hunt that the run's operations are complete. If the hunt is going to delete the run, the
 // world need not save the disks of a real system.
 func (c *Conductor) endHunted(ctx context.Context, tr *run.Trial, r *store.Run, world run.World) {

@@ -81,8 +81,8 @@ func (h *Hunt) Manifest(seed uint64) store.Manifest {
 // Run searches until it has found something or has tried all seeds. It then finishes the
 // seeds in progress, so that the result does not depend on which worker was faster. When
 // the time limit or ctx ends, seeds in progress are dropped and not counted, unless the
-// worker has stored an invalid run. An error means that a worker could not be started; the
-// tally so far is returned with it.
+// worker has stored a run that is invalid or has an excused anomaly. An error means that a
+// worker could not be started; the tally so far is returned with it.
 func (h *Hunt) Run(ctx context.Context) (*Tally, error) {
 	hunting, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -194,7 +194,8 @@ func (h *Hunt) try(ctx context.Context, s *simulator, m store.Manifest) {
 		perform = s.twice
 	}
 	res, err := perform(ctx, h.request(m))
-	if recorded := res.Run != "" && res.Verdict == checker.Invalid; ctx.Err() != nil && !recorded {
+	hasAnomaly := res.Verdict == checker.Invalid || len(res.Excused) > 0
+	if recorded := res.Run != "" && hasAnomaly; ctx.Err() != nil && !recorded {
 		return // it may be half a seed: nobody waits for it
 	}
 	if err != nil {

@@ -216,6 +216,31 @@ func TestTimeIsUp(t *testing.T) {
 	})
 }
 
+func TestStoredAnomalyCountsAfterTheTimeIsUp(t *testing.T) {
+	excused := []string{"no-recovery"}
+	for _, c := range []struct {
+		result Seed
+		counts int
+	}{
+		{Seed{Verdict: checker.Invalid, Run: "kept"}, 1},
+		{Seed{Verdict: checker.Unknown, Excused: excused, Run: "kept"}, 1},
+		{Seed{Verdict: checker.Unknown, Excused: excused}, 0},
+		{Seed{Verdict: checker.Unknown, Run: "kept"}, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := buggy(t)
+			h.Limit = time.Second
+			h.Workers = scripts(1, func(ctx context.Context, _ uint64) (Seed, error) {
+				<-ctx.Done()
+				return c.result, nil
+			})
+			if tally, err := h.Run(t.Context()); err != nil || tally.Seeds != c.counts {
+				t.Errorf("%+v: %s, %v", c.result, tally, err)
+			}
+		})
+	}
+}
+
 // A hunt tells in how many seeds something showed that is permitted.
 func TestPermitted(t *testing.T) {
 	h := buggy(t)

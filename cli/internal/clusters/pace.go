@@ -15,7 +15,7 @@ const (
 	// An overload begins at 4.
 	spareLoad = 2.5
 	// loadMemory is about the time over which the load is averaged. Restarts of nodes come in shorter bursts.
-	loadMemory = 4 * time.Second
+	loadMemory = 5 * time.Second
 	// startGap, divided by the number of processors, is the least time between two starts. It is about twice
 	// the processor time in which an engine starts three nodes.
 	startGap = 8 * time.Second
@@ -23,6 +23,9 @@ const (
 	overloadShare = 0.25
 	// shortRun is the least duration that is assumed for a run in progress.
 	shortRun = 20 * time.Second
+	// slowRecovery is the time after a cure from which on a run may be about to show that its system does not
+	// recover. Until then, overload rarely costs a verdict, since it excuses only slow nodes.
+	slowRecovery = 6 * time.Second
 )
 
 // A pacer decides when a hunt starts another cluster. It follows the present load instead of keeping a number
@@ -37,20 +40,52 @@ type pacer struct {
 // A pacedRun is starting until its first report, and then working until it is over.
 type pacedRun struct {
 	measured, overloaded time.Duration
-	over                 bool // only its removal and its check remain
+	recovering           time.Duration // see hunted.Report
+	over                 bool          // only its removal and its check remain
+
+	crowded bool // another run has been in progress beside it
+	waits   bool // it has ended, and is to be repeated as soon as it has the machine to itself
+	alone   bool // it is such a repetition
 }
 
 func (r *pacedRun) working() bool { return r.measured > 0 && !r.over }
 
 // atRisk reports whether further overload could cost the run its verdict.
 func (r *pacedRun) atRisk() bool {
-	return r.working() && r.overloaded.Seconds() > overloadShare*max(r.measured, shortRun).Seconds()
+	oftenOverloaded := r.overloaded.Seconds() > overloadShare*max(r.measured, shortRun).Seconds()
+	return r.working() && r.recovering >= slowRecovery && oftenOverloaded
 }
 
 func newPacer() *pacer { return &pacer{runs: map[uint64]*pacedRun{}} }
 
 // begin notes the start of a seed's run.
-func (p *pacer) begin(seed uint64, now time.Time) { p.runs[seed], p.lastStart = &pacedRun{}, now }
+func (p *pacer) begin(seed uint64, now time.Time) {
+	for _, r := range p.runs {
+		r.crowded = true
+	}
+	p.runs[seed], p.lastStart = &pacedRun{crowded: len(p.runs) > 0}, now
+}
+
+// askAlone reports whether other runs have disturbed the ended run of a seed. If so, no cluster is admitted
+// until that seed has ended.
+func (p *pacer) askAlone(seed uint64) bool {
+	p.note(seed, hunted.Report{Over: true})
+	r := p.runs[seed]
+	r.waits = r.crowded
+	return r.waits
+}
+
+// beginAlone notes the repetition of a seed that has asked for it, unless another run is in progress. It
+// reports whether the repetition may start.
+func (p *pacer) beginAlone(seed uint64) bool {
+	for _, r := range p.runs {
+		if !r.waits {
+			return false
+		}
+	}
+	p.runs[seed] = &pacedRun{alone: true}
+	return true
+}
 
 // end notes that the process of a seed's run has ended.
 func (p *pacer) end(seed uint64) {
@@ -78,6 +113,7 @@ func (p *pacer) note(seed uint64, report hunted.Report) {
 	p.processors = l.Processors
 	p.load += weight * (l.Ready/float64(l.Processors) - p.load)
 	r.measured += l.For
+	r.recovering = report.Recovering
 	if l.Overloaded() {
 		r.overloaded += l.For
 	}
@@ -97,14 +133,14 @@ func (p *pacer) count() (starting, working int) {
 // admits reports whether another cluster may start now. A starting cluster counts with the mean load of
 // the working ones, so their number at most doubles before the load is known again.
 func (p *pacer) admits(now time.Time) bool {
+	for _, r := range p.runs {
+		if r.waits || r.alone || r.atRisk() {
+			return false
+		}
+	}
 	starting, working := p.count()
 	if working == 0 { // nothing measures the load, so a start overlaps with at most one removal
 		return starting == 0 && len(p.runs) <= 1
-	}
-	for _, r := range p.runs {
-		if r.atRisk() {
-			return false
-		}
 	}
 	expected := p.load * float64(working+starting) / float64(working)
 	staggered := now.Sub(p.lastStart) >= startGap/time.Duration(p.processors)

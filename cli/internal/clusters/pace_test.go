@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/internal/real/hunted"
 )
 
-// A machine is a model of a hunt's load, in steps of a second. A cluster starts for 5 s, works for 24 s, and
-// is removed within 2 s.
+// A machine is a model of a hunt's load, in steps of a second. A cluster starts for 5 s, has faults for 20 s,
+// recovers for 4 s, and is removed within 2 s.
 type machine struct {
 	processors int
 	others     float64   // runnable threads outside the hunt
@@ -21,7 +21,7 @@ type machine struct {
 // hunt returns the mean number of working clusters in an hour, the greatest number of runs at once, and the
 // share of the time for which the machine was overloaded.
 func (m machine) hunt() (mean float64, most int, overloaded float64) {
-	const seconds, up, over, removed = 3600, 5, 29, 31
+	const seconds, up, cured, over, removed = 3600, 5, 25, 29, 31
 	type cluster struct {
 		began int // also its seed
 		cost  float64
@@ -53,7 +53,7 @@ func (m machine) hunt() (mean float64, most int, overloaded float64) {
 			case age == over:
 				p.note(uint64(c.began), hunted.Report{Over: true})
 			case age > up && (age-up)%2 == 0:
-				p.note(uint64(c.began), hunted.Report{Load: load})
+				p.note(uint64(c.began), hunted.Report{Load: load, Recovering: time.Duration(max(0, age-cured)) * time.Second})
 			}
 		}
 		most = max(most, len(all))
@@ -87,16 +87,45 @@ func TestBusyMachineGetsOneClusterAtATime(t *testing.T) {
 	}
 }
 
-func TestOverloadedRunHoldsBackStarts(t *testing.T) {
+func TestOverloadedRunHoldsBackStartsWhileItRecoversSlowly(t *testing.T) {
 	p, now := newPacer(), time.Unix(60, 0)
 	p.begin(1, time.Unix(0, 0))
 	for _, c := range []struct {
-		ready  float64
-		admits bool
-	}{{9, false}, {0, false}, {0, false}, {0, true}} {
-		p.note(1, hunted.Report{Load: histories.Load{Ready: c.ready, Processors: 2, For: 10 * time.Second}})
+		ready      float64
+		recovering time.Duration
+		admits     bool
+	}{{9, 0, false}, {0, slowRecovery - time.Second, true}, {0, slowRecovery, false}, {0, slowRecovery, true}} {
+		p.note(1, hunted.Report{Load: histories.Load{Ready: c.ready, Processors: 2, For: 10 * time.Second}, Recovering: c.recovering})
 		if p.admits(now) != c.admits {
 			t.Errorf("after %v, admits is %t", p.runs[1].measured, !c.admits)
 		}
+	}
+}
+
+func TestRepetitionsHaveTheMachineToThemselves(t *testing.T) {
+	p, now := newPacer(), time.Unix(60, 0)
+	idle := hunted.Report{Load: histories.Load{Processors: 2, For: 2 * time.Second}}
+	for seed := range uint64(3) {
+		p.begin(seed, time.Unix(0, 0))
+		p.note(seed, idle)
+	}
+	if !p.admits(now) || !p.askAlone(0) || !p.askAlone(2) || p.admits(now) || p.beginAlone(0) {
+		t.Fatal("seeds 0 and 2 must wait for seed 1, and nothing else may start")
+	}
+	ended := uint64(1)
+	for _, seed := range []uint64{0, 2} {
+		p.end(ended)
+		if p.admits(now) || !p.beginAlone(seed) {
+			t.Fatalf("seed %d is not the next to start", seed)
+		}
+		p.note(seed, idle)
+		if p.admits(now) || p.beginAlone(2) {
+			t.Fatalf("a run may start beside seed %d", seed)
+		}
+		ended = seed
+	}
+	p.end(ended)
+	if !p.admits(now) {
+		t.Error("the hunt does not go on")
 	}
 }

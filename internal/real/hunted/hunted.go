@@ -4,9 +4,11 @@ package hunted
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/torture-harness/torture/histories"
 )
@@ -24,7 +26,10 @@ const prefix = "to the hunt: "
 // A Report is a message from a run to its hunt.
 type Report struct {
 	Load histories.Load `json:"load,omitzero"`
-	Over bool           `json:"over,omitempty"` // the last operation has ended
+	// Recovering comes with a Load. It is the time since the first cure after the run's latest injection, or 0
+	// if there is no such cure.
+	Recovering time.Duration `json:"recovering,omitempty"`
+	Over       bool          `json:"over,omitempty"` // the last operation has ended
 }
 
 // Send passes r to the hunt, if there is one.
@@ -32,6 +37,25 @@ func Send(r Report) {
 	if Is() {
 		fmt.Fprintf(os.Stderr, "%s%s\n", prefix, histories.Encode(r))
 	}
+}
+
+// A Reporter derives the reports of the machine's load from the ops of a run. The zero value is ready to use.
+type Reporter struct {
+	cured histories.Time // the first cure after the latest injection; 0: there is none
+}
+
+// Note takes the run's next op. If that is a record of the load, Note returns the report for it, and true.
+func (r *Reporter) Note(op histories.Op) (Report, bool) {
+	switch begins := op.Process.Nemesis() && op.Type == histories.Invoke; {
+	case begins && op.F == histories.Inject:
+		r.cured = 0
+	case begins && op.F == histories.Cure:
+		r.cured = cmp.Or(r.cured, op.Time)
+	case op.Process == histories.World && op.F == histories.LoadRecord:
+		load, err := histories.Decode[histories.Load](op)
+		return Report{Load: load, Recovering: (op.Time - cmp.Or(r.cured, op.Time)).Duration()}, err == nil
+	}
+	return Report{}, false
 }
 
 // A Receiver is a writer for a run's stderr. It ignores all lines but those of Send.
