@@ -23,8 +23,8 @@ const (
 	overloadShare = 0.25
 	// shortRun is the least duration that is assumed for a run in progress.
 	shortRun = 20 * time.Second
-	// slowRecovery is the time after a cure from which on a run may be about to show that its system does not
-	// recover. Until then, overload rarely costs a verdict, since it excuses only slow nodes.
+	// slowRecovery is a time after a cure. Most runs have ended by then, or have injected their next fault. In
+	// any other run the system may be stuck, and overload would excuse that.
 	slowRecovery = 6 * time.Second
 )
 
@@ -43,7 +43,7 @@ type pacedRun struct {
 	recovering           time.Duration // see hunted.Report
 	over                 bool          // only its removal and its check remain
 
-	crowded bool // another run has been in progress beside it
+	crowded bool // another cluster has started or worked beside it
 	waits   bool // it has ended, and is to be repeated as soon as it has the machine to itself
 	alone   bool // it is such a repetition
 }
@@ -60,14 +60,17 @@ func newPacer() *pacer { return &pacer{runs: map[uint64]*pacedRun{}} }
 
 // begin notes the start of a seed's run.
 func (p *pacer) begin(seed uint64, now time.Time) {
-	for _, r := range p.runs {
-		r.crowded = true
+	begun := new(pacedRun)
+	for _, other := range p.runs {
+		if !other.over {
+			other.crowded, begun.crowded = true, true
+		}
 	}
-	p.runs[seed], p.lastStart = &pacedRun{crowded: len(p.runs) > 0}, now
+	p.runs[seed], p.lastStart = begun, now
 }
 
-// askAlone reports whether other runs have disturbed the ended run of a seed. If so, no cluster is admitted
-// until that seed has ended.
+// askAlone reports whether the ended run of a seed was crowded. If so, the seed waits for a repetition, and no
+// cluster is admitted until it has ended.
 func (p *pacer) askAlone(seed uint64) bool {
 	p.note(seed, hunted.Report{Over: true})
 	r := p.runs[seed]

@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/internal/real/hunted"
 )
 
-// A machine is a model of a hunt's load, in steps of a second. A cluster starts for 5 s, has faults for 20 s,
-// recovers for 4 s, and is removed within 2 s.
+// A machine is a model of a hunt's load, in steps of a second. A cluster starts for 5 s, works for 24 s, and
+// is removed within 2 s.
 type machine struct {
 	processors int
 	others     float64   // runnable threads outside the hunt
@@ -21,7 +21,7 @@ type machine struct {
 // hunt returns the mean number of working clusters in an hour, the greatest number of runs at once, and the
 // share of the time for which the machine was overloaded.
 func (m machine) hunt() (mean float64, most int, overloaded float64) {
-	const seconds, up, cured, over, removed = 3600, 5, 25, 29, 31
+	const seconds, up, over, removed = 3600, 5, 29, 31
 	type cluster struct {
 		began int // also its seed
 		cost  float64
@@ -53,7 +53,7 @@ func (m machine) hunt() (mean float64, most int, overloaded float64) {
 			case age == over:
 				p.note(uint64(c.began), hunted.Report{Over: true})
 			case age > up && (age-up)%2 == 0:
-				p.note(uint64(c.began), hunted.Report{Load: load, Recovering: time.Duration(max(0, age-cured)) * time.Second})
+				p.note(uint64(c.began), hunted.Report{Load: load})
 			}
 		}
 		most = max(most, len(all))
@@ -127,5 +127,15 @@ func TestRepetitionsHaveTheMachineToThemselves(t *testing.T) {
 	p.end(ended)
 	if !p.admits(now) {
 		t.Error("the hunt does not go on")
+	}
+}
+
+func TestOverlapWithARemovalEarnsNoRepetition(t *testing.T) {
+	p := newPacer()
+	p.begin(1, time.Unix(0, 0))
+	p.note(1, hunted.Report{Over: true})
+	p.begin(2, time.Unix(30, 0))
+	if p.askAlone(1) || p.askAlone(2) {
+		t.Error("a seed waits, although its cluster has worked alone")
 	}
 }

@@ -96,45 +96,17 @@ type worker struct{ *Pool }
 
 func (worker) Close() {}
 
-// Simulate performs the run of the requested seed. If the hunt's own load has cost that run its verdict, the
-// seed runs again alone. The repetition counts only if it is invalid or fails, since a valid one does not
-// explain the first run.
+// Simulate performs the run of the requested seed. If the hunt's own load may have cost that run its verdict, the
+// seed runs again alone.
 func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
 	w.begin(r.Manifest.Seed)
 	res, o := w.try(ctx, r.Manifest)
 	excused := res.Verdict == checker.Unknown && len(res.Excused) > 0 && res.Error == ""
 	if excused && w.awaitAlone(ctx, res) {
-		again, other := w.try(ctx, r.Manifest)
-		switch failed := again.Error != "" && ctx.Err() == nil; {
-		case again.Verdict == checker.Invalid, failed:
-			res, o = again, other
-		case ctx.Err() == nil:
-			w.say(fmt.Sprintf("seed %d alone: %s", res.Seed, resultWithRun(again)))
-		}
+		res, o = w.repeat(ctx, res, o)
 	}
 	w.release(ctx, res, o)
 	return res, nil
-}
-
-// aloneEvery is the interval at which a seed that is to run alone looks for other runs.
-const aloneEvery = 100 * time.Millisecond
-
-// awaitAlone waits until all other runs have ended, and reports whether the seed of res is to be repeated now. It
-// is not if it has run alone already, or if the user has chosen the number of clusters.
-func (p *Pool) awaitAlone(ctx context.Context, res hunt.Seed) bool {
-	ask := func(question func(seed uint64) bool) bool {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		return question(res.Seed)
-	}
-	if p.cfg.Clusters > 0 || ctx.Err() != nil || !ask(p.pace.askAlone) {
-		return false
-	}
-	p.say(fmt.Sprintf("seed %d will run again alone, since the machine was overloaded: %s", res.Seed, resultWithRun(res)))
-	for ctx.Err() == nil && !ask(p.pace.beginAlone) {
-		time.Sleep(aloneEvery)
-	}
-	return ctx.Err() == nil
 }
 
 // try performs the run m, and deletes it unless it is to be kept. A real system may fail to start now and then,
@@ -253,14 +225,6 @@ func describe(res hunt.Seed, m store.Manifest) string {
 		faults += " in the sequence " + m.Sequence
 	}
 	return fmt.Sprintf("seed %d, %s under %s: %s", res.Seed, m.Workload, faults, resultOf(res))
-}
-
-// resultWithRun returns resultOf(res), and the run's directory if it was kept.
-func resultWithRun(res hunt.Seed) string {
-	if res.Run == "" {
-		return resultOf(res)
-	}
-	return resultOf(res) + "; run: " + res.Run
 }
 
 // resultOf returns the verdict of a run with its kinds of anomalies.

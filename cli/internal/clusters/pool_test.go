@@ -1,7 +1,6 @@
 package clusters
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -50,8 +49,9 @@ func TestRunProcess(t *testing.T) {
 		o.Result.Unproven = "out of budget"
 	case "excused":
 		o.State, o.Result.ExcusedKinds, code = store.Complete, []string{"no-recovery"}, 2
-	case "invalid":
+	case "no-recovery", "stale-read":
 		o.State, o.Verdict, o.Result.Verdict, code = store.Complete, checker.Invalid, checker.Invalid, 1
+		o.Result.Anomalies = []checker.Anomaly{{Kind: end}}
 	}
 	if err := errors.Join(err, r.CloseAs(o.State), r.Dir.Save(store.ResultName, o)); err != nil {
 		t.Fatal(err)
@@ -93,52 +93,6 @@ func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
 		failure, _, _ := strings.Cut(s.Error, "\n")
 		if kept := p.storedRuns(s.Seed); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
 			t.Errorf("%s: %+v, %v, with %d runs kept", c.ends, s, err, kept)
-		}
-	}
-}
-
-func TestExcusedSeedRunsAgainAlone(t *testing.T) {
-	const otherSeed = 9
-	for _, c := range []struct {
-		ends     string
-		clusters int
-		other    string // how a run beside it ends; "": there is none
-		want     string
-		kept     int
-	}{
-		{"excused invalid", 0, "soon", "invalid: ", 2},
-		{"excused valid", 0, "soon", "unknown; excused: no-recovery", 1},
-		{"excused excused", 0, "soon", "unknown; excused: no-recovery", 2},
-		{"excused crash", 0, "soon", "failed", 2},
-		{"excused", 0, "with the hunt", "unknown; excused: no-recovery", 1},
-		{"excused", 0, "", "unknown; excused: no-recovery", 1},
-		{"excused", 2, "soon", "unknown; excused: no-recovery", 1},
-		{"valid", 0, "soon", "valid", 0},
-	} {
-		ctx, endHunt := context.WithCancel(t.Context())
-		runs, ends, tries := t.TempDir(), strings.Fields(c.ends), 0
-		p := NewPool(Config{Clusters: c.clusters, Store: runs, Known: func(hunt.Seed) bool { return false }})
-		p.cfg.Args = func(seed uint64) []string {
-			if tries++; tries > 1 && len(p.pace.runs) > 1 {
-				t.Errorf("%+v: the repetition is not alone", c)
-			}
-			return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprintf("try%d-%d", tries, seed)), ends[tries-1]}
-		}
-		p.cfg.Say = func(line string) {
-			switch waits := strings.Contains(line, "will run again alone"); {
-			case waits && c.other == "soon":
-				go p.release(ctx, hunt.Seed{Seed: otherSeed}, nil)
-			case waits:
-				endHunt()
-			}
-		}
-		if c.other != "" {
-			p.begin(otherSeed)
-		}
-		s, err := worker{p}.Simulate(ctx, hunt.Request{})
-		endHunt()
-		if kept := p.storedRuns(s.Seed); err != nil || resultOf(s) != c.want || tries != len(ends) || kept != c.kept {
-			t.Errorf("%+v: %q, %v, after %d tries, with %d runs kept", c, resultOf(s), err, tries, kept)
 		}
 	}
 }
