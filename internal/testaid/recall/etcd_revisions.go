@@ -57,16 +57,7 @@ func firstShift(r *run) (shift, bool) {
 		return shift{}, false
 	}
 	all, earliest := numberingsOf(r), map[string]numbering{}
-	hasMajority := func(n numbering) bool {
-		nodes := map[string]bool{}
-		for _, other := range all {
-			if other.of == n.of && other.revision == n.revision {
-				nodes[other.node] = true
-			}
-		}
-		return 2*len(nodes) > r.manifest.Nodes
-	}
-	for _, n := range all {
+	for i, n := range all {
 		first := cmp.Or(earliest[n.of], n)
 		earliest[n.of] = first
 		if first.revision == n.revision {
@@ -79,11 +70,55 @@ func firstShift(r *run) (shift, bool) {
 		if n.node == first.node {
 			s.tooHigh, s.tooLow = s.high == n, s.low == n
 		} else {
-			s.tooHigh, s.tooLow = hasMajority(s.low), hasMajority(s.high)
+			votes := []numbering{s.low, s.high}
+			// The probe often sees only two members at an index. If either may be wrong, later numberings
+			// decide. They are weaker evidence, since two members may each have skipped an entry by then.
+			if crashedInDefragmentation(r, s.high.node, s.time) {
+				votes = append(votes, all[i:]...)
+			}
+			right := s.backedNode(votes, majorities(all, r.manifest.Nodes))
+			s.tooHigh, s.tooLow = right == s.low.node, right == s.high.node
 		}
 		return s, true
 	}
 	return shift{}, false
+}
+
+// majorities returns a function that gives the nodes which agree with a numbering, or nil if they are no majority.
+func majorities(all []numbering, size int) func(numbering) map[string]bool {
+	type claim struct {
+		of       string
+		revision int64
+	}
+	nodes := map[claim]map[string]bool{}
+	for _, n := range all {
+		c := claim{n.of, n.revision}
+		if nodes[c] == nil {
+			nodes[c] = map[string]bool{}
+		}
+		nodes[c][n.node] = true
+	}
+	return func(n numbering) map[string]bool {
+		if agreeing := nodes[claim{n.of, n.revision}]; 2*len(agreeing) > size {
+			return agreeing
+		}
+		return nil
+	}
+}
+
+// backedNode returns the node of s with which a majority agrees, or "". The first vote on which a majority includes
+// only one of the two nodes decides. Votes on revisions before the shift do not count.
+func (s shift) backedNode(votes []numbering, majority func(numbering) map[string]bool) string {
+	for _, n := range votes {
+		switch agreeing := majority(n); {
+		case n.revision < s.low.revision, agreeing[s.low.node] == agreeing[s.high.node]:
+		case agreeing[s.low.node]:
+			return s.low.node
+		default:
+			return s.high.node
+		}
+	}
+	return ""
 }
 
 func (s shift) String() string {

@@ -97,6 +97,19 @@ func TestScriptedCauses(t *testing.T) {
 		{`"position":9}`, `"position":8}`, ""},
 		{"started", `"compaction encountered error","error":"mvcc: required revision is a future revision"`, "17780"},
 		{"n2 log started", `n3 log "compaction encountered error": future revision`, "13766"},
+	}}, {"14685", `
+		n2 fault kill
+		n1 log "starting defragment"
+		n1 fault kill
+		n1 log started
+		n1 replica {"states":[{"position":9,"digest":"revision 6"}]}
+		n2 replica {"states":[{"position":9,"digest":"revision 4"}]}
+		n2 replica {"states":[{"position":12,"digest":"revision 7"}]}
+		n3 replica {"states":[{"position":12,"digest":"revision 7"}]}
+		- anomaly {"kind":"replica-divergence","ops":[0,1]}`, []edit{
+		{`n2 replica {"states":[{"position":12`, `n1 replica {"states":[{"position":12`, "13766"},
+		{"n3 replica", "n1 replica", ""},
+		{"revision 7", "revision 3", ""},
 	}}, {"15069", `
 		n1 fault power
 		n1 log {"level":"fatal","error":"wal: max entry size limit exceeded, recBytes: 9000"}`, []edit{
