@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -101,7 +102,7 @@ func (worker) Close() {}
 func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
 	w.begin(r.Manifest.Seed)
 	res, o := w.try(ctx, r.Manifest)
-	excused := res.Verdict == checker.Unknown && len(res.Excused) > 0 && res.Error == ""
+	excused := res.Verdict == checker.Unknown && slices.ContainsFunc(res.Excused, isViolation) && res.Error == ""
 	if excused && w.awaitAlone(ctx, res) {
 		res, o = w.repeat(ctx, res, o)
 	}

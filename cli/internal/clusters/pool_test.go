@@ -48,7 +48,9 @@ func TestRunProcess(t *testing.T) {
 	case "unproven":
 		o.Result.Unproven = "out of budget"
 	case "excused":
-		o.State, o.Result.ExcusedKinds, code = store.Complete, []string{"no-recovery"}, 2
+		o.State, o.Result.ExcusedKinds, code = store.Complete, []string{"final-never-ok:read", "no-recovery"}, 2
+	case "sparse":
+		o.State, o.Result.ExcusedKinds, code = store.Complete, []string{"few-operations:kill"}, 2
 	case "no-recovery", "stale-read":
 		o.State, o.Verdict, o.Result.Verdict, code = store.Complete, checker.Invalid, checker.Invalid, 1
 		o.Result.Anomalies = []checker.Anomaly{{Kind: end}}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -44,9 +46,9 @@ func (w worker) repeat(ctx context.Context, first hunt.Seed, o *conduct.Outcome)
 	again.FailedStart = first.FailedStart
 
 	kept := again.Verdict == checker.Invalid && again.Run != ""
-	showsExcused := !slices.ContainsFunc(first.Excused, func(kind string) bool { return !slices.Contains(again.Kinds, kind) })
+	unexplained := func(kind string) bool { return isViolation(kind) && !slices.Contains(again.Kinds, kind) }
 	switch {
-	case kept && showsExcused:
+	case kept && !slices.ContainsFunc(first.Excused, unexplained):
 		return again, other
 	case kept && !w.cfg.Known(again), again.Error != "" && ctx.Err() == nil:
 		again.Excused = slices.Compact(slices.Sorted(slices.Values(slices.Concat(first.Excused, again.Excused))))
@@ -55,6 +57,12 @@ func (w worker) repeat(ctx context.Context, first hunt.Seed, o *conduct.Outcome)
 		w.say(fmt.Sprintf("seed %d alone: %s", first.Seed, resultWithRun(again)))
 	}
 	return first, o
+}
+
+// isViolation reports whether an anomaly of this kind blames the system. The others only say that too little happened.
+func isViolation(kind string) bool {
+	family, _, _ := strings.Cut(kind, ":")
+	return !slices.Contains(kinds.Names("stats"), family)
 }
 
 // resultWithRun returns resultOf(res), and the run's directory if it was kept.
