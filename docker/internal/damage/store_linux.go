@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -103,17 +105,24 @@ func (s *Store) plan(o Order) (change, error) {
 }
 
 // inTurn sorts files in the order in which they are tried. Kinds of files take turns for each shape,
-// beginning with the one that has the most data. Within a kind, a file's chance grows with its data.
+// beginning with the one that has the most data. The other kinds get their first turns in random order, since a
+// run may have fewer corruptions than kinds. The chance of a kind, and of a file within it, grows with its data.
 func (s *Store) inTurn(files []file, shape string, r *rand.Rand) []file {
 	kind, pages, lot := map[string]string{}, map[string]int{}, map[string]float64{}
 	for _, f := range files {
 		kind[f.name], lot[f.name] = filename.KindOf(f.name), r.ExpFloat64()/float64(len(f.data))
 		pages[kind[f.name]] += len(f.data)
 	}
+	kindLot := map[string]float64{}
+	for _, k := range slices.Sorted(maps.Keys(pages)) {
+		if len(s.struck) > 0 && s.struck[turn{k, ""}] == 0 {
+			kindLot[k] = r.ExpFloat64() / math.Sqrt(float64(pages[k])) // the square root leaves small files a chance
+		}
+	}
 	slices.SortFunc(files, func(f, g file) int {
 		a, b := kind[f.name], kind[g.name]
 		return cmp.Or(s.struck[turn{a, shape}]-s.struck[turn{b, shape}], s.struck[turn{a, ""}]-s.struck[turn{b, ""}],
-			pages[b]-pages[a], cmp.Compare(lot[f.name], lot[g.name]))
+			cmp.Compare(kindLot[a], kindLot[b]), pages[b]-pages[a], cmp.Compare(lot[f.name], lot[g.name]))
 	})
 	return files
 }

@@ -166,6 +166,24 @@ func TestKindsOfFilesTakeTurns(t *testing.T) {
 	}
 }
 
+func TestShortRunsReachEveryKindOfFile(t *testing.T) {
+	second := map[string]int{}
+	for seed := range uint64(60) {
+		d := disk{t, t.TempDir()}
+		s := d.open()
+		for name, pages := range map[string]int{"log": 32, "table": 16, "vote": 1} {
+			d.write(name, 0, noise(1, pages*pageSize))
+		}
+		if first := d.damage(s, Order{Shape: corruption.Flip, Seed: seed}).File; first != "/data/log" {
+			t.Fatalf("seed %d begins with %s: want the largest file", seed, first)
+		}
+		second[d.damage(s, Order{Shape: corruption.Flip, Seed: seed}).File]++
+	}
+	if second["/data/log"] > 0 || second["/data/vote"] == 0 || second["/data/vote"] >= second["/data/table"] {
+		t.Errorf("second corruptions: %v; want most in the table, and the others in the vote", second)
+	}
+}
+
 // An order that names a damage does it again, as far as the files allow.
 func TestReplay(t *testing.T) {
 	for _, shape := range shapes {
