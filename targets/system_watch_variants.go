@@ -15,7 +15,7 @@ import (
 const (
 	// absent is the answer to a delete that made no change.
 	absent        system.NoEffect = "absent"
-	compactBefore string          = "compact-before"
+	compactBefore string          = variant.CompactBefore
 
 	// A watcher begins at most one request in watchGap, and a writer rests for failureGap after a
 	// failure. All writers together begin one watch in probeGap. The remaining rate goes to changes.

@@ -17,6 +17,9 @@ const (
 	ChangesOnly   = "changes-only"
 )
 
+// CompactBefore is the request that the variant Compactions adds.
+const CompactBefore = "compact-before"
+
 // A Variant is a row of the table. Each workload names the variants that it offers.
 type Variant struct {
 	Name, Doc string

@@ -12,7 +12,7 @@ import (
 const (
 	cureEvery = time.Second     // pause before an unconfirmed cure is repeated
 	curesMax  = 5               // attempts after which a cure is given up
-	hushMax   = 2 * time.Second // longest time for which one fault holds the clients back
+	hushMax   = 2 * time.Second // longest time for which a command holds the clients back; patience is the limit while it runs
 )
 
 // A fault is a nemesis.Fault with its progress.
@@ -21,6 +21,8 @@ type fault struct {
 	role    role // of its victims
 	hush    bool // clients begin no operation during the fault
 	process histories.Process
+	// inCompaction says how far a client's compaction had got at the injection, in percent. 0: the fault has not waited for one.
+	inCompaction int
 
 	busy      bool           // its injection or cure is in flight
 	at        histories.Time // when the latest of these began
@@ -125,7 +127,13 @@ func (r *runner) struck(node string) bool {
 
 // hushed reports whether a fault holds the clients back.
 func (r *runner) hushed() bool {
-	return slices.ContainsFunc(r.faults, func(f fault) bool { return f.hush && f.cures == 0 && !r.reached(f.at.Add(hushMax)) })
+	return slices.ContainsFunc(r.faults, func(f fault) bool {
+		limit := hushMax
+		if f.busy { // a busy engine takes seconds to start a command
+			limit = patience
+		}
+		return f.hush && f.cures == 0 && !r.reached(f.at.Add(limit))
+	})
 }
 
 // noteCompletion handles the completion of an injection or a cure, and ignores any other.

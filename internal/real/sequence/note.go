@@ -19,10 +19,12 @@ type note struct {
 	Pending   []string `json:"pending,omitempty"` // faults whose injection or cure was not complete
 	Hush      bool     `json:"hush,omitempty"`    // see fault.hush
 	Covered   bool     `json:"covered,omitempty"` // enough operations had succeeded under faults of this kind
+
+	InCompaction int `json:"in-compaction,omitempty"` // see fault.inCompaction
 }
 
 func (r *runner) noteFor(f fault) note {
-	n := note{Round: r.round, Completed: r.completed, Hush: f.hush, Covered: r.covered(f.Kind)}
+	n := note{Round: r.round, Completed: r.completed, Hush: f.hush, Covered: r.covered(f.Kind), InCompaction: f.inCompaction}
 	if !r.blind() {
 		n.Leader = r.leader()
 	}

@@ -39,9 +39,13 @@ type observed struct {
 	snapshot  bool           // some node has logged the event snapshot since the latest lag began
 	caughtUp  bool           // the same for the event catch-up
 	catchUpAt histories.Time // of the latest event catch-up
+
+	writesOfVoters int // value of writes when the role voters was taken out of service
+	compactions    compactions
 }
 
 func (r *runner) noteOperation(ev gen.Op) {
+	r.compactions = r.compactions.after(ev)
 	if ev.Type != histories.OK {
 		return
 	}

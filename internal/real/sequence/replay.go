@@ -70,14 +70,21 @@ func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histori
 	stuck := func(r *runner) bool {
 		return slices.ContainsFunc(r.faults, func(f fault) bool { return r.givenUp(f) || f.cures > curesMax })
 	}
+	due, inCompaction := op.Time, op.F == histories.Inject && n.InCompaction > 0
+	if inCompaction { // the original began its wait before the compaction
+		due = due.Add(-min(gap, time.Second))
+	}
 	b.add(until(func(r *runner) bool {
-		return r.reached(op.Time.Add(r.behind)) && (!slices.ContainsFunc(r.faults, awaited) || stuck(r))
+		return r.reached(due.Add(r.behind)) && (!slices.ContainsFunc(r.faults, awaited) || stuck(r))
 	}))
 	b.require(func(r *runner) bool { return !stuck(r) })
 	if op.F == histories.Cure && n.Covered { // the original may have had just enough operations for a verdict
 		b.await(time.Second, func(r *runner) bool { return r.covered(recorded.Kind) })
 	}
 	b.await(max(gap, patience), func(r *runner) bool { return n.Leader == "" || r.blind() || r.leader() != "" })
+	if inCompaction {
+		b.awaitCompaction(n.InCompaction)
+	}
 	b.add(func(r *runner) status {
 		r.behind, r.round = (r.ctx.Time - op.Time).Duration(), n.Round
 		if op.F != histories.Inject {
@@ -85,7 +92,7 @@ func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histori
 			return done
 		}
 		r.follow(n.Leader)
-		f := fault{Fault: recorded.Renamed(r.name), hush: n.Hush, process: op.Process}
+		f := fault{Fault: recorded.Renamed(r.name), hush: n.Hush, inCompaction: n.InCompaction, process: op.Process}
 		if !slices.Contains(processes, f.process) {
 			f.process = f.Kind.Process()
 		}

@@ -17,6 +17,7 @@ const (
 	laggard        // misses writes
 	followers      // did not lead when they were cast
 	rest           // the replicas that no fault had struck when they were cast
+	voters         // lag behind the node that they are to elect
 	target         // of a command
 	victim         // of any other fault
 	roleCount
@@ -87,12 +88,14 @@ func (b *builder) castTarget(a nemesis.Admin) {
 }
 
 // castDamaged gives a role to the one node that corruptions may strike in a run. Its data must have
-// two other copies.
+// two other copies. A node that already has the role keeps it.
 func (b *builder) castDamaged(ro role) {
 	b.castAs(ro, 1, func(r *runner) []string {
 		switch {
 		case r.damaged != "":
 			return []string{r.damaged}
+		case r.cast[ro] != nil:
+			return r.cast[ro]
 		case r.Replicas == nil:
 			return r.replicas
 		}

@@ -12,8 +12,12 @@ import (
 // Each function of a sequence draws one round. The runner heals the faults that are in force at its end.
 
 // crashInMaintenance crashes the node that runs a command: at one of the command's crash points, at a
-// random time within it, or just after it.
+// random time within it, or just after it. If clients request compactions, most rounds interrupt one of those instead.
 func crashInMaintenance(b *builder) {
+	if b.compactions.occur && !b.oneIn(4) {
+		crashInCompaction(b)
+		return
+	}
 	local := !b.oneIn(5)
 	a, crash, hush := b.command(func(a nemesis.Admin) bool { return atTarget(a) == local }), b.kind(crashes), b.oneIn(4)
 	b.rehearse(a)
@@ -153,10 +157,16 @@ func laggardLeads(b *builder) {
 	}
 }
 
-// damagedLeads corrupts files of one node, and then makes that node the leader.
+// damagedLeads corrupts files of one node, and then makes that node the leader. A graceful restart may come first.
+// At its shutdown, a node may write a snapshot, and discard the log from which it could repair the damage.
 func damagedLeads(b *builder) {
 	b.awaitWrites(between(b, 100, 1000), 3*time.Second)
-	for range 1 + b.rand.IntN(2) {
+	if b.has(nemesis.Stop) && (b.round == 1 || b.oneIn(2)) {
+		b.castDamaged(victim)
+		b.strike(nemesis.Stop, victim)
+		b.healAll()
+	}
+	for range 1 + b.rand.IntN(4) {
 		b.castDamaged(victim)
 		b.strike(nemesis.Corrupt, victim)
 		b.healAll()
@@ -323,40 +333,8 @@ func (b *builder) compactEarly() {
 		b.awaitSuccessor(electionMax)
 		b.castLeader(target)
 	}
-	b.awaitWrites(between(b, 1, 6)-1, patience)
+	if b.oneIn(4) { // the former leader has only one divergent entry for each of its clients
+		b.awaitWrites(between(b, 1, 6), patience)
+	}
 	b.perform(b.command(atTarget), target, true)
-}
-
-// promotionsMax is the number of leaders that a round deposes to make a certain node lead.
-const promotionsMax = 4
-
-// promote heals all faults, and makes the node with a role the leader. It tries a command that may transfer
-// the leadership, and then deposes other leaders. If nothing shows the leader, it deposes two other nodes.
-func (b *builder) promote(ro role) {
-	attempt := func(body func()) {
-		b.unless(leads(ro), func() {
-			b.healAll()
-			b.awaitService(ro)
-			b.unless(leads(ro), body)
-		})
-	}
-	if transfers := b.commands(atLeader); len(transfers) > 0 {
-		attempt(func() {
-			b.request(oneOf(b.rand, transfers...), ro, false)
-			b.awaitInjections(isCommand)
-			b.await(2*time.Second, leads(ro))
-		})
-	}
-	attempts := promotionsMax
-	if b.blind() {
-		attempts = 2
-	}
-	for range attempts {
-		attempt(func() {
-			b.castLeader(leader, ro)
-			b.strike(b.kind(interruptions, outages), leader)
-			b.awaitSuccessor(electionMax)
-		})
-	}
-	b.require(func(r *runner) bool { return r.blind() || leads(ro)(r) })
 }

@@ -50,13 +50,13 @@ const (
 )
 
 var sequences = []sequence{
-	{name: "crash-in-maintenance", round: crashInMaintenance, nodes: 1, needs: []kinds{maintenance, crashes}},
+	{name: "crash-in-maintenance", round: crashInMaintenance, nodes: 1, needs: []kinds{maintenance, crashes}, reach: mayStopAll},
 	{name: "cut-in-maintenance", round: cutInMaintenance, nodes: 2, needs: []kinds{maintenance, interruptions}, helps: []kinds{interruptions}, reach: mayStopAll},
 	{name: "crash-in-catch-up", round: crashInCatchUp, nodes: 2, needs: []kinds{crashes}, helps: []kinds{interruptions, maintenance}, reach: mayStopAll, lags: true},
 	{name: "crash-in-recovery", round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
 	{name: "lag", round: lagBehind, nodes: 2, needs: []kinds{outages}, helps: []kinds{{nemesis.Partition}, restarts, maintenance}, reach: mayStopAll, lags: true},
 	{name: "laggard-leads", round: laggardLeads, nodes: 3, needs: []kinds{outages}, helps: []kinds{outages, maintenance}, reach: mayStopAll, lags: true},
-	{name: "damaged-leads", round: damagedLeads, nodes: 3, needs: []kinds{{nemesis.Corrupt}, outages}, helps: []kinds{maintenance}},
+	{name: "damaged-leads", round: damagedLeads, nodes: 3, needs: []kinds{{nemesis.Corrupt}, outages}, helps: []kinds{{nemesis.Stop}, maintenance}, reach: mayStopAll},
 	{name: "leader-returns", round: leaderReturns, nodes: 2, needs: []kinds{outages}, helps: []kinds{interruptions, maintenance}},
 	{name: "amnesia", round: amnesia, nodes: 3, needs: []kinds{{nemesis.Power}, {nemesis.Partition, nemesis.Kill}}, helps: []kinds{interruptions}, reach: mustStopAll},
 	{name: "failover", round: failover, nodes: 2, needs: []kinds{abrupt}, helps: []kinds{{nemesis.Partition}, delay}},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -87,6 +88,52 @@ func TestCompletedRoundReturnsTheLeader(t *testing.T) {
 		if returned := slices.Contains(w.leaders[1:], w.leaders[0]); returned != (s.Completed == 1) {
 			t.Errorf("%s: %v, with the leaders %v", w, s, w.leaders)
 		}
+	}
+}
+
+func TestDamagedNodeLeadsWithoutAProbe(t *testing.T) {
+	restarted := 0
+	for seed := range uint64(30) {
+		c := clusterOf([]int{3, 5}[seed%2])
+		c.Primary, c.Admin = "", nil
+		w := newWorld(t, "damaged-leads", c, store.Manifest{Nemesis: allKinds}, seed)
+		w.TimeLimit, w.Pace.Overtime = 2*time.Second, 3*time.Minute // one whole round
+		var faults []nemesis.Fault
+		for _, op := range scriptOf(w.play()) {
+			f, _ := nemesis.Decode(op)
+			faults = append(faults, f)
+		}
+		damaged := where(faults, func(f nemesis.Fault) bool { return f.Kind == nemesis.Corrupt })[0].Targets[0]
+		if !slices.Contains(w.leaders, damaged) {
+			t.Errorf("%s: %s is damaged, and the leaders are %v", w, damaged, w.leaders)
+		}
+		if faults[0].Kind == nemesis.Stop && faults[0].Targets[0] == damaged {
+			restarted++
+		}
+	}
+	if restarted < 20 {
+		t.Errorf("%d of 30 damaged nodes had a graceful restart first: want most", restarted)
+	}
+}
+
+func TestClientsWaitForASlowCommand(t *testing.T) {
+	w := newWorld(t, "lag", clusterOf(3), store.Manifest{Nemesis: allKinds, TimeLimit: 3 * time.Minute}, 0)
+	w.Kinds, w.command = kinds{nemesis.Partition, nemesis.Maintenance}, 2*hushMax
+	hushes, running := 0, false
+	for _, op := range w.play().All() {
+		if op.F == histories.Inject {
+			n, _ := noteOf(op)
+			running = n.Hush && op.Type == histories.Invoke
+			if running {
+				hushes++
+			}
+		}
+		if running && op.Process.Client() && op.Type == histories.Invoke {
+			t.Fatalf("op %d begins during the command", op.Index)
+		}
+	}
+	if hushes == 0 {
+		t.Error("no command has held the clients back")
 	}
 }
 

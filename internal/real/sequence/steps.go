@@ -190,6 +190,11 @@ func injection(f fault) step {
 // begin starts a fault at the nodes with a role, and does not wait for it. If the run has crash points,
 // a crash falls at point, which may be nil.
 func (b *builder) begin(k nemesis.Kind, ro role, point *nemesis.Trigger) {
+	b.add(injection(b.fault(k, ro, point)))
+}
+
+// fault draws the parameters of a fault. Its arguments are those of begin.
+func (b *builder) fault(k nemesis.Kind, ro role, point *nemesis.Trigger) fault {
 	f := fault{Fault: nemesis.Fault{Kind: k}, role: ro}
 	switch {
 	case k == nemesis.Delay:
@@ -199,7 +204,7 @@ func (b *builder) begin(k nemesis.Kind, ro role, point *nemesis.Trigger) {
 	case b.Points:
 		f.Params.Trigger = point
 	}
-	b.add(injection(f))
+	return f
 }
 
 // strike injects a fault at the nodes with a role.

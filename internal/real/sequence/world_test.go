@@ -12,6 +12,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -24,6 +25,7 @@ type world struct {
 	seed       uint64
 	election   time.Duration
 	boot       time.Duration
+	command    time.Duration // added to each administrative command
 	slowness   time.Duration // added to each operation of a client
 	stuckAt    time.Duration // from then on, no operation succeeds; 0: never
 	unverified bool          // no injection has evidence
@@ -35,6 +37,7 @@ type world struct {
 	leader  string
 	lost    histories.Time // when the leader was last in service
 	leaders []string
+	current []string // nodes that have the latest write; one of them wins an election
 	struck  []string // for each injection, its kind and whether it struck the leader
 }
 
@@ -83,11 +86,18 @@ func (w *world) must(err error) {
 }
 
 // writing is a load that writes at each node in turn.
-type writing struct{ n int }
+type writing struct {
+	n             int
+	compactsEvery int // one in so many operations is a compaction; 0: none
+}
 
 func (g *writing) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	if op := ctx.Fill(gen.Op{F: "write", Node: ctx.Nodes[g.n%len(ctx.Nodes)]}); op != nil {
-		return op, &writing{g.n + 1}, 0
+	f := "write"
+	if g.compactsEvery > 0 && g.n%g.compactsEvery == 1 {
+		f = variant.CompactBefore
+	}
+	if op := ctx.Fill(gen.Op{F: f, Node: ctx.Nodes[g.n%len(ctx.Nodes)]}); op != nil {
+		return op, &writing{g.n + 1, g.compactsEvery}, 0
 	}
 	return nil, g, 0
 }
@@ -105,7 +115,7 @@ func (w *world) elect(now histories.Time) []histories.Player {
 	case w.up(w.leader):
 		w.lost = now
 	case 2*len(up) >= len(w.Nodes) && now >= w.lost.Add(w.election):
-		w.leader = oneOf(w.rand, up...)
+		w.leader = oneOf(w.rand, preferring(up, func(n string) bool { return slices.Contains(w.current, n) })...)
 		w.leaders = append(w.leaders, w.leader)
 	}
 	return []histories.Player{{Node: w.leader, Plays: w.Primary}}
@@ -118,6 +128,8 @@ func (w *world) invoke(op histories.Op) histories.Op {
 	if op.Process.Client() {
 		if !w.up(op.Node) || !w.up(w.leader) || w.stuckAt > 0 && op.Time.Duration() > w.stuckAt {
 			done.Type = histories.Fail
+		} else {
+			w.current = where(w.Nodes, w.up)
 		}
 		done.Time = op.Time.Add(took + w.slowness)
 		return done
@@ -127,6 +139,9 @@ func (w *world) invoke(op histories.Op) histories.Op {
 	switch {
 	case op.F == histories.Inject:
 		w.active, w.struck = append(w.active, f), append(w.struck, fmt.Sprint(f.Kind, slices.Contains(f.Targets, w.leader)))
+		if f.Kind == nemesis.Maintenance {
+			took += w.command
+		}
 		if !w.Budget.Allows(w.Cluster, w.active...) || !slices.Contains(w.Kinds, f.Kind) {
 			w.Fatalf("%s: forbidden faults: %+v", w, w.active)
 		}
@@ -145,7 +160,7 @@ func (w *world) play() histories.History { return w.run(w.Generator(load())) }
 func (w *world) run(g gen.Generator) histories.History {
 	w.rand = rand.New(rand.NewPCG(w.seed, 1))
 	w.leader = w.Nodes[int(w.seed)%len(w.Nodes)]
-	w.leaders, w.struck, w.lost = []string{w.leader}, nil, 0
+	w.leaders, w.struck, w.lost, w.current = []string{w.leader}, nil, 0, nil
 	ctx := gen.NewContext(w.seed, w.Nodes, 1, w.Processes(), nil)
 	var b histories.Builder
 	var flying []histories.Op
