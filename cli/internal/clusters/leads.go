@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -36,6 +37,11 @@ type lead struct {
 	long   bool // the faults have many shapes or take seconds, so a run lasts twice as long
 	peeks  bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
 	elects bool // the leader must be able to change
+
+	// variants are in each run of the lead. A hunt has such a lead only if one of its workloads offers them all.
+	variants []string
+	// only replaces the kinds of faults that a sequence draws. A hunt has such a lead only if it has them all.
+	only []nemesis.Kind
 }
 
 // Values of --aim. atAll is also one of --budget.
@@ -66,12 +72,20 @@ var allLeads = []lead{
 	{defect: workload.NoSync, needs: nemesis.Power, aim: atAll, busy: true, brief: true, local: true, peeks: true, weight: 2},
 
 	{sequence: "crash-in-maintenance", weight: 3, loses: true},
-	{sequence: "lag", weight: 3, nodes: replicated, lags: true},
+	// Crashes interrupt the compactions of clients, whose watches then look for the oldest retained change.
+	{sequence: "crash-in-maintenance", weight: 5, nodes: replicated, long: true,
+		variants: []string{variant.Deletes, variant.Compactions, variant.ChangesOnly}},
+	{sequence: "lag", weight: 2, nodes: replicated, lags: true},
+	// A leader that is cut off keeps divergent entries, while a command shortens its successor's log.
+	{sequence: "lag", weight: 3, nodes: replicated, elects: true, only: []nemesis.Kind{nemesis.Partition, nemesis.Maintenance}},
+	// Watches stay open at a laggard that is cut off. The run has no maintenance, since a compaction would end them.
+	{sequence: "lag", weight: 2, nodes: replicated, lags: true, only: []nemesis.Kind{nemesis.Partition, nemesis.Kill},
+		variants: []string{variant.FutureWatches, variant.ChangesOnly}},
 	{sequence: "crash-in-recovery", weight: 2, loses: true, tears: true},
 	{sequence: "churn", elects: true, weight: 3, nodes: replicated},
 	{sequence: "failover", elects: true, nodes: replicated, loses: true},
-	{sequence: "cut-in-maintenance", weight: 2, nodes: replicated},
-	{sequence: "damaged-leads", elects: true, weight: 2, nodes: replicated, loses: true},
+	{sequence: "cut-in-maintenance", weight: 3, nodes: replicated, long: true},
+	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true},
 	{sequence: "crash-in-catch-up", nodes: replicated, lags: true, loses: true, tears: true},
 	{sequence: "laggard-leads", elects: true, nodes: replicated, lags: true, loses: true},
 	{sequence: "amnesia", elects: true, nodes: replicated, loses: true},
@@ -81,13 +95,18 @@ var allLeads = []lead{
 // adapt returns l for the target and the given settings, and reports whether they allow it. A planted
 // bug has faults of its own.
 func (p *Plan) adapt(l lead) (lead, bool) {
+	has := func(k nemesis.Kind) bool { return slices.Contains(p.given.Nemesis, string(k)) }
+	lacksKind := slices.ContainsFunc(l.only, func(k nemesis.Kind) bool { return !has(k) })
+	lacksVariant := l.variants != nil && len(p.workloadsWith(l.variants, p.given)) == 0
+	if lacksKind || lacksVariant {
+		return l, false
+	}
 	if l.sequence != "" || p.given.Sequence != "" {
 		_, fixedLeader := p.target.Role(p.target.Primary)
 		fixedLeader = fixedLeader && p.given.Services == nil // a service may just be named so
 		futile := l.elects && fixedLeader && p.given.Sequence == ""
 		return l, p.real && !futile && slices.Contains(sequence.Possible(p.cluster(), p.given), l.sequence)
 	}
-	has := func(k nemesis.Kind) bool { return slices.Contains(p.given.Nemesis, string(k)) }
 	if !has(l.helps) {
 		l.helps = ""
 	}
@@ -134,9 +153,16 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		m.Rate = cmp.Or(m.Rate, realRate(r, l.busy || l.lags))
 	}
 	if l.sequence != "" {
-		return p.complete(sequence.Draw(l.sequence, p.cluster(), m, r), l, seed, r)
+		m = sequence.Draw(l.sequence, p.cluster(), m, r)
+		if l.long && p.given.TimeLimit == 0 {
+			m.TimeLimit, m.TimeLimitMax = m.TimeLimit+timeLimit, m.TimeLimitMax+timeLimit
+		}
+		if l.only != nil {
+			m.Nemesis = p.givenKinds(l.only...)
+		}
+		return p.complete(m, l, seed, r)
 	}
-	m.Nemesis = slices.DeleteFunc(slices.Clone(m.Nemesis), func(k string) bool { return k != string(l.needs) && k != string(l.helps) })
+	m.Nemesis = p.givenKinds(l.needs, l.helps)
 	if m.Aim = cmp.Or(m.Aim, l.aim); l.stopsAll() {
 		m.Budget = atAll
 	}
@@ -153,6 +179,11 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		m.Rate = cmp.Or(m.Rate, busyRate)
 	}
 	return p.complete(m, l, seed, r)
+}
+
+// givenKinds returns the names of those wanted kinds of faults that the hunt has.
+func (p *Plan) givenKinds(wanted ...nemesis.Kind) []string {
+	return slices.DeleteFunc(slices.Clone(p.given.Nemesis), func(k string) bool { return !slices.Contains(wanted, nemesis.Kind(k)) })
 }
 
 // defects returns the defects that the result of a hunt lists for l.

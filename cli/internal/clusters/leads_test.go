@@ -43,6 +43,39 @@ func TestSeedsFollowTheirLeads(t *testing.T) {
 	}
 }
 
+func TestLeadsGetTheirVariantsAndKinds(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{Workload: "register,watch"})
+	runs := 0
+	for seed := range uint64(300) {
+		if p.leadOf(seed) < 0 || p.leads[p.leadOf(seed)].variants == nil {
+			continue
+		}
+		runs++
+		l, m := p.leads[p.leadOf(seed)], p.Manifest(seed)
+		lacksVariant := slices.ContainsFunc(l.variants, func(name string) bool { return !slices.Contains(m.Variants, name) })
+		if m.Workload != "watch" || lacksVariant || !m.VariantsDrawn || !slices.Equal(slices.Sorted(slices.Values(m.Nemesis)), []string{"kill", "partition"}) {
+			t.Errorf("seed %d has the lead %+v, but the run %+v", seed, l, m)
+		}
+	}
+	if runs == 0 {
+		t.Error("no seed follows a lead with variants")
+	}
+}
+
+func TestGivenSettingsRuleOutLeadsWithVariants(t *testing.T) {
+	for _, given := range []store.Manifest{
+		{},
+		{Workload: "set"},
+		{Workload: "watch", Variants: []string{variant.None}},
+		{Workload: "watch", Nemesis: []string{"partition", "pause"}},
+	} {
+		p, _ := planOf(t, given)
+		if slices.ContainsFunc(p.leads, func(l lead) bool { return l.variants != nil }) {
+			t.Errorf("%+v has the leads %+v", given, p.leads)
+		}
+	}
+}
+
 func TestGivenSequenceAndRequestsStay(t *testing.T) {
 	given := store.Manifest{Sequence: "lag", Nemesis: []string{"kill", "partition"}, Variants: []string{variant.None}, Keys: "uniform:7", Clients: 5}
 	p, check := planOf(t, given)

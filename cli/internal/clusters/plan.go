@@ -182,7 +182,7 @@ const timeLimit, timeLimitMax = 20 * time.Second, time.Minute
 // complete draws the workload, the load and the timing of m, as far as they are open. l is the
 // lead of the seed, or the zero value.
 func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) store.Manifest {
-	m.Seed, m.Workload = seed, p.workload(m, r)
+	m.Seed, m.Workload = seed, p.workload(m, l, r)
 	shortest, longest := 1.0, 3.0                  // seconds
 	if p.real && (m.Aim == "" || m.Aim == atAll) { // a fault of the leader must outlast an election
 		shortest, longest = 0.4, 1.5

@@ -8,31 +8,57 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/targets"
 )
 
 // This file draws the requests of a seed: its workload, the variants of that workload, and its keys.
 
-// workload draws a workload for the faults of m. A user's system gets only those that the user named, since
-// the choice of a workload states its guarantee.
-func (p *Plan) workload(m store.Manifest, r *rand.Rand) string {
-	t := p.target
-	drawn, other := t.WorkloadOf(pick(r, p.givenWorkloads()...), m.Bug), pick(r, p.weightedWorkloads()...)
-	open := p.given.Workload == "" && m.Bug == "" && m.Services == nil && m.Model == ""
+// workload draws a workload for the faults of m and the lead l.
+func (p *Plan) workload(m store.Manifest, l lead, r *rand.Rand) string {
+	if suitable := p.workloadsWith(l.variants, m); l.variants != nil && len(suitable) > 0 {
+		return pick(r, suitable...)
+	}
+	drawn, other := p.target.WorkloadOf(pick(r, p.givenWorkloads()...), m.Bug), pick(r, p.weightedWorkloads()...)
 	takesOther := r.IntN(2) == 0 || p.real
-	if takesOther && open && len(t.Guarantees(other, t.FlagsOf("", m.Flags), m.Nemesis)) > 0 {
+	if takesOther && p.mayDraw(other, m) {
 		return other
 	}
 	return drawn
+}
+
+// mayDraw reports whether the run m may have a workload that the user has not named. A user's system gets
+// no such workload, since the choice of a workload states its guarantee.
+func (p *Plan) mayDraw(name string, m store.Manifest) bool {
+	open := p.given.Workload == "" && m.Bug == "" && m.Services == nil && m.Model == ""
+	return open && len(p.target.Guarantees(name, p.target.FlagsOf("", m.Flags), m.Nemesis)) > 0
+}
+
+// workloadsWith returns the possible workloads of the run m that offer all these variants. It returns none
+// if the hunt draws no variants.
+func (p *Plan) workloadsWith(variants []string, m store.Manifest) (names []string) {
+	if !p.real || p.given.Variants != nil {
+		return nil
+	}
+	for _, w := range p.target.Workloads {
+		possible := slices.Contains(p.givenWorkloads(), w.Name) || p.mayDraw(w.Name, m)
+		if possible && offersAll(w, variants) {
+			names = append(names, w.Name)
+		}
+	}
+	return names
+}
+
+func offersAll(w targets.Workload, variants []string) bool {
+	return !slices.ContainsFunc(variants, func(name string) bool {
+		return name != variant.None && !slices.Contains(variant.Names(w.Variants), name)
+	})
 }
 
 // weightedWorkloads returns the names of the target's workloads. For a real system, it repeats a name for each
 // variant, since the combinations of many variants need more runs. A workload that lacks a given variant is left out.
 func (p *Plan) weightedWorkloads() (names []string) {
 	for _, w := range p.target.Workloads {
-		lacks := func(name string) bool {
-			return name != variant.None && !slices.Contains(variant.Names(w.Variants), name)
-		}
-		if p.given.Workload == "" && slices.ContainsFunc(p.given.Variants, lacks) {
+		if p.given.Workload == "" && !offersAll(w, p.given.Variants) {
 			continue
 		}
 		names = append(names, w.Name)
@@ -71,9 +97,9 @@ func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manife
 	return m
 }
 
-// drawVariants returns some of the offered variants. Those that help the lead l get a second chance.
+// drawVariants returns some of the offered variants, with those that the lead l needs. Those that help it get a second chance.
 func drawVariants[T any](r *rand.Rand, offered map[string]T, l lead) (chosen []string) {
-	drawn := variant.Draw(r, offered)
+	drawn := append(variant.Draw(r, offered), l.variants...)
 	helps := map[string]bool{variant.WriteOnce: l.loses, variant.ManyKeys: l.loses, variant.Compactions: l.loses, variant.LargeValues: l.tears}
 	for _, name := range variant.Names(offered) {
 		throttles := l.lags && name == variant.Compactions // its writers take turns, so a laggard misses little
