@@ -134,3 +134,14 @@ func TestWitnessCountsFaultsOfDeletedRuns(t *testing.T) {
 		t.Errorf("the witness has %v, want %v", got, want)
 	}
 }
+
+func TestSelectBugs(t *testing.T) {
+	all := []release{{version: "1", bugs: []bug{{id: "7"}, {id: "8"}}}, {version: "2", bugs: []bug{{id: "9"}}}}
+	got, err := selectBugs(all, []string{"8"})
+	if err != nil || len(got) != 1 || len(got[0].bugs) != 1 || got[0].bugs[0].id != "8" || all[0].bugs[0].id != "7" {
+		t.Errorf("got %+v, %v from %+v", got, err, all)
+	}
+	if _, err := selectBugs(all, []string{"8", "10"}); err == nil || !strings.Contains(err.Error(), "-bugs 10") {
+		t.Errorf("an unknown bug gives %v", err)
+	}
+}

@@ -36,12 +36,16 @@ func recall(ctx context.Context) error {
 	flag.BoolVar(&b.hunts, "hunt", true, "hunt the releases that have time left")
 	flag.BoolVar(&b.controls, "control", true, "perform the missing replays on fixed releases")
 	only := flag.String("only", "", "`releases` between commas, such as etcd-3.5.0,nats (default: all)")
+	bugs := flag.String("bugs", "", "`numbers` between commas of the bugs to await, control and report (default: all)")
 	aside := flag.Bool("aside", false, "take the releases that are set aside, instead of the others")
 	asJSON := flag.Bool("json", false, "print JSON instead of Markdown")
 	flag.Parse()
 
-	selected, err := selectReleases(releases, strings.Fields(strings.ReplaceAll(*only, ",", " ")), *aside)
+	selected, err := selectReleases(releases, commaList(*only), *aside)
 	if err != nil {
+		return err
+	}
+	if selected, err = selectBugs(selected, commaList(*bugs)); err != nil {
 		return err
 	}
 	if flag.NArg() > 0 {
@@ -60,6 +64,8 @@ func recall(ctx context.Context) error {
 	fmt.Print(result.markdown())
 	return failed
 }
+
+func commaList(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
 
 // printCauses prints the bugs of one release that each stored run shows.
 func printCauses(selected []release, dirs []string) error {

@@ -74,4 +74,27 @@ func selectReleases(all []release, names []string, aside bool) ([]release, error
 	return filter(all, func(r release) bool { return len(names) == 0 || slices.ContainsFunc(names, r.matches) }), nil
 }
 
+// selectBugs returns the releases that have some of these bugs, without their other bugs. It returns all if there is no id.
+func selectBugs(all []release, ids []string) (selected []release, err error) {
+	if len(ids) == 0 {
+		return all, nil
+	}
+	known := map[string]bool{}
+	for _, r := range all {
+		r.bugs = filter(r.bugs, func(b bug) bool { return slices.Contains(ids, b.id) })
+		for _, b := range r.bugs {
+			known[b.id] = true
+		}
+		if len(r.bugs) > 0 {
+			selected = append(selected, r)
+		}
+	}
+	for _, id := range ids {
+		if !known[id] {
+			return nil, fmt.Errorf("-bugs %s: no selected release has this bug. docs/internals/recall.md lists the bugs", id)
+		}
+	}
+	return selected, nil
+}
+
 func (r release) matches(name string) bool { return strings.HasPrefix(r.name()+"-", name+"-") }
