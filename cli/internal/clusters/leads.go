@@ -85,7 +85,7 @@ var allLeads = []lead{
 	{sequence: "churn", elects: true, weight: 3, nodes: replicated},
 	{sequence: "failover", elects: true, nodes: replicated, loses: true},
 	{sequence: "cut-in-maintenance", weight: 3, nodes: replicated, long: true},
-	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true},
+	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true, long: true},
 	{sequence: "crash-in-catch-up", nodes: replicated, lags: true, loses: true, tears: true},
 	{sequence: "laggard-leads", elects: true, nodes: replicated, lags: true, loses: true},
 	{sequence: "amnesia", elects: true, nodes: replicated, loses: true},

@@ -26,6 +26,7 @@ type Store struct {
 	baseline snapshot // from before the load
 	intact   snapshot // from just before the latest damage; nil: there was none
 	struck   map[turn]int
+	damages  int // so far
 }
 
 // A turn is a shape of damage to a kind of file. The shape "" stands for all.
@@ -91,6 +92,7 @@ func (s *Store) plan(o Order) (change, error) {
 		}
 		s.struck[turn{filename.KindOf(f.name), o.Shape}]++
 		s.struck[turn{filename.KindOf(f.name), ""}]++
+		s.damages++
 		return c, nil
 	}
 	switch {
@@ -104,9 +106,13 @@ func (s *Store) plan(o Order) (change, error) {
 	return change{}, errors.New("the node has written no file in its data directories under load")
 }
 
+// largestKinds is the number of kinds of files that are damaged in the order of their size. Most systems
+// keep their data twice: in a log, and in tables or snapshots.
+const largestKinds = 2
+
 // inTurn sorts files in the order in which they are tried. Kinds of files take turns for each shape,
-// beginning with the one that has the most data. The other kinds get their first turns in random order, since a
-// run may have fewer corruptions than kinds. The chance of a kind, and of a file within it, grows with its data.
+// beginning with the largest ones. The other kinds get their first turns in random order, since a run may
+// have fewer corruptions than kinds. The chance of a kind, and of a file within it, grows with its data.
 func (s *Store) inTurn(files []file, shape string, r *rand.Rand) []file {
 	kind, pages, lot := map[string]string{}, map[string]int{}, map[string]float64{}
 	for _, f := range files {
@@ -115,7 +121,7 @@ func (s *Store) inTurn(files []file, shape string, r *rand.Rand) []file {
 	}
 	kindLot := map[string]float64{}
 	for _, k := range slices.Sorted(maps.Keys(pages)) {
-		if len(s.struck) > 0 && s.struck[turn{k, ""}] == 0 {
+		if s.damages >= largestKinds && s.struck[turn{k, ""}] == 0 {
 			kindLot[k] = r.ExpFloat64() / math.Sqrt(float64(pages[k])) // the square root leaves small files a chance
 		}
 	}

@@ -167,20 +167,21 @@ func TestKindsOfFilesTakeTurns(t *testing.T) {
 }
 
 func TestShortRunsReachEveryKindOfFile(t *testing.T) {
-	second := map[string]int{}
+	third := map[string]int{}
 	for seed := range uint64(60) {
 		d := disk{t, t.TempDir()}
 		s := d.open()
-		for name, pages := range map[string]int{"log": 32, "table": 16, "vote": 1} {
+		for name, pages := range map[string]int{"log": 32, "table": 24, "index": 16, "vote": 1} {
 			d.write(name, 0, noise(1, pages*pageSize))
 		}
-		if first := d.damage(s, Order{Shape: corruption.Flip, Seed: seed}).File; first != "/data/log" {
-			t.Fatalf("seed %d begins with %s: want the largest file", seed, first)
+		flip := func() string { return d.damage(s, Order{Shape: corruption.Flip, Seed: seed}).File }
+		if first, second := flip(), flip(); first != "/data/log" || second != "/data/table" {
+			t.Fatalf("seed %d begins with %s and %s: want the largest files", seed, first, second)
 		}
-		second[d.damage(s, Order{Shape: corruption.Flip, Seed: seed}).File]++
+		third[flip()]++
 	}
-	if second["/data/log"] > 0 || second["/data/vote"] == 0 || second["/data/vote"] >= second["/data/table"] {
-		t.Errorf("second corruptions: %v; want most in the table, and the others in the vote", second)
+	if len(third) != 2 || third["/data/vote"] == 0 || third["/data/vote"] >= third["/data/index"] {
+		t.Errorf("third corruptions: %v; want most in the index, and the others in the vote", third)
 	}
 }
 
