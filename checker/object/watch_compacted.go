@@ -79,7 +79,8 @@ func (k *watchedKey) refusing() string {
 	return ""
 }
 
-// excused returns the nodes that refused all final watches of the key, some of them as compacted.
+// excused returns the nodes that refused a final watch of the key as compacted. Each has either refused
+// all its final watches, or refused to continue the last one.
 func (k *watchedKey) excused() (nodes []string) {
 	for _, node := range slices.Sorted(maps.Keys(k.refusals)) {
 		_, served := k.finals[node]

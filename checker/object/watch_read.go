@@ -40,8 +40,9 @@ func (a feedAnswer) reach() int64 {
 
 // A finalWatch is the last final watch of a key at a node.
 type finalWatch struct {
-	op    int
-	reach int64
+	op      int
+	reach   int64
+	stalled bool // the node has answered a watch from reach on without an event
 }
 
 // watchRefusals are the errors of a node that need not serve a watch.
@@ -198,11 +199,26 @@ func (d *feed) readWatch(c histories.Span, keys []*watchedKey) error {
 	refused := c.Outcome == histories.Fail && slices.Contains(watchRefusals, d.h.Error(c.End))
 	for _, k := range keys {
 		k.noteCompaction(c, a)
-		if d.h.Final(c.Begin) && !refused {
-			k.finals[d.h.Node(c.Begin)] = finalWatch{a.op, a.reach()}
+		if d.h.Final(c.Begin) {
+			k.noteFinal(c, a, refused)
 		}
 	}
 	return nil
+}
+
+// noteFinal keeps k.finals up to date with the final watch c, whose answer is a. A refusal excuses the watch
+// that it continues, unless that stream had stalled before. A stream that hangs may be compacted in the end.
+func (k *watchedKey) noteFinal(c histories.Span, a feedAnswer, refused bool) {
+	node := k.feed.h.Node(c.Begin)
+	last := k.finals[node]
+	continues := last.reach == a.after
+	switch {
+	case !refused:
+		stalled := a.reach() == a.after && (c.Outcome == histories.OK || continues && last.stalled)
+		k.finals[node] = finalWatch{a.op, a.reach(), stalled}
+	case continues && !last.stalled:
+		delete(k.finals, node)
+	}
 }
 
 // eventsIn returns the events in the result of the watch a, without changes of other keys than a.keys.

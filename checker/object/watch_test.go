@@ -334,6 +334,29 @@ func TestWatchVerdicts(t *testing.T) {
 	}
 }
 
+func TestRefusalExcusesOnlyTheFinalWatchThatItContinues(t *testing.T) {
+	const watched = `write 1 → 5; write 2 → 7; watch 0 → [{"revision":5,"value":1},{"revision":7,"value":2}]; `
+	for _, c := range []struct {
+		calls, verdict string
+		skips          bool
+	}{
+		{`n1!watch 5 → unreachable; n1!watch 5 → compacted`, "valid", true},
+		{`n1!watch 5 → unreachable; n1!watch 5 → not-leader`, "valid", false},
+		{`n1!watch 0 → [{"revision":5,"value":1}]; n1!watch 5 → compacted`, "valid", true},
+		{`n1!watch 5 → []; n1!watch 5 → compacted`, "vacuous", false},
+		{`n1!watch 5 → []; n1!watch 5 → unreachable; n1!watch 5 → compacted`, "vacuous", false},
+		{`n1!watch 5 → unreachable; n1!watch 0 → compacted`, "vacuous", false},
+		{`n1!watch 5 → unreachable; n2!watch 5 → compacted`, "vacuous", true},
+		{`n1!watch 5 → compacted; n1!watch 5 → []`, "vacuous", false},
+	} {
+		r := Watch().Check(t.Context(), watchCalls(t, watched+c.calls))
+		skips := strings.Contains(strings.Join(r.Unchecked, "\n"), "refused as compacted")
+		if r.Verdict.String() != c.verdict || skips != c.skips {
+			t.Errorf("%s: %s (%s), skipped %q; want %+v", c.calls, r.Verdict, r.Why, r.Unchecked, c)
+		}
+	}
+}
+
 func TestWatchVerdictsWithDeletesAndCompactions(t *testing.T) {
 	const begun, deleted = `write 1 → 5; watch 0 → [{"revision":5,"value":1}]; `, `watch 5 → [{"revision":7,"value":null}]`
 	overtaken := func(compaction string) string {
