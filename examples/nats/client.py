@@ -2,10 +2,11 @@
 
 With the argument small-blocks, a log fills a block file within seconds instead of hours.
 """
-import base64, json, os, socket, sys
+import base64, contextlib, json, os, socket, sys
 from typing import Any, Optional
 
 HARMLESS = "no message found", "stream name already in use with a different configuration"
+BROKEN = OSError, IndexError, ValueError  # the last two: the connection has ended
 small_blocks = sys.argv[1:] == ["small-blocks"]
 
 
@@ -62,6 +63,23 @@ class Nats:
         return answer
 
 
+def dequeue(nats: Nats, queue: str) -> Any:
+    try:
+        element, ack = nats.call(f"$JS.API.CONSUMER.MSG.NEXT.{queue}.all", {"batch": 1, "no_wait": True}, queue)
+    except BROKEN as error:  # nothing was acknowledged, so the consumer delivers the element again
+        raise Refused(describe(error))
+    if isinstance(element, dict):
+        raise Refused(element["error"]["description"])
+    if element is not None:
+        with contextlib.suppress(OSError):  # the client has the element in any case
+            nats.write(f"PUB {ack} 0\r\n")
+    return element
+
+
+def describe(error: Exception) -> str:
+    return str(error) if isinstance(error, OSError) else "connection closed"
+
+
 def perform(nats: Nats, request: dict[str, Any]) -> Any:
     f, value = request["f"], request["value"]
     if f == "setup" and workload == "kafka":
@@ -91,12 +109,7 @@ def perform(nats: Nats, request: dict[str, Any]) -> Any:
     elif f == "enqueue":
         nats.api(request["key"], value)
     elif f == "dequeue":
-        element, ack = nats.call(f"$JS.API.CONSUMER.MSG.NEXT.{request['key']}.all", {"batch": 1, "no_wait": True}, request["key"])
-        if isinstance(element, dict):
-            raise OSError(element["error"]["description"])
-        if element is not None:
-            nats.write(f"PUB {ack} 0\r\n")
-        return element
+        return dequeue(nats, request["key"])
     else:
         sys.exit(f"this client has no {f}")
 
@@ -112,8 +125,8 @@ def answer(request: dict[str, Any]) -> dict[str, Any]:
         return {"type": "ok", "value": perform(nats, request)}
     except Refused as error:
         return {"type": "fail", "error": str(error)}
-    except (OSError, IndexError, ValueError) as error:  # the last two: the connection has ended
-        return {"type": "info", "error": str(error) if isinstance(error, OSError) else "connection closed"}
+    except BROKEN as error:
+        return {"type": "info", "error": describe(error)}
 
 
 nats: Optional[Nats] = None
