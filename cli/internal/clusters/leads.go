@@ -32,6 +32,7 @@ type lead struct {
 	nodes  int  // least number of nodes, if the system can have that many
 	local  bool // the defect lies in the storage of one node. Replicas would hide it, so most runs have a single node
 	loses  bool // the defect loses a few writes, so most runs overwrite nothing
+	rots   bool // the defect damages old data, so each run has the variant write-once if its workload offers it
 	tears  bool // a power loss should keep parts of writes, or undo changes of names
 	lags   bool // a node must miss many writes
 	long   bool // the faults have many shapes or take seconds, so a run lasts twice as long
@@ -64,7 +65,7 @@ var allLeads = []lead{
 	{defect: workload.TornFiles, needs: nemesis.Power, helps: nemesis.Kill, points: true, brief: true, local: true, loses: true, tears: true, weight: 4},
 	{defect: workload.IgnoredDiskError, needs: nemesis.Disk, helps: nemesis.Power, brief: true, local: true, loses: true, long: true, weight: 2},
 	{defect: workload.WallClockLeases, needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
-	{defect: workload.UnnoticedDamage, needs: nemesis.Corrupt, brief: true, loses: true, long: true},
+	{defect: workload.UnnoticedDamage, needs: nemesis.Corrupt, brief: true, loses: true, rots: true, long: true},
 	{defect: workload.BadMembership, needs: nemesis.Membership, busy: true, loses: true},
 	{defect: workload.BadMaintenance, needs: nemesis.Maintenance, busy: true, brief: true, loses: true, nodes: replicated},
 	// Any two majorities of three nodes overlap, even if a node counts the members wrongly.
@@ -85,7 +86,7 @@ var allLeads = []lead{
 	{sequence: "churn", elects: true, weight: 3, nodes: replicated},
 	{sequence: "failover", elects: true, nodes: replicated, loses: true},
 	{sequence: "cut-in-maintenance", weight: 3, nodes: replicated, long: true},
-	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true, long: true},
+	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true, rots: true, long: true},
 	{sequence: "crash-in-catch-up", nodes: replicated, lags: true, loses: true, tears: true},
 	{sequence: "laggard-leads", elects: true, nodes: replicated, lags: true, loses: true},
 	{sequence: "amnesia", elects: true, nodes: replicated, loses: true},

@@ -43,6 +43,22 @@ func TestSeedsFollowTheirLeads(t *testing.T) {
 	}
 }
 
+func TestRunsThatAimAtDamageOverwriteNothing(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{Nemesis: []string{"corrupt", "kill"}})
+	aimed := map[string]bool{}
+	for seed := range uint64(100) {
+		if m := p.Manifest(seed); p.leadOf(seed) >= 0 && slices.Contains(m.Nemesis, "corrupt") {
+			aimed[m.Sequence] = true
+			if !slices.Contains(m.Variants, variant.WriteOnce) {
+				t.Errorf("seed %d aims at damage, but has the variants %v", seed, m.Variants)
+			}
+		}
+	}
+	if !aimed[""] || !aimed["damaged-leads"] {
+		t.Errorf("the seeds that aim at damage have the sequences %v: want none in some, and damaged-leads in others", aimed)
+	}
+}
+
 func TestLeadsGetTheirVariantsAndKinds(t *testing.T) {
 	p, _ := planOf(t, store.Manifest{Workload: "register,watch"})
 	runs := 0
@@ -59,6 +75,26 @@ func TestLeadsGetTheirVariantsAndKinds(t *testing.T) {
 	}
 	if runs == 0 {
 		t.Error("no seed follows a lead with variants")
+	}
+}
+
+func TestGivenWorkloadsTakeTurnsWithinALead(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{Workload: "register,set,queue"})
+	drawn := make([][]string, len(p.leads))
+	for seed := uint64(1000); seed < 1300; seed++ {
+		if l := p.leadOf(seed); l >= 0 {
+			drawn[l] = append(drawn[l], p.Manifest(seed).Workload)
+		}
+	}
+	for l, names := range drawn {
+		if len(names) < 3 {
+			t.Fatalf("the lead %+v has only %d seeds", p.leads[l], len(names))
+		}
+		for i := range names[2:] {
+			if !slices.Equal(slices.Sorted(slices.Values(names[i:i+3])), []string{"queue", "register", "set"}) {
+				t.Fatalf("the seeds of the lead %+v have the workloads %v: want all three in any three consecutive seeds", p.leads[l], names)
+			}
+		}
 	}
 }
 

@@ -101,6 +101,21 @@ func (p *Plan) leadOf(seed uint64) int {
 	return p.cycle[seed%uint64(len(p.cycle))]
 }
 
+// turnOf returns a number that grows by one from a seed to the next seed with the same lead. Neighbouring
+// leads begin at neighbouring numbers. The seed must follow a lead.
+func (p *Plan) turnOf(seed uint64) uint64 {
+	lead, length := p.leadOf(seed), uint64(len(p.cycle))
+	seedsIn := func(part []int) (n uint64) {
+		for _, l := range part {
+			if l == lead {
+				n++
+			}
+		}
+		return n
+	}
+	return uint64(lead) + seed/length*seedsIn(p.cycle) + seedsIn(p.cycle[:seed%length])
+}
+
 // drawsMax is the number of draws after which a seed gets all given kinds of faults. The given aim,
 // trigger or model may rule out many draws.
 const drawsMax = 50
@@ -182,7 +197,8 @@ const timeLimit, timeLimitMax = 20 * time.Second, time.Minute
 // complete draws the workload, the load and the timing of m, as far as they are open. l is the
 // lead of the seed, or the zero value.
 func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) store.Manifest {
-	m.Seed, m.Workload = seed, p.workload(m, l, r)
+	m.Seed = seed
+	m.Workload = p.workload(m, l, r)
 	shortest, longest := 1.0, 3.0                  // seconds
 	if p.real && (m.Aim == "" || m.Aim == atAll) { // a fault of the leader must outlast an election
 		shortest, longest = 0.4, 1.5

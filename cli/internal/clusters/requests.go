@@ -13,17 +13,27 @@ import (
 
 // This file draws the requests of a seed: its workload, the variants of that workload, and its keys.
 
-// workload draws a workload for the faults of m and the lead l.
+// workload draws a workload for the seed and the faults of m, and for the lead l.
 func (p *Plan) workload(m store.Manifest, l lead, r *rand.Rand) string {
 	if suitable := p.workloadsWith(l.variants, m); l.variants != nil && len(suitable) > 0 {
 		return pick(r, suitable...)
 	}
-	drawn, other := p.target.WorkloadOf(pick(r, p.givenWorkloads()...), m.Bug), pick(r, p.weightedWorkloads()...)
+	drawn, other := p.target.WorkloadOf(p.givenWorkloadOf(m.Seed, r), m.Bug), pick(r, p.weightedWorkloads()...)
 	takesOther := r.IntN(2) == 0 || p.real
 	if takesOther && p.mayDraw(other, m) {
 		return other
 	}
 	return drawn
+}
+
+// givenWorkloadOf returns one of the workloads that the user named. They take turns among the seeds of a lead.
+// A hunt has few runs of each lead, so random draws would often leave out the workload that shows its defect.
+func (p *Plan) givenWorkloadOf(seed uint64, r *rand.Rand) string {
+	given := p.givenWorkloads()
+	if len(given) > 1 && p.leadOf(seed) >= 0 {
+		return given[p.turnOf(seed)%uint64(len(given))]
+	}
+	return pick(r, given...)
 }
 
 // mayDraw reports whether the run m may have a workload that the user has not named. A user's system gets
@@ -100,6 +110,9 @@ func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manife
 // drawVariants returns some of the offered variants, with those that the lead l needs. Those that help it get a second chance.
 func drawVariants[T any](r *rand.Rand, offered map[string]T, l lead) (chosen []string) {
 	drawn := append(variant.Draw(r, offered), l.variants...)
+	if l.rots {
+		drawn = append(drawn, variant.WriteOnce)
+	}
 	helps := map[string]bool{variant.WriteOnce: l.loses, variant.ManyKeys: l.loses, variant.Compactions: l.loses, variant.LargeValues: l.tears}
 	for _, name := range variant.Names(offered) {
 		throttles := l.lags && name == variant.Compactions // its writers take turns, so a laggard misses little
