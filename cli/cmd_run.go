@@ -68,15 +68,10 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 			return err
 		}
 	}
-	m, note, err := s.Manifest(t, place)
+	inContainers := place.Name == containers.Name
+	m, note, err := a.givenSettings(ctx, t, s, place)
 	if err != nil {
 		return err
-	}
-	inContainers := place.Name == containers.Name
-	if inContainers && s.Schedule == "" {
-		if m.Nemesis, err = a.injectable(ctx, t, s, m.Nemesis); err != nil {
-			return err
-		}
 	}
 	m.Seed = s.Seed
 	if !s.Given("seed") {
@@ -141,6 +136,21 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
 	return a.printOutcomeOr(a.addRun(a.conduct(ctx, tr, nil)))
+}
+
+// givenSettings returns the settings of a run before its seed draws any, and a note for the user. With --swarm, a real
+// system has the default faults of a hunt. A run has fewer by default, so its seed would draw other settings than in the hunt.
+func (a *app) givenSettings(ctx context.Context, t targets.Target, s spec.Spec, place run.Place) (store.Manifest, string, error) {
+	drawsFaults := place.Name == containers.Name && s.Schedule == ""
+	if drawsFaults && s.Swarm && t.System != nil && !s.Given("nemesis") {
+		env := campaign.Env{Conductor: a.conductor(), Warn: func(line string) { a.warn("%s", line) }}
+		return containerView{a, t, s}.engine(ctx).Given(env, t, s)
+	}
+	m, note, err := s.Manifest(t, place)
+	if err == nil && drawsFaults {
+		m.Nemesis, err = a.injectable(ctx, t, s, m.Nemesis)
+	}
+	return m, note, err
 }
 
 // readFaults reads the schedule at path, and notes its kinds of faults in m. size is the

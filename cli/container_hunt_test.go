@@ -94,6 +94,18 @@ func TestHuntsPassTheCorrectStore(t *testing.T) {
 	d.want(t, exitValid)
 }
 
+// TestHuntsAndSwarmDrawTheSameFaults takes a seed whose faults a run does not have by default.
+func TestHuntsAndSwarmDrawTheSameFaults(t *testing.T) {
+	v := nightlyVaults(t)
+	file, brief := v.compose(t, vaultCase{nodes: 3}), []string{"--time-limit", "4s", "--recovery", "1s"}
+	hunted, _ := v.hunt(t, file, append(brief, "--first", "1", "--seeds", "1")...)
+	swarm := []string{"run", "--compose", file, "--client", v.client, "--store", t.TempDir(), "--json", "--world", "docker", "--swarm", "--seed", "1"}
+	m := decode[conduct.Outcome](t, start(t, v.torture, nil, append(swarm, brief...)...).wait(t)).Manifest
+	if !slices.Equal(m.Nemesis, []string{"power"}) || !strings.Contains(hunted.errors, "seed 1, register under power ") {
+		t.Errorf("--swarm has drawn %v; want power, as the hunt has:\n%s", m.Nemesis, hunted.errors)
+	}
+}
+
 // TestHuntsBuildOnce changes the context of a build during each run, and expects one image.
 func TestHuntsBuildOnce(t *testing.T) {
 	s := strangersBeside(t, nightlyVaults(t))

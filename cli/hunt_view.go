@@ -98,6 +98,10 @@ type containerView struct {
 }
 
 func (v containerView) plan(ctx context.Context, env campaign.Env) (*campaign.Campaign, error) {
+	return v.engine(ctx).Plan(env, v.target, v.spec)
+}
+
+func (v containerView) engine(ctx context.Context) campaign.Engine {
 	a := v.app
 	engine := campaign.Engine{Place: a.containers.Place()}
 	engine.Ready = func() (err error) {
@@ -118,7 +122,7 @@ func (v containerView) plan(ctx context.Context, env campaign.Env) (*campaign.Ca
 		}
 		return resolved, failed(err)
 	}
-	return engine.Plan(env, v.target, v.spec)
+	return engine
 }
 
 func (v containerView) announce(c *campaign.Campaign) campaign.Progress {

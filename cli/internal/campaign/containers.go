@@ -37,38 +37,9 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 	if s.Given("twice") && search.Twice > 0 {
 		return nil, errors.New("--twice compares two simulated runs, and no run in containers repeats exactly. Leave it out")
 	}
-	planned := s
-	if open && !search.Steady && t.System != nil {
-		planned.Nemesis = s.PromisedFaults(t, e.Place)
-	}
-	given, note, err := planned.Manifest(t, e.Place)
+	given, note, err := e.Given(env, t, s)
 	if err != nil {
 		return nil, err
-	}
-	_, tr, err := Draws(env.Conductor, t, s, given)
-	if err != nil {
-		return nil, err
-	}
-	if !search.Steady {
-		if err := s.Declared().Verify(); err != nil {
-			return nil, err
-		}
-		if set := shell.Assignments(s.Declared().Given); set != nil {
-			env.Warn("the hunt does not draw the settings that the environment or .env gives: " + strings.Join(set, " "))
-		}
-	}
-	if err := e.Ready(); err != nil {
-		return nil, err
-	}
-	if tr.System != nil {
-		if given.Nemesis, err = e.possibleFaults(env, *tr, given.Nemesis, open); err != nil {
-			return nil, err
-		}
-	}
-	if e.Injectable != nil {
-		if given.Nemesis, err = e.Injectable(given.Nemesis); err != nil {
-			return nil, err
-		}
 	}
 	plan, tr, err := Draws(env.Conductor, t, s, given)
 	if err != nil {
@@ -97,6 +68,45 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 // hasFixedSubnet reports whether s declares a subnet, which only one cluster can use at a time. s may be nil.
 func hasFixedSubnet(s *system.System) bool {
 	return s != nil && slices.ContainsFunc(s.Networks, func(n system.Network) bool { return n.Subnet != "" })
+}
+
+// Given returns the settings from which the seeds of a hunt of t draw their runs, and a note for the user. Without
+// --nemesis, a real system has all the faults that it promises to survive, as far as its images and the engine allow them.
+func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, string, error) {
+	planned, open := s, !s.Given("nemesis")
+	if open && !s.Search.Steady && t.System != nil {
+		planned.Nemesis = s.PromisedFaults(t, e.Place)
+	}
+	given, note, err := planned.Manifest(t, e.Place)
+	if err != nil {
+		return given, "", err
+	}
+	_, tr, err := Draws(env.Conductor, t, s, given)
+	if err != nil {
+		return given, "", err
+	}
+	if !s.Search.Steady {
+		if err := s.Declared().Verify(); err != nil {
+			return given, "", err
+		}
+		if set := shell.Assignments(s.Declared().Given); set != nil {
+			env.Warn("the hunt does not draw the settings that the environment or .env gives: " + strings.Join(set, " "))
+		}
+	}
+	if err := e.Ready(); err != nil {
+		return given, "", err
+	}
+	if tr.System != nil {
+		if given.Nemesis, err = e.possibleFaults(env, *tr, given.Nemesis, open); err != nil {
+			return given, "", err
+		}
+	}
+	if e.Injectable != nil {
+		if given.Nemesis, err = e.Injectable(given.Nemesis); err != nil {
+			return given, "", err
+		}
+	}
+	return given, note, nil
 }
 
 // possibleFaults returns the kinds that the images of a real system allow. Unless the user has left
