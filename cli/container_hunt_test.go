@@ -65,7 +65,9 @@ func TestHuntsFindDefects(t *testing.T) {
 		defect string
 		causes string // the kinds of faults that can reveal the defect
 	}{
-		{s, "local-reads", "partition"}, {s, "early-ack", "partition"}, {s, "no-reconnect", "partition pause"},
+		{s, "local-reads", "partition"}, {s, "no-reconnect", "partition pause"},
+		// A write first reads from a quorum. So its node must lose the quorum just then, by a cut or a crash of its last peer.
+		{s, "early-ack", "partition kill power"},
 		{s, "stale-lock", "kill power"}, {s, "no-sync", "power"}, {s, "no-disk", restarts},
 		{v.strangers, "rename-before-sync", "power"}, {v.strangers, "no-directory-sync", "power"}, {v.strangers, "answer-before-sync", "power"},
 		{v.strangers, "unlink-before-snapshot", "kill power disk"}, {v.strangers, "snapshot-in-place", "kill power disk"},
