@@ -4,9 +4,12 @@ services:
     command:
       - sh
       - -ec
-      - exec /usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server
+      - |
+        sed 's/= autoheal/= ${PARTITION_HANDLING:-autoheal}/' /etc/rabbitmq/rabbitmq.conf >$$RABBITMQ_CONFIG_FILE
+        exec /usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server
     environment:
       HOME: /data
+      RABBITMQ_CONFIG_FILE: /tmp/rabbitmq.conf
       RABBITMQ_MNESIA_BASE: /data/mnesia
       RABBITMQ_LOG_BASE: /tmp
       RABBITMQ_LOGS: "-"
