@@ -93,6 +93,7 @@ func TestScriptedCauses(t *testing.T) {
 		n3 replica {"states":[{"digest":"revision 5","position":9}]}
 		- anomaly {"kind":"replica-divergence","ops":[0,1]}`, []edit{
 		{"n2 fault kill", "n2 fault pause", ""},
+		{"n1 log", "n2 log", ""},
 		{`5","position"`, `4","position"`, "14685"},
 		{`"position":9}`, `"position":8}`, ""},
 		{"started", `"compaction encountered error","error":"mvcc: required revision is a future revision"`, "17780"},
