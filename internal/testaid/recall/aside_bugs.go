@@ -19,7 +19,7 @@ func init() {
 		bugs: []bug{{
 			id: "335", title: "a new manifest is not synced", url: "https://github.com/syndtr/goleveldb/pull/351",
 			fixed: "1.0.1-0.20220721030215-126854af5e6d",
-			cause: asideExit(`open: .*manifest corrupted.*missing`, asideLostPower),
+			cause: asideExit(`open: .*manifest corrupted.*missing`, asideAfter(nemesis.Power)),
 		}},
 	}, release{
 		subject: asideSubject("BuntDB", "b", "github.com/tidwall/buntdb", all...),
@@ -27,7 +27,8 @@ func init() {
 		bugs: []bug{{
 			id: "71", title: "a torn last command prevents the start", url: "https://github.com/tidwall/buntdb/commit/d7ed6a7",
 			fixed: "1.2.9",
-			cause: asideExit(`open: (unexpected )?EOF`, asideLostPower, func(r *run, exit histories.Op) bool { return !asideWriteFailed(r, exit) }),
+			// A kill can tear a write too: Linux ends the write of a killed process at a page boundary.
+			cause: asideExit(`open: (unexpected )?EOF`, asideAfter(nemesis.Kill, nemesis.Power), func(r *run, exit histories.Op) bool { return !asideWriteFailed(r, exit) }),
 		}, {
 			id: "72", title: "a partial write corrupts the file", url: "https://github.com/tidwall/buntdb/commit/b6a7490",
 			fixed: "1.2.9",
@@ -102,13 +103,15 @@ func asideLastLines(r *run, exit histories.Op, pattern string) (lines []line) {
 	return lines
 }
 
-// asideLostPower reports whether the node lost power between its last successful start and its exit.
-func asideLostPower(r *run, exit histories.Op) bool {
-	starts := asideLogUntil(r, exit, asideStarted)
-	return slices.ContainsFunc(r.struck(exit.Process.String(), nemesis.Power), func(f fault) bool {
-		survived := len(between(starts, f.inForce, never)) > 0
-		return f.from < exit.Time && !survived
-	})
+// asideAfter returns the condition that a fault of one of these kinds struck the node between its last successful start and its exit.
+func asideAfter(kinds ...nemesis.Kind) func(*run, histories.Op) bool {
+	return func(r *run, exit histories.Op) bool {
+		starts := asideLogUntil(r, exit, asideStarted)
+		return slices.ContainsFunc(r.struck(exit.Process.String(), kinds...), func(f fault) bool {
+			survived := len(between(starts, f.inForce, never)) > 0
+			return f.from < exit.Time && !survived
+		})
+	}
 }
 
 // asideWriteFailed reports whether the disk refused a commit's write after the node's last successful start.
