@@ -25,9 +25,9 @@ func skippedEntry(r *run) string {
 	}
 	if s, ok := firstShift(r); ok {
 		lowIsWrong := s.tooLow || !s.tooHigh && !crashedInDefragmentation(r, s.high.node, s.time)
-		// Entries that a member applies twice can make later transactions fail, which also lowers its revisions.
-		mayApplyTwice := crashedInDefragmentation(r, s.low.node, s.time)
-		if lowIsWrong && !mayApplyTwice && crashedBefore(r, s.low.node, s.time) {
+		// A crash in a defragmentation has also left too low revisions on 3.5.5, which has the fix of 13766.
+		hasOtherCause := crashedInDefragmentation(r, s.low.node, s.time)
+		if lowIsWrong && !hasOtherCause && crashedBefore(r, s.low.node, s.time) {
 			return fmt.Sprintf("%s crashed, and %s", s.low.node, s)
 		}
 		return ""
