@@ -28,7 +28,7 @@ func init() {
 			id: "71", title: "a torn last command prevents the start", url: "https://github.com/tidwall/buntdb/commit/d7ed6a7",
 			fixed: "1.2.9",
 			// A kill can tear a write too: Linux ends the write of a killed process at a page boundary.
-			cause: asideExit(`open: (unexpected )?EOF`, asideAfter(nemesis.Kill, nemesis.Power), func(r *run, exit histories.Op) bool { return !asideWriteFailed(r, exit) }),
+			cause: asideExit(`open: (unexpected )?EOF`, asideAfter(nemesis.Kill, nemesis.Power), asideNoWriteFailed),
 		}, {
 			id: "72", title: "a partial write corrupts the file", url: "https://github.com/tidwall/buntdb/commit/b6a7490",
 			fixed: "1.2.9",
@@ -118,6 +118,9 @@ func asideAfter(kinds ...nemesis.Kind) func(*run, histories.Op) bool {
 func asideWriteFailed(r *run, exit histories.Op) bool {
 	return len(asideLastLines(r, exit, `transaction: write .*(no space left|input/output error)`)) > 0
 }
+
+// asideNoWriteFailed reports whether the disk accepted all writes after the node's last successful start. A torn file then stems from a crash.
+func asideNoWriteFailed(r *run, exit histories.Op) bool { return !asideWriteFailed(r, exit) }
 
 // asideTruncated reports whether the node has truncated its log soon after it began a snapshot.
 func asideTruncated(r *run, exit histories.Op) bool {
