@@ -17,6 +17,9 @@ type Traits struct {
 	Degrades bool
 	// Clients means that the fault acts on messages between clients and its victims.
 	Clients bool
+	// Connections means that the fault breaks TCP connections of its victims, with peers and with clients.
+	// The victims keep running and accept new connections, but no request to them may succeed.
+	Connections bool
 	// Admin means that the fault is an administrative request, which the system itself carries out.
 	Admin bool
 	// Skews means that the fault acts on the victims' clocks.
