@@ -34,17 +34,22 @@ func (ls leases) rules(node string, nodes []string) agent.Rules {
 	}
 	rates := map[string]int64{}
 	for _, l := range ls {
-		p := l.Params
-		at := slices.Contains(l.Targets, node)
-		switch {
-		case l.Kind == nemesis.Loss && (at || p.To == node):
-			r.Loss = append(r.Loss, agent.Loss{From: p.From, Probability: p.Probability})
-		case (l.Kind == nemesis.Delay || l.Kind == nemesis.Reorder) && (at || p.To == node):
-			r.Hold = append(r.Hold, hold(l))
-		case l.Kind == nemesis.Bandwidth && (at || p.From == node):
-			rates[p.To] = slower(rates[p.To], p.Rate)
-		case l.Kind == nemesis.Client && at:
-			r.Client = true
+		senders, receivers := peersUnder(l, node)
+		switch l.Kind {
+		case nemesis.Loss:
+			for _, from := range senders {
+				r.Loss = append(r.Loss, agent.Loss{From: from, Probability: l.Params.Probability})
+			}
+		case nemesis.Delay, nemesis.Reorder:
+			for _, from := range senders {
+				r.Hold = append(r.Hold, hold(l, from))
+			}
+		case nemesis.Bandwidth:
+			for _, to := range receivers {
+				rates[to] = slower(rates[to], l.Params.Rate)
+			}
+		case nemesis.Client:
+			r.Client = r.Client || slices.Contains(l.Targets, node)
 		}
 	}
 	for _, to := range slices.Sorted(maps.Keys(rates)) {
@@ -58,9 +63,26 @@ func (ls leases) rules(node string, nodes []string) agent.Rules {
 	return r
 }
 
-// hold returns the rule that delays messages for l, a fault of kind delay or reorder.
-func hold(l nemesis.Fault) agent.Hold {
-	h := agent.Hold{From: l.Params.From, Probability: 1, Delay: time.Duration(l.Params.Delay), Jitter: time.Duration(l.Params.Jitter)}
+// peersUnder returns the other ends of the links of l that lead to node, and of those that begin
+// there. For one of l's targets both are "", which stands for all peers in the rules of an agent.
+func peersUnder(l nemesis.Fault, node string) (senders, receivers []string) {
+	if slices.Contains(l.Targets, node) {
+		return []string{""}, []string{""}
+	}
+	for _, link := range l.Links() {
+		switch node {
+		case link.To:
+			senders = append(senders, link.From)
+		case link.From:
+			receivers = append(receivers, link.To)
+		}
+	}
+	return senders, receivers
+}
+
+// hold returns the rule that delays messages from a peer for l, a fault of kind delay or reorder.
+func hold(l nemesis.Fault, from string) agent.Hold {
+	h := agent.Hold{From: from, Probability: 1, Delay: time.Duration(l.Params.Delay), Jitter: time.Duration(l.Params.Jitter)}
 	if l.Kind == nemesis.Reorder {
 		h.Probability, h.Jitter = l.Params.Probability, 0
 	}
@@ -97,7 +119,7 @@ func (ls leases) way(from, to string) way {
 		case nemesis.Duplicate:
 			w.duplicate = either(w.duplicate, l.Params.Probability)
 		case nemesis.Delay, nemesis.Reorder:
-			w.holds = append(w.holds, hold(l))
+			w.holds = append(w.holds, hold(l, from))
 		case nemesis.Bandwidth:
 			w.rate = slower(w.rate, l.Params.Rate)
 		}

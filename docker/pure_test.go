@@ -46,6 +46,17 @@ func TestRules(t *testing.T) {
 			fault("a", nemesis.Delay, nemesis.Params{Delay: 5, Jitter: 2}, "n2"),
 			fault("b", nemesis.Reorder, nemesis.Params{Probability: 0.3, Delay: 7}, "n2"),
 		}, agent.Rules{Hold: []agent.Hold{{Probability: 1, Delay: 5, Jitter: 2}, {Probability: 0.3, Delay: 7}}}},
+		{"several links", leases{
+			fault("a", nemesis.Loss, nemesis.Params{Probability: 0.5, Links: nemesis.Groups([]string{"n2"}, []string{"n1", "n3"})}),
+			fault("b", nemesis.Delay, nemesis.Params{Delay: 5, Links: map[string][]string{"n1": {"n2", "n3"}, "n2": {"n3"}}}),
+			fault("c", nemesis.Duplicate, nemesis.Params{Probability: 0.2, Links: nemesis.Groups([]string{"n1", "n2"}, []string{"n3"})}),
+			fault("d", nemesis.Bandwidth, nemesis.Params{Rate: 500, Links: nemesis.Groups([]string{"n2"}, []string{"n1", "n3"})}),
+		}, agent.Rules{
+			Loss:      []agent.Loss{{From: "n1", Probability: 0.5}, {From: "n3", Probability: 0.5}},
+			Hold:      []agent.Hold{{From: "n1", Probability: 1, Delay: 5}},
+			Duplicate: []agent.Duplicate{{To: "n3", Probability: 0.2}},
+			Rate:      []agent.Rate{{To: "n1", Rate: 500}, {To: "n3", Rate: 500}},
+		}},
 		{"one link each", leases{
 			fault("a", nemesis.Loss, nemesis.Params{Probability: 0.5, From: "n1", To: "n2"}),
 			fault("b", nemesis.Loss, nemesis.Params{Probability: 0.5, From: "n2", To: "n1"}),

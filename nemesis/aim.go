@@ -22,8 +22,10 @@ import (
 //	primaries        the nodes last known to lead
 //	replica          some nodes that are declared to have this role, or play it now
 //	n1,n3            these nodes
+//	app,worker,n1    some of the nodes with these roles or names
+//	etcd*            some of the nodes whose role matches this pattern of path.Match
 //
-// A ! before primaries or a role selects all other nodes: "!primaries". A partition
+// A ! before primaries, a role or a list selects all other nodes: "!primaries". A partition
 // separates the selected nodes from the rest, and "all" separates every node from
 // every other. A partition can have a shape instead:
 //
@@ -33,6 +35,10 @@ import (
 //	bridge           two halves are separated, but one node hears both
 //	one-way          a minority does not hear the rest, or the rest does not hear it
 //	n1,n2|n3,n4,n5   these groups are separated
+//
+// Groups may have roles, patterns and primaries too: "app|db". Other faults of links, such as
+// delay, act on all links between the groups, in both directions. In a plan with partitions,
+// groups that name only nodes apply to another kind only after its name: "delay=n1|n2".
 //
 // Semicolons separate several aims. An aim after a kind and "=" holds for that kind
 // alone and has precedence: "primaries; partition=halves". Any other aim holds for all
@@ -44,11 +50,15 @@ type Aim struct {
 
 // A term is one part of an Aim, between semicolons, such as "partition=halves".
 type term struct {
-	kind   Kind       // kind of fault that it holds for; "": all kinds
-	word   string     // one of nodeWords, shapeWords, roleWord and othersWord; "": names or groups
-	role   string     // the role in "replica" or "!replica"; "" in "!primaries"
-	names  []string   // the nodes in "n1,n3"
-	groups [][]string // the groups in "n1|n2,n3"
+	kind   Kind     // kind of fault that it holds for; "": all kinds
+	word   string   // one of nodeWords, shapeWords, roleWord, someWord and othersWord; "": names or groups
+	role   string   // the role in "replica" or "!replica"; "" in "!primaries"
+	names  []string // the nodes in "n1,n3"
+	among  *side    // the list in "app,worker" or "!etcd*"
+	groups []side   // the groups in "n1|n2,n3" or "app|db"
+
+	onlyNodes bool // the groups name nothing but nodes
+	onlyCuts  bool // the groups apply only to partitions, see Plan.effectiveAim
 }
 
 var (
@@ -59,6 +69,7 @@ var (
 // These words are internal: users write the role itself.
 const (
 	roleWord   = "role"   // stands for an aim at the nodes with a role, such as "replica"
+	someWord   = "some"   // stands for an aim at some nodes of a list with roles or patterns, such as "app,worker"
 	othersWord = "others" // stands for an aim at all other nodes, such as "!replica" or "!primaries"
 )
 
@@ -100,7 +111,11 @@ func parseTerm(s string, c Cluster) (t term, err error) {
 		s = rest
 	}
 	s = strings.TrimSpace(s)
-	role, others := strings.CutPrefix(s, "!")
+	name, others := strings.CutPrefix(s, "!")
+	role := name
+	if !slices.Contains(nodeWords, name) && !slices.Contains(shapeWords, name) {
+		role = c.roleNamed(name)
+	}
 	switch {
 	case others && role == "primaries", s == othersWord: // "others" is the former spelling of "!primaries"
 		t.word = othersWord
@@ -116,38 +131,23 @@ func parseTerm(s string, c Cluster) (t term, err error) {
 			return t, err
 		}
 	}
-	if t.kind != "" && !t.suits(t.kind) {
-		return t, fmt.Errorf("%q separates groups of nodes, which only a partition can do. For %s, select nodes, such as minority", s, t.kind)
+	if t.kind == "" || t.suits(t.kind) {
+		return t, nil
 	}
-	return t, nil
-}
-
-func (t *term) parseNames(s string, c Cluster) error {
-	var seen []string
-	for _, group := range strings.Split(s, "|") {
-		var names []string
-		for _, n := range strings.Split(group, ",") {
-			n = strings.TrimSpace(n)
-			switch {
-			case !slices.Contains(c.Nodes, n):
-				words := slices.Concat(c.allRoles(), nodeWords, shapeWords)
-				return fmt.Errorf("%q is neither a node (%s) nor one of %s", n, strings.Join(c.Nodes, ", "), strings.Join(words, ", "))
-			case slices.Contains(seen, n):
-				return fmt.Errorf("node %s is named twice", n)
-			}
-			seen, names = append(seen, n), append(names, n)
-		}
-		t.groups = append(t.groups, names)
+	able := "a partition"
+	if len(t.groups) > 0 {
+		able = "faults of links"
 	}
-	if len(t.groups) == 1 {
-		t.names, t.groups = t.groups[0], nil
-	}
-	return nil
+	return t, fmt.Errorf("%q separates groups of nodes, which only %s can do. For %s, select nodes, such as minority", s, able, t.kind)
 }
 
 // suits reports whether faults of kind k can have t as their aim. Partitions can have
-// every aim. All other kinds can have only those that select nodes, such as majority.
+// every aim, and other faults of links can have groups. All other kinds can have only the
+// aims that select nodes, such as majority.
 func (t term) suits(k Kind) bool {
+	if len(t.groups) > 0 && !t.onlyCuts {
+		return k.takesGroups()
+	}
 	return k == Partition || len(t.groups) == 0 && !slices.Contains(shapeWords, t.word)
 }
 

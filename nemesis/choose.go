@@ -44,7 +44,7 @@ func (s clusterState) withRole(role string) []string {
 
 // A candidate is a possible fault whose victims are not chosen yet. They will be the
 // first nodes of the field pool, as many as the budget allows. The fields least and most
-// limit their number. A partition with a fixed shape has no victims and an empty pool.
+// limit their number. A fault with a fixed shape or fixed links has no victims and an empty pool.
 type candidate struct {
 	pool        []string // possible victims in random order
 	most, least int
@@ -113,7 +113,7 @@ func (d candidate) fit(s clusterState, least int) (f Fault, n int, ok bool) {
 		}
 	}
 	for n := min(d.most, len(pool)); n >= least; n-- {
-		f := d.fault(without(s.Nodes, without(s.Nodes, pool[:n])))
+		f := d.fault(s.inOrder(pool[:n]))
 		switch {
 		case f.Kind == Partition && len(f.Params.Drop) == 0:
 		case f.Kind.Disabling() && !s.allows(f):
@@ -134,6 +134,9 @@ func (s clusterState) exposed(pool []string, fault func(victims []string) Fault)
 // candidate returns a possible fault of kind k at the nodes that the aim t selects. The
 // result is empty if t selects no nodes at present.
 func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) candidate {
+	if len(t.groups) > 0 {
+		return t.between(k, params, s)
+	}
 	n := len(s.Nodes)
 	var d candidate
 	switch t.word {
@@ -153,10 +156,15 @@ func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) can
 	case roleWord:
 		all := s.withRole(t.role)
 		d.pool, d.most, d.least = shuffled(r, all), 1+r.IntN(max(1, len(all))), 1
+	case someWord:
+		all := t.among.members(s)
+		d.pool, d.most, d.least = shuffled(r, all), 1+r.IntN(max(1, len(all))), 1
 	case othersWord:
 		those := s.primaries()
 		if t.role != "" {
 			those = s.withRole(t.role)
+		} else if t.among != nil {
+			those = t.among.members(s)
 		}
 		if len(those) > 0 {
 			d.pool, d.most, d.least = shuffled(r, without(s.Nodes, those)), n, 1
@@ -218,15 +226,13 @@ func (t term) cut(r *rand.Rand, d candidate, params Params, nodes []string) cand
 		return shape(t.word, MajoritiesRing(r, shuffled(r, nodes)))
 	case t.word == "all":
 		return shape(t.word, Alone(nodes))
-	case len(t.groups) > 0:
-		return shape("groups", Groups(t.groups...))
 	case len(d.pool) == 0:
 		return candidate{}
 	}
 	isolate := Isolate
 	params.Shape = t.word
 	switch {
-	case t.word == "":
+	case t.word == "", t.word == someWord:
 		params.Shape = "names"
 	case t.word == roleWord:
 		params.Shape = t.role

@@ -15,6 +15,9 @@ type Cluster struct {
 	Plays   []string // further roles, which nodes can take on during a run, such as leader
 	Primary string   // the role of a node that leads; "": no node leads
 	Admin   []Admin  // administrative operations that nodes offer
+	// Aliases maps further names of declared roles to these roles. An example is the name of a
+	// service as its compose file spells it.
+	Aliases map[string]string
 	// BriefRestart is the longest restart that any nodes tolerate at any time, even all at
 	// once. Restarts up to this length do not count against the budget. 0: there are none.
 	BriefRestart time.Duration

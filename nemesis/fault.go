@@ -41,6 +41,9 @@ type Params struct {
 	// them.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
+	// Links restricts a fault to several links, in place of From and To. It maps each sender to
+	// its receivers. Every kind that can have From and To can have Links.
+	Links map[string][]string `json:"links,omitempty"`
 	// At maps each victim of a kill or power fault to the point in its event handlers
 	// where it crashes. Further points are for the crashes in Then. Without Then, a second
 	// point is for another crash during the restart. If At is nil, the simulator draws the
@@ -103,6 +106,9 @@ func (f Fault) ActsOn(from, to string) bool {
 	if f.Params.From != "" {
 		return f.Params.From == from && f.Params.To == to
 	}
+	if len(f.Params.Links) > 0 {
+		return slices.Contains(f.Params.Links[from], to)
+	}
 	victim := to
 	if table[f.Kind].sender {
 		victim = from
@@ -113,21 +119,8 @@ func (f Fault) ActsOn(from, to string) bool {
 // Renamed returns f with name(n) in place of each node n. This includes nodes in the
 // argument of an administrative operation.
 func (f Fault) Renamed(name func(string) string) Fault {
-	all := func(nodes []string) []string {
-		nodes = slices.Clone(nodes)
-		for i, n := range nodes {
-			nodes[i] = name(n)
-		}
-		return nodes
-	}
-	f.Targets = all(f.Targets)
-	if f.Params.Drop != nil {
-		drop := map[string][]string{}
-		for n, from := range f.Params.Drop { // the order makes no difference
-			drop[name(n)] = all(from)
-		}
-		f.Params.Drop = drop
-	}
+	f.Targets = renamedNodes(f.Targets, name)
+	f.Params.Drop, f.Params.Links = renamedPeers(f.Params.Drop, name), renamedPeers(f.Params.Links, name)
 	if f.Params.At != nil {
 		at := map[string][]Place{}
 		for n, places := range f.Params.At { // the order makes no difference
@@ -162,6 +155,9 @@ func (f Fault) Same(g Fault) bool {
 		p.Params.At = nil
 		for _, from := range p.Params.Drop {
 			slices.Sort(from)
+		}
+		for _, to := range p.Params.Links {
+			slices.Sort(to)
 		}
 	}
 	return reflect.DeepEqual(f, g)

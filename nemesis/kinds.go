@@ -204,8 +204,8 @@ func (k Kind) Disabling() bool { return faultkind.Of(k).Disables() }
 // A second such fault would have hardly any visible effect on them.
 func (k Kind) halting() bool { return faultkind.Of(k).Halts }
 
-// perLink reports whether a fault of kind k can be restricted to a single link, by
-// Params.From and Params.To.
+// perLink reports whether a fault of kind k can be restricted to some links, by
+// Params.From and Params.To, or by Params.Links.
 func (k Kind) perLink() bool { return slices.Contains(table[k].params, "from") }
 
 // rateMax is the upper limit of Params.Rate, in bytes per second. No link is faster.

@@ -83,6 +83,7 @@ func (p Plan) sorted() []Kind {
 // allows.
 func (p Plan) Validate() error {
 	var errs []error
+	p.Aim = p.effectiveAim()
 	for _, k := range p.Kinds {
 		if _, err := ParseKind(string(k)); err != nil {
 			errs = append(errs, err)
@@ -167,6 +168,7 @@ func (p Plan) Generator() gen.Generator {
 	if len(p.Kinds) == 0 {
 		return nil
 	}
+	p.Aim = p.effectiveAim()
 	rules := &rules{
 		interval: p.Interval, start: p.Start, limit: p.TimeLimit, cluster: p.Cluster, budget: p.Budget, aim: p.Aim,
 		containers: p.Containers, minOps: p.MinOps, separate: p.Separate, outages: p.Outages, pace: p.Pace,

@@ -22,11 +22,15 @@ func (k Kind) checkParams(params []byte) error {
 		return nil // another error says what is wrong
 	}
 	delete(given, "trigger") // every kind can have one
-	names := without(slices.Sorted(maps.Keys(given)), table[k].params)
+	own := table[k].params
+	if k.perLink() {
+		own = append(slices.Clip(own), "links")
+	}
+	names := without(slices.Sorted(maps.Keys(given)), own)
 	if len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s has no params.%s: it has %s", k, strings.Join(names, ", params."), cmp.Or(strings.Join(table[k].params, ", "), "none"))
+	return fmt.Errorf("%s has no params.%s: it has %s", k, strings.Join(names, ", params."), cmp.Or(strings.Join(own, ", "), "none"))
 }
 
 // Validate returns all errors in f that do not depend on the cluster.
@@ -45,17 +49,8 @@ func (f Fault) Validate() error {
 	if err := f.Kind.checkParams(histories.Encode(p)); err != nil {
 		wrong("%w", err)
 	}
-	linked := f.Kind.perLink()
-	aimed := linked && (p.From != "" || p.To != "")
-	switch {
-	case aimed && (p.From == "" || p.To == "" || p.From == p.To):
-		wrong("a link needs params.from and params.to, two different nodes, not %q and %q", p.From, p.To)
-	case aimed && len(f.Targets) > 0:
-		wrong("%s has targets %v, but also a link from %s to %s. Keep only one of the two", f.Kind, f.Targets, p.From, p.To)
-	case linked && !aimed && len(f.Targets) == 0:
-		wrong("%s needs targets, or params.from and params.to", f.Kind)
-	case !aimed && len(f.Targets) == 0 && f.Kind != Partition:
-		wrong("%s needs targets", f.Kind)
+	if err := f.checkExtent(); err != nil {
+		wrong("%w", err)
 	}
 	if len(p.Then) > thenMax || slices.ContainsFunc(p.Then, func(k Kind) bool { return otherCrash[k] == "" }) {
 		wrong("params.then is %v: want at most %d further crashes, each kill or power", p.Then, thenMax)
@@ -108,9 +103,9 @@ func (f Fault) On(nodes []string) error {
 	if t := f.Params.Trigger; t != nil && t.Node != "" {
 		check(t.Node)
 	}
-	if f.Params.From != "" {
-		check(f.Params.From)
-		check(f.Params.To)
+	for _, l := range f.Links() {
+		check(l.From)
+		check(l.To)
 	}
 	for _, n := range slices.Sorted(maps.Keys(f.Params.Drop)) {
 		check(n)

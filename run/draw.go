@@ -29,6 +29,9 @@ import (
 func Draw(t targets.Target, m store.Manifest) store.Manifest {
 	d := drawing{seed: m.Seed, target: t}
 	m.Swarm, m.Flags = true, t.Stored(m.Flags)
+	if !slices.Contains(m.Nemesis, string(nemesis.Partition)) { // a drawn run applies groups of nodes only to partitions
+		m.Aim = cmp.Or(nemesis.ExplicitAim(m.Aim, m.Nemesis), m.Aim)
+	}
 	if m.Bug == "" {
 		m.Workload = d.workload(m)
 		m.Flags = d.cast(m)

@@ -17,7 +17,7 @@ func (o *observer) checkLink(from, to *machine) {
 	}
 	check(from, to, o.active)
 	oneWay := !o.acts[o.way(to.index, from.index)]
-	if o.active && oneWay && (o.fault.Kind == nemesis.Partition || o.fault.Params.From != "") {
+	if o.active && oneWay && (o.fault.Kind == nemesis.Partition || o.fault.Links() != nil) {
 		check(to, from, false)
 	}
 }

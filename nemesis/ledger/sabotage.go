@@ -74,7 +74,7 @@ func oneWay(f nemesis.Fault, nodes []string) (all []nemesis.Fault) {
 				continue
 			}
 			one := f
-			one.Targets = nil
+			one.Targets, one.Params.Links = nil, nil
 			if f.Kind == nemesis.Partition {
 				one.Params.Drop = map[string][]string{to: {from}}
 			} else {

@@ -8,24 +8,23 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/nemesis"
 )
 
 // victims returns the nodes that f names, sorted.
 func victims(f nemesis.Fault) []string {
-	all := appendSome(appendSome(slices.Clone(f.Targets), f.Params.From), f.Params.To)
+	all := slices.Clone(f.Targets)
+	for _, l := range f.Links() {
+		all = appendSome(appendSome(all, l.From), l.To)
+	}
 	for n, peers := range f.Params.Drop {
 		all = append(append(all, n), peers...)
 	}
 	return sorted(all)
 }
 
-// sorted returns the nodes without repetitions, n2 before n10.
-func sorted(nodes []string) []string {
-	return slices.Compact(slices.SortedFunc(slices.Values(nodes), func(a, b string) int {
-		return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
-	}))
-}
+func sorted(nodes []string) []string { return nodename.Sorted(nodes) }
 
 // names returns a list of nodes. Those that stand out have their role at op i.
 func (s *scene) names(nodes []string, i int) string {
@@ -52,8 +51,8 @@ func (s *scene) subject(nodes []string, i int, verb string) string {
 func (s *scene) effect(f nemesis.Fault, i int) string {
 	p := f.Params
 	messages := func(direction string) string {
-		if p.From != "" {
-			return "messages from " + s.names([]string{p.From}, i) + " to " + s.names([]string{p.To}, i)
+		if f.Links() != nil {
+			return "messages " + s.linksOf(f, i)
 		}
 		return "messages " + direction + " " + s.names(f.Targets, i)
 	}
@@ -88,6 +87,26 @@ func (s *scene) effect(f nemesis.Fault, i int) string {
 		return "an administrator requested the operation “" + strings.TrimSuffix(clip(p.F, 30)+" "+strings.Trim(value(p.Value), `"`), " null") + "”"
 	}
 	return s.subject(f.Targets, i, "was under a "+clip(string(f.Kind), 30)+" fault")
+}
+
+// linksOf returns the links to which f is restricted, as "from n1 to n2" or "between n1 and n2".
+func (s *scene) linksOf(f nemesis.Fault, i int) string {
+	links := f.Params.Links
+	if f.Params.From != "" {
+		links = map[string][]string{f.Params.From: {f.Params.To}}
+	}
+	var parts []string
+	for _, b := range nodename.Bundles(links) {
+		switch from, to := s.names(b.From, i), s.names(b.To, i); {
+		case !b.Both:
+			parts = append(parts, "from "+from+" to "+to)
+		case len(b.From)+len(b.To) == 2:
+			parts = append(parts, "between "+from+" and "+to)
+		default:
+			parts = append(parts, "from "+from+" to "+to+" and back")
+		}
+	}
+	return strings.Join(parts, ", and ")
 }
 
 func skew(p nemesis.Params) string {

@@ -50,8 +50,14 @@ func NewPlan(t targets.Target, variables Variables, given store.Manifest, steady
 			return nil, err
 		}
 	}
+	if slices.Contains(given.Nemesis, string(nemesis.Partition)) {
+		p.check = func(m store.Manifest) error { // a run without partitions would apply their groups to other kinds
+			m.Aim = nemesis.ExplicitAim(m.Aim, given.Nemesis)
+			return check(m)
+		}
+	}
 	for _, l := range allLeads {
-		if l, ok := p.adapt(l); ok && check(p.follow(l, 0)) == nil {
+		if l, ok := p.adapt(l); ok && p.check(p.follow(l, 0)) == nil {
 			p.leads = append(p.leads, l)
 		}
 	}
