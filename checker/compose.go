@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -27,6 +28,9 @@ func All(name string, parts ...Checker) Checker {
 		all.conclude()
 		for i := range all.Parts {
 			all.merge(&all.Parts[i])
+		}
+		if all.Verdict == Vacuous { // another part has found too little for a verdict
+			all.Checked = slices.DeleteFunc(all.Checked, func(what string) bool { return what == display.Enough })
 		}
 		return all
 	})

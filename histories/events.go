@@ -169,5 +169,9 @@ func Stalls(h History) (total time.Duration, times int) {
 	return total, times
 }
 
+// Aftermath is the field of Op.Ext that marks the requests with which the load of an application goes on
+// after the main phase.
+const Aftermath = "aftermath"
+
 // ClientSilent is the error of an operation that a client program did not answer in time.
 const ClientSilent = "no answer from the client program"

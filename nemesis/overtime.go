@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // overtime is the stage of a paced schedule with respect to its time limit, see Pace.Overtime.
@@ -21,6 +22,7 @@ const (
 // progress counts what clients have achieved in a paced schedule.
 type progress struct {
 	oks     int      // successful operations
+	open    int      // operations in progress; only with Pace.Dependencies
 	served  []string // nodes at which one succeeded; only with Pace.Serving
 	outages []outage // only with Pace.Serving
 
@@ -35,7 +37,7 @@ func (p progress) unserved(from, now histories.Time) time.Duration {
 	return max(now-max(p.lastOK, from), p.gapTo-max(p.gapFrom, from)).Duration()
 }
 
-// An outage is a verified fault that halted nodes.
+// An outage is a verified fault that halted nodes, or broke their connections.
 type outage struct {
 	fault Fault
 	oks   int // successful operations before it
@@ -62,7 +64,8 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 
 // noteVerified returns s after the fault f was seen in force.
 func (s *schedule) noteVerified(f Fault) *schedule {
-	if s.rules.pace == nil || s.rules.pace.Serving == nil || !f.Kind.haltsProcess() {
+	silences := f.Kind.haltsProcess() || faultkind.Of(f.Kind).Connections
+	if s.rules.pace == nil || s.rules.pace.Serving == nil || !silences {
 		return s
 	}
 	next := *s

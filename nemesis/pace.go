@@ -31,6 +31,9 @@ type Pace struct {
 	// Serving are the nodes that serve clients. If a fault halts all of them, the operations
 	// after it count for its kind. With nil, only operations during a fault count.
 	Serving []string
+	// Dependencies are the nodes of each service behind Serving, by its name. A kind needs no further
+	// operations once one of its faults has taken a whole service away from a request.
+	Dependencies map[string][]string
 }
 
 // hastyEvery is the number of successive faults of a kind of which one does not wait for a
@@ -60,7 +63,11 @@ const warmUpShare = 4
 // may take the rest of the run.
 func (s *schedule) warmUpEnd() histories.Time {
 	r := s.rules
-	if r.pace.Serving == nil || s.progress.oks >= max(1, r.minOps) {
+	wanted := max(1, r.minOps)
+	if r.pace.Dependencies != nil {
+		wanted = max(wanted, baselineOps)
+	}
+	if r.pace.Serving == nil || s.progress.oks >= wanted {
 		return 0
 	}
 	if r.limit == 0 {

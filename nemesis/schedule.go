@@ -85,6 +85,7 @@ type kindState struct {
 	briefAt  uint64         // value of n+1 at the last brief restart; 0: there was none
 	fault    Fault          // the current fault, unless idle
 	verified bool           // the current fault was seen to be in force
+	outage   bool           // the current fault is verified, and takes away a whole service
 	mild     bool           // the current fault is mild, see Plan.MinOps
 	brief    bool           // the current fault is a brief restart
 	tries    int            // attempts to cure the current fault
@@ -485,6 +486,7 @@ func (s *schedule) cluster(ctx gen.Context) clusterState {
 func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	s = s.begin(ctx)
 	if ev.Process.Client() {
+		s = s.noteRequest(ev)
 		if ev.Type == histories.OK {
 			return s.countSuccess().noteSuccess(ev)
 		}
@@ -508,6 +510,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		} else if !l.seen && !hiddenByOthers(ev) {
 			l.unseen++
 		}
+		l.outage = l.verified && s.takesServiceAway(l.fault)
 		l.phase, l.due = inForce, ev.Time.Add(s.faultDuration(ctx, i))
 		l.observed = ev.Time.Add(minDuration(l.fault, s.rules.containers))
 		s = s.planPowerLoss(ctx, l, ev.Time)
@@ -521,7 +524,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	default:
 		return s
 	}
-	return s.with(i, l)
+	return s.with(i, l).creditOutages()
 }
 
 // over returns the state of kind i after its current fault has ended at the time now.

@@ -24,9 +24,7 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 	case m.Rate < store.RateMax:
 		work = gen.Rate(m.Rate, work)
 	}
-	if tr.Workload.Grows && m.ReadShare == nil {
-		work = rationReads(work)
-	}
+	work = tr.rationed(work)
 	if g := tr.sequencePhase(start, work); g != nil {
 		return g
 	}
@@ -45,6 +43,14 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 		}
 	}
 	return gen.Any(gen.Clients(gen.TimeLimit(m.TimeLimit-m.Quiet, work)), faults)
+}
+
+// rationed returns work with fewer reads, if their results grow throughout the run.
+func (tr *Trial) rationed(work gen.Generator) gen.Generator {
+	if tr.Workload.Grows && tr.Manifest.ReadShare == nil {
+		return rationReads(work)
+	}
+	return work
 }
 
 // finalPhases returns the pause for recovery and the final operations, or nil if the workload has
@@ -77,9 +83,13 @@ func (tr *Trial) extendedPatience() time.Duration {
 // phases returns the generator of a whole run that replays no operations of clients, up to the
 // canaries. These may be nil.
 func (tr *Trial) phases(start histories.Time, canaries *canary.Phase) gen.Generator {
-	g := gen.Phases(append([]gen.Generator{tr.mainPhase(start, canaries)}, tr.finalPhases(canaries)...)...)
+	main := tr.withAftermath(start, tr.mainPhase(start, canaries), canaries)
+	g := gen.Phases(append([]gen.Generator{main}, tr.finalPhases(canaries)...)...)
 	if reads := tr.finalReads(); reads != nil {
 		g = &readingBack{readBackPlan: tr.readBackPlan(reads), g: g}
+	}
+	if tr.underLoad() > 0 {
+		return canaries.Hurry(tr.withCatchUp(g))
 	}
 	return tr.withCatchUp(g)
 }

@@ -84,11 +84,14 @@ func (s realSystem) serving() []string { return s.tr.System.Serving() }
 
 // health leaves out the checkers of replies and messages, since the nodes record neither.
 func (s realSystem) health() []checker.Checker {
+	if s.tr.Manifest.Application { // the comparison of its rates says more than a final operation that failed
+		return []checker.Checker{health.Panics(), s.service(), s.tr.recovery()}
+	}
 	return []checker.Checker{health.Panics(), s.tr.recovery(), s.service()}
 }
 
 func (s realSystem) enough(o health.StatsOptions) health.StatsOptions {
-	o.Serving = s.serving()
+	o.Serving, o.Dependencies = s.serving(), s.tr.dependencies()
 	return o
 }
 
@@ -124,8 +127,8 @@ func (tr *Trial) LogPatterns(node string) ([]*regexp.Regexp, error) {
 }
 
 // declare sets tr.System for a target that has one, and adapts the trial to it. The rest of the
-// trial must be valid.
-func (tr *Trial) declare() error {
+// trial must be valid. isNew is false for a stored run.
+func (tr *Trial) declare(isNew bool) error {
 	if tr.Place.InProcess() {
 		return fmt.Errorf("%s is a real system, which runs only in containers: leave out --world %s", tr.Target.Name, tr.Place.Name)
 	}
@@ -138,6 +141,7 @@ func (tr *Trial) declare() error {
 		return err
 	}
 	tr.faults.JumpsOnly = true
+	tr.recognizeApplication(isNew)
 	if err := realsystem.CheckClocks(tr.Script); err != nil {
 		return err
 	}

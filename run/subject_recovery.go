@@ -31,6 +31,7 @@ func (s realSystem) canaries() *canary.Phase {
 
 func (s realSystem) canaryOptions() canary.Options {
 	o := canary.Options{Patience: s.tr.finalPatience(), Answers: slices.Clone(s.tr.Target.Answers), Undeclared: s.tr.ownWorkload()}
+	o.UnderLoad, o.MinOps = s.tr.underLoad(), s.tr.minOps()
 	for _, r := range s.tr.Workload.Requests {
 		for _, refusal := range r.Refusals {
 			o.Answers = append(o.Answers, string(refusal))

@@ -54,6 +54,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		return nil, err
 	}
 	tr := &Trial{Manifest: m, Target: t.With(t.FlagsOf(m.Bug, m.Flags)), Script: script, Place: place}
+	isNew := m.Version == 0
 	var errs []error
 	wrong := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	m = tr.complete()
@@ -137,7 +138,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		return tr, err
 	}
 	if err = tr.chooseVariants(); err == nil && m.System {
-		err = tr.declare()
+		err = tr.declare(isNew)
 	}
 	if err != nil {
 		return tr, err
@@ -243,7 +244,7 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start
 	// Twice the limits of the phases, and time for slow cures.
-	p.Deadline = 2*limit.Add(2*m.Recovery+40*m.Timeout) + histories.Time(2*time.Minute+6*tr.SlowestRestart())
+	p.Deadline = 2*limit.Add(2*m.Recovery+40*m.Timeout) + histories.Time(2*time.Minute+6*tr.SlowestRestart()+3*tr.underLoad())
 	p.grace = 3*tr.finalPatience() + 2*time.Minute // the rest of a round, a pause, and the first read of the next
 	return p
 }

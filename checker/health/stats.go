@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/corruption"
@@ -33,6 +34,9 @@ type StatsOptions struct {
 	// Serving are the nodes that serve clients. No operation can succeed during a fault that halts
 	// them all, so the operations after it count. Nodes that refused all operations do not matter.
 	Serving []string `json:"serving,omitempty"`
+	// Dependencies are the nodes of each service behind Serving, by its name. If a fault takes away a whole
+	// service, it must meet a request, and MinOps operations must succeed after the last such fault.
+	Dependencies map[string][]string `json:"dependencies,omitempty"`
 }
 
 // Stats returns a checker that counts operations and faults. The verdict is Vacuous if
@@ -73,16 +77,17 @@ func declareStats() checker.Declaration {
 		Doc:     "enough operations succeeded, and every kind of fault took effect",
 		Kinds:   kinds.Names("stats"),
 		Timely:  kinds.Names("stats"),
-		Looks:   "enough operations and faults for a verdict",
+		Looks:   display.Enough,
 		Records: true,
 		New:     checker.Bind(Stats),
 		Options: map[string]string{
-			"faults":     "kinds of fault that must have taken effect",
-			"triggers":   "events on which some fault must have fallen: leader, or log:REGEXP",
-			"min-ops":    "how many operations must succeed, in all and during each kind of fault",
-			"exempt":     "names of operations that need not succeed",
-			"require-ok": "true if an operation that never succeeded makes the history invalid, not vacuous",
-			"serving":    "nodes that serve clients; for a fault that halts them all, operations after it count",
+			"faults":       "kinds of fault that must have taken effect",
+			"triggers":     "events on which some fault must have fallen: leader, or log:REGEXP",
+			"min-ops":      "how many operations must succeed, in all and during each kind of fault",
+			"exempt":       "names of operations that need not succeed",
+			"require-ok":   "true if an operation that never succeeded makes the history invalid, not vacuous",
+			"serving":      "nodes that serve clients; for a fault that halts them all, operations after it count",
+			"dependencies": "nodes of each service behind the serving ones; for a fault that takes a whole service away, operations after it count",
 		},
 		Example: `--option min-ops=10 --option faults='["kill"]'`,
 	}
@@ -247,7 +252,12 @@ func (s *stats) faults(h histories.History) {
 			during += s.between(max(begin, until), end)
 			until = max(until, end)
 		}
-		injected := len(byKind[kind])
+		injected, outages := len(byKind[kind]), s.outages(h, byKind[kind])
+		cameBack := outages.requests > 0 && outages.successes >= max(1, s.o.MinOps)
+		if cameBack {
+			s.Looked(outages.describe(kind))
+			during = max(during, outages.successes)
+		}
 		if uncured > 0 {
 			s.Emptyf("fault-not-cured:"+kind, "could not verify that %d of %d %s faults ended", uncured, injected, kind)
 		}
@@ -258,6 +268,8 @@ func (s *stats) faults(h histories.History) {
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
 		case verified == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force%s", injected, kind, quoteRefusal(h, byKind[kind]))
+		case during < s.o.MinOps && outages.requests > 0:
+			s.Emptyf("few-operations:"+kind, "%s: want %d or more successes", outages.describe(kind), s.o.MinOps)
 		case during < s.o.MinOps:
 			s.With(fact.Succeeded.Is(during)).
 				Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults: want %d or more", during, kind, s.o.MinOps)

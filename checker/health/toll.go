@@ -106,12 +106,12 @@ func (s *stats) wroteBefore(h histories.History, index int) bool {
 	return slices.ContainsFunc(s.oks, func(i int) bool { return i < index && !slices.Contains(fetching, h.F(i)) })
 }
 
-// blackout reports whether the fault v halts all nodes in s.o.Serving that have served an
-// operation before the final phase. In a system without failover, that is the primary.
+// blackout reports whether the fault v halts all nodes in s.o.Serving that have served an operation before
+// the final phase, or breaks their connections. In a system without failover, that is the primary.
 func (s *stats) blackout(v histories.Interval) bool {
 	var f struct{ Targets []string }
 	traits := faultkind.Of(v.Kind)
-	silentUntilCure := traits.Silences() && !traits.Damages
+	silentUntilCure := traits.Silences() && !traits.Damages || traits.Connections
 	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure || json.Unmarshal(v.Value, &f) != nil {
 		return false
 	}

@@ -55,6 +55,10 @@ type Manifest struct {
 	// revisions did not.
 	ReadsBack bool `json:"reads-back,omitempty"`
 
+	// Application is true if the system has services behind the nodes that take clients. An outage of such a
+	// service is then conclusive, and the load goes on after the last cure. Runs of earlier revisions lack it.
+	Application bool `json:"application,omitempty"`
+
 	// TimeLimitMax is the duration up to which the main phase goes on while too few operations
 	// have succeeded under some kinds of faults, in ns. 0: it ends at TimeLimit.
 	TimeLimitMax time.Duration `json:"time-limit-max,omitempty"`
@@ -135,7 +139,7 @@ type Conditions struct {
 // a second. h is the history of the run.
 func (m Manifest) Extension(h histories.History) time.Duration {
 	for i := h.Len() - 1; i >= 0 && m.TimeLimitMax > 0 && !m.Schedule; i-- {
-		if h.Process(i).Client() && h.Type(i) == histories.Invoke && !h.Final(i) {
+		if h.Process(i).Client() && h.Type(i) == histories.Invoke && !h.Final(i) && h.Ext(i, histories.Aftermath) == nil {
 			return max(0, h.Time(i).Duration()+m.Quiet-m.TimeLimit).Truncate(100 * time.Millisecond)
 		}
 	}

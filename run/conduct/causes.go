@@ -116,7 +116,8 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 func (c *Conductor) announceExtension(m store.Manifest) func(histories.Op) {
 	due := m.TimeLimitMax > 0 && !m.Schedule && m.Sequence == ""
 	return func(op histories.Op) {
-		if due && op.Process.Client() && op.Type == histories.Invoke && !op.Final && op.Time.Duration() > m.TimeLimit-m.Quiet+time.Second {
+		inMainPhase := op.Process.Client() && op.Type == histories.Invoke && !op.Final && op.Ext[histories.Aftermath] == nil
+		if due && inMainPhase && op.Time.Duration() > m.TimeLimit-m.Quiet+time.Second {
 			due = false
 			c.say(fmt.Sprintf("too few operations have succeeded so far: the run goes on with %s, until %v at the latest. --time-limit sets a fixed end", overtimeFaults(m.Aim), m.TimeLimitMax))
 		}

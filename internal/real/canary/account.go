@@ -3,6 +3,7 @@ package canary
 import (
 	"slices"
 	"strings"
+	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -74,6 +75,10 @@ type account struct {
 	finalsByID map[[2]string]*finalOp // by name and key
 	wroteAgain bool                   // a final operation or a canary has written
 
+	finalsServed  histories.Time // time of the latest successful final operation, or else of the first attempt
+	finalsFailFor time.Duration  // time from then to the latest failure
+	aftermath     *aftermath     // nil: the system is no application, or its faults have not ended
+
 	recoveryEnd histories.Time // see RecoveryEnd
 
 	baseline *baseline      // nil before the first canary
@@ -94,6 +99,9 @@ func (a *account) add(op histories.Op) {
 	switch {
 	case op.Process.Client() && op.Type == histories.Invoke:
 		a.open[op.Process] = op
+		if a.aftermath != nil && !op.Final {
+			a.aftermath.waiting = append(a.aftermath.waiting, op.Index)
+		}
 	case op.Process.Client():
 		invoked := a.open[op.Process]
 		delete(a.open, op.Process)
@@ -104,23 +112,29 @@ func (a *account) add(op histories.Op) {
 		if invoked.Final {
 			a.addFinal(c, strings.Trim(string(invoked.Key), `"`))
 		} else {
-			a.addMain(c)
+			a.addMain(invoked.Index, c)
 		}
 	case Is(op):
 		a.addCanary(op)
 	case op.Process == histories.World && op.F == ReadRecord:
 		a.recoveryEnd = untilOf(op)
 	case op.Process.Nemesis() && op.F == histories.Inject && op.Type == histories.Invoke:
-		a.faulty = true
+		a.faulty, a.aftermath = true, nil
 		if a.beforeFault < 0 {
 			a.beforeFault = len(a.early)
 		}
 	case op.Process == histories.World && op.F == histories.HealRecord:
 		a.faulty = false
+		if a.UnderLoad > 0 && a.beforeFault >= 0 && len(a.finals) == 0 {
+			a.aftermath = a.newAftermath(op.Time)
+		}
 	}
 }
 
-func (a *account) addMain(c call) {
+func (a *account) addMain(invocation int, c call) {
+	if a.aftermath != nil {
+		a.aftermath.complete(invocation, c)
+	}
 	a.calls++
 	if len(a.early) < earlyMax {
 		a.early = append(a.early, c)
@@ -138,6 +152,10 @@ func (a *account) addFinal(c call, key string) {
 		f = &finalOp{key: key, first: c}
 		a.finalsByID[id], a.finals = f, append(a.finals, f)
 	}
+	if a.finalsServed == 0 || c.outcome == histories.OK {
+		a.finalsServed = c.ended
+	}
+	a.finalsFailFor = (c.ended - a.finalsServed).Duration()
 	f.last = c
 	f.attempts++
 	if c.outcome == histories.OK {

@@ -44,6 +44,7 @@ var (
 
 // A baseline describes how the system served before the first fault.
 type baseline struct {
+	calls     []call
 	answers   []string
 	learned   map[string]sense // by the result of shape
 	failures  map[scope]ratio
@@ -81,7 +82,8 @@ func newBaseline(o Options, early []call, beforeFault int, successes map[scope]i
 	if o.Undeclared {
 		b.learnAnswers(calm)
 	}
-	for i, c := range early[:min(n, len(early))] {
+	b.calls = early[:min(n, len(early))]
+	for i, c := range b.calls {
 		c.sense = b.senseOf(c)
 		for _, s := range c.scopes() {
 			if s.node == "" || i < len(calm) { // the failures of a fault's victim are not its usual ones

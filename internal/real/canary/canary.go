@@ -7,6 +7,9 @@
 //
 // A [Phase] sends canaries until the system serves as well as before the first fault, or until its
 // time is up. [Checker] applies the same rules to the recorded history.
+//
+// An application must also recover while its load goes on, before the final operations. [Phase.Prolong]
+// sends these requests, which are called the aftermath.
 package canary
 
 import (
@@ -39,6 +42,11 @@ type Options struct {
 	Answers []string
 	// Undeclared means that the workload has further such errors, which only its author knows.
 	Undeclared bool
+	// UnderLoad is the time after the last cure within which an application must serve its load. It is 0 for
+	// any other system.
+	UnderLoad time.Duration
+	// MinOps is the least number of successes that shows such a recovery.
+	MinOps int
 }
 
 // recordOf returns the record of a canary or a recovery read, given its invocation and its completion.

@@ -22,8 +22,9 @@ const (
 // for all of o.Patience,
 //
 //   - no node serves a final operation, and the nodes answer not-leader;
-//   - no node serves a class of canaries, such as the writes; or
-//   - the share of failed canaries stays far above that before the first fault.
+//   - no node serves a class of canaries, such as the writes;
+//   - the share of failed canaries stays far above that before the first fault; or
+//   - an application's share of failures under load stays above that, for all of o.UnderLoad.
 //
 // It blames nobody in a history that ends sooner, or in which a node has damaged data.
 func Checker(o Options) checker.Checker {
@@ -38,6 +39,7 @@ func Checker(o Options) checker.Checker {
 			j.Skipped(property + ": there is no final phase after the last cure")
 		case anyDamaged(h):
 			j.Skipped(property + ": a node has a damaged file")
+		case j.judgeAftermath():
 		case j.reportLeaderless():
 		case len(j.canaries()) == 0:
 			j.Skipped(property + ": no request followed the final operations")
@@ -154,16 +156,22 @@ func (j judge) reportDegraded() (found bool) {
 
 // comparison returns a sentence about the failures of s and of the baseline. The later half of s must have one.
 func (j judge) comparison(s *series) string {
+	failures := failuresIn(s.laterHalf())
+	return j.baseline.compare(s.scope, s.laterHalf(), failures[len(failures)-1])
+}
+
+// compare returns a sentence about the failures among calls, which belong to s. It quotes the error of example.
+func (b *baseline) compare(s scope, calls []call, example call) string {
 	requests, when := strings.TrimSpace(s.class.String()+" requests"), "at the start of the run"
 	if s.node != "" {
 		requests += " at " + s.node
 	}
-	if j.baseline.preceding {
+	if b.preceding {
 		when = "before the first fault"
 	}
-	failures, before := failuresIn(s.laterHalf()), j.baseline.of(s.scope)
+	before := b.of(s)
 	return fmt.Sprintf("%d of the last %d %s failed (%.200s), against %d of %d %s",
-		len(failures), len(s.laterHalf()), requests, failures[len(failures)-1].err, before.failed, before.all, when)
+		ratioOf(calls).failed, len(calls), requests, example.err, before.failed, before.all, when)
 }
 
 func failuresIn(calls []call) []call {

@@ -122,6 +122,9 @@ func (p *Phase) Begin(ctx gen.Context) gen.Generator {
 	gap := time.Duration(float64(time.Second) / p.rate)
 	limit := p.account.Patience * 5 / 4 // see account.expired
 	limit += max(0, p.account.recoveryEnd-ctx.Time).Duration()
+	if _, collapsed := p.account.collapse(); collapsed { // the canaries only show whether the pause has helped
+		limit = afterCollapse
+	}
 	return gen.TimeLimit(limit, &sending{p, gen.Delay(gap, p.work)})
 }
 

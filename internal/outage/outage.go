@@ -1,0 +1,139 @@
+// Package outage decides whether a fault takes a whole service away from an application. No request may
+// succeed during such a fault, so the requests during it and the successes after it count instead.
+// The schedule and the checker stats both ask this package, and so agree on what a run still lacks.
+package outage
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/torture-harness/torture/internal/faultkind"
+)
+
+// EntryName stands for the nodes that take clients, in the result of Application.TakenAway.
+const EntryName = "the entry"
+
+// An Application is a system with services behind the nodes that take clients. Without such services,
+// no fault takes anything away.
+type Application struct {
+	Entry        []string            // nodes that take clients
+	Dependencies map[string][]string // nodes of each other service, by its name
+}
+
+// Dependencies returns the nodes of each service that has no node in entry, or nil if there is no such
+// service. roles has the role of each of nodes. Roles that differ only in their digits are one service,
+// since compose files declare the members of a cluster as db1, db2 and db3.
+func Dependencies(nodes, roles, entry []string) map[string][]string {
+	var services map[string][]string
+	for i, role := range roles {
+		var members []string
+		name := role
+		for j, other := range roles {
+			if stem(other) != stem(role) {
+				continue
+			}
+			members = append(members, nodes[j])
+			if other != role {
+				name = stem(role) + "*"
+			}
+		}
+		takesClients := slices.ContainsFunc(members, func(n string) bool { return slices.Contains(entry, n) })
+		if takesClients || members[0] != nodes[i] {
+			continue
+		}
+		if services == nil {
+			services = map[string][]string{}
+		}
+		services[name] = members
+	}
+	return services
+}
+
+// stem returns a role without its digits, and without separators at its end.
+func stem(role string) string {
+	return strings.TrimRight(strings.Join(strings.FieldsFunc(role, unicode.IsDigit), ""), "-_.")
+}
+
+// A Fault has the parts of an injected fault that say what it strikes.
+type Fault struct {
+	Kind    string
+	Targets []string
+	Params  struct {
+		Drop     map[string][]string // by receiver: the senders that it does not hear
+		Links    map[string][]string // by sender: the receivers
+		From, To string
+	}
+}
+
+// Decode returns the fault that an injection has as its value. A malformed one strikes nothing.
+func Decode(value json.RawMessage) (f Fault) {
+	if json.Unmarshal(value, &f) != nil {
+		return Fault{}
+	}
+	return f
+}
+
+// onLink reports whether f names the link between two nodes, in either direction. TCP needs both.
+func (f Fault) onLink(a, b string) bool {
+	names := func(from, to string) bool {
+		p := f.Params
+		return slices.Contains(p.Drop[to], from) || slices.Contains(p.Links[from], to) || p.From == from && p.To == to
+	}
+	return names(a, b) || names(b, a)
+}
+
+// TakenAway returns the names of the services that f takes away, in order. A fault does so if it
+//
+//   - halts all nodes of the service, or degrades all their links;
+//   - cuts or degrades all links between the service and another one;
+//   - cuts the entry off from clients; or
+//   - breaks connections of the service, since a single dead connection can block every client.
+//
+// Of two services that are cut off from each other, the result has those behind the entry.
+func (a Application) TakenAway(f Fault) (names []string) {
+	if len(a.Dependencies) == 0 {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.Dependencies)) {
+		if nodes := a.Dependencies[name]; f.strikes(nodes) || a.severs(f, nodes) {
+			names = append(names, name)
+		}
+	}
+	if f.strikes(a.Entry) || faultkind.Of(f.Kind).Clients && f.targetsAll(a.Entry) {
+		names = append(names, EntryName)
+	}
+	return names
+}
+
+// strikes reports whether the victims of f leave the service with these nodes unable to answer.
+func (f Fault) strikes(service []string) bool {
+	traits := faultkind.Of(f.Kind)
+	if traits.Connections {
+		return slices.ContainsFunc(service, func(n string) bool { return slices.Contains(f.Targets, n) })
+	}
+	return (traits.Silences() && !traits.Damages || traits.Degrades) && f.targetsAll(service)
+}
+
+func (f Fault) targetsAll(nodes []string) bool {
+	return !slices.ContainsFunc(nodes, func(n string) bool { return !slices.Contains(f.Targets, n) })
+}
+
+// severs reports whether the links that f names separate the service with these nodes from another one.
+func (a Application) severs(f Fault, service []string) bool {
+	traits := faultkind.Of(f.Kind)
+	separates := func(other []string) bool {
+		struck := 0
+		for _, n := range service {
+			for _, peer := range other {
+				if n != peer && f.onLink(n, peer) {
+					struck++
+				}
+			}
+		}
+		return traits.Connections && struck > 0 || (traits.Cuts || traits.Degrades) && struck == len(service)*len(other)
+	}
+	return separates(a.Entry) || slices.ContainsFunc(slices.Collect(maps.Values(a.Dependencies)), separates)
+}

@@ -1,0 +1,57 @@
+package nemesis
+
+import (
+	"slices"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	services "github.com/torture-harness/torture/internal/outage"
+)
+
+// baselineOps is the number of successes for which the first fault of an application waits. The service
+// after the last cure is compared with them, and fewer would not show that a tenth of the requests fail.
+const baselineOps = 150
+
+// takesServiceAway reports whether f takes a whole service away from the application under test.
+func (s *schedule) takesServiceAway(f Fault) bool {
+	pace := s.rules.pace
+	if pace == nil || pace.Dependencies == nil {
+		return false
+	}
+	app := services.Application{Entry: pace.Serving, Dependencies: pace.Dependencies}
+	return app.TakenAway(services.Decode(histories.Encode(f))) != nil
+}
+
+// noteRequest returns s after the invocation or completion ev of a client's operation.
+func (s *schedule) noteRequest(ev gen.Op) *schedule {
+	if s.rules.pace == nil || s.rules.pace.Dependencies == nil {
+		return s
+	}
+	next := *s
+	if ev.Type == histories.Invoke {
+		next.progress.open++
+	} else {
+		next.progress.open--
+	}
+	return next.creditOutages()
+}
+
+// creditOutages returns s in which no kind lacks operations whose fault takes a service away from a request
+// in progress. The checker also demands successes after the cure. More faults would not help with
+// these, and the load of an application goes on until it has them.
+func (s *schedule) creditOutages() *schedule {
+	for i, l := range s.states {
+		meetsRequest := l.outage && l.phase == inForce && l.tries == 0 && s.progress.open > 0
+		if meetsRequest && s.succeeded[i] < s.rules.minOps {
+			next := *s
+			next.succeeded = slices.Clone(s.succeeded)
+			next.succeeded[i] = s.rules.minOps
+			s = &next
+		}
+	}
+	return s
+}
+
+// Expired reports whether the time limit and the overtime have passed, so that only cures remain. Package
+// run calls it after Op, to continue the load of an application without a gap.
+func (a *accompanied) Expired(now histories.Time) bool { return a.work == nil && a.faults.expired(now) }

@@ -1,0 +1,64 @@
+package run
+
+import (
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/system"
+)
+
+// dependencies returns the nodes of each service behind those that take clients. It returns nil for a
+// cluster, and for a stored run that was not performed as an application.
+func (tr *Trial) dependencies() map[string][]string {
+	if !tr.Manifest.Application || tr.System == nil {
+		return nil
+	}
+	return dependenciesOf(*tr.System)
+}
+
+func dependenciesOf(s system.System) map[string][]string {
+	var nodes, roles []string
+	for _, n := range s.Nodes {
+		nodes, roles = append(nodes, n.Name), append(roles, n.Role)
+	}
+	return outage.Dependencies(nodes, roles, s.Serving())
+}
+
+// recognizeApplication sets Manifest.Application of a new run, and adapts the faults of any application.
+func (tr *Trial) recognizeApplication(isNew bool) {
+	if isNew {
+		tr.Manifest.Application = dependenciesOf(*tr.System) != nil && !tr.Place.External
+	}
+	tr.faults.Pace.Dependencies = tr.dependencies()
+}
+
+// underLoad returns the time within which an application must serve its load after the last cure, or 0 for
+// any other system. It equals the time that final operations leave a system.
+func (tr *Trial) underLoad() time.Duration {
+	if tr.dependencies() == nil {
+		return 0
+	}
+	return tr.Manifest.Recovery + tr.finalPatience()
+}
+
+// withAftermath returns the main phase. For an application, the load goes on until it has recovered.
+func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canaries *canary.Phase) gen.Generator {
+	if tr.underLoad() == 0 {
+		return main
+	}
+	m := tr.Manifest
+	l := canary.Load{Rate: m.Rate, Shape: tr.rationed}
+	if len(m.Load) > 0 { // the baseline may have had no more
+		l.Rate = min(m.Rate, m.Load[0].Rate)
+	}
+	l.Begins = func(main gen.Generator, now histories.Time) bool {
+		if paced, ok := main.(interface{ Expired(histories.Time) bool }); ok {
+			return paced.Expired(now)
+		}
+		return m.Sequence == "" && now >= start.Add(m.TimeLimit) // a sequence may outlast the time limit
+	}
+	return canaries.Prolong(main, l)
+}
