@@ -71,6 +71,9 @@ type Node struct {
 
 	// Port is the TCP port for clients. 0 stands for the only port that the image exposes.
 	Port uint16 `json:"port,omitempty"`
+	// Portless means that the node listens at no port, whatever its image exposes. It must be Internal.
+	// It counts as alive while its process runs.
+	Portless bool `json:"portless,omitempty"`
 	// Ports are further TCP ports that clients can reach.
 	Ports []uint16 `json:"ports,omitempty"`
 	// ReadOnly means that only operations which change nothing are addressed to the node.

@@ -120,6 +120,9 @@ func (n Node) mistakes() (all []string) {
 	if n.Image == (Image{}) && n.Address == "" {
 		wrong("it has no image: name one, or give a recipe")
 	}
+	if n.Portless && (!n.Internal || n.Port != 0) {
+		wrong("it is declared without a port, so it must be internal and have none")
+	}
 	if n.Grace < 0 || n.Boot < 0 {
 		wrong("its grace or boot time is negative")
 	}

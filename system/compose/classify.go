@@ -21,6 +21,9 @@ func (r *reader) classify(services []*service) {
 		if s.kind, s.why = s.statedKind(); s.why != "x-torture.treat" && waitsUntil(services, s, types.ServiceConditionCompletedSuccessfully) {
 			s.kind, s.why = treat.Job, "another service waits for its end"
 		}
+		if portless := treat.MeansNoPort(r.settings.Port.Named("", s.handles()...)); portless && s.kind != treat.Job && s.why != "x-torture.treat" {
+			s.kind, s.why = treat.Internal, "it has no port"
+		}
 		if kind := r.settings.Treat.Named("", s.handles()...); kind != "" {
 			s.kind, s.why = treat.Kind(kind), "--treat"
 		}
@@ -32,18 +35,34 @@ func (r *reader) classify(services []*service) {
 	if r.excess != nil {
 		return
 	}
+	r.guessFormerKinds(services)
+	for _, s := range filter(services, (*service).isNamedAfterProduct) {
+		s.product = nil
+	}
+	r.guessCluster(services)
+	r.spareAddOns(services)
+	r.assignParts(services)
+	r.application = r.isApplication(services) && r.arrangeApplication(services)
+	if !r.application {
+		r.followPorts(filter(services, func(s *service) bool { return s.kind.IsNode() }), (*service).mayShareRole)
+	}
+}
+
+// guessCluster sets the kinds that the services have if they are a cluster, and returns its members.
+func (r *reader) guessCluster(services []*service) (members []*service) {
 	for _, s := range services {
 		kind, why := r.guess(s, services)
+		s.seemsHelper = kind != ""
 		if !s.stated {
 			s.kind, s.why = cmp.Or(kind, treat.Node), why
-		} else if kind != "" && s.kind.IsNode() && s.why != "--treat" && s.why != "x-torture.treat" {
+		} else if kind != "" && s.kind.IsNode() && s.why != "--treat" && s.why != "x-torture.treat" && s.why != "it has no port" {
 			r.note(s.at(), "x-torture makes %s a node, although %s. If it is no member of the cluster, pass --treat %[1]s=%[3]s", s.Name, why, kind)
 		}
 	}
 	keepClients(services)
-	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
+	members = filter(services, func(s *service) bool { return s.kind.IsNode() })
 	findTiers(members)
-	r.followPorts(members)
+	return members
 }
 
 // guess returns the kind of s and the reason, if s seems to be no node. Otherwise the kind is "".
@@ -97,11 +116,15 @@ func findTiers(members []*service) {
 }
 
 // followPorts lets --port choose the tiers that take clients. If some tiers have such a port, a guessed
-// node that has only other ports becomes internal.
-func (r *reader) followPorts(members []*service) {
+// node that has only other ports becomes internal. sameTier says which members have their ports in common.
+func (r *reader) followPorts(members []*service, sameTier func(a, b *service) bool) {
 	asked := r.askedPorts()
+	if asked == nil {
+		return
+	}
+	having := filter(members, func(s *service) bool { return len(common(s.possiblePorts(), asked)) > 0 })
 	offers := func(s *service) bool {
-		return slices.ContainsFunc(filter(members, s.sameTier), func(peer *service) bool { return len(common(peer.possiblePorts(), asked)) > 0 })
+		return slices.ContainsFunc(having, func(peer *service) bool { return sameTier(s, peer) })
 	}
 	offering := filter(members, offers)
 	promote := !slices.ContainsFunc(offering, func(s *service) bool { return s.kind.Serves() })

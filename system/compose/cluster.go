@@ -50,7 +50,9 @@ func (r *reader) system(services []*service) (all system.System) {
 		return all
 	}
 	all.Name, all.Networks = r.project.Name, r.networks(running)
+	r.guessFormerPorts(slices.Concat(members, filter(services, func(s *service) bool { return !s.kind.IsNode() })))
 	r.choosePorts(members)
+	r.correctPorts(members, running)
 	shareBoot(members)
 	for _, s := range running {
 		if s.kind.IsNode() && s.role != s.Name && len(s.nodes) > 0 && s.nodes[0] != s.Name {
@@ -83,7 +85,17 @@ func (r *reader) system(services []*service) (all system.System) {
 func (r *reader) member(s *service, n system.Node) system.Node {
 	s.kind.Set(&n)
 	r.settings.Amend(&n, s.handles()...)
-	n.Port, n.Ports = s.port.apply(n.Port)
+	switch stated := r.settings.Port.Named(n.Name, s.handles()...); {
+	case n.Portless, s.port.none && stated == "":
+		n.Portless = true
+	case stated == treat.ImagePort:
+		n.Port, n.Ports = choice{all: s.port.all}.apply(0)
+	default:
+		n.Port, n.Ports = s.port.apply(n.Port)
+	}
+	if n.Portless && !n.Internal {
+		r.wrong(s.at(), "service %s has no port, so it cannot take clients. Pass --treat %[1]s=internal, or --port %[1]s=PORT", s.Name)
+	}
 	return n
 }
 

@@ -4,6 +4,7 @@
 //
 // In this package, a member is a service that becomes nodes, and a helper is a job or a bystander. A
 // product is a well-known system, such as Kafka. A tier is a group of members that run the same program.
+// The services are either a cluster, or an application with an entry that takes all clients.
 package compose
 
 import (
@@ -134,6 +135,9 @@ type reader struct {
 	files   map[string]*entry // all files, by path
 	scopes  map[string]*scope // by path
 	project *types.Project    // nil: the files cannot be loaded
+
+	application bool   // see isApplication
+	entryDoubt  string // a line for the summary, if another service could be the application's entry
 
 	overrides      map[string]string        // see Project.With
 	drawn          map[string]drawnVariable // by name

@@ -11,12 +11,15 @@ func (r *reader) doubts(services []*service) (lines []string) {
 	serving := filter(services, func(s *service) bool { return s.kind.Serves() })
 	var tiers []*service
 	for _, s := range serving {
-		if !slices.ContainsFunc(tiers, s.sameTier) {
+		if !slices.ContainsFunc(tiers, s.mayShareRole) {
 			tiers = append(tiers, s)
 		}
 	}
 	if len(tiers) > 1 && slices.ContainsFunc(tiers, func(s *service) bool { return !s.stated }) {
-		lines = append(lines, fmt.Sprintf("These services seem to run different programs, but all take clients: %s. Check that each is a member.", joinNames(tiers, "", ", ")))
+		lines = append(lines, fmt.Sprintf("These services seem to run different programs, but all take clients: %s. Check that each is a member.%s", joinNames(tiers, "", ", "), r.entryAdvice(services)))
+	}
+	if r.application && r.entryDoubt != "" {
+		lines = append(lines, r.entryDoubt)
 	}
 	guessed := filter(serving, func(s *service) bool { return !s.stated })
 	if steps := filter(guessed, func(s *service) bool { return s.runsAfterMembers(services) }); len(steps) > 0 {
@@ -31,6 +34,18 @@ func (r *reader) doubts(services []*service) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// entryAdvice returns a sentence with the flag that would give all clients to one service, or "" if none would.
+func (r *reader) entryAdvice(services []*service) string {
+	if slices.ContainsFunc(services, (*service).isStatedEntry) {
+		return ""
+	}
+	entry, _ := r.silent().bestEntry(filter(withPart(services, partServer, partWorker), func(s *service) bool { return s.kind.Serves() }), services)
+	if entry == nil {
+		return ""
+	}
+	return fmt.Sprintf(" If clients use only one, name it, as in --treat %s=node", entry.Name)
 }
 
 // seemsReplica reports whether the name or the command of s is that of a follower which refuses writes.

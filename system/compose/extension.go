@@ -33,6 +33,9 @@ func (s *service) statedKind() (treat.Kind, string) {
 	if clients, err := strconv.ParseBool(fmt.Sprint(keys["clients"])); err == nil && !clients {
 		return treat.Internal, "clients: false"
 	}
+	if s.statesNoPort() {
+		return treat.Internal, "it has no port"
+	}
 	for _, key := range []string{"clients", "port", "alive", "ready", "leader", "replica", "data", "members", "admin"} {
 		if keys[key] != nil {
 			return treat.Node, ""
@@ -50,7 +53,9 @@ func (r *reader) extend(s *service, n *system.Node) {
 	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin") {
 		switch key {
 		case "port":
-			n.Port = v.port()
+			if !s.statesNoPort() {
+				n.Port = v.port()
+			}
 		case "alive":
 			n.Alive = *v.probe()
 		case "ready":

@@ -44,8 +44,8 @@ services:
 		t.Run(name, func(t *testing.T) {
 			enter(t, archive, encode)
 			expect(t, `"command":["ü\nö\n"],"env":["A=ä"],"user":"é"`)
-			enter(t, "services:\n  a:\n    image: i\n    pid: host\n", encode)
-			expect(t, "compose.yaml:4: pid is not supported")
+			enter(t, "services:\n  a:\n    image: i\n    gpus: all\n", encode)
+			expect(t, "compose.yaml:4: gpus is not supported")
 		})
 	}
 	enter(t, "services:\n\ta: {image: i}\n", nil)

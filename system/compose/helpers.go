@@ -92,10 +92,14 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	default:
 		return "", ""
 	}
-	if s.script.stays || listedIn("always unless-stopped any", s.restartPolicy()) {
+	if s.neverEnds() {
 		return treat.Bystander, why + ", but it never ends"
 	}
 	return treat.Job, why
+}
+
+func (s *service) neverEnds() bool {
+	return s.script.stays || listedIn("always unless-stopped any", s.restartPolicy())
 }
 
 // mayBeMember reports whether s is stated to be a node, or has no stated kind and a name that suggests no helper.

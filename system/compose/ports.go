@@ -16,12 +16,19 @@ import (
 // portsMax is the number of ports of a node that clients can reach besides the main one.
 const portsMax = 32
 
+// Reasons for a choice.
+const (
+	borrowed  = "the other members have it"
+	byPurpose = "the others seem to have other purposes"
+)
+
 // A choice is the port for the clients of a service.
 type choice struct {
 	port uint16 // 0: unknown
 	why  string
 	// guess means that the file does not declare the port. If the image exposes only one, that one prevails.
 	guess bool
+	none  bool     // the service has no port, whatever its image exposes
 	usual uint16   // the product's usual port, if the file declares only another one
 	all   []uint16 // all ports that the file declares for the service
 }
@@ -216,7 +223,7 @@ func agreeOnProtocol(serving []*service) {
 		}
 		chosen = common(s.product.ports, chosen)
 		if port := append(common(chosen, sharedPorts(tier)), chosen...)[0]; port != s.port.port {
-			s.port.port, s.port.why = port, "the other members have it"
+			s.port.port, s.port.why = port, borrowed
 		}
 	}
 }
@@ -239,7 +246,7 @@ func (s *service) borrowPort(members []*service) {
 		}
 	}
 	if ports = distinct(ports); len(ports) == 1 && s.port.port == 0 {
-		s.port = choice{port: ports[0], why: "the other members have it", guess: true}
+		s.port = choice{port: ports[0], why: borrowed, guess: true}
 	}
 }
 
@@ -307,7 +314,7 @@ func (s *service) portByPurpose(candidates []uint16) choice {
 	})
 	for _, ports := range [][]uint16{common(rest, numbers(clientPort, text)), rest} {
 		if len(ports) == 1 {
-			return choice{port: ports[0], why: "the others seem to have other purposes"}
+			return choice{port: ports[0], why: byPurpose}
 		}
 	}
 	return choice{}
@@ -336,7 +343,7 @@ func sharedPorts(services []*service) (shared []uint16) {
 func (r *reader) checkPorts(nodes []system.Node, members []*service) {
 	open := filter(members, func(s *service) bool {
 		return len(s.port.all) > 1 && s.get(extension, "port") == nil &&
-			slices.ContainsFunc(nodes, func(n system.Node) bool { return n.Role == s.role && !n.Internal && n.Port == 0 })
+			slices.ContainsFunc(nodes, func(n system.Node) bool { return n.Role == s.role && !n.Internal && !n.Portless && n.Port == 0 })
 	})
 	if len(open) == 0 {
 		return

@@ -14,6 +14,7 @@ import (
 // A script is a rough reading of a service's command, without a full parser of the shell. It serves only for guesses.
 type script struct {
 	programs []string // base names of the programs that it starts, except for those in glue
+	last     []string // the words of the last command that starts one of them
 	mounted  string   // the commands of its mounted file, on one line
 	stays    bool     // it idles or loops for good
 }
@@ -66,6 +67,7 @@ func (r *reader) readScript(of *service) (s script) {
 	for _, command := range commands {
 		if name := program(command); name != "" && !listedIn(glue, name) {
 			s.programs = append(s.programs, name)
+			s.last = command[slices.IndexFunc(command, func(word string) bool { return !listedIn(prefixes, word) }):]
 		}
 	}
 	s.programs = distinct(s.programs)

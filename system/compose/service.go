@@ -31,6 +31,11 @@ type service struct {
 	env     []string        // NAME=value
 	words   map[string]bool // of its command and the values of env
 
+	seemsHelper bool // without its stated kind, it would be no member of a cluster
+	part        part
+	calls       map[string]uint16 // see reader.addresses
+	former      *service          // the same service with the guesses of earlier releases
+
 	// Results of system.
 	nodes []string    // the names of its replicas
 	node  system.Node // what its replicas have in common
@@ -92,7 +97,9 @@ func (r *reader) container(s *service, all []*service) system.Node {
 		Env: s.env, WorkingDir: s.WorkingDir, User: s.User, Init: s.Init != nil && *s.Init, StopSignal: s.StopSignal,
 	}
 	if s.StopGracePeriod != nil {
-		if n.Grace = histories.Duration(*s.StopGracePeriod); n.Grace <= 0 {
+		if n.Grace = histories.Duration(*s.StopGracePeriod); n.Grace == 0 {
+			r.noteOnce("no grace", s.at("stop_grace_period"), "a stop_grace_period of 0s is ignored, since the fault stop would then be a kill")
+		} else if n.Grace < 0 {
 			r.wrong(s.at("stop_grace_period"), "stop_grace_period is %v: want a positive duration, such as 1s", s.StopGracePeriod)
 		}
 	}
@@ -133,6 +140,8 @@ func (r *reader) image(s *service, n *system.Node) {
 			n.Image.Build = r.build(s, n.Image.Ref)
 		}
 	case s.Image != "" || s.get(extension, "recipe") != nil:
+	case s.get("image") != nil && !s.get("image").invalid && r.unset(s.get("image")) != nil:
+		r.wrong(s.at("image"), "service %s has no image, since %s is not set. Export it, or add it to .env", s.Name, strings.Join(r.unset(s.get("image")), " or "))
 	case !slices.ContainsFunc([]string{"image", "build", "extends"}, func(key string) bool { return s.at(key).invalid }):
 		r.wrong(s.at("image"), "service %s has no image. Set image, build or x-torture.recipe", s.Name)
 	}

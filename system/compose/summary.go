@@ -52,9 +52,9 @@ func (r *reader) summary(all system.System, services []*service) string {
 	for line := range strings.Lines(table.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	lines = slices.Concat(lines, adminLines(all), r.doubts(services))
+	lines = slices.Concat(lines, adminLines(all), r.doubts(services), r.corrections(services))
 	return strings.Join(append(lines,
-		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT, --data [SERVICE=]DIR"), "\n")
+		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT|none, --data [SERVICE=]DIR"), "\n")
 }
 
 // cells returns the service, kind, port, data directories and reasons of n, a container of s.
@@ -65,13 +65,19 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	kind, why := s.kind, s.why
 	if named := treat.Kind(r.settings.Treat.Named(n.Name, s.handles()...)); named.IsNode() {
 		kind, why = named, "--treat"
+	} else if n.Portless {
+		kind = treat.Internal
 	}
 	port, whyPort := fmt.Sprint(n.Port), s.port.why
-	switch {
-	case r.settings.Port.Named(n.Name, s.handles()...) != "":
+	flagged := r.settings.Port.Named(n.Name, s.handles()...) != ""
+	if flagged {
 		whyPort = "--port"
+	}
+	switch {
+	case n.Portless:
+		port = "none"
 	case n.Port != 0:
-	case s.port.guess:
+	case s.port.guess && !flagged:
 		port = fmt.Sprint(s.port.port)
 	case len(n.Ports) > 0:
 		port = joinPorts(n.Ports, " or ")

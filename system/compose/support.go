@@ -35,7 +35,7 @@ var serviceKeys = keys{
 		mem_limit mem_reservation memswap_limit mem_swappiness oom_score_adj oom_kill_disable pids_limit
 		cpus cpu_shares cpu_quota cpu_period cpuset extra_hosts dns dns_search dns_opt
 		labels label_file annotations logging attach develop
-		~tty ~stdin_open ~pull_policy ~pull_refresh_after ~external_links ~mac_address ~userns_mode ~uts ~cgroup_parent
+		~pid ~tty ~stdin_open ~pull_policy ~pull_refresh_after ~external_links ~mac_address ~userns_mode ~uts ~cgroup_parent
 		~blkio_config ~storage_opt ~cpu_count ~cpu_percent ~cpu_rt_period ~cpu_rt_runtime ~isolation ~use_api_socket`,
 	"deploy":                        "replicas labels resources restart_policy mode ~placement ~update_config ~rollback_config ~endpoint_mode",
 	"deploy.resources":              "limits reservations",
@@ -53,7 +53,6 @@ var serviceKeys = keys{
 // remedies says what to do about unsupported keys, by the key's own name.
 var remedies = map[string]string{
 	"external":   "Give the content by file or environment",
-	"pid":        "Remove it: faults need a process namespace for each container",
 	"post_start": "Move the command to a service that torture treats as a job",
 	"pre_start":  "Move the command to a service that torture treats as a job",
 	"x-torture":  "Move it directly below a service",
@@ -75,6 +74,9 @@ func (r *reader) supported(e *entry, path string, table keys) bool {
 		return true
 	case e.key == "external" && slices.Contains(strings.Fields(allowed), "~external"):
 		r.noteOnce(path, e, "external is ignored: a run creates its own %s", strings.TrimSuffix(path, ".*"))
+		return true
+	case e.key == "pid" && slices.Contains(strings.Fields(allowed), "~pid"):
+		r.noteOnce("pid", e, "pid is ignored: each container sees only its own processes, since faults need that")
 		return true
 	case slices.Contains(strings.Fields(allowed), "~"+e.key):
 		r.noteOnce(join(e.key), e, "%s is ignored", join(e.key))

@@ -224,7 +224,7 @@ var table = slices.Concat(
 	}, {
 		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
 		traits: ownOnly | starts,
-		Usage:  "port for clients, in the container (default: inferred from the compose file or the image)",
+		Usage:  "port for clients, in the container, or NAME=none (default: from the compose file or the image)",
 	}, {
 		Name: "alive", Value: "[NAME=]PATH", field: func(s *Spec) any { return &s.System.Nodes.Alive },
 		traits: ownOnly | starts,

@@ -136,7 +136,9 @@ func adopt(n *system.Node, i image.InspectResponse) {
 			n.Data = append(n.Data, dir)
 		}
 	}
-	adoptPorts(n, exposed)
+	if !n.Portless {
+		adoptPorts(n, exposed)
+	}
 }
 
 // adoptHealthcheck makes an image's health check the probe Ready of n. shell is that of the image.
@@ -186,6 +188,8 @@ func requirePorts(s system.System) error {
 		needsPort = needsPort || n.Replica != nil && lacksPort(&n.Replica.Probe)
 		switch {
 		case n.Port != 0 || !needsPort:
+		case n.Portless:
+			lines = append(lines, title(s, n)+" is declared without a port, but one of its probes needs one")
 		case len(n.Ports) == 0:
 			lines = append(lines, title(s, n)+" has no TCP port, and its image exposes none")
 		default:

@@ -42,6 +42,15 @@ func (k Kind) Serves() bool { return k == Node || k == ReadOnly }
 // Set makes n a node of kind k.
 func (k Kind) Set(n *system.Node) { n.Internal, n.ReadOnly = k == Internal, k == ReadOnly }
 
+// Values of --port NAME=VALUE other than numbers.
+const (
+	NoPort    = "none"  // the node listens at no port
+	ImagePort = "image" // the node has the port that its image exposes
+)
+
+// MeansNoPort reports whether a value of --port says that a node has none.
+func MeansNoPort(value string) bool { return value == NoPort || value == "0" }
+
 // Flags has the values of the flags. One of Treat or Port can be a list with commas.
 type Flags struct{ Treat, Port, Data, Alive, FatalLog []string }
 
@@ -116,8 +125,8 @@ func (f Flags) Parse() (Settings, error) {
 	s := Settings{
 		Treat: parse("treat", elements(f.Treat), "NAME=KIND, where KIND is "+Kinds,
 			func(r Rule) bool { return r.Name != "" && Kind(r.Value).Valid() }),
-		Port: parse("port", elements(f.Port), "PORT or NAME=PORT, with a number from 1 to 65535",
-			func(r Rule) bool { return Number(r.Value) != 0 }),
+		Port: parse("port", elements(f.Port), "PORT or NAME=PORT, with a number from 1 to 65535, or NAME=none",
+			func(r Rule) bool { return Number(r.Value) != 0 || r.Name != "" && (MeansNoPort(r.Value) || r.Value == ImagePort) }),
 		Data: parse("data", f.Data, "DIR or NAME=DIR, with an absolute path below /",
 			func(r Rule) bool { return path.IsAbs(r.Value) && path.Clean(r.Value) != "/" }),
 		Alive: parse("alive", f.Alive, "PATH or NAME=PATH, with a path that begins with a slash",
@@ -157,8 +166,9 @@ func (s Settings) Amend(n *system.Node, service ...string) {
 	if kind := Kind(s.Treat.Named(n.Name, service...)); kind.IsNode() {
 		kind.Set(n)
 	}
-	if port := Number(s.Port.Named(n.Name, service...)); port != 0 {
-		n.Port = port
+	if port := s.Port.Named(n.Name, service...); port != "" {
+		n.Port, n.Portless = Number(port), MeansNoPort(port)
+		n.Internal = n.Internal || n.Portless && s.Treat.Named(n.Name, service...) == ""
 	}
 	for _, dir := range s.Data.All(n.Name, service...) {
 		if dir = path.Clean(dir); !slices.Contains(n.Data, dir) {

@@ -1,0 +1,96 @@
+package compose
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/real/treat"
+)
+
+// addOns lists the endings of the images and programs that developers run beside an application. Unlike
+// bystanders, they count only if the file has a service of its own, since a file may test Loki itself.
+var addOns = []struct{ what, images, names string }{
+	{"a mail catcher", "mailpit mailhog mailcatcher maildev mailslurper mailcrab smtp4dev smtp-dev inbucket greenmail papercut smtp postfix exim", "mail mailserver"},
+	{"a monitor", `loki tempo mimir alloy pyroscope otel-lgtm jaegertracing-all-in-one jaeger-all-in-one jaeger-agent jaeger-collector jaeger-query zipkin-slim
+		seq graylog vector victoria-metrics vmagent apm-server statsd graphite netdata datadog-agent uptime-kuma glitchtip`, "monitor monitoring metrics tracing otel collector turbine"},
+	{"a user interface", `flower bull-board bullboard arena asynqmon rq-dashboard sidekiq-web pghero pgadmin dbgate redis-insight mongo-gui dynamodb-admin
+		swagger swagger-editor redoc storybook metabase jupyter notebook studio`, "docs admin-server boot-admin"},
+	{"a tool", `autoheal watchtower certbot acme-companion ngrok cloudflared ofelia stripe-cli admin-tools backup backup-local backups
+		locust grafana-k load-test loadtest loadgen loadgenerator load-generator cypress playwright`,
+		"test tests e2e lint cli shell tools composer npm yarn artisan assets webpack tailwind css js watcher"},
+}
+
+// addOnImage returns the sort of add-on that the image or the command of s suggests, or "".
+func (s *service) addOnImage() string {
+	repository, _, _ := strings.Cut(s.Image, "@")
+	if i := strings.LastIndex(repository, ":"); i > strings.LastIndex(repository, "/") {
+		repository = repository[:i]
+	}
+	if slices.Contains(s.script.last, "flower") { // a subcommand of Celery and of Airflow
+		return "a user interface"
+	}
+	for _, a := range addOns {
+		if s.Build == nil && s.server() == nil && endsIn(a.images, repository) {
+			return a.what
+		}
+	}
+	return ""
+}
+
+// addOnName returns the sort of add-on that the name of s suggests, or "".
+func (s *service) addOnName() string {
+	name := strings.TrimSuffix(s.Name, "server")
+	if what := bystanderIn(name); what != "" && what != balancer {
+		return what
+	}
+	for _, a := range addOns {
+		if endsIn(a.images, name) || endsIn(a.names, s.Name) && (a.what != "a tool" || s.published() == nil) {
+			return a.what
+		}
+	}
+	return ""
+}
+
+// spareAddOns makes bystanders of the single containers that run a well-known add-on.
+func (r *reader) spareAddOns(services []*service) {
+	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
+	isOwn := func(s *service) bool { return s.addOnImage() == "" && !s.isStore() }
+	if !slices.ContainsFunc(members, isOwn) {
+		return
+	}
+	for _, s := range members {
+		if what := s.addOnImage(); what != "" && !s.stated && containers(filter(members, s.sameTask)) == 1 {
+			r.makeBystander(s, "it runs "+what)
+		}
+	}
+}
+
+// makeBystander makes s a bystander, or turns it off if it needs the engine's machine.
+func (r *reader) makeBystander(s *service, why string) {
+	s.kind, s.why, s.part = treat.Bystander, why, partNone
+	if need := r.needsMachine(s); need != "" {
+		s.kind, s.why = treat.Off, why+", and it needs "+need
+	}
+}
+
+var (
+	stepWord = regexp.MustCompile(`^(seeds?|seeder|fixtures|migrator|dbmate|goose|alembic|flyway|liquibase|bootstrap|prestart|collectstatic|install|installer|create(db|buckets?|topics?))$`)
+	// stepCommand matches the last command of a service that prepares a database or files.
+	stepCommand = regexp.MustCompile(`(?:^|[\s/:])(?:migrate|migrations?|seed|collectstatic|loaddata|createsuperuser)(?:$|[\s:]|\.(?:sh|py|js|ts)\b)|\balembic .*upgrade|\bdb[: ](?:upgrade|init|push|prepare|setup|create)\b|\bgoose .*\bup\b`)
+)
+
+// setUpStep returns the reason why s seems to prepare an application and then end, or "".
+func (s *service) setUpStep() string {
+	isStepWord := func(word string) bool { return setupWord.MatchString(word) || stepWord.MatchString(word) }
+	switch {
+	case s.declaredPorts() != nil || s.GetScale() > 1 || s.server() != nil || endsIn(workerWords+" "+serverWords, s.Name) && !endsIn("job task", s.Name):
+	case slices.ContainsFunc(tokens(s.Name), isStepWord) && (s.product == nil || s.script.programs != nil && !strings.HasPrefix(s.script.programs[0], "-")):
+		return "its name suggests a set-up step"
+	case s.Build == nil && listedIn("migrate dbmate goose atlas sqitch", s.imageName()):
+		return "its image is a tool"
+	case s.product == nil && stepCommand.MatchString(strings.Join(s.script.last, " ")):
+		return "its command is a set-up step"
+	}
+	return ""
+}

@@ -1,0 +1,154 @@
+package compose
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/internal/real/treat"
+)
+
+// isApplication reports whether the services are an application: code of its own with an entry for clients,
+// and stores or workers behind it. In doubt, they are a cluster, all of whose members take clients.
+func (r *reader) isApplication(services []*service) bool {
+	stores, own := withPart(services, partStore), withPart(services, partServer, partWorker, partSupport, partFrontend)
+	switch {
+	case len(own) == 0 || slices.ContainsFunc(stores, (*service).isStatedEntry):
+		return false
+	case slices.ContainsFunc(own, (*service).isChosenEntry):
+		return true
+	case r.portChoosesStore(services):
+		return false
+	case len(stores) == 0:
+		return hasWorkersOrGateway(own)
+	}
+	inUse := slices.ContainsFunc(own, func(s *service) bool { return s.usesAny(stores) })
+	reachable := slices.ContainsFunc(slices.Concat(own, withPart(services, partProxy)), func(s *service) bool { return s.published() != nil })
+	isDemo := formOneCluster(stores) && containers(stores) > containers(own)
+	return (inUse || reachable) && !isDemo
+}
+
+func (s *service) isStatedEntry() bool { return s.stated && s.kind.Serves() }
+
+// isChosenEntry reports whether the user has asked for s to take clients, although it would have got them
+// anyway. That request can only mean that other services take none.
+func (s *service) isChosenEntry() bool {
+	return s.kind == treat.Node && (s.why == "--treat" || s.why == "x-torture.treat") && !s.seemsHelper
+}
+
+// portChoosesStore reports whether --port names a port of a store, which no other service has.
+func (r *reader) portChoosesStore(services []*service) bool {
+	offering := filter(services, func(s *service) bool { return s.part != partNone && len(common(s.possiblePorts(), r.askedPorts())) > 0 })
+	return len(offering) > 0 && len(withPart(offering, partStore)) == len(offering)
+}
+
+// hasWorkersOrGateway reports whether services without a store are an application, and not a cluster of an unknown system.
+func hasWorkersOrGateway(own []*service) bool {
+	const smallestCluster = 3
+	servers := withPart(own, partServer)
+	for _, s := range servers {
+		if size := containers(filter(own, s.sameTask)); size >= smallestCluster && 2*size > containers(own) {
+			return false
+		}
+	}
+	return len(servers) > 0 && slices.ContainsFunc(own, func(s *service) bool {
+		isOther := func(other *service) bool { return !other.sameTier(s) }
+		return s.part == partWorker && s.declaredPorts() == nil || s.part == partFrontend || s.isGateway(own) && slices.ContainsFunc(servers, isOther)
+	})
+}
+
+// formOneCluster reports whether the stores are several members of one system, and the tiers that support them.
+// Two databases of the same product that do not know each other are no cluster.
+func formOneCluster(stores []*service) bool {
+	members := filter(stores, func(s *service) bool { return s.kind.Serves() })
+	if len(members) == 0 || slices.ContainsFunc(members, func(s *service) bool { return !s.sameTier(members[0]) }) {
+		return false
+	}
+	const memberWords = "node master primary leader replica standby slave secondary follower shard"
+	hasPeer := func(s *service) bool {
+		knows := func(other *service) bool {
+			return other != s && s.sameTier(other) && (s.sameStem(other) || s.uses(other) || hasWord(memberWords, s.Name) || s.sharesSupport(other, stores))
+		}
+		return s.GetScale() > 1 || slices.ContainsFunc(stores, knows)
+	}
+	return slices.ContainsFunc(stores, hasPeer) || containers(members) > 2 && !slices.ContainsFunc(members, func(s *service) bool { return endsIn(storeNames, s.Name) })
+}
+
+// sharesSupport reports whether s and other use the same store, as two brokers use one ZooKeeper.
+func (s *service) sharesSupport(other *service, stores []*service) bool {
+	return slices.ContainsFunc(stores, func(store *service) bool { return s.uses(store) && other.uses(store) })
+}
+
+// arrangeApplication gives the clients to the entry of an application, and makes the services behind it
+// internal. It reports false, and changes nothing, if no service could be the entry.
+func (r *reader) arrangeApplication(services []*service) bool {
+	serving := filter(services, func(s *service) bool { return s.kind.Serves() })
+	sameRole := roleTest(services)
+	if len(serving) > 0 && !slices.ContainsFunc(serving, func(s *service) bool { return s.part != partServer || !sameRole(s, serving[0]) }) {
+		return true // the user has stated the other kinds
+	}
+	isHelper := func(s *service) bool {
+		hasTwin := slices.ContainsFunc(serving, func(other *service) bool { return other.isStatedEntry() && sameRole(s, other) })
+		return !s.stated && s.kind.IsNode() && !hasTwin && (s.setUpStep() != "" || s.product == nil && s.addOnName() != "")
+	}
+	helpers := filter(services, isHelper)
+	rest := filter(services, func(s *service) bool { return s.part != partNone && !slices.Contains(helpers, s) })
+	entries, why := r.chooseEntry(rest)
+	if len(entries) == 0 {
+		return false
+	}
+	for _, s := range helpers {
+		r.makeHelper(s)
+	}
+	for _, s := range filter(rest, func(s *service) bool { return !s.stated }) {
+		if slices.ContainsFunc(entries, func(entry *service) bool { return sameRole(s, entry) }) {
+			s.kind, s.why = treat.Node, why
+		} else {
+			r.placeBehind(s, entries[0], rest)
+		}
+	}
+	return true
+}
+
+// roleTest returns the test for replicas of one role. Without a store, the services may be a cluster whose
+// members have different commands, so the test is lenient.
+func roleTest(services []*service) func(a, b *service) bool {
+	if len(withPart(services, partStore)) > 0 {
+		return (*service).sameRole
+	}
+	return func(a, b *service) bool { return a.mayShareRole(b) && a.part == b.part }
+}
+
+// makeHelper makes a job of a set-up step, and a bystander of an add-on.
+func (r *reader) makeHelper(s *service) {
+	switch why := s.setUpStep(); {
+	case why == "":
+		r.makeBystander(s, "its name suggests "+s.addOnName())
+	case s.neverEnds():
+		r.makeBystander(s, why+", but it never ends")
+	default:
+		s.kind, s.why, s.part = treat.Job, why, partNone
+	}
+}
+
+// placeBehind sets the kind of s, a part of the application that takes no clients.
+func (r *reader) placeBehind(s, entry *service, all []*service) {
+	switch s.part {
+	case partFrontend:
+		if !s.usedByAny(withPart(all, partServer, partWorker)) {
+			r.makeBystander(s, "a frontend")
+			return
+		}
+	case partProxy:
+		// A proxy in front of the entry is not on the path of any request.
+		if !s.usedByAny(append(withPart(all, partServer, partWorker), entry)) {
+			s.kind = treat.Bystander
+			return
+		}
+	}
+	what := map[part]string{partWorker: "a worker ", partProxy: "a proxy ", partStore: "a store "}[s.part]
+	if s.product != nil {
+		what = s.product.name + " "
+	}
+	if s.kind != treat.Internal {
+		s.kind, s.why = treat.Internal, what+"behind "+entry.Name
+	}
+}
