@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/reduce"
@@ -30,8 +31,8 @@ func newShrinkCommand(a *app) *cobra.Command {
 of anomaly. The result is a new run, DIR-shrunk. torture replay plays its schedule.jsonl.
 
 From a run in containers it removes only faults, and each try is a replay in real time. Shrink first
-measures how often the replay fails, and in the end how often the result does. Like replay, it starts
-the images and executes the commands in the run's system.json.` + exitStatus + seeAlso("run-files"),
+measures how often the replay fails, and in the end how often the result does. If no replay fails, it
+exits with 2. Like replay, it starts the images and executes the commands in the run's system.json.` + exitStatus + seeAlso("run-files"),
 		Example: cmp.Or(
 			examples(a.sample(), "hunt TARGET --bug BUG --no-shrink --store found  # a failing run to try"),
 			examples(a.sample(), "hunt TARGET --no-shrink --store found  # search for a failing run"),
@@ -103,10 +104,8 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
 	small, err := failing.Shrink(ctx, limit)
-	if small == nil && errors.As(err, new(conduct.Unfit)) {
-		return err
-	} else if small == nil {
-		return commandError(err)
+	if small == nil {
+		return a.unshrunk(err)
 	}
 	small.Outcome = withProgram(small.Outcome, a.torture())
 	if a.json {
@@ -116,6 +115,16 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 	said := a.printOutcome(small.Outcome, false)
 	fmt.Fprintln(a.stdout, small.Shrinking)
 	return errors.Join(failed(err), said)
+}
+
+// unshrunk returns the error of a shrink in containers that has no result. An anomaly that did not
+// repeat leaves open which faults matter, so the verdict is unknown.
+func (a *app) unshrunk(err error) error {
+	if !errors.As(err, new(reduce.Unrepeated)) {
+		return commandError(err)
+	}
+	printError(a.stderr, "torture: ", err)
+	return errorOf(checker.Unknown)
 }
 
 func exists(path string) bool {

@@ -123,7 +123,7 @@ func (r Result) String() string {
 	if r.SecondTries > 0 {
 		text += ". A second try followed " + plural.Count(r.SecondTries, "failed start")
 	}
-	if !r.Minimal {
+	if !r.Minimal && len(r.Schedule.Faults()) > 1 {
 		text += ". Fewer faults may suffice: shrink the result again"
 	}
 	return text

@@ -148,3 +148,12 @@ func TestShrinkRepeatsOnlyAFailedStart(t *testing.T) {
 		}
 	}
 }
+
+func TestUnfinishedSearchAdvisesOnlyIfFaultsAreLeft(t *testing.T) {
+	for faults, want := range map[int]bool{1: false, 2: true} {
+		res := Result{Schedule: twelve().only(func(i int, _ nemesis.Fault) bool { return i < faults }, 0)}
+		if got := strings.Contains(res.String(), "Fewer faults"); got != want {
+			t.Errorf("%d faults: %v", faults, res)
+		}
+	}
+}

@@ -29,6 +29,11 @@ type Shrunk struct {
 	Shrinking Result `json:"shrinking"`
 }
 
+// Unrepeated is the error of a run whose anomaly no replay has shown again. Neither the user nor torture is at fault.
+type Unrepeated string
+
+func (u Unrepeated) Error() string { return string(u) }
+
 // A Run is a failed run in containers, and plays schedules with its settings. In each replay, clients
 // run the workload anew.
 type Run struct {
@@ -69,7 +74,7 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string) 
 // Shrink shrinks r, for the time limit at most. It stores a failed replay of the result beside r, with
 // the suffix -shrunk. It removes the other replays, except those in which torture failed.
 //
-// If the error is a conduct.Unfit, the run cannot be shrunk. There may be a result beside another error.
+// If the error is an Unrepeated, no replay has shown the anomaly. There may be a result beside another error.
 func (r *Run) Shrink(ctx context.Context, limit time.Duration) (_ *Shrunk, err error) {
 	c, dir := r.conductor, r.dir
 	if r.scratch, err = os.MkdirTemp(filepath.Dir(dir), ".shrink-*"); err != nil {
@@ -86,9 +91,9 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (_ *Shrunk, err e
 	case err != ErrNotRepeated:
 		return nil, err
 	case limited.Err() != nil:
-		return nil, conduct.Unfit(fmt.Sprintf("%s: the time was up after %s, and none had shown the anomaly. Raise --limit", dir, plural.Count(res.Replays, "replay")))
+		return nil, Unrepeated(fmt.Sprintf("%s: the time was up after %s, and none had shown the anomaly. Raise --limit", dir, plural.Count(res.Replays, "replay")))
 	default:
-		return nil, conduct.Unfit(fmt.Sprintf("%s failed again in %v, which is too rare to shrink it. A hunt with its kinds of faults may find a better run", dir, res.Before))
+		return nil, Unrepeated(fmt.Sprintf("%s failed again in %v, which is too rare to shrink it. A hunt with its kinds of faults may find a better run", dir, res.Before))
 	}
 	o, unkept := keep(context.WithoutCancel(ctx), c, res.Failure.Run, dir+"-shrunk")
 	if o == nil {
