@@ -37,7 +37,7 @@ It starts the images and executes the commands in the run's system.json. After a
 run with --at, it writes to the addresses in that file. Read it before you replay
 a run of somebody else.
 
-A schedule is the schedule.jsonl of a run. Its first line names the target and
+A shrunk run has a schedule, schedule.jsonl. Its first line names the target and
 its settings. Each other line is an operation or a fault.` + exitStatus + seeAlso("run-files"),
 		Example: examples(a.sample(), recordExample, "replay demo/*", "replay demo/* --world docker --times 10"),
 		Args:    oneArgument("DIR or SCHEDULE"),

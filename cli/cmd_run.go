@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -107,7 +108,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 		if err := s.CheckSchedule(); err != nil {
 			return err
 		}
-		if script, err = readFaults(a.limits, s.Schedule, t.With(t.FlagsOf(m.Bug, m.Flags)).Size(), &m); err != nil {
+		if script, err = readFaults(a.limits, s.Schedule, t.With(t.FlagsOf(m.Bug, m.Flags)), &m); err != nil {
 			return err
 		}
 	}
@@ -125,6 +126,9 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 		size = run.Largest(t, drawn)
 	}
 	a.console().noteBudget(tr.Manifest.Budget, size)
+	if m.Budget == "" && strings.Contains(tr.Manifest.Budget, "=") {
+		a.warn("note: faults spare a majority of each quorum, as with --budget %q. --budget minority lifts that", tr.Manifest.Budget)
+	}
 	if note != "" {
 		fmt.Fprintln(a.stderr, note)
 	}
@@ -153,18 +157,18 @@ func (a *app) givenSettings(ctx context.Context, t targets.Target, s spec.Spec, 
 	return m, note, err
 }
 
-// readFaults reads the schedule at path, and notes its kinds of faults in m. size is the
-// number of nodes if m does not set it.
-func readFaults(limits store.Limits, path string, size int, m *store.Manifest) ([]histories.Op, error) {
-	s, err := limits.ReadSchedule(path)
+// readFaults reads the schedule at path, and notes its kinds of faults in m. The result has
+// nodes of t in place of their roles.
+func readFaults(limits store.Limits, path string, t targets.Target, m *store.Manifest) ([]histories.Op, error) {
+	s, lines, err := limits.ReadScheduleLines(path)
 	if err != nil {
 		return nil, err
 	}
-	var nodes []string
-	for i := range cmp.Or(m.Nodes, size) {
-		nodes = append(nodes, fmt.Sprintf("n%d", i+1))
+	cluster := t.Cluster(cmp.Or(m.Nodes, t.Size()))
+	if s.Ops, err = nemesis.ResolveSchedule(s.Ops, path, lines, cluster); err != nil {
+		return nil, err
 	}
-	if err := nemesis.CheckScript(s.Ops, nodes); err != nil {
+	if err := nemesis.CheckScript(s.Ops, cluster.Nodes); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	m.Schedule, m.Nemesis = true, nil

@@ -58,7 +58,8 @@ of membership and maintenance.
 		help.Row{"majority, all", "just over half of the nodes; every node"},
 		help.Row{"primaries", "the nodes last known to lead"},
 		help.Row{"ROLE", "some nodes with that role; the roles of a compose file are its services, and leader"},
-		help.Row{"!primaries", "all other nodes; also !ROLE"},
+		help.Row{"app,etcd*", "some nodes of a list of roles, patterns and nodes"},
+		help.Row{"!primaries", "all other nodes; also !ROLE, and before a list"},
 		help.Row{"n1,n3", "these nodes"},
 	)+`
 
@@ -69,8 +70,11 @@ A partition separates the victims from the rest. It can have a shape instead:
 		help.Row{"majorities-ring", "every node hears a majority, and few hear the same one"},
 		help.Row{"bridge", "two halves, and one node that hears both"},
 		help.Row{"one-way", "a minority does not hear the rest, or the rest does not hear the minority"},
-		help.Row{"n1,n2|n3,n4,n5", "these groups"},
+		help.Row{"n1,n2|n3,n4,n5", "these groups; also of roles and patterns, as in app|db"},
 	)+`
+
+Other faults of links, such as delay, act between such groups too. Beside partition, they take groups
+that name only nodes after their own name: delay=n1|n2.
 
 A kind and = limit an aim to that kind, and semicolons separate several aims:
   --nemesis kill,partition --aim "kill=primaries; partition=halves"
@@ -84,11 +88,11 @@ A kind and = limit an aim to that kind, and semicolons separate several aims:
 	)+`
 
 --budget limits the nodes that are out of service at once: none, minority (the default), all or a
-number. Brief restarts do not count. A hunt picks the budget, up to a minority. A role can have a
-limit of its own:
-  --budget "2; ROLE=none"
+number. Brief restarts do not count. A hunt picks the budget, up to a minority. A role, a pattern or
+a list can have a limit of its own. By default, each quorum of a compose file keeps its majority.
+  --budget "2; ROLE=none; etcd*=1"
 
---schedule FILE replaces the random faults by those of a file, such as a run's schedule.jsonl:
+--schedule FILE replaces the random faults by those of a file. A role there stands for all its nodes:
   {"time":"2s","process":"nemesis/kill","f":"inject",
    "value":{"id":"k","kind":"kill","targets":["n1"]}}
   {"time":"5s","process":"nemesis/kill","f":"cure",
@@ -281,7 +285,7 @@ func exitStatusTopic() *cobra.Command {
     0  valid: every guarantee held
     1  invalid: a guarantee was broken
     2  unknown: a checker could not decide, an exploration has states left, the command was
-       interrupted, or something outside disturbed the cluster
+       interrupted, something outside disturbed the cluster, or shrink could not repeat the failure
     3  vacuous: too little happened for a verdict to mean anything
   254  wrong usage, or unreadable input
   255  torture itself failed or crashed, a client program is broken, or a real system did not start

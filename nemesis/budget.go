@@ -9,25 +9,28 @@ import (
 )
 
 // Budget limits how many nodes may be out of service at once. It can have a limit for
-// all nodes, and one for each role. The zero Budget allows a minority of all nodes, so
+// all nodes, and others for some nodes. The zero Budget allows a minority of all nodes, so
 // that a majority can still answer.
 type Budget struct {
 	text   string
-	limits []limit // at most one for all nodes, and one for each role
+	limits []limit // at most one for the same nodes
 }
 
-// limit is the number of nodes that may be out of service at once, of all nodes or of
-// those with a role.
+// limit is the number of nodes that may be out of service at once, of all nodes or of some.
 type limit struct {
-	role   string // a declared role; "": all nodes
+	role   string // a declared role, or the text that has selected nodes; "": all nodes
 	amount string // "none", "minority", "all" or a number of nodes
+	// nodes are set for a list, a pattern or a quorum. Such nodes need each other, so one of them
+	// must also see the limit hold.
+	nodes []string
 }
 
 var budgetWords = []string{"none", "minority", "all"}
 
 // ParseBudget parses "none", "minority", "all" or a number of nodes. Further limits
 // follow after semicolons and hold for the nodes that c declares to have a role: "2;
-// coordinator=none". If there is no limit for all nodes, it is "minority".
+// coordinator=none". A limit for a pattern or a list holds for all of its nodes together:
+// "etcd*=1; db,n2=none". If there is no limit for all nodes, it is "minority".
 func ParseBudget(s string, c Cluster) (Budget, error) {
 	b := Budget{text: s}
 	if strings.TrimSpace(s) == "" {
@@ -35,26 +38,63 @@ func ParseBudget(s string, c Cluster) (Budget, error) {
 	}
 	var errs []error
 	for _, part := range strings.Split(s, ";") {
-		role, amount, ok := strings.Cut(part, "=")
-		if !ok {
-			role, amount = "", part
-		}
-		l := limit{strings.TrimSpace(role), strings.TrimSpace(amount)}
-		n, err := strconv.Atoi(l.amount)
+		l, err := parseLimit(part, c)
 		switch {
-		case ok && !slices.Contains(c.Roles, l.role):
-			errs = append(errs, fmt.Errorf("budget %q: no node has the role %q: want one of %s", s, l.role, strings.Join(c.declaredRoles(), ", ")))
-		case !slices.Contains(budgetWords, l.amount) && (err != nil || n < 0):
-			errs = append(errs, fmt.Errorf("budget %q: want none, minority, all or a number of nodes, not %q", s, l.amount))
-		case slices.ContainsFunc(b.limits, func(o limit) bool { return o.role == l.role }):
+		case err != nil:
+			errs = append(errs, fmt.Errorf("budget %q: %w", s, err))
+		case slices.ContainsFunc(b.limits, func(o limit) bool { return slices.Equal(o.covered(c), l.covered(c)) }):
 			errs = append(errs, fmt.Errorf("budget %q has two limits for the same nodes. Keep one of them", s))
+		default:
+			b.limits = append(b.limits, l)
 		}
-		b.limits = append(b.limits, l)
 	}
 	if len(errs) > 0 {
 		return Budget{}, errors.Join(errs...)
 	}
 	return b, nil
+}
+
+func parseLimit(s string, c Cluster) (l limit, err error) {
+	l.amount = strings.TrimSpace(s)
+	if names, amount, ok := strings.Cut(s, "="); ok {
+		l.role, l.amount = c.roleNamed(strings.TrimSpace(names)), strings.TrimSpace(amount)
+		var nodes []string
+		for name := range strings.SplitSeq(names, ",") {
+			name = strings.TrimSpace(name)
+			selected, how := c.lookUp(name)
+			if how == unknownName {
+				return l, fmt.Errorf("no node has the role %q: want one of %s, a node, a pattern with *, or a list of these", name, strings.Join(c.declaredRoles(), ", "))
+			}
+			nodes = c.inOrder(append(nodes, selected...))
+		}
+		isQuorum := slices.ContainsFunc(c.Quorums, func(q []string) bool { return slices.Equal(q, nodes) })
+		if isQuorum || !slices.Contains(c.Roles, l.role) {
+			l.nodes = nodes
+		}
+	}
+	if n, err := strconv.Atoi(l.amount); !slices.Contains(budgetWords, l.amount) && (err != nil || n < 0) {
+		return l, fmt.Errorf("want none, minority, all or a number of nodes, not %q", l.amount)
+	}
+	return l, nil
+}
+
+// covered returns the nodes of c that l limits, or nil if it is the limit for all nodes.
+func (l limit) covered(c Cluster) []string {
+	if l.nodes != nil || l.role == "" {
+		return l.nodes
+	}
+	return c.declaredAs(l.role)
+}
+
+// holds reports whether l allows the loss of the nodes of c that lost marks.
+func (l limit) holds(c Cluster, lost []bool) bool {
+	out, nodes := 0, l.covered(c)
+	for i, n := range c.Nodes {
+		if lost[i] && slices.Contains(nodes, n) {
+			out++
+		}
+	}
+	return out <= l.of(len(nodes))
 }
 
 // String returns the text that ParseBudget has parsed. The zero Budget is "minority".
@@ -92,24 +132,21 @@ func (l limit) of(n int) int {
 // Allows reports whether all the faults may be in force at once in cluster c. Nodes that
 // are down, paused, removed from the group or unreachable are out of service. In a
 // partition, nodes differ in whom they can reach. So the faults are allowed if at least
-// one node sees all limits hold.
+// one node sees all limits hold. A limit for a list, a pattern or a quorum must also hold
+// as one of its own nodes sees it.
 func (b Budget) Allows(c Cluster, faults ...Fault) bool {
-	return slices.ContainsFunc(unable(c.Nodes, faults), func(lost []bool) bool {
-		if count(lost) > b.Of(len(lost)) {
+	views := unable(c.Nodes, faults)
+	for _, l := range b.limits {
+		seesItHold := func(n string) bool {
+			i := slices.Index(c.Nodes, n)
+			return i >= 0 && l.holds(c, views[i])
+		}
+		if l.nodes != nil && !slices.ContainsFunc(l.nodes, seesItHold) {
 			return false
 		}
-		return !slices.ContainsFunc(b.limits, func(l limit) bool {
-			if l.role == "" {
-				return false
-			}
-			var those []bool
-			for i, r := range c.Roles {
-				if r == l.role {
-					those = append(those, lost[i])
-				}
-			}
-			return count(those) > l.of(len(those))
-		})
+	}
+	return slices.ContainsFunc(views, func(lost []bool) bool {
+		return count(lost) <= b.Of(len(lost)) && !slices.ContainsFunc(b.limits, func(l limit) bool { return l.role != "" && !l.holds(c, lost) })
 	})
 }
 

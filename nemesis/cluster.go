@@ -18,6 +18,8 @@ type Cluster struct {
 	// Aliases maps further names of declared roles to these roles. An example is the name of a
 	// service as its compose file spells it.
 	Aliases map[string]string
+	// Quorums are the groups of nodes that decide by a majority of their own, each in the order of Nodes.
+	Quorums [][]string
 	// BriefRestart is the longest restart that any nodes tolerate at any time, even all at
 	// once. Restarts up to this length do not count against the budget. 0: there are none.
 	BriefRestart time.Duration

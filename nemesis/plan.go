@@ -133,7 +133,7 @@ func (p Plan) checkPossible(k Kind) error {
 	return fmt.Errorf("nemesis %s%s has no effect in a cluster of %d nodes: add nodes or change --aim", k, aimed, len(p.Nodes))
 }
 
-var unlimited = Budget{"all", []limit{{"", "all"}}}
+var unlimited = Budget{"all", []limit{{amount: "all"}}}
 
 // terms returns the aims, such as majority, that are possible for a fault of kind k. The
 // budget limits how many nodes may be out of service. terms assumes that no other fault

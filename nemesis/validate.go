@@ -92,9 +92,17 @@ func (f Fault) Validate() error {
 // On returns an error for each node of f that is not in nodes.
 func (f Fault) On(nodes []string) error {
 	var errs []error
+	for _, n := range f.strangers(nodes) {
+		errs = append(errs, fmt.Errorf("fault %s: there is no node %q among %v", f.ID, n, nodes))
+	}
+	return errors.Join(errs...)
+}
+
+// strangers returns the nodes of f that are not in nodes, each once.
+func (f Fault) strangers(nodes []string) (unknown []string) {
 	check := func(n string) {
-		if !slices.Contains(nodes, n) {
-			errs = append(errs, fmt.Errorf("fault %s: there is no node %q among %v", f.ID, n, nodes))
+		if !slices.Contains(nodes, n) && !slices.Contains(unknown, n) {
+			unknown = append(unknown, n)
 		}
 	}
 	for _, n := range f.Targets {
@@ -113,5 +121,5 @@ func (f Fault) On(nodes []string) error {
 			check(m)
 		}
 	}
-	return errors.Join(errs...)
+	return unknown
 }

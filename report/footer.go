@@ -76,6 +76,9 @@ func (t text) footer() {
 		if len(parts) > 0 {
 			t.row("faults", strings.Join(parts, ", "))
 		}
+		if m := t.in.Manifest; m.Services != nil && !m.Schedule && strings.Contains(m.Budget, "=") { // the default has limits for quorums
+			t.row("budget", plain(m.Budget))
+		}
 		for _, model := range models(h) {
 			t.row("model", model)
 		}

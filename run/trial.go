@@ -57,6 +57,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	isNew := m.Version == 0
 	var errs []error
 	wrong := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	defaultBudget := m.Budget == ""
 	m = tr.complete()
 
 	errs = append(errs, m.Validate())
@@ -109,6 +110,9 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	}, m)
 	errs = append(errs, tr.readTriggers())
 	if script == nil && errors.Join(errs...) == nil {
+		if defaultBudget {
+			tr.spareQuorums()
+		}
 		errs = append(errs, cmp.Or(tr.checkSequence(), tr.faults.Validate()))
 	}
 	errs = append(errs, nemesis.CheckScript(script, tr.Nodes), checkReigns(m.Reigns, tr.Nodes))

@@ -41,6 +41,11 @@ type Node struct {
 	Role     string   `json:"role"`               // declared role, such as the service of a compose file
 	Hostname string   `json:"hostname,omitempty"` // "": Name
 	Aliases  []string `json:"aliases,omitempty"`  // further names that all nodes resolve
+	// Service is the name of the node's service as its compose file spells it, if that is not Role.
+	Service string `json:"service,omitempty"`
+	// Quorum names the nodes among which this one decides by majority, such as etcd. By default, faults
+	// spare a majority of each quorum. Nodes with the same Role have the same Quorum.
+	Quorum string `json:"quorum,omitempty"`
 	// Address is the host:port of a node that already runs. Such a node has no container.
 	Address string `json:"address,omitempty"`
 

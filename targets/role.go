@@ -29,6 +29,8 @@ type Role struct {
 	// leader. A node announces them by node.Env.Role.
 	Plays []string
 	New   func(node.Options) node.Node
+
+	alias, quorum string // Service and Quorum of a system's nodes
 }
 
 // Cast lists the nodes of a cluster with their declared roles. Nodes are named n1, n2, … in the
@@ -159,7 +161,41 @@ func (t Target) Cluster(n int) nemesis.Cluster {
 			c = append(c, Part{Node: fmt.Sprintf("n%d", i+1)})
 		}
 	}
-	return nemesis.Cluster{Nodes: c.Names(), Roles: c.Roles(), Plays: t.RoleNames()[len(t.Nodes):], Primary: t.Primary, Admin: t.Admin, BriefRestart: t.BriefRestart}
+	return nemesis.Cluster{
+		Nodes: c.Names(), Roles: c.Roles(), Plays: t.RoleNames()[len(t.Nodes):], Primary: t.Primary, Admin: t.Admin, BriefRestart: t.BriefRestart,
+		Aliases: t.aliases(), Quorums: t.quorums(c),
+	}
+}
+
+// aliases returns the roles of t by their further names.
+func (t Target) aliases() (roles map[string]string) {
+	for _, r := range t.Nodes {
+		if r.alias == "" {
+			continue
+		}
+		if roles == nil {
+			roles = map[string]string{}
+		}
+		roles[r.alias] = r.Name
+	}
+	return roles
+}
+
+// quorums returns the nodes of c that decide by majority, by quorum.
+func (t Target) quorums(c Cast) (groups [][]string) {
+	var names []string
+	for _, p := range c {
+		r, _ := t.Role(p.Role)
+		if r.quorum == "" {
+			continue
+		}
+		if !slices.Contains(names, r.quorum) {
+			names, groups = append(names, r.quorum), append(groups, nil)
+		}
+		i := slices.Index(names, r.quorum)
+		groups[i] = append(groups[i], p.Node)
+	}
+	return groups
 }
 
 // RoleNames returns the declared roles, followed by the roles that nodes play, without duplicates.

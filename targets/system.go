@@ -37,7 +37,7 @@ func OfSystem(s system.System) Target {
 	}
 	for i, n := range s.Nodes {
 		if i == 0 || s.Nodes[i-1].Role != n.Role {
-			t.Nodes = append(t.Nodes, Role{Name: n.Role})
+			t.Nodes = append(t.Nodes, Role{Name: n.Role, alias: n.Service, quorum: n.Quorum})
 		}
 		r := &t.Nodes[len(t.Nodes)-1]
 		if r.Count++; n.Leader != nil {

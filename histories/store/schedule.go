@@ -48,16 +48,22 @@ func ReadSchedule(path string) (Schedule, error) { return Limits{}.ReadSchedule(
 
 // ReadSchedule is like the function ReadSchedule, but applies the limits l.
 func (l Limits) ReadSchedule(path string) (Schedule, error) {
+	s, _, err := l.ReadScheduleLines(path)
+	return s, err
+}
+
+// ReadScheduleLines is like ReadSchedule, and also returns the number of each operation's line.
+func (l Limits) ReadScheduleLines(path string) (_ Schedule, lines []int, _ error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return Schedule{}, fmt.Errorf("read schedule: %w", err)
+		return Schedule{}, nil, fmt.Errorf("read schedule: %w", err)
 	}
 	defer f.Close()
-	s, err := readSchedule(f, path, l)
-	if err != nil {
-		return Schedule{}, fmt.Errorf("read schedule: %w", err)
+	var s scheduleReader
+	if err := s.read(f, path, l); err != nil {
+		return Schedule{}, nil, fmt.Errorf("read schedule: %w", err)
 	}
-	return s, nil
+	return s.Schedule, s.lines, nil
 }
 
 // ReadSchedule reads the schedule that the run in d replayed. It is like the function
@@ -76,24 +82,29 @@ func (d Dir) ReadSchedule(l Limits) (Schedule, error) {
 }
 
 func readSchedule(r io.Reader, file string, l Limits) (Schedule, error) {
-	in, _, done, err := unpack(r, file, l)
-	if err != nil {
+	var s scheduleReader
+	if err := s.read(r, file, l); err != nil {
 		return Schedule{}, err
 	}
+	return s.Schedule, nil
+}
+
+func (s *scheduleReader) read(r io.Reader, file string, l Limits) error {
+	in, _, done, err := unpack(r, file, l)
+	if err != nil {
+		return err
+	}
 	defer done()
-	s := scheduleReader{p: histories.OpParser{Durations: true}}
+	s.p = histories.OpParser{Durations: true}
 	if s.edn = formatOf(file, in) == "edn"; s.edn {
 		err = edn.ReadWhole(in, file, l.record(), s.line)
 	} else {
 		err = jsonl.ReadWhole(in, file, l.record(), s.line)
 	}
-	if err != nil {
-		return Schedule{}, err
+	if err == nil && !s.begun {
+		return fmt.Errorf("%s: the schedule is empty. Add a line for each fault, such as %s", file, exampleLine)
 	}
-	if !s.begun {
-		return Schedule{}, fmt.Errorf("%s: the schedule is empty. Add a line for each fault, such as %s", file, exampleLine)
-	}
-	return s.Schedule, nil
+	return err
 }
 
 // exampleLine is a line of a schedule file, for error messages.
@@ -102,11 +113,12 @@ const exampleLine = `{"time":"2s","process":"nemesis/kill","f":"inject","value":
 type scheduleReader struct {
 	Schedule
 	p     histories.OpParser
+	lines []int // of Ops
 	edn   bool
 	begun bool // a record was read before
 }
 
-func (s *scheduleReader) line(_ int, line []byte) error {
+func (s *scheduleReader) line(number int, line []byte) error {
 	op, given, err := s.p.Parse(line)
 	if err != nil {
 		return err
@@ -131,7 +143,7 @@ func (s *scheduleReader) line(_ int, line []byte) error {
 	if err := schedulable(s.Ops, op); err != nil {
 		return err
 	}
-	s.Ops = append(s.Ops, op)
+	s.Ops, s.lines = append(s.Ops, op), append(s.lines, number)
 	return nil
 }
 

@@ -130,7 +130,7 @@ func noneSucceeded(a checker.Anomaly) bool {
 // names no flags that the run has already, and never both a smaller and a larger budget.
 func keepServing(m store.Manifest, overloaded bool) (more []string) {
 	const spare = "--aim at nodes that the system can do without"
-	wide := m.Budget != "minority" && !m.Schedule
+	wide := !strings.HasPrefix(m.Budget, "minority") && !m.Schedule
 	switch {
 	case m.Services == nil && overloaded: // the advice is fewer nodes
 	case m.Services == nil:

@@ -1,6 +1,7 @@
 package conduct
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 )
@@ -30,6 +32,7 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	r := &Replay{conductor: c}
 	var m store.Manifest
 	var script []histories.Op
+	var lines []int // of script in a schedule file
 	stays := func() bool { return world == "" || world == m.World }
 	if info.IsDir() {
 		tr, opened, err := c.Open(path)
@@ -56,21 +59,15 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 			}
 		}
 	} else {
-		s, err := c.Limits.ReadSchedule(path)
+		s, numbers, err := c.Limits.ReadScheduleLines(path)
 		if err != nil {
 			return nil, err
 		}
 		if s.Run == nil {
 			return nil, fmt.Errorf(`%s: the first line does not name a target ({"schedule":1,"run":{…}}). Pass the file to %s run TARGET --schedule instead`, path, c.program())
 		}
-		m, script = *s.Run, s.Ops
+		m, script, lines = *s.Run, s.Ops, numbers
 		m.Schedule = true
-	}
-	moves := !stays()
-	if moves {
-		if m, script, err = run.Moved(m, script, world, c.Places...); err != nil {
-			return nil, err
-		}
 	}
 	dir := path
 	if !info.IsDir() {
@@ -79,6 +76,18 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	t, err := realsystem.Target(c.Targets, dir, m)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	if !info.IsDir() {
+		given := t.With(t.FlagsOf(m.Bug, m.Flags))
+		if script, err = nemesis.ResolveSchedule(script, path, lines, given.Cluster(cmp.Or(m.Nodes, given.Size()))); err != nil {
+			return nil, err
+		}
+	}
+	moves := !stays()
+	if moves {
+		if m, script, err = run.Moved(m, script, world, c.Places...); err != nil {
+			return nil, err
+		}
 	}
 	recorded := m
 	m.ID = ""

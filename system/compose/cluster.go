@@ -78,6 +78,7 @@ func (r *reader) system(services []*service) (all system.System) {
 	}
 	r.checkPorts(all.Nodes, members)
 	r.checkGroup(all, members)
+	markTiers(all.Nodes, members)
 	return all
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
 )
 
 // fitToCluster adapts the faults of m to a cluster of one or two nodes. By default only a
@@ -19,8 +20,10 @@ import (
 // since other faults need links or leave no node to answer. If the user named the faults,
 // fitToCluster fails instead of removing one. With mayHaltSingle, a single node keeps the
 // faults that halt it, since its operations after them count, and those of its clock and disk.
-func fitToCluster(m store.Manifest, named, mayHaltSingle bool) (_ store.Manifest, note string, err error) {
-	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" {
+//
+// With an aim, m stays as it is, unless the two nodes are an application. That has no majority to keep.
+func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ store.Manifest, note string, err error) {
+	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" && !application {
 		return m, "", nil
 	}
 	// A budget that the user has not raised must not let a corruption destroy the only copy of some data.
@@ -29,7 +32,7 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle bool) (_ store.Manifest
 			return m, "", errors.New("--nemesis corrupt damages a minority of the nodes, so it needs 3 or more. Add nodes, or pass --budget all to damage one node although its data may have no other copy")
 		}
 		m.Nemesis = slices.Delete(slices.Clone(m.Nemesis), i, i+1)
-		m, note, err = fitToCluster(m, named, mayHaltSingle)
+		m, note, err = fitToCluster(m, named, mayHaltSingle, application)
 		return m, strings.TrimSuffix("the run goes without corrupt, which needs 3 nodes or --budget all. "+note, ". "), err
 	}
 	if m.Nodes == 1 && mayHaltSingle {
@@ -47,6 +50,9 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle bool) (_ store.Manifest
 	switch {
 	case len(left) == 0:
 		return m, "", nil
+	case application:
+		m.Budget = "1"
+		return m, "", nil
 	case m.Nodes == 2:
 		m.Budget = "1"
 		return m, "2 nodes have no minority: with --budget 1, faults may stop one of them. A target that needs a majority then answers nothing, and the run may be vacuous", nil
@@ -56,6 +62,9 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle bool) (_ store.Manifest
 	m.Nemesis = slices.DeleteFunc(m.Nemesis, harmful)
 	return m, "1 node has no links, and no replica is left to answer: the run goes without " + strings.Join(left, ", "), nil
 }
+
+// isApplication reports whether some node of s takes no clients, as a database behind a service.
+func isApplication(s system.System) bool { return len(s.Serving()) < len(s.Nodes) }
 
 // halts reports whether faults of kind k end or suspend a process.
 func halts(k nemesis.Kind) bool { return faultkind.Of(k).Stops() }

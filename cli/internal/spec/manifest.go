@@ -62,7 +62,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	}
 	m.Nemesis = names(kinds)
 	if !s.Given("budget") && s.Schedule == "" {
-		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), m.Services != nil || t.System != nil && s.draws())
+		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), m.Services != nil || t.System != nil && s.draws(), isApplication(s.declared.System))
 	}
 	if len(able) == 0 && len(place.Faults(t)) > 0 {
 		note = fmt.Sprintf("no faults are injected: with these flags, %s promises nothing under faults. Pass --nemesis to inject some", t.Name)
