@@ -27,20 +27,24 @@ func Aways(h histories.History) []Away {
 }
 
 // refusals are the errors by which a healthy node of a real system declines a request.
-var refusals = []string{"not-leader", "mismatch", "held", "not-holder", "compacted", "aborted", "serialization-failure", "deadlock"}
+var refusals = []string{"mismatch", "held", "not-holder", "compacted", "aborted", "serialization-failure", "deadlock"}
 
 // SystemAways is like Aways, for a real system. Its clients report errors of the network in their
-// own words, so an error counts as an answer only if the workloads declare it, such as "not-leader".
+// own words, so an error counts as an answer only if the workloads declare it, such as "mismatch".
+// The error "not-leader" counts only if some node has a success in the same period.
 // A failed transaction also counts if its node has a success in the same period, since each
 // database has its own words for a conflict.
 func SystemAways(h histories.History) []Away {
-	served := map[asked]bool{}
+	served, led := map[asked]bool{}, map[histories.Time]bool{}
 	for c := range h.Spans() {
 		if c.Outcome == histories.OK {
-			served[askedOf(h, c)] = true
+			served[askedOf(h, c)], led[askedOf(h, c).span] = true, true
 		}
 	}
 	return aways(h, func(c histories.Span) bool {
+		if h.Error(c.End) == "not-leader" {
+			return led[askedOf(h, c).span]
+		}
 		transaction := h.F(c.Begin) == "txn" || h.F(c.Begin) == "transfer"
 		return slices.Contains(refusals, h.Error(c.End)) || transaction && received(h, c) && served[askedOf(h, c)]
 	})

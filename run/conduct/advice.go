@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/run"
@@ -23,7 +24,11 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 	var more, unseen []string
 	overloaded := r.Excused() && r.Verdict != checker.Invalid
 	if overloaded {
-		more = []string{"a machine with less other work", fmt.Sprintf("fewer --nodes (now %d)", m.Nodes), fmt.Sprintf("a lower --rate (now %g/s)", m.Rate)}
+		more = []string{"a machine with less other work"}
+		if m.Nodes > 1 && takesNodesFlag(m) {
+			more = append(more, fmt.Sprintf("fewer --nodes (now %d)", m.Nodes))
+		}
+		more = append(more, fmt.Sprintf("a lower --rate (now %g/s)", m.Rate))
 	}
 	if r.Verdict != checker.Vacuous {
 		return more
@@ -104,6 +109,11 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		}
 	}
 	return unique
+}
+
+// takesNodesFlag reports whether --nodes sets the size of the run's cluster. A compose file sets its own.
+func takesNodesFlag(m store.Manifest) bool {
+	return !slices.ContainsFunc(m.Services, func(service string) bool { return service != realsystem.ImageRole })
 }
 
 // triggerAdvice returns advice for a run in which no fault fell on an event of the trigger leader or

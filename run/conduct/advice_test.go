@@ -90,12 +90,18 @@ func TestAdviceAgreesWithItself(t *testing.T) {
 		{[]string{"db"}, "", "2", "", map[string]int{all: 0, smaller: 1}},
 		{[]string{"db"}, "", "minority", "", map[string]int{all: 1, smaller: 0}},
 		{nil, "", "minority", "overloaded", map[string]int{"--nodes": 1, "--rate": 1}},
+		{[]string{"node", "node"}, "", "minority", "overloaded", map[string]int{"fewer --nodes": 1}},
+		{[]string{"node"}, "", "minority", "overloaded", map[string]int{"fewer --nodes": 0}},
+		{[]string{"lb", "db"}, "", "minority", "overloaded", map[string]int{"fewer --nodes": 0}},
 	} {
 		tr, err := run.NewTrial(total.Target, store.Manifest{World: run.Simulator().Name, Nemesis: []string{"kill", "partition"}}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		tr.Manifest.Services, tr.Manifest.Aim, tr.Manifest.Budget = c.services, c.aim, c.budget
+		if c.services != nil {
+			tr.Manifest.Nodes = len(c.services)
+		}
 		stats := health.Stats(health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: 2})
 		r := checker.Excuse(stats, func(histories.History) string { return c.late }).Check(t.Context(), partitioned(t, "5", 0))
 		got := strings.Join(advice(tr, r, true, false), "; ")

@@ -11,6 +11,9 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
+// ImageRole is the role of all nodes of OfImage.
+const ImageRole = "node"
+
 // OfImage returns a system of n nodes with the settings of each. It is named after image, which
 // Amended must still give to the nodes.
 func OfImage(image string, n int, each system.Node) system.System {
@@ -19,7 +22,7 @@ func OfImage(image string, n int, each system.Node) system.System {
 		s.Name = s.Name[:i]
 	}
 	for i := range min(n, store.NodesMax) {
-		each.Name, each.Role = fmt.Sprintf("n%d", i+1), "node"
+		each.Name, each.Role = fmt.Sprintf("n%d", i+1), ImageRole
 		s.Nodes = append(s.Nodes, each)
 	}
 	return s
