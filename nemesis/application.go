@@ -19,7 +19,14 @@ func (s *schedule) takesServiceAway(f Fault) bool {
 		return false
 	}
 	app := services.Application{Entry: pace.Serving, Dependencies: pace.Dependencies}
-	return app.TakenAway(services.Decode(histories.Encode(f))) != nil
+	return app.TakenAway(f.reach()) != nil
+}
+
+// reach returns f in the form that the schedule shares with the checker stats.
+func (f Fault) reach() (r services.Fault) {
+	r.Kind, r.Targets = string(f.Kind), f.Targets
+	r.Params.Drop, r.Params.Links, r.Params.From, r.Params.To = f.Params.Drop, f.Params.Links, f.Params.From, f.Params.To
+	return r
 }
 
 // noteRequest returns s after the invocation or completion ev of a client's operation.

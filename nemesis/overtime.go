@@ -79,7 +79,7 @@ func (s *schedule) noteVerified(f Fault) *schedule {
 func (s *schedule) lacking() (kinds []Kind) {
 	for i, k := range s.rules.kinds {
 		servedAfter := func(o outage) bool {
-			haltedAll := len(without(s.progress.served, o.fault.Targets)) == 0
+			haltedAll := len(without(s.progress.served, o.fault.reach().Victims())) == 0
 			return o.fault.Kind == k && haltedAll && s.progress.oks-o.oks >= s.rules.minOps
 		}
 		if s.succeeded[i] < s.rules.minOps && !slices.ContainsFunc(s.progress.outages, servedAfter) {

@@ -142,7 +142,7 @@ func (in Input) facts() [][2]string {
 // its name: stalls of the harness, an overloaded machine, jumps of its clock, and outages and exits of nodes.
 func (in Input) troubles() (all [][2]string) {
 	h := in.History
-	for _, t := range [][2]string{{"stalls", stalls(h)}, {"load", load(h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"damage", plain(damages(h))}} {
+	for _, t := range [][2]string{{"stalls", stalls(h)}, {"load", load(h)}, {"starts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"damage", plain(damages(h))}} {
 		if t[1] != "" {
 			all = append(all, t)
 		}

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -137,7 +138,7 @@ func (tr *Trial) declare(isNew bool) error {
 		return err
 	}
 	tr.System, tr.faults.Pace.Serving = &s, s.Serving()
-	if err := tr.checkAddresses(); err != nil {
+	if err := errors.Join(tr.checkAddresses(), tr.checkAnswers()); err != nil {
 		return err
 	}
 	tr.faults.JumpsOnly = true

@@ -276,6 +276,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 		services.Lossy = tr.Manifest.Conditions != nil && tr.Manifest.Conditions.Loss > 0
 		parts = append(parts, tr.ifPatient(health.Availability(services)))
 	}
+	parts = append(parts, tr.answerCheckers()...)
 	parts = append(parts, tr.replicaCheckers()...)
 	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {

@@ -107,6 +107,9 @@ type Node struct {
 	// Survives are kinds of faults that the system promises to survive, such as clock. The promise
 	// of one node holds for all.
 	Survives []string `json:"survives,omitempty"`
+	// AnswersWithin is the time within which the node promises to answer or refuse each request, even while
+	// other services are away. 0: it promises none.
+	AnswersWithin histories.Duration `json:"answers-within,omitempty"`
 	// Writebacks are the models of a power loss that a node of a user's system survives. Hunts draw only those
 	// that all nodes with such a list have. Without any list, they draw all but WritebackStrict.
 	Writebacks []Writeback `json:"writebacks,omitempty"`

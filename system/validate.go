@@ -126,6 +126,9 @@ func (n Node) mistakes() (all []string) {
 	if n.Grace < 0 || n.Boot < 0 {
 		wrong("its grace or boot time is negative")
 	}
+	if n.AnswersWithin < 0 {
+		wrong("it promises answers within %v: want a positive time", n.AnswersWithin)
+	}
 	for _, dir := range slices.Concat(n.Data, n.Scratch) {
 		if !belowRoot(dir) {
 			wrong("directory %q: want an absolute path below /", dir)

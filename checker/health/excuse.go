@@ -17,7 +17,7 @@ const lateMargin = 10 * time.Second
 
 // passing are the kinds of anomalies that are over with their last op. Other kinds may cite only the
 // start of something that is still missing at the end of the run.
-var passing = []string{"unavailable", "delay-too-long", "AC4-needless-abort"}
+var passing = []string{"unavailable", "late-answer", "delay-too-long", "AC4-needless-abort"}
 
 // LateFor reports whether late nodes can be the cause of a, an anomaly in h of a kind that reports
 // slow nodes. They can only if the machine was overloaded, or the harness stood still, at the time

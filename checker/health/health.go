@@ -8,7 +8,7 @@ import "github.com/torture-harness/torture/checker"
 // Declarations returns the declarations of this package's checkers.
 func Declarations() []checker.Declaration {
 	return []checker.Declaration{
-		declarePanics(), declareContract(), declareRecovery(), declareReplicas(), declareAvailability(), declareStorm(), declareLogs(),
+		declarePanics(), declareContract(), declareRecovery(), declareReplicas(), declareAnswers(), declareAvailability(), declareStorm(), declareLogs(),
 		declareStats(), declareStalls(), declareExceptions(),
 	}
 }

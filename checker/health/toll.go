@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/outage"
 )
 
 // tollEvidence is the part of a fault's evidence that only a foreign system has.
@@ -109,11 +110,11 @@ func (s *stats) wroteBefore(h histories.History, index int) bool {
 // blackout reports whether the fault v halts all nodes in s.o.Serving that have served an operation before
 // the final phase, or breaks their connections. In a system without failover, that is the primary.
 func (s *stats) blackout(v histories.Interval) bool {
-	var f struct{ Targets []string }
 	traits := faultkind.Of(v.Kind)
 	silentUntilCure := traits.Silences() && !traits.Damages || traits.Connections
-	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure || json.Unmarshal(v.Value, &f) != nil {
+	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure {
 		return false
 	}
-	return !slices.ContainsFunc(s.o.Serving, func(node string) bool { return s.served[node] && !slices.Contains(f.Targets, node) })
+	victims := outage.Decode(v.Value).Victims()
+	return !slices.ContainsFunc(s.o.Serving, func(node string) bool { return s.served[node] && !slices.Contains(victims, node) })
 }

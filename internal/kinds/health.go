@@ -23,6 +23,10 @@ var replicas = []Kind{
 	kind("replica-stuck", "once the faults and the requests are over, every replica must catch up with the others").note("Only for real systems that declare the probe `replica`."),
 }
 
+var answers = []Kind{
+	kind("late-answer", "a service that is up and reachable must answer or refuse each request within the time that it promises").note("Only for real systems that declare `answers-within`."),
+}
+
 var availability = []Kind{
 	unavailable.note("A node refuses at least half of the requests that it must serve while others are out of service. Or it never answers single ones while all is well."),
 }

@@ -63,7 +63,7 @@ var byChecker = map[string][]Kind{
 	"breaker": breaker, "retry": retry, "idempotency": idempotency,
 
 	"panics": panics, "contract": contract, "recovery": recovery, "availability": availability, "storm": storm, "stats": stats, "logs": logs,
-	"replicas": replicas,
+	"replicas": replicas, "answers": answers,
 }
 
 // general has the rule of each kind, without those that are narrow or reworded for one checker.

@@ -1,6 +1,7 @@
 // Package outage decides whether a fault takes a whole service away from an application. No request may
 // succeed during such a fault, so the requests during it and the successes after it count instead.
 // The schedule and the checker stats both ask this package, and so agree on what a run still lacks.
+// It also has the terms of a promise to answer in time during such a fault.
 package outage
 
 import (
@@ -76,6 +77,18 @@ func Decode(value json.RawMessage) (f Fault) {
 	return f
 }
 
+// clients is the beginning of a link that clients open.
+const clients = "clients"
+
+// Victims returns the targets of f, and the nodes whose link from clients it names.
+func (f Fault) Victims() []string {
+	victims := slices.Concat(f.Targets, f.Params.Links[clients])
+	if f.Params.From == clients {
+		victims = append(victims, f.Params.To)
+	}
+	return victims
+}
+
 // onLink reports whether f names the link between two nodes, in either direction. TCP needs both.
 func (f Fault) onLink(a, b string) bool {
 	names := func(from, to string) bool {
@@ -112,7 +125,7 @@ func (a Application) TakenAway(f Fault) (names []string) {
 func (f Fault) strikes(service []string) bool {
 	traits := faultkind.Of(f.Kind)
 	if traits.Connections {
-		return slices.ContainsFunc(service, func(n string) bool { return slices.Contains(f.Targets, n) })
+		return f.Hits(service)
 	}
 	return (traits.Silences() && !traits.Damages || traits.Degrades) && f.targetsAll(service)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -34,9 +35,10 @@ type reply struct {
 	outcome histories.Type // 0: OK
 	err     string
 	after   time.Duration
+	start   time.Duration // of the client, before the request
 }
 
-var unavailable = reply{histories.Info, "503", 5 * time.Millisecond}
+var unavailable = reply{outcome: histories.Info, err: "503", after: 5 * time.Millisecond}
 
 // A design decides the reply to a request that has reached the balancer.
 type design func(w *applicationWorld, op histories.Op) reply
@@ -79,15 +81,15 @@ func (w *applicationWorld) Invoke(op histories.Op) {
 		w.after(200*time.Millisecond, func() { w.enact(op) })
 		return
 	}
-	r := reply{histories.Info, "timeout", w.timeout}
+	r := reply{after: w.timeout}
 	if w.runs(lb) {
 		r = w.design(w, op)
 	}
 	if r.after >= w.timeout {
-		r = reply{histories.Info, "timeout", w.timeout}
+		r = reply{outcome: histories.Info, err: "timeout", after: w.timeout}
 	}
-	w.after(r.after+time.Millisecond, func() {
-		op.Ext = nil
+	w.after(r.start+r.after+time.Millisecond, func() {
+		op.Ext = map[string]raw{outage.TookField: histories.Encode(r.after)}
 		if r.outcome == 0 {
 			op = w.perform(op)
 		} else {

@@ -24,6 +24,7 @@ import (
 
 // unsimulated has the checkers that judge no simulated run, with the reason why the laws need no test.
 var unsimulated = map[string]string{
+	"answers":              "only real systems make its promise; the tests of systems/all hold it to the laws",
 	"logs":                 "it reads the logs of containers, and no answers",
 	"replicas":             "only real systems have its probe; the tests of systems/all hold it to the laws",
 	"stalls":               "it measures the harness, and has no anomalies",

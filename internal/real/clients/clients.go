@@ -6,14 +6,17 @@ package clients
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/system"
@@ -27,6 +30,8 @@ const (
 	silencesMax = 5
 	// removedTimeout limits an operation at a node that has been removed.
 	removedTimeout = 300 * time.Millisecond
+	// startNoted is the least wait for the start of a client that a completion notes.
+	startNoted = 10 * time.Millisecond
 )
 
 // stateless is the name by which a client declares that no request depends on an earlier one. All processes
@@ -57,6 +62,7 @@ type Config struct {
 type Group struct {
 	cfg      Config
 	pools    map[string]*pool // by node
+	reserve  reserve
 	patience patience
 	supports []string // see Supports
 }
@@ -75,6 +81,7 @@ func (g *Group) Supports() []string { return g.supports }
 
 // Close closes all clients, and returns the error of one that turns out to be broken.
 func (g *Group) Close() (broken error) {
+	g.reserve.close()
 	for _, n := range g.cfg.System.Nodes {
 		broken = cmp.Or(broken, g.pools[n.Name].close())
 	}
@@ -107,6 +114,15 @@ func (g *Group) AskRemovedNodes(ctx context.Context) error {
 
 // connect returns a new client of a node. If there is none, the run ends with an error.
 func (g *Group) connect(ctx context.Context, node string) (system.Client, error) {
+	c, err := g.dial(ctx, node)
+	if err != nil && ctx.Err() == nil {
+		g.cfg.Fail(fmt.Errorf("start a client for %s: %w", node, err))
+	}
+	return c, err
+}
+
+// dial returns a new client of a node.
+func (g *Group) dial(ctx context.Context, node string) (system.Client, error) {
 	e := system.Endpoint{Node: node, Address: g.cfg.Address(node), Nodes: map[string]string{}, Workload: g.cfg.Workload, Flags: g.cfg.Flags}
 	for _, other := range g.cfg.System.Nodes {
 		if other.Internal && other.Port == 0 {
@@ -121,11 +137,7 @@ func (g *Group) connect(ctx context.Context, node string) (system.Client, error)
 	}
 	limited, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	c, err := g.cfg.Connect(limited, e)
-	if err != nil && ctx.Err() == nil {
-		g.cfg.Fail(fmt.Errorf("start a client for %s: %w", node, err))
-	}
-	return c, err
+	return g.cfg.Connect(limited, e)
 }
 
 // Invoke performs op at op.Node, and returns its completion.
@@ -139,17 +151,23 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	if c == nil && shared {
 		_, c = idle.takeUsed()
 	}
+	var waited time.Duration
 	if c == nil {
 		var err error
+		asked := time.Now()
 		if c, err = g.connect(ctx, op.Node); err != nil {
 			done, _ := system.Complete(op, nil, system.NoEffect(histories.NotReceived))
 			return done
 		}
+		waited = time.Since(asked)
 	}
+	sent := time.Now()
 	limited, cancel := context.WithTimeout(ctx, g.cfg.Timeout)
 	defer cancel()
 	result, err := g.do(limited, c, op)
+	took := time.Since(sent)
 	done, broken := system.Complete(op, result, err)
+	done = g.timed(done, waited, took)
 	switch {
 	case ctx.Err() != nil:
 	case broken != nil:
@@ -171,7 +189,27 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	// final operation, a client that never reconnects must not make the node look unrecovered.
 	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final
 	if spent && !shared {
+		if quick := took < g.cfg.Timeout/2; quick && !op.Final { // after a timeout, a start hardly lowers the load further
+			g.replenish(op.Node, waited > 0)
+		}
 		g.retire(op.Process)
+	}
+	return done
+}
+
+// timed returns done with the time that it has waited for the start of a client, and the time that its
+// request took. The first is left out if it is short, and the second if the node promises no time.
+func (g *Group) timed(done histories.Op, waited, took time.Duration) histories.Op {
+	times := map[string]json.RawMessage{}
+	if waited >= startNoted {
+		times[outage.StartField] = histories.Encode(waited)
+	}
+	if n, _ := g.cfg.System.Node(done.Node); n.AnswersWithin > 0 {
+		times[outage.TookField] = histories.Encode(took)
+	}
+	if len(times) > 0 {
+		maps.Copy(times, done.Ext) // the invocation has the same map
+		done.Ext = times
 	}
 	return done
 }

@@ -46,6 +46,13 @@ func (s *pool) addSpare(c system.Client) {
 	s.spare = append(s.spare, c)
 }
 
+// spares returns the number of clients that no process has used yet.
+func (s *pool) spares() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.spare)
+}
+
 // retire removes and returns the client of process p, or nil.
 func (s *pool) retire(p histories.Process) system.Client {
 	s.mu.Lock()

@@ -42,6 +42,7 @@ func (g *Group) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	g.reserve.open()
 	return each(serving, func(node string) error {
 		for p := slices.Index(serving, node); p < g.cfg.Clients; p += len(serving) {
 			c, err := g.connect(ctx, node)

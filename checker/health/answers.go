@@ -1,0 +1,221 @@
+package health
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/contact"
+	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/plural"
+)
+
+// AnswersOptions is the promise of a service to answer or refuse each request in time.
+type AnswersOptions struct {
+	// Nodes are the nodes of the service.
+	Nodes []string `json:"nodes"`
+	// Within is the time that the service may take.
+	Within time.Duration `json:"within"`
+}
+
+// UnmarshalJSON accepts the field within as a number of nanoseconds or as text such as "1s".
+func (o *AnswersOptions) UnmarshalJSON(b []byte) error {
+	type plain AnswersOptions
+	return option.Decode(b, (*plain)(o))
+}
+
+const (
+	// lateMin is the least number of late requests in an anomaly. A single one may have met a hiccup of the machine.
+	lateMin = 2
+	// settling is the time after a fault of the service itself in which its promise does not bind it.
+	settling = 3 * time.Second
+)
+
+// Answers returns the checker of a promise to answer or refuse in time, even while other services are away.
+// Only a request's duration counts, and not its outcome: a quick refusal keeps the promise even if the
+// client reports it as info. The checker judges the requests from the first fault on, except for
+//
+//   - final operations;
+//   - those that overlap a fault or a crash of the service itself, or a fault of its clients' connections;
+//   - those that overlap an overload of the machine, or a stall of the harness; and
+//   - those that a client program has left unanswered.
+func Answers(o AnswersOptions) checker.Checker {
+	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
+		a := answers{Findings: checker.Find(declareAnswers()), o: o, h: h, faults: h.Intervals()}
+		if len(o.Nodes) == 0 || o.Within <= 0 {
+			a.Skipped("answers in time: the options nodes and within state no promise")
+			return a.Result()
+		}
+		a.readExcuses()
+		a.readRequests()
+		a.judge()
+		return a.Result()
+	})
+}
+
+func declareAnswers() checker.Declaration {
+	return checker.Declaration{
+		Name:    "answers",
+		Doc:     "a service answers or refuses in time while others are away",
+		Kinds:   kinds.Names("answers"),
+		Timely:  kinds.Names("answers"),
+		Records: true,
+		New:     checker.Bind(Answers),
+		Options: map[string]string{
+			"nodes":  "the nodes of the service",
+			"within": `how long the service may take, such as "1s"`,
+		},
+		Example: `--option nodes='["n1"]' --option within=1s`,
+	}
+}
+
+type answers struct {
+	*checker.Findings
+	o      AnswersOptions
+	h      histories.History
+	faults []histories.Interval
+
+	struck, overloads periods
+
+	judged, underFault int              // numbers of requests
+	late               []histories.Span // those of the judged requests that broke the promise
+	excused, silent    int              // late requests that an overload or the client program may explain
+}
+
+// periods are pairs of a begin and an end.
+type periods [][2]histories.Time
+
+func (p periods) overlap(from, to histories.Time) bool {
+	return slices.ContainsFunc(p, func(period [2]histories.Time) bool { return period[0] <= to && from <= period[1] })
+}
+
+// readExcuses collects the periods in which the service is not to blame.
+func (a *answers) readExcuses() {
+	h, end := a.h, histories.Time(0)
+	if h.Len() > 0 {
+		end = h.Time(h.Len() - 1)
+	}
+	for _, v := range a.faults {
+		if !outage.Decode(v.Value).Hits(a.o.Nodes) {
+			continue
+		}
+		over := end
+		switch injected := h.Pair(v.Inject); {
+		case v.CuredWell:
+			over = h.Time(v.Over)
+		case injected >= 0 && injected < h.Len() && h.Type(injected) == histories.Fail:
+			over = h.Time(injected)
+		}
+		a.struck = append(a.struck, [2]histories.Time{h.Time(v.Inject), over.Add(settling)})
+	}
+	down := map[string]int{} // by node: index of its period in a.struck
+	for i := range h.Len() {
+		if d := contact.Late(h, i); d > 0 {
+			a.overloads = append(a.overloads, [2]histories.Time{h.Time(i).Add(-d), h.Time(i)})
+		}
+		if f := h.F(i); f != histories.CrashRecord && f != histories.RestartRecord {
+			continue
+		}
+		node := h.Process(i).String()
+		k, isDown := down[node]
+		switch crashes := h.F(i) == histories.CrashRecord; {
+		case crashes && !isDown && slices.Contains(a.o.Nodes, node):
+			down[node], a.struck = len(a.struck), append(a.struck, [2]histories.Time{h.Time(i), end})
+		case !crashes && isDown:
+			a.struck[k][1] = h.Time(i).Add(settling)
+			delete(down, node)
+		}
+	}
+}
+
+// readRequests counts the requests that the promise covers, and collects the late ones.
+func (a *answers) readRequests() {
+	h := a.h
+	for c := range h.Spans() {
+		covered := slices.Contains(a.o.Nodes, h.Node(c.Begin)) && !h.Final(c.Begin) && c.End != histories.Never
+		if !covered || len(a.faults) == 0 || c.End < a.faults[0].Inject || a.struck.overlap(h.Time(c.Begin), h.Time(c.End)) {
+			continue
+		}
+		switch late := a.took(c) > a.o.Within+outage.Tolerance(a.o.Within); {
+		case late && a.overloads.overlap(h.Time(c.Begin), h.Time(c.End)):
+			a.excused++
+			continue
+		case late && h.Error(c.End) == histories.ClientSilent:
+			a.silent++
+			continue
+		case late:
+			a.late = append(a.late, c)
+		}
+		a.judged++
+		if _, found := a.faultDuring(c); found {
+			a.underFault++
+		}
+	}
+}
+
+// took returns the time for which the client has waited for the service.
+func (a *answers) took(c histories.Span) (d time.Duration) {
+	if json.Unmarshal(a.h.Ext(c.End, outage.TookField), &d) != nil {
+		return (a.h.Time(c.End) - a.h.Time(c.Begin)).Duration()
+	}
+	return d
+}
+
+// faultDuring returns the first verified fault that was in force during the request c.
+func (a *answers) faultDuring(c histories.Span) (v histories.Interval, found bool) {
+	i := slices.IndexFunc(a.faults, func(v histories.Interval) bool {
+		return v.Verified && v.InForce < c.End && (v.Cure < 0 || c.Begin < v.Cure)
+	})
+	if i < 0 {
+		return v, false
+	}
+	return a.faults[i], true
+}
+
+func (a *answers) judge() {
+	promise := fmt.Sprintf("answers of %s within %v", strings.Join(a.o.Nodes, ", "), a.o.Within)
+	a.Stats["judged"], a.Stats["late"] = a.judged, len(a.late)
+	doubtful := len(a.late) + a.excused + a.silent
+	switch overload := Late(a.h); {
+	case len(a.late) >= lateMin:
+		a.Looked(promise)
+		a.blame()
+	case a.silent > 0 && len(a.late)+a.silent >= lateMin:
+		a.Undecided(fmt.Sprintf(`%s: the client program left %s unanswered. Either the service or the program hangs: `+
+			`make the program give up after the request's "timeout", and answer info`, promise, plural.Count(a.silent, "request")))
+	case doubtful >= lateMin && overload != "":
+		a.Undecided(fmt.Sprintf("%s: %d requests took longer, but %s", promise, doubtful, overload))
+	case doubtful > 0:
+		a.Skipped(fmt.Sprintf("%s: %s took longer, which a busy machine can explain", promise, plural.Count(doubtful, "request")))
+	case a.underFault == 0:
+		a.Skipped(promise + ": no request met a fault of another service")
+	default:
+		a.Looked(fmt.Sprintf("%s (%s under faults)", promise, plural.Count(a.underFault, "request")))
+	}
+}
+
+// blame reports the late requests, with the first one as an example.
+func (a *answers) blame() {
+	h, first := a.h, a.late[0]
+	took := a.took(first).Round(10 * time.Millisecond)
+	what := fmt.Sprintf("succeeded only after %v", took)
+	if first.Outcome != histories.OK {
+		what = fmt.Sprintf("waited for %v (%.200s)", took, h.Error(first.End))
+	}
+	cause, advice := a.faults[0], ""
+	if v, found := a.faultDuring(first); found {
+		cause, advice = v, ". A call to another service may lack a timeout, or its retries may take too long"
+		what += fmt.Sprintf(" while %.60s was in force", v.ID)
+	}
+	ops := []int{cause.Inject, first.Begin, first.End, a.late[1].Begin, a.late[1].End}
+	slices.Sort(ops)
+	a.Addf("late-answer", ops, "%s was up and reachable, but neither answered nor refused %d of %d requests within the promised %v: op %d, %s, %s%s",
+		h.Node(first.Begin), len(a.late), a.judged, a.o.Within, first.Begin, h.F(first.Begin), what, advice)
+}
