@@ -154,7 +154,7 @@ func TestContainerJobs(t *testing.T) {
 		p, runs := begin(t, usherOverlap, append(usherSchedule(t, split), "--client-in", "beta", "--fatal-log", `lost contact with \w+$`)...)
 		d, dir := end(t, p, runs)
 		told := []string{"log-pattern", "n2, line 1 of its log: lost contact with alpha"}
-		d.want(t, exitInvalid, told...)
+		d.want(t, exitInvalid, told[0], "n2 (beta), line 1 of its log: lost contact with alpha")
 		o := decode[conduct.Outcome](t, do(t, "check", "--json", dir))
 		// The node may repeat the line before the run has stopped. Only the first one has a time.
 		i := slices.IndexFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == told[0] && a.Why == told[1] })

@@ -152,9 +152,9 @@ func (p Plan) effectiveAim() Aim {
 	return a
 }
 
-// ExplicitAim returns the aim s with a part of its own for each of the kinds to which groups of nodes,
-// such as "n1|n2", apply in a run with all these kinds. The groups then keep their meaning if a seed
-// drops some of the kinds. The aim need not be valid.
+// ExplicitAim returns the aim s with the names of kinds before groups of nodes, as in "delay=n1|n2". It
+// names the kinds to which the groups apply in a run with all the given kinds. The groups then keep their
+// meaning if a seed drops some kinds. The aim need not be valid.
 func ExplicitAim(s string, kinds []string) string {
 	if slices.Contains(kinds, string(Partition)) {
 		kinds = []string{string(Partition)}

@@ -87,7 +87,7 @@ func (t text) calls(a checker.Anomaly, said string, most int) {
 		if c.End == histories.Never {
 			outcome = "open"
 		}
-		fmt.Fprintf(tw, "  %d\v%s\v%s\v%s\v%s\v%s\v%s\n", i, invoked, seconds(h.Time(i)), plain(clip(h.Process(i).String(), 60)), plain(clip(h.Node(i), 60)), outcome, callText(h, c, words))
+		fmt.Fprintf(tw, "  %d\v%s\v%s\v%s\v%s\v%s\v%s\n", i, invoked, seconds(h.Time(i)), t.in.label(h.Process(i).String()), t.in.label(h.Node(i)), outcome, callText(h, c, words))
 		colours = append(colours, typeColours[c.Outcome])
 	}
 	tw.Flush()

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -30,15 +31,16 @@ type subject struct {
 	checker.Anomaly
 	cast.Scene
 	clock
-	calls   []histories.Span // of the anomaly's ops, in the order of their beginnings
-	culprit int              // index of the call at which the anomaly shows
-	words   map[string]bool  // of the checker's sentences
+	calls    []histories.Span // of the anomaly's ops, in the order of their beginnings
+	culprit  int              // index of the call at which the anomaly shows
+	words    map[string]bool  // of the checker's sentences
+	services nodename.Services
 }
 
 // drawAnomaly returns the drawing that fits a.
 func drawAnomaly(in Input, a checker.Anomaly) (d drawing) {
 	h := in.History
-	s := subject{Anomaly: a, Scene: story.Involved(storyRun(in), a), clock: clockOf(h), calls: callsOf(h, a)}
+	s := subject{Anomaly: a, Scene: story.Involved(storyRun(in), a), clock: clockOf(h), calls: callsOf(h, a), services: in.services()}
 	s.words = wordsOf(a.Why + " " + strings.Join(a.Steps, " "))
 	slices.SortFunc(s.calls, func(a, b histories.Span) int { return a.Begin - b.Begin })
 	s.culprit = s.findCulprit()
@@ -78,7 +80,7 @@ func (s subject) findCulprit() (culprit int) {
 func (s subject) crashLog() (d drawing) {
 	node := "the node"
 	if len(s.Nodes) > 0 {
-		node = Plain(s.Nodes[0], 60)
+		node = s.services.Label(Plain(s.Nodes[0], 60))
 	}
 	lines := s.Log
 	d.Caption = "The log of " + node + " ends with:"

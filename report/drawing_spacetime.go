@@ -200,7 +200,7 @@ func (s subject) drawMoments(moments []moment, events []trace.Event, nodes []str
 	}
 	var c canvas
 	for _, node := range nodes {
-		c.text(x(node), 8, "strong middle", fit(plain(node), step))
+		c.text(x(node), 8, "strong middle", fit(s.services.Label(plain(node)), step))
 		c.line(x(node), 18, x(node), height, "axis")
 	}
 	for i, f := range s.Faults {

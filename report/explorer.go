@@ -91,7 +91,7 @@ func (c clock) label(i int) string {
 func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.Anomaly) *explorer {
 	h, c := in.History, clockOf(in.History)
 	rows := assignRows(h, in.Manifest.Clients)
-	x := &explorer{Timed: c.timed, Nodes: rows.names(), Clients: rows.clientNames(), Kinds: []faultKind{}, Rows: []int{}, Anomalies: []anomalyMark{}}
+	x := &explorer{Timed: c.timed, Nodes: rows.names(in.services()), Clients: rows.clientNames(), Kinds: []faultKind{}, Rows: []int{}, Anomalies: []anomalyMark{}}
 	if c.timed {
 		x.Origin = c.origin
 	}

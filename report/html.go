@@ -149,13 +149,14 @@ type opView struct {
 func newView(in Input) view {
 	h := in.History
 	cs := slices.Collect(h.Spans())
-	every := faults(h)
+	every, services := in.faults(), in.services()
 	fs := every[:min(len(every), faultsMax)]
 	v := view{
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Vacuous: in.Result.Verdict == checker.Vacuous, Input: in, Facts: in.facts(),
-		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: in.Result.Checked, Not: in.Result.Unchecked, Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
+		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: services.AnnotateAll(in.Result.Checked), Not: services.AnnotateAll(in.Result.Unchecked),
+		Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
-		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: otherReasons(in.Result), Unproven: unproven(in.Result),
+		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: services.AnnotateAll(otherReasons(in.Result)), Unproven: unproven(in.Result),
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
 	}
 	for _, model := range models(in.History) {
@@ -182,6 +183,7 @@ func newView(in Input) view {
 	if v.Vacuous {
 		v.Shortfalls = shortfalls(in.Result)
 	}
+	v.nameServices(services)
 	x := explore(in, cs, every, slices.Concat(shown, permitted))
 	v.Explorer, v.Omissions = template.JS(histories.Encode(x)), x.omissions(len(v.Logs) > 0)
 	for name := range in.Result.Files {
@@ -199,7 +201,7 @@ func newView(in Input) view {
 // newAnomaly returns the view of an anomaly. position is its index in the explorer.
 func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 	h := in.History
-	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(whyOf(h, a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
+	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(in.why(a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
 	v.Gist = fit(plain(v.Why), 800)
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
@@ -227,7 +229,7 @@ func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 			op.Value = shortened(op.Value, words)
 		}
 		v.Ops = append(v.Ops, opView{
-			Index: index, Time: seconds(op.Time), Process: plain(clip(op.Process.String(), 60)), Node: plain(clip(op.Node, 60)),
+			Index: index, Time: seconds(op.Time), Process: in.label(op.Process.String()), Node: in.label(op.Node),
 			Type: op.Type.String(), F: plain(clip(op.F, 60)), Key: value(op.Key, pageValue), Value: cmp.Or(value(op.Value, pageValue), nullResult(op.Type, op.F)),
 			Error: plain(clip(op.Error, pageValue)), Final: op.Final,
 		})

@@ -52,6 +52,7 @@ func Cases(class string, in Input, incomplete string) []Case {
 		default:
 			c.Type = ""
 		}
+		c.Why = in.services().Annotate(c.Why)
 		cases = append(cases, c)
 	}
 	return cases
@@ -123,7 +124,7 @@ func storyOf(in Input, path string) string {
 			}
 		}
 	}
-	before := slices.DeleteFunc(faults(in.History), func(f fault) bool { return !f.Effective || f.From > last })
+	before := slices.DeleteFunc(in.faults(), func(f fault) bool { return !f.Effective || f.From > last })
 	if len(before) == 0 {
 		return b.String()
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/nodename"
 )
 
 const (
@@ -108,10 +109,10 @@ func assignRows(h histories.History, threads int) rowMap {
 }
 
 // names returns the names of the nodes for display.
-func (c rowMap) names() []string {
+func (c rowMap) names(services nodename.Services) []string {
 	names := []string{}
 	for _, n := range c.nodes {
-		names = append(names, Plain(n, 60))
+		names = append(names, services.Label(Plain(n, 60)))
 	}
 	return names
 }

@@ -86,6 +86,7 @@ func (in Input) facts() [][2]string {
 		}
 	}
 	add("nodes", m.Nodes)
+	add("services", in.cast())
 	add("clients", m.Clients)
 	if m.Rate > 0 {
 		add("rate", fmt.Sprintf("%g/s", m.Rate))
@@ -144,7 +145,7 @@ func (in Input) troubles() (all [][2]string) {
 	h := in.History
 	for _, t := range [][2]string{{"stalls", stalls(h)}, {"load", load(h)}, {"starts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"damage", plain(damages(h))}} {
 		if t[1] != "" {
-			all = append(all, t)
+			all = append(all, [2]string{t[0], in.services().Annotate(t[1])})
 		}
 	}
 	return all

@@ -95,7 +95,8 @@ type fault struct {
 	Open                      bool // the fault was never cured
 	Checks                    []nemesis.Check
 	Error                     string
-	Colour                    int // index of the colour for its kind, in page.css
+	value                     json.RawMessage // of the injection
+	Colour                    int             // index of the colour for its kind, in page.css
 }
 
 // evidenceMax is the maximum number of observations shown for each fault.
@@ -109,20 +110,10 @@ func faults(h histories.History) []fault {
 	for _, iv := range h.Intervals() {
 		f := fault{ID: plain(clip(iv.ID, 60)), Kind: plain(clip(iv.Kind, 60)), Verified: iv.Verified, Cured: iv.CuredWell, Effective: true}
 		var v struct {
-			Targets []string        `json:"targets"`
-			Params  json.RawMessage `json:"params"`
+			Params json.RawMessage `json:"params"`
 		}
-		_ = json.Unmarshal(iv.Value, &v) // a malformed fault has no victims
-		for i, n := range v.Targets {
-			if i > 0 {
-				f.Victims += " "
-			}
-			f.Victims += plain(clip(n, 60))
-		}
-		var link struct{ From, To string }
-		if json.Unmarshal(v.Params, &link) == nil && link.From != "" {
-			f.Victims = plain(clip(link.From, 60)) + " → " + plain(clip(link.To, 60))
-		}
+		_ = json.Unmarshal(iv.Value, &v) // a malformed fault has no parameters
+		f.value, f.Victims = iv.Value, victims(iv.Value, nil)
 		f.Params = value(v.Params, 600)
 		f.Op, f.fromOp, f.toOp = iv.Inject, iv.Inject, h.Len()-1
 		end := h.Pair(iv.Inject)

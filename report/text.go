@@ -144,9 +144,9 @@ func (t text) row(name, s string) {
 	fmt.Fprintf(t, "%s %s\n", t.paint(dim, fmt.Sprintf("%-7s", name)), s)
 }
 
-// rows writes a list of phrases in as many rows as it takes.
+// rows writes a list of phrases in as many rows as it takes. It adds the services of nodes.
 func (t text) rows(name string, phrases []string) {
-	for _, line := range wrap(phrases, textWidth) {
+	for _, line := range wrap(t.in.services().AnnotateAll(phrases), textWidth) {
 		t.row(name, plain(line))
 		name = ""
 	}
@@ -154,7 +154,7 @@ func (t text) rows(name string, phrases []string) {
 
 // reasons writes the reasons for the verdict that are not in an anomaly.
 func (t text) reasons() {
-	reasons := otherReasons(t.in.Result)
+	reasons := t.in.services().AnnotateAll(otherReasons(t.in.Result))
 	for i, why := range reasons {
 		if i == 5 && len(reasons) > 6 {
 			fmt.Fprintf(t, "  … and %s\n", plural(len(reasons)-i, "more reason"))
@@ -259,7 +259,7 @@ func (t text) gaps(lines int) {
 	fmt.Fprintf(t, "\n%s\n", t.paint(bold, "too little happened for a verdict"))
 	shown := oneOfEachKindFirst(r.Anomalies)[:min(len(r.Anomalies), lines)]
 	for _, a := range shown {
-		t.hanging("  ", plain(clip(a.Kind+": "+a.Why, 600)))
+		t.hanging("  ", plain(clip(a.Kind+": "+t.in.services().Annotate(a.Why), 600)))
 	}
 	if more := total(r) - len(shown); more > 0 {
 		fmt.Fprintf(t, "  … and %s\n", plural(more, "more reason"))
@@ -278,7 +278,7 @@ func (t text) permitted() {
 	}
 	fmt.Fprintf(t, "permitted anomalies: %s\n", plain(strings.Join(kindCounts(r, r.Permitted), ", ")))
 	for _, a := range firstOfEachKind(r.Permitted) {
-		fmt.Fprintf(t, "  %s\n", plain(clip(a.Kind+": "+a.Why, 300)))
+		fmt.Fprintf(t, "  %s\n", plain(clip(a.Kind+": "+t.in.services().Annotate(a.Why), 300)))
 	}
 	if len(r.Anomalies) == 0 {
 		t.ruledOut()
@@ -341,7 +341,7 @@ func (t text) heading(a checker.Anomaly) {
 	if a.Key != "" && !strings.HasPrefix(a.Why, strings.Trim(a.Key, `"`)+": ") { // else the reason begins with the key
 		fmt.Fprintf(t, " %s", t.paint(bold, "key "+plain(clip(a.Key, 60))))
 	}
-	for i, line := range strings.SplitN(clip(whyOf(t.in.History, a), 600), "\n", whyLines+1) {
+	for i, line := range strings.SplitN(clip(t.in.why(a), 600), "\n", whyLines+1) {
 		switch i {
 		case 0:
 			fmt.Fprintf(t, ": %s\n", plain(line))
@@ -374,7 +374,7 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 			continue
 		}
 		op := t.in.History.At(index)
-		fmt.Fprintf(tw, "  %d\t%s\t%s\t%s\t%s\t%s\n", index, seconds(op.Time), plain(clip(op.Process.String(), 60)), plain(clip(op.Node, 60)), op.Type, opText(op, textValue))
+		fmt.Fprintf(tw, "  %d\t%s\t%s\t%s\t%s\t%s\n", index, seconds(op.Time), t.in.label(op.Process.String()), t.in.label(op.Node), op.Type, opText(op, textValue))
 		colours = append(colours, typeColours[op.Type])
 	}
 	tw.Flush()

@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/ownwork"
 	"github.com/torture-harness/torture/internal/logevent"
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/replica"
@@ -193,7 +194,8 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	if tr.Place.Play != nil {
 		return playExplored(ctx, tr, r, same)
 	}
-	world, err := tr.Place.Launch(ctx, tr, run.Setting{Dir: string(r.Dir), Log: log, Say: c.say, Program: c.program()})
+	say := func(line string) { c.say(nodename.Services(tr.Manifest.Services).Annotate(line)) }
+	world, err := tr.Place.Launch(ctx, tr, run.Setting{Dir: string(r.Dir), Log: log, Say: say, Program: c.program()})
 	if left(err) {
 		return fmt.Errorf("%w; %w", err, c.remains(r.Dir))
 	}

@@ -56,7 +56,7 @@ func markTiers(nodes []system.Node, members []*service) {
 }
 
 // quorumsOf returns the name of the quorum of each service that votes. The services with
-// x-torture.members are a quorum, whatever they run.
+// x-torture.members are a quorum, even of an unknown product.
 func quorumsOf(members []*service) map[*service]string {
 	quorums := map[*service]string{}
 	for _, rule := range quorumRules {

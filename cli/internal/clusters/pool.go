@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/pinned"
@@ -251,7 +252,7 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 		return res
 	}
 	res.SetResult(o.History, o.Result)
-	res.Ops = o.Ops
+	res.Ops, res.Why = o.Ops, nodename.Services(o.Manifest.Services).Annotate(res.Why)
 	for _, fault := range o.History.Intervals() {
 		if fault.Verified {
 			res.Faults++

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -66,7 +67,8 @@ func (j *Files) repeatCommands(in report.Input) (commands []string) {
 // incomplete is the reason, else "".
 func (j *Files) addHistory(in report.Input, incomplete string) {
 	j.job.Cases = report.Cases(j.job.Class, in, incomplete)
-	j.job.Why, j.job.Story, j.job.Output, j.job.Repeat = in.Result.Why, report.Story(in), reportText(in), j.repeatCommands(in)
+	j.job.Why = nodename.Services(in.Manifest.Services).Annotate(in.Result.Why)
+	j.job.Story, j.job.Output, j.job.Repeat = report.Story(in), reportText(in), j.repeatCommands(in)
 	j.job.Unproven = in.Result.Unproven
 	details := ""
 	if in.Manifest.Target != "" { // otherwise in.Dir is the folder of --report

@@ -113,7 +113,7 @@ func adaptBug(f *Flag, c Form) {
 }
 
 func adaptAim(f *Flag, c Form) {
-	const usage = "victims: primaries (leaders), !primaries, one, minority, majority, all, a role%s, n1,n3, or a partition's shape (default: random)"
+	const usage = "victims: primaries (leaders), !primaries, one, minority, majority, all, a role%s, n1,n3, links A|B, or a partition's shape (default: random)"
 	roles := c.Target.RoleNames()
 	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, "")
 	f.Choices = append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, roles...)

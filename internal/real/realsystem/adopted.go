@@ -28,7 +28,7 @@ func Adopted(declared, resolved system.System) string {
 		names[text] = append(names[text], n.Name)
 	}
 	for i, text := range texts {
-		texts[i] = strings.Join(names[text], ",") + ": " + text
+		texts[i] = strings.Join(names[text], ", ") + ": " + text
 	}
 	if texts == nil {
 		return ""
