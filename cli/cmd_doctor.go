@@ -138,15 +138,20 @@ type triggerAbility struct {
 }
 
 // triggerAbilities returns the abilities of an engine that has these capabilities, or nil if they are
-// unknown. Crash points need the same disks as the fault disk.
+// unknown. Crash points need the same disks as the fault disk, and send the same privileges as reset.
 func triggerAbilities(found []docker.Capability) []triggerAbility {
 	i := slices.IndexFunc(found, func(c docker.Capability) bool { return c.Kind == nemesis.Disk })
 	if i < 0 {
 		return nil
 	}
+	var reset docker.Capability
+	if j := slices.IndexFunc(found, func(c docker.Capability) bool { return c.Kind == nemesis.Reset }); j >= 0 {
+		reset = found[j]
+	}
 	return []triggerAbility{
 		{nemesis.OnDisk, found[i].OK, found[i].Reason},
 		{nemesis.OnLeader, true, "if the target has a leader, or a compose file has x-torture.leader"},
 		{nemesis.OnLog, true, "for a real system that logs to stdout or stderr"},
+		{nemesis.OnSend, reset.OK, reset.Reason},
 	}
 }

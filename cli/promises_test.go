@@ -48,7 +48,7 @@ func TestNewFaultsAreNamedOrDeclared(t *testing.T) {
 }
 
 func TestShowNamesTheFaultsOfRealSystems(t *testing.T) {
-	onlyByName := slices.Sorted(slices.Values(append([]nemesis.Kind{nemesis.Clock}, nemesis.StorageKinds...)))
+	onlyByName := slices.Sorted(slices.Values(append([]nemesis.Kind{nemesis.Clock}, nemesis.RealKinds...)))
 	unpromised := slices.DeleteFunc(slices.Clone(nemesis.StorageKinds), func(k nemesis.Kind) bool { return k == nemesis.Disk })
 	var out, errs strings.Builder
 	a := &app{stdout: &out, stderr: &errs, args: []string{"targets", "show", "postgres"}, targets: targets.Catalogue{postgres.Target}}

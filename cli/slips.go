@@ -152,7 +152,7 @@ func (ad adviser) suggestHelp(help *cobra.Command, word string) string {
 	for _, name := range known.Names() {
 		add("checkers "+name, name)
 	}
-	add("faults", texts(slices.Concat(nemesis.Kinds, nemesis.StorageKinds))...)
+	add("faults", texts(slices.Concat(nemesis.Kinds, nemesis.RealKinds))...)
 	add("models", filecheck.ModelsOf("")...)
 	for _, name := range anomalyNames(known) {
 		add("anomalies "+name, name)

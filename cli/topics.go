@@ -36,18 +36,19 @@ func topic(name, short, long string, aliases ...string) *cobra.Command {
 
 func faultsTopic() *cobra.Command {
 	var kinds []help.Row
-	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
+	for _, k := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
 		kinds = append(kinds, help.Row{string(k), faultkind.Of(k).Help})
 	}
-	realOnly := plural.List(texts(nemesis.StorageKinds), "and")
+	realOnly := plural.List(texts(nemesis.RealKinds), "and")
 	return topic("faults", "Kinds of faults, their victims and limits: --nemesis, --aim, --trigger, --budget", `--nemesis selects the kinds of faults, separated by commas. none injects no fault. all, the
 default, is every kind that the target's guarantees cover. torture targets show TARGET lists a
 target's faults and roles, and torture doctor the faults that this machine supports.
 
 `+help.Table(kinds...)+`
 
-`+realOnly+` are for real systems. These get them, and clock, only by name, or if a compose
-file lists them in x-torture.survives. x-torture.members and x-torture.admin declare the commands
+`+realOnly+` are for real systems. These get them, and clock,
+only by name, or if a compose file lists them in x-torture.survives. Hunts of an application also
+draw blackhole, reply-loss and reset. x-torture.members and x-torture.admin declare the commands
 of membership and maintenance.
 
 --aim selects the victims. Without it, each fault has random victims.
@@ -85,6 +86,7 @@ A kind and = limit an aim to that kind, and semicolons separate several aims:
 		help.Row{"disk", "just before or after a write, sync, rename or unlink; for kill and power of a real system"},
 		help.Row{"leader", "as a node becomes a new leader; without --aim, the fault strikes that node"},
 		help.Row{"log:REGEXP", "as a line of a real system's log matches; without --aim, the fault strikes that node"},
+		help.Row{"send[:SERVICE]", "just after the victim has sent to that service, or to any; for kill and power of a real system"},
 	)+`
 
 --budget limits the nodes that are out of service at once: none, minority (the default), all or a

@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -78,12 +79,12 @@ func TestDoctor(t *testing.T) {
 				t.Errorf("sabotage %q: %+v", cfg.Sabotage, c)
 			}
 			_, needy := needs[c.Kind]
-			needy = needy || c.Kind == nemesis.Disk
+			needy = needy || c.Kind == nemesis.Disk || faultkind.Of(c.Kind).Connections
 			if want := cfg.Sabotage == "" || !needy; c.OK != want || !c.OK && c.Reason == "" {
 				t.Errorf("sabotage %q: %+v, want %v", cfg.Sabotage, c, want)
 			}
 		}
-		if len(kinds) != len(nemesis.Kinds)+len(nemesis.StorageKinds) {
+		if len(kinds) != len(nemesis.Kinds)+len(nemesis.RealKinds) {
 			t.Errorf("Doctor reports only kinds %v", kinds)
 		}
 		// Refusals tries only what has not worked for Diagnose. Its own trial would find no NET_ADMIN.

@@ -41,6 +41,7 @@ type World struct {
 	families map[nemesis.Kind]family
 	// Faults interact, so the world and other families also reach these by name.
 	network     *networkFaults
+	connections *connectionFaults
 	process     *processFaults
 	power       *powerFaults
 	disk        *diskFaults

@@ -36,7 +36,7 @@ func runTrial(ctx context.Context, cfg Config, writeback system.Writeback, try t
 	defer os.RemoveAll(dir)
 	w, err := newWorld(Config{
 		RunID: fmt.Sprintf("doctor-%d", rand.Uint32()), Dir: dir, Nodes: []string{trialNode.Name},
-		Foreign: &Foreign{System: system.System{Nodes: []system.Node{trialNode}}, Writeback: writeback},
+		Foreign: &Foreign{System: system.System{Nodes: []system.Node{trialNode}}, Writeback: writeback, Connections: true},
 		Binary:  cfg.Binary, Publish: cfg.Publish, Say: cfg.Say, Log: cfg.Log, Program: cfg.Program, Sabotage: cfg.Sabotage,
 	})
 	if err != nil {

@@ -49,6 +49,7 @@ func (w *World) addFamilies() {
 	w.families = map[nemesis.Kind]family{}
 	w.network = addFamily(w, newNetworkFaults(in),
 		nemesis.Partition, nemesis.Loss, nemesis.Delay, nemesis.Duplicate, nemesis.Reorder, nemesis.Bandwidth, nemesis.Client)
+	w.connections = addFamily(w, newConnectionFaults(in), nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole)
 	w.process = addFamily(w, &processFaults{in}, nemesis.Kill, nemesis.Stop, nemesis.Pause)
 	w.power = addFamily(w, &powerFaults{in, newPerNode[powerState](in)}, nemesis.Power)
 	w.disk = addFamily(w, &diskFaults{in, newPerNode[diskTrouble](in)}, nemesis.Disk)
@@ -67,7 +68,7 @@ func addFamily[F family](w *World, f F, kinds ...nemesis.Kind) F {
 }
 
 // allKinds are the kinds of faults that containers have for some target.
-var allKinds = slices.Concat(nemesis.Kinds, nemesis.StorageKinds)
+var allKinds = slices.Concat(nemesis.Kinds, nemesis.RealKinds)
 
 // familiesOf returns the families that implement the interface T, in the order of their kinds.
 func familiesOf[T comparable](w *World) (all []T) {

@@ -23,7 +23,7 @@ const (
 )
 
 // Kinds returns the kinds of faults that containers support for any target. Real systems can
-// also be given nemesis.StorageKinds. Doctor reports whether a Docker engine and its kernel
+// also be given nemesis.RealKinds. Doctor reports whether a Docker engine and its kernel
 // support them too.
 func Kinds() []nemesis.Kind { return slices.Clone(nemesis.Kinds) }
 
@@ -57,6 +57,7 @@ func (w *World) nemesis(op histories.Op) {
 		begun := time.Now()
 		e, err := w.enact(ctx, f, inject)
 		e.Latency = w.latency(op, f)
+		err = errors.Join(err, w.points.releaseTraps(ctx, f, struck))
 		if err == nil {
 			w.observe(ctx, f, inject, &e)
 			w.points.addStrike(ctx, struck, &e)
@@ -169,7 +170,7 @@ func (w *World) Heal(ctx context.Context) error {
 	w.mu.Unlock()
 	defer w.enacted()
 	return parallel.Each(w.cluster.Members, func(m *cluster.Member) error {
-		if err := w.network.obey(ctx, m); err != nil {
+		if err := errors.Join(w.network.obey(ctx, m), w.connections.obey(ctx, m)); err != nil {
 			return err
 		}
 		if err := w.settle(ctx, m); err != nil || m.State() != cluster.Running {

@@ -40,7 +40,7 @@ func TestForeign(t *testing.T) {
 			t.Fatal(err)
 		}
 		requests := append([]system.Request{{F: "exit"}}, targets.Set(0).Requests...)
-		cfg.Foreign = &Foreign{System: s, First: histories.Op{F: "read"}, Writeback: system.WritebackNone}
+		cfg.Foreign = &Foreign{System: s, First: histories.Op{F: "read"}, Writeback: system.WritebackNone, Connections: true}
 		cfg.Foreign.Connect = clients.Connect(system.Program{Command: executable + " client"}, requests, func(node string) (io.WriteCloser, error) {
 			return store.Dir(cfg.Dir).NodeFile(node, store.ClientLogName)
 		})
@@ -61,6 +61,16 @@ func TestForeign(t *testing.T) {
 		}
 	})
 	t.Run("points", func(t *testing.T) { foreignPoints(start(t, cluster(t, func(*system.Node) {}))) })
+	t.Run("connections", func(t *testing.T) {
+		cfg := cluster(t, func(*system.Node) {})
+		cfg.Foreign.Writeback = ""
+		d := start(t, cfg)
+		foreignConnections(t, d)
+		foreignSend(t, d)
+		for _, f := range ofConnections {
+			d.sabotaged(f)
+		}
+	})
 	t.Run("life", func(t *testing.T) {
 		cfg := cluster(t, func(n *system.Node) {
 			n.Command, n.Restart = []string{"-defect", "no-sync"}, n.Name == "n3"
@@ -107,8 +117,8 @@ func TestForeign(t *testing.T) {
 			d := start(t, cfg)
 			d.do("n2", "add", 1)
 			d.unfrozen()
-			for _, f := range append(slices.Clip(oneOfEach), diskFaultAt("n1", nemesis.Params{Shape: "full"})) {
-				if needs[f.Kind] != "" || f.Kind == nemesis.Power || f.Kind == nemesis.Disk {
+			for _, f := range append(slices.Concat(oneOfEach, ofConnections), diskFaultAt("n1", nemesis.Params{Shape: "full"})) {
+				if needs[f.Kind] != "" || f.Kind == nemesis.Power || slices.Contains(nemesis.RealKinds, f.Kind) {
 					if e, _ := d.nemesis(nemesis.InjectOp(f)); e.Verified {
 						t.Errorf("%s is verified: %+v", f.ID, e)
 					}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
@@ -53,6 +54,7 @@ var abilityText = map[string]string{
 	agent.AbleLoss:      "drop packets by chance",
 	agent.AbleDuplicate: "send packets twice",
 	agent.AbleQueue:     "hold packets",
+	control.AbleTap:     "inspect and forge packets",
 }
 
 // abilityModules maps each ability of an agent to the kernel modules that it needs.
@@ -61,6 +63,7 @@ var abilityModules = map[string]string{
 	agent.AbleLoss:      "nf_tables, nft_numgen",
 	agent.AbleDuplicate: "nf_tables, nft_dup_ipv4",
 	agent.AbleQueue:     "nf_tables, nft_queue, nfnetlink_queue",
+	control.AbleTap:     "nf_tables, nft_queue, nfnetlink_queue",
 }
 
 func (nf *networkFaults) capability(k nemesis.Kind, a abilities) Capability {
@@ -71,12 +74,21 @@ func (nf *networkFaults) capability(k nemesis.Kind, a abilities) Capability {
 	if refusal == "" {
 		return Capability{Kind: k, OK: true}
 	}
-	reason := "the kernel or the engine's settings do not allow an agent to " + abilityText[needs[k]] + ": " + refusal +
-		". Allow the capability NET_ADMIN, and load these kernel modules on the engine's machine: " + abilityModules[needs[k]]
+	return Capability{Kind: k, Reason: a.agentRefusal(needs[k], refusal)}
+}
+
+// agentRefusal returns the reason and the remedy for an ability that an agent lacks. refusal is the error of its trial.
+func (a abilities) agentRefusal(ability, refusal string) string {
+	capabilities := "the capability NET_ADMIN"
+	if ability == control.AbleTap {
+		capabilities = "the capabilities NET_ADMIN and NET_RAW"
+	}
+	reason := "the kernel or the engine's settings do not allow an agent to " + abilityText[ability] + ": " + refusal +
+		". Allow " + capabilities + ", and load these kernel modules on the engine's machine: " + abilityModules[ability]
 	if a.selinux {
 		reason += ". SELinux may be the cause: ausearch -m avc lists what it has denied"
 	}
-	return Capability{Kind: k, Reason: reason}
+	return reason
 }
 
 func (nf *networkFaults) enact(ctx context.Context, f nemesis.Fault, inject bool, _ *nemesis.Evidence) error {
@@ -89,9 +101,7 @@ func (nf *networkFaults) enact(ctx context.Context, f nemesis.Fault, inject bool
 
 func (nf *networkFaults) observations(ctx context.Context, f nemesis.Fault, inForce bool) []observation {
 	if f.Kind == nemesis.Client {
-		return nf.w.atTargets(f, func(m *cluster.Member, _ leases) []nemesis.Check {
-			return checkUnreachable(ctx, m, inForce)
-		})
+		return nf.clientObservations(ctx, f, inForce)
 	}
 	if only := nf.unconnectedObservation(f, inForce); only != nil {
 		return only

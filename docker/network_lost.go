@@ -68,5 +68,6 @@ func (nf *networkFaults) shouldAnswer(m *cluster.Member) bool {
 	_, _, calm := nf.w.snapshot()
 	ls, _, _ := nf.w.held()
 	rules := ls.rules(m.Name, nf.cluster.Config.Nodes)
-	return calm && m.State() == cluster.Running && !rules.Client && filter.acked == string(histories.Encode(rules))
+	cutOff := rules.Client || len(ls.atClientsOf(m.Name)) > 0
+	return calm && m.State() == cluster.Running && !cutOff && filter.acked == string(histories.Encode(rules))
 }

@@ -274,6 +274,20 @@ func (ls leases) hiddenOnLink(f nemesis.Fault, from, to string, inForce bool) (i
 	return ids
 }
 
+// clientObservations returns the observations for f, a fault of kind client. A fault of the clients'
+// connections hides it, since that can make a node seem unreachable too.
+func (nf *networkFaults) clientObservations(ctx context.Context, f nemesis.Fault, inForce bool) (all []observation) {
+	for _, name := range f.Targets {
+		all = append(all, observation{name, func(ls leases) ([]nemesis.Check, []string) {
+			if holders := ls.atClientsOf(name).ids(); len(holders) > 0 {
+				return nil, holders
+			}
+			return checkUnreachable(ctx, nf.cluster.ByName[name], inForce), nil
+		}})
+	}
+	return all
+}
+
 // checkUnreachable tests whether clients get no answer although the node works. While the
 // fault is in force, one attempt must suffice: on a busy machine, one of several could
 // fail without the fault.

@@ -22,7 +22,7 @@ import (
 // change of the disk then reaches its client, as it could before a real crash.
 const linger = 25 * time.Millisecond
 
-// crashPoints delays kills and power losses until a victim makes a chosen call to its disk.
+// crashPoints delays kills and power losses until a victim makes a chosen call to its disk, or has sent a message.
 type crashPoints struct {
 	inWorld
 	// postponed has the ids of active faults that wait for their crash points. World.mu guards it, since
@@ -46,12 +46,13 @@ func newCrashPoints(in inWorld) *crashPoints {
 type strike struct {
 	point  nemesis.Point
 	frozen []string // victims whose disks were to freeze
+
+	sent    *nemesis.Sent     // in place of point, if the fault has waited for a message
+	trapped []*cluster.Member // victims whose output was to stop after it
 }
 
-// atPoint reports whether f falls at a crash point on the disk.
-func atPoint(f nemesis.Fault) bool {
-	return f.Params.Trigger != nil && f.Params.Trigger.On == nemesis.OnDisk
-}
+// atPoint reports whether f falls at a crash point: a call of the disk, or a message.
+func atPoint(f nemesis.Fault) bool { return f.Params.Trigger != nil && f.Params.Trigger.AtVictim() }
 
 // postpone keeps the fault f, which was just injected, from its victims if it must wait for a crash
 // point. Any other fault falls at once. The caller must hold World.mu.
@@ -87,9 +88,9 @@ func (cp *crashPoints) fallen(faults []nemesis.Fault) []nemesis.Fault {
 }
 
 // awaitPoint waits until a victim of f reaches the fault's crash point, or until the limit for that.
-// It then freezes the disks of all victims, and lets f fall. The caller must enact f even after an
-// error. The result is nil for a cure, and if f has no crash point.
-func (cp *crashPoints) awaitPoint(f nemesis.Fault, inject bool) (*strike, error) {
+// It then freezes the victims' disks or stops their output, and lets f fall. The caller must enact f even
+// after an error. The result is nil for a cure, and if f has no crash point.
+func (cp *crashPoints) awaitPoint(f nemesis.Fault, inject bool) (s *strike, err error) {
 	if !inject || !atPoint(f) {
 		return nil, nil
 	}
@@ -97,7 +98,12 @@ func (cp *crashPoints) awaitPoint(f nemesis.Fault, inject bool) (*strike, error)
 	victims := slices.DeleteFunc(cp.w.victims(f), func(m *cluster.Member) bool { return !m.HasGate() })
 	ctx, cancel := context.WithTimeout(cp.cluster.Ctx, engine.Timeout+surveyMax+max(pointWaitMax, time.Duration(f.Params.Trigger.Within)))
 	defer cancel()
-	s, err := cp.freezeAtPoint(ctx, f, victims)
+	if afterSend(f) {
+		s, err = cp.stopAfterSend(ctx, f)
+		victims = nil // no disk is frozen
+	} else {
+		s, err = cp.freezeAtPoint(ctx, f, victims)
+	}
 	cp.forgetCommand(f)
 
 	cp.w.mu.Lock()
@@ -244,6 +250,10 @@ func (cp *crashPoints) takeCensus(ctx context.Context, victims []*cluster.Member
 // addStrike adds s, which may be nil, to the evidence of its fault. The victims have been observed.
 func (cp *crashPoints) addStrike(ctx context.Context, s *strike, e *nemesis.Evidence) {
 	if s == nil {
+		return
+	}
+	if s.sent != nil {
+		e.Sent = s.sent
 		return
 	}
 	e.Point = &s.point

@@ -31,7 +31,7 @@ func (d *driver) strike(f nemesis.Fault) (e nemesis.Evidence, acknowledged []int
 		}
 	}
 	e, err := histories.Decode[nemesis.Evidence](d.next(from, "completion of inject", completes))
-	if err != nil || !e.Verified || e.Point == nil {
+	if err != nil || !e.Verified || e.Point == nil && e.Sent == nil {
 		d.t.Fatalf("%s: %v, %s", f.ID, err, histories.Encode(e))
 	}
 	return e, acknowledged

@@ -39,6 +39,7 @@ import (
 // Groups may have roles, patterns and primaries too: "app|db". Other faults of links, such as
 // delay, act on all links between the groups, in both directions. In a plan with partitions,
 // groups that name only nodes apply to another kind only after its name: "delay=n1|n2".
+// For the faults of connections, a group may have Clients: "clients|app".
 //
 // Semicolons separate several aims. An aim after a kind and "=" holds for that kind
 // alone and has precedence: "primaries; partition=halves". Any other aim holds for all
@@ -134,6 +135,9 @@ func parseTerm(s string, c Cluster) (t term, err error) {
 	if t.kind == "" || t.suits(t.kind) {
 		return t, nil
 	}
+	if t.namesClients() {
+		return t, fmt.Errorf("%q names clients, whose links only reset, reply-loss and blackhole can strike. The fault client cuts a node off from them", s)
+	}
 	able := "a partition"
 	if len(t.groups) > 0 {
 		able = "faults of links"
@@ -145,6 +149,9 @@ func parseTerm(s string, c Cluster) (t term, err error) {
 // every aim, and other faults of links can have groups. All other kinds can have only the
 // aims that select nodes, such as majority.
 func (t term) suits(k Kind) bool {
+	if t.namesClients() {
+		return k.breaksConnections()
+	}
 	if len(t.groups) > 0 && !t.onlyCuts {
 		return k.takesGroups()
 	}

@@ -61,6 +61,8 @@ func parseSides(s string, c Cluster) ([]side, error) {
 				sides[i].plays, nodes = append(sides[i].plays, c.Primary), nil
 			case slices.Contains(c.Plays, name):
 				sides[i].plays, nodes = append(sides[i].plays, name), nil
+			case how == unknownName && name == Clients && len(sides) > 1:
+				nodes, how = []string{Clients}, byNode
 			case how == unknownName:
 				return nil, c.unknownInAim(name)
 			}
@@ -137,6 +139,11 @@ func (t term) between(k Kind, params Params, s clusterState) candidate {
 		params.Shape, params.Drop = "groups", Groups(groups...)
 	default:
 		params.Links = Groups(groups...)
+		for from, to := range params.Links { // clients accept no connections; the order makes no difference
+			if params.Links[from] = without(to, []string{Clients}); len(params.Links[from]) == 0 {
+				delete(params.Links, from)
+			}
+		}
 	}
 	return candidate{fault: func([]string) Fault { return Fault{Kind: k, Params: params} }}
 }

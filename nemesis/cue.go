@@ -51,9 +51,8 @@ const (
 	provocation
 )
 
-// recorded reports whether the events of t are records of the history. Those of a disk are not:
-// the world itself awaits them.
-func (t *Trigger) recorded() bool { return t != nil && t.On != OnDisk }
+// recorded reports whether the events of t are records of the history. t may be nil.
+func (t *Trigger) recorded() bool { return t != nil && !t.AtVictim() }
 
 // eventOf returns the trigger, as Trigger.String spells it, of which op records an event, or "".
 func eventOf(op histories.Op) string {

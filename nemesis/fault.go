@@ -28,7 +28,8 @@ type Fault struct {
 type Params struct {
 	// Shape is jump, strobe or drift for a clock fault. For disk it is slow, stall, fail-write,
 	// fail-sync or full, and for corrupt it is flip, truncate, older or misplace. For a partition
-	// it only documents how Drop was chosen, for example as halves. Other kinds have no shape.
+	// it only documents how Drop was chosen, for example as halves. For reply-loss it may be
+	// silent. Other kinds have no shape.
 	Shape string `json:"shape,omitempty"`
 	// Drop describes a partition: it maps a node to the peers that it does not hear.
 	// Jepsen calls this a grudge.
@@ -38,7 +39,7 @@ type Params struct {
 	Held bool `json:"held,omitempty"`
 	// From and To restrict a fault to the messages from one node to another. They replace
 	// Fault.Targets. Only loss, delay, duplicate, reorder and bandwidth faults can have
-	// them.
+	// them, and the faults of connections. In those, From may be Clients.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
 	// Links restricts a fault to several links, in place of From and To. It maps each sender to
@@ -54,7 +55,8 @@ type Params struct {
 	// The cure completes after the last restart. Only the simulator supports Then.
 	Then []Kind `json:"then,omitempty"`
 	// Probability is the chance of each message to be lost, duplicated or overtaken, in a
-	// fault of the kind loss, duplicate or reorder. It is above 0 and at most 1.
+	// fault of the kind loss, duplicate or reorder. It is above 0 and at most 1. For reset and
+	// reply-loss, 0 stands for 1.
 	Probability float64 `json:"probability,omitempty"`
 	// Delay and Jitter describe a delay fault: each message takes longer by a time drawn
 	// uniformly from Delay ± Jitter. In a reorder fault, some messages are held for the
@@ -95,7 +97,8 @@ type Params struct {
 }
 
 // ActsOn reports whether f affects messages on their way between two nodes. It is
-// false for every kind that does not affect links, such as kill.
+// false for every kind that does not affect links, such as kill. For a fault of connections,
+// it reports whether f affects those that from has opened, and from may be Clients.
 func (f Fault) ActsOn(from, to string) bool {
 	if f.Kind == Partition {
 		return from != to && slices.Contains(f.Params.Drop[to], from)
@@ -109,6 +112,9 @@ func (f Fault) ActsOn(from, to string) bool {
 	if len(f.Params.Links) > 0 {
 		return slices.Contains(f.Params.Links[from], to)
 	}
+	if f.Kind.breaksConnections() && slices.Contains(f.Targets, from) {
+		return from != to
+	}
 	victim := to
 	if table[f.Kind].sender {
 		victim = from
@@ -116,9 +122,15 @@ func (f Fault) ActsOn(from, to string) bool {
 	return from != to && slices.Contains(f.Targets, victim)
 }
 
-// Renamed returns f with name(n) in place of each node n. This includes nodes in the
+// Renamed returns f with rename(n) in place of each node n. This includes nodes in the
 // argument of an administrative operation.
-func (f Fault) Renamed(name func(string) string) Fault {
+func (f Fault) Renamed(rename func(string) string) Fault {
+	name := func(n string) string {
+		if n == Clients {
+			return n
+		}
+		return rename(n)
+	}
 	f.Targets = renamedNodes(f.Targets, name)
 	f.Params.Drop, f.Params.Links = renamedPeers(f.Params.Drop, name), renamedPeers(f.Params.Links, name)
 	if f.Params.At != nil {
@@ -134,6 +146,10 @@ func (f Fault) Renamed(name func(string) string) Fault {
 	if t := f.Params.Trigger; t != nil && t.Node != "" {
 		f.Params.Trigger = new(*t)
 		f.Params.Trigger.Node = name(t.Node)
+	}
+	if t := f.Params.Trigger; t != nil && nodeName.MatchString(t.To) {
+		f.Params.Trigger = new(*t)
+		f.Params.Trigger.To = name(t.To)
 	}
 	if f.Params.Value != nil {
 		f.Params.Value = quotedNode.ReplaceAllFunc(f.Params.Value, func(quoted []byte) []byte {
@@ -204,6 +220,11 @@ type Evidence struct {
 	Latency histories.Duration `json:"latency,omitempty"`
 	// Point is the crash point of a fault with a trigger on the disk. Only its injection has it.
 	Point *Point `json:"point,omitempty"`
+	// Sent is the message after which a crash with the trigger send fell. Only its injection has it.
+	Sent *Sent `json:"sent,omitempty"`
+	// Broken counts a foreign system's own connections that a fault of connections has broken. Only its cure
+	// has it. It is empty, and not nil, if the fault has broken none.
+	Broken []BrokenConnections `json:"broken,omitzero"`
 }
 
 // Check is one observation at a victim of a fault. It shows whether the fault is in force

@@ -36,6 +36,12 @@ const (
 	Maintenance Kind = "maintenance"
 	Disk        Kind = "disk"    // the node's disk is slow or full, or fails writes or syncs
 	Corrupt     Kind = "corrupt" // the process is killed, and one of its files is damaged before the restart
+
+	// These kinds break the TCP connections of their targets, with peers and with clients. On a link,
+	// they break the connections that its first node has opened to its second.
+	Reset     Kind = "reset"      // with Params.Probability, a message resets its connection instead of arriving
+	ReplyLoss Kind = "reply-loss" // with Params.Probability, a reply is lost, although its request has arrived
+	Blackhole Kind = "blackhole"  // connections that are open at the injection carry no packet; new ones work
 )
 
 // traits say how faults of one kind are drawn and validated. Package faultkind has their effects.
@@ -81,6 +87,9 @@ var table = map[Kind]traits{
 	Membership: {aims: []string{"one", "minority", "primaries"}},
 	Disk:       diskTraits,
 	Corrupt:    corruptTraits,
+	Reset:      resetTraits,
+	ReplyLoss:  replyLossTraits,
+	Blackhole:  blackholeTraits,
 	Maintenance: {
 		params: []string{"f", "undo", "value"},
 		aims:   []string{"one"},
@@ -160,14 +169,17 @@ var table = map[Kind]traits{
 }
 
 // Kinds lists the kinds of faults that torture's own nodes can be given in both worlds, sorted
-// by name. These are all kinds but StorageKinds.
-var Kinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return slices.Contains(StorageKinds, k) })
+// by name. These are all kinds but RealKinds.
+var Kinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return faultkind.Of(k).RealOnly })
 
-// StorageKinds lists the kinds of faults that only real systems in containers can be given, sorted
-// by name. These include all that act on files, since torture's own nodes have none in the simulator.
-var StorageKinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !faultkind.Of(k).RealOnly })
+// RealKinds lists the kinds of faults that only real systems in containers can be given, sorted by
+// name. They act on files or on TCP connections, and torture's own nodes have neither in the simulator.
+var RealKinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !faultkind.Of(k).RealOnly })
 
-// allKinds lists Kinds and StorageKinds, sorted by name.
+// StorageKinds lists those of RealKinds that act on files.
+var StorageKinds = slices.DeleteFunc(slices.Clone(RealKinds), func(k Kind) bool { return !faultkind.Of(k).Files })
+
+// allKinds lists Kinds and RealKinds, sorted by name.
 var allKinds = slices.Sorted(maps.Keys(table))
 
 // drawOrder lists the kinds in the order in which they were added to this package. The
@@ -175,7 +187,7 @@ var allKinds = slices.Sorted(maps.Keys(table))
 // existing seeds still draw the same faults.
 var drawOrder = []Kind{
 	Bandwidth, Client, Clock, Delay, Duplicate, Kill, Loss, Membership, Partition, Pause, Power, Reorder, Stop,
-	Maintenance, Disk, Corrupt,
+	Maintenance, Disk, Corrupt, Reset, ReplyLoss, Blackhole,
 }
 
 // ParseKind returns the kind with the name s, or an error if there is none.

@@ -391,8 +391,10 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 	if l.kind == Clock && f.Params.Shape == "" { // a follow-up
 		f.Params = s.setBack(ctx, i)
 	}
-	if t := s.trigger(l.kind); t != nil && t.On == OnDisk {
-		s, t.During = s.planCommand(ctx, i, f)
+	if t := s.trigger(l.kind); t != nil && t.AtVictim() {
+		if t.On == OnDisk {
+			s, t.During = s.planCommand(ctx, i, f)
+		}
 		f.Params.Trigger = t
 	}
 	l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""

@@ -16,11 +16,12 @@ const (
 	OnDisk   = "disk"   // a call of the victim's disk
 	OnLeader = "leader" // a node becomes a leader
 	OnLog    = "log"    // a line of a node's log matches a pattern
+	OnSend   = "send"   // the victim has sent data to another node
 )
 
 // A Trigger is the event at which a fault falls.
 type Trigger struct {
-	// On is OnDisk, OnLeader or OnLog.
+	// On is OnDisk, OnLeader, OnLog or OnSend.
 	On string `json:"on"`
 	// Call, File and Side name a crash point on the disk. Call is write, sync, rename or unlink.
 	// File is a pattern of paths, and Side is before or after. If all are empty, the points that
@@ -33,6 +34,8 @@ type Trigger struct {
 	During string `json:"during,omitempty"`
 	// Pattern is the regular expression that the line of the log must match.
 	Pattern string `json:"pattern,omitempty"`
+	// To is the service or the node that must receive the victim's data. "": any other node.
+	To string `json:"to,omitempty"`
 	// Within is the longest wait for the event. The fault then falls without it.
 	Within histories.Duration `json:"within,omitempty"`
 
@@ -47,31 +50,49 @@ type Trigger struct {
 
 // String returns the event as the flag --trigger spells it, such as "log:snapshot".
 func (t Trigger) String() string {
-	if t.On == OnLog {
+	switch {
+	case t.On == OnLog:
 		return OnLog + ":" + t.Pattern
+	case t.To != "":
+		return t.On + ":" + t.To
 	}
 	return t.On
 }
 
-// suits reports whether a fault of kind k can fall at t. Only crashes can fall between two calls
-// of a disk.
-func (t Trigger) suits(k Kind) bool { return t.On != OnDisk || k == Kill || k == Power }
+// AtVictim reports whether the event is a step of the fault's own victim, as for OnDisk and OnSend. The world
+// awaits such an event after the injection has begun. Any other event is a record of the history, and
+// precedes the injection.
+func (t Trigger) AtVictim() bool { return t.On == OnDisk || t.On == OnSend }
+
+// suits reports whether a fault of kind k can fall at t. Only crashes can fall between two steps
+// of their victim.
+func (t Trigger) suits(k Kind) bool { return !t.AtVictim() || k == Kill || k == Power }
+
+// moment returns a phrase for the event of t, which must be AtVictim.
+func (t Trigger) moment() string {
+	if t.On == OnSend {
+		return "just after a message"
+	}
+	return "at a call of the disk"
+}
 
 // validate returns an error unless t names an event at which a fault of kind k can fall.
 func (t Trigger) validate(k Kind) error {
 	switch {
-	case t.On != OnDisk && t.On != OnLeader && t.On != OnLog:
-		return fmt.Errorf("the event %q is unknown: want disk, leader or log", t.On)
+	case t.On != OnDisk && t.On != OnLeader && t.On != OnLog && t.On != OnSend:
+		return fmt.Errorf("the event %q is unknown: want disk, leader, log or send", t.On)
 	case !t.suits(k):
-		return fmt.Errorf("only kill and power can fall at a call of the disk, and %s cannot", k)
+		return fmt.Errorf("only kill and power can fall %s, and %s cannot", t.moment(), k)
+	case t.On != OnSend && t.To != "":
+		return fmt.Errorf("to belongs to the event send, not to %s", t.On)
 	case t.On != OnDisk && t.Call+t.File+t.Side != "":
 		return fmt.Errorf("call, file and side belong to the event disk, not to %s", t.On)
 	case t.On != OnDisk && t.During != "":
 		return fmt.Errorf("during belongs to the event disk, not to %s", t.On)
 	case t.During != "" && t.During != crashpoint.Start && !crashpoint.IsCommand(t.During):
 		return fmt.Errorf("during is %q: want start or command:NAME", t.During)
-	case t.On == OnDisk && (t.Node != "" || t.Waited != 0 || t.Late != 0):
-		return errors.New("node, waited and late belong to the events leader and log, not to disk")
+	case t.AtVictim() && (t.Node != "" || t.Waited != 0 || t.Late != 0):
+		return fmt.Errorf("node, waited and late belong to the events leader and log, not to %s", t.On)
 	case t.On != OnLog && t.Pattern != "":
 		return fmt.Errorf("a pattern belongs to the event log, not to %s", t.On)
 	case t.On == OnLog && t.Pattern == "":
@@ -93,7 +114,7 @@ func (t Trigger) validate(k Kind) error {
 // --trigger, with the form [KINDS=]EVENT. kinds are the kinds of faults in the run.
 //
 // An event without KINDS applies to all kinds that can fall at it, and have no trigger of their own.
-// For kill and power, disk prevails over another such event.
+// For kill and power, disk and send prevail over the other events.
 func ParseTriggers(flags []string, kinds []Kind) (map[Kind]Trigger, error) {
 	var parsed []triggerFlag
 	var errs []error
@@ -140,8 +161,11 @@ func parseTriggerFlag(text string) (triggerFlag, error) {
 	}
 	on, pattern, _ := strings.Cut(event, ":")
 	f.trigger = Trigger{On: strings.TrimSpace(on), Pattern: pattern}
+	if f.trigger.On == OnSend {
+		f.trigger = Trigger{On: OnSend, To: strings.TrimSpace(pattern)}
+	}
 	if err := f.trigger.validate(Kill); err != nil {
-		return f, fmt.Errorf("%w. The flag takes disk, leader or log:REGEXP, optionally after KINDS=", err)
+		return f, fmt.Errorf("%w. The flag takes disk, leader, log:REGEXP, send or send:SERVICE, optionally after KINDS=", err)
 	}
 	for _, k := range f.kinds {
 		if err := f.trigger.validate(k); err != nil {
@@ -156,7 +180,7 @@ func (f triggerFlag) rank() int {
 	switch {
 	case f.kinds != nil:
 		return 0
-	case f.trigger.On == OnDisk:
+	case f.trigger.AtVictim():
 		return 1
 	}
 	return 2
@@ -180,8 +204,8 @@ func (f triggerFlag) claim(kinds []Kind, owners map[Kind]triggerFlag) (own []Kin
 	switch {
 	case own != nil:
 		return own, nil
-	case f.trigger.On == OnDisk && !slices.ContainsFunc(kinds, f.trigger.suits):
-		return nil, errors.New("only kill and power can fall at a call of the disk: add one of them to --nemesis")
+	case f.trigger.AtVictim() && !slices.ContainsFunc(kinds, f.trigger.suits):
+		return nil, fmt.Errorf("only kill and power can fall %s: add one of them to --nemesis", f.trigger.moment())
 	}
 	return nil, errors.New("no fault of the run is left for this event: add a kind to --nemesis, or leave the flag out")
 }

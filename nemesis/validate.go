@@ -112,7 +112,9 @@ func (f Fault) strangers(nodes []string) (unknown []string) {
 		check(t.Node)
 	}
 	for _, l := range f.Links() {
-		check(l.From)
+		if l.From != Clients || !f.Kind.breaksConnections() {
+			check(l.From)
+		}
 		check(l.To)
 	}
 	for _, n := range slices.Sorted(maps.Keys(f.Params.Drop)) {

@@ -19,7 +19,7 @@ var fixedKinds = []string{
 // colouredKinds are fixedKinds, followed by the other kinds of package nemesis.
 var colouredKinds = func() []string {
 	kinds := slices.Clone(fixedKinds)
-	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
+	for _, k := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
 		if !slices.Contains(kinds, string(k)) {
 			kinds = append(kinds, string(k))
 		}

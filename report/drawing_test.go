@@ -162,7 +162,7 @@ func TestRecoveryCountsOnlyLaterCalls(t *testing.T) {
 
 func TestEachKindHasAColour(t *testing.T) {
 	owners := map[int]nemesis.Kind{}
-	for _, k := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
+	for _, k := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
 		colour := kindColour(string(k))
 		if other, taken := owners[colour]; taken {
 			t.Errorf("%s has the colour of %s: add one to page.css, and raise kindColours", k, other)

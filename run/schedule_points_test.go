@@ -27,3 +27,20 @@ func TestScheduleNamesTheStruckPoint(t *testing.T) {
 		t.Errorf("%v, %s", err, histories.Encode(f))
 	}
 }
+
+func TestScheduleNamesTheReceiver(t *testing.T) {
+	inject := nemesis.InjectOp(nemesis.Fault{ID: "k", Kind: nemesis.Kill, Targets: []string{"n1"}, Params: nemesis.Params{Trigger: &nemesis.Trigger{On: nemesis.OnSend}}})
+	done := inject
+	done.Index, done.Type = 1, histories.OK
+	done.Value = histories.Encode(nemesis.Evidence{ID: "k", Kind: nemesis.Kill, Verified: true, Sent: &nemesis.Sent{Node: "n1", To: "n3"}})
+	var b histories.Builder
+	for _, op := range []histories.Op{inject, done} {
+		if err := b.Add(op); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f, err := nemesis.Decode(Schedule(b.History())[0])
+	if err != nil || f.Params.Trigger.String() != "send:n3" {
+		t.Errorf("%v, %s", err, histories.Encode(f))
+	}
+}

@@ -36,7 +36,7 @@ type subject interface {
 	// fatalLogs returns the expressions for one node's log, besides those of the target.
 	fatalLogs(node string) []string
 	// blindTo returns why torture cannot see the events of a trigger at the nodes, or "" if it can.
-	blindTo(on string) string
+	blindTo(t nemesis.Trigger) string
 	// unpromised implements Trial.Unpromised.
 	unpromised() []string
 }
@@ -66,11 +66,13 @@ func (s ownNodes) health() []checker.Checker {
 	return []checker.Checker{health.Panics(), health.Contract(), s.tr.recovery(), health.Storm(storm)}
 }
 
-func (s ownNodes) blindTo(on string) string {
+func (s ownNodes) blindTo(t nemesis.Trigger) string {
 	switch name := s.tr.Target.Name; {
-	case on == nemesis.OnDisk:
+	case t.On == nemesis.OnSend:
+		return name + " is not a real system. In the simulator, its crashes fall next to messages without a trigger"
+	case t.On == nemesis.OnDisk:
 		return name + " is not a real system, and has no files. In the simulator, its crashes fall next to writes and syncs without a trigger"
-	case on == nemesis.OnLog:
+	case t.On == nemesis.OnLog:
 		return name + " is not a real system, and torture follows only the logs of those"
 	case s.tr.Target.Primary == "":
 		return name + " has no leader"
@@ -112,8 +114,11 @@ func (s realSystem) fatalLogs(node string) []string {
 	return n.FatalLogs
 }
 
-func (s realSystem) blindTo(on string) string {
-	if on == nemesis.OnLeader && !slices.ContainsFunc(s.tr.System.Nodes, func(n system.Node) bool { return n.Leader != nil }) {
+func (s realSystem) blindTo(t nemesis.Trigger) string {
+	if t.On == nemesis.OnSend {
+		return realsystem.WhyNoReceiver(*s.tr.System, t.To)
+	}
+	if t.On == nemesis.OnLeader && !slices.ContainsFunc(s.tr.System.Nodes, func(n system.Node) bool { return n.Leader != nil }) {
 		return "no node has a probe for the leader. Declare x-torture.leader in a compose file, or trigger on the leader's line in the log: log:REGEXP"
 	}
 	return ""

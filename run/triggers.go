@@ -10,7 +10,7 @@ import (
 )
 
 // Triggers returns the events at which the trial's faults fall, each once. They come from the flag
-// --trigger, from the script and from the sequence. Only the fields On and Pattern are set.
+// --trigger, from the script and from the sequence. Only the fields On, Pattern and To are set.
 func (tr *Trial) Triggers() []nemesis.Trigger {
 	listed := func(t nemesis.Trigger) bool { return slices.Contains(tr.triggers, t) }
 	return slices.Concat(tr.triggers, slices.DeleteFunc(tr.sequenceTriggers(), listed))
@@ -25,7 +25,7 @@ func (tr *Trial) readTriggers() error {
 	}
 	tr.faults.Triggers = byKind
 	add := func(t nemesis.Trigger) {
-		if t = (nemesis.Trigger{On: t.On, Pattern: t.Pattern}); !slices.Contains(tr.triggers, t) {
+		if t = (nemesis.Trigger{On: t.On, Pattern: t.Pattern, To: t.To}); !slices.Contains(tr.triggers, t) {
 			tr.triggers = append(tr.triggers, t)
 		}
 	}
@@ -52,7 +52,7 @@ func (tr *Trial) readTriggers() error {
 func (tr *Trial) checkTriggers() error {
 	var errs []error
 	for _, t := range tr.triggers {
-		if why := tr.subject().blindTo(t.On); why != "" {
+		if why := tr.subject().blindTo(t); why != "" {
 			errs = append(errs, fmt.Errorf("trigger %s: %s", t, why))
 		}
 	}
@@ -62,7 +62,7 @@ func (tr *Trial) checkTriggers() error {
 // recordedTriggers returns the triggers whose events are records of the history, as the flag spells them.
 func (tr *Trial) recordedTriggers() (all []string) {
 	for _, t := range tr.triggers {
-		if t.On != nemesis.OnDisk {
+		if !t.AtVictim() {
 			all = append(all, t.String())
 		}
 	}
@@ -77,7 +77,7 @@ func withoutEvents(script []histories.Op) []histories.Op {
 		if op.F != histories.Inject || !op.Process.Nemesis() {
 			continue
 		}
-		if f, err := nemesis.Decode(op); err == nil && f.Params.Trigger != nil && f.Params.Trigger.On != nemesis.OnDisk {
+		if f, err := nemesis.Decode(op); err == nil && f.Params.Trigger != nil && !f.Params.Trigger.AtVictim() {
 			f.Params.Trigger = nil
 			script[i].Value = histories.Encode(f)
 		}

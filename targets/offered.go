@@ -8,12 +8,12 @@ import (
 )
 
 // Offered returns the kinds of faults that a user can ask for by name. These are t.Faults. A real
-// system is also offered faults of clocks and files, and those that request an operation of t.Admin.
+// system is also offered faults of clocks, files and connections, and those that request an operation of t.Admin.
 func (t Target) Offered() []nemesis.Kind {
 	if t.System == nil {
-		return slices.DeleteFunc(slices.Clone(t.Faults), func(k nemesis.Kind) bool { return slices.Contains(nemesis.StorageKinds, k) })
+		return slices.DeleteFunc(slices.Clone(t.Faults), func(k nemesis.Kind) bool { return slices.Contains(nemesis.RealKinds, k) })
 	}
-	return sortedKinds(t.Faults, []nemesis.Kind{nemesis.Clock}, nemesis.StorageKinds, requesting(t.Admin))
+	return sortedKinds(t.Faults, []nemesis.Kind{nemesis.Clock}, nemesis.RealKinds, requesting(t.Admin))
 }
 
 // promisedBy returns the kinds of faults that a user's system promises to survive. The declaration

@@ -48,10 +48,11 @@ type StatsOptions struct {
 //	                      though some were tried
 //	fault-not-verified:K  no fault of kind K was observed in force, though K is in o.Faults
 //	                      or was injected; or partitions dropped no packet of a foreign system;
-//	                      or such a system wrote to no disk that lost power
+//	                      or such a system wrote to no disk that lost power; or faults of
+//	                      connections broke none
 //	fault-not-cured:K     the harness undid a fault of kind K, but did not observe its end
 //	trigger-not-fired:E   no verified fault fell on an event of a trigger E in o.Triggers,
-//	                      or, if E is disk, on the crash point that it waited for
+//	                      or, if E is disk or send, on the crash point that it waited for
 //	few-operations:K      fewer than MinOps operations succeeded during faults of kind K
 //	few-operations        fewer than MinOps operations succeeded in the run
 //
@@ -65,6 +66,8 @@ func Stats(o StatsOptions) checker.Checker {
 		s.toll(h)
 		s.triggers(h)
 		s.points(h)
+		s.connections(h)
+		s.sends(h)
 		s.commands(h)
 		s.gaps()
 		return s.Result()

@@ -3,8 +3,12 @@
 package agent
 
 import (
+	"cmp"
+
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
+
+	"github.com/torture-harness/torture/docker/internal/control"
 )
 
 // abilities tries which rules the kernel accepts from this agent. It maps each ability,
@@ -24,10 +28,11 @@ func (u *kernelRules) abilities() map[string]string {
 		u.in, queueErr = openQueue(queueIn)
 	}
 	return map[string]string{
-		AbleFilter:    why(tryRule(verdict(expr.VerdictDrop)...)),
-		AbleLoss:      why(tryRule(chance(0.5)...)),
-		AbleDuplicate: why(tryRule(&expr.Immediate{Register: 1, Data: []byte{127, 0, 0, 1}}, &expr.Dup{RegAddr: 1})),
-		AbleQueue:     why(queueErr),
+		AbleFilter:      why(tryRule(verdict(expr.VerdictDrop)...)),
+		AbleLoss:        why(tryRule(chance(0.5)...)),
+		AbleDuplicate:   why(tryRule(&expr.Immediate{Register: 1, Data: []byte{127, 0, 0, 1}}, &expr.Dup{RegAddr: 1})),
+		AbleQueue:       why(queueErr),
+		control.AbleTap: why(cmp.Or(queueErr, tryRawSocket())),
 	}
 }
 

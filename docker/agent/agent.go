@@ -87,6 +87,7 @@ type agent struct {
 	listener listener
 	disks    disks
 	traps    traps
+	tap      tap
 
 	corrupter corrupter
 	clocks    vdso.Keeper

@@ -34,6 +34,8 @@ func (a *agent) serveControl(ctx context.Context, hello Hello, text string) (_ s
 		resp.Trouble, resp.Files, err = a.serveTrouble(*r.Trouble)
 	case r.Corrupt != nil:
 		resp.Corrupt, err = a.corrupt(hello, *r.Corrupt)
+	case r.Connections != nil:
+		resp.Connections, err = a.serveConnections(ctx, hello, *r.Connections)
 	case r.Erase != "":
 		err = a.disks.erase(r.Erase)
 	default:

@@ -43,7 +43,7 @@ type Request struct {
 	Inspect bool `json:"inspect,omitempty"`
 	// Load requests the processor load of the machine, measured for this time in ns.
 	Load time.Duration `json:"load,omitempty"`
-	// Control is a request about the disks or the clock of a foreign node. Its format is internal.
+	// Control is a request about the disks, the clock or the connections of a foreign node. Its format is internal.
 	Control string `json:"control,omitempty"`
 }
 

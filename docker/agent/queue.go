@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/torture-harness/torture/docker/internal/tcpfault"
 )
 
 // A queue holds packets that the kernel passes to the agent by NFQUEUE
@@ -63,7 +65,7 @@ const (
 
 const (
 	queueLen      = 65536
-	queueCopy     = 64 // bytes copied of each packet, enough for its addresses
+	queueCopy     = tcpfault.HeadSize // bytes copied of each packet
 	queueSockSize = 16 << 20
 	netfilterSize = 20     // size of a netlink header and a netfilter header
 	attributeType = 0x3fff // masks the type of a netlink attribute, without its flags
@@ -72,6 +74,21 @@ const (
 // openQueue begins to handle the packets that the kernel puts into queue num of this
 // network namespace. The queue stays open until the agent ends.
 func openQueue(num uint16) (*queue, error) {
+	q, err := bindQueue(num)
+	if err != nil {
+		return nil, err
+	}
+	if q.timer, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC); err != nil {
+		unix.Close(q.fd)
+		return nil, err
+	}
+	go readForever(q.fd, q.hold)
+	go readForever(q.timer, func([]byte) { q.hold(nil) })
+	return q, nil
+}
+
+// bindQueue returns the queue num. The caller must read its packets, and send a verdict on each.
+func bindQueue(num uint16) (*queue, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_NETFILTER)
 	if err != nil {
 		return nil, err
@@ -81,12 +98,6 @@ func openQueue(num uint16) (*queue, error) {
 		unix.Close(fd)
 		return nil, fmt.Errorf("queue %d: %w", num, err)
 	}
-	if q.timer, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC); err != nil {
-		unix.Close(fd)
-		return nil, err
-	}
-	go readForever(q.fd, q.hold)
-	go readForever(q.timer, func([]byte) { q.hold(nil) })
 	return q, nil
 }
 
@@ -226,6 +237,8 @@ type packet struct {
 	id   uint32
 	size int    // in bytes
 	head []byte // first bytes of the packet from its IPv4 header on, at most queueCopy
+
+	outbound bool // the node sends it
 }
 
 // peer returns the address of the other node: the sender of an incoming packet, the
@@ -271,8 +284,8 @@ func readPacket(b []byte) (p packet, ok bool) {
 		}
 		value := b[unix.SizeofNlAttr:n]
 		switch kind := binary.NativeEndian.Uint16(b[2:]) & attributeType; {
-		case kind == nfqAttrPacketHeader && len(value) >= 4:
-			p.id, ok = binary.BigEndian.Uint32(value), true
+		case kind == nfqAttrPacketHeader && len(value) >= 7: // struct nfqnl_msg_packet_hdr { be32 id; be16 protocol; u8 hook; }
+			p.id, p.outbound, ok = binary.BigEndian.Uint32(value), value[6] == unix.NF_INET_LOCAL_OUT, true
 		case kind == nfqAttrPacketLen && len(value) >= 4:
 			p.size, whole = int(binary.BigEndian.Uint32(value)), true
 		case kind == nfqAttrPayload:

@@ -26,6 +26,8 @@ const (
 	// outgoing packets.
 	queueIn  = 1
 	queueOut = 2
+	// queueTap is the number of the queue for faults of connections, in both directions.
+	queueTap = 3
 
 	// probabilityUnits is the number of steps in which the kernel can express a
 	// probability.
@@ -194,10 +196,14 @@ func begin(name string) (ruleset, error) {
 }
 
 func (s ruleset) hook(name string, hook *nftables.ChainHook) *nftables.Chain {
+	return s.hookAt(name, hook, nftables.ChainPriorityRaw)
+}
+
+func (s ruleset) hookAt(name string, hook *nftables.ChainHook, priority *nftables.ChainPriority) *nftables.Chain {
 	accept := nftables.ChainPolicyAccept
 	return s.conn.AddChain(&nftables.Chain{
 		Name: name, Table: s.table, Type: nftables.ChainTypeFilter, Hooknum: hook,
-		Priority: nftables.ChainPriorityRaw, Policy: &accept,
+		Priority: priority, Policy: &accept,
 	})
 }
 

@@ -52,6 +52,9 @@ var table = map[string]Traits{
 	"maintenance": {Admin: true, Help: "an administrator requests an operation, such as a leadership transfer or a shard split"},
 	"disk":        {Halts: true, Files: true, RealOnly: true, Help: "syncs are slow or stall, writes or syncs fail, or the disk is full"},
 	"corrupt":     {Halts: true, Ends: true, Files: true, Damages: true, RealOnly: true, Help: "the node is killed, and one of its files is damaged; always in the same minority"},
+	"reset":       {Connections: true, RealOnly: true, Help: "some messages reset their TCP connection instead of arriving"},
+	"reply-loss":  {Connections: true, RealOnly: true, Help: "some requests arrive, but their replies are lost"},
+	"blackhole":   {Connections: true, RealOnly: true, Help: "open TCP connections are silently dead, while new ones work"},
 }
 
 // Of returns the traits of a kind. An unknown kind, as in the history of another tool, has none.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestEachKindHasTraits(t *testing.T) {
-	kinds := slices.Concat(nemesis.Kinds, nemesis.StorageKinds)
+	kinds := slices.Concat(nemesis.Kinds, nemesis.RealKinds)
 	for _, kind := range kinds {
 		traits, listed := faultkind.Table[string(kind)]
 		if !listed {

@@ -18,7 +18,7 @@ import (
 func TestKindsAreDocumented(t *testing.T) {
 	inRoot(t)
 	page := text(t, "docs/reference/faults.md")
-	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.StorageKinds) {
+	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
 		if !strings.Contains(page, "\n| `"+string(kind)+"` |") {
 			t.Errorf("docs/reference/faults.md lacks a row for %s", kind)
 		}

@@ -65,6 +65,8 @@ func (s *scene) effect(f nemesis.Fault, i int) string {
 		return s.subject(f.Targets, i, "was down ("+string(f.Kind)+")")
 	case nemesis.Disk:
 		return s.diskEffect(f, i)
+	case nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole:
+		return s.connectionEffect(f, i)
 	case nemesis.Client:
 		return s.subject(f.Targets, i, "was cut off from clients")
 	case nemesis.Membership:

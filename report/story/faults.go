@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -177,7 +178,7 @@ func (s *scene) injected() (all []disturbance) {
 		}
 		type lenient nemesis.Fault // without its strict UnmarshalJSON
 		f := nemesis.Fault(decode[lenient](iv.Value))
-		d := disturbance{from: iv.Inject, to: histories.Never, nodes: victims(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) }}
+		d := disturbance{from: iv.Inject, to: histories.Never, nodes: victims(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) + s.broken(iv) }}
 		d.kind, d.effect = iv.Kind, func() string {
 			if !iv.Verified {
 				return fmt.Sprintf("a %s fault was requested, but not verified", clip(iv.Kind, 30))
@@ -195,7 +196,7 @@ func (s *scene) injected() (all []disturbance) {
 		if toldAsDamage(iv) {
 			continue
 		}
-		d.mild = !iv.Verified || f.Kind != nemesis.Partition && f.Kind != nemesis.Pause
+		d.mild = !iv.Verified || f.Kind != nemesis.Partition && f.Kind != nemesis.Pause && !faultkind.Of(f.Kind).Connections
 		if f.Kind == nemesis.Disk && iv.Verified {
 			d.mild, d.lasting = f.Params.Shape == diskfault.Slow, diskfault.Fails(f.Params.Shape)
 		}

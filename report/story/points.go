@@ -6,14 +6,18 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// point returns a phrase about the crash point on the disk at which the nodes of group crashed, or "".
+// point returns a phrase about the crash point at which the nodes of group crashed, or "".
 func (s *scene) point(group []outage) string {
 	for _, iv := range s.h.Intervals() {
 		during := func(o outage) bool { return o.Kind == iv.Kind && iv.Inject < o.crash && o.crash < iv.InForce }
 		if !iv.Verified || !slices.ContainsFunc(group, during) {
 			continue
 		}
-		p := decode[nemesis.Evidence](s.h.Value(iv.InForce)).Point
+		e := decode[nemesis.Evidence](s.h.Value(iv.InForce))
+		if e.Sent != nil && e.Sent.Node != "" {
+			return s.afterSend(*e.Sent, group, iv.Inject)
+		}
+		p := e.Point
 		if p == nil || p.Node == "" {
 			continue
 		}
@@ -24,4 +28,13 @@ func (s *scene) point(group []outage) string {
 		return phrase
 	}
 	return ""
+}
+
+// afterSend returns a phrase about the message after which the nodes of group crashed, with the roles at op i.
+func (s *scene) afterSend(m nemesis.Sent, group []outage, i int) string {
+	sender := "it"
+	if len(group) > 1 || group[0].node != m.Node {
+		sender = s.names([]string{m.Node}, i)
+	}
+	return "just after " + sender + " had sent to " + s.names([]string{m.To}, i)
 }

@@ -120,6 +120,8 @@ func takesNodesFlag(m store.Manifest) bool {
 // log. a is the anomaly that says so.
 func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) []string {
 	switch events, _ := fact.Events.In(a.Facts); {
+	case on == nemesis.OnSend:
+		return []string{"victims that send to the trigger's receiver, such as --aim app with --trigger send:db"}
 	case m.Schedule:
 		return []string{"an earlier fault in the schedule that causes the event, or a longer params.trigger.within"}
 	case events > 0:

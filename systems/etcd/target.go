@@ -15,7 +15,7 @@ import (
 // faults are the kinds under which etcd promises its guarantees. None of them rests on a clock. They
 // do not include corrupt: the pages of bbolt have no checksums, and the checks that compare members
 // are optional.
-var faults = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Membership, nemesis.Maintenance)
+var faults = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Membership, nemesis.Maintenance, nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole)
 
 // Target is a cluster of etcd. The defaults of its flags are the strongest setting.
 var Target = targets.Target{

@@ -53,7 +53,7 @@ func failsOver(p targets.Params) bool { return p.Options.Flag("failover") == "se
 // survived are the kinds of faults that a primary survives if it syncs each write. It exits after a
 // failed write or sync, and no key of a workload expires. They do not include corrupt: the commands in
 // the append-only file have no checksums.
-var survived = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk)
+var survived = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole)
 
 // faultsExcept returns survived without some kinds.
 func faultsExcept(some ...nemesis.Kind) []nemesis.Kind {

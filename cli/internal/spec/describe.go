@@ -122,7 +122,7 @@ func adaptAim(f *Flag, c Form) {
 func adaptTrigger(f *Flag, c Form) {
 	f.Choices = []string{nemesis.OnLeader}
 	if c.real() {
-		f.Choices = []string{nemesis.OnDisk, nemesis.OnLeader, nemesis.OnLog + ":"}
+		f.Choices = []string{nemesis.OnDisk, nemesis.OnLeader, nemesis.OnLog + ":", nemesis.OnSend}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/real/sequence"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -88,9 +89,12 @@ func checkBounds(m store.Manifest) error {
 }
 
 // PromisedFaults returns the value of --nemesis with all kinds that the system t promises to survive.
+// Faults of connections are among them only if t.Faults has them.
 func (s Spec) PromisedFaults(t targets.Target, place run.Place) string {
+	declared := t.Faults
 	t.Faults = t.Offered()
 	workload, _, _ := strings.Cut(s.Base.Workload, ",")
 	kinds := place.Promised(t, store.Manifest{Workload: workload, Model: s.Base.Model, Flags: t.Stored(s.Modes)})
+	kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return faultkind.Of(k).Connections && !slices.Contains(declared, k) })
 	return cmp.Or(strings.Join(names(kinds), ","), "all")
 }

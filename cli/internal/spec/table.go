@@ -134,7 +134,7 @@ var table = slices.Concat(
 	}, {
 		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
 		traits: injects | drawsFaults, adapt: adaptTrigger,
-		Usage: "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), or log:REGEXP; can be repeated",
+		Usage: "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), log:REGEXP or send[:SERVICE]; repeatable",
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),

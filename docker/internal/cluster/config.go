@@ -88,6 +88,8 @@ type Foreign struct {
 	Corrupt bool
 	// Clocks allows faults of kind clock. docker.New then returns an error if the engine cannot enact them.
 	Clocks bool
+	// Connections gives the agents the privileges to break TCP connections, and to stop a node's output for the trigger send.
+	Connections bool
 }
 
 // Kinds of sabotage that concern the agents. The ledger carries out the others.

@@ -1,13 +1,17 @@
-// Package control has the requests to an agent about the disks and the clock of a foreign node. They
-// travel as text within the messages of package agent, so that their types are no part of the API.
+// Package control has the requests to an agent about the disks, the clock and the connections of a foreign
+// node. They travel as text within the messages of package agent, so that their types are no part of the API.
 package control
 
 import (
 	"github.com/torture-harness/torture/docker/internal/damage"
+	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/internal/runclock"
 )
+
+// AbleTap is the key of agent.Response.Able for the ability to break single connections.
+const AbleTap = "tap"
 
 // A Request asks the agent for one action. Exactly one field is set.
 type Request struct {
@@ -21,6 +25,8 @@ type Request struct {
 	Erase string `json:"erase,omitempty"`
 	// Clock concerns the time of day of the other processes in the agent's PID namespace.
 	Clock *vdso.Request `json:"clock,omitempty"`
+	// Connections concerns the faults of the node's TCP connections.
+	Connections *tcpfault.Request `json:"connections,omitempty"`
 	// Time reads the clocks of the agent's machine, for any kind of node.
 	Time bool `json:"time,omitempty"`
 }
@@ -32,6 +38,8 @@ type Response struct {
 	Corrupt damage.Response       `json:"corrupt,omitzero"`
 	Clock   []vdso.Reading        `json:"clock,omitempty"`
 	Time    runclock.Reading      `json:"time,omitzero"`
+
+	Connections tcpfault.Response `json:"connections,omitzero"`
 	// Names is a result of a power loss, with an element for each disk in the order of mounting.
 	Names []LostNames `json:"names,omitempty"`
 	// Files is a result of a power loss or an eviction, in the same order.

@@ -32,7 +32,7 @@ type Options struct {
 // Place returns the world that runs nodes in containers on a Docker Engine.
 func (o Options) Place() run.Place {
 	return run.Place{
-		Name: Name, Title: "containers", Kinds: slices.Sorted(slices.Values(append(docker.Kinds(), nemesis.StorageKinds...))),
+		Name: Name, Title: "containers", Kinds: slices.Sorted(slices.Values(append(docker.Kinds(), nemesis.RealKinds...))),
 		Timeout: 5 * time.Second, Interval: 3 * time.Second, TimeLimit: func([]string) time.Duration { return time.Minute },
 		Ready: o.ready, Resolve: resolve, Launch: o.launch,
 	}
@@ -98,6 +98,8 @@ func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.
 			SyncTime:  m.SyncTime,
 			Corrupt:   slices.Contains(m.Nemesis, string(nemesis.Corrupt)),
 			Clocks:    realsystem.ShiftsClocks(m.Nemesis, tr.Script),
+
+			Connections: realsystem.TapsConnections(m.Nemesis, tr.Script, tr.Triggers()),
 		}
 	}
 	return docker.New(ctx, cfg)

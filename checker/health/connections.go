@@ -1,0 +1,64 @@
+package health
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/plural"
+)
+
+// connections reports how many connections of a foreign system each kind of fault has broken. A kind that
+// has broken none has tested nothing.
+func (s *stats) connections(h histories.History) {
+	faults, broken := map[string]int{}, map[string]int{}
+	for _, v := range h.Intervals() {
+		var e struct{ Broken []struct{ Count int } }
+		if !v.Verified || v.Over < 0 || json.Unmarshal(h.Value(v.Over), &e) != nil || e.Broken == nil {
+			continue
+		}
+		faults[v.Kind]++
+		for _, link := range e.Broken {
+			broken[v.Kind] += link.Count
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(faults)) {
+		if broken[kind] == 0 {
+			s.With(fact.NoTraffic.Holds()).
+				Emptyf("fault-not-verified:"+kind, "none of %d %s faults broke a connection of the system: the connections that they covered carried no data", faults[kind], kind)
+			continue
+		}
+		s.Looked(fmt.Sprintf("%s faults broke %s of the system", kind, plural.Count(broken[kind], "connection")))
+	}
+	if len(broken) > 0 {
+		s.Stats["broken-connections"] = broken
+	}
+}
+
+// sends reports how many crashes fell just after a message of their victim. If crashes waited for
+// one and all missed it, the run has not tested what was asked for.
+func (s *stats) sends(h histories.History) {
+	var crashes, struck int
+	for _, v := range h.Intervals() {
+		var e struct{ Sent *struct{ Node string } }
+		if !v.Verified || v.InForce < 0 || json.Unmarshal(h.Value(v.InForce), &e) != nil || e.Sent == nil {
+			continue
+		}
+		crashes++
+		if e.Sent.Node != "" {
+			struck++
+		}
+	}
+	if crashes == 0 {
+		return
+	}
+	s.Stats["sends-struck"], s.Stats["sends-missed"] = struck, crashes-struck
+	if struck == 0 {
+		s.Emptyf("trigger-not-fired:send", "none of %d crashes fell just after a message: no victim sent to the trigger's receiver in time", crashes)
+		return
+	}
+	s.Looked(fmt.Sprintf("%d of %d crashes fell just after a message of their victim", struck, crashes))
+}

@@ -1,0 +1,44 @@
+package health
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+)
+
+func TestFaultsOfConnectionsMustMeetTheSystem(t *testing.T) {
+	const (
+		none, some    = `"broken":[]`, `"broken":[{"from":"n1","to":"n2","count":2},{"from":"clients","to":"n1","count":1}]`
+		struck, early = `"sent":{"node":"n1","to":"n2"}`, `"sent":{"waited":"2s"}`
+	)
+	for _, c := range []struct {
+		kind     string
+		evidence []string
+		want     checker.Verdict
+		text     string
+	}{
+		{"reset", []string{some, none, some}, checker.Valid, "reset faults broke 6 connections of the system"},
+		{"blackhole", []string{none, none}, checker.Vacuous, "none of 2 blackhole faults broke a connection of the system"},
+		{"kill", []string{early, struck}, checker.Valid, "1 of 2 crashes fell just after a message of their victim"},
+		{"kill", []string{early}, checker.Vacuous, "none of 1 crashes fell just after a message"},
+	} {
+		ops := []histories.Op{{Type: histories.Invoke, F: "write", Node: "n1"}, {Type: histories.OK, F: "write", Node: "n1"}}
+		for i, e := range c.evidence {
+			value := json.RawMessage(fmt.Sprintf(`{"id":"%d","kind":%q,"targets":["n1"],"verified":true,%s}`, i, c.kind, e))
+			for _, f := range []string{histories.Inject, histories.Cure} {
+				for _, typ := range []histories.Type{histories.Invoke, histories.OK} {
+					ops = append(ops, histories.Op{Process: histories.Named("nemesis/" + c.kind), Type: typ, F: f, Value: value})
+				}
+			}
+		}
+		r := Stats(StatsOptions{}).Check(t.Context(), inTurn(t, ops...))
+		if r.Verdict != c.want || !slices.Contains(r.Checked, c.text) && !strings.Contains(r.Why, c.text) {
+			t.Errorf("%s %s: %s %s %q", c.kind, c.evidence, r.Verdict, r.Why, r.Checked)
+		}
+	}
+}

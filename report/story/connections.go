@@ -1,0 +1,103 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// connectionEffect returns a clause about f, a fault of connections, with the roles at op i.
+func (s *scene) connectionEffect(f nemesis.Fault, i int) string {
+	var which string
+	switch links := f.Links(); {
+	case len(f.Targets) > 1 && len(f.Targets) == len(s.Services):
+		which = "connections of all nodes"
+	case links == nil:
+		which = "connections of " + s.names(f.Targets, i)
+	default:
+		servers := map[string][]string{}
+		for _, l := range links {
+			servers[l.From] = append(servers[l.From], l.To)
+		}
+		var parts []string
+		for _, b := range nodename.Bundles(servers) {
+			form := "from %s to %s"
+			if b.Both {
+				form = "between %s and %s"
+			}
+			parts = append(parts, fmt.Sprintf(form, s.names(b.From, i), s.names(b.To, i)))
+		}
+		which = "connections " + list(parts)
+	}
+	share := "all"
+	if p := f.Params.Probability; p > 0 && p < 1 {
+		share = fmt.Sprintf("%.3g %% of the", 100*p)
+	}
+	switch {
+	case f.Kind == nemesis.Blackhole:
+		return "the open " + which + " were silently dead"
+	case f.Kind == nemesis.Reset:
+		return fmt.Sprintf("%s were reset at %s messages", which, share)
+	case f.Params.Shape == nemesis.Silent:
+		return fmt.Sprintf("%s lost %s replies, and then stayed silent", which, share)
+	}
+	return fmt.Sprintf("%s lost %s replies, and were then reset", which, share)
+}
+
+// brokenMax is the number of links that an explanation names for one fault of connections.
+const brokenMax = 3
+
+// aftermath is the time after an operation in which a broken connection may still carry its work, as that of an outbox does.
+const aftermath = 200 * time.Millisecond
+
+// broken returns a clause about the connections that a fault has broken, or "". It prefers those that broke
+// during the anomaly's operations, and otherwise counts them.
+func (s *scene) broken(iv histories.Interval) string {
+	if iv.Over < 0 {
+		return ""
+	}
+	links := decode[nemesis.Evidence](s.h.Value(iv.Over)).Broken
+	name := func(l nemesis.BrokenConnections) string {
+		return "from " + s.names([]string{l.From}, iv.Inject) + " to " + s.names([]string{l.To}, iv.Inject)
+	}
+	var near []nemesis.BrokenConnections
+	for _, l := range links {
+		if i := slices.IndexFunc(l.At, s.nearOps); i >= 0 {
+			l.At = l.At[i:]
+			near = append(near, l)
+		}
+	}
+	slices.SortStableFunc(near, func(a, b nemesis.BrokenConnections) int { return cmp.Compare(a.At[0], b.At[0]) })
+	slices.SortStableFunc(links, func(a, b nemesis.BrokenConnections) int { return cmp.Compare(b.Count, a.Count) })
+	var parts []string
+	heading := "broken around these operations: "
+	for _, l := range near[:min(len(near), brokenMax)] {
+		parts = append(parts, fmt.Sprintf("a connection %s at %.3fs", name(l), l.At[0].Duration().Seconds()))
+	}
+	if near == nil {
+		heading = "broken connections: "
+		for _, l := range links[:min(len(links), brokenMax)] {
+			parts = append(parts, fmt.Sprintf("%d %s", l.Count, name(l)))
+		}
+	}
+	if cmp.Or(len(near), len(links)) > brokenMax {
+		parts = append(parts, "others")
+	}
+	if parts == nil {
+		return ""
+	}
+	return " (" + heading + list(parts) + ")"
+}
+
+// nearOps reports whether the time t lies within an operation of the anomaly, or in its aftermath. Final operations do not count.
+func (s *scene) nearOps(t histories.Time) bool {
+	return slices.ContainsFunc(s.ops, func(i int) bool {
+		end := max(i, s.h.Pair(i))
+		return !s.h.Final(i) && s.h.Time(s.begin(i)) <= t && t <= s.h.Time(end).Add(aftermath)
+	})
+}
