@@ -50,7 +50,7 @@ func Answers(o AnswersOptions) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		a := answers{Findings: checker.Find(declareAnswers()), o: o, h: h, faults: h.Intervals()}
 		if len(o.Nodes) == 0 || o.Within <= 0 {
-			a.Skipped("answers in time: the options nodes and within state no promise")
+			a.Vacuous("there is no promise to check: set the options nodes and within")
 			return a.Result()
 		}
 		a.readExcuses()
@@ -216,6 +216,6 @@ func (a *answers) blame() {
 	}
 	ops := []int{cause.Inject, first.Begin, first.End, a.late[1].Begin, a.late[1].End}
 	slices.Sort(ops)
-	a.Addf("late-answer", ops, "%s was up and reachable, but neither answered nor refused %d of %d requests within the promised %v: op %d, %s, %s%s",
-		h.Node(first.Begin), len(a.late), a.judged, a.o.Within, first.Begin, h.F(first.Begin), what, advice)
+	a.Addf("late-answer", ops, "%s was up and reachable, but neither answered nor refused %d of %d requests within the promised %v: op %d %s%s",
+		h.Node(first.Begin), len(a.late), a.judged, a.o.Within, first.Begin, what, advice)
 }
