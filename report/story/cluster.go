@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/nodename"
 )
 
 // cluster is what one pass over a history tells about its nodes.
@@ -134,10 +135,22 @@ func (r role) String() string {
 // mention returns the name of a node. It adds the service at the first mention, and the role if
 // the reader does not know it yet.
 func (c *cluster) mention(node string, r role) string {
+	_, again := c.named[node]
+	return c.introduce(node, r, !again)
+}
+
+// mentionVictim is like mention. If the nodes have several services, it always adds the service,
+// since each fault of a list is read by itself.
+func (c *cluster) mentionVictim(node string, r role) string {
+	_, again := c.named[node]
+	return c.introduce(node, r, !again || nodename.Services(c.Services).Several())
+}
+
+func (c *cluster) introduce(node string, r role, withService bool) string {
 	var notes []string
-	before, again := c.named[node]
+	before := c.named[node]
 	for i, service := range c.Services {
-		if !again && service != node && node == fmt.Sprintf("n%d", i+1) {
+		if withService && service != node && node == fmt.Sprintf("n%d", i+1) {
 			notes = appendSome(notes, clip(service, 40))
 		}
 	}

@@ -34,7 +34,7 @@ func (s *scene) names(nodes []string, i int) string {
 		if !s.special(r) && len(nodes) > 1 {
 			r = role{}
 		}
-		all = append(all, s.mention(n, r))
+		all = append(all, s.mentionVictim(n, r))
 	}
 	return cmp.Or(list(all), "a node")
 }
