@@ -24,7 +24,7 @@ func Load(start histories.Time, phases []store.Phase, g Generator) Generator {
 	if g == nil {
 		return nil
 	}
-	return &rate{&arrivals{start: start, phases: phases}, unset, 0, g}
+	return &rate{&arrivals{start: start, phases: phases}, unset, 0, 0, g}
 }
 
 // phase returns the phase of the load at the given time, that is, the period with a

@@ -15,6 +15,10 @@ import (
 // on time do not have it.
 const Arrival = "arrival"
 
+// Burst is the key in Op.Ext that marks an operation with which the next one arrives at the same
+// time. Rate and Load then wait for longer after the burst, so their mean rate stays the same.
+const Burst = "burst"
+
 // Rate runs the operations of g as an open loop. They arrive as a Poisson process of
 // perSecond operations per second, no matter how long earlier operations take. The
 // first one arrives when Rate is first asked.
@@ -32,7 +36,7 @@ func Rate(perSecond float64, g Generator) Generator {
 	if g == nil {
 		return nil
 	}
-	return &rate{&arrivals{perSecond: perSecond}, unset, 0, g}
+	return &rate{&arrivals{perSecond: perSecond}, unset, 0, 0, g}
 }
 
 // arrivals is the schedule of Rate and Load: the times at which operations are due.
@@ -57,17 +61,18 @@ type rate struct {
 	*arrivals
 	next histories.Time // time of the next arrival; unset: none yet
 	n    uint64         // arrivals so far
+	owed uint64         // those of them that began a Burst, and have had no gap yet
 	g    Generator
 }
 
-func (r *rate) with(next histories.Time, n uint64, g Generator) Generator {
+func (r *rate) with(next histories.Time, n, owed uint64, g Generator) Generator {
 	switch {
 	case g == nil:
 		return nil
 	case next == r.next && n == r.n && Same(g, r.g):
 		return r
 	}
-	return &rate{r.arrivals, next, n, g}
+	return &rate{r.arrivals, next, n, owed, g}
 }
 
 func (r *rate) Op(ctx Context) (*Op, Generator, histories.Time) {
@@ -80,7 +85,7 @@ func (r *rate) Op(ctx Context) (*Op, Generator, histories.Time) {
 	}
 	op, rest, at := r.choose(ctx.At(0), r.g, arrival)
 	if op == nil {
-		return nil, r.with(arrival, r.n, rest), at
+		return nil, r.with(arrival, r.n, r.owed, rest), at
 	}
 	if ctx.Time > arrival {
 		op.Ext = maps.Clone(op.Ext)
@@ -89,11 +94,17 @@ func (r *rate) Op(ctx Context) (*Op, Generator, histories.Time) {
 		}
 		op.Ext[Arrival] = integer(int64(arrival))
 	}
-	return op, r.with(r.nextArrival(arrival, ctx.At(ownRandom).At(r.n)), r.n+1, rest), 0
+	if op.Ext[Burst] != nil {
+		return op, r.with(arrival, r.n+1, r.owed+1, rest), 0
+	}
+	for n := r.n - r.owed; n <= r.n; n++ {
+		arrival = r.nextArrival(arrival, ctx.At(ownRandom).At(n))
+	}
+	return op, r.with(arrival, r.n+1, 0, rest), 0
 }
 
 func (r *rate) Update(ctx Context, ev Op) Generator {
-	return r.with(r.next, r.n, r.g.Update(ctx.At(0), ev))
+	return r.with(r.next, r.n, r.owed, r.g.Update(ctx.At(0), ev))
 }
 
 func (r *rate) String() string {
