@@ -22,7 +22,8 @@ import (
 const clientRules = `A client program reads one request a line, and writes and flushes one answer a line.
 The first request is {"f":"hello",…}. Answer {}, or {"setup":true} to get one request
 {"f":"setup",…} before the run. Requests after the last fault have "final":true.
-Send each operation once, and never retry. Besides the answers above, every request may get:
+Call the system once for each request, so that the history has every attempt. The system itself
+may retry: to test that, use the workload idempotency. Besides the answers above, any request may get:
   {"type":"fail","error":"…"}           it has not taken effect, and never will
   {"type":"fail","error":"not-leader"}  the same, from a healthy node that does not serve it
   {"type":"fail","error":"object-gone"} the same, since the table or queue exists no more

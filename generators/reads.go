@@ -74,7 +74,7 @@ func seek(ctx Context, g Generator, read bool) (*Op, Generator, histories.Time) 
 // transaction of reads alone.
 func ReadOnly(op Op) bool {
 	switch op.F {
-	case "read", "scan", "balances", "ledger", "watch", "poll", "locked":
+	case "read", "scan", "balances", "ledger", "watch", "poll", "locked", "effects", "downstream":
 		return true
 	case "txn":
 		return !bytes.Contains(op.Value, []byte(`["append"`)) && !bytes.Contains(op.Value, []byte(`["w"`)) &&

@@ -14,8 +14,10 @@ func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
 		op.Final = true
 		return op
 	}
-	catchUp := gen.Map(markFinal, tr.Workload.CatchUp(tr.params))
-	return &followed{g, gen.Clients(gen.TimeLimit(tr.extendedPatience(), catchUp))}
+	p := tr.params
+	p.CatchUpLimit = tr.extendedPatience()
+	catchUp := gen.Map(markFinal, tr.Workload.CatchUp(p))
+	return &followed{g, gen.Clients(gen.TimeLimit(p.CatchUpLimit, catchUp))}
 }
 
 // followed runs first, and then next. Unlike in gen.Phases, next learns of all events from the start.

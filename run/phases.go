@@ -17,7 +17,12 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 	if m.ReadShare != nil {
 		work = gen.Reads(*m.ReadShare, work)
 	}
-	work = canaries.Follow(tr.sized(work))
+	work = tr.sized(work)
+	if own := tr.Workload.Canaries; own != nil {
+		canaries.Use(own(tr.params))
+	} else {
+		work = canaries.Follow(work)
+	}
 	switch {
 	case len(m.Load) > 0:
 		work = gen.Load(start, m.Load, work)

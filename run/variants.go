@@ -16,8 +16,13 @@ import (
 // run is dropped if it was drawn, and is an error otherwise. The model must have been chosen.
 func (tr *Trial) chooseVariants() error {
 	m := &tr.Manifest
-	if slices.Equal(m.Variants, []string{variant.None}) {
+	switch defaults := tr.defaultVariants(); {
+	case slices.Equal(m.Variants, []string{variant.None}) && defaults != nil:
+		return nil // the manifest keeps the word, or a replay would have the defaults
+	case slices.Equal(m.Variants, []string{variant.None}):
 		m.Variants = nil
+	case len(m.Variants) == 0 && defaults != nil:
+		m.Variants, m.VariantsDrawn = defaults, true
 	}
 	var chosen []string
 	for _, name := range m.Variants {
@@ -35,6 +40,16 @@ func (tr *Trial) chooseVariants() error {
 	}
 	m.Variants, tr.params.Variants = chosen, chosen
 	return nil
+}
+
+// defaultVariants returns the variants of a run without --variants, unless the client is known to lack them.
+func (tr *Trial) defaultVariants() (names []string) {
+	for _, name := range variant.Names(tr.Workload.Variants) {
+		if variant.Named(name).Default && !slices.Contains(tr.Manifest.VariantsLacking, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // variantMisfit returns why the run cannot have the named variant besides others, or "" if it can.

@@ -24,7 +24,8 @@ const EventualSet = "eventual-set"
 
 // withoutLag names the workloads of OfSystem whose promises have NoLag. The workload watch is not among
 // them, since a correct system may answer its final reads from a replica that is still catching up.
-var withoutLag = []string{"register", "cas", "set", "append", "list-append", "rw-register"}
+// The workload idempotency is, since it repeats its final reads for as long as they lag.
+var withoutLag = []string{"register", "cas", "set", "append", "list-append", "rw-register", "idempotency"}
 
 // OfSystem returns the target for a system of which only the declaration is known, such as that
 // of a compose file. The user states its guarantee by the choice of a workload.
@@ -89,6 +90,9 @@ func offers(readers int) []offer {
 
 		// Coordination.
 		coordinationOffers(readers),
+
+		// Applications.
+		applicationOffers(),
 	)
 }
 

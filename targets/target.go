@@ -157,6 +157,9 @@ type Params struct {
 	Model string
 	// Variants are those of Workload.Variants that are in effect.
 	Variants []string
+	// CatchUpLimit is the time for which the generator of Workload.CatchUp is asked for operations. It
+	// is 0 for all other functions.
+	CatchUpLimit time.Duration
 }
 
 // has reports whether the named variant is in effect.
@@ -203,6 +206,9 @@ type Workload struct {
 	// the last write. Its generator learns of all events of clients from the start. It is asked for
 	// operations only after those of Final, and for a limited time. nil: there are none.
 	CatchUp func(Params) gen.Generator
+	// Canaries returns the requests that test whether a real system serves again after the final
+	// operations. nil: the generator of Ops goes on.
+	Canaries func(Params) gen.Generator
 	// Checker judges the target's guarantees. Each run is also judged by the checkers that apply to
 	// every target, such as panics and stats.
 	Checker func(Params) checker.Checker

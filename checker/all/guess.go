@@ -302,6 +302,8 @@ func guessOthers(s sample) Workload {
 		return workload("watches of changes", "watch")
 	case s.within("read-init", "write", "read") && s.has("read-init"):
 		return workload("registers with one causal session each", "causal-register")
+	case s.within("submit", "effects", "downstream") && s.of("submit").asked.is(mapping):
+		return workload("requests with idempotency keys", "idempotency")
 	case s.within("generate"):
 		return workload("generated ids", "unique-ids")
 	case s.within("insert") && s.of("insert").asked.is(pair) && !s.of("insert").any(s.lacksKey):

@@ -45,6 +45,8 @@ func LateFor(h histories.History, a checker.Anomaly) bool {
 		})
 	case family == "final-never-ok":
 		return lateBetween(h, checker.EndingOf(h).From, -1, lateMargin)
+	case family == "undelivered-effect": // its last op is the end of a long wait, in which nothing arrived
+		return lateBetween(h, slices.Max(a.Ops), slices.Max(a.Ops), 2*lateMargin)
 	case len(a.Ops) > 0 && slices.Contains(passing, family):
 		return lateBetween(h, slices.Min(a.Ops), slices.Max(a.Ops), lateMargin)
 	case len(a.Ops) > 0:

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
@@ -184,7 +185,8 @@ func (r *recovery) judge() {
 	for c := range r.h.Spans() {
 		i, done := c.Begin, c.End
 		q := finalOp{r.h.Node(i), r.h.F(i), string(r.h.Key(i))}
-		if !r.h.Final(i) || q.node == "" {
+		// A final attempt with an idempotency key is sent only once, and its key may still be in use.
+		if !r.h.Final(i) || q.node == "" || idempotent.IsAttempt(r.h, i) {
 			continue
 		}
 		a := asked[q]

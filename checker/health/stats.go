@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
@@ -133,7 +134,7 @@ func (s *stats) read(h histories.History) {
 			took = time.Duration(h.Time(c.End) - h.Time(c.Begin))
 		}
 		s.byF.Of(h.F(c.Begin)).Add(c.Outcome, took)
-		if h.Final(c.Begin) {
+		if h.Final(c.Begin) && !idempotent.IsAttempt(h, c.Begin) { // no verdict depends on the success of a last repeat
 			s.final.Of(h.F(c.Begin)).Add(c.Outcome, took)
 		}
 	}

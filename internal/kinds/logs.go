@@ -91,7 +91,7 @@ var broadcast = []Kind{
 	kind("no-creation", "a node may only deliver a message that a node has broadcast before").
 		note("Also reported if the message was broadcast only after the node had it in its log."),
 	narrow("phantom", "a read may only return a message whose broadcast by a client has begun and has not failed"),
-	kind("duplicate-delivery", "a node delivers each message once"),
+	duplicateDelivery,
 	duplicate.note("A read returns a message twice. `set-full` calls this `duplicated`."),
 	durabilityLost.note("A node lost a delivered message in a crash."),
 	lost.reword("an acknowledged message must reach every node, and a node must keep each message that it has delivered").

@@ -39,6 +39,7 @@ var (
 	wrongOutcome           = kind("wrong-outcome", "the outcome that a client is told must be what happened to its request")
 	duplicateEffect        = kind("duplicate-effect", "a request that is sent again must take effect only once")
 	lostAcknowledgedEffect = kind("lost-acknowledged-effect", "a request that is reported as successful must have taken effect")
+	duplicateDelivery      = kind("duplicate-delivery", "a node delivers each message once")
 	failedEffect           = kind("failed-effect", "a request that is reported as failed must not take effect")
 )
 

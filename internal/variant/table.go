@@ -15,6 +15,8 @@ const (
 	SlowWatchers  = "slow-watchers"
 	FutureWatches = "future-watches"
 	ChangesOnly   = "changes-only"
+
+	Downstream = "downstream"
 )
 
 // CompactBefore is the request that the variant Compactions adds.
@@ -24,6 +26,7 @@ const CompactBefore = "compact-before"
 type Variant struct {
 	Name, Doc string
 	Declared  bool     // only a client that declares its support gets it
+	Default   bool     // a run without --variants draws it, too
 	Excludes  []string // variants that cannot be combined with it; one of the two rows suffices
 	Share     float64  // probability that Draw chooses it, unless it has chosen an earlier row that conflicts
 	OwnKeys   bool     // it chooses the keys, so it excludes --keys
@@ -43,6 +46,8 @@ var All = []Variant{
 	{Name: SlowWatchers, Doc: "lets one watcher at a time fall behind its stream", Declared: true, Share: 0.35},
 	{Name: FutureWatches, Doc: "also watches from revisions that do not exist yet", Declared: true, Share: 0.7},
 	{Name: ChangesOnly, Doc: "asks for no progress events, since a wrong one hides other defects", Declared: true, Share: 0.8},
+
+	{Name: Downstream, Doc: "also reads which effects have arrived downstream, as through an outbox", Declared: true, Default: true, Share: 1},
 }
 
 // NoSetup is added to the declared variants of a client that has no setup. It is no variant itself. Such

@@ -57,6 +57,14 @@ var witnesses = map[Defect][]witness{
 	lossyResumption: {{"watch", `watch:n1:x watch:n1:x! watch:n1:x:[{"revision":1}]`}},
 	earlyProgress:   {{"watch", `watch:n1:x:[{"progress":1}]`}},
 
+	IgnoredKeys:     {{"idempotency", "submit:n1:x:a submit:n1:x:a"}},
+	RacingKeys:      {{"idempotency", "&submit:n1:x:a submit:n1:x:a!key-in-use"}},
+	LocalKeys:       {{"idempotency", "submit:n1:x:a submit:n2:x:a"}},
+	VolatileKeys:    {{"idempotency", "submit:n1:x:a +stop-all submit:n1:x:a"}},
+	KeyApart:        {{"idempotency", "+kill:during submit:n1:x:a? submit:n2:x:a"}},
+	DualWrite:       {{"idempotency", "+kill submit:n2:x:a? effects:n2:x:a downstream:n2:x"}},
+	BlindRedelivery: {{"idempotency", "+pause submit:n2:x:a effects:n2:x:a downstream:n2:x"}},
+
 	CutOffReads: {
 		{"register", "+cut write:n2:x read:n1:x?"},
 		{"cas", "n1=leader +cut write:n2:x read:n1:x!not-leader"},
@@ -195,6 +203,15 @@ func TestNearMisses(t *testing.T) {
 		{lossyResumption, "watch", `watch:n1:x watch:n1:x!compacted watch:n1:x:[{"revision":1}]`, false},
 		{foreignReleases, "lock", "acquire:n1:x:2 release:n1:x:2 release:n2:x:1!not-holder", false},
 		{foreignReleases, "lock", "acquire:n1:x:2 wait release:n2:x:1!not-holder release:n1:x:2", false},
+
+		{IgnoredKeys, "idempotency", "submit:n1:x:a submit:n1:x:b submit:n1:y:a", false},
+		{RacingKeys, "idempotency", "submit:n1:x:a &submit:n1:x:a submit:n1:x:a", false},
+		{LocalKeys, "idempotency", "submit:n1:x:a submit:n1:x:a submit:n2:x:b", false},
+		{VolatileKeys, "idempotency", "submit:n1:x:a +kill submit:n2:x:a", false},
+		{VolatileKeys, "idempotency", "submit:n1:x:a submit:n1:x:a +stop-all submit:n1:x:b", false},
+		{KeyApart, "idempotency", "+kill submit:n1:x:a? submit:n2:x:a", false}, // the node was down before
+		{DualWrite, "idempotency", "+kill -kill submit:n2:x:a effects:n2:x:a downstream:n2:x", false},
+		{BlindRedelivery, "idempotency", "+cut submit:n2:x:a effects:n2:x:a downstream:n2:x", false},
 
 		// A dequeue of unknown outcome excuses a missing element.
 		{lostElements, "queue exactly-once", "enqueue:n1:q:1 enqueue:n1:q:2 dequeue:n1:q? dequeue:n1:q:2", false},

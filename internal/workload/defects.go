@@ -6,6 +6,7 @@ package workload
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -54,6 +55,17 @@ const (
 	earlyProgress   Defect = "early-progress"
 )
 
+// The defects of the workload idempotency.
+const (
+	IgnoredKeys     Defect = "ignored-keys"
+	RacingKeys      Defect = "racing-keys"
+	LocalKeys       Defect = "local-keys"
+	VolatileKeys    Defect = "volatile-keys"
+	KeyApart        Defect = "key-apart"
+	DualWrite       Defect = "dual-write"
+	BlindRedelivery Defect = "blind-redelivery"
+)
+
 // A rule reports whether a run has exposed a defect. Otherwise advice says how another run can. It
 // is empty if the defect makes no sense for the run, such as a partition of one node.
 type rule func(*evidence) (exposed bool, advice string)
@@ -92,6 +104,14 @@ var particular = []row{
 	{id: foreignReleases, name: "releases that do not check the holder", rule: (*evidence).foreignReleases},
 	{id: lossyResumption, name: "changes lost when a broken watch resumes", rule: (*evidence).lossyResumption},
 	{id: earlyProgress, name: "progress reported before its changes", rule: (*evidence).earlyProgress},
+
+	{id: IgnoredKeys, name: "repeats that take effect again", rule: repeated(idempotent.AfterSuccess, longer)},
+	{id: RacingKeys, name: "concurrent repeats that both find their key unused", rule: repeated(idempotent.Concurrent, "more --clients")},
+	{id: LocalKeys, name: "idempotency keys that only one node knows", rule: (*evidence).localKeys},
+	{id: VolatileKeys, name: "idempotency keys that a restart forgets", rule: (*evidence).volatileKeys},
+	{id: KeyApart, name: "idempotency keys that are stored apart from their effects", rule: (*evidence).keyApart},
+	{id: DualWrite, name: "effects that are sent downstream apart from their commit", rule: (*evidence).dualWrite},
+	{id: BlindRedelivery, name: "deliveries that take effect again after a lost reply", rule: (*evidence).blindRedelivery},
 }
 
 // general has the defects that need a fault. They apply to every workload.

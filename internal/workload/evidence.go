@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -34,6 +35,7 @@ type evidence struct {
 	cuts     func() []cut
 	sessions func() registers.Exposure
 	queue    func() queueCounts
+	requests func() idempotent.Log
 }
 
 // A fault has its place in the history. Cure and Over are the length of the history if it has no such op.
@@ -59,6 +61,10 @@ func newEvidence(r Run) *evidence {
 	e.cuts = sync.OnceValue(e.findCuts)
 	e.sessions = sync.OnceValue(func() registers.Exposure { return registers.Expose(h) })
 	e.queue = sync.OnceValue(func() queueCounts { return countQueue(h) })
+	e.requests = sync.OnceValue(func() idempotent.Log {
+		log, _ := idempotent.LogOf(h) // a malformed history has no requests, and supports no claim
+		return log
+	})
 	if e.traits.adapt != nil {
 		e.traits.adapt(e)
 	}

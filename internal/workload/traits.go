@@ -82,6 +82,11 @@ var workloads = map[string]Traits{
 	"watch": {Checker: "watch", shows: loneWrites | lostWrites, access: numberingAccess("write"),
 		defects: []Defect{lossyResumption, earlyProgress}},
 
+	// Applications. Their reads may lag until the end.
+	"idempotency": {Checker: "idempotency", shows: loneWrites | lostWrites, access: accountAccess,
+		defects: []Defect{IgnoredKeys, RacingKeys, LocalKeys, VolatileKeys, KeyApart, DualWrite, BlindRedelivery},
+		beyond:  "keys that expire too soon or stay in use for ever, and keys that are reused for another request"},
+
 	// A generator program.
 	"own": {beyond: anyLoss + " (only the judge knows whether it would see them)"},
 

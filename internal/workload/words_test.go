@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -32,6 +33,7 @@ var testFaults = map[string]nemesis.Fault{
 
 var testEvidence = map[string]nemesis.Evidence{
 	"":         {Verified: true},
+	"during":   {Verified: true},
 	"unseen":   {},
 	"at-sync":  {Verified: true, Point: &nemesis.Point{Call: "sync", Side: "before", Node: "n1"}},
 	"at-write": {Verified: true, Point: &nemesis.Point{Call: "write", Side: "before", Node: "n1"}},
@@ -48,8 +50,10 @@ var testEvidence = map[string]nemesis.Evidence{
 //	txn:n1:r1,a2             a transaction, see txnValue
 //	read:n1:x? read:n1:x!e   an operation of unknown outcome, and one that fails with the error e
 //	&txn:n1:r1               an operation that completes in the end
+//	submit:n1:x:a            an attempt with the idempotency key a, whose effect is the result of effects:n1:x:a
+//	+kill:during             an injection that completes after the next word
 func told(t *testing.T, words string) histories.History {
-	var ops, pending []histories.Op
+	var ops, pending, injecting []histories.Op
 	var now histories.Time
 	for n, word := range strings.Fields(words) {
 		switch node, record, isRecord := strings.Cut(word, "="); {
@@ -64,10 +68,13 @@ func told(t *testing.T, words string) histories.History {
 		default:
 			op, done := callOf(strings.TrimPrefix(word, "&"), histories.Process(n*testClients))
 			op.Time, done.Time = now, now
-			if word[0] == '&' {
+			switch {
+			case word[0] == '&':
 				ops, pending = append(ops, op), append(pending, done)
-			} else {
-				ops = append(ops, op, done)
+			case strings.HasSuffix(word, ":during"):
+				ops, injecting = append(ops, op), append(injecting, done)
+			default:
+				ops, injecting = append(append(ops, op, done), injecting...), nil
 			}
 		}
 	}
@@ -99,6 +106,12 @@ func callOf(word string, p histories.Process) (op, done histories.Op) {
 		op.Key, op.Value = nil, txnValue(part[2])
 	}
 	done = op
+	switch op.F {
+	case idempotent.Submit:
+		op.Value, done.Value = idempotent.Argument(part[3]), []byte("7")
+	case idempotent.Effects:
+		op.Value, done.Value = nil, fmt.Appendf(nil, `[{"id":7,"idempotency-key":%q}]`, part[3])
+	}
 	switch {
 	case unknown:
 		done.Type = histories.Info

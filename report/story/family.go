@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/record"
 )
 
@@ -37,6 +38,9 @@ var families = []family{
 
 // familyOf returns the family of a checker, or else the first whose records the history has.
 func (c *cluster) familyOf(part string) family {
+	if part == "" && idempotent.Occurs(c.h) { // it has no records to be recognised by
+		part = c.Checker
+	}
 	i := slices.IndexFunc(families, func(f family) bool { return slices.Contains(f.checkers, path.Base(part)) })
 	if i < 0 {
 		i = slices.IndexFunc(families, func(f family) bool {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/record"
 )
 
@@ -29,6 +30,9 @@ func (s *scene) idempotencyKey() string {
 }
 
 func idempotencyViolation(s *scene) string {
+	if idempotent.Occurs(s.h) {
+		return attemptsViolation(s)
+	}
 	key := clip(s.idempotencyKey(), 40)
 	switch age, overdue := fact.Overdue.In(s.Facts); {
 	case overdue:
@@ -77,6 +81,9 @@ func (s *scene) twoEffects(key string) string {
 }
 
 func idempotencyLeadUp(s *scene) []Sentence {
+	if idempotent.Occurs(s.h) {
+		return attemptsLeadUp(s)
+	}
 	t, key := timeline{scene: s}, s.idempotencyKey()
 	if key == "" {
 		return nil

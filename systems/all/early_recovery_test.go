@@ -32,7 +32,7 @@ func TestRecoveryEndsEarlyOnlyWithoutLag(t *testing.T) {
 		s.Recovery = 0
 		o := s.run(t, behaviour{})
 		strict := slices.Contains([]string{"", "linearizable", "strict-serializable", "strong-serializable"}, o.trial.Manifest.Model)
-		early := strict && slices.Contains([]string{"register", "cas", "set", "append", "list-append", "rw-register"}, s.Workload)
+		early := strict && slices.Contains([]string{"register", "cas", "set", "append", "list-append", "rw-register", "idempotency"}, s.Workload)
 		early = early || s.target.Name == etcd.Target.Name
 		if o.Verdict != checker.Valid || early && o.pause() > 2*time.Second || !early && o.pause() < defaultRecovery {
 			t.Fatalf("%v, after a pause of %v", o, o.pause())

@@ -144,6 +144,9 @@ func (s subject) run(t *testing.T, b behaviour) outcome {
 		t.Fatal(err)
 	}
 	w := &world{behaviour: b, serve: services[s.Workload], nodes: tr.Nodes, timeout: s.Timeout, rand: rand.New(rand.NewPCG(s.Seed, 0)), replicas: map[string]replica{}}
+	if b.service != nil {
+		w.serve = b.service
+	}
 	for i, node := range tr.Nodes {
 		w.replicas[node], w.roles = replica{}, append(w.roles, histories.Player{Node: node, Declared: tr.Cast[i].Role})
 	}

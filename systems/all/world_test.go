@@ -24,6 +24,8 @@ type behaviour struct {
 	loses func(from, to string, now histories.Time) bool
 	// resurrects reports whether a read of a deleted register returns its last value.
 	resurrects func(read histories.Op) bool
+	// service replaces the workload's entry in services.
+	service service
 	// probe answers the probe system.Replica.
 	probe prober
 	// watchesAfter returns the revision after which a watch really begins.

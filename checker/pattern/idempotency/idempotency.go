@@ -3,6 +3,7 @@
 package idempotency
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
@@ -76,14 +78,23 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 //
 // Without records of effect and expire, a key counts as forgotten after Retention. A second
 // effect after that is permitted.
-func Check(o Options) checker.Checker {
-	if o.Conflict == "" {
-		o.Conflict = "conflict"
-	}
-	if o.Progress == "" {
-		o.Progress = "in progress"
-	}
+//
+// The workload idempotency of real systems has other operations, and takes no options. The key of
+// each operation is an account:
+//
+//	submit {"idempotency-key"} → id, or {"id", …}
+//	effects    → [{"id", "idempotency-key"}, …]   in any order
+//	downstream → [id, …]                          in any order
+//
+// These reads may lag. A read proves that something is missing only if its invocation has the
+// field overdue.
+func Check(given Options) checker.Checker {
+	o := given
+	o.Conflict, o.Progress = cmp.Or(o.Conflict, "conflict"), cmp.Or(o.Progress, "in progress")
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		if idempotent.Occurs(h) {
+			return checkAccounts(ctx, h, given)
+		}
 		f := checker.Find(declare())
 		f.Permit("duplicate-after-retention")
 		c := &history{Findings: f, o: o, h: h, keys: map[string]*key{}}
@@ -127,7 +138,8 @@ func declare() checker.Declaration {
 		Kinds:   kinds.Names("idempotency"),
 		Looks:   "effects of requests with the same key, and the replies to them",
 		Records: true,
-		Fields:  []string{"reply", "entries"},
+		Fields:  []string{"reply", "entries", idempotent.Overdue},
+		Timely:  []string{"undelivered-effect"},
 		New:     checker.Bind(Check),
 		Options: map[string]string{
 			"initial":   "sum of all balances at first",

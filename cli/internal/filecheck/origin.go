@@ -70,7 +70,7 @@ func possibleWorkloads(h histories.History, c all.Choice) []string {
 	case name == "kafka":
 		return []string{"kafka", "kafka-txn"}
 	case leased, name == "bank" && accountsOf(h) != nil,
-		slices.Contains([]string{"rw-register", "queue", "counter", "unique-ids", "watch"}, name):
+		slices.Contains([]string{"rw-register", "queue", "counter", "unique-ids", "watch", "idempotency"}, name):
 		return []string{name}
 	}
 	return []string{""}

@@ -6,7 +6,7 @@ import (
 )
 
 // variants are those that the client declares.
-var variants = []string{"deletes", "large-values", "several-sets", "compactions", "prefix-watches", "slow-watchers", "future-watches", "changes-only"}
+var variants = []string{"deletes", "large-values", "several-sets", "compactions", "prefix-watches", "slow-watchers", "future-watches", "changes-only", "downstream"}
 
 // runClient passes each request to its node, together with the name of the workload.
 func runClient() {

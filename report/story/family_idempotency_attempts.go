@@ -1,0 +1,198 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/internal/plural"
+)
+
+// This file explains the anomalies of the workload idempotency of real systems. Their nodes record
+// nothing, so the explanation has only the attempts and the reads.
+
+// submitted is the request that an anomaly is about.
+type submitted struct {
+	*scene
+	*idempotent.Request
+	account *idempotent.Account
+}
+
+// submitted returns the request of the anomaly. ok is false if no client has sent it.
+func (s *scene) submitted() (r submitted, ok bool) {
+	key, _ := fact.IdempotencyKey.In(s.Facts)
+	log, _ := idempotent.LogOf(s.h) // the checker has accepted the history
+	for _, a := range log.Accounts {
+		if request := a.Request(key); request != nil && a.Name == bare(s.h.Key(s.begin(s.last))) {
+			return submitted{s, request, a}, true
+		}
+	}
+	return r, false
+}
+
+// listed returns the ids of the request's effects in the anomaly's reads of effects, or in one read if op is not negative.
+func (r submitted) listed(op int) (ids []string) {
+	for _, read := range r.account.Listings {
+		if read.End != op && (op >= 0 || !r.proves(read.End)) {
+			continue
+		}
+		for _, e := range read.Effects {
+			if e.Key == r.Request.Key {
+				ids = append(ids, clip(e.ID, 40))
+			}
+		}
+	}
+	return ids
+}
+
+// attemptsViolation returns the anomaly in the user's terms, or "" to retell the checker's sentence.
+func attemptsViolation(s *scene) string {
+	r, ok := s.submitted()
+	if !ok {
+		return ""
+	}
+	subject := "The request with the idempotency key " + clip(r.Request.Key, 40)
+	switch ids := r.listed(-1); {
+	case s.Kind == "duplicate-effect" && len(sorted(ids)) > 1:
+		return fmt.Sprintf("%s took effect %s, with the ids %s", subject, times(len(sorted(ids))), list(sorted(ids)))
+	case s.Kind == "duplicate-effect":
+		return fmt.Sprintf("%s took effect %s", subject, times(len(ids)))
+	case s.Kind == "different-reply":
+		return subject + " succeeded with different results"
+	case s.Kind == "failed-effect":
+		return subject + " took effect, although the client had reported each of its attempts as failed"
+	case s.Kind == "lost-acknowledged-effect" && ids == nil:
+		return subject + " was acknowledged, but has no effect after the recovery"
+	case s.Kind == "lost-acknowledged-effect":
+		return subject + " was acknowledged with an id that its only effect does not have"
+	case s.Kind == "duplicate-delivery":
+		return subject + " has an effect that was applied more than once downstream"
+	case s.Kind == "undelivered-effect":
+		return subject + " took effect, but that effect never arrived downstream"
+	}
+	return ""
+}
+
+func times(n int) string {
+	switch n {
+	case 1:
+		return "once"
+	case 2:
+		return "twice"
+	}
+	return plural.Count(n, "time")
+}
+
+// attemptsLeadUp returns the attempts of the request with the faults in force, and what the reads showed of it.
+func attemptsLeadUp(s *scene) []Sentence {
+	r, ok := s.submitted()
+	if !ok {
+		return nil
+	}
+	t, faults := timeline{scene: s}, s.h.Intervals()
+	for i, a := range r.Attempts {
+		if a.Begin > s.last {
+			break
+		}
+		t.add(a.Begin, "was sent attempt %d%s", i+1, during(faults, a))
+		switch {
+		case a.End == histories.Never:
+		case a.Outcome == histories.OK:
+			t.add(a.End, "answered attempt %d with %s", i+1, value(s.h.Value(a.End)))
+		case a.Outcome == histories.Fail:
+			t.add(a.End, "refused attempt %d%s", i+1, s.quotedError(a.End))
+		default:
+			t.add(a.End, "left the outcome of attempt %d unknown%s", i+1, s.quotedError(a.End))
+		}
+	}
+	r.addReads(&t)
+	return t.sentence("for the idempotency key "+clip(r.Request.Key, 40), r.remark())
+}
+
+// during returns a phrase with the kinds of the faults that were in force during an attempt, or "".
+func during(faults []histories.Interval, a idempotent.Attempt) string {
+	var kinds []string
+	for _, f := range faults {
+		if f.Inject < a.End && (f.Over < 0 || f.Over > a.Begin) {
+			kinds = append(kinds, clip(f.Kind, 20))
+		}
+	}
+	if kinds == nil {
+		return ""
+	}
+	return ", which met the fault " + list(sorted(kinds))
+}
+
+// addReads notes what the anomaly's reads have of the request.
+func (r submitted) addReads(t *timeline) {
+	var effects []string
+	for _, read := range r.account.Listings {
+		ids := r.listed(read.End)
+		effects = append(effects, ids...)
+		switch {
+		case !r.proves(read.End):
+		case len(ids) == 0:
+			t.add(read.End, "listed no effect for the key")
+		case len(ids) == 1:
+			t.add(read.End, "listed the effect %s for the key", ids[0])
+		default:
+			t.add(read.End, "listed the effects %s for the key", list(ids))
+		}
+	}
+	for _, read := range r.account.Deliveries {
+		if !r.proves(read.End) {
+			continue
+		}
+		for _, id := range sorted(effects) {
+			if n := len(slices.DeleteFunc(slices.Clone(read.IDs), func(other string) bool { return clip(other, 40) != id })); n > 0 {
+				t.add(read.End, "found the effect %s downstream %s", id, times(n))
+			} else {
+				t.add(read.End, "still did not find the effect %s downstream", id)
+			}
+		}
+	}
+}
+
+// remark returns what follows from the attempts, or "".
+func (r submitted) remark() string {
+	switch r.Kind {
+	case "duplicate-effect", "different-reply":
+		return r.repeatRemark()
+	case "failed-effect":
+		return "an error is not definite if a proxy may have passed the request on before"
+	case "duplicate-delivery":
+		return "so the service sent the effect again, and the receiver did not recognize it"
+	case "undelivered-effect":
+		return "so the service committed the effect, and then did not send it, or stopped trying"
+	}
+	return ""
+}
+
+// repeatRemark returns how the repeat that got a second effect relates to the attempts before it.
+func (r submitted) repeatRemark() string {
+	possible := slices.DeleteFunc(slices.Clone(r.Attempts), func(a idempotent.Attempt) bool { return a.Outcome == histories.Fail })
+	switch len(possible) {
+	case 0:
+		return ""
+	case 1:
+		return "only one attempt can have taken effect, so a proxy or the service itself repeated the request, and its key passed as new"
+	}
+	first := slices.IndexFunc(possible, func(a idempotent.Attempt) bool { return a.Outcome == histories.OK })
+	differs := func(a idempotent.Attempt) bool {
+		return a.Outcome == histories.OK && a.Result != possible[first].Result
+	}
+	other := slices.IndexFunc(possible, differs)
+	switch {
+	case other >= 0 && possible[other].Begin < possible[first].End:
+		return "two attempts were in progress at the same time, and each passed as new"
+	case other >= 0 && possible[other].Node != possible[first].Node:
+		return fmt.Sprintf("so %s did not recognize a key that %s had acknowledged", possible[other].Node, possible[first].Node)
+	case other >= 0:
+		return "so a key that had been acknowledged passed as new"
+	case possible[0].Outcome == histories.Info:
+		return "probably an attempt of unknown outcome had taken effect, and its key then passed as new"
+	}
+	return ""
+}
