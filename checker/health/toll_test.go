@@ -56,6 +56,8 @@ func TestToll(t *testing.T) {
 		{"disk", `,"affected":0`, StatsOptions{}, checker.Vacuous, "params.file matches"},
 		{"disk", `,"affected":3`, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Valid, "disk faults failed or delayed 3 calls of the system"},
 		{"kill", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n4"}}, checker.Valid, ""},
+		{"reply-loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Valid, ""},
+		{"reply-loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2", "n3"}}, checker.Vacuous, ""},
 		{"loss", ``, StatsOptions{MinOps: 1, Serving: []string{"n1", "n2"}}, checker.Vacuous, ""},
 	} {
 		r := Stats(c.o).Check(t.Context(), afterFault(t, c.kind, c.toll, histories.Op{F: "write", Node: "n1"}))

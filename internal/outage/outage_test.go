@@ -42,6 +42,9 @@ func TestTakenAway(t *testing.T) {
 		`{"kind":"delay","params":{"links":{"n2":["n4"],"n3":["n4"]}}}`:    "app, db",
 		`{"kind":"delay","params":{"from":"n2","to":"n4"}}`:                "",
 		`{"kind":"reorder","params":{"from":"n1","to":"n4"}}`:              "",
+		`{"kind":"reset","targets":["n2"]}`:                                "app",
+		`{"kind":"blackhole","params":{"from":"n2","to":"n4"}}`:            "app, db",
+		`{"kind":"reply-loss","params":{"links":{"clients":["n1"]}}}`:      "the entry",
 		`{"kind":"kill","targets":"n4"}`:                                   "",
 	} {
 		f := Decode([]byte(fault))

@@ -70,6 +70,18 @@ func TestEveryWorkloadGoesOnAfterAnOutage(t *testing.T) {
 	}
 }
 
+func TestOutagesNeedNoOvertime(t *testing.T) {
+	for seed := range uint64(5) {
+		r := newApplicationRun(seed)
+		r.Nemesis, r.Aim, r.TimeLimitMax = []string{"kill", "partition", "loss"}, "db", time.Minute
+		r.TimeLimit = 20 * time.Second
+		o := r.at(t, correct)
+		if overtime := o.trial.Manifest.Extension(o.history); o.Verdict != checker.Valid || overtime > 0 {
+			t.Errorf("%v, after %v of overtime", o, overtime)
+		}
+	}
+}
+
 // The runs resemble those that a hunt draws.
 func TestRandomFaultsOfACorrectApplicationAreConclusive(t *testing.T) {
 	kinds := []string{"partition", "kill", "stop", "pause", "loss", "delay", "bandwidth", "duplicate", "reorder"}

@@ -90,7 +90,7 @@ func (m *aftermath) between(from, to int) ratio {
 // servesLoad reports whether the application serves its load as it did before the faults.
 func (a *account) servesLoad() bool {
 	m := a.aftermath
-	n, usual := len(m.calls), m.baseline.of(scope{}).share()
+	n, usual := len(m.calls), m.baseline.of(scope{}).upperShare()
 	least := min(max(a.calls/4, loadWindowMin), loadWindowMax)
 	window := min(max(m.failedBefore[n], least), loadWindows*least)
 	if n < window || m.oks < a.MinOps || m.lastOK <= n-window || m.calls[n-1].began < m.healed.Add(loadMin) {
@@ -98,6 +98,13 @@ func (a *account) servesLoad() bool {
 	}
 	asUsual := m.between(n-window, n).failed <= int(math.Round(float64(window)*usual))
 	return asUsual || n >= steadyWindows*least && m.between(n/2, n).share() <= usual+noise
+}
+
+// upperShare returns the share of failures plus two standard errors. The baseline of a flaky system may have
+// had few failures by luck, and no later window would then match it.
+func (r ratio) upperShare() float64 {
+	share := r.share()
+	return share + 2*math.Sqrt(share*(1-share)/float64(max(r.all, 1)))
 }
 
 // improves reports whether the share of failures is still falling, as it does while a backlog drains.
