@@ -68,6 +68,9 @@ type Node struct {
 	// its image. A power loss discards unsynced writes there, and only there. Every user
 	// may write to one that the image does not have.
 	Data []string `json:"data,omitempty"`
+	// Shared are volumes whose files other containers see too. They are no data directories, so
+	// faults of disks spare them. A run's directory does not keep their files.
+	Shared []SharedVolume `json:"shared,omitempty"`
 	// Scratch are directories that are empty at each start.
 	Scratch []string `json:"scratch,omitempty"`
 	// Inherits are directories that a job has filled. The container gets a copy of each before its
@@ -155,6 +158,14 @@ type Inheritance struct {
 	To   string `json:"to"`   // path in the container that gets the copy
 }
 
+// SharedVolume is the mount of a volume that several containers have. It is new in each run, and starts
+// with the files that the image of its first container has at Path.
+type SharedVolume struct {
+	Name     string `json:"name"` // equal in all mounts of the volume
+	Path     string `json:"path"`
+	ReadOnly bool   `json:"read-only,omitempty"`
+}
+
 // Network is a network of the containers.
 type Network struct {
 	Name    string `json:"name"`
@@ -239,7 +250,7 @@ type Program struct {
 	Command string `json:"command"` // for the shell
 	Dir     string `json:"dir"`     // working directory
 	// In is a container on all networks of the system, in which the program runs. It gets the files of
-	// Dir that Command names. Only its Image, Env, WorkingDir, User, Files and Inherits apply, and
+	// Dir that Command names. Only its Image, Env, WorkingDir, User, Files, Shared and Inherits apply, and
 	// Role names it in messages. If In is nil, the program runs on torture's own machine.
 	In *Node `json:"in,omitempty"`
 }
@@ -271,6 +282,11 @@ func (n Node) Names() (names []string) {
 		}
 	}
 	return names
+}
+
+// Shares reports whether n has a shared volume at dir.
+func (n Node) Shares(dir string) bool {
+	return slices.ContainsFunc(n.Shared, func(v SharedVolume) bool { return path.Clean(v.Path) == path.Clean(dir) })
 }
 
 // Inside reports whether f lies in one of the directories.

@@ -134,6 +134,11 @@ func (n Node) mistakes() (all []string) {
 			wrong("directory %q: want an absolute path below /", dir)
 		}
 	}
+	for _, v := range n.Shared {
+		if v.Name == "" || !belowRoot(v.Path) || slices.Contains(slices.Concat(n.Data, n.Scratch), v.Path) {
+			wrong("shared volume %q at %q: want a name, and an absolute path below / that is neither data nor scratch", v.Name, v.Path)
+		}
+	}
 	for _, f := range n.Files {
 		if !path.IsAbs(f.Path) || f.Inside(n.Scratch) {
 			wrong("file %q: want an absolute path, outside of directories that are empty at each start", f.Path)

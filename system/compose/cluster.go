@@ -33,6 +33,9 @@ func (r *reader) system(services []*service) (all system.System) {
 	helpers := filter(services, func(s *service) bool { return s.kind == treat.Job || s.kind == treat.Bystander })
 	r.nameHelpers(helpers, services, containers(members))
 	running, bytes := slices.Concat(members, helpers), 0
+	if r.excess == nil {
+		r.planShares(running)
+	}
 	for _, s := range running {
 		if r.excess != nil {
 			return all

@@ -139,6 +139,9 @@ type reader struct {
 	application bool   // see isApplication
 	entryDoubt  string // a line for the summary, if another service could be the application's entry
 
+	shares        map[string]bool // the storage that services really share; see reader.storage
+	guessedShares []use           // a node's use of each share that the user has not asked for
+
 	overrides      map[string]string        // see Project.With
 	drawn          map[string]drawnVariable // by name
 	usedInEnvFiles map[string]bool          // variables to which files of variables refer

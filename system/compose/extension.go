@@ -50,7 +50,7 @@ func (r *reader) extend(s *service, n *system.Node) {
 	if all.value == nil {
 		return
 	}
-	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin", "answers-within") {
+	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "shared", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin", "answers-within") {
 		switch key {
 		case "port":
 			if !s.statesNoPort() {

@@ -59,6 +59,9 @@ func (r *reader) corrections(services []*service) []string {
 	if ports != nil {
 		flags = append(flags, "--port", shell.Word(strings.Join(ports, ",")))
 	}
+	for _, u := range r.guessedShares {
+		flags = append(flags, "--data", shell.Word(u.by.Name+"="+u.Target))
+	}
 	if flags == nil {
 		return nil
 	}
@@ -69,7 +72,9 @@ func (r *reader) corrections(services []*service) []string {
 func (r *reader) formerPort(s *service) string {
 	now, then := s.port, s.former.port
 	switch {
-	case !s.kind.IsNode() || !s.former.kind.IsNode() || then.why == "--port" || s.statesNoPort() || r.settings.Port.Named("", s.handles()...) != "":
+	case !s.former.kind.IsNode() || then.why == "--port" || s.statesNoPort() || r.settings.Port.Named("", s.handles()...) != "":
+		return ""
+	case !s.kind.IsNode() && slices.Equal(then.all, []uint16{then.port}): // as a node, it has this port again
 		return ""
 	case then.port != 0 && then.port != now.port:
 		return fmt.Sprint(then.port)

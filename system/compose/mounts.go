@@ -55,6 +55,7 @@ func (r *reader) mount(s *service, n *system.Node, all []*service) {
 	for _, v := range s.Volumes {
 		r.volume(s, v, n, c, fresh, all)
 	}
+	r.checkShared(s, *n)
 	slices.Sort(n.Data)
 	n.Data = slices.Compact(n.Data)
 	for _, dir := range n.Scratch {
@@ -118,6 +119,8 @@ func (r *reader) volume(s *service, v types.ServiceVolumeConfig, n *system.Node,
 		r.note(at, "service %s does not get the engine's socket, with which it could act on other containers", s.Name)
 	case r.ofMachine(v):
 		r.note(at, "%s belongs to the machine, and is not mounted", v.Source)
+	case r.shares[r.storage(v)]:
+		r.share(at, v, n, c)
 	case inherits:
 		if n.Inherits = append(n.Inherits, inherited); !v.ReadOnly && !isFileName(v.Target) {
 			n.Data = append(n.Data, v.Target)

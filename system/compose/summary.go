@@ -87,6 +87,10 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	if whyPort != "" {
 		whyPort = "port: " + whyPort
 	}
-	data := cmp.Or(strings.Join(n.Data, ", "), "of the image")
+	dirs := slices.Clone(n.Data)
+	for _, v := range n.Shared {
+		dirs = append(dirs, v.Path+" (shared)")
+	}
+	data := cmp.Or(strings.Join(dirs, ", "), "of the image")
 	return [5]string{s.Name, string(kind), port, data, strings.Join(distinct([]string{why, whyPort}), "; ")}
 }

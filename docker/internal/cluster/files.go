@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -26,7 +27,10 @@ import (
 const rootFilesDir = "/.torture"
 
 // Storage makes the volumes of a foreign system's containers, and copies files into them.
-type Storage struct{ cl *Cluster }
+type Storage struct {
+	cl      *Cluster
+	sharing sync.Mutex // held while shared volumes are filled, since the engine's concurrent copies into one would fail
+}
 
 // A filePlan says how the declared files get into a container of a foreign system.
 //
@@ -47,7 +51,7 @@ type filePlan struct {
 // the volumes of n.Data, which the caller mounts; planFiles changes their options.
 func (st *Storage) planFiles(name string, n system.Node, data []mount.Mount, host *container.HostConfig) *filePlan {
 	f := &filePlan{cl: st.cl, name: name, node: n, host: host, volumes: slices.Clone(data)}
-	dirs := slices.Clone(n.Data)
+	dirs := slices.Concat(n.Data, f.addShared())
 	for _, file := range n.Files {
 		// A read-only root needs a volume for any directory.
 		ownVolume := file.Hides || host.ReadonlyRootfs && !file.Inside(dirs)
@@ -144,6 +148,14 @@ func (f *filePlan) fillVolumes(ctx context.Context, more func(id string) error) 
 		return nil
 	}
 	cl, name := f.cl, f.name+"-disks"
+	var shared []string
+	for _, v := range f.node.Shared {
+		shared = append(shared, v.Path)
+	}
+	if shared != nil {
+		cl.Storage.sharing.Lock()
+		defer cl.Storage.sharing.Unlock()
+	}
 	config := containerConfig(f.node, cl.Config.Nodes)
 	config.Labels, config.Entrypoint = engine.Labels(cl.Config.RunID), []string{"/.torture-none"}
 	created, err := cl.CreateContainer(ctx, name, config, &container.HostConfig{NetworkMode: "none", Mounts: f.volumes, Tmpfs: f.host.Tmpfs}, nil)
@@ -164,6 +176,9 @@ func (f *filePlan) fillVolumes(ctx context.Context, more func(id string) error) 
 	}
 	if err = cl.Companions.copyInherited(ctx, created.ID, f.node.Inherits); err == nil {
 		err = cl.Storage.CopyFiles(ctx, created.ID, f.inVolumes)
+	}
+	if err == nil {
+		err = cl.Storage.openToAll(ctx, created.ID, shared)
 	}
 	if err == nil && more != nil {
 		err = more(created.ID)

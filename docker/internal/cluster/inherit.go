@@ -15,11 +15,14 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// Inherit waits for the jobs from which n inherits, and returns n prepared for planFiles. Inherited
+// Inherit waits for the containers from which n gets files, and returns n prepared for planFiles. Inherited
 // files have become Files. Inherits keeps only the directories, each of which lies in a volume.
 //
 // A job must have ended, unless n starts when the job is ready: such a job may wait for n.
 func (cs *Companions) Inherit(ctx context.Context, n system.Node) (system.Node, error) {
+	if err := cs.awaitEarlierUsers(ctx, n); err != nil {
+		return n, err
+	}
 	var files []system.File
 	var dirs []system.Inheritance
 	for _, h := range n.Inherits {

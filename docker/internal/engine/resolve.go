@@ -132,7 +132,7 @@ func adopt(n *system.Node, i image.InspectResponse) {
 	}
 	n.Data = nil
 	for _, dir := range dirs {
-		if dir = path.Join("/", dir); !slices.Contains(n.Data, dir) && !slices.Contains(n.Scratch, dir) {
+		if dir = path.Join("/", dir); !slices.Contains(n.Data, dir) && !slices.Contains(n.Scratch, dir) && !n.Shares(dir) {
 			n.Data = append(n.Data, dir)
 		}
 	}

@@ -32,7 +32,7 @@ func clientContainer(s system.System, place string) *system.Node {
 	if !found {
 		return &system.Node{Role: place, Image: system.Image{Ref: place}}
 	}
-	return &system.Node{Role: n.Role, Image: n.Image, Env: n.Env, WorkingDir: n.WorkingDir, User: n.User, Files: n.Files, Inherits: n.Inherits}
+	return &system.Node{Role: n.Role, Image: n.Image, Env: n.Env, WorkingDir: n.WorkingDir, User: n.User, Files: n.Files, Shared: n.Shared, Inherits: n.Inherits}
 }
 
 // CheckClientIn returns an error if place is one of the services of a compose file, but s has no

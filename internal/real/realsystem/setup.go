@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
@@ -113,13 +114,13 @@ func needsDisks(kinds []nemesis.Kind, triggers []nemesis.Trigger) string {
 // CheckDisks returns an error if one of the kinds of faults or of the triggers needs a disk, but no
 // node of s has one. The volumes of the images must have been added to s.
 func CheckDisks(s system.System, faults []string, triggers []nemesis.Trigger) error {
-	var kinds []nemesis.Kind
-	for _, name := range faults {
-		kinds = append(kinds, nemesis.Kind(name))
-	}
-	what := needsDisks(kinds, triggers)
+	what := needsDisks(kindsOf(faults), triggers)
 	if what == "" || slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return len(n.Data) > 0 }) {
 		return nil
+	}
+	if dirs := sharedDirectories(s); dirs != nil {
+		return fmt.Errorf("%s needs a data directory, but the nodes have only shared volumes, which it spares: %s. To give each node its own directory, pass --data SERVICE=DIR. Otherwise run without %[1]s",
+			what, strings.Join(dirs, ", "))
 	}
 	return fmt.Errorf("%s needs a data directory, but no node has one. Declare a volume in the compose file, pass --data with --image, or run without %[1]s", what)
 }

@@ -6,6 +6,8 @@
 //	usher init URL…         a job that gets each URL; its first attempt fails
 //	usher client FILE       the client program; FILE must exist
 //	usher page              a web page
+//	usher counter DIR       a server that passes each request to a clerk, as a file in DIR
+//	usher clerk DIR         a worker without a port, which answers the requests in DIR
 //	usher exists PATH       a health check
 //	usher exit CODE         a process that ends at once
 package main
@@ -49,6 +51,10 @@ func main() {
 	case "page":
 		log.Print("serving a page")
 		check(http.ListenAndServe(listen, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") })))
+	case "counter":
+		runCounter(args[0])
+	case "clerk":
+		runClerk(args[0])
 	case "exists":
 		_, err := os.Stat(args[0])
 		check(err)
