@@ -68,7 +68,7 @@ func (cl *Cluster) Close() error {
 		} else if unfinished != nil {
 			err = unfinishedError{unfinished}
 		}
-		cl.closed = errors.Join(broken, lost, err, cl.Engine.Close())
+		cl.closed = engine.Condense(errors.Join(broken, lost, err, cl.Engine.Close()))
 		cl.Log.Info("cluster is removed", zap.Duration("elapsed", time.Since(begun)))
 	})
 	return cl.closed

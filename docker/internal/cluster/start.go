@@ -19,8 +19,9 @@ func (cl *Cluster) Start(ctx context.Context, whenUp func(context.Context) error
 		return errors.Join(err, cl.Engine.Close())
 	}
 	if err := cl.prepareAndStart(ctx, func(ctx context.Context) error { return cl.startNodes(ctx, whenUp) }); err != nil {
+		err = engine.Condense(err)
 		if gone := cl.Failure(); gone != nil {
-			err = gone // other errors are consequences of this one
+			err = engine.Condense(gone) // other errors are consequences of this one
 		} else if ctx.Err() == nil {
 			err = cl.adviseDoctor(err)
 		}

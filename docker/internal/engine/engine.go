@@ -173,7 +173,7 @@ func Inspect(ctx context.Context, cli *client.Client) (Info, error) {
 			"Join the socket's group (sudo usermod -aG docker $USER) and log in again, or use a rootless engine", cli.DaemonHost(), e.of(), fs.ErrPermission)
 	}
 	if err != nil {
-		return Info{}, fmt.Errorf("no docker engine answers at %s%s: %w (see DOCKER_HOST)", cli.DaemonHost(), e.of(), err)
+		return Info{}, fmt.Errorf("no docker engine answers at %s%s: %w (see DOCKER_HOST)", cli.DaemonHost(), e.of(), Condense(err))
 	}
 	i := Info{Host: cli.DaemonHost(), Context: e.context, Product: productOf(v), Version: v.Version, API: cli.ClientVersion(), OS: v.Os, Arch: v.Arch, Kernel: v.KernelVersion}
 	if i.OS != "linux" {

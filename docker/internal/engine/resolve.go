@@ -59,7 +59,7 @@ func Resolve(ctx context.Context, s system.System, say func(string)) (system.Sys
 		return nil
 	}
 	if err := adoptImages(ctx, slices.Concat(built, others), say, missing); err != nil {
-		return s, err
+		return s, Condense(err)
 	}
 	s.Bystanders = withoutBystanders(s.Bystanders, gone)
 	return s, requirePorts(s)
