@@ -59,14 +59,9 @@ const workersUsage = "number of runs in parallel, each in a process of its own; 
 
 // huntTarget hunts in t, and prints the result.
 func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err error) {
-	if err := s.CheckHunt(); err != nil {
+	env, err := a.huntEnv(t, s)
+	if err != nil {
 		return err
-	}
-	env := campaign.Env{Conductor: a.conductor(), Class: classOf(t, s.Text), Warn: func(line string) { a.warn("%s", line) }}
-	if s.Search.Known != "" {
-		if env.Known, err = hunts.ReadKnown(s.Search.Known); err != nil {
-			return fmt.Errorf("--known: %w", err)
-		}
 	}
 	view := newHuntView(a, t, s)
 	c, err := view.plan(ctx, env)
@@ -77,6 +72,20 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 		return huntInPods(ctx, a, c)
 	}
 	return huntHere(ctx, a, c, view)
+}
+
+// huntEnv checks the flags of the search, and returns what the hunt of t needs from this program.
+func (a *app) huntEnv(t targets.Target, s spec.Spec) (env campaign.Env, err error) {
+	if err := s.CheckHunt(); err != nil {
+		return env, err
+	}
+	env = campaign.Env{Conductor: a.conductor(), Class: classOf(t, s.Text), Warn: func(line string) { a.warn("%s", line) }}
+	if s.Search.Known != "" {
+		if env.Known, err = hunts.ReadKnown(s.Search.Known); err != nil {
+			return env, fmt.Errorf("--known: %w", err)
+		}
+	}
+	return env, nil
 }
 
 // huntHere drives a hunt on this machine, and prints the result.

@@ -34,7 +34,7 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 		return run.Simulator(), "", nil
 	case engine.Name, spec.Auto:
 	default:
-		return place, "", fmt.Errorf("--world %s: want %s, %s or %s", asked, spec.Auto, run.Simulator().Name, engine.Name)
+		return place, "", errUnknownWorld(asked)
 	}
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
@@ -53,4 +53,8 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 		return run.Simulator(), strings.Join(strings.Fields(err.Error()), " "), nil
 	}
 	return engine, "", failed(err)
+}
+
+func errUnknownWorld(asked string) error {
+	return fmt.Errorf("--world %s: want %s, %s or %s", asked, spec.Auto, run.Simulator().Name, containers.Name)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -35,6 +36,9 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 		if err != nil {
 			return err
 		}
+		if s.DryRun {
+			return a.dryRun(cmd.Context(), form, s)
+		}
 		t := form.Target
 		if form.Own {
 			declared, err := s.Declare(cmd.Context(), func(line string) { a.warn("%s", line) }, a.inform)
@@ -45,6 +49,10 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 			s, t = s.For(declared)
 		}
 		return do(cmd.Context(), a, t, s)
+	}
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error { // before the files of a CI system are begun
+		s, err := p.settings(args)
+		return cmp.Or(err, refuseResultFiles(s))
 	}
 	for _, f := range p.flags {
 		if !f.Common() {

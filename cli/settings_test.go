@@ -74,9 +74,9 @@ func sampleArgs(t *testing.T, f *pflag.Flag) (args []string) {
 // Each flag of a hunt reaches its pods and, if run has it, its children. The exceptions stand here
 // and not in the table, so that a row with a wrong scope fails.
 func TestEveryFlagReachesChildrenAndPods(t *testing.T) {
-	notToChild := strings.Fields("junit summary verbose")
-	notToPod := strings.Fields("junit summary json heartbeat binary publish on registry pods pod-image engine-image print-job")
-	notInIdentity := strings.Fields("junit summary verbose json store binary publish max-record max-ratio")
+	notToChild := strings.Fields("dry-run junit summary verbose")
+	notToPod := strings.Fields("dry-run junit summary json heartbeat binary publish on registry pods pod-image engine-image print-job")
+	notInIdentity := strings.Fields("dry-run junit summary verbose json store binary publish max-record max-ratio")
 	for _, target := range append(all.Targets(), spec.OwnSystem()) {
 		plain := []string{"hunt", target.Name, "--world=docker"}
 		if target.System != nil {

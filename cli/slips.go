@@ -222,14 +222,21 @@ func isSwitchValue(word string) bool {
 // noteBudget prints a note if budget, the number of nodes that may be out of service at
 // once, is larger than the cluster. Such a budget limits nothing, and may be a typing error.
 func (con console) noteBudget(budget string, nodes int) {
+	if line := budgetNote(budget, nodes); line != "" {
+		con.warn("%s", line)
+	}
+}
+
+// budgetNote returns the line of noteBudget, or "".
+func budgetNote(budget string, nodes int) string {
 	for _, limit := range strings.Split(budget, ";") {
 		_, amount, ofRole := strings.Cut(limit, "=")
 		if !ofRole {
 			amount = limit
 		}
 		if n, err := strconv.Atoi(strings.TrimSpace(amount)); err == nil && n > nodes {
-			con.warn("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
-			return
+			return fmt.Sprintf("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
 		}
 	}
+	return ""
 }

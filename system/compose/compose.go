@@ -42,6 +42,9 @@ type Project struct {
 	System  system.System // without a client
 	Notes   []string      // where torture differs from docker compose, each as FILE:LINE: …
 	Summary string        // a table of the services, with the reason for each guess
+	// Reasons has the reason for the kind of each active service, and Advice has the lines below the table of Summary.
+	Reasons map[string]string
+	Advice  []string
 	// Services are the names of all services of the files, also of those that the run leaves out.
 	Services []string
 	// Settings are the variables of x-torture.settings that hunts draw, with their possible values. Given are
@@ -87,7 +90,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 		r.classify(services)
 		p.System = r.system(services)
 		p.Settings, p.Given = r.declaredSettings()
-		p.Summary = r.summary(p.System, services)
+		p.Summary, p.Advice = r.summary(p.System, services)
 		ofFlags = settings.Check(p.System.Nodes, r.serviceNames(services))
 	}
 	r.checkSupport(services)
@@ -107,7 +110,10 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	if err := errors.Join(append(errs, ofFlags)...); err != nil {
 		return Project{Summary: p.Summary}, err
 	}
-	p.Notes = texts(r.notes)
+	p.Notes, p.Reasons = texts(r.notes), map[string]string{}
+	for _, s := range services {
+		p.Reasons[s.Name] = s.why
+	}
 	p.Services = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.project.ServiceNames(), r.project.DisabledServiceNames()))))
 	return p, nil
 }

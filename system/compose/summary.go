@@ -18,9 +18,10 @@ type row struct {
 }
 
 // summary returns a table of the services: their containers, kinds, ports and data directories.
-func (r *reader) summary(all system.System, services []*service) string {
+// The text includes the lines of advice.
+func (r *reader) summary(all system.System, services []*service) (text string, advice []string) {
 	if len(services) == 0 || r.excess != nil {
-		return ""
+		return "", nil
 	}
 	var rows []row
 	for _, n := range slices.Concat(all.Nodes, all.Jobs, all.Bystanders) {
@@ -52,9 +53,9 @@ func (r *reader) summary(all system.System, services []*service) string {
 	for line := range strings.Lines(table.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	lines = slices.Concat(lines, adminLines(all), r.doubts(services), r.corrections(services))
-	return strings.Join(append(lines,
-		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT|none, --data [SERVICE=]DIR"), "\n")
+	advice = slices.Concat(adminLines(all), r.doubts(services), r.corrections(services))
+	return strings.Join(append(slices.Concat(lines, advice),
+		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT|none, --data [SERVICE=]DIR"), "\n"), advice
 }
 
 // cells returns the service, kind, port, data directories and reasons of n, a container of s.

@@ -17,7 +17,8 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// An Engine prepares a hunt in containers. Plan returns the errors of its functions unchanged.
+// An Engine prepares a hunt in containers. Plan returns the errors of its functions unchanged. Without
+// any functions, it plans the hunt without an engine.
 type Engine struct {
 	Place   run.Place
 	Ready   func() error                            // fails if no containers can run
@@ -93,10 +94,12 @@ func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, s
 			env.Warn("the hunt does not draw the settings that the environment or .env gives: " + strings.Join(set, " "))
 		}
 	}
-	if err := e.Ready(); err != nil {
-		return given, "", err
+	if e.Ready != nil {
+		if err := e.Ready(); err != nil {
+			return given, "", err
+		}
 	}
-	if tr.System != nil {
+	if tr.System != nil && e.Resolve != nil {
 		if given.Nemesis, err = e.possibleFaults(env, *tr, given.Nemesis, open); err != nil {
 			return given, "", err
 		}

@@ -50,6 +50,7 @@ type Spec struct {
 	World     string
 	Seed      uint64
 	Swarm     bool
+	DryRun    bool
 
 	System System
 	Search Search

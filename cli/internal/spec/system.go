@@ -42,33 +42,50 @@ func DeclaredFaults(t targets.Target, s system.System) (kinds []string) {
 
 // Declare returns the user's system that s describes. warn gets the lines that say how a compose file is
 // understood, even if it has mistakes, since a flag may be the remedy. inform gets notes on slow work.
-func (s Spec) Declare(ctx context.Context, warn, inform func(string)) (d realsystem.Declaration, err error) {
+func (s Spec) Declare(ctx context.Context, warn, inform func(string)) (realsystem.Declaration, error) {
+	d, p, err := s.Understand(ctx, func(image system.Image) []string { return containers.Volumes(ctx, image, inform) })
+	for _, line := range Lines(p) {
+		warn(line)
+	}
+	return d, err
+}
+
+// Lines returns the notes and the table of p.
+func Lines(p compose.Project) []string {
+	lines := slices.Clone(p.Notes)
+	for line := range strings.Lines(p.Summary) {
+		lines = append(lines, strings.TrimSuffix(line, "\n"))
+	}
+	return lines
+}
+
+// Understand is like Declare, and returns the project if s names a compose file. volumes is that of
+// compose.Options. If it is nil, Understand contacts no engine.
+func (s Spec) Understand(ctx context.Context, volumes func(system.Image) []string) (d realsystem.Declaration, p compose.Project, err error) {
 	own := s.System
 	if len(own.At) > 0 {
 		if d.System, err = external.System(own.At); err != nil {
-			return d, fmt.Errorf("--at: %w", err)
+			return d, p, fmt.Errorf("--at: %w", err)
 		}
-		return d, own.Nodes.Apply(d.System.Nodes)
+		return d, p, own.Nodes.Apply(d.System.Nodes)
 	}
 	if dir := os.Getenv(pod.DeclaredVariable); dir != "" {
-		return realsystem.Import(store.Dir(dir))
+		d, err = realsystem.Import(store.Dir(dir))
+		return d, p, err
 	}
 	if len(own.Compose) == 0 {
 		d.System = realsystem.OfImage(own.Image, s.Base.Nodes, system.Node{Command: own.Command, Env: own.Env})
-		return d, own.Nodes.Apply(d.System.Nodes)
+		return d, p, own.Nodes.Apply(d.System.Nodes)
 	}
-	p, err := compose.Load(ctx, compose.Options{
+	p, err = compose.Load(ctx, compose.Options{
 		Files: own.Compose, Treat: own.Nodes.Treat, Ports: own.Nodes.Port, Data: own.Nodes.Data, Alive: own.Nodes.Alive, FatalLogs: own.Nodes.FatalLog,
-		Volumes: func(image system.Image) []string { return containers.Volumes(ctx, image, inform) },
+		Volumes: volumes,
 	})
-	for _, line := range slices.AppendSeq(p.Notes, strings.Lines(p.Summary)) {
-		warn(strings.TrimSuffix(line, "\n"))
-	}
 	if err != nil {
-		return d, err
+		return d, p, err
 	}
 	d = realsystem.NewDeclaration(p.System, p.Settings, p.Given, func(values map[string]string) (system.System, error) { return p.With(ctx, values) })
-	return d, realsystem.CheckClientIn(p.System, p.Services, own.ClientIn)
+	return d, p, realsystem.CheckClientIn(p.System, p.Services, own.ClientIn)
 }
 
 // For returns s with the defaults for the system from Declare, and the target of that system.

@@ -266,6 +266,10 @@ var table = slices.Concat(
 		Usage:  "your program that judges the history, besides the workload's checker; a shell command",
 	}}),
 	group("Input and output", []Flag{{
+		Name: "dry-run", field: func(s *Spec) any { return &s.DryRun },
+		scope: ofOutput, traits: yields,
+		Usage: "check files and flags without an engine, print what they mean, and run nothing",
+	}, {
 		Name: "junit", Value: "FILE", field: func(s *Spec) any { return &s.Common.JUnit },
 		scope: ofOutput, traits: common,
 	}, {
@@ -308,4 +312,4 @@ func (c Form) MainFlags() []string {
 // RareFlags are the flags that a full page of help lists without a description, the rarest first.
 const RareFlags = "registry pods pod-image engine-image print-job max-ratio max-record binary publish heartbeat twice " +
 	"sequence sync-time service-time cpus quiet-time writeback recovery seed-limit steady verbose env data alive fatal-log " +
-	"client-in no-shrink variants keys read-share summary latency trigger treat generator judge first timeout schedule interval swarm budget"
+	"dry-run client-in no-shrink variants keys read-share summary latency trigger treat generator judge first timeout schedule interval swarm budget"
