@@ -195,7 +195,7 @@ func (a *answers) judge() {
 	case doubtful > 0:
 		a.Skipped(fmt.Sprintf("%s: %s took longer, which a busy machine can explain", promise, plural.Count(doubtful, "request")))
 	case a.underFault == 0:
-		a.Skipped(promise + ": no request met a fault of another service")
+		a.Skipped(promise + ": no request met a fault while the service itself was undisturbed")
 	default:
 		a.Looked(fmt.Sprintf("%s (%s under faults)", promise, plural.Count(a.underFault, "request")))
 	}
