@@ -96,19 +96,31 @@ func attemptsLeadUp(s *scene) []Sentence {
 		if a.Begin > s.last {
 			break
 		}
-		t.add(a.Begin, "was sent attempt %d%s", i+1, during(faults, a))
+		sent := fmt.Sprintf("was sent attempt %d%s", i+1, during(faults, a))
+		overlaps := func(b idempotent.Attempt) bool { return b.Begin != a.Begin && b.Begin < a.End && a.Begin < b.End }
 		switch {
 		case a.End == histories.Never:
-		case a.Outcome == histories.OK:
-			t.add(a.End, "answered attempt %d with %s", i+1, value(s.h.Value(a.End)))
-		case a.Outcome == histories.Fail:
-			t.add(a.End, "refused attempt %d%s", i+1, s.quotedError(a.End))
+			t.add(a.Begin, "%s", sent)
+		case slices.ContainsFunc(r.Attempts, overlaps):
+			t.add(a.Begin, "%s", sent)
+			t.add(a.End, "%s", r.outcome(a, fmt.Sprint("attempt ", i+1)))
 		default:
-			t.add(a.End, "left the outcome of attempt %d unknown%s", i+1, s.quotedError(a.End))
+			t.add(a.Begin, "%s, and %s", sent, r.outcome(a, "it"))
 		}
 	}
 	r.addReads(&t)
 	return t.sentence("for the idempotency key "+clip(r.Request.Key, 40), r.remark())
+}
+
+// outcome returns how the node ended an attempt, which the phrase calls name.
+func (r submitted) outcome(a idempotent.Attempt, name string) string {
+	switch a.Outcome {
+	case histories.OK:
+		return "answered " + name + " with " + value(r.h.Value(a.End))
+	case histories.Fail:
+		return "refused " + name + r.quotedError(a.End)
+	}
+	return "left " + name + " with an unknown outcome" + r.quotedError(a.End)
 }
 
 // during returns a phrase with the kinds of the faults that were in force during an attempt, or "".
@@ -122,7 +134,10 @@ func during(faults []histories.Interval, a idempotent.Attempt) string {
 	if kinds == nil {
 		return ""
 	}
-	return ", which met the fault " + list(sorted(kinds))
+	if kinds = sorted(kinds); len(kinds) > 1 {
+		return " under the faults " + list(kinds)
+	}
+	return " under the fault " + kinds[0]
 }
 
 // addReads notes what the anomaly's reads have of the request.

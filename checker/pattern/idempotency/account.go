@@ -79,26 +79,36 @@ func tallyOf(a *idempotent.Account) *idempotent.Tally {
 }
 
 // attemptsMax is the number of attempts that an anomaly cites as the context of its proof.
-const attemptsMax = 4
+const attemptsMax = 6
 
 // report adds an anomaly of the request with this key. proof are the ops that its sentence names.
 func (a *account) report(kind, key string, proof []int, format string, args ...any) {
 	ops := slices.Clone(proof)
 	if r := a.Request(key); r != nil {
-		// A failed attempt has no effect, so it is the least likely to matter.
-		relevant := slices.DeleteFunc(slices.Clone(r.Attempts), func(at idempotent.Attempt) bool { return at.Outcome == histories.Fail })
-		if len(relevant) == 0 {
-			relevant = r.Attempts
-		}
-		for _, attempt := range relevant[:min(len(relevant), attemptsMax)] {
-			ops = append(ops, attempt.LastOp())
-		}
+		ops = append(ops, a.telling(r)...)
 	}
 	slices.Sort(ops)
 	if key != "" {
 		a.found.With(fact.IdempotencyKey.Is(key))
 	}
 	a.found.Addf(kind, slices.Compact(ops), format, args...)
+}
+
+// telling returns the last ops of the attempts that tell most about r: the first one with each result or
+// error. Failed attempts have no effect, so they count only if there are no others.
+func (a *account) telling(r *idempotent.Request) (ops []int) {
+	attempts := slices.DeleteFunc(slices.Clone(r.Attempts), func(attempt idempotent.Attempt) bool { return attempt.Outcome == histories.Fail })
+	if len(attempts) == 0 {
+		attempts = r.Attempts
+	}
+	seen := map[[2]string]bool{}
+	for _, attempt := range attempts {
+		outcome := [2]string{attempt.Result, a.h.Error(attempt.LastOp())}
+		if !seen[outcome] && len(ops) < attemptsMax {
+			seen[outcome], ops = true, append(ops, attempt.LastOp())
+		}
+	}
+	return ops
 }
 
 // requestNamed returns the subject of a sentence about the request with this key.
