@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"testing"
@@ -19,12 +20,17 @@ import (
 
 // planOf returns the plan for three nodes of a user's system, and the function that checks its runs.
 func planOf(t *testing.T, given store.Manifest) (*Plan, func(store.Manifest) error) {
+	return planOfServices(t, given, "store", "store", "store")
+}
+
+// planOfServices is like planOf for a node of each role. Only the first role takes clients.
+func planOfServices(t *testing.T, given store.Manifest, roles ...string) (*Plan, func(store.Manifest) error) {
 	s := system.System{Name: "store", Client: &system.Program{Command: "client", Dir: t.TempDir()}}
-	for _, name := range []string{"n1", "n2", "n3"} {
-		s.Nodes = append(s.Nodes, system.Node{Name: name, Role: "store", Image: system.Image{Ref: "store"}, Port: 1, Data: []string{"/data"}})
+	for i, role := range roles {
+		s.Nodes = append(s.Nodes, system.Node{Name: fmt.Sprint("n", i+1), Role: role, Internal: role != roles[0], Image: system.Image{Ref: "store"}, Port: 1, Data: []string{"/data"}})
 	}
 	target, place := targets.OfSystem(s), containers.Options{}.Place()
-	given.World, given.Services = place.Name, []string{"store", "store", "store"}
+	given.World, given.Services = place.Name, roles
 	if given.Nemesis == nil {
 		for _, k := range target.Faults {
 			given.Nemesis = append(given.Nemesis, string(k))

@@ -38,6 +38,9 @@ type lead struct {
 	long   bool // the faults have many shapes or take seconds, so a run lasts twice as long
 	peeks  bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
 	elects bool // the leader must be able to change
+	behind bool // the victims are services behind the entry
+	outage bool // faults are long, and the load does not wait for slow answers
+	sends  bool // crashes fall just after a message
 
 	// variants are in each run of the lead. A hunt has such a lead only if one of its workloads offers them all.
 	variants []string
@@ -118,12 +121,13 @@ func (p *Plan) adapt(l lead) (lead, bool) {
 	if l.narrow != "" && mayUsePoints {
 		l.points, l.brief = true, true
 	}
-	ruledOut := l.stopsAll() && !p.mayStopAll() || l.points && !mayUsePoints || l.aim == inHalves && l.helps == ""
+	lacksTrigger := l.points && !mayUsePoints || l.sends && !p.mayAwaitSends()
+	ruledOut := l.stopsAll() && !p.mayStopAll() || lacksTrigger || l.aim == inHalves && l.helps == ""
 	return l, has(l.needs) && !ruledOut && p.given.Bug == ""
 }
 
 // stopsAll reports whether the aim of l needs the budget all.
-func (l lead) stopsAll() bool { return l.aim == atAll || l.aim == inHalves }
+func (l lead) stopsAll() bool { return l.aim == atAll && l.needs.Disabling() || l.aim == inHalves }
 
 func (p *Plan) cluster() nemesis.Cluster {
 	return p.target.With(p.target.FlagsOf("", p.given.Flags)).Cluster(p.size())
@@ -151,7 +155,7 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	}
 	sequenceChoosesRate := l.lags && p.target.Connect != nil && r.IntN(2) == 0 // a high one, which client programs cannot afford
 	if p.real && !sequenceChoosesRate {
-		m.Rate = cmp.Or(m.Rate, realRate(r, l.busy || l.lags))
+		m.Rate = cmp.Or(m.Rate, p.drawRate(r, l.busy || l.lags))
 	}
 	if l.sequence != "" {
 		m = sequence.Draw(l.sequence, p.cluster(), m, r)
@@ -170,6 +174,12 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	if l.points {
 		m.Triggers = []string{nemesis.OnDisk}
 	}
+	if l.sends {
+		m.Triggers = []string{nemesis.OnSend}
+	}
+	if l.outage {
+		m.Interval = cmp.Or(m.Interval, outageInterval)
+	}
 	if l.brief {
 		m.Interval = cmp.Or(m.Interval, 500*time.Millisecond)
 	}
@@ -179,7 +189,10 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	if l.busy {
 		m.Rate = cmp.Or(m.Rate, busyRate)
 	}
-	return p.complete(m, l, seed, r)
+	if m = p.complete(m, l, seed, r); l.outage {
+		return p.withOpenLoop(m)
+	}
+	return m
 }
 
 // givenKinds returns the names of those wanted kinds of faults that the hunt has.

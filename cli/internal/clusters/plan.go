@@ -31,7 +31,8 @@ type Plan struct {
 	leads  []lead
 	cycle  []int // for consecutive seeds: the index of the lead, or -1
 
-	variables Variables
+	application bool // see isPlainApplication
+	variables   Variables
 }
 
 // NewPlan returns the plan for runs of t. The values in given stay, except that each run has only some
@@ -56,7 +57,8 @@ func NewPlan(t targets.Target, variables Variables, given store.Manifest, steady
 			return check(m)
 		}
 	}
-	for _, l := range allLeads {
+	p.application = isPlainApplication(t, given)
+	for _, l := range p.candidateLeads() {
 		if l, ok := p.adapt(l); ok && p.check(p.follow(l, 0)) == nil {
 			p.leads = append(p.leads, l)
 		}
@@ -212,7 +214,7 @@ func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) sto
 	interval := time.Duration(magnitude(r, shortest, longest) * float64(time.Second)).Round(100 * time.Millisecond)
 	rate, share := pick(r, 0, math.Round(magnitude(r, 50, busyRate))), pick(r, 0.2, 0.5, 0.8)
 	if p.real && (rate != 0 || !p.hasOwnRate(m.Workload)) {
-		rate = realRate(r, false)
+		rate = p.drawRate(r, false)
 	}
 	m.Interval, m.Rate = cmp.Or(m.Interval, interval), cmp.Or(m.Rate, rate)
 	if workload.Of("", m.Workload).Registers && m.ReadShare == nil && r.IntN(2) == 0 {

@@ -183,7 +183,7 @@ func (p *Plan) withClientsAndSyncs(m store.Manifest) store.Manifest {
 func bearsManyClients(m store.Manifest) bool {
 	has := func(name string) bool { return slices.Contains(m.Variants, name) }
 	repeatsValues := has(variant.Deletes) && !has(variant.WriteOnce) && !has(variant.ManyKeys)
-	return m.Model == "" && (m.Workload == "register" && !repeatsValues || m.Workload == "set" || m.Workload == "watch")
+	return m.Model == "" && (m.Workload == "register" && !repeatsValues || m.Workload == "set" || m.Workload == "watch" || m.Workload == idempotency)
 }
 
 // withBearableLoad returns m without the high load that its sequence asks for, if the checker or the client programs

@@ -1,0 +1,127 @@
+package clusters
+
+import (
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/targets"
+)
+
+// This file has the leads for applications, whose defects lie between their services.
+
+const idempotency = "idempotency"
+
+// applicationLeads has the leads that reveal most first. Broken connections on all links interrupt
+// requests at every step. The other leads spare the entry, so that its answers show how it copes.
+var applicationLeads = []lead{
+	{defect: workload.BlindRedelivery, needs: nemesis.ReplyLoss, helps: nemesis.Reset, aim: atAll, brief: true, weight: 3},
+	{needs: nemesis.Partition, helps: nemesis.Pause, behind: true, outage: true, weight: 3},
+	{defect: workload.KeyApart, needs: nemesis.Reset, behind: true, brief: true, weight: 2},
+	{defect: workload.DualWrite, needs: nemesis.Kill, sends: true, brief: true, weight: 3},
+	{needs: nemesis.Blackhole, helps: nemesis.ReplyLoss, behind: true, outage: true, weight: 2},
+	{needs: nemesis.Kill, helps: nemesis.Stop, behind: true, outage: true, weight: 2},
+}
+
+// services returns the number of nodes of each service of a user's system, and the roles behind its entry.
+func services(t targets.Target, given store.Manifest) (sizes []int, behind []string) {
+	if given.Services == nil {
+		return nil, nil
+	}
+	s := t.System(targets.Params{})
+	var nodes, roles []string
+	for _, n := range s.Nodes {
+		nodes, roles = append(nodes, n.Name), append(roles, n.Role)
+	}
+	dependencies := outage.Dependencies(nodes, roles, s.Serving())
+	internal := slices.Concat(slices.Collect(maps.Values(dependencies))...)
+	for i, n := range nodes {
+		if slices.Contains(internal, n) {
+			behind = append(behind, roles[i])
+		}
+	}
+	for _, members := range dependencies {
+		sizes = append(sizes, len(members))
+	}
+	return append(sizes, len(nodes)-len(internal)), slices.Compact(behind)
+}
+
+// BreaksConnections reports whether a hunt of t draws faults of connections unasked. It does for an
+// application, and for the workload idempotency. given has the services and the workloads of the hunt.
+func BreaksConnections(t targets.Target, given store.Manifest) bool {
+	_, behind := services(t, given)
+	return behind != nil || hasWorkload(given, idempotency)
+}
+
+// isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
+func isPlainApplication(t targets.Target, given store.Manifest) bool {
+	sizes, behind := services(t, given)
+	return behind != nil && t.Primary == "" && slices.Max(sizes) < replicated
+}
+
+// candidateLeads returns the leads that suit the system, in the order of their priority. A cluster that
+// merely relies on another service keeps its own leads first. A plain application has no use for the leads
+// about leaders and laggards.
+func (p *Plan) candidateLeads() []lead {
+	if !BreaksConnections(p.target, p.given) {
+		return allLeads
+	}
+	_, behind := services(p.target, p.given)
+	own := slices.Clone(applicationLeads)
+	for i, l := range own {
+		if l.behind {
+			own[i].aim = strings.Join(behind, ",")
+		}
+		if !hasWorkload(p.given, idempotency) {
+			own[i].defect = ""
+		}
+	}
+	switch {
+	case p.application:
+		needsReplicas := func(l lead) bool { return l.nodes >= replicated || l.aim == atLeader }
+		return append(own, slices.DeleteFunc(slices.Clone(allLeads), needsReplicas)...)
+	case hasWorkload(p.given, idempotency):
+		return append(own, allLeads...)
+	}
+	return slices.Concat(allLeads, own)
+}
+
+func hasWorkload(m store.Manifest, name string) bool {
+	return slices.Contains(strings.Split(strings.ReplaceAll(m.Workload, " ", ""), ","), name)
+}
+
+// outageInterval makes faults last up to 8 s, which outlasts the timeouts and the retries of most services.
+const outageInterval = 2 * time.Second
+
+// openLoopClients is the largest number of clients in a run with outages.
+const openLoopClients = 64
+
+// withOpenLoop returns m with enough clients to keep up its rate while each request takes a second. Real
+// users do not wait for each other, and a storm of retries feeds on their load.
+func (p *Plan) withOpenLoop(m store.Manifest) store.Manifest {
+	if p.given.Clients == 0 && bearsManyClients(m) {
+		m.Clients = max(m.Clients, min(int(m.Rate), openLoopClients))
+	}
+	return m
+}
+
+// drawRate draws the operations per second for a real system. A request to an application passes through several
+// services, and so takes more processor time than one to a store. Its defects need no high load.
+func (p *Plan) drawRate(r *rand.Rand, busy bool) float64 {
+	if p.application {
+		return math.Round(magnitude(r, 40, 100))
+	}
+	return realRate(r, busy)
+}
+
+// mayAwaitSends reports whether crashes may wait for a message. That needs the same privileges as a reset.
+func (p *Plan) mayAwaitSends() bool {
+	return p.given.Triggers == nil && slices.Contains(p.given.Nemesis, string(nemesis.Reset))
+}
