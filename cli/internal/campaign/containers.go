@@ -76,11 +76,10 @@ func hasFixedSubnet(s *system.System) bool {
 func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, string, error) {
 	planned, open := s, !s.Given("nemesis")
 	if open && !s.Search.Steady && t.System != nil {
-		promising := t
+		planned.Nemesis = s.PromisedFaults(t, e.Place)
 		if clusters.BreaksConnections(t, s.Base) {
-			promising.Faults = t.Offered()
+			planned.Nemesis += ",blackhole,reply-loss,reset"
 		}
-		planned.Nemesis = s.PromisedFaults(promising, e.Place)
 	}
 	given, note, err := planned.Manifest(t, e.Place)
 	if err != nil {
