@@ -8,7 +8,9 @@ import (
 	"github.com/torture-harness/torture/internal/real/treat"
 )
 
-// addOns lists the endings of the images and programs that developers run beside an application. Unlike
+const aTool = "a tool"
+
+// addOns lists the endings of the images and services that developers run beside an application. Unlike
 // bystanders, they count only if the file has a service of its own, since a file may test Loki itself.
 var addOns = []struct{ what, images, names string }{
 	{"a mail catcher", "mailpit mailhog mailcatcher maildev mailslurper mailcrab smtp4dev smtp-dev inbucket greenmail papercut smtp postfix exim", "mail mailserver"},
@@ -16,7 +18,7 @@ var addOns = []struct{ what, images, names string }{
 		seq graylog vector victoria-metrics vmagent apm-server statsd graphite netdata datadog-agent uptime-kuma glitchtip`, "monitor monitoring metrics tracing otel collector turbine"},
 	{"a user interface", `flower bull-board bullboard arena asynqmon rq-dashboard sidekiq-web pghero pgadmin dbgate redis-insight mongo-gui dynamodb-admin
 		swagger swagger-editor redoc storybook metabase jupyter notebook studio`, "docs admin-server boot-admin"},
-	{"a tool", `autoheal watchtower certbot acme-companion ngrok cloudflared ofelia stripe-cli admin-tools backup backup-local backups
+	{aTool, `autoheal watchtower certbot acme-companion ngrok cloudflared ofelia stripe-cli admin-tools backup backup-local backups
 		locust grafana-k load-test loadtest loadgen loadgenerator load-generator cypress playwright`,
 		"test tests e2e lint cli shell tools composer npm yarn artisan assets webpack tailwind css js watcher"},
 }
@@ -45,7 +47,9 @@ func (s *service) addOnName() string {
 		return what
 	}
 	for _, a := range addOns {
-		if endsIn(a.images, name) || endsIn(a.names, s.Name) && (a.what != "a tool" || s.published() == nil) {
+		// The application's own code may be called mail or monitor, and a server may be called tools.
+		isOwn := a.what != aTool && s.Build != nil && len(s.DependsOn) > 0 || a.what == aTool && s.published() != nil
+		if endsIn(a.images, name) || endsIn(a.names, s.Name) && !isOwn {
 			return a.what
 		}
 	}

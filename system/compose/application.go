@@ -13,7 +13,7 @@ func (r *reader) isApplication(services []*service) bool {
 	switch {
 	case len(own) == 0 || slices.ContainsFunc(stores, (*service).isStatedEntry):
 		return false
-	case slices.ContainsFunc(own, (*service).isChosenEntry):
+	case slices.ContainsFunc(own, (*service).isChosenEntry) && slices.ContainsFunc(services, func(s *service) bool { return !s.stated && s.kind.Serves() }):
 		return true
 	case r.portChoosesStore(services):
 		return false
@@ -22,7 +22,8 @@ func (r *reader) isApplication(services []*service) bool {
 	}
 	inUse := slices.ContainsFunc(own, func(s *service) bool { return s.usesAny(stores) })
 	reachable := slices.ContainsFunc(slices.Concat(own, withPart(services, partProxy)), func(s *service) bool { return s.published() != nil })
-	isDemo := formOneCluster(stores) && containers(stores) > containers(own)
+	onlyServeStores := len(withPart(own, partSupport)) == len(own) && slices.ContainsFunc(stores, func(s *service) bool { return formOneCluster(filter(stores, s.sameTier)) })
+	isDemo := onlyServeStores || formOneCluster(stores) && containers(stores) > containers(own)
 	return (inUse || reachable) && !isDemo
 }
 
@@ -78,12 +79,17 @@ func (s *service) sharesSupport(other *service, stores []*service) bool {
 }
 
 // arrangeApplication gives the clients to the entry of an application, and makes the services behind it
-// internal. It reports false, and changes nothing, if no service could be the entry.
+// internal. It reports whether the result is an application. If not, it has changed nothing.
 func (r *reader) arrangeApplication(services []*service) bool {
 	serving := filter(services, func(s *service) bool { return s.kind.Serves() })
 	sameRole := roleTest(services)
-	if len(serving) > 0 && !slices.ContainsFunc(serving, func(s *service) bool { return s.part != partServer || !sameRole(s, serving[0]) }) {
-		return true // the user has stated the other kinds
+	hasOtherRole := func(s *service) bool { return s.part != partServer || !sameRole(s, serving[0]) }
+	if len(serving) > 0 && !slices.ContainsFunc(serving, hasOtherRole) {
+		// The kinds need no correction. One role in front of its store may well be a cluster.
+		return slices.ContainsFunc(withPart(services, partServer, partWorker), hasOtherRole)
+	}
+	if !slices.ContainsFunc(services, func(s *service) bool { return s.kind.IsNode() && !s.isStatedEntry() }) {
+		return false
 	}
 	isHelper := func(s *service) bool {
 		hasTwin := slices.ContainsFunc(serving, func(other *service) bool { return other.isStatedEntry() && sameRole(s, other) })
@@ -148,7 +154,5 @@ func (r *reader) placeBehind(s, entry *service, all []*service) {
 	if s.product != nil {
 		what = s.product.name + " "
 	}
-	if s.kind != treat.Internal {
-		s.kind, s.why = treat.Internal, what+"behind "+entry.Name
-	}
+	s.kind, s.why = treat.Internal, what+"behind "+entry.Name
 }
