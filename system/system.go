@@ -79,7 +79,7 @@ type Node struct {
 
 	// Port is the TCP port for clients. 0 stands for the only port that the image exposes.
 	Port uint16 `json:"port,omitempty"`
-	// Portless means that the node listens at no port, whatever its image exposes. It must be Internal.
+	// Portless means that the node listens at no port, even if its image exposes one. It must be Internal.
 	// It counts as alive while its process runs.
 	Portless bool `json:"portless,omitempty"`
 	// Ports are further TCP ports that clients can reach.

@@ -29,7 +29,7 @@ const (
 	workerWords = `worker workers consumer consumers consume listener subscriber scheduler schedule cron crond crontab beat clock queue queues job jobs task tasks
 		runner processor relay dispatcher publisher producer poller async background housekeeping indexer projector bot triggerer
 		celery celerybeat celeryworker sidekiq resque rq rqworker rqscheduler qcluster dramatiq huey arq taskiq horizon supercronic`
-	// webServers are programs and subcommands that take requests, whatever their other arguments say.
+	// webServers are programs and subcommands that take requests, even if an argument mentions a worker.
 	webServers    = "gunicorn uvicorn daphne hypercorn granian uwsgi waitress-serve runserver puma unicorn serve server webserver php-fpm"
 	gatewayWords  = "gateway apigateway gw proxy router edge ingress bff kong krakend apisix tyk zuul ocelot varnish openresty"
 	frontendWords = "frontend front fe spa react angular vue svelte nextjs nuxt vite storefront landing"

@@ -28,7 +28,7 @@ type choice struct {
 	why  string
 	// guess means that the file does not declare the port. If the image exposes only one, that one prevails.
 	guess bool
-	none  bool     // the service has no port, whatever its image exposes
+	none  bool     // the service has no port, even if its image exposes one
 	usual uint16   // the product's usual port, if the file declares only another one
 	all   []uint16 // all ports that the file declares for the service
 }
