@@ -126,7 +126,9 @@ func (f Flags) Parse() (Settings, error) {
 		Treat: parse("treat", elements(f.Treat), "NAME=KIND, where KIND is "+Kinds,
 			func(r Rule) bool { return r.Name != "" && Kind(r.Value).Valid() }),
 		Port: parse("port", elements(f.Port), "PORT or NAME=PORT, with a number from 1 to 65535, or NAME=none",
-			func(r Rule) bool { return Number(r.Value) != 0 || r.Name != "" && (MeansNoPort(r.Value) || r.Value == ImagePort) }),
+			func(r Rule) bool {
+				return Number(r.Value) != 0 || r.Name != "" && (MeansNoPort(r.Value) || r.Value == ImagePort)
+			}),
 		Data: parse("data", f.Data, "DIR or NAME=DIR, with an absolute path below /",
 			func(r Rule) bool { return path.IsAbs(r.Value) && path.Clean(r.Value) != "/" }),
 		Alive: parse("alive", f.Alive, "PATH or NAME=PATH, with a path that begins with a slash",
