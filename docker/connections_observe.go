@@ -75,6 +75,13 @@ func (cf *connectionFaults) openWitnesses(ctx context.Context, f nemesis.Fault) 
 	return err
 }
 
+// forgetWitnesses removes the witnesses of an earlier fault with that id, which a schedule may use again.
+func (cf *connectionFaults) forgetWitnesses(id string) {
+	cf.mu.Lock()
+	defer cf.mu.Unlock()
+	delete(cf.witnesses, id)
+}
+
 // witnessesOf returns the callers that openWitnesses has chosen for a fault, or nil.
 func (cf *connectionFaults) witnessesOf(id string) map[string]caller {
 	cf.mu.Lock()
@@ -86,7 +93,13 @@ func (cf *connectionFaults) witnessesOf(id string) map[string]caller {
 func heldName(f nemesis.Fault, victim *cluster.Member) string { return f.ID + " at " + victim.Name }
 
 func (cf *connectionFaults) observations(ctx context.Context, f nemesis.Fault, inForce bool) (all []observation) {
-	for _, m := range cf.sitesOf(f) {
+	sites := cf.sitesOf(f)
+	// Groups may have nodes that share no network. The links between the others suffice.
+	unreachable := func(m *cluster.Member) bool { return cf.callerFor(f, m, nil).member == nil }
+	if reachable := slices.DeleteFunc(slices.Clone(sites), unreachable); len(reachable) > 0 {
+		sites = reachable
+	}
+	for _, m := range sites {
 		all = append(all, observation{m.Name, func(ls leases) ([]nemesis.Check, []string) {
 			c := cf.callerFor(f, m, ls)
 			if f.Kind == nemesis.Blackhole {

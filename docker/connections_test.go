@@ -3,9 +3,11 @@ package docker
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -49,6 +51,18 @@ func foreignConnections(t *testing.T, d *driver) {
 	d.inject(kill)
 	d.reads("n2", "[2,4]") // only the requests whose replies were lost have arrived
 	d.cure(kill)
+
+	// The resets of a cure cross a partition. Otherwise the caller's end of the dead connection would stay open.
+	hole := nemesis.Fault{ID: "hole", Kind: nemesis.Blackhole, Params: nemesis.Params{From: "n2", To: "n1"}}
+	deaf := nemesis.Fault{ID: "deaf", Kind: nemesis.Partition, Params: nemesis.Params{Drop: nemesis.Isolate(d.w.Nodes(), []string{"n2"})}}
+	d.inject(hole)
+	d.inject(deaf)
+	d.cure(hole)
+	witness := tcpfault.Probe{Kind: hole.Kind, Address: d.w.cluster.ByName["n1"].IP, Held: heldName(hole, d.w.cluster.ByName["n1"]), Wait: time.Second}
+	if _, err := askTap(t.Context(), d.w.cluster.ByName["n2"], tcpfault.Request{Try: &witness}); !strings.Contains(fmt.Sprint(err), "got a reset") {
+		t.Errorf("the dead connection behind a partition: %v, want a reset", err)
+	}
+	d.cure(deaf)
 
 	// Faults of several kinds at one node are all verified, even while it is cut off.
 	cut := nemesis.Fault{ID: "cut", Kind: nemesis.Partition, Params: nemesis.Params{Drop: nemesis.Isolate(d.w.Nodes(), []string{"n1"})}}

@@ -29,6 +29,23 @@ type trial func(ctx context.Context, w *World, m *cluster.ForeignNode) error
 // runTrial calls try in a cluster of its own, and removes the cluster. If try has started the node, its
 // disk must have been saved too. writeback has the meaning of Foreign.Writeback.
 func runTrial(ctx context.Context, cfg Config, writeback system.Writeback, try trial) error {
+	if writeback != "" {
+		return runTrialWith(ctx, cfg, writeback, false, try)
+	}
+	started := false
+	err := runTrialWith(ctx, cfg, writeback, true, func(ctx context.Context, w *World, m *cluster.ForeignNode) error {
+		started = true
+		return try(ctx, w, m)
+	})
+	// An engine may refuse to start an agent with NET_RAW, which only the faults of connections need.
+	if !started && inconclusive(ctx, err) == nil {
+		return runTrialWith(ctx, cfg, writeback, false, try)
+	}
+	return err
+}
+
+// runTrialWith is one attempt of runTrial. connections has the meaning of Foreign.Connections.
+func runTrialWith(ctx context.Context, cfg Config, writeback system.Writeback, connections bool, try trial) error {
 	dir, err := os.MkdirTemp("", "torture-doctor-")
 	if err != nil {
 		return err
@@ -36,7 +53,7 @@ func runTrial(ctx context.Context, cfg Config, writeback system.Writeback, try t
 	defer os.RemoveAll(dir)
 	w, err := newWorld(Config{
 		RunID: fmt.Sprintf("doctor-%d", rand.Uint32()), Dir: dir, Nodes: []string{trialNode.Name},
-		Foreign: &Foreign{System: system.System{Nodes: []system.Node{trialNode}}, Writeback: writeback, Connections: true},
+		Foreign: &Foreign{System: system.System{Nodes: []system.Node{trialNode}}, Writeback: writeback, Connections: connections},
 		Binary:  cfg.Binary, Publish: cfg.Publish, Say: cfg.Say, Log: cfg.Log, Program: cfg.Program, Sabotage: cfg.Sabotage,
 	})
 	if err != nil {

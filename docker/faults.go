@@ -57,7 +57,7 @@ func (w *World) nemesis(op histories.Op) {
 		begun := time.Now()
 		e, err := w.enact(ctx, f, inject)
 		e.Latency = w.latency(op, f)
-		err = errors.Join(err, w.points.releaseTraps(ctx, f, struck))
+		w.points.releaseTraps(f, struck)
 		if err == nil {
 			w.observe(ctx, f, inject, &e)
 			w.points.addStrike(ctx, struck, &e)
@@ -85,6 +85,7 @@ func (w *World) begin(op histories.Op) (nemesis.Fault, error) {
 	}
 	if op.F == histories.Inject {
 		w.points.postpone(f)
+		w.connections.forgetWitnesses(f.ID)
 	}
 	w.change()
 	return f, nil

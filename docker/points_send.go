@@ -3,12 +3,13 @@ package docker
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/histories"
@@ -42,7 +43,9 @@ func (cp *crashPoints) stopAfterSend(ctx context.Context, f nemesis.Fault) (*str
 	var first sync.Once
 	reached, begun := make(chan struct{}), time.Now()
 	unarmed := parallel.Each(victims, func(m *cluster.Member) error {
-		_, err := askTap(ctx, m, tcpfault.Request{Arm: &trap})
+		if _, err := askTap(ctx, m, tcpfault.Request{Arm: &trap}); err != nil {
+			return err
+		}
 		watching.Go(func() {
 			if r, _ := askTap(awaiting, m, tcpfault.Request{Await: f.ID}); r.SentTo != "" { // an error counts as no message
 				first.Do(func() {
@@ -51,7 +54,7 @@ func (cp *crashPoints) stopAfterSend(ctx context.Context, f nemesis.Fault) (*str
 				})
 			}
 		})
-		return err
+		return nil
 	})
 	if unarmed == nil {
 		cp.outwait(ctx, f, victims, reached, nil, cmp.Or(time.Duration(t.Within), sendWait))
@@ -62,14 +65,19 @@ func (cp *crashPoints) stopAfterSend(ctx context.Context, f nemesis.Fault) (*str
 	return s, unarmed
 }
 
-// releaseTraps lets the victims of s send again. s may be nil.
-func (cp *crashPoints) releaseTraps(ctx context.Context, f nemesis.Fault, s *strike) (err error) {
+// releaseTraps lets the victims of s send again. s may be nil. If that fails, it ends the run with an error,
+// since a checker would otherwise blame the node for its silence.
+func (cp *crashPoints) releaseTraps(f nemesis.Fault, s *strike) {
 	if s == nil {
-		return nil
+		return
 	}
-	for _, m := range s.trapped {
-		_, failed := askTap(ctx, m, tcpfault.Request{Release: f.ID})
-		err = errors.Join(err, failed)
+	ctx, cancel := context.WithTimeout(cp.cluster.Ctx, engine.Timeout)
+	defer cancel()
+	err := parallel.Each(s.trapped, func(m *cluster.Member) error {
+		_, err := askTap(ctx, m, tcpfault.Request{Release: f.ID})
+		return err
+	})
+	if err != nil && cp.cluster.Ctx.Err() == nil {
+		cp.cluster.Fail(fmt.Errorf("%s: let its victims send again: %w", f.ID, err))
 	}
-	return err
 }

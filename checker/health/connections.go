@@ -12,7 +12,8 @@ import (
 )
 
 // connections reports how many connections of a foreign system each kind of fault has broken. A kind that
-// has broken none has tested nothing.
+// has broken none has tested nothing. A system that opens a connection for each request leaves blackholes
+// hardly any, so they are only skipped if another kind has met the system's traffic.
 func (s *stats) connections(h histories.History) {
 	faults, broken := map[string]int{}, map[string]int{}
 	for _, v := range h.Intervals() {
@@ -26,12 +27,15 @@ func (s *stats) connections(h histories.History) {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(faults)) {
-		if broken[kind] == 0 {
+		switch {
+		case broken[kind] > 0:
+			s.Looked(fmt.Sprintf("%s faults broke %s of the system", kind, plural.Count(broken[kind], "connection")))
+		case kind == "blackhole" && len(broken) > 0:
+			s.Skipped("dead connections: no blackhole met a connection that was open and then carried data")
+		default:
 			s.With(fact.NoTraffic.Holds()).
 				Emptyf("fault-not-verified:"+kind, "none of %d %s faults broke a connection of the system: the connections that they covered carried no data", faults[kind], kind)
-			continue
 		}
-		s.Looked(fmt.Sprintf("%s faults broke %s of the system", kind, plural.Count(broken[kind], "connection")))
 	}
 	if len(broken) > 0 {
 		s.Stats["broken-connections"] = broken

@@ -29,16 +29,31 @@ func TestFaultsOfConnectionsMustMeetTheSystem(t *testing.T) {
 	} {
 		ops := []histories.Op{{Type: histories.Invoke, F: "write", Node: "n1"}, {Type: histories.OK, F: "write", Node: "n1"}}
 		for i, e := range c.evidence {
-			value := json.RawMessage(fmt.Sprintf(`{"id":"%d","kind":%q,"targets":["n1"],"verified":true,%s}`, i, c.kind, e))
-			for _, f := range []string{histories.Inject, histories.Cure} {
-				for _, typ := range []histories.Type{histories.Invoke, histories.OK} {
-					ops = append(ops, histories.Op{Process: histories.Named("nemesis/" + c.kind), Type: typ, F: f, Value: value})
-				}
-			}
+			ops = append(ops, faultWith(c.kind, i, e)...)
 		}
 		r := Stats(StatsOptions{}).Check(t.Context(), inTurn(t, ops...))
 		if r.Verdict != c.want || !slices.Contains(r.Checked, c.text) && !strings.Contains(r.Why, c.text) {
 			t.Errorf("%s %s: %s %s %q", c.kind, c.evidence, r.Verdict, r.Why, r.Checked)
 		}
 	}
+}
+
+func TestBlackholesWithoutOpenConnectionsAreSkipped(t *testing.T) {
+	ops := []histories.Op{{Type: histories.Invoke, F: "write", Node: "n1"}, {Type: histories.OK, F: "write", Node: "n1"}}
+	ops = slices.Concat(ops, faultWith("blackhole", 0, `"broken":[]`), faultWith("reset", 1, `"broken":[{"count":1}]`))
+	r := Stats(StatsOptions{}).Check(t.Context(), inTurn(t, ops...))
+	if r.Verdict != checker.Valid || !strings.Contains(fmt.Sprint(r.Unchecked), "dead connections") || strings.Contains(fmt.Sprint(r.Checked), "blackhole") {
+		t.Errorf("%s %s: checked %q, skipped %q", r.Verdict, r.Why, r.Checked, r.Unchecked)
+	}
+}
+
+// faultWith returns the injection and the cure of a verified fault, whose evidence has the given members.
+func faultWith(kind string, id int, members string) (ops []histories.Op) {
+	value := json.RawMessage(fmt.Sprintf(`{"id":"%d","kind":%q,"targets":["n1"],"verified":true,%s}`, id, kind, members))
+	for _, f := range []string{histories.Inject, histories.Cure} {
+		for _, typ := range []histories.Type{histories.Invoke, histories.OK} {
+			ops = append(ops, histories.Op{Process: histories.Named("nemesis/" + kind), Type: typ, F: f, Value: value})
+		}
+	}
+	return ops
 }

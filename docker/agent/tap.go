@@ -104,7 +104,7 @@ func (t *tap) start(h Hello) (*tcpfault.Tracker, error) {
 		return nil, err
 	}
 	n.Send = func(packet []byte) {
-		// A reset can get lost on any network. The end that has missed it gets another one when it next sends.
+		// An end that has missed a reset gets another one when it next sends.
 		_ = unix.Sendto(raw, packet, unix.MSG_DONTWAIT, &unix.SockaddrInet4{Addr: [4]byte(packet[toAddr:])})
 	}
 	tracker := tcpfault.NewTracker(n)

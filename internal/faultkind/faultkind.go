@@ -18,7 +18,7 @@ type Traits struct {
 	// Clients means that the fault acts on messages between clients and its victims.
 	Clients bool
 	// Connections means that the fault breaks TCP connections of its victims, with peers and with clients.
-	// The victims keep running and accept new connections, but no request to them may succeed.
+	// The victims keep running and accept new connections, but possibly no request to them succeeds.
 	Connections bool
 	// Admin means that the fault is an administrative request, which the system itself carries out.
 	Admin bool

@@ -47,7 +47,7 @@ func (e *evidence) ableToAnswer(partition fault, node string) (from, to int) {
 	for _, f := range e.faults {
 		k := f.spec.Kind
 		switch {
-		case !faultkind.Of(k).Stops() && !faultkind.Of(k).Clients, !slices.Contains(f.spec.Targets, node):
+		case !faultkind.Of(k).Stops() && !faultkind.Of(k).Clients && !faultkind.Of(k).Connections, !slices.Contains(f.spec.Targets, node):
 		case f.Inject > from:
 			to = min(to, f.Inject)
 		default:

@@ -77,7 +77,7 @@ func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, s
 	planned, open := s, !s.Given("nemesis")
 	if open && !s.Search.Steady && t.System != nil {
 		planned.Nemesis = s.PromisedFaults(t, e.Place)
-		if clusters.BreaksConnections(t, s.Base) {
+		if planned.Nemesis != "all" && clusters.BreaksConnections(t, s.Base) { // all: nothing is promised, as for an unknown workload
 			planned.Nemesis += ",blackhole,reply-loss,reset"
 		}
 	}

@@ -20,7 +20,7 @@ import (
 const idempotency = "idempotency"
 
 // applicationLeads has the leads that reveal most first. Broken connections on all links interrupt
-// requests at every step. The other leads spare the entry, so that its answers show how it copes.
+// requests at every step. The leads with outages spare the entry, so that its answers show how it copes.
 var applicationLeads = []lead{
 	{defect: workload.BlindRedelivery, needs: nemesis.ReplyLoss, helps: nemesis.Reset, aim: atAll, brief: true, weight: 3},
 	{needs: nemesis.Partition, helps: nemesis.Pause, behind: true, outage: true, weight: 3},

@@ -126,7 +126,7 @@ func (p *Prober) Try(ctx context.Context, probe Probe, port uint16) (o Outcome, 
 
 	second, err := dial(ctx, probe, port)
 	if err != nil {
-		return o, err
+		return o, fmt.Errorf("a request got %s, and a new connection failed: %w", o.Reply, err)
 	}
 	defer second.Close()
 	m[0] = inquiry

@@ -9,6 +9,10 @@ import (
 // TCP, and one byte of data.
 const HeadSize = 60 + 60 + 1
 
+// ForgedTTL is the time to live of forged resets. No system begins with it, so a peer's packet filter can spare
+// them. Otherwise a partition could drop the reset of a cure, and the peer would wait on a dead connection for good.
+const ForgedTTL = 213
+
 // Flags of the TCP header (RFC 9293, section 3.1).
 const (
 	flagSYN = 0x02
@@ -63,9 +67,8 @@ func parse(head []byte, size int) (s segment, ok bool) {
 // resetPacket returns an IPv4 packet that resets the connection at its receiver, if seq is the next
 // sequence number that the receiver expects (RFC 5961, section 3.2). The kernel completes the IPv4 header.
 func resetPacket(from, to netip.AddrPort, seq uint32) []byte {
-	const timeToLive = 64
 	p := make([]byte, 2*headerMin)
-	p[0], p[8], p[9] = 4<<4|headerMin/4, timeToLive, protocolTCP
+	p[0], p[8], p[9] = 4<<4|headerMin/4, ForgedTTL, protocolTCP
 	copy(p[12:], from.Addr().AsSlice())
 	copy(p[16:], to.Addr().AsSlice())
 	tcp := p[headerMin:]

@@ -45,7 +45,7 @@ func NewTracker(n Node) *Tracker {
 	return &Tracker{node: n, traps: map[string]*trap{}, connections: map[[2]netip.AddrPort]*connection{}, tolls: map[string]map[[2]string]*tally{}}
 }
 
-// Restart forgets all connections. The caller calls it before packets reach the Tracker again after a pause.
+// Restart forgets all connections. Call it before an idle Tracker gets packets again.
 // listening has the node's open ports, which reveal the server of a connection that is already open.
 func (t *Tracker) Restart(listening map[uint16]bool) {
 	t.mu.Lock()
