@@ -58,7 +58,8 @@ func (a *audit) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 func (a *audit) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	next := *a
 	op, rest, at := gen.Ask(a.round, ctx.At(a.n))
-	if next.round = rest; op != nil || rest != nil || !ctx.AllFree() {
+	next.round = rest
+	if op != nil || rest != nil || !ctx.AllFree() {
 		return op, &next, at
 	}
 	next.books, next.news, next.n = a.books.with(a.p, a.news), nil, a.n+1

@@ -20,6 +20,8 @@ const (
 	pendingShare = 0.04 // repeats of the latest request, which may be anywhere on its way
 	oldShare     = 0.06 // repeats of any earlier request
 	burstShare   = 0.15 // of new requests and retries: several clients send them at the same instant
+
+	elsewhereShare = 0.5 // of the attempts that directly follow one of their request: they avoid its node
 )
 
 // repeatable reports whether the request with the number n may get further attempts. The others are sent
@@ -40,7 +42,8 @@ type submissions struct {
 func (g *submissions) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	ctx = ctx.At(g.n)
 	r, next := ctx.At(0).Rand(), *g
-	if next.n++; next.twins > 0 {
+	next.n++
+	if next.twins > 0 {
 		next.twins--
 	} else {
 		next.choose(r, ctx.Time)
@@ -55,10 +58,8 @@ func (g *submissions) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Tim
 	}
 	// Each client has its own node, so an attempt at another node needs another client.
 	const draws = 4
-	for i := uint64(1); i <= draws && next.last == g.last && op.Node == g.node; i++ {
-		if r.IntN(draws) == 0 {
-			break
-		}
+	avoidsNode := next.last == g.last && r.Float64() < elsewhereShare
+	for i := uint64(1); avoidsNode && op.Node == g.node && i <= draws; i++ {
 		op = ctx.At(i).Fill(attempt)
 	}
 	next.node = op.Node
@@ -86,7 +87,8 @@ func (g *submissions) choose(r *rand.Rand, now histories.Time) {
 		return
 	}
 	g.last = g.fresh
-	if g.fresh++; repeatable(g.last) {
+	g.fresh++
+	if repeatable(g.last) {
 		g.twins = drawTwins(r)
 	}
 }

@@ -32,16 +32,21 @@ func (s *scene) submitted() (r submitted, ok bool) {
 	return r, false
 }
 
-// listed returns the ids of the request's effects in the anomaly's reads of effects, or in one read if op is not negative.
-func (r submitted) listed(op int) (ids []string) {
-	for _, read := range r.account.Listings {
-		if read.End != op && (op >= 0 || !r.proves(read.End)) {
-			continue
+// idsIn returns the ids that a listing has for the request.
+func (r submitted) idsIn(listing idempotent.Read) (ids []string) {
+	for _, e := range listing.Effects {
+		if e.Key == r.Request.Key {
+			ids = append(ids, clip(e.ID, 40))
 		}
-		for _, e := range read.Effects {
-			if e.Key == r.Request.Key {
-				ids = append(ids, clip(e.ID, 40))
-			}
+	}
+	return ids
+}
+
+// provenIDs returns the ids that the anomaly's own listings have for the request.
+func (r submitted) provenIDs() (ids []string) {
+	for _, listing := range r.account.Listings {
+		if r.proves(listing.End) {
+			ids = append(ids, r.idsIn(listing)...)
 		}
 	}
 	return ids
@@ -54,7 +59,7 @@ func attemptsViolation(s *scene) string {
 		return ""
 	}
 	subject := "The request with the idempotency key " + clip(r.Request.Key, 40)
-	switch ids := r.listed(-1); {
+	switch ids := r.provenIDs(); {
 	case s.Kind == "duplicate-effect" && len(sorted(ids)) > 1:
 		return fmt.Sprintf("%s took effect %s, with the ids %s", subject, times(len(sorted(ids))), list(sorted(ids)))
 	case s.Kind == "duplicate-effect":
@@ -144,7 +149,7 @@ func during(faults []histories.Interval, a idempotent.Attempt) string {
 func (r submitted) addReads(t *timeline) {
 	var effects []string
 	for _, read := range r.account.Listings {
-		ids := r.listed(read.End)
+		ids := r.idsIn(read)
 		effects = append(effects, ids...)
 		switch {
 		case !r.proves(read.End):

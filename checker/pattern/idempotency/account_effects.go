@@ -66,7 +66,8 @@ func (a *account) uncaused(e *effect) {
 	if r := a.Request(e.Key); r != nil {
 		before = slices.DeleteFunc(slices.Clone(r.Attempts), func(attempt idempotent.Attempt) bool { return attempt.Begin > e.first })
 	}
-	switch mayHaveWorked := func(attempt idempotent.Attempt) bool { return attempt.Outcome != histories.Fail }; {
+	mayHaveWorked := func(attempt idempotent.Attempt) bool { return attempt.Outcome != histories.Fail }
+	switch {
 	case len(before) == 0:
 		a.report("effect-from-nowhere", e.Key, []int{e.first}, "the account %s has the effect %s with the idempotency key %s in op %d, but no client had sent that key for this account",
 			a.Name, display.Clip(e.ID), display.Clip(e.Key), e.first)

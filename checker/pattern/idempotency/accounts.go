@@ -95,7 +95,8 @@ type idMatches struct {
 }
 
 func (m *idMatches) add(op int, id string, matches bool) {
-	if m.matched = m.matched || matches; m.matched {
+	m.matched = m.matched || matches
+	if m.matched {
 		return
 	}
 	if m.others == nil {

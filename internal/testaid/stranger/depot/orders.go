@@ -60,7 +60,8 @@ func shipped(orders []order, now time.Time) []int {
 		if now.Sub(o.placed) < shippingTime {
 			break
 		}
-		if ids = append(ids, o.ID); o.ID%10 == 0 && *defect == shipsTwice {
+		ids = append(ids, o.ID)
+		if o.ID%10 == 0 && *defect == shipsTwice {
 			ids = append(ids, o.ID)
 		}
 	}
