@@ -10,7 +10,7 @@ import (
 )
 
 // requestTimeout leaves a margin below the second that the API promises.
-const requestTimeout = 700 * time.Millisecond
+const requestTimeout = 600 * time.Millisecond
 
 // serve answers HTTP requests until ctx ends and then lets open ones finish.
 // Every request's context carries a deadline.
