@@ -58,11 +58,11 @@ func probe(context.Context) error {
 	return nil
 }
 
-// repeat runs step until ctx ends. Each run gets three seconds and returns how
+// repeat runs step until ctx ends. Each run gets two seconds and returns how
 // long to rest before the next.
 func repeat(ctx context.Context, name string, step func(context.Context) (time.Duration, error)) {
 	for ctx.Err() == nil {
-		stepCtx, cancel := context.WithTimeout(ctx, 3*time.Second)
+		stepCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		rest, err := step(stepCtx)
 		cancel()
 		if err != nil {

@@ -12,7 +12,7 @@ const (
 	// maxIdle is how long an unused connection is trusted.
 	maxIdle = 2 * time.Second
 	// maxPoolWait keeps callers from getting a connection too late to use it.
-	maxPoolWait = 200 * time.Millisecond
+	maxPoolWait = 300 * time.Millisecond
 )
 
 var errBusy = errors.New("too busy")
@@ -31,6 +31,10 @@ type pool[C any] struct {
 	close func(C)
 	slots chan struct{}
 
+	// opening admits one attempt to connect at a time, with a rest after a
+	// failure, so that a recovering server is not swamped.
+	opening sync.Mutex
+
 	mu   sync.Mutex
 	idle []idleConn[C] // The most recently used one is last.
 }
@@ -44,19 +48,27 @@ type idleConn[C any] struct {
 // use runs f with a connection. If f fails, the idle connections are dropped
 // along with that one, since they have probably met the same fate.
 func (p *pool[C]) use(ctx context.Context, f func(C) error) (err error) {
+	wait, cancel := context.WithTimeout(ctx, maxPoolWait)
+	defer cancel()
 	select {
 	case p.slots <- struct{}{}:
 		defer func() { <-p.slots }()
-	case <-time.After(maxPoolWait):
+	case <-wait.Done():
 		return errBusy
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 	conn, ok := p.take()
+	for ; !ok && !p.opening.TryLock(); conn, ok = p.take() {
+		if wait.Err() != nil {
+			return errBusy
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 	if !ok {
 		if conn, err = p.open(ctx); err != nil {
+			time.AfterFunc(100*time.Millisecond, p.opening.Unlock)
 			return err
 		}
+		p.opening.Unlock()
 	}
 	err = f(conn)
 	p.mu.Lock()

@@ -19,7 +19,7 @@ func serve(ctx context.Context, mux *http.ServeMux) error {
 	srv := &http.Server{
 		Addr: env("LISTEN", ":8080"),
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			// A client that hangs up must not cost us a pooled connection.
+			// A client that hangs up must not cost us a connection to the warehouse.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), requestTimeout)
 			defer cancel()
 			mux.ServeHTTP(w, r.WithContext(ctx))

@@ -33,16 +33,33 @@ func newStore(size int, settings string) (*store, error) {
 	}, nil
 }
 
-// query runs one statement and returns its rows once it has committed.
-func query[T any](ctx context.Context, db *store, sql string, args ...any) (out []T, err error) {
-	err = db.use(ctx, func(c *pgx.Conn) error {
-		rows, err := c.Query(ctx, sql, args...)
-		if err == nil {
-			out, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
+// query runs one statement and returns its rows once it has committed. The
+// caller leaves at its deadline, but the statement gets a second more, because
+// replacing the connections of a store that is merely slow would slow it further.
+func query[T any](ctx context.Context, db *store, sql string, args ...any) ([]T, error) {
+	var out []T
+	done := make(chan error, 1)
+	go func() {
+		work := context.Background()
+		if deadline, ok := ctx.Deadline(); ok {
+			var cancel context.CancelFunc
+			work, cancel = context.WithDeadline(work, deadline.Add(time.Second))
+			defer cancel()
 		}
-		return err
-	})
-	return out, err
+		done <- db.use(work, func(c *pgx.Conn) error {
+			rows, err := c.Query(work, sql, args...)
+			if err == nil {
+				out, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
+			}
+			return err
+		})
+	}()
+	select {
+	case err := <-done:
+		return out, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // exec runs one statement that returns no rows.
