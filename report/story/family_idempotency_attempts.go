@@ -90,6 +90,10 @@ func times(n int) string {
 	return plural.Count(n, "time")
 }
 
+// attemptsMax is the number of attempts up to which an explanation has all of a request. A request is
+// repeated for as long as an outage lasts, which would crowd out the attempts that prove the anomaly.
+const attemptsMax = 6
+
 // attemptsLeadUp returns the attempts of the request with the faults in force, and what the reads showed of it.
 func attemptsLeadUp(s *scene) []Sentence {
 	r, ok := s.submitted()
@@ -97,10 +101,13 @@ func attemptsLeadUp(s *scene) []Sentence {
 		return nil
 	}
 	t, faults := timeline{scene: s}, s.h.Intervals()
-	for i, a := range r.Attempts {
-		if a.Begin > s.last {
-			break
+	attempts := slices.DeleteFunc(slices.Clone(r.Attempts), func(a idempotent.Attempt) bool { return a.Begin > s.last })
+	shown := 0
+	for i, a := range attempts {
+		if len(attempts) > attemptsMax && i > 0 && !s.proves(a.LastOp()) {
+			continue
 		}
+		shown++
 		sent := fmt.Sprintf("was sent attempt %d%s", i+1, during(faults, a))
 		overlaps := func(b idempotent.Attempt) bool { return b.Begin != a.Begin && b.Begin < a.End && a.Begin < b.End }
 		switch {
@@ -114,7 +121,11 @@ func attemptsLeadUp(s *scene) []Sentence {
 		}
 	}
 	r.addReads(&t)
-	return t.sentence("for the idempotency key "+clip(r.Request.Key, 40), r.remark())
+	about := "for the idempotency key " + clip(r.Request.Key, 40)
+	if shown < len(attempts) {
+		about += fmt.Sprintf(" (%d of %d attempts)", shown, len(attempts))
+	}
+	return t.sentence(about, r.remark())
 }
 
 // outcome returns how the node ended an attempt, which the phrase calls name.
