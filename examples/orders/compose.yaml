@@ -3,6 +3,7 @@ services:
   api:
     build: .
     command: [api]
+    x-torture: {answers-within: 1s}
     environment:
       DEFECT: ${DEFECT:-0}
     ports:
