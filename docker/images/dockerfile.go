@@ -91,8 +91,17 @@ func buildDockerfile(ctx context.Context, cli *client.Client, want system.Image,
 	if os.Getenv("DOCKER_BUILDKIT") != "0" && exec.CommandContext(ctx, "docker", "buildx", "version").Run() == nil {
 		return buildWithBuildKit(ctx, want)
 	}
-	return buildClassic(ctx, cli, want)
+	for attempt := 1; ; attempt++ {
+		err := buildClassic(ctx, cli, want)
+		if err == nil || attempt == classicAttempts || !strings.Contains(err.Error(), `unable to find image "sha256:`) {
+			return err
+		}
+	}
 }
+
+// classicAttempts is how often a classic build is tried if an image vanishes under it. That builder lists
+// the engine's images to search its cache, and fails if another program removes one of them meanwhile.
+const classicAttempts = 3
 
 // dockerfilePath returns the path of the Dockerfile of a local context.
 func dockerfilePath(b system.Build) string {

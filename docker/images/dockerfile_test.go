@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -91,7 +93,7 @@ func testDockerfile(t *testing.T, cli *client.Client, arch string) {
 	wantError(t, err, "Absent")
 
 	// The user's own build is neither replaced nor listed.
-	own := exec.Command("docker", "build", "--tag", ref, context)
+	own := exec.Command("docker", "build", "--no-cache", "--tag", ref, context)
 	if out, err := own.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -137,6 +139,32 @@ func testDockerfile(t *testing.T, cli *client.Client, arch string) {
 		must(t, Remove(t.Context(), cli, b))
 		if id, err := find(t.Context(), cli, b.ID); id != "" || err != nil {
 			t.Errorf("after the removal of %s: found %q, %v", b.Name, id, err)
+		}
+	}
+}
+
+// A real engine has this race too rarely for a test.
+func TestClassicBuildOutlastsRemovedImage(t *testing.T) {
+	t.Setenv("DOCKER_BUILDKIT", "0")
+	const vanished = `unable to find image "sha256:a1a9"`
+	for _, c := range []struct {
+		failure          string
+		failures, builds int
+	}{{vanished, 2, 3}, {vanished, 9, classicAttempts}, {"COPY failed", 9, 1}} {
+		builds := 0
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			io.Copy(io.Discard, r.Body)
+			if builds++; builds <= c.failures {
+				fmt.Fprintf(w, `{"error":%q,"errorDetail":{"message":%[1]q}}`, c.failure)
+			}
+		}))
+		cli, err := client.NewClientWithOpts(client.WithHost("tcp://" + server.Listener.Addr().String()))
+		must(t, err)
+		want := system.Image{Ref: "app", Build: &system.Build{Context: t.TempDir(), Inline: "FROM scratch\n"}}
+		err = buildDockerfile(t.Context(), cli, want, func(string) {})
+		server.Close()
+		if builds != c.builds || (err == nil) != (c.builds > c.failures) {
+			t.Errorf("%d times %s: %d builds, want %d; error: %v", c.failures, c.failure, builds, c.builds, err)
 		}
 	}
 }
