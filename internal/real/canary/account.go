@@ -41,8 +41,11 @@ type call struct {
 	sense        sense // only canaries have it
 }
 
+// scopeWidths is the number of scopes that contain a call.
+const scopeWidths = 3
+
 // scopes returns the scopes that contain c, from the widest to the narrowest.
-func (c call) scopes() [3]scope { return [3]scope{{}, {class: c.class}, c.scope} }
+func (c call) scopes() [scopeWidths]scope { return [...]scope{{}, {class: c.class}, c.scope} }
 
 // A series has the canaries of one scope, in the order of their invocations.
 type series struct {

@@ -144,7 +144,7 @@ func (a *account) collapse() (worst scope, found bool) {
 	}
 	m := a.aftermath
 	var scopes []scope
-	for width := range len(call{}.scopes()) {
+	for width := range scopeWidths {
 		for _, c := range m.calls {
 			if s := c.scopes()[width]; !slices.Contains(scopes, s) {
 				scopes = append(scopes, s)
