@@ -58,7 +58,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	place, why := external.Place(), ""
 	if len(s.System.At) == 0 {
 		if place, why, err = a.choosePlace(ctx, s.World); err != nil {
-			return a.mistakeBefore(err, t, s)
+			return a.withMistake(err, t, s)
 		}
 	}
 	engine := containerView{a, t, s}.engine(ctx)

@@ -88,13 +88,17 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	return tr, m.Nemesis, nil
 }
 
-// mistakeBefore returns a mistake in the flags or the schedule of the run s, or else err, the error of its engine.
-func (a *app) mistakeBefore(err error, t targets.Target, s spec.Spec) error {
+// withMistake returns err, the error of the engine, followed by a mistake in the flags or the schedule of the run s
+// if there is one. The exit code stays that of err.
+func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
 	if !errors.As(err, new(failure)) {
 		return err
 	}
 	_, _, mistake := a.planRun(t, s, campaign.Engine{Place: a.containers.Place()}, func(string) {})
-	return cmp.Or(mistake, err)
+	if mistake == nil {
+		return err
+	}
+	return failed(fmt.Errorf("%w\nThe run would not start with an engine either: %w", err, mistake))
 }
 
 // givenSettings returns the settings of a run before its seed draws any, and a note for the user. With --swarm, a real
