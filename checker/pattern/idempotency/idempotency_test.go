@@ -238,7 +238,9 @@ func TestAgreesWithDefinition(t *testing.T) {
 			t.Fatalf("%+v: a service that follows the rules breaks them: %v%s", s.o, want, checkertest.ShowJSON(h))
 		}
 	})
-	if all := len(declare().Kinds) - 1; checkertest.Many() && len(seen) != all { // a golden history shows misclassified
+	// A golden history shows misclassified. Only real systems have deliveries: see TestAccountsAgreeWithThePlainChecker.
+	elsewhere := []string{"misclassified", "duplicate-delivery", "undelivered-effect", "delivery-from-nowhere"}
+	if all := len(declare().Kinds) - len(elsewhere); checkertest.Many() && len(seen) != all {
 		t.Errorf("%d kinds of anomalies were seen, want %d: %v", len(seen), all, seen)
 	}
 }
