@@ -153,11 +153,12 @@ func TestContainerJobs(t *testing.T) {
 	s.part(t, "fatal line", func(t *testing.T) {
 		p, runs := begin(t, usherOverlap, append(usherSchedule(t, split), "--client-in", "beta", "--fatal-log", `lost contact with \w+$`)...)
 		d, dir := end(t, p, runs)
-		told := []string{"log-pattern", "n2, line 1 of its log: lost contact with alpha"}
-		d.want(t, exitInvalid, told[0], "n2 (beta), line 1 of its log: lost contact with alpha")
+		const why = "n2, line 1 of its log: lost contact with alpha" // the JSON has no name of a service
+		told := []string{"log-pattern", "n2 (beta), line 1 of its log: lost contact with alpha"}
+		d.want(t, exitInvalid, told...)
 		o := decode[conduct.Outcome](t, do(t, "check", "--json", dir))
 		// The node may repeat the line before the run has stopped. Only the first one has a time.
-		i := slices.IndexFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == told[0] && a.Why == told[1] })
+		i := slices.IndexFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == told[0] && a.Why == why })
 		if i < 0 || len(o.Result.Anomalies[i].Ops) != 1 {
 			t.Errorf("check finds no line with a time: %+v", o.Result.Anomalies)
 		}
