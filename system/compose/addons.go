@@ -23,6 +23,9 @@ var addOns = []struct{ what, images, names string }{
 		"test tests e2e lint cli shell tools composer npm yarn artisan assets webpack tailwind css js watcher"},
 }
 
+// commonWords are the add-ons whose names may as well be those of an application's own services.
+const commonWords = "smtp tempo alloy seq vector graphite arena notebook studio"
+
 // addOnImage returns the sort of add-on that the image or the command of s suggests, or "".
 func (s *service) addOnImage() string {
 	repository, _, _ := strings.Cut(s.Image, "@")
@@ -49,7 +52,8 @@ func (s *service) addOnName() string {
 	for _, a := range addOns {
 		// The application's own code may be called mail or monitor, and a server may be called tools.
 		isOwn := a.what != aTool && s.Build != nil && len(s.DependsOn) > 0 || a.what == aTool && s.published() != nil
-		if endsIn(a.images, name) || endsIn(a.names, s.Name) && !isOwn {
+		isProduct := endsIn(a.images, name) && !endsIn(commonWords, name)
+		if isProduct || !isOwn && (endsIn(a.images, name) || endsIn(a.names, s.Name)) {
 			return a.what
 		}
 	}
@@ -64,10 +68,17 @@ func (r *reader) spareAddOns(services []*service) {
 		return
 	}
 	for _, s := range members {
-		if what := s.addOnImage(); what != "" && !s.stated && containers(filter(members, s.sameTask)) == 1 {
+		isSingle := containers(filter(members, s.sameTask)) == 1
+		if what := s.addOnImage(); what != "" && isSingle && !s.stated && !r.portChooses(s, members) {
 			r.makeBystander(s, "it runs "+what)
 		}
 	}
+}
+
+// portChooses reports whether --port names s, or a port that s alone has among all. s is then no helper.
+func (r *reader) portChooses(s *service, all []*service) bool {
+	offering := filter(all, func(other *service) bool { return other.kind.IsNode() && r.hasAskedPort(other) })
+	return r.settings.Port.Named("", s.handles()...) != "" || slices.Equal(offering, []*service{s})
 }
 
 // makeBystander makes s a bystander, or turns it off if it needs the engine's machine.
@@ -81,14 +92,16 @@ func (r *reader) makeBystander(s *service, why string) {
 var (
 	stepWord = regexp.MustCompile(`^(seeds?|seeder|fixtures|migrator|dbmate|goose|alembic|flyway|liquibase|bootstrap|prestart|collectstatic|install|installer|create(db|buckets?|topics?))$`)
 	// stepCommand matches the last command of a service that prepares a database or files.
-	stepCommand = regexp.MustCompile(`(?:^|[\s/:])(?:migrate|migrations?|seed|collectstatic|loaddata|createsuperuser)(?:$|[\s:]|\.(?:sh|py|js|ts)\b)|\balembic .*upgrade|\bdb[: ](?:upgrade|init|push|prepare|setup|create)\b|\bgoose .*\bup\b`)
+	stepCommand = regexp.MustCompile(`(?:^|[\s/:])(?:migrate|migrations?|seed|collectstatic|loaddata|createsuperuser)(?:$|\s|:\D|\.(?:sh|py|js|ts)\b)|\balembic .*upgrade|\bdb[: ](?:upgrade|init|push|prepare|setup|create)\b|\bgoose .*\bup\b`)
 )
 
 // setUpStep returns the reason why s seems to prepare an application and then end, or "".
 func (s *service) setUpStep() string {
 	isStepWord := func(word string) bool { return setupWord.MatchString(word) || stepWord.MatchString(word) }
+	hasLastingName := endsIn(workerWords+" "+serverWords, s.Name) && !endsIn("job task", s.Name)
+	seemsToLast := s.declaredPorts() != nil || s.GetScale() > 1 || s.server() != nil || hasLastingName
 	switch {
-	case s.declaredPorts() != nil || s.GetScale() > 1 || s.server() != nil || endsIn(workerWords+" "+serverWords, s.Name) && !endsIn("job task", s.Name):
+	case seemsToLast:
 	case slices.ContainsFunc(tokens(s.Name), isStepWord) && (s.product == nil || s.script.programs != nil && !strings.HasPrefix(s.script.programs[0], "-")):
 		return "its name suggests a set-up step"
 	case s.Build == nil && listedIn("migrate dbmate goose atlas sqitch", s.imageName()):

@@ -10,14 +10,16 @@ import (
 // and stores or workers behind it. In doubt, they are a cluster, all of whose members take clients.
 func (r *reader) isApplication(services []*service) bool {
 	stores, own := withPart(services, partStore), withPart(services, partServer, partWorker, partSupport, partFrontend)
+	hasReadOnly := slices.ContainsFunc(services, func(s *service) bool { return s.kind == treat.ReadOnly })
+	guessed := filter(services, func(s *service) bool { return !s.stated && s.kind.Serves() })
 	switch {
-	case len(own) == 0 || slices.ContainsFunc(stores, (*service).isStatedEntry):
+	case len(own) == 0 || hasReadOnly || slices.ContainsFunc(stores, (*service).isStatedEntry):
 		return false
-	case slices.ContainsFunc(own, (*service).isChosenEntry) && slices.ContainsFunc(services, func(s *service) bool { return !s.stated && s.kind.Serves() }):
+	case slices.ContainsFunc(own, (*service).isChosenEntry) && len(guessed) > 0 && !slices.ContainsFunc(guessed, r.hasAskedPort):
 		return true
 	case r.portChoosesStore(services):
 		return false
-	case len(stores) == 0:
+	case !slices.ContainsFunc(stores, (*service).keepsOwnData):
 		return hasWorkersOrGateway(own)
 	}
 	inUse := slices.ContainsFunc(own, func(s *service) bool { return s.usesAny(stores) })
@@ -29,16 +31,28 @@ func (r *reader) isApplication(services []*service) bool {
 
 func (s *service) isStatedEntry() bool { return s.stated && s.kind.Serves() }
 
-// isChosenEntry reports whether the user has asked for s to take clients, although it would have got them
-// anyway. That request can only mean that other services take none.
+// keepsOwnData reports whether the store s is more than the coordinator of an unknown cluster, as etcd often is.
+func (s *service) keepsOwnData() bool {
+	return s.kind != treat.Internal || s.product == nil || !listedIn(s.product.under, "*")
+}
+
+// hasAskedPort reports whether s may take clients at a port that --port gives without a name.
+func (r *reader) hasAskedPort(s *service) bool {
+	return len(common(s.possiblePorts(), r.askedPorts())) > 0
+}
+
+// isChosenEntry reports whether the user has made a node of s, which is one by default. Such a request
+// chooses s as the only entry.
 func (s *service) isChosenEntry() bool {
-	return s.kind == treat.Node && (s.why == "--treat" || s.why == "x-torture.treat") && !s.seemsHelper
+	return s.kind == treat.Node && (s.why == byTreatFlag || s.why == byTreatKey) && !s.seemsHelper
 }
 
 // portChoosesStore reports whether --port names a port of a store, which no other service has.
 func (r *reader) portChoosesStore(services []*service) bool {
-	offering := filter(services, func(s *service) bool { return s.part != partNone && len(common(s.possiblePorts(), r.askedPorts())) > 0 })
-	return len(offering) > 0 && len(withPart(offering, partStore)) == len(offering)
+	return slices.ContainsFunc(r.askedPorts(), func(port uint16) bool {
+		offering := filter(services, func(s *service) bool { return s.part != partNone && slices.Contains(s.possiblePorts(), port) })
+		return len(offering) > 0 && len(withPart(offering, partStore)) == len(offering)
+	})
 }
 
 // hasWorkersOrGateway reports whether services without a store are an application, and not a cluster of an unknown system.
@@ -52,7 +66,9 @@ func hasWorkersOrGateway(own []*service) bool {
 	}
 	return len(servers) > 0 && slices.ContainsFunc(own, func(s *service) bool {
 		isOther := func(other *service) bool { return !other.sameTier(s) }
-		return s.part == partWorker && s.declaredPorts() == nil || s.part == partFrontend || s.isGateway(own) && slices.ContainsFunc(servers, isOther)
+		portlessWorker := s.part == partWorker && s.declaredPorts() == nil
+		gateway := s.isGateway(own) && slices.ContainsFunc(servers, isOther)
+		return portlessWorker || gateway || s.part == partFrontend
 	})
 }
 
@@ -93,7 +109,13 @@ func (r *reader) arrangeApplication(services []*service) bool {
 	}
 	isHelper := func(s *service) bool {
 		hasTwin := slices.ContainsFunc(serving, func(other *service) bool { return other.isStatedEntry() && sameRole(s, other) })
-		return !s.stated && s.kind.IsNode() && !hasTwin && (s.setUpStep() != "" || s.product == nil && s.addOnName() != "")
+		switch {
+		case s.stated || !s.kind.IsNode() || hasTwin || r.portChooses(s, services):
+			return false
+		case s.setUpStep() != "":
+			return s.calledPorts(services) == nil // the seed node of a cluster never ends
+		}
+		return s.product == nil && s.addOnName() != ""
 	}
 	helpers := filter(services, isHelper)
 	rest := filter(services, func(s *service) bool { return s.part != partNone && !slices.Contains(helpers, s) })
@@ -105,13 +127,20 @@ func (r *reader) arrangeApplication(services []*service) bool {
 		r.makeHelper(s)
 	}
 	for _, s := range filter(rest, func(s *service) bool { return !s.stated }) {
-		if slices.ContainsFunc(entries, func(entry *service) bool { return sameRole(s, entry) }) {
+		if slices.ContainsFunc(entries, func(entry *service) bool { return sameRole(s, entry) || s.mayBePeerOf(entry) }) {
 			s.kind, s.why = treat.Node, why
 		} else {
 			r.placeBehind(s, entries[0], rest)
 		}
 	}
 	return true
+}
+
+// mayBePeerOf reports whether s may belong to one cluster with entry, which only a probe or a port in
+// its x-torture has made a node. Such a setting does not take the clients from the other members.
+func (s *service) mayBePeerOf(entry *service) bool {
+	onlyImplied := entry.stated && entry.why == ""
+	return onlyImplied && s.part == partServer && s.sameTier(entry) && !s.hasOtherPorts(entry)
 }
 
 // roleTest returns the test for replicas of one role. Without a store, the services may be a cluster whose

@@ -82,6 +82,16 @@ func (s *service) calledAt(other *service) (port uint16, found bool) {
 	return port, found
 }
 
+// calledPorts returns the ports of s in the addresses that the other services have.
+func (s *service) calledPorts(all []*service) (ports []uint16) {
+	for _, other := range all {
+		if port, _ := other.calledAt(s); port != 0 {
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}
+
 // uses reports whether s depends on other, or has its address. The name of a store counts wherever it
 // stands, but that of an application is often also the name of its database, its user or its module.
 func (s *service) uses(other *service) bool {

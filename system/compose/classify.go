@@ -11,6 +11,13 @@ import (
 	"github.com/torture-harness/torture/internal/real/treat"
 )
 
+// Reasons for a kind that the user has stated.
+const (
+	byTreatFlag = "--treat"
+	byTreatKey  = "x-torture.treat"
+	hasNoPort   = "it has no port"
+)
+
 // classify sets the kind of each service. --treat decides first, then x-torture, and then guesses. A
 // service without any sign of another kind is a node, so that no member escapes the faults.
 func (r *reader) classify(services []*service) {
@@ -18,14 +25,14 @@ func (r *reader) classify(services []*service) {
 	link(services)
 	r.borrowVolumes(services)
 	for _, s := range services {
-		if s.kind, s.why = s.statedKind(); s.why != "x-torture.treat" && waitsUntil(services, s, types.ServiceConditionCompletedSuccessfully) {
+		if s.kind, s.why = s.statedKind(); s.why != byTreatKey && waitsUntil(services, s, types.ServiceConditionCompletedSuccessfully) {
 			s.kind, s.why = treat.Job, "another service waits for its end"
 		}
-		if portless := treat.MeansNoPort(r.settings.Port.Named("", s.handles()...)); portless && s.kind != treat.Job && s.why != "x-torture.treat" {
-			s.kind, s.why = treat.Internal, "it has no port"
+		if portless := treat.MeansNoPort(r.settings.Port.Named("", s.handles()...)); portless && s.kind != treat.Job && s.why != byTreatKey {
+			s.kind, s.why = treat.Internal, hasNoPort
 		}
 		if kind := r.settings.Treat.Named("", s.handles()...); kind != "" {
-			s.kind, s.why = treat.Kind(kind), "--treat"
+			s.kind, s.why = treat.Kind(kind), byTreatFlag
 		}
 		if s.stated = s.kind != ""; s.kind != treat.Off && r.excess == nil {
 			s.env, s.script = r.variables(s), r.readScript(s)
@@ -53,9 +60,10 @@ func (r *reader) guessCluster(services []*service) (members []*service) {
 	for _, s := range services {
 		kind, why := r.guess(s, services)
 		s.seemsHelper = kind != ""
+		onlyImplied := s.why != byTreatFlag && s.why != byTreatKey && s.why != hasNoPort
 		if !s.stated {
 			s.kind, s.why = cmp.Or(kind, treat.Node), why
-		} else if kind != "" && s.kind.IsNode() && s.why != "--treat" && s.why != "x-torture.treat" && s.why != "it has no port" {
+		} else if kind != "" && s.kind.IsNode() && onlyImplied {
 			r.note(s.at(), "x-torture makes %s a node, although %s. If it is no member of the cluster, pass --treat %[1]s=%[3]s", s.Name, why, kind)
 		}
 	}

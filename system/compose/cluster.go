@@ -93,12 +93,15 @@ func (r *reader) member(s *service, n system.Node) system.Node {
 	case n.Portless, s.port.none && stated == "":
 		n.Portless = true
 	case stated == treat.ImagePort:
-		n.Port, n.Ports = choice{all: s.port.all}.apply(0)
+		n.Port, n.Ports = 0, nil
 	default:
 		n.Port, n.Ports = s.port.apply(n.Port)
 	}
 	if n.Portless && !n.Internal {
 		r.wrong(s.at(), "service %s has no port, so it cannot take clients. Pass --treat %[1]s=internal, or --port %[1]s=PORT", s.Name)
+	}
+	if n.Portless && n.Alive.Speaks() {
+		r.wrong(s.at(), "service %s has no port, but its probe alive needs one. Use a probe with exec, or give the service a port", s.Name)
 	}
 	return n
 }

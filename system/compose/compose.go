@@ -42,9 +42,9 @@ type Project struct {
 	System  system.System // without a client
 	Notes   []string      // where torture differs from docker compose, each as FILE:LINE: …
 	Summary string        // a table of the services, with the reason for each guess
-	// Reasons has the reason for the kind of each active service, and Advice has the lines below the table of Summary.
+	// Reasons has the reason for the kind of each active service, and of each node whose own kind --treat sets.
 	Reasons map[string]string
-	Advice  []string
+	Advice  []string // the lines below the table of Summary
 	// Services are the names of all services of the files, also of those that the run leaves out.
 	Services []string
 	// Settings are the variables of x-torture.settings that hunts draw, with their possible values. Given are
@@ -113,6 +113,11 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	p.Notes, p.Reasons = texts(r.notes), map[string]string{}
 	for _, s := range services {
 		p.Reasons[s.Name] = s.why
+		for _, node := range s.nodes {
+			if s.kind.IsNode() && r.settings.Treat.Named(node, s.handles()...) != "" {
+				p.Reasons[node] = byTreatFlag
+			}
+		}
 	}
 	p.Services = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.project.ServiceNames(), r.project.DisabledServiceNames()))))
 	return p, nil
@@ -146,6 +151,7 @@ type reader struct {
 	entryDoubt  string // a line for the summary, if another service could be the application's entry
 
 	shares        map[string]bool // the storage that services really share; see reader.storage
+	private       map[string]bool // the storage that the user has made a data directory
 	guessedShares []use           // a node's use of each share that the user has not asked for
 
 	overrides      map[string]string        // see Project.With

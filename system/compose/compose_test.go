@@ -83,8 +83,10 @@ func checkRestoration(t *testing.T, summary string) {
 	line, _, _ := strings.Cut(rest, "\n")
 	flags, _ := os.ReadFile("flags")
 	must(t, os.WriteFile("flags", append(flags, strings.ReplaceAll(line, " --", "\n--")...), 0o644))
-	if p, _ := load(t); p.Summary == "" || strings.Contains(p.Summary, offer) {
-		t.Errorf("with %s, the summary is:\n%s", line, p.Summary)
+	// Earlier releases refused a file whose ports they could not decide.
+	p, err := load(t)
+	if err != nil && !strings.Contains(err.Error(), "the port for clients is unknown") || p.Summary == "" || strings.Contains(p.Summary, offer) {
+		t.Errorf("with %s, the error is %v, and the summary:\n%s", line, err, p.Summary)
 	}
 }
 

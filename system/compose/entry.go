@@ -1,8 +1,6 @@
 package compose
 
-import (
-	"fmt"
-)
+import "fmt"
 
 // chooseEntry returns the services of an application that take its clients, and the reason. Their
 // replicas take clients too. It returns none if the application has only workers and stores.
@@ -50,7 +48,8 @@ func (r *reader) bestEntry(candidates, all []*service) (*service, string) {
 	best := r.likeliestServers(servers, all)
 	entry := best[0]
 	for _, s := range withPart(candidates, partFrontend, partProxy) {
-		if s.published() != nil && entry.published() == nil && (s.uses(entry) || s.part == partProxy && !s.usesAny(withPart(all, partStore))) {
+		mayForward := s.uses(entry) || s.part == partProxy && !s.usesAny(withPart(all, partStore))
+		if mayForward && s.published() != nil && entry.published() == nil {
 			return s, "it publishes the only way to " + entry.Name
 		}
 	}

@@ -28,13 +28,13 @@ type setting struct {
 func (s *service) statedKind() (treat.Kind, string) {
 	keys, _ := s.Extensions[extension].(map[string]any)
 	if kind := treat.Kind(fmt.Sprint(keys["treat"])); kind.Valid() {
-		return kind, "x-torture.treat"
+		return kind, byTreatKey
 	}
 	if clients, err := strconv.ParseBool(fmt.Sprint(keys["clients"])); err == nil && !clients {
 		return treat.Internal, "clients: false"
 	}
 	if s.statesNoPort() {
-		return treat.Internal, "it has no port"
+		return treat.Internal, hasNoPort
 	}
 	for _, key := range []string{"clients", "port", "alive", "ready", "leader", "replica", "data", "members", "admin"} {
 		if keys[key] != nil {

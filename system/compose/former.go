@@ -72,7 +72,7 @@ func (r *reader) corrections(services []*service) []string {
 func (r *reader) formerPort(s *service) string {
 	now, then := s.port, s.former.port
 	switch {
-	case !s.former.kind.IsNode() || then.why == "--port" || s.statesNoPort() || r.settings.Port.Named("", s.handles()...) != "":
+	case !s.former.kind.IsNode() || then.why == byPortFlag || s.statesNoPort() || r.settings.Port.Named("", s.handles()...) != "":
 		return ""
 	case !s.kind.IsNode() && slices.Equal(then.all, []uint16{then.port}): // as a node, it has this port again
 		return ""

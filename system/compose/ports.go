@@ -18,8 +18,10 @@ const portsMax = 32
 
 // Reasons for a choice.
 const (
-	borrowed  = "the other members have it"
-	byPurpose = "the others seem to have other purposes"
+	borrowed    = "the other members have it"
+	byPurpose   = "the others seem to have other purposes"
+	byPortFlag  = "--port"
+	byExtension = extension
 )
 
 // A choice is the port for the clients of a service.
@@ -180,10 +182,10 @@ func (r *reader) choosePorts(members []*service) {
 		}
 		s.port = s.inferPort(filter(members, func(other *service) bool { return s.sameTier(other) && s.kind.Serves() == other.kind.Serves() }))
 		if s.node.Port != 0 {
-			s.port = choice{port: s.node.Port, why: "x-torture"}
+			s.port = choice{port: s.node.Port, why: byExtension}
 		}
 		if i := slices.Index(serving, s); i >= 0 && asked != nil {
-			s.port, s.node.Port = choice{why: "--port"}, 0
+			s.port, s.node.Port = choice{why: byPortFlag}, 0
 			switch own := common(asked, s.possiblePorts()); {
 			case len(asked) == 1:
 				s.port.port = asked[0]
@@ -342,8 +344,11 @@ func sharedPorts(services []*service) (shared []uint16) {
 // checkPorts records a single mistake for all services whose port for clients is still ambiguous.
 func (r *reader) checkPorts(nodes []system.Node, members []*service) {
 	open := filter(members, func(s *service) bool {
-		return len(s.port.all) > 1 && s.get(extension, "port") == nil &&
-			slices.ContainsFunc(nodes, func(n system.Node) bool { return n.Role == s.role && !n.Internal && !n.Portless && n.Port == 0 })
+		lacksPort := func(n system.Node) bool {
+			ofImage := r.settings.Port.Named(n.Name, s.handles()...) == treat.ImagePort
+			return n.Role == s.role && !n.Internal && !n.Portless && n.Port == 0 && !ofImage
+		}
+		return len(s.port.all) > 1 && s.get(extension, "port") == nil && slices.ContainsFunc(nodes, lacksPort)
 	})
 	if len(open) == 0 {
 		return

@@ -16,11 +16,11 @@ func (r *reader) correctPorts(members, all []*service) {
 		declared := s.port.all
 		switch {
 		case s.statesNoPort():
-			s.port = choice{none: true, why: "x-torture"}
-		case s.port.why == "--port" || s.port.why == "x-torture":
+			s.port = choice{none: true, why: byExtension}
+		case s.port.why == byPortFlag || s.port.why == byExtension:
 			continue
 		case s.product != nil:
-			if r.application && s.port.isBesideUsual(s) {
+			if r.application && s.port.isBesideUsual(s, all) {
 				s.port = choice{port: cmp.Or(s.configured(), s.product.ports[0]), why: "usual for " + s.product.name}
 			}
 		case r.application && s.kind == treat.Internal && s.inheritsExpose(all) && !r.probesPort(s):
@@ -32,7 +32,8 @@ func (r *reader) correctPorts(members, all []*service) {
 		case s.kind == treat.Internal && s.port.why == borrowed && !s.hasLender(members) && !r.probesPort(s):
 			s.port = choice{none: true}
 		}
-		if s.port.port == 0 && declared == nil && s.kind == treat.Internal && !r.probesPort(s) && r.listensNowhere(s, all) {
+		lacksPort := s.port.port == 0 && declared == nil
+		if lacksPort && s.kind == treat.Internal && !r.probesPort(s) && r.listensNowhere(s, all) {
 			s.port = choice{none: true}
 		}
 		s.port.all = declared
@@ -54,10 +55,13 @@ func (s *service) inheritsExpose(all []*service) bool {
 }
 
 // isBesideUsual reports whether c is open or an additional port, such as that of a web page, while the store s
-// runs its usual server. The ports of Kafka's protocol depend on settings that c has considered.
-func (c choice) isBesideUsual(s *service) bool {
+// runs its usual server. A port that a caller or a variable of s names is no additional one.
+func (c choice) isBesideUsual(s *service, all []*service) bool {
+	const kafkaPort = 9092 // the ports of this protocol depend on settings that c has considered
+	named := append(s.calledPorts(all), numbers(`^\w*PORT\w*=(\d+)$`, s.description())...)
+	isOpenOrAdditional := c.port == 0 || c.usual != 0 && !slices.Contains(named, c.port)
 	startsServer := s.server() != nil || len(s.script.programs) == 0 || strings.HasPrefix(s.script.programs[0], "-")
-	return s.product.ports != nil && s.product.ports[0] != 9092 && startsServer && (c.usual != 0 || c.port == 0)
+	return s.product.ports != nil && s.product.ports[0] != kafkaPort && startsServer && isOpenOrAdditional
 }
 
 // preferPortOption chooses the port in the option --port of s, if the other choice is open or serves a status page.
@@ -159,10 +163,7 @@ func (s *service) listensAt(all []*service) uint16 {
 			ports = append(ports, treat.Number(s.Labels[key]))
 		}
 	}
-	for _, other := range all {
-		port, _ := other.calledAt(s)
-		ports = append(ports, port)
-	}
+	ports = append(ports, s.calledPorts(all)...)
 	sharesVariables := slices.ContainsFunc(all, func(other *service) bool {
 		return s.sameTier(other) && !s.sameTask(other) && other.declaredPorts() != nil
 	})

@@ -91,6 +91,10 @@ func (r *reader) noteShared(at *entry, s *service, v types.ServiceVolumeConfig, 
 		return other != s && !heir && slices.ContainsFunc(other.Volumes, func(w types.ServiceVolumeConfig) bool { return r.storage(w) == storage })
 	}
 	if storage != "" && !r.said[storage] && (len(s.nodes) > 1 || slices.ContainsFunc(all, shares)) {
-		r.noteOnce(storage, at, "%s is shared in the file, but each container gets its own %s. None sees the files of another. To share them, list %[2]s in x-torture.shared", storage, v.Target)
+		remedy := ". To share them, list " + v.Target + " in x-torture.shared"
+		if r.private[storage] {
+			remedy = ""
+		}
+		r.noteOnce(storage, at, "%s is shared in the file, but each container gets its own %s. None sees the files of another%s", storage, v.Target, remedy)
 	}
 }

@@ -28,11 +28,12 @@ func (r *reader) planShares(services []*service) {
 			}
 		}
 	}
-	r.shares = map[string]bool{}
+	r.shares, r.private = map[string]bool{}, map[string]bool{}
 	for _, storage := range distinct(order) {
 		all := uses[storage]
 		asked := slices.ContainsFunc(all, func(u use) bool { return u.by.lists("shared", u.Target) })
-		if !asked && !r.needsShare(all, services) || slices.ContainsFunc(all, r.isPrivate) || !r.startsEmpty(all[0]) {
+		r.private[storage] = slices.ContainsFunc(all, r.isPrivate)
+		if !asked && !r.needsShare(all, services) || r.private[storage] || !r.startsEmpty(all[0]) {
 			continue
 		}
 		if !asked {
@@ -49,18 +50,19 @@ func (r *reader) planShares(services []*service) {
 // needsShare reports whether the users of one storage seem to exchange files. The members of a cluster
 // often mount one directory without doing so, and a share would spare their data from faults.
 func (r *reader) needsShare(uses []use, services []*service) bool {
-	var users, readers []*service
-	written, copySuffices := false, true
+	var users, lasting []*service // lasting are the users that outlive the jobs
+	written := false
+	copySuffices := true // each lasting user can get a copy of the files that a job has prepared
 	for _, u := range uses {
 		users, written = append(users, u.by), written || !u.ReadOnly
 		if u.by.kind != treat.Job {
 			_, inherits := r.inheritance(u.by, u.ServiceVolumeConfig, services)
-			readers, copySuffices = append(readers, u.by), copySuffices && inherits
+			lasting, copySuffices = append(lasting, u.by), copySuffices && inherits
 		}
 	}
-	users, readers = distinct(users), distinct(readers)
-	exchanged := containers(readers) > 1 && slices.ContainsFunc(uses, func(u use) bool { return u.by.kind != treat.Job && !u.ReadOnly })
-	hasOwnNode := slices.ContainsFunc(readers, func(s *service) bool { return s.kind.IsNode() && s.part != partStore })
+	users, lasting = distinct(users), distinct(lasting)
+	exchanged := containers(lasting) > 1 && slices.ContainsFunc(uses, func(u use) bool { return u.by.kind != treat.Job && !u.ReadOnly })
+	hasOwnNode := slices.ContainsFunc(lasting, func(s *service) bool { return s.kind.IsNode() && s.part != partStore })
 	switch {
 	case !written || containers(users) < 2 || !hasOwnNode:
 		return false
@@ -69,9 +71,9 @@ func (r *reader) needsShare(uses []use, services []*service) bool {
 	}
 	// A job fills a volume for a single server that does not wait for it.
 	jobWrites := slices.ContainsFunc(uses, func(u use) bool {
-		return u.by.kind == treat.Job && !u.ReadOnly && !r.awaits(u.by.Name, readers[0].Name)
+		return u.by.kind == treat.Job && !u.ReadOnly && !r.awaits(u.by.Name, lasting[0].Name)
 	})
-	return jobWrites && !copySuffices && containers(readers) == 1 && uses[0].Type == types.VolumeTypeVolume
+	return jobWrites && !copySuffices && containers(lasting) == 1 && uses[0].Type == types.VolumeTypeVolume
 }
 
 // lists reports whether a list of directories in the x-torture of s has dir.
@@ -133,10 +135,10 @@ func (r *reader) checkShared(s *service, n system.Node) {
 		return
 	}
 	for _, dir := range (setting{r, s, []string{extension, "shared"}, keys["shared"]}).directories() {
-		isPrivate := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return v.Target == dir && r.isPrivate(use{s, v}) })
+		isPrivate := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return v.Target == dir && r.private[r.storage(v)] })
 		if !n.Shares(dir) && !isPrivate {
 			r.wrong(s.at(extension, "shared"),
-				"%s cannot be shared. Mount a named volume or an empty directory there, and list it as data in no service", dir)
+				"%s cannot be shared. Mount a named volume or an empty directory there", dir)
 		}
 	}
 }

@@ -65,14 +65,14 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	}
 	kind, why := s.kind, s.why
 	if named := treat.Kind(r.settings.Treat.Named(n.Name, s.handles()...)); named.IsNode() {
-		kind, why = named, "--treat"
+		kind, why = named, byTreatFlag
 	} else if n.Portless {
 		kind = treat.Internal
 	}
 	port, whyPort := fmt.Sprint(n.Port), s.port.why
 	flagged := r.settings.Port.Named(n.Name, s.handles()...) != ""
 	if flagged {
-		whyPort = "--port"
+		whyPort = byPortFlag
 	}
 	switch {
 	case n.Portless:

@@ -125,7 +125,7 @@ func (f Flags) Parse() (Settings, error) {
 	s := Settings{
 		Treat: parse("treat", elements(f.Treat), "NAME=KIND, where KIND is "+Kinds,
 			func(r Rule) bool { return r.Name != "" && Kind(r.Value).Valid() }),
-		Port: parse("port", elements(f.Port), "PORT or NAME=PORT, with a number from 1 to 65535, or NAME=none",
+		Port: parse("port", elements(f.Port), "PORT or NAME=PORT, with a number from 1 to 65535, NAME=none, or NAME=image",
 			func(r Rule) bool {
 				return Number(r.Value) != 0 || r.Name != "" && (MeansNoPort(r.Value) || r.Value == ImagePort)
 			}),
