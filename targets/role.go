@@ -167,7 +167,7 @@ func (t Target) Cluster(n int) nemesis.Cluster {
 	}
 }
 
-// aliases returns the roles of t by their further names.
+// aliases returns the names of the roles of t by the names of their compose services, where these differ.
 func (t Target) aliases() (roles map[string]string) {
 	for _, r := range t.Nodes {
 		if r.alias == "" {

@@ -74,14 +74,15 @@ func idempotentRequests() Workload {
 	}.judged(func() checker.Checker { return idempotency.Check(idempotency.Options{}) })
 }
 
-// requestsPerAccount keeps each read small, however long the run is. An account may get as many canaries.
+// requestsPerAccount limits the requests of an account, so that reads stay small in a long run. An account
+// may get the same number of canaries in addition.
 const requestsPerAccount = 100
 
 // accountOf returns the account of the request with the number n.
 func (p Params) accountOf(n int) json.RawMessage { return p.nthKey(n / requestsPerAccount) }
 
 // attemptOf returns an attempt of the request with the number n. Its idempotency key includes the
-// account, so it is as fresh as that is.
+// account, so a run with new accounts has new keys.
 func (p Params) attemptOf(n int) gen.Op {
 	key := fmt.Sprintf("k%d-%d", p.FirstKey+n/requestsPerAccount, n)
 	return gen.Op{F: idempotent.Submit, Key: p.accountOf(n), Value: idempotent.Argument(key)}

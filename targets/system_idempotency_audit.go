@@ -87,7 +87,7 @@ func (a *audit) lastRepeats() (ops []gen.Op) {
 		requests = append(requests, r.request)
 	}
 	for i := range latest {
-		requests = append(requests, max(0, a.succeeded-i))
+		requests = append(requests, max(0, a.books.lastRequest-i))
 	}
 	for i := range samples {
 		requests = append(requests, a.books.lastRequest*i/samples)
@@ -97,6 +97,7 @@ func (a *audit) lastRepeats() (ops []gen.Op) {
 		if repeatable(n) && !slices.Contains(requests[:i], n) {
 			op := a.p.attemptOf(n)
 			op.Node = nodes[i%len(nodes)]
+			op.Ext = map[string]json.RawMessage{idempotent.LastRepeat: json.RawMessage("true")}
 			ops = append(ops, op)
 		}
 	}
@@ -115,7 +116,8 @@ func (a *audit) rereads(now histories.Time) gen.Generator {
 		return nil
 	}
 	standsStill := (now - a.books.unsettled).Duration() >= a.p.Recovery
-	a.overdue = a.overdue || standsStill && waited >= a.p.CatchUpLimit*4/5
+	nearLimit := waited >= a.p.CatchUpLimit*4/5
+	a.overdue = a.overdue || standsStill && nearLimit
 	a.polled = a.polled || !a.books.closing
 	if a.overdue {
 		for i := range reads {
@@ -162,7 +164,7 @@ func (a *audit) spread(ops []gen.Op) gen.Generator {
 	return gen.Reserve(nil, clients...)
 }
 
-// books has what the completions so far show of the accounts and the nodes. It is never modified.
+// books is the state of the accounts and the nodes, as the completions so far show it. It is never modified.
 type books struct {
 	tallies     []*idempotent.Tally // by the number of the account
 	service     map[string]nodeService
@@ -240,7 +242,7 @@ func (b *books) addAttempt(t *idempotent.Tally, done *auditEvent) {
 	}
 }
 
-// addRead leaves it to the checker to report a result of the wrong shape.
+// addRead adds a final read. It ignores a result of the wrong shape, which the checker reports.
 func (b *books) addRead(t *idempotent.Tally, done gen.Op) {
 	if done.Type != histories.OK {
 		b.unanswered, b.unsettled = true, done.Time

@@ -126,7 +126,7 @@ const (
 // progress follows the attempts of all clients. Its slices are never modified.
 type progress struct {
 	open      []openAttempt
-	waiting   []retry // the repeatable requests whose latest attempt has not succeeded, the oldest first
+	waiting   []retry // the requests that await a retry, the oldest first
 	succeeded int     // the request of the latest success
 }
 
@@ -167,8 +167,9 @@ func (p progress) after(ev gen.Op) progress {
 	}
 	i := slices.IndexFunc(p.waiting, func(r retry) bool { return r.request == n })
 	if i < 0 {
-		failed := ev.Type == histories.Fail || ev.Type == histories.Info
-		if failed && repeatable(n) && len(p.waiting) < waitingMax {
+		// Some services refuse every repeat as key-in-use. Retries of those would crowd out the interrupted requests.
+		needsRetry := ev.Type == histories.Info || ev.Type == histories.Fail && ev.Error != idempotent.KeyInUse
+		if needsRetry && repeatable(n) && len(p.waiting) < waitingMax {
 			p.waiting = append(slices.Clip(p.waiting), retry{n, 1, ev.Time})
 		}
 		return p

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -302,7 +303,7 @@ func guessOthers(s sample) Workload {
 		return workload("watches of changes", "watch")
 	case s.within("read-init", "write", "read") && s.has("read-init"):
 		return workload("registers with one causal session each", "causal-register")
-	case s.within("submit", "effects", "downstream") && s.of("submit").asked.is(mapping):
+	case s.within("submit", "effects", "downstream") && s.of("submit").any(hasIdempotencyKey):
 		return workload("requests with idempotency keys", "idempotency")
 	case s.within("generate"):
 		return workload("generated ids", "unique-ids")
@@ -313,3 +314,5 @@ func guessOthers(s sample) Workload {
 	}
 	return Workload{}
 }
+
+func hasIdempotencyKey(c sampledCall) bool { return idempotent.KeyOf(c.argument) != "" }

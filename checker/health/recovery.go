@@ -185,8 +185,7 @@ func (r *recovery) judge() {
 	for c := range r.h.Spans() {
 		i, done := c.Begin, c.End
 		q := finalOp{r.h.Node(i), r.h.F(i), string(r.h.Key(i))}
-		// A final attempt with an idempotency key is sent only once, and its key may still be in use.
-		if !r.h.Final(i) || q.node == "" || idempotent.IsAttempt(r.h, i) {
+		if !r.h.Final(i) || q.node == "" || idempotent.IsLastRepeat(r.h, i) {
 			continue
 		}
 		a := asked[q]

@@ -134,7 +134,7 @@ func (s *stats) read(h histories.History) {
 			took = time.Duration(h.Time(c.End) - h.Time(c.Begin))
 		}
 		s.byF.Of(h.F(c.Begin)).Add(c.Outcome, took)
-		if h.Final(c.Begin) && !idempotent.IsAttempt(h, c.Begin) { // no verdict depends on the success of a last repeat
+		if h.Final(c.Begin) && !idempotent.IsLastRepeat(h, c.Begin) {
 			s.final.Of(h.F(c.Begin)).Add(c.Outcome, took)
 		}
 	}

@@ -28,6 +28,9 @@ const (
 	// Overdue is the field that marks the invocation of a read for which the time to catch up is over.
 	// Only such a read can prove that something is missing.
 	Overdue = "overdue"
+	// LastRepeat is the field that marks an attempt among the final operations. It is sent only once, and
+	// its key may still be in use, so it need not succeed.
+	LastRepeat = "last-repeat"
 
 	keyMember = "idempotency-key"
 )
@@ -42,8 +45,10 @@ func Argument(key string) json.RawMessage { return histories.Encode(map[string]s
 // KeyOf returns the idempotency key in the argument of a Submit or in an effect, or "" if there is none.
 func KeyOf(object []byte) string { return nameOf(jsontext.Field(object, keyMember)) }
 
-// IsAttempt reports whether op i of h invokes a Submit with an idempotency key.
-func IsAttempt(h histories.History, i int) bool { return h.F(i) == Submit && KeyOf(h.Value(i)) != "" }
+// IsLastRepeat reports whether op i of h invokes a Submit with the field LastRepeat.
+func IsLastRepeat(h histories.History, i int) bool {
+	return h.F(i) == Submit && string(h.Ext(i, LastRepeat)) == "true"
+}
 
 // IDOf returns the id of the effect in the result of a Submit.
 func IDOf(result []byte) (string, error) {

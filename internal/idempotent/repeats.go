@@ -14,7 +14,7 @@ const (
 	AfterSuccess RepeatKind = iota // the earlier attempt had succeeded
 	Concurrent                     // the attempts overlap, and the service answered both
 	AfterUnknown                   // the earlier attempt had ended with an unknown outcome, and none had succeeded
-	AtOtherNode                    // the attempts went to different nodes
+	AtOtherNode                    // the earlier attempt succeeded, at another node
 	MuchLater                      // the earlier attempt had succeeded at least LongAfter before
 
 	RepeatKinds = iota // the number of kinds

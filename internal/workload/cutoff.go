@@ -45,9 +45,10 @@ func (e *evidence) findCuts() (all []cut) {
 func (e *evidence) ableToAnswer(partition fault, node string) (from, to int) {
 	from, to = partition.InForce, partition.Cure
 	for _, f := range e.faults {
-		k := f.spec.Kind
+		t := faultkind.Of(f.spec.Kind)
+		hinders := t.Stops() || t.Clients || t.Connections
 		switch {
-		case !faultkind.Of(k).Stops() && !faultkind.Of(k).Clients && !faultkind.Of(k).Connections, !slices.Contains(f.spec.Targets, node):
+		case !hinders, !slices.Contains(f.spec.Targets, node):
 		case f.Inject > from:
 			to = min(to, f.Inject)
 		default:

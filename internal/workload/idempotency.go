@@ -82,7 +82,8 @@ func (e *evidence) verifiedWith(fits func(nemesis.Kind, faultkind.Traits) bool) 
 func (e *evidence) keyApart() (bool, string) {
 	const advice = "--nemesis reset,kill"
 	faults := e.verifiedWith(func(k nemesis.Kind, t faultkind.Traits) bool {
-		return t.Ends && k != nemesis.Stop || t.Cuts || t.Connections // a stop lets the node finish its requests
+		endsAbruptly := t.Ends && k != nemesis.Stop // a stop lets the node finish its requests
+		return endsAbruptly || t.Cuts || t.Connections
 	})
 	for repeat := range e.repeats(idempotent.AfterUnknown) {
 		interrupted := func(f fault) bool {
@@ -109,8 +110,8 @@ func (e *evidence) blindRedelivery() (bool, string) {
 	return e.deliveredUnder("--nemesis reply-loss", func(k nemesis.Kind, t faultkind.Traits) bool { return t.Connections || k == nemesis.Pause })
 }
 
-// deliveredUnder completes the rule of a defect of deliveries. A request must have taken effect during
-// a fault that fits, and its account must have been read downstream.
+// deliveredUnder reports whether a request took effect during a fault that fits, and its account was read
+// downstream. It also returns the advice for a run without such a request.
 func (e *evidence) deliveredUnder(advice string, fits func(nemesis.Kind, faultkind.Traits) bool) (bool, string) {
 	if !e.requests().AsksDownstream {
 		return false, "a client that declares the variant downstream"
@@ -136,7 +137,8 @@ func tookEffectDuring(r *idempotent.Request, f fault) (overlaps bool) {
 		if attempt.Outcome == histories.Fail {
 			continue
 		}
-		if overlaps = attempt.Begin < f.Over && attempt.End > f.Inject; !overlaps || attempt.Outcome == histories.OK {
+		overlaps = attempt.Begin < f.Over && attempt.End > f.Inject
+		if !overlaps || attempt.Outcome == histories.OK {
 			break
 		}
 	}

@@ -194,9 +194,9 @@ func (r submitted) remark() string {
 	case "failed-effect":
 		return "an error is not definite if a proxy may have passed the request on before"
 	case "duplicate-delivery":
-		return "so the service sent the effect again, and the receiver did not recognize it"
+		return "so the effect was sent or delivered again, and the receiver did not recognize it"
 	case "undelivered-effect":
-		return "so the service committed the effect, and then did not send it, or stopped trying"
+		return "so the service never sent the committed effect, or a broker or a worker dropped it"
 	}
 	return ""
 }
@@ -204,18 +204,22 @@ func (r submitted) remark() string {
 // repeatRemark returns how the repeat that got a second effect relates to the attempts before it.
 func (r submitted) repeatRemark() string {
 	possible := slices.DeleteFunc(slices.Clone(r.Attempts), func(a idempotent.Attempt) bool { return a.Outcome == histories.Fail })
-	switch len(possible) {
-	case 0:
+	switch {
+	case len(possible) == 0:
 		return ""
-	case 1:
+	case len(possible) == 1 && len(r.Attempts) > 1:
+		return "either an attempt that was reported as failed took effect, or a proxy or the service itself repeated the request"
+	case len(possible) == 1:
 		return "only one attempt can have taken effect, so a proxy or the service itself repeated the request, and its key passed as new"
 	}
 	first := slices.IndexFunc(possible, func(a idempotent.Attempt) bool { return a.Outcome == histories.OK })
 	differs := func(a idempotent.Attempt) bool {
-		return a.Outcome == histories.OK && a.Result != possible[first].Result
+		return a.Outcome == histories.OK && a.ID != possible[first].ID
 	}
 	other := slices.IndexFunc(possible, differs)
 	switch {
+	case other < 0 && r.Kind == "different-reply":
+		return "the id is the same, so the service recognized the key, but did not repeat its first response"
 	case other >= 0 && possible[other].Begin < possible[first].End:
 		return "two attempts were in progress at the same time, and each passed as new"
 	case other >= 0 && possible[other].Node != possible[first].Node:

@@ -218,6 +218,28 @@ func TestKeysThatStayInUseAreNoOutage(t *testing.T) {
 	}
 }
 
+// Retries of refused repeats would leave no room for those of interrupted requests.
+func TestRefusedRepeatsAreNotRetried(t *testing.T) {
+	shareOfNew := func(a application) float64 {
+		log, err := idempotent.LogOf(a.run(t, applicationSubject(1), behaviour{}).history)
+		if err != nil {
+			t.Fatal(err)
+		}
+		requests, attempts := 0, 0
+		for _, account := range log.Accounts {
+			requests += len(account.Requests)
+			for _, r := range account.Requests {
+				attempts += len(r.Attempts)
+			}
+		}
+		return float64(requests) / float64(attempts)
+	}
+	replaying, refusing := shareOfNew(application{}), shareOfNew(application{refuses: func(histories.Op) bool { return true }})
+	if refusing < 0.8*replaying {
+		t.Errorf("%.2f of the attempts are new requests, against %.2f at a service that replays its results", refusing, replaying)
+	}
+}
+
 func TestResultNamesTheRepeatsAndTheDownstream(t *testing.T) {
 	const delivery = "one delivery of each effect downstream"
 	s := applicationSubject(1)

@@ -46,7 +46,8 @@ func newAccount(f *checker.Findings, h histories.History, due int, of *idempoten
 				a.ofKey[e.Key], a.ofID[e.ID] = append(a.ofKey[e.Key], e), append(a.ofID[e.ID], e)
 			}
 			e.first = min(e.first, read.End)
-			if times[listed]++; times[listed] > e.times {
+			times[listed]++
+			if times[listed] > e.times {
 				e.times, e.mostIn = times[listed], read.End
 			}
 		}
@@ -119,14 +120,16 @@ func requestNamed(key string) string {
 // awaited returns why the account has no verdict if its reads still lack something, or "". Unless such
 // a read is overdue, the system may only lag.
 func (a *account) awaited() string {
-	const advice = "; the reads ended before it was overdue. If the system was still catching up, raise --recovery or lower --rate"
+	const advice = "; the reads ended before it was overdue. If the system was still catching up, raise --recovery or lower --rate. " +
+		"If the last reads failed, see their errors in the history"
 	for _, node := range a.tally.Readers() {
 		if keys, _ := a.tally.Unlisted(node); keys != nil {
 			return fmt.Sprintf("the last read of the account %s lacks the effect of %s%s", a.Name, requestNamed(keys[0]), advice)
 		}
 	}
 	if ids, read := a.tally.Undelivered(); read && ids != nil {
-		return fmt.Sprintf("the effect %s of the account %s has not arrived downstream%s", display.Clip(ids[0]), a.Name, advice)
+		last := a.Deliveries[len(a.Deliveries)-1]
+		return fmt.Sprintf("the effect %s of the account %s has not arrived downstream in op %d%s", display.Clip(ids[0]), a.Name, last.End, advice)
 	}
 	if ids := a.tally.Strays(); ids != nil && a.tally.Readers() != nil {
 		return fmt.Sprintf("the account %s lacks the effect %s, which has arrived downstream%s", a.Name, display.Clip(ids[0]), advice)

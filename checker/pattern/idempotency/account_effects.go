@@ -51,8 +51,9 @@ func (a *account) replaced(r *idempotent.Request) {
 	if len(listed) != 1 {
 		return
 	}
+	e := listed[0]
 	for _, attempt := range successful(r) {
-		if e := listed[0]; attempt.ID != e.ID {
+		if attempt.ID != e.ID {
 			a.report("lost-acknowledged-effect", r.Key, []int{attempt.End, e.first}, "%s was acknowledged with the effect %s in op %d, but has only another effect, %s, in op %d",
 				requestNamed(r.Key), display.Clip(attempt.ID), attempt.End, display.Clip(e.ID), e.first)
 			return
@@ -66,7 +67,8 @@ func (a *account) uncaused(e *effect) {
 	if r := a.Request(e.Key); r != nil {
 		before = slices.DeleteFunc(slices.Clone(r.Attempts), func(attempt idempotent.Attempt) bool { return attempt.Begin > e.first })
 	}
-	mayHaveWorked := func(attempt idempotent.Attempt) bool { return attempt.Outcome != histories.Fail }
+	// A service that repeats its own write meets its own key. It then rightly refuses an attempt that took effect.
+	mayHaveWorked := func(attempt idempotent.Attempt) bool { return attempt.Outcome != histories.Fail || attempt.Refused }
 	switch {
 	case len(before) == 0:
 		a.report("effect-from-nowhere", e.Key, []int{e.first}, "the account %s has the effect %s with the idempotency key %s in op %d, but no client had sent that key for this account",

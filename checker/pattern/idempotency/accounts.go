@@ -13,8 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/plural"
 )
 
-// This file and those that begin with account judge the workload of real systems, whose effects are
-// read by account.
+// The files account*.go judge the workload of real systems, whose effects are read by account.
 
 // checkAccounts judges a history of the operations submit, effects and downstream.
 func checkAccounts(ctx context.Context, h histories.History, o Options) checker.Result {
@@ -71,6 +70,9 @@ func foreignIDs(log idempotent.Log) error {
 				}
 				known[e.ID] = true
 			}
+		}
+		if len(known) == 0 {
+			continue
 		}
 		for _, read := range a.Deliveries {
 			for _, id := range read.IDs {

@@ -233,7 +233,10 @@ func plainKinds(h histories.History) []string {
 			return sameKey(b) && (a.id != b.id || a.End == b.End && a.place != b.place)
 		}))
 		note("effect-from-nowhere", !some(attempts, a, sent))
-		note("failed-effect", some(attempts, a, sent) && !some(attempts, a, func(b sighting) bool { return sent(b) && b.Outcome != histories.Fail }))
+		mayHaveWorked := func(b sighting) bool {
+			return sent(b) && (b.Outcome != histories.Fail || h.Error(b.End) == "key-in-use")
+		}
+		note("failed-effect", some(attempts, a, sent) && !some(attempts, a, mayHaveWorked))
 		acknowledged := some(acks, a, func(b sighting) bool { return sameKey(b) && b.End < due })
 		note("ledger-changed", requested && !acknowledged && lackedBy("effects", listings, a, sameKey))
 		note("undelivered-effect", lackedBy("downstream", deliveries, a, func(b sighting) bool { return a.id == b.id }))
