@@ -5,9 +5,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/real/canary"
-	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 )
 
 // dependencies returns the nodes of each service behind those that take clients. It returns nil for a
@@ -16,21 +15,13 @@ func (tr *Trial) dependencies() map[string][]string {
 	if !tr.Manifest.Application || tr.System == nil {
 		return nil
 	}
-	return dependenciesOf(*tr.System)
-}
-
-func dependenciesOf(s system.System) map[string][]string {
-	var nodes, roles []string
-	for _, n := range s.Nodes {
-		nodes, roles = append(nodes, n.Name), append(roles, n.Role)
-	}
-	return outage.Dependencies(nodes, roles, s.Serving())
+	return realsystem.Dependencies(*tr.System)
 }
 
 // recognizeApplication sets Manifest.Application of a new run, and adapts the faults of any application.
 func (tr *Trial) recognizeApplication(isNew bool) {
 	if isNew {
-		tr.Manifest.Application = dependenciesOf(*tr.System) != nil && !tr.Place.External
+		tr.Manifest.Application = realsystem.Dependencies(*tr.System) != nil && !tr.Place.External
 	}
 	tr.faults.Pace.Dependencies = tr.dependencies()
 }
@@ -44,10 +35,11 @@ func (tr *Trial) underLoad() time.Duration {
 	return tr.Manifest.Recovery + tr.finalPatience()
 }
 
-// withAftermath returns the main phase. For an application, the load goes on until it has recovered.
-func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canaries *canary.Phase) gen.Generator {
+// withAftermath returns the phases before the recovery. For an application, the load of the main phase goes
+// on until it has recovered.
+func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canaries *canary.Phase) []gen.Generator {
 	if tr.underLoad() == 0 {
-		return main
+		return []gen.Generator{main}
 	}
 	m := tr.Manifest
 	l := canary.Load{Rate: m.Rate, Shape: tr.rationed}
@@ -60,5 +52,5 @@ func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canarie
 		}
 		return m.Sequence == "" && now >= start.Add(m.TimeLimit) // a sequence may outlast the time limit
 	}
-	return canaries.Prolong(main, l)
+	return []gen.Generator{canaries.Prolong(main, l), canaries.Pause()}
 }

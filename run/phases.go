@@ -88,8 +88,8 @@ func (tr *Trial) extendedPatience() time.Duration {
 // phases returns the generator of a whole run that replays no operations of clients, up to the
 // canaries. These may be nil.
 func (tr *Trial) phases(start histories.Time, canaries *canary.Phase) gen.Generator {
-	main := tr.withAftermath(start, tr.mainPhase(start, canaries), canaries)
-	g := gen.Phases(append([]gen.Generator{main}, tr.finalPhases(canaries)...)...)
+	load := tr.withAftermath(start, tr.mainPhase(start, canaries), canaries)
+	g := gen.Phases(append(load, tr.finalPhases(canaries)...)...)
 	if reads := tr.finalReads(); reads != nil {
 		g = &readingBack{readBackPlan: tr.readBackPlan(reads), g: g}
 	}

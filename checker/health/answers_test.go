@@ -31,7 +31,8 @@ func TestAnswersBlamesOnlyTheService(t *testing.T) {
 		for i, op := range []histories.Op{inject, {F: "add", Node: "n1"}, {F: "add", Node: "n1"}} {
 			begin, end := op, op
 			begin.Type, end.Type = histories.Invoke, histories.OK
-			if ops = append(ops, begin, end); i == 0 {
+			ops = append(ops, begin, end)
+			if i == 0 {
 				ops = append(ops, c.during...)
 			}
 		}

@@ -71,3 +71,6 @@ func (t Traits) Stops() bool { return t.Ends || t.Silences() && !t.Files }
 
 // LeavesTraces reports whether the victims may differ from other nodes after the cure.
 func (t Traits) LeavesTraces() bool { return t.Ends || t.Skews || t.Admin || t.Damages }
+
+// Clients is the name of all parties other than nodes, in the links of a fault of connections.
+const Clients = "clients"

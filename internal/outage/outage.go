@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/internal/faultkind"
 )
 
-// EntryName stands for the nodes that take clients, in the result of Application.TakenAway.
-const EntryName = "the entry"
+// entryName stands for the nodes that take clients, in the result of Application.TakenAway.
+const entryName = "the entry"
 
 // An Application is a system with services behind the nodes that take clients. Without such services,
 // no fault takes anything away.
@@ -77,13 +77,10 @@ func Decode(value json.RawMessage) (f Fault) {
 	return f
 }
 
-// clients is the beginning of a link that clients open.
-const clients = "clients"
-
 // Victims returns the targets of f, and the nodes whose link from clients it names.
 func (f Fault) Victims() []string {
-	victims := slices.Concat(f.Targets, f.Params.Links[clients])
-	if f.Params.From == clients {
+	victims := slices.Concat(f.Targets, f.Params.Links[faultkind.Clients])
+	if f.Params.From == faultkind.Clients {
 		victims = append(victims, f.Params.To)
 	}
 	return victims
@@ -105,18 +102,23 @@ func (f Fault) onLink(a, b string) bool {
 //   - cuts the entry off from clients; or
 //   - breaks connections of the service, since a single dead connection can block every client.
 //
-// Of two services that are cut off from each other, the result has those behind the entry.
+// Of two services that are cut off from each other, the result has those behind the entry. If a service
+// is cut off from all others, these others still have each other, so the result leaves them out.
 func (a Application) TakenAway(f Fault) (names []string) {
 	if len(a.Dependencies) == 0 {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(a.Dependencies)) {
-		if nodes := a.Dependencies[name]; f.strikes(nodes) || a.severs(f, nodes) {
+	services := slices.Sorted(maps.Keys(a.Dependencies))
+	isolated := func(name string) bool { return a.severed(f, name) == len(services) }
+	someIsolated := slices.ContainsFunc(services, isolated)
+	for _, name := range services {
+		cutOff := isolated(name) || !someIsolated && a.severed(f, name) > 0
+		if cutOff || f.strikes(a.Dependencies[name]) {
 			names = append(names, name)
 		}
 	}
 	if f.strikes(a.Entry) || faultkind.Of(f.Kind).Clients && f.targetsAll(a.Entry) {
-		names = append(names, EntryName)
+		names = append(names, entryName)
 	}
 	return names
 }
@@ -134,9 +136,10 @@ func (f Fault) targetsAll(nodes []string) bool {
 	return !slices.ContainsFunc(nodes, func(n string) bool { return !slices.Contains(f.Targets, n) })
 }
 
-// severs reports whether the links that f names separate the service with these nodes from another one.
-func (a Application) severs(f Fault, service []string) bool {
-	traits := faultkind.Of(f.Kind)
+// severed returns the number of other services, including the entry, from which the links of f separate
+// the service with that name.
+func (a Application) severed(f Fault, name string) (count int) {
+	traits, service := faultkind.Of(f.Kind), a.Dependencies[name]
 	separates := func(other []string) bool {
 		struck := 0
 		for _, n := range service {
@@ -148,5 +151,13 @@ func (a Application) severs(f Fault, service []string) bool {
 		}
 		return traits.Connections && struck > 0 || (traits.Cuts || traits.Degrades) && struck == len(service)*len(other)
 	}
-	return separates(a.Entry) || slices.ContainsFunc(slices.Collect(maps.Values(a.Dependencies)), separates)
+	if separates(a.Entry) {
+		count++
+	}
+	for other, nodes := range a.Dependencies {
+		if other != name && separates(nodes) {
+			count++
+		}
+	}
+	return count
 }

@@ -37,6 +37,7 @@ func TestTakenAway(t *testing.T) {
 		`{"kind":"client","targets":["n1"]}`:                               "the entry",
 		`{"kind":"client","targets":["n4"]}`:                               "",
 		`{"kind":"partition","params":{"drop":{"n4":["n2","n3"]}}}`:        "app, db",
+		`{"kind":"partition","params":{"drop":{"n4":["n1","n2","n3"]}}}`:   "db",
 		`{"kind":"partition","params":{"drop":{"n2":["n1"],"n1":["n3"]}}}`: "app",
 		`{"kind":"partition","params":{"drop":{"n2":["n1","n3","n4"]}}}`:   "",
 		`{"kind":"delay","params":{"links":{"n2":["n4"],"n3":["n4"]}}}`:    "app, db",

@@ -128,7 +128,8 @@ func queueing(attempts int, queueMax time.Duration) design {
 	return func(w *applicationWorld, op histories.Op) reply {
 		const cost, patience = time.Second / 80, 300 * time.Millisecond
 		calls, r := 1, reply{}
-		if busyUntil = max(busyUntil, w.now); !w.runs(db) {
+		busyUntil = max(busyUntil, w.now)
+		if !w.runs(db) {
 			busyUntil = busyUntil.Add(cost * 2) // the queue does not advance
 		}
 		if !w.runs(db) || busyUntil > w.now.Add(patience) {
@@ -147,18 +148,19 @@ func TestApplicationThatDoesNotRecoverUnderLoad(t *testing.T) {
 			design
 			says string
 		}{
-			"one of two breakers stays open": {failingShare(0.5), stuck},
-			"both breakers stay open":        {failingShare(1), "succeeded before, and 0 of "},
-			"some connections are dead":      {failingShare(0.15), "requests a second succeeded before"},
-			"writes fail":                    {writes, " requests failed (503), against 0 of "},
-			"a storm of retries":             {queueing(3, 2*time.Second), storm},
+			"one of two breakers stays open":   {failingShare(0.5), stuck},
+			"both breakers stay open":          {failingShare(1), "succeeded before, and 0 of "},
+			"some connections are dead":        {failingShare(0.15), "requests a second succeeded before"},
+			"writes fail":                      {writes, " requests failed (503), against 0 of "},
+			"a storm of retries":               {queueing(3, 2*time.Second), storm},
+			"a storm that outlasts --recovery": {queueing(3, 15*time.Second), storm},
 		} {
 			o := newApplicationRun(seed, killDB).at(t, c.design)
 			if !o.has("no-recovery") || !strings.Contains(o.String(), c.says) {
 				t.Errorf("%s: %v, want %q", name, o, c.says)
 			}
-			// The main phase, 28 s under load, the pause, and 5 s each for final operations and canaries.
-			if o.lasted() > 55*time.Second {
+			// The main phase, 28 s under load, the pause of 15 s, the recovery, and 5 s each for final operations and canaries.
+			if o.lasted() > 70*time.Second {
 				t.Errorf("%s: the run took %v", name, o.lasted())
 			}
 		}
@@ -199,12 +201,42 @@ func TestSlowRecoveryUnderLoadIsNoAnomaly(t *testing.T) {
 	}
 }
 
+// At a low rate, the usual failures occur while the latest requests still include those of the outage.
+func TestFlakyApplicationThatRecoversLateIsValid(t *testing.T) {
+	for seed := range uint64(10 * max(1, *rounds)) {
+		r := newApplicationRun(seed, killDB)
+		r.Rate, r.TimeLimit, r.Recovery, r.Timeout = 10, 25*time.Second, 10*time.Second, 2*time.Second
+		r.script[0].Time = histories.Time(15 * time.Second)
+		o := r.at(t, func(w *applicationWorld, op histories.Op) reply {
+			breakerOpen := w.healed > 0 && w.now < w.healed.Add(45*time.Second)
+			if breakerOpen || w.rand.IntN(10) == 0 {
+				return unavailable
+			}
+			return correct(w, op)
+		})
+		if o.Verdict == checker.Invalid {
+			t.Errorf("seed %d: %v", seed, o)
+		}
+	}
+}
+
+func TestEarlyOutageIsNoBaseline(t *testing.T) {
+	r := newApplicationRun(1, killDB)
+	r.Rate, r.script[0].Time = 10, histories.Time(time.Second)
+	if o := r.at(t, failingShare(0.5)); o.Verdict == checker.Valid {
+		t.Errorf("half of the requests fail for ever: %v, checked %q", o, o.Checked)
+	}
+	if o := r.at(t, correct); o.Verdict != checker.Valid {
+		t.Errorf("a correct application: %v", o)
+	}
+}
+
 func TestLawsHoldForAnAftermath(t *testing.T) {
 	o := newApplicationRun(1, killDB).at(t, failingShare(0.5))
 	if got := overloaded(t, o); got.Verdict != checker.Unknown {
 		t.Errorf("on an overloaded machine: %v", got)
 	}
-	for n := 1; o.history.Time(n).Duration() < 37*time.Second; n += 97 {
+	for n := o.history.Len() - 1; n > 0; n -= 37 {
 		cut := obscured(t, o.history, n, func(int) bool { return false }).WithCompleteness(histories.Unfinished)
 		if r := o.trial.Checker().Check(t.Context(), cut); r.Verdict == checker.Invalid {
 			t.Errorf("cut at %v: %s", o.history.Time(n), r.Anomalies[0].Why)

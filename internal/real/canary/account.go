@@ -38,7 +38,7 @@ type call struct {
 	index        int // of its completion or record
 	outcome      histories.Type
 	err          string
-	sense        sense // only canaries have it
+	sense        sense // only canaries and the calls of an aftermath have it
 }
 
 // scopeWidths is the number of scopes that contain a call.
@@ -69,7 +69,7 @@ type account struct {
 
 	early       []call // the first calls of the main phase, at most earlyMax
 	beforeFault int    // number of those that ended before the first fault; -1: there was no fault
-	calls       int    // number of all calls of the main phase
+	calls       int    // number of all calls before the final operations
 	successes   map[scope]int
 	wrote       bool // a write of the main phase has succeeded
 
@@ -173,7 +173,7 @@ func (a *account) addCanary(op histories.Op) {
 		return // the record of another tool
 	}
 	if a.baseline == nil {
-		a.baseline, a.start = newBaseline(a.Options, a.early, a.beforeFault, a.successes), max(r.Began, a.recoveryEnd)
+		a.baseline, a.start = a.newBaseline(earlyMin), max(r.Began, a.recoveryEnd)
 	}
 	c := call{
 		scope: scope{class{r.F, r.ReadOnly}, op.Node},

@@ -19,9 +19,10 @@ const (
 	loadWindows = 3
 	// loadMin is the least time for which an application is watched after the last cure.
 	loadMin = time.Second
-	// noise and lasting are differences between two shares of failures. The first passes after
-	// steadyWindows windows, and the second is an anomaly if chance cannot explain it.
-	noise, lasting = 0.03, 0.05
+	// noise is the excess share of failures that passes after steadyWindows windows.
+	noise = 0.03
+	// lasting is the least excess share of failures that can be an anomaly.
+	lasting = 0.05
 	// trendParts is the number of equal parts of an aftermath, of which the last two show its trend.
 	trendParts = 6
 )
@@ -39,13 +40,15 @@ type aftermath struct {
 	waiting      []int // invocations of the calls that are not added yet
 	ended        map[int]call
 
-	oks, lastOK  int // number of successes, and number of the calls up to the latest one
-	lateFailures int // of calls that began after due
+	oks, lastOK int   // number of successes, and number of the calls up to the latest one
+	late        ratio // of the calls that began after due
 }
 
+// newAftermath returns the aftermath of a heal. Its baseline has no calls under the first fault, however
+// early that came: they all fail if it takes a service away.
 func (a *account) newAftermath(healed histories.Time) *aftermath {
 	return &aftermath{
-		baseline: newBaseline(a.Options, a.early, a.beforeFault, a.successes),
+		baseline: a.newBaseline(0),
 		healed:   healed, due: healed.Add(a.UnderLoad), failedBefore: []int{0}, ended: map[int]call{},
 	}
 }
@@ -74,11 +77,11 @@ func (m *aftermath) add(c call) {
 		failures++
 	}
 	m.calls, m.failedBefore = append(m.calls, c), append(m.failedBefore, failures)
-	switch {
-	case c.outcome == histories.OK:
+	if c.outcome == histories.OK {
 		m.oks, m.lastOK = m.oks+1, len(m.calls)
-	case c.sense == failed && c.began >= m.due:
-		m.lateFailures++
+	}
+	if c.began >= m.due {
+		m.late = m.late.with(c)
 	}
 }
 
@@ -115,12 +118,17 @@ func (m *aftermath) improves() bool {
 	return latest.share() < earlier.share() && latest.differsFrom(earlier)
 }
 
-// lastChance returns the time until which an application that improves may take.
+// lastChance returns the time until which an application may take if it improves, or if chance may explain its failures.
 func (m *aftermath) lastChance() histories.Time { return m.due + (m.due - m.healed) }
 
 // failsWhenDue reports whether requests still fail although the application has had its whole time.
 func (m *aftermath) failsWhenDue() bool {
-	return m.lateFailures >= attemptsMin && (!m.improves() || m.calls[len(m.calls)-1].began >= m.lastChance())
+	if m.late.failed < attemptsMin {
+		return false
+	}
+	usual := m.baseline.of(scope{})
+	clearlyWorse := m.late.share() > usual.share() && m.late.differsFrom(usual)
+	return clearlyWorse && !m.improves() || m.calls[len(m.calls)-1].began >= m.lastChance()
 }
 
 // overdue reports whether the application has had its whole time under load, and has not recovered.
@@ -134,6 +142,12 @@ func (m *aftermath) laterHalf(s scope) []call {
 		scopes := c.scopes()
 		return !slices.Contains(scopes[:], s)
 	})
+}
+
+// collapsed reports whether it is proven that the application has not recovered under load.
+func (a *account) collapsed() bool {
+	_, found := a.collapse()
+	return found
 }
 
 // collapse returns the scope whose requests prove that the application has not recovered under load.

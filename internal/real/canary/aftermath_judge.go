@@ -2,7 +2,6 @@ package canary
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -33,7 +32,7 @@ func (j judge) judgeAftermath() (collapsed bool) {
 		j.Looked(underLoad)
 	case j.overdue() && later.share() >= usual.share()+lasting && later.suspicious(usual):
 		j.Vacuous(fmt.Sprintf("%d of the last %d requests under load failed, against %d of %d at the start of the run. "+
-			"These are too few to show whether the system has recovered: raise --rate, or begin the faults later", later.failed, later.all, usual.failed, usual.all))
+			"That start is too short for a comparison: begin the faults later, or raise --rate", later.failed, later.all, usual.failed, usual.all))
 	default:
 		j.Skipped(fmt.Sprintf("%s: %d requests, of which %d succeeded, do not show it", underLoad, len(m.calls), m.oks))
 	}
@@ -45,7 +44,8 @@ func mostFrequent(calls []call) (typical call) {
 	count, most := map[string]int{}, 0
 	for _, c := range calls {
 		err := shape(c)
-		if count[err]++; count[err] >= most {
+		count[err]++
+		if count[err] >= most {
 			typical, most = c, count[err]
 		}
 	}
@@ -85,12 +85,14 @@ func (j judge) afterPause(s scope) string {
 	if canaries == nil || len(canaries.calls) < attemptsMin {
 		return ""
 	}
-	r := ratioOf(canaries.calls)
+	r, load := ratioOf(canaries.calls), j.aftermath.calls
+	paused := (canaries.calls[0].began - load[len(load)-1].began).Duration().Round(time.Second)
 	switch {
 	case j.recovered():
-		return fmt.Sprintf("; after a pause of the load, %d of %d failed, which suggests a storm of retries or a backlog that the load sustains", r.failed, r.all)
-	case slices.ContainsFunc(canaries.laterHalf(), func(c call) bool { return c.sense == failed }):
-		return fmt.Sprintf("; after a pause of the load, %d of %d still failed, as with a breaker that stays open or a pool of dead connections", r.failed, r.all)
+		return fmt.Sprintf("; after the load had paused for %v, %d of %d failed, which suggests a storm of retries or a backlog that the load sustains", paused, r.failed, r.all)
+	case j.excess(canaries) >= lasting:
+		return fmt.Sprintf("; after the load had paused for %v, %d of %d still failed, as with a breaker that stays open, a pool of dead connections, or retries that last even longer",
+			paused, r.failed, r.all)
 	}
 	return ""
 }

@@ -18,6 +18,9 @@ const (
 	arrearsMax = 250 * time.Millisecond
 	// afterCollapse limits the canaries, and the wait for a final operation, once no-recovery is proven.
 	afterCollapse = 5 * time.Second
+	// stormEnd is the pause of all requests after no-recovery is proven. Most retries end within it, so the
+	// requests after it tell a storm from a failure that lasts by itself.
+	stormEnd = 15 * time.Second
 )
 
 // Load describes how the workload goes on after the main phase.
@@ -31,7 +34,7 @@ type Load struct {
 
 // Prolong returns the main phase, followed by the workload until the application has recovered under it or
 // has had its time. The load also covers the last cures. Its requests are ordinary operations, which
-// the workload's checkers judge. main must have the result of Follow as its workload.
+// the workload's checkers judge. The workload is that of Follow or Use.
 func (p *Phase) Prolong(main gen.Generator, l Load) gen.Generator {
 	return &prolonged{phase: p, load: &l, main: main}
 }
@@ -51,7 +54,8 @@ type prolonged struct {
 func (g *prolonged) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	next := *g
 	op, main, wake := gen.Ask(g.main, ctx)
-	if next.main = main; main == nil && g.main != nil {
+	next.main = main
+	if main == nil && g.main != nil {
 		next.mainEnded = ctx.Time
 	}
 	switch {
@@ -92,7 +96,7 @@ func (g *prolonged) end(ctx gen.Context) histories.Time {
 		return g.mainEnded
 	case a.aftermath == nil:
 		return g.mainEnded.Add(healWait)
-	case a.aftermath.lateFailures == 0: // too few requests, or only refusals such as not-leader
+	case a.aftermath.late.failed == 0: // too few requests, or only refusals such as not-leader
 		return a.aftermath.due.Add(a.UnderLoad / 4)
 	}
 	return a.aftermath.lastChance().Add(a.UnderLoad / 4)
@@ -104,7 +108,8 @@ func (g *prolonged) request(ctx gen.Context) (*gen.Op, histories.Time) {
 		return nil, g.next
 	}
 	op, rest, at := gen.Ask(g.work, ctx)
-	if g.work = rest; op == nil {
+	g.work = rest
+	if op == nil {
 		return nil, at
 	}
 	gap := time.Duration(float64(time.Second) / g.load.Rate)
@@ -123,8 +128,23 @@ func (g *prolonged) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	return &next
 }
 
+// Pause returns the phase between the load and the recovery. It lasts for stormEnd if the application has
+// not recovered under load, and else ends at once.
+func (p *Phase) Pause() gen.Generator { return pause{p} }
+
+type pause struct{ phase *Phase }
+
+func (p pause) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	if !p.phase.account.collapsed() {
+		return nil, nil, 0
+	}
+	return gen.Sleep(stormEnd).Op(ctx)
+}
+
+func (p pause) Update(gen.Context, gen.Op) gen.Generator { return p }
+
 // Hurry returns g, which ends early if the application has not recovered under load and does not serve
-// its final operations either. The verdict is then certain, and their time limit would only delay it.
+// its final operations either. More attempts would only delay the verdict.
 func (p *Phase) Hurry(g gen.Generator) gen.Generator { return &hurried{p, g} }
 
 type hurried struct {
@@ -133,10 +153,8 @@ type hurried struct {
 }
 
 func (h *hurried) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	if a := h.phase.account; a.finalsFailFor >= afterCollapse && a.overdue() {
-		if _, collapsed := a.collapse(); collapsed {
-			return nil, nil, 0
-		}
+	if a := h.phase.account; a.finalsFailFor >= afterCollapse && a.collapsed() {
+		return nil, nil, 0
 	}
 	op, rest, at := gen.Ask(h.g, ctx)
 	if rest == nil {

@@ -22,7 +22,7 @@ const (
 const (
 	// earlyMax is the greatest number of calls in a baseline.
 	earlyMax = 2000
-	// earlyMin is the least number. If the first fault comes sooner, the baseline includes calls under
+	// earlyMin is the least number for canaries. If the first fault comes sooner, the baseline includes calls under
 	// that fault, whose failures make the comparison more lenient.
 	earlyMin = 30
 	// earlyCalm is the number in a run without faults.
@@ -68,17 +68,17 @@ func mayBeAnswer(c call) bool {
 
 func notLeader(c call) bool { return c.outcome == histories.Fail && c.err == string(system.NotLeader) }
 
-// newBaseline returns the baseline of a run that began with the calls early. beforeFault of them
-// ended before the first fault; -1 means that there was none.
-// successes counts those of the whole main phase.
-func newBaseline(o Options, early []call, beforeFault int, successes map[scope]int) *baseline {
+// newBaseline returns the baseline of the calls before the first fault. If they are fewer than least, the
+// next calls fill it up.
+func (a *account) newBaseline(least int) *baseline {
+	o, early, beforeFault := a.Options, a.early, a.beforeFault
 	b := &baseline{answers: o.Answers, learned: map[string]sense{}, failures: map[scope]ratio{}, preceding: beforeFault >= earlyMin}
 	calm, n := early, earlyCalm
 	if beforeFault >= 0 {
-		calm, n = early[:beforeFault], max(beforeFault, earlyMin)
+		calm, n = early[:beforeFault], max(beforeFault, least)
 	}
 	b.learnRedirects(calm)
-	b.learnRedirects(slices.DeleteFunc(slices.Clone(early), func(c call) bool { return successes[c.scope] > 0 }))
+	b.learnRedirects(slices.DeleteFunc(slices.Clone(early), func(c call) bool { return a.successes[c.scope] > 0 }))
 	if o.Undeclared {
 		b.learnAnswers(calm)
 	}

@@ -22,10 +22,10 @@ const (
 // for all of o.Patience,
 //
 //   - no node serves a final operation, and the nodes answer not-leader;
-//   - no node serves a class of canaries, such as the writes;
-//   - the share of failed canaries stays far above that before the first fault; or
-//   - an application's share of failures under load stays above that, for all of o.UnderLoad.
+//   - no node serves a class of canaries, such as the writes; or
+//   - the share of failed canaries stays far above that before the first fault.
 //
+// It also does so if an application's share of failures under load stays above that for all of o.UnderLoad.
 // It blames nobody in a history that ends sooner, or in which a node has damaged data.
 func Checker(o Options) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {

@@ -50,6 +50,14 @@ func (p *Phase) Follow(work gen.Generator) gen.Generator {
 	return &followed{p, work}
 }
 
+// Use makes work the source of the canaries, for a workload that cannot simply go on. It replaces
+// Follow, and does nothing for a nil Phase.
+func (p *Phase) Use(work gen.Generator) {
+	if p != nil {
+		p.work = gen.Clients(work)
+	}
+}
+
 type followed struct {
 	phase *Phase
 	work  gen.Generator
@@ -122,7 +130,7 @@ func (p *Phase) Begin(ctx gen.Context) gen.Generator {
 	gap := time.Duration(float64(time.Second) / p.rate)
 	limit := p.account.Patience * 5 / 4 // see account.expired
 	limit += max(0, p.account.recoveryEnd-ctx.Time).Duration()
-	if _, collapsed := p.account.collapse(); collapsed { // the canaries only show whether the pause has helped
+	if p.account.collapsed() { // the canaries only show whether the pause has helped
 		limit = afterCollapse
 	}
 	return gen.TimeLimit(limit, &sending{p, gen.Delay(gap, p.work)})
