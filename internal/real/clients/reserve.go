@@ -3,6 +3,7 @@ package clients
 import (
 	"context"
 	"sync"
+	"time"
 )
 
 // reserveMax is the greatest number of spare clients that a run starts in advance, for all nodes together.
@@ -16,18 +17,21 @@ type reserve struct {
 	mu       sync.Mutex
 	wanted   map[string]int // by node: number of spare clients; nil: the reserve is closed
 	starting map[string]int
-	total    int // sum of wanted
+	perNode  int // limit of wanted
 
 	ctx    context.Context // ends the starts
 	cancel context.CancelFunc
 	starts sync.WaitGroup
 }
 
-// open lets the reserve grow until close.
-func (r *reserve) open() {
+// open lets the reserve of that many nodes grow until close. start is the time that a client takes to start.
+func (r *reserve) open(nodes int, start time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.wanted, r.starting, r.total = map[string]int{}, map[string]int{}, 0
+	r.wanted, r.starting = map[string]int{}, map[string]int{}
+	// Starts compete for processors, so all of them together must end well within connectTimeout.
+	affordable := int(connectTimeout / 4 / max(start, time.Millisecond))
+	r.perNode = max(1, min(reserveMax, affordable)/nodes)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 }
 
@@ -52,16 +56,16 @@ func (g *Group) replenish(node string, missed bool) {
 		return
 	}
 	ready := idle.spares()
-	if (missed || ready == 0) && r.total < reserveMax {
+	if (missed || ready == 0) && r.wanted[node] < r.perNode {
 		r.wanted[node]++
-		r.total++
 	}
 	for ; ready+r.starting[node] < r.wanted[node]; r.starting[node]++ {
 		r.starts.Go(func() {
 			c, err := g.dial(r.ctx, node) // after an error, a request starts its own client, and reports that error
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			if r.starting[node]--; err == nil {
+			r.starting[node]--
+			if err == nil {
 				idle.addSpare(c)
 			}
 		})

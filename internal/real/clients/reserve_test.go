@@ -46,7 +46,7 @@ func (l *launcher) group(n system.Node) *Group {
 		System: system.System{Nodes: []system.Node{n}}, Address: func(string) string { return "" },
 		Connect: l.connect, Timeout: 2 * time.Second,
 	})
-	g.reserve.open()
+	g.reserve.open(1, l.start)
 	return g
 }
 
@@ -57,7 +57,7 @@ func TestUnknownOutcomesDoNotLowerTheLoad(t *testing.T) {
 		requests, programs int32 // the least, and the most at once
 	}{
 		"quick refusals":    {time.Second / 2, 0, 570, clients + reserveMax},
-		"a very slow start": {5 * time.Second, 0, 60, clients + reserveMax},
+		"a very slow start": {5 * time.Second, 0, 24, clients + 1}, // more starts at once could exceed connectTimeout
 		"timeouts":          {time.Second / 2, 2 * time.Second, 40, clients},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -42,7 +42,17 @@ func (g *Group) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	g.reserve.open()
+	begun := time.Now()
+	err = g.connectAll(ctx, serving)
+	if err == nil {
+		inTurn := max(1, g.cfg.Clients/len(serving)) // the nodes' clients start side by side
+		g.reserve.open(len(serving), time.Since(begun)/time.Duration(inTurn))
+	}
+	return err
+}
+
+// connectAll starts the client of each process at its node.
+func (g *Group) connectAll(ctx context.Context, serving []string) error {
 	return each(serving, func(node string) error {
 		for p := slices.Index(serving, node); p < g.cfg.Clients; p += len(serving) {
 			c, err := g.connect(ctx, node)
