@@ -21,7 +21,8 @@ type caller struct {
 
 // callerFor chooses the caller for probes of f at the victim. It prefers a peer whose link no fault in ls
 // disturbs. If there is none and f acts on clients, the victim's agent calls itself over the loopback interface.
-func (cf *connectionFaults) callerFor(f nemesis.Fault, victim *cluster.Member, ls leases) (none caller) {
+func (cf *connectionFaults) callerFor(f nemesis.Fault, victim *cluster.Member, ls leases) caller {
+	var holders []string
 	for _, peer := range cf.cluster.PeersOf(victim) {
 		routes := cf.cluster.Networks.Routes(peer, victim)
 		if !f.ActsOn(peer.Name, victim.Name) || len(routes) == 0 {
@@ -31,12 +32,12 @@ func (cf *connectionFaults) callerFor(f nemesis.Fault, victim *cluster.Member, l
 		if len(disturbing) == 0 {
 			return caller{member: peer, name: peer.Name, address: cmp.Or(routes[0], victim.IP)}
 		}
-		none.holders = append(none.holders, disturbing...)
+		holders = append(holders, disturbing...)
 	}
 	if f.ActsOn(nemesis.Clients, victim.Name) {
 		return caller{member: victim, name: nemesis.Clients, address: "127.0.0.1"}
 	}
-	return none
+	return caller{holders: holders}
 }
 
 // onLink returns the ids of the faults in ls that disturb packets between two nodes, in either direction.
@@ -102,8 +103,10 @@ func (cf *connectionFaults) observations(ctx context.Context, f nemesis.Fault, i
 	for _, m := range sites {
 		all = append(all, observation{m.Name, func(ls leases) ([]nemesis.Check, []string) {
 			c := cf.callerFor(f, m, ls)
-			if f.Kind == nemesis.Blackhole {
-				c = cf.witnessesOf(f.ID)[m.Name]
+			witness, held := cf.witnessesOf(f.ID)[m.Name], ""
+			// The cure of a blackhole without a witness gets a new connection, once a caller can reach the victim.
+			if f.Kind == nemesis.Blackhole && (inForce || witness.member != nil) {
+				c, held = witness, heldName(f, m)
 			}
 			if holders := cf.hiding(ls, f, c, m, inForce); len(holders) > 0 {
 				return nil, holders
@@ -111,10 +114,22 @@ func (cf *connectionFaults) observations(ctx context.Context, f nemesis.Fault, i
 			if c.member == nil {
 				return []nemesis.Check{verdict(m.Name, "", string(f.Kind), "the nodes share no network", false, inForce)}, nil
 			}
-			return cf.check(ctx, ls, f, c, m, inForce), nil
+			if inForce && cf.missesClients(f, c, m) {
+				const why = "rootless Podman forwards clients over the loopback interface. Use --client-in, rootful Podman or Docker"
+				return []nemesis.Check{verdict(m.Name, c.name, string(f.Kind), why, false, inForce)}, nil
+			}
+			return cf.check(ctx, ls, f, c, held, m, inForce), nil
 		}})
 	}
 	return all
+}
+
+// missesClients reports whether f can strike only the probe of c at the victim, but no client of the run.
+func (cf *connectionFaults) missesClients(f nemesis.Fault, c caller, victim *cluster.Member) bool {
+	program := cf.cluster.System().Client
+	inContainer := program != nil && program.In != nil
+	onlyClients := c.name == nemesis.Clients && len(f.Targets) == 0
+	return onlyClients && victim.ClientsUseLoopback() && !inContainer
 }
 
 // hiding returns the ids of the faults that keep the probes of c from showing f at the victim, or from
@@ -135,8 +150,8 @@ func (cf *connectionFaults) hiding(ls leases, f nemesis.Fault, c caller, victim 
 }
 
 // check sends a request from c to the victim's agent, and compares its fate with the effect of f. While a
-// blackhole is in force, a new connection must work too.
-func (cf *connectionFaults) check(ctx context.Context, ls leases, f nemesis.Fault, c caller, victim *cluster.Member, inForce bool) []nemesis.Check {
+// blackhole is in force, a new connection must work too. witness names the connection that was open before it, or is "".
+func (cf *connectionFaults) check(ctx context.Context, ls leases, f nemesis.Fault, c caller, witness string, victim *cluster.Member, inForce bool) []nemesis.Check {
 	roundTrip := ls.way(c.member.Name, victim.Name).maxDelay() + ls.way(victim.Name, c.member.Name).maxDelay()
 	try := func(held string, want ...tcpfault.Outcome) nemesis.Check {
 		p := tcpfault.Probe{Kind: f.Kind, Address: c.address, Held: held, Wait: cluster.Attempts*cluster.CallTimeout + roundTrip}
@@ -154,9 +169,9 @@ func (cf *connectionFaults) check(ctx context.Context, ls leases, f nemesis.Faul
 	undisturbed, refused := tcpfault.Outcome{Delivered: true, Reply: tcpfault.Answered}, tcpfault.Outcome{Reply: tcpfault.Reset}
 	switch {
 	case f.Kind == nemesis.Blackhole && inForce:
-		return []nemesis.Check{try(heldName(f, victim), tcpfault.Outcome{Reply: tcpfault.Silence}), try("", undisturbed)}
-	case f.Kind == nemesis.Blackhole: // a connection that carried no packet during the fault is still open
-		return []nemesis.Check{try(heldName(f, victim), refused, undisturbed)}
+		return []nemesis.Check{try(witness, tcpfault.Outcome{Reply: tcpfault.Silence}), try("", undisturbed)}
+	case witness != "": // a connection that carried no packet during the fault is still open
+		return []nemesis.Check{try(witness, refused, undisturbed)}
 	case !inForce:
 		return []nemesis.Check{try("", undisturbed)}
 	case f.Kind == nemesis.Reset:

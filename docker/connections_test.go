@@ -2,6 +2,7 @@ package docker
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -78,12 +79,17 @@ func foreignConnections(t *testing.T, d *driver) {
 	}
 }
 
+// killAfterSend returns a kill of n1 that waits for a message to n2.
+func killAfterSend(within time.Duration) nemesis.Fault {
+	trigger := &nemesis.Trigger{On: nemesis.OnSend, To: "n2", Within: histories.Duration(within)}
+	return nemesis.Fault{ID: "after-send", Kind: nemesis.Kill, Targets: []string{"n1"}, Params: nemesis.Params{Trigger: trigger}}
+}
+
 // foreignSend crashes n1 between its message to n2 and its reply to the client.
 func foreignSend(t *testing.T, d *driver) {
 	cut := nemesis.Fault{ID: "cut", Kind: nemesis.Partition, Params: nemesis.Params{Drop: nemesis.Isolate(d.w.Nodes(), []string{"n3"})}}
 	d.inject(cut) // n1 now needs n2 for each add
-	f := nemesis.Fault{ID: "after-send", Kind: nemesis.Kill, Targets: []string{"n1"}}
-	f.Params.Trigger = &nemesis.Trigger{On: nemesis.OnSend, To: "n2", Within: histories.Duration(time.Minute)}
+	f := killAfterSend(time.Minute)
 	e, acknowledged := d.strike(f)
 	if e.Sent == nil || e.Sent.Node != "n1" || e.Sent.To != "n2" {
 		t.Errorf("want a crash of n1 after a message to n2: %s", histories.Encode(e))
@@ -96,9 +102,27 @@ func foreignSend(t *testing.T, d *driver) {
 	}
 	d.cure(f)
 
-	f.Params.Trigger.Within = histories.Duration(50 * time.Millisecond)
+	f = killAfterSend(50 * time.Millisecond)
 	if e := d.inject(f); e.Sent == nil || e.Sent.Node != "" {
 		t.Errorf("want a crash at the limit: %s", histories.Encode(e))
 	}
 	d.cure(f)
+}
+
+func TestBothEndsCountBrokenConnections(t *testing.T) {
+	link := func(to string, at ...histories.Time) nemesis.BrokenConnections {
+		return nemesis.BrokenConnections{From: "n1", To: to, Count: int64(len(at)), At: at}
+	}
+	for kind, want := range map[nemesis.Kind][]nemesis.BrokenConnections{
+		nemesis.Reset:     {link("n2", 1, 2, 3), link("n3", 4)},
+		nemesis.Blackhole: {link("n2", 1, 3), link("n3", 4)},
+	} {
+		var got []nemesis.BrokenConnections
+		for _, b := range []nemesis.BrokenConnections{link("n2", 2), link("n3", 4), link("n2", 1, 3)} {
+			got = addBroken(got, b, kind)
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %v, want %v", kind, got, want)
+		}
+	}
 }

@@ -33,15 +33,17 @@ func runTrial(ctx context.Context, cfg Config, writeback system.Writeback, try t
 		return runTrialWith(ctx, cfg, writeback, false, try)
 	}
 	started := false
-	err := runTrialWith(ctx, cfg, writeback, true, func(ctx context.Context, w *World, m *cluster.ForeignNode) error {
+	noting := func(ctx context.Context, w *World, m *cluster.ForeignNode) error {
 		started = true
 		return try(ctx, w, m)
-	})
-	// An engine may refuse to start an agent with NET_RAW, which only the faults of connections need.
-	if !started && inconclusive(ctx, err) == nil {
-		return runTrialWith(ctx, cfg, writeback, false, try)
 	}
-	return err
+	for range 2 { // the start of a container can also fail by chance
+		if err := runTrialWith(ctx, cfg, writeback, true, noting); started || inconclusive(ctx, err) != nil {
+			return err
+		}
+	}
+	// An engine may refuse to start an agent with NET_RAW, which only the faults of connections need.
+	return runTrialWith(ctx, cfg, writeback, false, try)
 }
 
 // runTrialWith is one attempt of runTrial. connections has the meaning of Foreign.Connections.

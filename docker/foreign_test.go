@@ -67,7 +67,7 @@ func TestForeign(t *testing.T) {
 		d := start(t, cfg)
 		foreignConnections(t, d)
 		foreignSend(t, d)
-		for _, f := range ofConnections {
+		for _, f := range append(slices.Clip(ofConnections), killAfterSend(50*time.Millisecond)) {
 			d.sabotaged(f)
 		}
 	})
@@ -123,6 +123,11 @@ func TestForeign(t *testing.T) {
 						t.Errorf("%s is verified: %+v", f.ID, e)
 					}
 					d.nemesis(nemesis.CureOp(f))
+				}
+			}
+			if s == Liar { // the agent sets no trap, so the crash must not claim a message
+				if e, _ := d.strike(killAfterSend(300 * time.Millisecond)); e.Sent.Node != "" {
+					t.Errorf("want a crash at the limit: %s", histories.Encode(e))
 				}
 			}
 		})

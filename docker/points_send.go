@@ -78,6 +78,6 @@ func (cp *crashPoints) releaseTraps(f nemesis.Fault, s *strike) {
 		return err
 	})
 	if err != nil && cp.cluster.Ctx.Err() == nil {
-		cp.cluster.Fail(fmt.Errorf("%s: let its victims send again: %w", f.ID, err))
+		cp.cluster.Fail(fmt.Errorf("%s: let its victims send again: %w. --trigger send needs the same privileges as the fault reset", f.ID, err))
 	}
 }

@@ -43,6 +43,7 @@ func misfortunes() map[string]nemesis.Fault {
 	more("held", "partition", func(f *nemesis.Fault) { f.Params.Held = true })
 	more("deaf", "partition", func(f *nemesis.Fault) { f.Params.Drop = map[string][]string{"n1": {"n2", "n3"}} })
 	more("one link", "loss", func(f *nemesis.Fault) { f.Targets, f.Params.From, f.Params.To = nil, "n2", "n1" })
+	more("one way to two", "loss", func(f *nemesis.Fault) { f.Targets, f.Params.Links = nil, map[string][]string{"n1": {"n2", "n3"}} })
 	for _, k := range []string{"loss", "delay", "duplicate", "reorder", "bandwidth"} {
 		more(k+" between groups", k, func(f *nemesis.Fault) {
 			f.Targets, f.Params.Links = nil, nemesis.Groups([]string{"n1"}, []string{"n2", "n3"})

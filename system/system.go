@@ -250,8 +250,8 @@ type Program struct {
 	Command string `json:"command"` // for the shell
 	Dir     string `json:"dir"`     // working directory
 	// In is a container on all networks of the system, in which the program runs. It gets the files of
-	// Dir that Command names. Only its Image, Env, WorkingDir, User, Files, Shared and Inherits apply, and
-	// Role names it in messages. If In is nil, the program runs on torture's own machine.
+	// Dir that Command names. Only its Image, Env, WorkingDir, User, Files, Shared, After and Inherits apply,
+	// and Role names it in messages. If In is nil, the program runs on torture's own machine.
 	In *Node `json:"in,omitempty"`
 }
 

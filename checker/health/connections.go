@@ -33,8 +33,12 @@ func (s *stats) connections(h histories.History) {
 		case kind == "blackhole" && len(broken) > 0:
 			s.Skipped("dead connections: no blackhole met a connection that was open and then carried data")
 		default:
+			why := "too few messages passed the connections of the victims"
+			if kind == "blackhole" {
+				why = "no connection that was open at an injection carried data afterwards"
+			}
 			s.With(fact.NoTraffic.Holds()).
-				Emptyf("fault-not-verified:"+kind, "none of %d %s faults broke a connection of the system: the connections that they covered carried no data", faults[kind], kind)
+				Emptyf("fault-not-verified:"+kind, "%s broke no connection of the system: %s", plural.Count(faults[kind], kind+" fault"), why)
 		}
 	}
 	if len(broken) > 0 {
@@ -61,7 +65,7 @@ func (s *stats) sends(h histories.History) {
 	}
 	s.Stats["sends-struck"], s.Stats["sends-missed"] = struck, crashes-struck
 	if struck == 0 {
-		s.Emptyf("trigger-not-fired:send", "none of %d crashes fell just after a message: no victim sent to the trigger's receiver in time", crashes)
+		s.Emptyf("trigger-not-fired:send", "no crash fell just after a message: no victim sent to the trigger's receiver in time")
 		return
 	}
 	s.Looked(fmt.Sprintf("%d of %d crashes fell just after a message of their victim", struck, crashes))

@@ -111,8 +111,8 @@ func (s *stats) wroteBefore(h histories.History, index int) bool {
 // the final phase, or breaks their connections. In a system without failover, that is the primary.
 func (s *stats) blackout(v histories.Interval) bool {
 	traits := faultkind.Of(v.Kind)
-	silentUntilCure := traits.Silences() && !traits.Damages || traits.Connections
-	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure {
+	silentUntilCure := traits.Silences() && !traits.Damages
+	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure && !traits.Connections {
 		return false
 	}
 	victims := outage.Decode(v.Value).Victims()

@@ -19,10 +19,12 @@ import (
 // applies to a peer that uses the clients' port.
 func (s ruleset) selectByAddress(h Hello, in, out, heard, said *nftables.Chain) error {
 	const ttlOffset = 8 // in the IPv4 header
-	s.add(in, protocol(unix.IPPROTO_TCP), []expr.Any{
+	forged := []expr.Any{
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: ttlOffset, Len: 1},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{tcpfault.ForgedTTL}},
-	}, verdict(expr.VerdictAccept))
+	}
+	s.add(in, protocol(unix.IPPROTO_TCP), forged, verdict(expr.VerdictAccept))
+	s.add(out, protocol(unix.IPPROTO_TCP), forged, verdict(expr.VerdictAccept))
 	for _, p := range []byte{unix.IPPROTO_TCP, unix.IPPROTO_UDP} {
 		s.add(in, protocol(p), port(fromPort, h.Peer, h.Peer+1), verdict(expr.VerdictAccept))
 		s.add(out, protocol(p), port(fromPort, h.Peer, h.Peer+1), verdict(expr.VerdictAccept))

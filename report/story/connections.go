@@ -7,32 +7,19 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/nemesis"
 )
 
 // connectionEffect returns a clause about f, a fault of connections, with the roles at op i.
 func (s *scene) connectionEffect(f nemesis.Fault, i int) string {
 	var which string
-	switch links := f.Links(); {
+	switch {
 	case len(f.Targets) > 1 && len(f.Targets) == len(s.Services):
 		which = "connections of all nodes"
-	case links == nil:
+	case f.Links() == nil:
 		which = "connections of " + s.names(f.Targets, i)
 	default:
-		servers := map[string][]string{}
-		for _, l := range links {
-			servers[l.From] = append(servers[l.From], l.To)
-		}
-		var parts []string
-		for _, b := range nodename.Bundles(servers) {
-			form := "from %s to %s"
-			if b.Both {
-				form = "between %s and %s"
-			}
-			parts = append(parts, fmt.Sprintf(form, s.names(b.From, i), s.names(b.To, i)))
-		}
-		which = "connections " + list(parts)
+		which = "connections " + s.linksOf(f, i)
 	}
 	share := "all"
 	if p := f.Params.Probability; p > 0 && p < 1 {
@@ -41,6 +28,8 @@ func (s *scene) connectionEffect(f nemesis.Fault, i int) string {
 	switch {
 	case f.Kind == nemesis.Blackhole:
 		return "the open " + which + " were silently dead"
+	case f.Kind == nemesis.Reset && share == "all":
+		return which + " were reset at every message"
 	case f.Kind == nemesis.Reset:
 		return fmt.Sprintf("%s were reset at %s messages", which, share)
 	case f.Params.Shape == nemesis.Silent:
@@ -52,8 +41,8 @@ func (s *scene) connectionEffect(f nemesis.Fault, i int) string {
 // brokenMax is the number of links that an explanation names for one fault of connections.
 const brokenMax = 3
 
-// aftermath is the time after an operation in which a broken connection may still carry its work, as that of an outbox does.
-const aftermath = 200 * time.Millisecond
+// lingering is the time after an operation in which a broken connection may still carry its work, as that of an outbox does.
+const lingering = 200 * time.Millisecond
 
 // broken returns a clause about the connections that a fault has broken, or "". It prefers those that broke
 // during the anomaly's operations, and otherwise counts them.
@@ -63,7 +52,11 @@ func (s *scene) broken(iv histories.Interval) string {
 	}
 	links := decode[nemesis.Evidence](s.h.Value(iv.Over)).Broken
 	name := func(l nemesis.BrokenConnections) string {
-		return "from " + s.names([]string{l.From}, iv.Inject) + " to " + s.names([]string{l.To}, iv.Inject)
+		server := "a bystander or an outside server"
+		if l.To != nemesis.Clients {
+			server = s.names([]string{l.To}, iv.Inject)
+		}
+		return "from " + s.names([]string{l.From}, iv.Inject) + " to " + server
 	}
 	var near []nemesis.BrokenConnections
 	for _, l := range links {
@@ -94,10 +87,10 @@ func (s *scene) broken(iv histories.Interval) string {
 	return " (" + heading + list(parts) + ")"
 }
 
-// nearOps reports whether the time t lies within an operation of the anomaly, or in its aftermath. Final operations do not count.
+// nearOps reports whether the time t lies within an operation of the anomaly, or just after one. Final operations do not count.
 func (s *scene) nearOps(t histories.Time) bool {
 	return slices.ContainsFunc(s.ops, func(i int) bool {
 		end := max(i, s.h.Pair(i))
-		return !s.h.Final(i) && s.h.Time(s.begin(i)) <= t && t <= s.h.Time(end).Add(aftermath)
+		return !s.h.Final(i) && s.h.Time(s.begin(i)) <= t && t <= s.h.Time(end).Add(lingering)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
@@ -84,6 +85,8 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 			more = append(more, "report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
 		case pointless, fact.NoWrites.In(a.Facts):
 			more = append(more, "a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
+		case fact.NoTraffic.In(a.Facts) && faultkind.Of(kind).Connections:
+			more = append(more, "an --aim at services that call each other, over lasting connections for blackhole", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate), longer)
 		case fact.NoTraffic.In(a.Facts):
 			more = append(more, "the nodes' logs, which may show why they do not talk to each other")
 		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
@@ -116,10 +119,12 @@ func takesNodesFlag(m store.Manifest) bool {
 	return !slices.ContainsFunc(m.Services, func(service string) bool { return service != realsystem.ImageRole })
 }
 
-// triggerAdvice returns advice for a run in which no fault fell on an event of the trigger leader or
-// log. a is the anomaly that says so.
+// triggerAdvice returns advice for a run in which no fault fell on an event of the trigger leader, log
+// or send. a is the anomaly that says so.
 func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) []string {
 	switch events, _ := fact.Events.In(a.Facts); {
+	case on == nemesis.OnSend && m.Schedule:
+		return []string{"targets in the schedule that send to params.trigger.to, or a longer params.trigger.within"}
 	case on == nemesis.OnSend:
 		return []string{"victims that send to the trigger's receiver, such as --aim app with --trigger send:db"}
 	case m.Schedule:

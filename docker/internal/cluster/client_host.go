@@ -66,7 +66,7 @@ func (h *clientHost) create(ctx context.Context) (id string, err error) {
 	cl, in := h.cl, h.program.In
 	n := system.Node{
 		Name: "torture-client", Image: in.Image, Env: in.Env, WorkingDir: in.WorkingDir, User: in.User, Files: in.Files, Data: in.Data, Inherits: in.Inherits,
-		Shared:     in.Shared,
+		Shared: in.Shared, After: in.After,
 		Entrypoint: append(engine.Command(h.executable, relayDir), relay.Command),
 		Init:       true, // it reaps the children of killed programs
 	}

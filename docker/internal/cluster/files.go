@@ -45,13 +45,15 @@ type filePlan struct {
 	volumes   []mount.Mount // of the temporary container
 	inVolumes []system.File
 	inRoot    []system.File // in the container's root file system
+	shared    []string      // directories of the shared volumes
 }
 
 // planFiles returns the plan for the files of n, and adds the mounts for them and for n.Scratch to host. data are
 // the volumes of n.Data, which the caller mounts; planFiles changes their options.
 func (st *Storage) planFiles(name string, n system.Node, data []mount.Mount, host *container.HostConfig) *filePlan {
 	f := &filePlan{cl: st.cl, name: name, node: n, host: host, volumes: slices.Clone(data)}
-	dirs := slices.Concat(n.Data, f.addShared())
+	f.addShared()
+	dirs := slices.Concat(n.Data, f.shared)
 	for _, file := range n.Files {
 		// A read-only root needs a volume for any directory.
 		ownVolume := file.Hides || host.ReadonlyRootfs && !file.Inside(dirs)
@@ -148,11 +150,7 @@ func (f *filePlan) fillVolumes(ctx context.Context, more func(id string) error) 
 		return nil
 	}
 	cl, name := f.cl, f.name+"-disks"
-	var shared []string
-	for _, v := range f.node.Shared {
-		shared = append(shared, v.Path)
-	}
-	if shared != nil {
+	if f.shared != nil {
 		cl.Storage.sharing.Lock()
 		defer cl.Storage.sharing.Unlock()
 	}
@@ -178,7 +176,7 @@ func (f *filePlan) fillVolumes(ctx context.Context, more func(id string) error) 
 		err = cl.Storage.CopyFiles(ctx, created.ID, f.inVolumes)
 	}
 	if err == nil {
-		err = cl.Storage.openToAll(ctx, created.ID, shared)
+		err = cl.Storage.openToAll(ctx, created.ID, f.shared)
 	}
 	if err == nil && more != nil {
 		err = more(created.ID)

@@ -18,15 +18,15 @@ func (st *Storage) sharedVolume(v system.SharedVolume) mount.Mount {
 	return st.diskVolume(st.cl.Name("shared", fmt.Sprintf("%x", h.Sum64())), v.Path)
 }
 
-// addShared adds the shared volumes of the plan's node, and returns their directories.
-func (f *filePlan) addShared() (dirs []string) {
+// addShared adds the shared volumes of the plan's node.
+func (f *filePlan) addShared() {
 	for _, v := range f.node.Shared {
 		m := f.cl.Storage.sharedVolume(v)
-		f.volumes, dirs = append(f.volumes, m), append(dirs, v.Path)
+		f.volumes = append(f.volumes, m)
+		f.shared = append(f.shared, v.Path)
 		m.ReadOnly = v.ReadOnly
 		f.host.Mounts = append(f.host.Mounts, m)
 	}
-	return dirs
 }
 
 // awaitEarlierUsers delays the creation of a container with shared volumes until its dependencies have

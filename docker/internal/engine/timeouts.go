@@ -24,8 +24,8 @@ func Condense(err error) error {
 		case i < 0:
 			lines = append(lines, line)
 		case !said:
-			step, _, _ := strings.Cut(line, requests[i].Error())
-			lines, said = append(lines, step+overloadText(requests[i], len(requests)-1)), true
+			lines = append(lines, strings.Replace(line, requests[i].Error(), overloadText(requests[i], len(requests)-1), 1))
+			said = true
 		}
 	}
 	return condensedError{strings.Join(lines, "\n"), err}

@@ -9,8 +9,8 @@ import (
 // TCP, and one byte of data.
 const HeadSize = 60 + 60 + 1
 
-// ForgedTTL is the time to live of forged resets. No system begins with it, so a peer's packet filter can spare
-// them. Otherwise a partition could drop the reset of a cure, and the peer would wait on a dead connection for good.
+// ForgedTTL is the time to live of forged resets. No operating system uses it as its initial value, so packet
+// filters can spare them. Otherwise a partition could drop the reset of a cure, and the peer would wait on a dead connection for good.
 const ForgedTTL = 213
 
 // Flags of the TCP header (RFC 9293, section 3.1).

@@ -12,7 +12,7 @@ type Toll struct {
 	Caller string `json:"caller"`
 	Server string `json:"server"`
 	Count  int64  `json:"count"`
-	// Ago has the times since the first timesMax of them lost data, in ns. The agent's clock is not that of the run.
+	// Ago says how long ago each of the first timesMax connections first lost data, in ns. The agent's clock is not that of the run.
 	Ago []time.Duration `json:"ago"`
 }
 

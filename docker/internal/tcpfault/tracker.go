@@ -116,7 +116,8 @@ func (t *Tracker) Passes(head []byte, size int, outbound bool) bool {
 	if c.fate == intact {
 		t.applyRules(c, s, fromCaller)
 	}
-	if c.fate == intact && outbound && !c.probe {
+	delivers := c.fate == intact || c.fate == mute && fromCaller
+	if delivers && outbound && !c.probe {
 		t.applyTraps(c, s)
 	}
 	if c.fate == intact {
@@ -198,7 +199,7 @@ func (t *Tracker) applyRules(c *connection, s segment, fromCaller bool) {
 }
 
 // covers reports whether r applies to c. A probe meets only the kind that it tests, and only at its
-// server. So other faults cannot imitate or hide the effect of r.
+// server. So faults of other kinds cannot imitate or hide the effect of r.
 func (r Rule) covers(c *connection) bool {
 	if c.probe && (!c.accepted || c.tested != letters[r.Kind]) {
 		return false

@@ -13,7 +13,7 @@ import (
 const burst = 25 * time.Millisecond
 
 // A trap springs when the node, having sent data to one of the peers in To, turns to another party. It springs
-// at the end of the burst at the latest. From then on no data leaves the node, as if its process had ended.
+// at the end of the burst at the latest. From then on no TCP data leaves the node, as if its process had ended.
 type trap struct {
 	Trap
 	peer   string        // the peer of the node's latest message; "": the node has sent to none of To

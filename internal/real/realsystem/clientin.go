@@ -32,7 +32,11 @@ func clientContainer(s system.System, place string) *system.Node {
 	if !found {
 		return &system.Node{Role: place, Image: system.Image{Ref: place}}
 	}
-	return &system.Node{Role: n.Role, Image: n.Image, Env: n.Env, WorkingDir: n.WorkingDir, User: n.User, Files: n.Files, Shared: n.Shared, Inherits: n.Inherits}
+	in := &system.Node{Role: n.Role, Image: n.Image, Env: n.Env, WorkingDir: n.WorkingDir, User: n.User, Files: n.Files, Shared: n.Shared, Inherits: n.Inherits}
+	if len(n.Shared) > 0 { // the images of its dependencies must fill these volumes first
+		in.After = n.After
+	}
+	return in
 }
 
 // CheckClientIn returns an error if place is one of the services of a compose file, but s has no
