@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A side is a list of names with commas in an aim, such as "n2,worker" or "leader".
+// A side is one group of an aim, such as "n2,worker" in "n2,worker|db".
 type side struct {
 	nodes []string // those that its nodes, declared roles and patterns select
 	plays []string // roles whose nodes are known only when a fault is drawn
@@ -17,7 +17,8 @@ type side struct {
 func (t *term) parseNames(s string, c Cluster) error {
 	s, others := strings.CutPrefix(s, "!")
 	sides, err := parseSides(s, c)
-	onlyNodes := nodeLists.MatchString(s)
+	names := strings.FieldsFunc(s, func(r rune) bool { return r == ',' || r == '|' })
+	onlyNodes := !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(c.Nodes, strings.TrimSpace(name)) })
 	switch {
 	case err != nil:
 		return err
@@ -35,8 +36,16 @@ func (t *term) parseNames(s string, c Cluster) error {
 	return nil
 }
 
-// nodeLists matches the aims that consist only of the names of nodes.
-var nodeLists = regexp.MustCompile(`^\s*n\d+\s*([,|]\s*n\d+\s*)*$`)
+// fixedNodes returns the nodes from which t draws its victims, or nil if they depend on the run.
+func (t term) fixedNodes(c Cluster) []string {
+	switch {
+	case t.word == roleWord && !slices.Contains(c.Plays, t.role):
+		return c.declaredAs(t.role)
+	case t.word == someWord && t.among.plays == nil:
+		return t.among.nodes
+	}
+	return t.names
+}
 
 // parseSides parses lists of names between bars. No node is in two of the results.
 func parseSides(s string, c Cluster) ([]side, error) {
@@ -148,9 +157,8 @@ func (t term) between(k Kind, params Params, s clusterState) candidate {
 	return candidate{fault: func([]string) Fault { return Fault{Kind: k, Params: params} }}
 }
 
-// effectiveAim returns p.Aim with the meaning that it has among the plan's kinds. Groups of nodes,
-// such as "n1|n2", are the shape of partitions if the plan has these, or may have had them before
-// a seed drew its kinds. The faults of other kinds then strike any nodes.
+// effectiveAim returns p.Aim, in which groups of nodes such as "n1|n2" apply only to partitions if the plan
+// has partitions or is a swarm. The faults of other kinds then strike any nodes.
 func (p Plan) effectiveAim() Aim {
 	a := Aim{p.Aim.text, slices.Clone(p.Aim.terms)}
 	for i, t := range a.terms {
@@ -158,6 +166,9 @@ func (p Plan) effectiveAim() Aim {
 	}
 	return a
 }
+
+// nodeLists matches the aims that consist only of the names that torture gives to nodes.
+var nodeLists = regexp.MustCompile(`^\s*n\d+\s*([,|]\s*n\d+\s*)*$`)
 
 // ExplicitAim returns the aim s with the names of kinds before groups of nodes, as in "delay=n1|n2". It
 // names the kinds to which the groups apply in a run with all the given kinds. The groups then keep their

@@ -5,7 +5,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	services "github.com/torture-harness/torture/internal/outage"
+	appoutage "github.com/torture-harness/torture/internal/outage"
 )
 
 // baselineOps is the number of successes for which the first fault of an application waits. The service
@@ -18,12 +18,12 @@ func (s *schedule) takesServiceAway(f Fault) bool {
 	if pace == nil || pace.Dependencies == nil {
 		return false
 	}
-	app := services.Application{Entry: pace.Serving, Dependencies: pace.Dependencies}
-	return app.TakenAway(f.reach()) != nil
+	app := appoutage.Application{Entry: pace.Serving, Dependencies: pace.Dependencies}
+	return app.TakenAway(f.extent()) != nil
 }
 
-// reach returns f in the form that the schedule shares with the checker stats.
-func (f Fault) reach() (r services.Fault) {
+// extent returns f as package outage reads it.
+func (f Fault) extent() (r appoutage.Fault) {
 	r.Kind, r.Targets = string(f.Kind), f.Targets
 	r.Params.Drop, r.Params.Links, r.Params.From, r.Params.To = f.Params.Drop, f.Params.Links, f.Params.From, f.Params.To
 	return r
@@ -43,9 +43,9 @@ func (s *schedule) noteRequest(ev gen.Op) *schedule {
 	return next.creditOutages()
 }
 
-// creditOutages returns s in which no kind lacks operations whose fault takes a service away from a request
-// in progress. The checker also demands successes after the cure. More faults would not help with
-// these, and the load of an application goes on until it has them.
+// creditOutages returns s with enough operations for each kind whose fault takes a service away while a
+// request is in progress. The checker also demands successes after the cure. The load of an application
+// goes on until it has them.
 func (s *schedule) creditOutages() *schedule {
 	for i, l := range s.states {
 		meetsRequest := l.outage && l.phase == inForce && l.tries == 0 && s.progress.open > 0

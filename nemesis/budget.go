@@ -20,8 +20,8 @@ type Budget struct {
 type limit struct {
 	role   string // a declared role, or the text that has selected nodes; "": all nodes
 	amount string // "none", "minority", "all" or a number of nodes
-	// nodes are set for a list, a pattern or a quorum. Such nodes need each other, so one of them
-	// must also see the limit hold.
+	// nodes are set for a list or a pattern. Such nodes may need each other, so one of them must
+	// also see the limit hold.
 	nodes []string
 }
 
@@ -67,8 +67,7 @@ func parseLimit(s string, c Cluster) (l limit, err error) {
 			}
 			nodes = c.inOrder(append(nodes, selected...))
 		}
-		isQuorum := slices.ContainsFunc(c.Quorums, func(q []string) bool { return slices.Equal(q, nodes) })
-		if isQuorum || !slices.Contains(c.Roles, l.role) {
+		if !slices.Contains(c.Roles, l.role) {
 			l.nodes = nodes
 		}
 	}
@@ -132,8 +131,8 @@ func (l limit) of(n int) int {
 // Allows reports whether all the faults may be in force at once in cluster c. Nodes that
 // are down, paused, removed from the group or unreachable are out of service. In a
 // partition, nodes differ in whom they can reach. So the faults are allowed if at least
-// one node sees all limits hold. A limit for a list, a pattern or a quorum must also hold
-// as one of its own nodes sees it.
+// one node sees all limits hold. A limit for a list or a pattern must also hold as one of its
+// own nodes sees it.
 func (b Budget) Allows(c Cluster, faults ...Fault) bool {
 	views := unable(c.Nodes, faults)
 	for _, l := range b.limits {

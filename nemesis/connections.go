@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/internal/faultkind"
 )
 
-// Clients stands for all parties other than nodes. In a fault of connections, it can be the beginning of a link.
-const Clients = "clients"
+// Clients stands for all parties other than nodes. A fault of connections can name it as the caller of a link.
+const Clients = faultkind.Clients
 
 // Silent is the shape of a lost reply after which the caller hears nothing more. Without a shape, its connection is reset.
 const Silent = "silent"

@@ -6,7 +6,6 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/faultkind"
 )
 
 // overtime is the stage of a paced schedule with respect to its time limit, see Pace.Overtime.
@@ -64,7 +63,7 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 
 // noteVerified returns s after the fault f was seen in force.
 func (s *schedule) noteVerified(f Fault) *schedule {
-	silences := f.Kind.haltsProcess() || faultkind.Of(f.Kind).Connections
+	silences := f.Kind.haltsProcess() || f.Kind.breaksConnections()
 	if s.rules.pace == nil || s.rules.pace.Serving == nil || !silences {
 		return s
 	}
@@ -79,7 +78,7 @@ func (s *schedule) noteVerified(f Fault) *schedule {
 func (s *schedule) lacking() (kinds []Kind) {
 	for i, k := range s.rules.kinds {
 		servedAfter := func(o outage) bool {
-			haltedAll := len(without(s.progress.served, o.fault.reach().Victims())) == 0
+			haltedAll := len(without(s.progress.served, o.fault.extent().Victims())) == 0
 			return o.fault.Kind == k && haltedAll && s.progress.oks-o.oks >= s.rules.minOps
 		}
 		if s.succeeded[i] < s.rules.minOps && !slices.ContainsFunc(s.progress.outages, servedAfter) {

@@ -110,7 +110,7 @@ func (p Plan) Validate() error {
 	for _, k := range p.sorted() {
 		errs = append(errs, p.checkPossible(k))
 		if t, ok := p.Triggers[k]; ok {
-			errs = append(errs, t.validate(k))
+			errs = append(errs, t.validate(k), p.checkReceiver(k, t))
 		}
 	}
 	return errors.Join(errs...)
@@ -133,17 +133,33 @@ func (p Plan) checkPossible(k Kind) error {
 	return fmt.Errorf("nemesis %s%s has no effect in a cluster of %d nodes: add nodes or change --aim", k, aimed, len(p.Nodes))
 }
 
+// checkReceiver returns an error if the only possible victim of kind k is also the only receiver of its
+// trigger t. The nodes of a larger service may send to each other.
+func (p Plan) checkReceiver(k Kind, t Trigger) error {
+	receivers, _ := p.lookUp(t.To)
+	terms := p.Aim.termsFor(k)
+	if t.On != OnSend || len(receivers) != 1 || len(terms) != 1 || !slices.Equal(terms[0].fixedNodes(p.Cluster), receivers) {
+		return nil
+	}
+	return fmt.Errorf("trigger %s: --aim %q selects only %s, which cannot send to itself. Aim at a service that calls %s", t, p.Aim, receivers[0], t.To)
+}
+
 var unlimited = Budget{"all", []limit{{amount: "all"}}}
 
 // terms returns the aims, such as majority, that are possible for a fault of kind k. The
 // budget limits how many nodes may be out of service. terms assumes that no other fault
 // is in force. It also assumes that the first node plays every role, so that an aim at a
-// role has a victim.
+// role has a victim. Groups get the other nodes in turn, since the first may be a group of its own.
 func (p Plan) terms(k Kind, budget Budget) []term {
 	calm := clusterState{Cluster: p.Cluster, playing: func(string) []string { return p.Nodes[:1] }, budget: budget}
 	r := rand.New(rand.NewPCG(0, 0))
 	return slices.DeleteFunc(p.Aim.termsFor(k), func(t term) bool {
 		_, out := choose(r, k, []term{t}, calm)
+		for i := 1; out != chosen && len(t.groups) > 0 && i < len(p.Nodes); i++ {
+			other := calm
+			other.playing = func(string) []string { return p.Nodes[i : i+1] }
+			_, out = choose(r, k, []term{t}, other)
+		}
 		return out != chosen
 	})
 }

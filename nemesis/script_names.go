@@ -32,6 +32,9 @@ func (c Cluster) resolveOp(op *histories.Op) []error {
 	r := resolver{Cluster: c}
 	if op.Process.Client() && op.Node != "" {
 		op.Node = r.one("node", op.Node)
+		if !slices.Contains(c.Nodes, op.Node) {
+			r.errs = append(r.errs, fmt.Errorf("there is no node %q among %v%s", op.Node, c.Nodes, c.roleList()))
+		}
 	}
 	if !op.Process.Nemesis() || op.F != histories.Inject {
 		return r.errs
@@ -96,7 +99,20 @@ func (r *resolver) fault(f Fault) Fault {
 		p.Trigger = new(*p.Trigger)
 		p.Trigger.Node = r.one("fault "+f.ID+": params.trigger.node", p.Trigger.Node)
 	}
+	if t := p.Trigger; t != nil && t.On == OnSend && t.To != "" {
+		r.checkReceiver(f, t.To)
+	}
 	return f
+}
+
+// checkReceiver records an error unless the name to is a node or a service to which a victim of f can send.
+func (r *resolver) checkReceiver(f Fault, to string) {
+	switch nodes, how := r.lookUp(to); {
+	case how != byNode && how != byRole:
+		r.errs = append(r.errs, fmt.Errorf("fault %s: params.trigger.to is %q: want a service, or a node among %v%s", f.ID, to, r.Nodes, r.roleList()))
+	case len(nodes) == 1 && slices.Equal(f.Targets, nodes):
+		r.errs = append(r.errs, fmt.Errorf("fault %s: params.trigger.to is %s, the fault's only victim. Name a service that the victim calls", f.ID, to))
+	}
 }
 
 // isRole reports whether name is a role or a pattern that selects some nodes.

@@ -42,8 +42,10 @@ func TestDefaultBudget(t *testing.T) {
 		{patroni, "n4,n5", "", "minority"},
 		{patroni, "", "minority", "minority"},
 		{patroni, "", "2; pg=1", "2; pg=1"},
-		{"app app -etcd -etcd -etcd", "", "", "minority; etcd=minority"},
-		{"app -etcd -etcd -etcd", "", "", "minority"},
+		{"app app -etcd -etcd -etcd", "", "", "minority; n3,n4,n5=minority"},
+		{"app -etcd -etcd -etcd", "", "", "minority; n2,n3,n4=minority"},
+		{"etcd etcd etcd", "", "", "minority"},
+		{"app app -etcd -etcd -etcd", "n3|n4|n5", "2; etcd=1", "2; etcd=1"},
 	} {
 		s := Spec{Command: Run, Nemesis: "kill,partition", Base: store.Manifest{Aim: c.aim, Budget: c.budget}}.Giving("nemesis")
 		if c.budget != "" {
