@@ -23,21 +23,22 @@ import (
 
 // A dryRun is the result of --dry-run: what torture has understood of a command line.
 type dryRun struct {
-	Command  string        `json:"dry-run"` // run or hunt
-	Target   string        `json:"target"`
-	World    string        `json:"world"`
-	Services []dryRunRow   `json:"services,omitempty"`
-	Nodes    int           `json:"nodes,omitempty"`
-	Faults   []string      `json:"faults"`
-	Aim      string        `json:"aim,omitempty"`
-	Schedule string        `json:"schedule,omitempty"` // path of the file
-	Seeds    int           `json:"seeds,omitempty"`    // of a hunt
-	Workload string        `json:"workload,omitempty"` // this and the following are absent if the seeds of a hunt draw them
-	Clients  int           `json:"clients,omitempty"`
-	Budget   string        `json:"budget,omitempty"`
-	Limit    time.Duration `json:"time-limit,omitempty"`
-	Notes    []string      `json:"notes,omitempty"`
-	Open     []string      `json:"unchecked,omitempty"` // what only a real run can show
+	Command   string        `json:"dry-run"` // run or hunt
+	Target    string        `json:"target"`
+	World     string        `json:"world"`
+	Services  []dryRunRow   `json:"services,omitempty"`
+	Nodes     int           `json:"nodes,omitempty"`
+	Faults    []string      `json:"faults"`
+	Aim       string        `json:"aim,omitempty"`
+	Schedule  string        `json:"schedule,omitempty"` // path of the file
+	Seed      uint64        `json:"seed,omitempty"`     // of a run whose settings it has drawn
+	Seeds     int           `json:"seeds,omitempty"`    // of a hunt
+	Workload  string        `json:"workload,omitempty"` // this and the following are absent if the seeds of a hunt draw them
+	Clients   int           `json:"clients,omitempty"`
+	Budget    string        `json:"budget,omitempty"`
+	TimeLimit time.Duration `json:"time-limit,omitempty"`
+	Notes     []string      `json:"notes,omitempty"`
+	Unchecked []string      `json:"unchecked,omitempty"` // what only a real run can show
 }
 
 // dryRun checks the files and flags of run or hunt, and prints what it has understood. It contacts no
@@ -89,9 +90,11 @@ func (a *app) checkWithoutEngine(t targets.Target, s spec.Spec, project compose.
 	}
 	m := tr.Manifest
 	d.Command, d.Target, d.World, d.Aim, d.Schedule = s.Command, t.Name, m.World, m.Aim, s.Schedule
-	d.Nodes, d.Faults, d.Workload, d.Clients, d.Budget, d.Limit = m.Nodes, append([]string{}, m.Nemesis...), m.Workload, m.Clients, m.Budget, m.TimeLimit
+	d.Nodes, d.Faults, d.Workload, d.Clients, d.Budget, d.TimeLimit = m.Nodes, append([]string{}, m.Nemesis...), m.Workload, m.Clients, m.Budget, m.TimeLimit
 	if s.Command == spec.Hunt {
 		d.describeHunt(s)
+	} else if m.Swarm {
+		d.Seed = m.Seed
 	}
 	if tr.System != nil {
 		d.Services = dryRunRows(*tr.System, project)
@@ -99,7 +102,7 @@ func (a *app) checkWithoutEngine(t targets.Target, s spec.Spec, project compose.
 			note(line)
 		}
 	}
-	d.Open = unchecked(s, tr)
+	d.Unchecked = unchecked(s, tr)
 	return d, nil
 }
 
@@ -111,7 +114,7 @@ func (a *app) planRunWithoutEngine(t targets.Target, s spec.Spec, note func(stri
 	place := external.Place()
 	switch {
 	case len(s.System.At) > 0:
-	case s.World == containers.Name:
+	case s.World == containers.Name, s.World == spec.Auto && t.System != nil:
 		place = a.containers.Place()
 	case s.World == spec.Auto || s.World == run.Simulator().Name:
 		place = run.Simulator()
@@ -139,6 +142,9 @@ func (a *app) planHuntWithoutEngine(t targets.Target, s spec.Spec, note func(str
 	if c.Note != "" {
 		note(c.Note)
 	}
+	if line := budgetNote(s.Base.Budget, run.Largest(t, s.Base)); line != "" {
+		note(line)
+	}
 	tr := *c.Trial
 	if s.InContainers() && c.Spec.Nemesis != "none" { // the trial has only the faults of one seed
 		tr.Manifest.Nemesis = strings.Split(c.Spec.Nemesis, ",")
@@ -152,7 +158,7 @@ func (d *dryRun) describeHunt(s spec.Spec) {
 	if s.Search.Steady {
 		return
 	}
-	d.Workload, d.Clients, d.Budget, d.Limit, d.Aim = s.Base.Workload, s.Base.Clients, s.Text("budget"), s.Base.TimeLimit, s.Base.Aim
+	d.Workload, d.Clients, d.Budget, d.TimeLimit, d.Aim = s.Base.Workload, s.Base.Clients, s.Text("budget"), s.Base.TimeLimit, s.Base.Aim
 	if s.Base.Services == nil && !s.Given("nodes") {
 		d.Nodes = 0
 	}
@@ -165,9 +171,9 @@ func unchecked(s spec.Spec, tr *run.Trial) (open []string) {
 		open = append(open, "the cluster and the registry")
 	case len(s.System.At) > 0:
 		open = append(open, "whether the nodes answer")
-	case s.World == spec.Auto:
+	case s.World == spec.Auto && tr.System == nil:
 		open = append(open, "containers, which the run prefers if an engine answers")
-	case s.InContainers():
+	case s.InContainers() || tr.System != nil:
 		open = append(open, "the engine, and the faults that it can inject")
 	}
 	if tr.System == nil {
@@ -192,11 +198,12 @@ func (d dryRun) lines() []string {
 		known bool
 		text  string
 	}{
+		{d.Seed > 0, fmt.Sprint("seed ", d.Seed)},
 		{d.Seeds > 0, plural.Count(d.Seeds, "seed")},
 		{d.Nodes > 0, plural.Count(d.Nodes, "node")},
 		{d.Clients > 0, plural.Count(d.Clients, "client")},
 		{d.Workload != "", "workload " + d.Workload},
-		{d.Limit > 0, "time limit " + d.Limit.String()},
+		{d.TimeLimit > 0, "time limit " + d.TimeLimit.String()},
 	} {
 		if setting.known {
 			settings = append(settings, setting.text)
@@ -209,8 +216,8 @@ func (d dryRun) lines() []string {
 		}
 	}
 	lines := append(slices.Clone(d.Notes), fmt.Sprintf("%-9s  %s in the world %s: %s", d.Command, d.Target, d.World, strings.Join(settings, ", ")), "faults     "+faults)
-	if d.Open != nil {
-		lines = append(lines, "unchecked  "+strings.Join(d.Open, "; "))
+	if d.Unchecked != nil {
+		lines = append(lines, "unchecked  "+strings.Join(d.Unchecked, "; "))
 	}
 	return append(lines, "The dry run found no mistake. Nothing was started.")
 }

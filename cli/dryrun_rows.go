@@ -28,7 +28,7 @@ type dryRunRow struct {
 func dryRunRows(s system.System, project compose.Project) (rows []dryRunRow) {
 	add := func(n system.Node, row dryRunRow) {
 		row.Service, row.Data = serviceOf(n, project), n.Data
-		row.Why = project.Reasons[row.Service]
+		row.Why = cmp.Or(project.Reasons[row.Node], project.Reasons[row.Service])
 		for _, v := range n.Shared {
 			row.Shared = append(row.Shared, v.Path)
 		}
