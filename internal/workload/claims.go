@@ -12,16 +12,17 @@ import (
 
 // A Run is a history with its result, and the settings that give both their meaning.
 type Run struct {
-	Target    string // empty for a user's system
-	Workload  string
-	Model     string
-	Variants  []string
-	Nodes     []string
-	Leader    string // the role of a leader; empty if none is known
-	Clients   int
-	TimeLimit time.Duration
-	External  bool // the system was already running, so it can have no faults
-	Lenient   bool // the target permits some anomalies, so a wrong result may pass
+	Target     string // empty for a user's system
+	Workload   string
+	Model      string
+	Variants   []string
+	Nodes      []string
+	Leader     string // the role of a leader; empty if none is known
+	Leaderless bool   // the system is an application whose services are too small to elect a leader
+	Clients    int
+	TimeLimit  time.Duration
+	External   bool // the system was already running, so it can have no faults
+	Lenient    bool // the target permits some anomalies, so a wrong result may pass
 
 	History histories.History
 	Result  checker.Result
@@ -53,7 +54,7 @@ func (r Run) Claims() (c Claims) {
 	for _, d := range general {
 		c.add(e, d)
 	}
-	if len(r.Nodes) > 1 && r.Leader == "" {
+	if len(r.Nodes) > 1 && r.Leader == "" && !r.Leaderless {
 		c.Misses = append(c.Misses, "defects of a cut-off leader (if there is one: declare the probe leader, and pass --aim leader)")
 	}
 	if len(r.Nodes) > 1 && e.traits.oneKey && !slices.Contains(r.Variants, variant.SeveralSets) {

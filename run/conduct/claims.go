@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -26,6 +27,7 @@ func (o *Outcome) noteClaims(tr *run.Trial, h histories.History) {
 		o.Exposed = r.Claims().Exposed
 		return
 	}
+	r.Leaderless = m.Application && tr.System != nil && realsystem.IsPlainApplication(*tr.System)
 	c := r.Claims()
 	o.Exposed, o.Finds, o.Misses = c.Exposed, c.Finds, append(c.Misses, lackingVariants(m)...)
 }

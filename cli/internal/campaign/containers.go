@@ -77,7 +77,8 @@ func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, s
 	planned, open := s, !s.Given("nemesis")
 	if open && !s.Search.Steady && t.System != nil {
 		planned.Nemesis = s.PromisedFaults(t, e.Place)
-		if planned.Nemesis != "all" && clusters.BreaksConnections(t, s.Base) { // all: nothing is promised, as for an unknown workload
+		promisesNothing := planned.Nemesis == "all" // as for an unknown workload
+		if !promisesNothing && clusters.BreaksConnections(t, s.Base) {
 			planned.Nemesis += ",blackhole,reply-loss,reset"
 		}
 	}

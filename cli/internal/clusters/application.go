@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
@@ -30,40 +30,30 @@ var applicationLeads = []lead{
 	{needs: nemesis.Kill, helps: nemesis.Stop, behind: true, outage: true, weight: 2},
 }
 
-// services returns the number of nodes of each service of a user's system, and the roles behind its entry.
-func services(t targets.Target, given store.Manifest) (sizes []int, behind []string) {
+// rolesBehind returns the roles behind the entry of a user's system, or nil if it is no application.
+func rolesBehind(t targets.Target, given store.Manifest) (roles []string) {
 	if given.Services == nil {
-		return nil, nil
+		return nil
 	}
 	s := t.System(targets.Params{})
-	var nodes, roles []string
+	internal := slices.Concat(slices.Collect(maps.Values(realsystem.Dependencies(s)))...)
 	for _, n := range s.Nodes {
-		nodes, roles = append(nodes, n.Name), append(roles, n.Role)
-	}
-	dependencies := outage.Dependencies(nodes, roles, s.Serving())
-	internal := slices.Concat(slices.Collect(maps.Values(dependencies))...)
-	for i, n := range nodes {
-		if slices.Contains(internal, n) {
-			behind = append(behind, roles[i])
+		if slices.Contains(internal, n.Name) {
+			roles = append(roles, n.Role)
 		}
 	}
-	for _, members := range dependencies {
-		sizes = append(sizes, len(members))
-	}
-	return append(sizes, len(nodes)-len(internal)), slices.Compact(behind)
+	return slices.Compact(roles)
 }
 
 // BreaksConnections reports whether a hunt of t draws faults of connections unasked. It does for an
 // application, and for the workload idempotency. given has the services and the workloads of the hunt.
 func BreaksConnections(t targets.Target, given store.Manifest) bool {
-	_, behind := services(t, given)
-	return behind != nil || hasWorkload(given, idempotency)
+	return rolesBehind(t, given) != nil || hasWorkload(given, idempotency)
 }
 
 // isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
 func isPlainApplication(t targets.Target, given store.Manifest) bool {
-	sizes, behind := services(t, given)
-	return behind != nil && t.Primary == "" && slices.Max(sizes) < replicated
+	return given.Services != nil && t.Primary == "" && realsystem.IsPlainApplication(t.System(targets.Params{}))
 }
 
 // candidateLeads returns the leads that suit the system, in the order of their priority. A cluster that
@@ -73,7 +63,7 @@ func (p *Plan) candidateLeads() []lead {
 	if !BreaksConnections(p.target, p.given) {
 		return allLeads
 	}
-	_, behind := services(p.target, p.given)
+	behind := rolesBehind(p.target, p.given)
 	own := slices.Clone(applicationLeads)
 	for i, l := range own {
 		if l.behind {

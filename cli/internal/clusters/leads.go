@@ -189,7 +189,8 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	if l.busy {
 		m.Rate = cmp.Or(m.Rate, busyRate)
 	}
-	if m = p.complete(m, l, seed, r); l.outage {
+	m = p.complete(m, l, seed, r)
+	if l.outage {
 		return p.withOpenLoop(m)
 	}
 	return m

@@ -9,7 +9,6 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/system"
 )
 
 // fitToCluster adapts the faults of m to a cluster of one or two nodes. By default only a
@@ -62,9 +61,6 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ s
 	m.Nemesis = slices.DeleteFunc(m.Nemesis, harmful)
 	return m, "1 node has no links, and no replica is left to answer: the run goes without " + strings.Join(left, ", "), nil
 }
-
-// isApplication reports whether some node of s takes no clients, as a database behind a service.
-func isApplication(s system.System) bool { return len(s.Serving()) < len(s.Nodes) }
 
 // halts reports whether faults of kind k end or suspend a process.
 func halts(k nemesis.Kind) bool { return faultkind.Of(k).Stops() }

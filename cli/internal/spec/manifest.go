@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
@@ -63,7 +64,8 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	}
 	m.Nemesis = names(kinds)
 	if !s.Given("budget") && s.Schedule == "" {
-		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), m.Services != nil || t.System != nil && s.draws(), isApplication(s.declared.System))
+		application := realsystem.Dependencies(s.declared.System) != nil
+		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), m.Services != nil || t.System != nil && s.draws(), application)
 	}
 	if len(able) == 0 && len(place.Faults(t)) > 0 {
 		note = fmt.Sprintf("no faults are injected: with these flags, %s promises nothing under faults. Pass --nemesis to inject some", t.Name)
