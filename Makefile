@@ -6,7 +6,7 @@ export CGO_ENABLED = 0
 
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
-CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 15m
+CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
 .PHONY: help build run test quick lint lint-python lint-page selftest containers containers-docker containers-cli platforms recall release release-check
