@@ -61,7 +61,7 @@ type rate struct {
 	*arrivals
 	next histories.Time // time of the next arrival; unset: none yet
 	n    uint64         // arrivals so far
-	owed uint64         // those of them that began a Burst, and have had no gap yet
+	owed uint64         // arrivals of the current Burst whose gaps are not drawn yet
 	g    Generator
 }
 

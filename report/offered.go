@@ -14,7 +14,8 @@ import (
 
 // Slow returns how many requests per second the clients of a run issued in its main phase. It reports
 // whether that is more than 10 % below the rate of its manifest. Clients issue fewer requests if nodes
-// respond slowly. A run whose schedule has the clients' operations has no rate.
+// respond slowly. A run with a schedule has a rate only if it tests a real system, the schedule has only
+// faults, and a request has waited for a client.
 func Slow(m store.Manifest, h histories.History) (rate float64, slow bool) {
 	if !generated(m) || m.Rate <= 0 || m.TimeLimit <= 0 {
 		return 0, false

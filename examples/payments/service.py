@@ -111,7 +111,7 @@ def statement(account: str, what: str) -> Any:
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
-        self.answer(lambda: self.path == "/health" or statement(*self.path[1:].split("/")))
+        self.answer(lambda: statement(*self.path[1:].split("/")))
 
     def do_POST(self) -> None:
         amount = json.loads(self.rfile.read(int(self.headers["Content-Length"])))

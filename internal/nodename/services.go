@@ -46,8 +46,8 @@ func (s Services) List(nodes []string) string {
 	return strings.Join(words, " ")
 }
 
-// token matches a quotation, a flag with its value, or a word without the punctuation around it.
-var token = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|“[^”]*”|--[\w-]+ [^\s)]+|[^\s(),;]*[^\s(),;:.]`)
+// token matches a quotation, a quoted line of a log, a flag with its value, or a word without the punctuation around it.
+var token = regexp.MustCompile(`of its log: .*|"(?:[^"\\]|\\.)*"|“[^”]*”|--[\w-]+ [^\s)]+|[^\s(),;]*[^\s(),;:.]`)
 
 // Annotate returns text with the service after the first mention of each node. It leaves quotations,
 // values of flags and longer words as they are, and so too a node that a remark in brackets follows.

@@ -11,6 +11,7 @@ func TestAnnotate(t *testing.T) {
 		"n5 (db, leader) lost what n5 wrote":          "",
 		`read "at n1 only", or “n2 first”, or ["n3"]`: "",
 		"see nodes/n1/log, n2's log, n3:80, n6, n01":  "",
+		"n2, line 1 of its log: lost contact with n1": "n2 (app), line 1 of its log: lost contact with n1",
 		"try it (--aim n1,n2) or --aim n5":            "",
 	} {
 		if want == "" {

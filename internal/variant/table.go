@@ -26,7 +26,7 @@ const CompactBefore = "compact-before"
 type Variant struct {
 	Name, Doc string
 	Declared  bool     // only a client that declares its support gets it
-	Default   bool     // a run without --variants draws it, too
+	Default   bool     // a run without --variants has it
 	Excludes  []string // variants that cannot be combined with it; one of the two rows suffices
 	Share     float64  // probability that Draw chooses it, unless it has chosen an earlier row that conflicts
 	OwnKeys   bool     // it chooses the keys, so it excludes --keys
