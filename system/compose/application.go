@@ -110,12 +110,12 @@ func (r *reader) arrangeApplication(services []*service) bool {
 	isHelper := func(s *service) bool {
 		hasTwin := slices.ContainsFunc(serving, func(other *service) bool { return other.isStatedEntry() && sameRole(s, other) })
 		switch {
-		case s.stated || !s.kind.IsNode() || hasTwin || r.portChooses(s, services):
+		case s.stated || !s.kind.IsNode() || hasTwin:
 			return false
 		case s.setUpStep() != "":
-			return s.calledPorts(services) == nil // the seed node of a cluster never ends
+			return !s.isContacted(services)
 		}
-		return s.product == nil && s.addOnName() != ""
+		return s.product == nil && s.addOnName() != "" && !r.portChooses(s, services)
 	}
 	helpers := filter(services, isHelper)
 	rest := filter(services, func(s *service) bool { return s.part != partNone && !slices.Contains(helpers, s) })
@@ -136,17 +136,25 @@ func (r *reader) arrangeApplication(services []*service) bool {
 	return true
 }
 
+// isContacted reports whether another service calls s at a port, or runs the same program and names s. The
+// seed node of a cluster is contacted in these ways, and a step that seeds a database is not.
+func (s *service) isContacted(all []*service) bool {
+	joins := func(other *service) bool { return other != s && other.sameTask(s) && other.mentions(s) }
+	return s.calledPorts(all) != nil || slices.ContainsFunc(all, joins)
+}
+
 // mayBePeerOf reports whether s may belong to one cluster with entry, which only a probe or a port in
 // its x-torture has made a node. Such a setting does not take the clients from the other members.
 func (s *service) mayBePeerOf(entry *service) bool {
 	onlyImplied := entry.stated && entry.why == ""
-	return onlyImplied && s.part == partServer && s.sameTier(entry) && !s.hasOtherPorts(entry)
+	mayListen := s.declaredPorts() != nil || entry.declaredPorts() == nil
+	return onlyImplied && mayListen && s.part == partServer && s.sameTier(entry) && !s.hasOtherPorts(entry)
 }
 
 // roleTest returns the test for replicas of one role. Without a store, the services may be a cluster whose
 // members have different commands, so the test is lenient.
 func roleTest(services []*service) func(a, b *service) bool {
-	if len(withPart(services, partStore)) > 0 {
+	if slices.ContainsFunc(withPart(services, partStore), (*service).keepsOwnData) {
 		return (*service).sameRole
 	}
 	return func(a, b *service) bool { return a.mayShareRole(b) && a.part == b.part }

@@ -53,7 +53,8 @@ func (r *reader) bestEntry(candidates, all []*service) (*service, string) {
 			return s, "it publishes the only way to " + entry.Name
 		}
 	}
-	isRival := func(s *service) bool { return !s.sameRole(entry) }
+	sameRole := roleTest(all)
+	isRival := func(s *service) bool { return !sameRole(s, entry) }
 	if equals := filter(best, isRival); len(equals) > 0 {
 		r.entryDoubt = fmt.Sprintf("The file does not show which service takes the clients, so %s gets them. For another one (%s), pass --treat %s=node",
 			entry.Name, joinNames(filter(servers, isRival), "", ", "), equals[0].Name)

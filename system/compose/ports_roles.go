@@ -55,10 +55,12 @@ func (s *service) inheritsExpose(all []*service) bool {
 }
 
 // isBesideUsual reports whether c is open or an additional port, such as that of a web page, while the store s
-// runs its usual server. A port that a caller or a variable of s names is no additional one.
+// runs its usual server. A port that a caller names is no additional one. Neither is one in a variable of s,
+// unless that variable is about a web page.
 func (c choice) isBesideUsual(s *service, all []*service) bool {
 	const kafkaPort = 9092 // the ports of this protocol depend on settings that c has considered
-	named := append(s.calledPorts(all), numbers(`^\w*PORT\w*=(\d+)$`, s.description())...)
+	const anyVariable, pageVariable = `^\w*PORT\w*=(\d+)$`, `^\w*(?:MANAGEMENT|CONSOLE|ADMIN|METRICS|_UI|WEB)\w*=(\d+)$`
+	named := append(s.calledPorts(all), without(numbers(anyVariable, s.description()), numbers(pageVariable, s.description())...)...)
 	isOpenOrAdditional := c.port == 0 || c.usual != 0 && !slices.Contains(named, c.port)
 	startsServer := s.server() != nil || len(s.script.programs) == 0 || strings.HasPrefix(s.script.programs[0], "-")
 	return s.product.ports != nil && s.product.ports[0] != kafkaPort && startsServer && isOpenOrAdditional

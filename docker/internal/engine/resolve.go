@@ -189,7 +189,7 @@ func requirePorts(s system.System) error {
 		switch {
 		case n.Port != 0 || !needsPort:
 		case n.Portless:
-			lines = append(lines, title(s, n)+" has no port, but one of its probes needs one: give that probe a port, or use a probe with exec")
+			lines = append(lines, title(s, n)+" has no port, but one of its probes needs one: give the node a port, or use a probe with exec")
 		case len(n.Ports) == 0:
 			lines = append(lines, title(s, n)+" has no TCP port, and its image exposes none")
 		default:
