@@ -221,13 +221,15 @@ func TestFlakyApplicationThatRecoversLateIsValid(t *testing.T) {
 }
 
 func TestEarlyOutageIsNoBaseline(t *testing.T) {
-	r := newApplicationRun(1, killDB)
-	r.Rate, r.script[0].Time = 10, histories.Time(time.Second)
-	if o := r.at(t, failingShare(0.5)); o.Verdict == checker.Valid {
-		t.Errorf("half of the requests fail for ever: %v, checked %q", o, o.Checked)
-	}
-	if o := r.at(t, correct); o.Verdict != checker.Valid {
-		t.Errorf("a correct application: %v", o)
+	for _, at := range []time.Duration{0, 200 * time.Millisecond, time.Second} {
+		r := newApplicationRun(1, killDB)
+		r.Rate, r.script[0].Time = 10, histories.Time(at)
+		if o := r.at(t, failingShare(0.5)); o.Verdict == checker.Valid {
+			t.Errorf("fault at %v, and half of the requests fail for ever: %v, checked %q", at, o, o.Checked)
+		}
+		if o := r.at(t, correct); o.Verdict != checker.Valid {
+			t.Errorf("fault at %v, and a correct application: %v", at, o)
+		}
 	}
 }
 

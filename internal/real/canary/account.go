@@ -173,7 +173,7 @@ func (a *account) addCanary(op histories.Op) {
 		return // the record of another tool
 	}
 	if a.baseline == nil {
-		a.baseline, a.start = a.newBaseline(earlyMin), max(r.Began, a.recoveryEnd)
+		a.baseline, a.start = a.newBaseline(false), max(r.Began, a.recoveryEnd)
 	}
 	c := call{
 		scope: scope{class{r.F, r.ReadOnly}, op.Node},

@@ -44,11 +44,9 @@ type aftermath struct {
 	late        ratio // of the calls that began after due
 }
 
-// newAftermath returns the aftermath of a heal. Its baseline has no calls under the first fault, however
-// early that came: they all fail if it takes a service away.
 func (a *account) newAftermath(healed histories.Time) *aftermath {
 	return &aftermath{
-		baseline: a.newBaseline(0),
+		baseline: a.newBaseline(true),
 		healed:   healed, due: healed.Add(a.UnderLoad), failedBefore: []int{0}, ended: map[int]call{},
 	}
 }

@@ -20,7 +20,9 @@ func (j judge) judgeAftermath() (collapsed bool) {
 	j.Stats["under-load"] = len(m.calls)
 	worst, collapsed := j.collapse()
 	later := m.between(len(m.calls)/2, len(m.calls))
-	switch usual := m.baseline.of(scope{}); {
+	usual := m.baseline.of(scope{})
+	unexplained := usual.all < earlyMin || later.suspicious(usual) // a short baseline cannot excuse failures
+	switch {
 	case collapsed:
 		calls := m.laterHalf(worst)
 		failures := failuresIn(calls)
@@ -30,9 +32,9 @@ func (j judge) judgeAftermath() (collapsed bool) {
 		j.blame(failures[0], typical, what+j.afterPause(worst))
 	case j.servesLoad():
 		j.Looked(underLoad)
-	case j.overdue() && later.share() >= usual.share()+lasting && later.suspicious(usual):
-		j.Vacuous(fmt.Sprintf("%d of the last %d requests under load failed, against %d of %d at the start of the run. "+
-			"That start is too short for a comparison: begin the faults later, or raise --rate", later.failed, later.all, usual.failed, usual.all))
+	case j.overdue() && later.share() >= usual.share()+lasting && unexplained:
+		j.Vacuous(fmt.Sprintf("%d of the last %d requests under load failed, against %d of %d before the first fault. "+
+			"These are too few for a comparison: begin the faults later, or raise --rate", later.failed, later.all, usual.failed, usual.all))
 	default:
 		j.Skipped(fmt.Sprintf("%s: %d requests, of which %d succeeded, do not show it", underLoad, len(m.calls), m.oks))
 	}

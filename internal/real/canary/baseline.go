@@ -68,17 +68,23 @@ func mayBeAnswer(c call) bool {
 
 func notLeader(c call) bool { return c.outcome == histories.Fail && c.err == string(system.NotLeader) }
 
-// newBaseline returns the baseline of the calls before the first fault. If they are fewer than least, the
-// next calls fill it up.
-func (a *account) newBaseline(least int) *baseline {
+// newBaseline returns the baseline of the calls before the first fault. If they are few, the next calls fill
+// it up, unless the baseline is for an aftermath: those calls all fail if the fault takes a service away.
+func (a *account) newBaseline(forAftermath bool) *baseline {
 	o, early, beforeFault := a.Options, a.early, a.beforeFault
-	b := &baseline{answers: o.Answers, learned: map[string]sense{}, failures: map[scope]ratio{}, preceding: beforeFault >= earlyMin}
+	least := earlyMin
+	if forAftermath {
+		least = 0
+	}
+	b := &baseline{answers: o.Answers, learned: map[string]sense{}, failures: map[scope]ratio{}, preceding: beforeFault >= least}
 	calm, n := early, earlyCalm
 	if beforeFault >= 0 {
 		calm, n = early[:beforeFault], max(beforeFault, least)
 	}
 	b.learnRedirects(calm)
-	b.learnRedirects(slices.DeleteFunc(slices.Clone(early), func(c call) bool { return a.successes[c.scope] > 0 }))
+	b.learnRedirects(slices.DeleteFunc(slices.Clone(early), func(c call) bool {
+		return a.successes[c.scope] > 0 || forAftermath && !a.hasServed(c.class) // an outage is no redirect
+	}))
 	if o.Undeclared {
 		b.learnAnswers(calm)
 	}

@@ -55,12 +55,17 @@ func (a *account) unserved(s *series) bool {
 	if s.f == "" || s.node != "" || s.count[served] > 0 {
 		return false
 	}
+	return a.hasServed(s.class) || slices.ContainsFunc(a.finals, func(f *finalOp) bool { return f.succeeded && f.first.class == s.class })
+}
+
+// hasServed reports whether some node has served a request of class c before the final operations.
+func (a *account) hasServed(c class) bool {
 	for earlier := range a.successes {
-		if earlier.class == s.class {
+		if earlier.class == c {
 			return true
 		}
 	}
-	return slices.ContainsFunc(a.finals, func(f *finalOp) bool { return f.succeeded && f.first.class == s.class })
+	return false
 }
 
 // failsLately reports whether the latest canaries of s do worse than the baseline. The more canaries
