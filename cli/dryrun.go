@@ -31,7 +31,7 @@ type dryRun struct {
 	Faults    []string      `json:"faults"`
 	Aim       string        `json:"aim,omitempty"`
 	Schedule  string        `json:"schedule,omitempty"` // path of the file
-	Seed      uint64        `json:"seed,omitempty"`     // of a run whose settings it has drawn
+	Seed      *uint64       `json:"seed,omitempty"`     // of a run whose settings it has drawn
 	Seeds     int           `json:"seeds,omitempty"`    // of a hunt
 	Workload  string        `json:"workload,omitempty"` // this and the following are absent if the seeds of a hunt draw them
 	Clients   int           `json:"clients,omitempty"`
@@ -94,7 +94,7 @@ func (a *app) checkWithoutEngine(t targets.Target, s spec.Spec, project compose.
 	if s.Command == spec.Hunt {
 		d.describeHunt(s)
 	} else if m.Swarm {
-		d.Seed = m.Seed
+		d.Seed = &m.Seed
 	}
 	if tr.System != nil {
 		d.Services = dryRunRows(*tr.System, project)
@@ -194,11 +194,13 @@ func unchecked(s spec.Spec, tr *run.Trial) (open []string) {
 // lines returns d for a terminal, without the services, which the table of a compose file shows.
 func (d dryRun) lines() []string {
 	var settings []string
+	if d.Seed != nil {
+		settings = append(settings, fmt.Sprint("seed ", *d.Seed))
+	}
 	for _, setting := range []struct {
 		known bool
 		text  string
 	}{
-		{d.Seed > 0, fmt.Sprint("seed ", d.Seed)},
 		{d.Seeds > 0, plural.Count(d.Seeds, "seed")},
 		{d.Nodes > 0, plural.Count(d.Nodes, "node")},
 		{d.Clients > 0, plural.Count(d.Clients, "client")},

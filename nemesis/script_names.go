@@ -100,19 +100,11 @@ func (r *resolver) fault(f Fault) Fault {
 		p.Trigger.Node = r.one("fault "+f.ID+": params.trigger.node", p.Trigger.Node)
 	}
 	if t := p.Trigger; t != nil && t.On == OnSend && t.To != "" {
-		r.checkReceiver(f, t.To)
+		if _, how := r.lookUp(t.To); how != byNode && how != byRole {
+			r.errs = append(r.errs, fmt.Errorf("fault %s: params.trigger.to is %q: want a service, or a node among %v%s", f.ID, t.To, r.Nodes, r.roleList()))
+		}
 	}
 	return f
-}
-
-// checkReceiver records an error unless the name to is a node or a service to which a victim of f can send.
-func (r *resolver) checkReceiver(f Fault, to string) {
-	switch nodes, how := r.lookUp(to); {
-	case how != byNode && how != byRole:
-		r.errs = append(r.errs, fmt.Errorf("fault %s: params.trigger.to is %q: want a service, or a node among %v%s", f.ID, to, r.Nodes, r.roleList()))
-	case len(nodes) == 1 && slices.Equal(f.Targets, nodes):
-		r.errs = append(r.errs, fmt.Errorf("fault %s: params.trigger.to is %s, the fault's only victim. Name a service that the victim calls", f.ID, to))
-	}
 }
 
 // isRole reports whether name is a role or a pattern that selects some nodes.
