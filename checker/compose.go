@@ -18,7 +18,8 @@ import (
 // The anomalies and files of the parts move to the combined Result, and so do the
 // properties that the parts list as Checked or Unchecked. Anomaly.Part names the part
 // that found an anomaly. If the verdict of a part is Unknown or Vacuous, its Checked
-// properties become Unchecked. A Vacuous Result never lists as Checked that enough happened for a verdict.
+// properties become Unchecked. The Checked of a Vacuous Result never has the property
+// "enough operations and faults for a verdict".
 func All(name string, parts ...Checker) Checker {
 	return Func(func(ctx context.Context, h histories.History) Result {
 		all := Result{Checker: name}

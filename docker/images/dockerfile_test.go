@@ -92,7 +92,8 @@ func testDockerfile(t *testing.T, cli *client.Client, arch string) {
 	_, err = ensure(system.Build{Dockerfile: "Absent"})
 	wantError(t, err, "Absent")
 
-	// The user's own build is neither replaced nor listed. It uses no cache, since it has no remedy for the race of classicAttempts.
+	// The user's own build is neither replaced nor listed. It uses no cache, since a cached layer can vanish
+	// during a build, and only torture's own builds are then repeated.
 	own := exec.Command("docker", "build", "--no-cache", "--tag", ref, context)
 	if out, err := own.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -84,7 +84,7 @@ const (
 	Succeeded Value[int] = "succeeded"
 	// Events is the number of events of a trigger on which no fault fell.
 	Events Value[int] = "events"
-	// NoTraffic means that partitions dropped no packet, or that faults of connections broke none, for lack of traffic.
+	// NoTraffic means that a fault met no traffic: partitions dropped no packet, or faults of connections broke no connection.
 	NoTraffic Flag = "no-traffic"
 	// NoWrites means that power losses could discard no data, since no node wrote to a data directory.
 	NoWrites Flag = "no-writes"

@@ -63,7 +63,7 @@ func (t *Tracker) Release(fault string) {
 	t.resetSilent(fault)
 }
 
-// applyTraps advances the traps at s, which the node sends over the intact connection c.
+// applyTraps advances the traps at s, which the node sends over c, and which would arrive.
 func (t *Tracker) applyTraps(c *connection, s segment) {
 	if s.size == 0 && !s.opens() {
 		return
