@@ -73,6 +73,11 @@ func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	if modelsClock(in.History) {
 		sentences = append(sentences, story.Sentence{Text: clockCaveat})
 	}
+	return escaped(sentences)
+}
+
+// escaped changes the sentences so that they have no control characters, and returns them.
+func escaped(sentences []story.Sentence) []story.Sentence {
 	for i, s := range sentences {
 		sentences[i].Text = plain(s.Text)
 		for j, step := range s.Steps {

@@ -128,7 +128,9 @@ func parts(r checker.Result) (views []partView) {
 type anomalyView struct {
 	Number               int // in the explorer, from 1
 	Kind, Key, Why, File string
-	Gist                 string // the beginning of Why
+	Gist                 string           // the beginning of Why
+	Anchor               string           // the id by which links address the first anomaly of its kind, or ""
+	Story                []story.Sentence // the explanation of an anomaly with an Anchor, unless the page begins with it
 	Ops                  []opView
 	More                 int
 	Steps, Notes, Log    []string
@@ -170,6 +172,7 @@ func newView(in Input) view {
 	for i, a := range shown {
 		v.Anomalies = append(v.Anomalies, newAnomaly(in, a, i))
 	}
+	v.introduceKinds(shown)
 	v.PermittedKinds = kindCounts(in.Result, in.Result.Permitted)
 	permitted := firstOfEachKind(in.Result.Permitted)
 	for i, a := range permitted {

@@ -9,6 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/report/story"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -20,35 +22,61 @@ type Symptom struct {
 	// It is "" for other anomalies.
 	Cause  string   `json:"cause,omitempty"`
 	Faults []string `json:"faults,omitempty"` // sorted kinds of the faults that began before the anomaly's last operation
+	// Sentence is the checker's description of the anomaly in this run.
+	Sentence string `json:"sentence,omitempty"`
+	// Follows is the symptom of the run's first anomaly, of which this one may be a consequence. It is nil for
+	// that symptom itself.
+	Follows *Symptom `json:"follows,omitempty"`
 }
 
 // Symptoms returns the distinct symptoms of the history h, whose result is r. They are sorted by
-// anomaly and cause. Permitted anomalies have none.
+// anomaly and cause. All but one follow that of the earliest anomaly. Permitted anomalies have none.
 func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	if r.Verdict != checker.Invalid {
 		return nil
 	}
 	kinds, faults := run.Kinds(r), h.Intervals()
-	for _, a := range r.Anomalies {
-		if !slices.Contains(kinds, a.Kind) {
-			continue
+	anomalies := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(kinds, a.Kind) })
+	var first *Symptom
+	for _, a := range story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, anomalies) {
+		s := Symptom{Anomaly: a.Kind, Cause: generalized(message(a)), Faults: faultsBefore(a, faults)}
+		if first == nil {
+			first = new(s)
 		}
-		s := Symptom{Anomaly: a.Kind, Cause: generalized(message(a))}
-		for _, f := range faults {
-			if len(a.Ops) == 0 || f.Inject <= slices.Max(a.Ops) {
-				s.Faults = append(s.Faults, f.Kind)
-			}
-		}
-		slices.Sort(s.Faults)
-		s.Faults = slices.Compact(s.Faults)
-		if all = append(all, s); s.Cause != "" && r.Truncated[a.Kind] > 0 {
-			all = append(all, Symptom{a.Kind, unreported, s.Faults})
+		s.Sentence = report.Plain(a.Why, sentenceMax)
+		all = append(all, s)
+		if s.Cause != "" && r.Truncated[a.Kind] > 0 {
+			s.Cause = unreported
+			all = append(all, s)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Symptom) int {
 		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), len(a.Faults)-len(b.Faults))
 	})
-	return slices.CompactFunc(all, func(a, b Symptom) bool { return a.Anomaly == b.Anomaly && a.Cause == b.Cause })
+	same := func(a, b Symptom) bool { return a.Anomaly == b.Anomaly && a.Cause == b.Cause }
+	all = slices.CompactFunc(all, same)
+	for i, s := range all {
+		if same(s, *first) {
+			first.Faults = s.Faults // another anomaly of that symptom may have had fewer
+		} else {
+			all[i].Follows = first
+		}
+	}
+	return all
+}
+
+// sentenceMax limits the length of Symptom.Sentence, in characters.
+const sentenceMax = 300
+
+// faultsBefore returns the sorted kinds of the faults that began before the last operation of a.
+func faultsBefore(a checker.Anomaly, faults []histories.Interval) (kinds []string) {
+	for _, f := range faults {
+		if len(a.Ops) == 0 || f.Inject <= slices.Max(a.Ops) {
+			kinds = append(kinds, f.Kind)
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
 }
 
 // unreported is the cause of the anomalies that a result has no room for. They may have any message.

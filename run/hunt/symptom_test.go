@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
@@ -42,11 +43,18 @@ func TestSymptoms(t *testing.T) {
 	}
 	r := checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
 		{Kind: "lost", Ops: []int{3}}, {Kind: "lost", Ops: []int{1}}, panics("term 7 is old"), panics("term 12 is old"), panics("no leader"),
-		{Kind: "unplanned-crash", Ops: []int{1}, Log: []string{"panic: torn", "goroutine 1 [running]:", "\tpanic.go:7", "exit status 2"}},
+		{Kind: "unplanned-crash", Ops: []int{0}, Log: []string{"panic: torn", "goroutine 1 [running]:", "\tpanic.go:7", "exit status 2"}},
 	}}
-	want := "[{lost  [power]} {node-panic no leader [delay power]} {node-panic term N is old [delay power]} {unplanned-crash panic: torn [power]}]"
-	if got := fmt.Sprint(Symptoms(b.History(), r)); got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+	var got []string
+	for _, s := range Symptoms(b.History(), r) {
+		got = append(got, fmt.Sprintf("%s %q %v", s.Anomaly, s.Cause, s.Faults))
+		if isFirst := s.Anomaly == "unplanned-crash"; isFirst != (s.Follows == nil) || !isFirst && s.Follows.Cause != "panic: torn" {
+			t.Errorf("%s follows %+v", s.Anomaly, s.Follows)
+		}
+	}
+	want := []string{`lost "" [power]`, `node-panic "no leader" [delay power]`, `node-panic "term N is old" [delay power]`, `unplanned-crash "panic: torn" [power]`}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	r.Truncated = map[string]int{"lost": 3, "node-panic": 3}
 	if got := Symptoms(b.History(), r); len(got) != 5 || got[1].Cause != unreported {

@@ -81,7 +81,7 @@ func (e *Simulator) Capacity() int { return cmp.Or(e.campaign.Spec.Search.Worker
 // Judged never aborts, so that the result does not depend on which worker was faster.
 func (e *Simulator) Judged(hunt.Seed) (*conduct.Outcome, bool) { return nil, false }
 
-// Finish also keeps one run of each known group that has none.
+// Finish also keeps the examples of each known group. They show which guarantees the group breaks.
 func (e *Simulator) Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder) {
 	if k := e.First(); k != nil && k.Run != nil {
 		t.Run = k.Run
@@ -91,11 +91,13 @@ func (e *Simulator) Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder
 	keeper.Apart = true // a node may get stuck
 	kept := map[uint64]bool{}
 	for _, g := range r.Groups() {
-		if g.Known && g.Run == "" && !kept[g.Seed] && ctx.Err() == nil {
-			s := hunt.Seed{Seed: g.Seed, Manifest: e.campaign.Source.Manifest(g.Seed)}
-			keeper.Keep(ctx, &s)
-			r.Kept(s.Seed, s.Run)
-			kept[s.Seed] = true
+		for _, example := range g.Examples() {
+			if g.Known && example.Run == "" && !kept[example.Seed] && ctx.Err() == nil {
+				s := hunt.Seed{Seed: example.Seed, Manifest: e.campaign.Source.Manifest(example.Seed)}
+				keeper.Keep(ctx, &s)
+				r.Kept(s.Seed, s.Run)
+				kept[s.Seed] = true
+			}
 		}
 	}
 }

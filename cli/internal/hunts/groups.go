@@ -4,134 +4,147 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
-
-	"github.com/torture-harness/torture/run/hunt"
 )
 
-// A sighting counts the seeds that have one symptom, with the same kinds of faults.
-type sighting struct {
-	hunt.Symptom
-	Seeds int `json:"seeds"`
-	Example
-}
-
-// An Example is one of the seeds with a symptom.
-type Example struct {
-	Seed   uint64 `json:"seed"`
-	Run    string `json:"run,omitempty"` // its directory, if it was kept
-	Repeat string `json:"repeat,omitempty"`
-	System string `json:"system,omitempty"` // the nodes and settings that it drew for a real system, in words
-}
-
-// sightings has the sightings of a hunt, by their symptoms. Its size does not grow with the number of seeds.
-type sightings map[[3]string]sighting
-
-func keyOf(s hunt.Symptom) [3]string {
-	return [3]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ",")}
-}
-
-// add adds s, and reports whether its symptom is a new one. The example is the lowest seed with a
-// run, or else the lowest one.
-func (all sightings) add(s sighting) (first bool) {
-	old, seen := all[keyOf(s.Symptom)]
-	if s.Seeds += old.Seeds; seen && cmp.Or(keptFirst(old.Example, s.Example), cmp.Compare(old.Seed, s.Seed)) < 0 {
-		s.Example = old.Example
-	}
-	all[keyOf(s.Symptom)] = s
-	return !seen
-}
-
-// keptFirst orders examples with a run before those without one.
-func keptFirst(a, b Example) int { return min(len(b.Run), 1) - min(len(a.Run), 1) }
-
-// sorted returns the sightings by anomaly and cause, and then with the fewest kinds of faults first.
-func (all sightings) sorted() []sighting {
-	return slices.SortedFunc(maps.Values(all), func(a, b sighting) int {
-		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause),
-			len(a.Faults)-len(b.Faults), b.Seeds-a.Seeds, slices.Compare(a.Faults, b.Faults))
-	})
-}
-
-// A Group consists of failures that probably show the same defect. A seed with anomalies of several
-// kinds is in several groups.
+// A Group is a find: failures that probably show the same defect. They all have its anomaly, usually as
+// their first one. The other anomalies of these seeds belong to the group too, unless only its own is known.
 type Group struct {
-	Anomaly string   `json:"anomaly"`
-	Cause   string   `json:"cause,omitempty"`
-	Known   bool     `json:"known"`
-	Entry   string   `json:"entry"`  // the line of --known that matches the group, or one that would
-	Seeds   int      `json:"seeds"`  // number of seeds that showed it
-	Faults  []string `json:"faults"` // the fewest kinds of faults that showed it
-	Example          // a seed with these faults; or with more, if only such a one was kept
+	Anomaly  string   `json:"anomaly"`
+	Cause    string   `json:"cause,omitempty"`
+	Sentence string   `json:"sentence,omitempty"` // describes the anomaly of the example
+	With     []string `json:"with,omitempty"`     // sorted kinds of the other anomalies in its seeds
+	Known    bool     `json:"known"`
+	Entry    string   `json:"entry"`           // the line of --known that matches the group, or one that would
+	Seeds    int      `json:"seeds"`           // number of seeds that showed it
+	Faults   []string `json:"faults"`          // the fewest kinds of faults that showed it
+	Under    []string `json:"under,omitempty"` // the kinds of faults that preceded it too often for a coincidence
+	Example           // a seed that the anomaly begins, with few faults; or any that was kept
+
+	withExamples []Example // a seed for each element of With
 }
 
-// triggersMax is the largest number of groups with the same anomaly and cause. An anomaly that shows under
-// more sets of faults, no two of which share a kind, needs none of them in particular.
-const triggersMax = 3
+// Examples returns the example of g, and one for each element of With. A seed may occur several times.
+func (g Group) Examples() []Example { return append([]Example{g.Example}, g.withExamples...) }
+
+// A class identifies a group. entry is its line of --known, or "".
+type class struct{ anomaly, cause, entry string }
 
 // groups returns the groups of the sightings: new ones before known ones, and the most frequent first.
-func (all sightings) groups(known Known) (groups []Group) {
-	type class struct{ anomaly, cause, entry string }
-	classes := map[class][]sighting{}
-	for _, s := range all.sorted() {
-		c := class{s.Anomaly, s.Cause, known.entry(s.Symptom)}
-		classes[c] = append(classes[c], s)
+func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
+	seen := all.sorted()
+	heads, followers := map[class][]sighting{}, map[class][]sighting{}
+	for _, s := range seen {
+		if s.Follows == nil {
+			c := class{s.Anomaly, s.Cause, known.entry(s.Symptom)}
+			heads[c] = append(heads[c], s)
+		}
 	}
-	for c, members := range classes {
-		parts := byTrigger(members)
-		if c.entry != "" || len(parts) > triggersMax {
-			parts = [][]sighting{members}
+	for _, s := range seen {
+		if s.Follows == nil {
+			continue
 		}
-		for _, part := range parts {
-			groups = append(groups, groupOf(part, c.entry))
+		own := class{s.Anomaly, s.Cause, known.entry(s.Symptom)}
+		first := class{s.Follows.Anomaly, s.Follows.Cause, known.entry(*s.Follows)}
+		// A known find takes only the anomalies that its line lists, so that it hides no other defect.
+		belongsToFirst := first.entry == "" || first.entry == own.entry
+		if belongsToFirst && heads[first] != nil {
+			followers[first] = append(followers[first], s)
+		} else {
+			heads[own] = append(heads[own], s)
 		}
+	}
+	absorb(heads, followers)
+	for c, members := range heads {
+		g := groupOf(members, followers[c], faults)
+		g.Known, g.Entry = c.entry != "", cmp.Or(c.entry, newEntry(g, members, known).String())
+		groups = append(groups, g)
 	}
 	rank := map[bool]int{true: 1}
 	slices.SortFunc(groups, func(a, b Group) int {
-		return cmp.Or(rank[a.Known]-rank[b.Known], b.Seeds-a.Seeds, cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Cause, b.Cause), slices.Compare(a.Faults, b.Faults))
+		return cmp.Or(rank[a.Known]-rank[b.Known], b.Seeds-a.Seeds, cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause))
 	})
 	return groups
 }
 
-// byTrigger divides sightings, which have the fewest kinds of faults first. A sighting begins a part
-// if it shares no kind with the first one of any other part. An anomaly without faults has one part.
-func byTrigger(members []sighting) (parts [][]sighting) {
-	for _, s := range members {
-		i := slices.IndexFunc(parts, func(part []sighting) bool { return len(common(part[0].Faults, s.Faults)) == len(part[0].Faults) })
-		if i < 0 {
-			i = slices.IndexFunc(parts, func(part []sighting) bool { return len(common(part[0].Faults, s.Faults)) > 0 })
+// absorb lets a new group take each smaller one whose seeds all have its anomaly too. The anomalies of one defect
+// often swap their order. heads has the members of each group, and followers has the other sightings of their seeds.
+func absorb(heads, followers map[class][]sighting) {
+	classes := slices.SortedFunc(maps.Keys(heads), func(a, b class) int {
+		return cmp.Or(seedsOf(heads[b])-seedsOf(heads[a]), cmp.Compare(a.anomaly, b.anomaly), cmp.Compare(a.cause, b.cause), cmp.Compare(a.entry, b.entry))
+	})
+	classes = slices.DeleteFunc(classes, func(c class) bool { return c.entry != "" })
+	for i, small := range classes {
+		for _, large := range classes[:i] {
+			var shared, others []sighting
+			for _, s := range followers[small] {
+				if s.Anomaly == large.anomaly && s.Cause == large.cause {
+					shared = append(shared, s)
+				} else {
+					others = append(others, s)
+				}
+			}
+			if heads[large] != nil && seedsOf(shared) == seedsOf(heads[small]) {
+				heads[large] = append(heads[large], shared...)
+				followers[large] = slices.Concat(followers[large], heads[small], others)
+				delete(heads, small)
+				break
+			}
 		}
-		if i < 0 {
-			i, parts = len(parts), append(parts, nil)
-		}
-		parts[i] = append(parts[i], s)
 	}
-	return parts
 }
 
-// groupOf returns the group of sightings that have the fewest kinds of faults first. entry is their
-// line of --known, or "".
-func groupOf(members []sighting, entry string) Group {
-	first := members[0]
-	g := Group{Anomaly: first.Anomaly, Cause: first.Cause, Known: entry != "", Faults: append([]string{}, first.Faults...), Example: first.Example}
-	always := first.Faults
-	for _, s := range members {
-		g.Seeds, always = g.Seeds+s.Seeds, common(always, s.Faults)
-		if keptFirst(s.Example, g.Example) < 0 {
-			g.Example = s.Example
-		}
+func seedsOf(some []sighting) (seeds int) {
+	for _, s := range some {
+		seeds += s.Seeds
 	}
-	g.Entry = cmp.Or(entry, Entry{g.Anomaly, always, g.Cause}.String())
+	return seeds
+}
+
+// groupOf returns the group of the members and their followers, without its entry. The likeliest examples come first in both.
+func groupOf(members, followers []sighting, faults faultCounts) Group {
+	example := exampleOf(members)
+	g := Group{Anomaly: example.Anomaly, Cause: example.Cause, Sentence: example.Sentence, Example: example.Example}
+	fewest := slices.MinFunc(members, func(a, b sighting) int { return len(a.Faults) - len(b.Faults) })
+	g.Seeds, g.Faults = seedsOf(members), append([]string{}, fewest.Faults...)
+	always := g.Faults
+	for _, s := range members {
+		always = common(always, s.Faults)
+	}
+	if telling := faults.telling(always, g.Seeds); len(telling) > 0 {
+		g.Under = telling
+	}
+	for _, s := range followers {
+		g.With = append(g.With, s.Anomaly)
+	}
+	g.With = sortedSet(g.With)
+	for _, kind := range g.With {
+		ofKind := slices.DeleteFunc(slices.Clone(followers), func(s sighting) bool { return s.Anomaly != kind })
+		g.withExamples = append(g.withExamples, exampleOf(ofKind).Example)
+	}
 	return g
 }
 
-// absent returns the lines of the entries that match no sighting.
-func (all sightings) absent(known Known) (lines []string) {
-	seen := all.sorted()
-	for _, e := range known {
-		if !slices.ContainsFunc(seen, func(s sighting) bool { return e.matches(s.Symptom) }) && !slices.Contains(lines, e.String()) {
-			lines = append(lines, e.String())
-		}
-	}
-	return lines
+// exampleOf returns the first of the sightings whose example has a run, or else the first one.
+func exampleOf(some []sighting) sighting {
+	return slices.MinFunc(some, func(a, b sighting) int { return keptFirst(a.Example, b.Example) })
 }
+
+// newEntry returns an entry that matches the members of g and their followers. If the members all follow
+// one known find, it extends the entry of that find, which keeps the anomaly new wherever it occurs alone.
+func newEntry(g Group, members []sighting, known Known) Entry {
+	entryOfFirst := func(s sighting) int {
+		if s.Follows == nil {
+			return -1
+		}
+		return slices.IndexFunc(known, func(e Entry) bool { return e.matches(*s.Follows) })
+	}
+	i := entryOfFirst(members[0])
+	if i < 0 || slices.ContainsFunc(members, func(s sighting) bool { return entryOfFirst(s) != i }) {
+		return Entry{Anomaly: g.Anomaly, Under: g.Under, With: g.With, Text: g.Cause}
+	}
+	extended := known[i]
+	extended.With = sortedSet(append(slices.Clone(extended.With), g.Anomaly))
+	return extended
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,10 +24,11 @@ import (
 
 // An Entry describes a known defect. Its line in a file has the form
 //
-//	ANOMALY [under KIND,KIND…][: TEXT]
+//	ANOMALY [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT]
 type Entry struct {
 	Anomaly string   `json:"anomaly"`
 	Under   []string `json:"under,omitempty"` // sorted kinds of faults that must all have preceded the anomaly
+	With    []string `json:"with,omitempty"`  // sorted kinds of anomalies that pass too, in a run that has a matching one
 	Text    string   `json:"text,omitempty"`  // part of the symptom's cause
 }
 
@@ -39,6 +41,14 @@ func (e Entry) String() string {
 	if len(e.Under) > 0 {
 		line += " under " + strings.Join(e.Under, ",")
 	}
+	separator := " with "
+	for _, kind := range e.With {
+		if strings.ContainsAny(kind, " \t\",:#") || kind == "" {
+			kind = strconv.Quote(kind)
+		}
+		line += separator + kind
+		separator = ","
+	}
 	if e.Text != "" {
 		line += ": " + e.Text
 	}
@@ -49,6 +59,11 @@ func (e Entry) matches(s hunt.Symptom) bool {
 	return e.Anomaly == s.Anomaly && strings.Contains(s.Cause, e.Text) && len(common(e.Under, s.Faults)) == len(e.Under)
 }
 
+// expects reports whether s follows a symptom that e matches, and e lists its anomaly as a consequence.
+func (e Entry) expects(s hunt.Symptom) bool {
+	return s.Follows != nil && e.matches(*s.Follows) && slices.Contains(e.With, s.Anomaly)
+}
+
 // common returns the elements of a that b has too.
 func common(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return !slices.Contains(b, s) })
@@ -57,17 +72,48 @@ func common(a, b []string) []string {
 // Known is the content of the file of --known. It is nil without that flag.
 type Known []Entry
 
-// entry returns the line of the first entry that matches s, or "".
+// entry returns the line under which s is known, or "". That of a consequence is the line of the anomaly that it
+// follows, even if only a later line for that anomaly expects it.
 func (k Known) entry(s hunt.Symptom) string {
+	if slices.ContainsFunc(k, func(e Entry) bool { return e.expects(s) }) {
+		return k.entry(*s.Follows)
+	}
 	if i := slices.IndexFunc(k, func(e Entry) bool { return e.matches(s) }); i >= 0 {
 		return k[i].String()
 	}
 	return ""
 }
 
-// Covers reports whether each symptom of the invalid seed s matches an entry.
+// Covers reports whether each symptom of the invalid seed s is known.
 func (k Known) Covers(s hunt.Seed) bool {
-	return len(s.Symptoms) > 0 && !slices.ContainsFunc(s.Symptoms, func(s hunt.Symptom) bool { return k.entry(s) == "" })
+	return len(s.Symptoms) > 0 && !slices.ContainsFunc(k.attribute(s.Symptoms), func(s hunt.Symptom) bool { return k.entry(s) == "" })
+}
+
+// attribute returns the symptoms of a seed, in which each one follows a known symptom whose entry lists it, if there
+// is one. The order in time then no longer matters, since the anomalies of one defect may show in any order.
+func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
+	all := slices.Clone(symptoms)
+	var newFirst *hunt.Symptom
+	for i, s := range symptoms {
+		lists := func(other hunt.Symptom) bool {
+			return slices.ContainsFunc(k, func(e Entry) bool { return e.matches(other) && slices.Contains(e.With, s.Anomaly) })
+		}
+		j := slices.IndexFunc(symptoms, lists)
+		if j < 0 || k.entry(s) != "" {
+			continue
+		}
+		all[j].Follows = nil
+		all[i].Follows = &hunt.Symptom{Anomaly: all[j].Anomaly, Cause: all[j].Cause, Faults: all[j].Faults}
+		if s.Follows == nil {
+			newFirst = all[i].Follows
+		}
+	}
+	for i, s := range all {
+		if newFirst != nil && s.Follows != nil && k.entry(s) == "" {
+			all[i].Follows = newFirst
+		}
+	}
+	return all
 }
 
 // ReadKnown returns the entries of a file, which may be none, but not nil. It skips empty lines and
@@ -107,7 +153,7 @@ func readKnown(name string, r io.Reader) (Known, error) {
 }
 
 func parseEntry(line string) (e Entry, err error) {
-	const form = "want ANOMALY [under KIND,KIND…][: TEXT], or a comment on a line of its own"
+	const form = "want ANOMALY [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT], or a comment on a line of its own"
 	if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
 		return e, errors.New("this is not text: save the file as UTF-8")
 	}
@@ -122,20 +168,42 @@ func parseEntry(line string) (e Entry, err error) {
 			return e, fmt.Errorf("the anomaly %q has an invisible character: remove it", e.Anomaly)
 		}
 	}
-	condition, text, _ := strings.Cut(rest, ":")
+	words, text := splitCondition(rest)
 	e.Text = strings.Join(strings.Fields(text), " ")
-	words := strings.Fields(strings.ReplaceAll(condition, ",", " "))
-	switch {
-	case e.Anomaly == "", len(words) == 1, len(words) > 1 && words[0] != "under", slices.Contains(words, "#"):
-		return e, fmt.Errorf("%q: %s", line, form)
-	case len(words) == 0:
-		return e, nil
+	under, with := words, []string(nil)
+	if i := slices.Index(words, "with"); i >= 0 {
+		under, with = words[:i], words[i:]
 	}
-	for _, word := range words[1:] {
+	malformed := len(under) == 1 || len(under) > 1 && under[0] != "under" || len(with) == 1
+	if e.Anomaly == "" || malformed || slices.Contains(words, "#") {
+		return e, fmt.Errorf("%q: %s", line, form)
+	}
+	for _, word := range under[min(1, len(under)):] {
 		if _, err := nemesis.ParseKind(word); err != nil {
 			return e, err
 		}
+		e.Under = append(e.Under, word)
 	}
-	e.Under = slices.Compact(slices.Sorted(slices.Values(words[1:])))
+	for _, word := range with[min(1, len(with)):] {
+		if unquoted, err := strconv.Unquote(word); err == nil {
+			word = unquoted
+		}
+		e.With = append(e.With, word)
+	}
+	e.Under, e.With = sortedSet(e.Under), sortedSet(e.With)
 	return e, nil
+}
+
+// conditionToken matches a quoted name, a plain word, or the colon before the text.
+var conditionToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[^\s\pZ,:]+|:`)
+
+// splitCondition returns the words of s up to its first colon outside of quotes, and the text after that colon.
+func splitCondition(s string) (words []string, text string) {
+	for _, at := range conditionToken.FindAllStringIndex(s, -1) {
+		if s[at[0]:at[1]] == ":" {
+			return words, s[at[1]:]
+		}
+		words = append(words, s[at[0]:at[1]])
+	}
+	return words, ""
 }

@@ -20,8 +20,11 @@ func knownOf(t testing.TB, text string) Known {
 }
 
 func TestKnownAsPeopleSaveIt(t *testing.T) {
-	const text = "# issue 12\nlost under power,kill\n\nnode-panic: term N: is old # really\n\"double booking\" under pause: seat\n"
-	want := Known{{"lost", []string{"kill", "power"}, ""}, {"node-panic", nil, "term N: is old # really"}, {"double booking", []string{"pause"}, "seat"}}
+	const text = "# issue 12\nlost under power,kill\n\nnode-panic: term N: is old # really\n\"double booking\" under pause: seat\nlost under kill with stale,\"a:b\": text\n"
+	want := Known{
+		{Anomaly: "lost", Under: []string{"kill", "power"}}, {Anomaly: "node-panic", Text: "term N: is old # really"},
+		{Anomaly: "double booking", Under: []string{"pause"}, Text: "seat"}, {Anomaly: "lost", Under: []string{"kill"}, With: []string{"a:b", "stale"}, Text: "text"},
+	}
 	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	for _, saved := range []string{
 		text, strings.TrimSpace(text), "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), wide,
@@ -43,8 +46,8 @@ func TestKnownAsPeopleSaveIt(t *testing.T) {
 }
 
 func TestWrongLinesOfKnownAreNamed(t *testing.T) {
-	_, err := readKnown("known.txt", strings.NewReader("lost\nlost power\nlost under powr\nlost # old\nlost under\n: text\n\xff\n"))
-	for _, want := range []string{`known.txt:2: "lost power": want ANOMALY`, `known.txt:3: fault "powr" is unknown`, "known.txt:4:", "known.txt:5:", "known.txt:6:", "known.txt:7: this is not text"} {
+	_, err := readKnown("known.txt", strings.NewReader("lost\nlost power\nlost under powr\nlost # old\nlost under\n: text\n\xff\nlost with\nlost under with stale\n"))
+	for _, want := range []string{`known.txt:2: "lost power": want ANOMALY`, `known.txt:3: fault "powr" is unknown`, "known.txt:4:", "known.txt:5:", "known.txt:6:", "known.txt:7: this is not text", "known.txt:8:", "known.txt:9:"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q in: %v", want, err)
 		}

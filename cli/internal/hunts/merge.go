@@ -262,7 +262,9 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 	lost := m.lostPods()
 	res := Result{Tally: &hunt.Tally{SecondTries: len(lost), WhySecondTry: lost}, Shards: m.model.Shard.Of, Problems: m.problems, Settings: m.model.Settings}
 	var tallies []*hunt.Tally
+	var faults faultCounts
 	for _, r := range m.counted {
+		faults.add(r.Faults)
 		tallies = append(tallies, r.Tally)
 		for _, s := range r.Sightings {
 			m.seen.add(s)
@@ -278,7 +280,7 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 		res.Verdict = checker.Unknown
 	}
 	res.Warning = warning(res.Tally)
-	res.Groups, res.Absent = m.seen.groups(res.Settings.Known), m.seen.absent(res.Settings.Known)
+	res.Groups, res.Absent = m.seen.groups(res.Settings.Known, faults), m.seen.absent(res.Settings.Known)
 	// A find stands even if its run was not copied with the record.
 	if whole, shrunk := m.example(res.Found); whole != "" {
 		if res.Run, _ = open(whole); res.Run != nil && shrunk != "" {

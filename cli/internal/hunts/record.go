@@ -39,10 +39,11 @@ type record struct {
 	// Tally is nil until the shard has ended. Its Run and Shrunk are nil.
 	Tally *hunt.Tally `json:"tally,omitempty"`
 	// Verdicts has a letter for each seed of the shard, up to the last one that was judged.
-	Verdicts  string     `json:"verdicts"`
-	Sightings []sighting `json:"sightings,omitempty"`
-	Run       string     `json:"run,omitempty"`    // of the first seed found
-	Shrunk    string     `json:"shrunk,omitempty"` // its smallest part that still fails
+	Verdicts  string      `json:"verdicts"`
+	Sightings []sighting  `json:"sightings,omitempty"`
+	Faults    faultCounts `json:"faults,omitzero"`
+	Run       string      `json:"run,omitempty"`    // of the first seed found
+	Shrunk    string      `json:"shrunk,omitempty"` // its smallest part that still fails
 	Coverage
 
 	path string
@@ -115,10 +116,13 @@ func (r *Recorder) save() error {
 func (r *Recorder) Judged(s hunt.Seed) {
 	letter := letterOf(s)
 	r.mark(s.Seed, letter)
+	if s.Verdict == checker.Valid || s.Verdict == checker.Invalid { // only these seeds could show a find
+		r.record.Faults.count(s.Manifest.Nemesis)
+	}
 	firstUndecided := (letter == letterFailed || letter == letterUnknown) && r.record.undecided() == 0
 	due := firstUndecided || time.Since(r.saved) >= saveInterval
 	example := Example{s.Seed, s.Run, s.Repeat, strings.Join(realsystem.Describe(s.Manifest), ", ")}
-	for _, symptom := range s.Symptoms {
+	for _, symptom := range r.record.Settings.Known.attribute(s.Symptoms) {
 		if s.Error == "" && r.seen.add(sighting{symptom, 1, example}) && r.firstFind(symptom) {
 			due = true
 		}
@@ -148,7 +152,7 @@ func (r *Recorder) mark(seed uint64, letter byte) {
 }
 
 // Groups returns the groups so far.
-func (r *Recorder) Groups() []Group { return r.seen.groups(r.record.Settings.Known) }
+func (r *Recorder) Groups() []Group { return r.seen.groups(r.record.Settings.Known, r.record.Faults) }
 
 // Kept notes that the run of a seed is in the directory dir.
 func (r *Recorder) Kept(seed uint64, dir string) {

@@ -117,7 +117,11 @@ func (r Result) GroupsText() string {
 			lines = append(lines, fmt.Sprintf("  and %d more, which --json lists", len(r.Groups)-i))
 			break
 		}
-		lines = append(lines, fmt.Sprintf("  %-7s %s", r.Status(g), g.Entry), "          "+r.Frequency(g))
+		lines = append(lines, fmt.Sprintf("  %-7s %s", r.Status(g), g.Entry))
+		if g.Sentence != "" {
+			lines = append(lines, "          "+g.Sentence)
+		}
+		lines = append(lines, "          "+r.Frequency(g))
 		if g.System != "" {
 			lines = append(lines, "          system: "+g.System)
 		}
@@ -157,9 +161,19 @@ func (r Result) Status(g Group) string {
 	return "found"
 }
 
-// Frequency returns a phrase such as "in 3 of 40 seeds; fewest faults: kill, power".
+// Frequency returns a phrase such as "in 12 of 40 seeds, each time after power". For a known find, whose entry is the
+// user's, it adds the consequences and the cause that the hunt has seen.
 func (r Result) Frequency(g Group) string {
-	phrase := fmt.Sprintf("in %d of %s; fewest faults: %s", g.Seeds, plural.Count(max(r.Seeds, g.Seeds), "seed"), cmp.Or(strings.Join(g.Faults, ", "), "none"))
+	phrase := fmt.Sprintf("in %d of %s", g.Seeds, plural.Count(max(r.Seeds, g.Seeds), "seed"))
+	switch {
+	case len(g.Faults) == 0:
+		phrase += "; it needs no fault"
+	case len(g.Under) > 0:
+		phrase += ", each time after " + plural.List(g.Under, "and")
+	}
+	if g.Known && len(g.With) > 0 {
+		phrase += "; seen with " + plural.List(g.With, "and")
+	}
 	if !strings.HasSuffix(g.Entry, g.Cause) {
 		phrase += "; " + g.Cause
 	}

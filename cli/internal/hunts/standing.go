@@ -100,5 +100,5 @@ func Sum(attempts []Standing) (t *hunt.Tally, finds int) {
 			seen.add(sighting)
 		}
 	}
-	return t, len(seen.groups(attempts[0].record.Settings.Known))
+	return t, len(seen.groups(attempts[0].record.Settings.Known, faultCounts{}))
 }

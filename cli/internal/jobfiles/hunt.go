@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// foundMax is the number of failing seeds whose runs AddHunt reads, besides one of each group. The
+// foundMax is the number of failing seeds whose runs AddHunt reads, besides the examples of the groups. The
 // text of a test case has no room for more.
 const foundMax = 100
 
@@ -79,9 +79,14 @@ func huntCounts(r hunts.Result) [][2]string {
 
 // addFound adds the guarantees that the failing seeds of r broke, and the story of the first.
 func (j *Files) addFound(r hunts.Result) {
+	examples := map[uint64]bool{}
+	for _, g := range r.Groups {
+		for _, e := range g.Examples() {
+			examples[e.Seed] = true
+		}
+	}
 	for i, seed := range r.Found {
-		example := slices.ContainsFunc(r.Groups, func(g hunts.Group) bool { return g.Seed == seed.Seed })
-		if seed.Error != "" || i >= foundMax && !example { // with an error, the seed gave two histories
+		if seed.Error != "" || i >= foundMax && !examples[seed.Seed] { // with an error, the seed gave two histories
 			continue
 		}
 		again := seed.Repeat
@@ -160,15 +165,21 @@ func (j *Files) skipKnown(r hunts.Result) {
 		if !g.Known {
 			continue
 		}
-		o := j.keptRun(r, g.Run)
-		if o == nil {
-			j.doubt(g.Seed)
-			continue
-		}
-		for _, broken := range report.Cases(j.job.Class, o.Input(), "") {
-			if i := slices.IndexFunc(j.job.Cases, func(c report.Case) bool { return c.Name == broken.Name }); i >= 0 && broken.Status == report.Broken {
-				j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "known", "a known defect breaks it: "+g.Entry
+		for _, example := range g.Examples() {
+			if o := j.keptRun(r, example.Run); o != nil {
+				j.skipBroken(o, "a known defect breaks it: "+g.Entry)
+			} else {
+				j.doubt(example.Seed)
 			}
+		}
+	}
+}
+
+// skipBroken marks the guarantees that the run o broke as known.
+func (j *Files) skipBroken(o *conduct.Outcome, why string) {
+	for _, broken := range report.Cases(j.job.Class, o.Input(), "") {
+		if i := slices.IndexFunc(j.job.Cases, func(c report.Case) bool { return c.Name == broken.Name }); i >= 0 && broken.Status == report.Broken {
+			j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "known", why
 		}
 	}
 }
@@ -180,7 +191,8 @@ func groupCases(r hunts.Result) (cases []report.Case) {
 	}
 	for _, g := range r.Groups {
 		c := report.Case{Class: r.Settings.Class, Name: g.Entry, Status: report.Broken, Type: r.Status(g), Why: r.Status(g) + ": " + r.Frequency(g)}
-		if c.Text = fmt.Sprintf("seed %d\nrepeat: %s\nrun: %s\n", g.Seed, g.Repeat, g.Run); g.Known {
+		c.Text = strings.TrimLeft(fmt.Sprintf("%s\nseed %d\nrepeat: %s\nrun: %s\n", g.Sentence, g.Seed, g.Repeat, g.Run), "\n")
+		if g.Known {
 			c.Status = report.Skipped
 		}
 		cases = append(cases, c)

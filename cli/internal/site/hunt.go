@@ -56,9 +56,9 @@ type huntView struct {
 }
 
 type groupView struct {
-	Status, Entry, Frequency string
-	Seed                     uint64
-	Link, Repeat             string
+	Status, Entry, Sentence, Frequency string
+	Seed                               uint64
+	Link, Repeat                       string
 }
 
 // link returns the address of a file, relative to the folder from. It returns "" if there is no such file.
@@ -78,8 +78,12 @@ func newHuntView(r hunts.Result, groups int, pageOf func(run string) string) hun
 	v := huntView{Verdict: r.Verdict.String(), Command: report.Plain(r.Settings.Command, 400), More: max(0, len(r.Groups)-groups)}
 	for _, g := range r.Groups[:len(r.Groups)-v.More] {
 		view := groupView{Status: r.Status(g), Entry: report.Plain(g.Entry, 600), Frequency: report.Plain(r.Frequency(g), 600), Seed: g.Seed, Repeat: report.Plain(g.Repeat, 2000)}
+		view.Sentence = report.Plain(g.Sentence, 600)
 		if g.Run != "" {
 			view.Link = pageOf(g.Run)
+		}
+		if view.Link != "" {
+			view.Link += "#" + url.PathEscape("kind-"+g.Anomaly)
 		}
 		v.Groups = append(v.Groups, view)
 	}

@@ -134,6 +134,9 @@ func TestBrowser(t *testing.T) {
 	// The page of a run works in its sandbox, and cannot read the store.
 	follow(".groups a")
 	b.Await(`byId("count").textContent`)
+	if hash := browser.Eval[string](b, `location.hash`); hash != "#kind-node-panic" {
+		t.Errorf("the link of the find leads to %q", hash)
+	}
 	b.Click(`document.querySelector("button[value='0']")`)
 	b.Await(`location.hash.startsWith("#t=")`)
 	showsMarkup()

@@ -1,0 +1,76 @@
+package hunts
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/run/hunt"
+)
+
+// A sighting counts the seeds that have one symptom, with the same kinds of faults and the same first anomaly.
+type sighting struct {
+	hunt.Symptom
+	Seeds int `json:"seeds"`
+	Example
+}
+
+// An Example is one of the seeds with a symptom.
+type Example struct {
+	Seed   uint64 `json:"seed"`
+	Run    string `json:"run,omitempty"` // its directory, if it was kept
+	Repeat string `json:"repeat,omitempty"`
+	System string `json:"system,omitempty"` // the nodes and settings that it drew for a real system, in words
+}
+
+// sightings has the sightings of a hunt, by their symptoms. Its size does not grow with the number of seeds.
+type sightings map[symptomKey]sighting
+
+// A symptomKey has the anomaly, the cause and the faults of a symptom, and those of the one that it follows.
+type symptomKey struct{ own, first [3]string }
+
+func keyOf(s hunt.Symptom) symptomKey {
+	key := symptomKey{own: [3]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ",")}}
+	if s.Follows != nil {
+		key.first = keyOf(*s.Follows).own
+	}
+	return key
+}
+
+// add adds s, and reports whether its symptom is a new one. The example is the lowest seed with a
+// run, or else the lowest one.
+func (all sightings) add(s sighting) (first bool) {
+	old, seen := all[keyOf(s.Symptom)]
+	seeds := s.Seeds + old.Seeds
+	if seen && cmp.Or(keptFirst(old.Example, s.Example), cmp.Compare(old.Seed, s.Seed)) < 0 {
+		s = old
+	}
+	s.Seeds = seeds
+	all[keyOf(s.Symptom)] = s
+	return !seen
+}
+
+// keptFirst orders examples with a run before those without one.
+func keptFirst(a, b Example) int { return min(len(b.Run), 1) - min(len(a.Run), 1) }
+
+// sorted returns the sightings by anomaly and cause. Within these, first anomalies precede the others, and
+// fewer kinds of faults precede more.
+func (all sightings) sorted() []sighting {
+	return slices.SortedFunc(maps.Values(all), func(a, b sighting) int {
+		firstOfA, firstOfB := keyOf(a.Symptom).first, keyOf(b.Symptom).first
+		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), cmp.Compare(firstOfA[0], firstOfB[0]),
+			len(a.Faults)-len(b.Faults), b.Seeds-a.Seeds, slices.Compare(a.Faults, b.Faults), slices.Compare(firstOfA[:], firstOfB[:]))
+	})
+}
+
+// absent returns the lines of the entries that match no sighting.
+func (all sightings) absent(known Known) (lines []string) {
+	seen := all.sorted()
+	for _, e := range known {
+		if !slices.ContainsFunc(seen, func(s sighting) bool { return e.matches(s.Symptom) }) && !slices.Contains(lines, e.String()) {
+			lines = append(lines, e.String())
+		}
+	}
+	return lines
+}
