@@ -3,6 +3,7 @@ package conduct
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
@@ -52,7 +53,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
 			return strings.HasPrefix(a.Kind, "few-operations") && noneSucceeded(a)
 		})
-		if none {
+		if none || m.Services == nil && aimsAtMost(m.Aim) && exceedsMinority(m) {
 			more = append(more, keepServing(m, overloaded)...)
 		}
 		if more = append(more, longer); keepsUp && !overloaded {
@@ -121,20 +122,36 @@ func takesNodesFlag(m store.Manifest) bool {
 
 // triggerAdvice returns advice for a run in which no fault fell on an event of the trigger leader, log
 // or send. a is the anomaly that says so.
-func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) []string {
+func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) (more []string) {
 	switch events, _ := fact.Events.In(a.Facts); {
 	case on == nemesis.OnSend && m.Schedule:
 		return []string{"targets in the schedule that send to params.trigger.to, or a longer params.trigger.within"}
+	case on == nemesis.OnSend && m.Aim != "":
+		return []string{fmt.Sprintf("an --aim at victims that send to the trigger's receiver (now %s)", m.Aim)}
 	case on == nemesis.OnSend:
 		return []string{"victims that send to the trigger's receiver, such as --aim app with --trigger send:db"}
 	case m.Schedule:
 		return []string{"an earlier fault in the schedule that causes the event, or a longer params.trigger.within"}
 	case events > 0:
-		return []string{"pause or partition in --nemesis, which end fast enough to leave room at the event", fmt.Sprintf("a larger --budget (now %s), or more nodes", m.Budget)}
+		if !injectsAny(m, nemesis.Pause, nemesis.Partition) {
+			more = append(more, "pause or partition in --nemesis, which end fast enough to leave room at the event")
+		}
+		if m.Budget != "all" {
+			more = append(more, fmt.Sprintf("a larger --budget (now %s), or more nodes", m.Budget))
+		}
+		return more
 	case on == nemesis.OnLeader:
-		return []string{"a fault in --nemesis that deposes the leader, such as kill or partition", fmt.Sprintf("a longer --interval (now %v), if a failover takes long", m.Interval)}
+		if !injectsAny(m, nemesis.Kill, nemesis.Partition) {
+			more = append(more, "a fault in --nemesis that deposes the leader, such as kill or partition")
+		}
+		return append(more, fmt.Sprintf("a longer --interval (now %v), if a failover takes long", m.Interval))
 	}
 	return []string{"another pattern: the nodes' logs are in nodes/NODE/" + store.NodeLogName + ", and lines before the first operation do not count"}
+}
+
+// injectsAny reports whether the run has faults of one of the kinds.
+func injectsAny(m store.Manifest, kinds ...nemesis.Kind) bool {
+	return slices.ContainsFunc(kinds, func(k nemesis.Kind) bool { return slices.Contains(m.Nemesis, string(k)) })
 }
 
 // noneSucceeded reports whether a has counted successful operations, and found none.
@@ -143,24 +160,48 @@ func noneSucceeded(a checker.Anomaly) bool {
 	return counted && succeeded == 0
 }
 
-// keepServing returns advice for a run in which no node answered during some kind of fault. It
-// names no flags that the run has already, and never both a smaller and a larger budget.
-func keepServing(m store.Manifest, overloaded bool) (more []string) {
+// aimsAtMost reports whether a part of the aim selects more than half of the nodes.
+func aimsAtMost(aim string) bool {
+	return slices.ContainsFunc(strings.Split(aim, ";"), func(part string) bool {
+		victims := strings.TrimSpace(part[strings.IndexByte(part, '=')+1:])
+		return victims == "all" || victims == "majority"
+	})
+}
+
+// exceedsMinority reports whether the run's budget lets more than a minority of all nodes be out of service.
+func exceedsMinority(m store.Manifest) bool {
+	return slices.ContainsFunc(strings.Split(m.Budget, ";"), func(limit string) bool {
+		limit = strings.TrimSpace(limit)
+		n, err := strconv.Atoi(limit)
+		return limit == "all" || err == nil && 2*n >= m.Nodes
+	})
+}
+
+// keepServing returns advice for a run whose faults have left too few nodes to answer. It names no
+// flags that the run has already, and never both a smaller and a larger budget.
+func keepServing(m store.Manifest, overloaded bool) []string {
 	const spare = "--aim at nodes that the system can do without"
-	wide := !strings.HasPrefix(m.Budget, "minority") && !m.Schedule
+	smaller := fmt.Sprintf("a smaller --budget (now %s)", m.Budget)
+	ownSystem := m.Services != nil
 	switch {
-	case m.Services == nil && overloaded: // the advice is fewer nodes
-	case m.Services == nil:
-		more = []string{fmt.Sprintf("more --nodes (now %d), so that enough are left to answer", m.Nodes)}
-	case m.Aim == "all" && m.Budget == "all":
-		return []string{spare} // operations after a restart count, and a smaller budget forbids this aim
-	case wide:
-		more = []string{spare}
-	default:
-		more = []string{spare + ", or --aim all --budget all: then operations after a restart count"}
+	case len(m.Nemesis) == 0:
+		return nil
+	case m.Schedule:
+		return []string{"faults with fewer victims in the schedule"}
+	case aimsAtMost(m.Aim) && ownSystem: // a smaller budget would forbid this aim
+		return []string{fmt.Sprintf("%s (now %s)", spare, m.Aim)}
+	case aimsAtMost(m.Aim):
+		return []string{fmt.Sprintf("--aim one (now %s), so that enough nodes are left to answer", m.Aim)}
+	case exceedsMinority(m) && ownSystem:
+		return []string{spare, smaller}
+	case ownSystem:
+		return []string{spare + ", or --aim all --budget all: then operations after a restart count"}
+	case exceedsMinority(m) && m.Aim != "one" && m.Nodes > 2:
+		return []string{smaller + ", so that enough nodes are left to answer"}
+	case m.Aim == "" && m.Nodes > 2 && injectsAny(m, nemesis.Kill, nemesis.Power, nemesis.Stop): // a brief restart is outside of the budget
+		return []string{"--aim one, so that no fault strikes several nodes at once"}
+	case overloaded: // the advice is fewer nodes
+		return nil
 	}
-	if wide {
-		more = append(more, fmt.Sprintf("a smaller --budget (now %s)", m.Budget))
-	}
-	return more
+	return []string{fmt.Sprintf("more --nodes (now %d), so that enough are left to answer", m.Nodes)}
 }

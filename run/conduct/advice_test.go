@@ -10,6 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets/total"
 )
@@ -109,6 +111,53 @@ func TestAdviceAgreesWithItself(t *testing.T) {
 			if strings.Count(got, piece) != n {
 				t.Errorf("%+v: want %q %d times in %q", c, piece, n, got)
 			}
+		}
+	}
+}
+
+func TestAdviceNamesWhatLeftTooFewNodes(t *testing.T) {
+	kill := []string{"kill"}
+	for _, c := range []struct {
+		m    store.Manifest
+		want string // the beginning of the only advice
+	}{
+		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "all", Budget: "all"}, "--aim one (now all)"},
+		{store.Manifest{Nemesis: kill, Nodes: 9, Aim: "partition=halves; kill=majority", Budget: "all"}, "--aim one (now partition"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "all"}, "a smaller --budget (now all)"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "3; voter=3"}, "a smaller --budget (now 3"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "2"}, "--aim one, "},
+		{store.Manifest{Nemesis: kill, Nodes: 3, Aim: "one", Budget: "minority"}, "more --nodes"},
+		{store.Manifest{Nemesis: kill, Nodes: 2, Aim: "one", Budget: "1"}, "more --nodes"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "all", Schedule: true}, "faults with fewer victims"},
+		{store.Manifest{Nemesis: kill, Nodes: 1, Aim: "all", Budget: "minority", Services: []string{"db"}}, "--aim at nodes that the system can do without (now all)"},
+		{store.Manifest{Nodes: 5, Budget: "all"}, ""},
+	} {
+		got := keepServing(c.m, false)
+		if len(got) != min(len(c.want), 1) || !strings.HasPrefix(strings.Join(got, ""), c.want) {
+			t.Errorf("--aim %q --budget %q of %d nodes: %q, want %q", c.m.Aim, c.m.Budget, c.m.Nodes, got, c.want)
+		}
+	}
+}
+
+func TestTriggerAdviceLacksTheRunsOwnFlags(t *testing.T) {
+	var occurred fact.Builder
+	occurred.Add(fact.Events.Is(3))
+	plain := store.Manifest{Nemesis: []string{"stop"}, Budget: "minority"}
+	advised := store.Manifest{Nemesis: []string{"partition"}, Budget: "all", Aim: "app"}
+	for _, c := range []struct {
+		on, flags string
+		anomaly   checker.Anomaly
+	}{
+		{nemesis.OnLeader, "kill or partition", checker.Anomaly{}},
+		{nemesis.OnLeader, "pause or partition", checker.Anomaly{Facts: occurred.Map}},
+		{nemesis.OnLeader, "a larger --budget", checker.Anomaly{Facts: occurred.Map}},
+		{nemesis.OnSend, "--aim app", checker.Anomaly{}},
+	} {
+		if got := strings.Join(triggerAdvice(plain, c.on, c.anomaly), "; "); !strings.Contains(got, c.flags) {
+			t.Errorf("a run without %s gets the advice %q", c.flags, got)
+		}
+		if got := strings.Join(triggerAdvice(advised, c.on, c.anomaly), "; "); strings.Contains(got, c.flags) {
+			t.Errorf("a run with %s gets the advice %q", c.flags, got)
 		}
 	}
 }
