@@ -63,7 +63,9 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 			defer stop()
 			verdict, hits, done := checker.Valid, 0, 0
 			for ; done < times && ctx.Err() == nil && !c.Stuck; done++ {
+				stopProgress := a.console().follow(c, replay.Trial)
 				o, err := replay.Once(ctx)
+				stopProgress()
 				said := a.printOutcomeOr(o, commandError(err))
 				if errors.As(said, new(failure)) {
 					return said

@@ -33,7 +33,9 @@ func (a *app) conductor() *conduct.Conductor {
 // conduct executes the run tr and judges it. If same is not nil, the new history is
 // compared with that one. There can be an outcome beside an error.
 func (a *app) conduct(ctx context.Context, tr *run.Trial, same *conduct.Identity) (*conduct.Outcome, error) {
-	o, err := a.conductor().Do(ctx, tr, same)
+	c := a.conductor()
+	defer a.console().follow(c, tr)()
+	o, err := c.Do(ctx, tr, same)
 	return o, commandError(err)
 }
 

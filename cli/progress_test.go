@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+func TestProgressNamesPhasesAndVictims(t *testing.T) {
+	var begin time.Time
+	p := &progress{manifest: store.Manifest{Nodes: 3, TimeLimit: 10 * time.Second, TimeLimitMax: 30 * time.Second, Timeout: time.Second}, realTime: true}
+	shows := func(at time.Duration, want string) {
+		t.Helper()
+		if got := p.line(begin.Add(at)); got != want {
+			t.Errorf("at %v: %q, want %q", at, got, want)
+		}
+	}
+	record := func(at time.Duration, op histories.Op, types ...histories.Type) {
+		for _, op.Type = range types {
+			op.Time = histories.Time(at)
+			p.note(op, begin.Add(at))
+		}
+	}
+	kill := func(f string) histories.Op {
+		return histories.Op{Process: histories.Named("nemesis/kill"), F: f, Value: json.RawMessage(`{"id":"kill-1","kind":"kill","targets":["n2"]}`)}
+	}
+	read := histories.Op{F: "read"}
+
+	shows(1500*time.Millisecond, "starting 3 nodes, 1.5s")
+	p.enter(stageRun, begin)
+	record(time.Second, read, histories.Invoke, histories.OK)
+	record(2*time.Second, kill(histories.Inject), histories.Invoke)
+	shows(2*time.Second, "load at 2.0s of 10s · 1 ok, 0 fail, 0 info")
+	record(3*time.Second, kill(histories.Inject), histories.OK)
+	shows(4*time.Second, "load at 4.0s of 10s · kill n2 · 1 ok, 0 fail, 0 info")
+	record(5*time.Second, kill(histories.Cure), histories.Invoke, histories.OK)
+	shows(11*time.Second, "recovery at 11.0s · 1 ok, 0 fail, 0 info")
+	record(12*time.Second, read, histories.Invoke, histories.Fail)
+	shows(12*time.Second, "overtime at 12.0s of at most 30s · 1 ok, 1 fail, 0 info")
+	shows(15*time.Second, "recovery at 15.0s · 1 ok, 1 fail, 0 info")
+	read.Final = true
+	record(20*time.Second, read, histories.Invoke, histories.OK)
+	shows(20*time.Second, "final reads at 20.0s · 2 ok, 1 fail, 0 info")
+	p.enter(stageCheck, begin.Add(21*time.Second))
+	shows(23*time.Second, "checking 3 operations, 2.0s")
+}
+
+func TestFaultText(t *testing.T) {
+	for want, f := range map[string]nemesis.Fault{
+		"pause n1 n2 (app)":               {Kind: nemesis.Pause, Targets: []string{"n2", "n1"}},
+		"delay n1 (app) → n3 (db)":        {Kind: nemesis.Delay, Params: nemesis.Params{From: "n1", To: "n3"}},
+		"partition n3 (db) → n1 (app)":    {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}}}},
+		"partition n1 n2 (app) ↔ n3 (db)": {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}, "n2": {"n3"}, "n3": {"n1", "n2"}}}},
+	} {
+		if got := faultText(f, []string{"app", "app", "db"}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
