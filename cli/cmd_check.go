@@ -16,11 +16,9 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
@@ -210,15 +208,14 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 		printJSON(a.stdout, o.Result)
 		return errorOf(o.Result.Verdict)
 	}
-	o.Input.Colour = terminal.Is(a.stdout)
-	if err := report.Text(a.stdout, o.Input); err != nil {
+	if err := a.printReport(o.Input); err != nil {
 		return failed(err)
 	}
 	if o.MaySatisfyWeaker() {
-		fmt.Fprintln(a.stdout, "weaker  pass --classify for the strongest models that hold, such as sequential or causal")
+		fmt.Fprintln(fitted(a.stdout), "weaker  pass --classify for the strongest models that hold, such as sequential or causal")
 	}
 	if f.ReportDir == "" && o.Result.Verdict == checker.Invalid {
-		fmt.Fprintln(a.stdout, "report  none: pass --report DIR for a page with the timeline and drawings")
+		fmt.Fprintln(fitted(a.stdout), "report  none: pass --report DIR for a page with the timeline and drawings")
 	}
 	return errorOf(o.Result.Verdict)
 }

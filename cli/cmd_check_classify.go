@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 
 	"github.com/torture-harness/torture/cli/internal/classify"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
@@ -15,6 +16,9 @@ import (
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/report"
 )
+
+// listBreak matches a line break within a list of models.
+var listBreak = regexp.MustCompile(`,\n {11}`)
 
 // classify prints the strongest models of the history at path, which is a file, a directory, or "-"
 // for stdin. It returns a verdictError unless the verdict is valid.
@@ -32,10 +36,13 @@ func (a *app) classify(ctx context.Context, path string, stdin io.Reader, f file
 		return errorOf(answer.Verdict())
 	}
 	text := answer.Text(terminal.Is(a.stdout))
+	if terminal.Is(a.stdout) {
+		text = listBreak.ReplaceAllString(text, ", ") // the terminal has another width
+	}
 	if f.ReportDir != "" {
 		text += "\nreport  " + report.Plain(filepath.Join(f.ReportDir, store.ReportName), 4000) + "\n"
 	}
-	if _, err := io.WriteString(a.stdout, text); err != nil {
+	if _, err := io.WriteString(fitted(a.stdout), text); err != nil {
 		return failed(err)
 	}
 	return errorOf(answer.Verdict())

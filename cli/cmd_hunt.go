@@ -160,8 +160,8 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 // printSums prints the counts and the groups of a hunt.
 func (con console) printSums(r hunts.Result) {
 	terminal.Redraw(con.stderr, "")
-	fmt.Fprintln(con.stdout, r)
+	fmt.Fprintln(fitted(con.stdout), r)
 	if r.Vacuous > 0 {
-		fmt.Fprintln(con.stdout, "the command printed under a vacuous seed shows what to change")
+		fmt.Fprintln(fitted(con.stdout), "the command printed under a vacuous seed shows what to change")
 	}
 }

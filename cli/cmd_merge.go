@@ -71,7 +71,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 // printMerged prints the result of a merge, and returns the error with which the command ends.
 func (a *app) printMerged(r hunts.Result) error {
 	if !a.json {
-		fmt.Fprintf(a.stdout, "%s  %s of hunt %s\n", strings.ToUpper(r.Verdict.String()), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
+		fmt.Fprintf(fitted(a.stdout), "%s  %s of hunt %s\n", strings.ToUpper(r.Verdict.String()), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
 	}
 	err := a.printHunt(r, false)
 	if r.Verdict == checker.Invalid { // a find outranks the failure of another shard

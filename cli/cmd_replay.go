@@ -88,7 +88,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				a.warn("timing varies in %s, so one valid replay refutes no failure: pass --times 10", replay.Trial.Place.Title)
 			}
 			if done < times && c.Stuck {
-				fmt.Fprintf(a.stderr, "%d of %d replays were not started: a node's handler is still running in this process\n", times-done, times)
+				fmt.Fprintf(fitted(a.stderr), "%d of %d replays were not started: a node's handler is still running in this process\n", times-done, times)
 			} else if done < times {
 				fmt.Fprintf(a.stderr, "interrupted: %d of %d replays were not started\n", times-done, times)
 				verdict = checker.Worse(verdict, checker.Unknown)

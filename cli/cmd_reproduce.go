@@ -74,7 +74,7 @@ EXIT STATUS
 			if r.Reproduced = verdict == checker.Valid; a.json {
 				printJSON(a.stdout, r)
 			} else {
-				fmt.Fprintln(a.stdout, summary)
+				fmt.Fprintln(fitted(a.stdout), summary)
 			}
 			return errorOf(verdict)
 		},

@@ -69,9 +69,9 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	}
 	m := tr.Manifest
 	if why != "" {
-		fmt.Fprintf(a.stderr, "in %s, since %s\n", place.Title, why)
+		fmt.Fprintf(fitted(a.stderr), "in %s, since %s\n", place.Title, why)
 	}
-	fmt.Fprintf(a.stderr, "%s in %s, seed %d: %s, %s, faults: %s\n", t.Name, place.Title, m.Seed,
+	fmt.Fprintf(fitted(a.stderr), "%s in %s, seed %d: %s, %s, faults: %s\n", t.Name, place.Title, m.Seed,
 		plural.Count(m.Nodes, "node"), plural.Count(m.Clients, "client"), cmp.Or(join(faults), "none"))
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()

@@ -113,7 +113,7 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 		return errors.Join(failed(err), errorOf(small.Verdict))
 	}
 	said := a.printOutcome(small.Outcome, false)
-	fmt.Fprintln(a.stdout, small.Shrinking)
+	fmt.Fprintln(fitted(a.stdout), small.Shrinking)
 	return errors.Join(failed(err), said)
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/report"
 )
 
@@ -17,12 +18,29 @@ type console struct {
 // console returns the output of the command, whose flags must be parsed.
 func (a *app) console() console { return console{a.stdout, a.stderr, a.json, a.torture()} }
 
+// columnsOf returns the present width of w, or 0 unless w is stdout or stderr of a terminal.
+func columnsOf(w io.Writer) int {
+	if t, ok := w.(interface{ Columns() int }); ok {
+		return t.Columns()
+	}
+	return 0
+}
+
+// fitted returns a writer of whole lines that fits them to the terminal w. If w is no terminal, it returns w.
+// Data such as JSON must bypass it.
+func fitted(w io.Writer) io.Writer {
+	if columns := columnsOf(w); columns > 0 {
+		return &layout.Screen{Out: w, Width: columns}
+	}
+	return w
+}
+
 // warn prints a line to stderr. It may contain text from outside, such as file names.
 func (con console) warn(format string, args ...any) {
-	fmt.Fprintln(con.stderr, report.Plain(fmt.Sprintf(format, args...), 4000))
+	fmt.Fprintln(fitted(con.stderr), report.Plain(fmt.Sprintf(format, args...), 4000))
 }
 
 func (a *app) warn(format string, args ...any) { a.console().warn(format, args...) }
 
 // inform prints a message to stderr about work that takes long, such as building an image.
-func (a *app) inform(what string) { fmt.Fprintln(a.stderr, what) }
+func (a *app) inform(what string) { fmt.Fprintln(fitted(a.stderr), what) }

@@ -103,6 +103,7 @@ const errorLinesMax = 50
 // printError prints err after prefix, and its remedy if there is one. Further lines are
 // indented by the width of prefix.
 func printError(w io.Writer, prefix string, err error) {
+	w = fitted(w)
 	n := 0
 	for line := range strings.Lines(errors.Join(err, remedy(err)).Error()) {
 		if line = strings.TrimRight(line, " \r\n"); line == "" {

@@ -60,7 +60,7 @@ func (v simulatorView) plan(_ context.Context, env campaign.Env) (*campaign.Camp
 func (v simulatorView) announce(*campaign.Campaign) campaign.Progress {
 	a, search, base := v.app, v.spec.Search, v.simulator.Base()
 	a.console().noteBudget(base.Budget, run.Largest(v.target, base))
-	fmt.Fprintf(a.stderr, "hunting %s in the simulator: %s, %s\n", v.target.Name, search.SeedsText(), plural.Count(v.simulator.Capacity(), "worker"))
+	fmt.Fprintf(fitted(a.stderr), "hunting %s in the simulator: %s, %s\n", v.target.Name, search.SeedsText(), plural.Count(v.simulator.Capacity(), "worker"))
 	if terminal.Is(a.stderr) && !a.json {
 		return campaign.Progress{Interval: 200 * time.Millisecond, Show: func(t *hunt.Tally, _, _ int) {
 			terminal.Redraw(a.stderr, shortProgress(t, search.For))
@@ -78,7 +78,7 @@ func (v simulatorView) shrink(ctx context.Context, tally *hunt.Tally) bool {
 		fmt.Fprintf(a.stdout, "whole run: %s\n", report.Plain(k.Run.Run, 4000))
 	}
 	if ctx.Err() != nil {
-		fmt.Fprintf(a.stderr, "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
+		fmt.Fprintf(fitted(a.stderr), "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
 		return false
 	}
 	opened, err := a.limits.Open(k.Run.Run)
@@ -128,7 +128,7 @@ func (v containerView) engine(ctx context.Context) campaign.Engine {
 func (v containerView) announce(c *campaign.Campaign) campaign.Progress {
 	a, search := v.app, v.spec.Search
 	a.process.SetAdvice("the runs in progress remove their clusters, and " + a.torture() + " clean lists any leftovers")
-	fmt.Fprintf(a.stderr, "hunting %s in containers: %s, faults: %s\n", v.target.Name, search.SeedsText(), strings.ReplaceAll(c.Spec.Nemesis, ",", ", "))
+	fmt.Fprintf(fitted(a.stderr), "hunting %s in containers: %s, faults: %s\n", v.target.Name, search.SeedsText(), strings.ReplaceAll(c.Spec.Nemesis, ",", ", "))
 	return campaign.Progress{Interval: search.Heartbeat, Show: func(t *hunt.Tally, finds, running int) {
 		a.inform(clustersProgress(t, search.For, finds, running))
 	}}

@@ -72,34 +72,39 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 	if a.json {
 		printJSON(a.stdout, o)
 	} else {
-		in := o.Input()
-		in.Colour = terminal.Is(a.stdout)
+		in, out := o.Input(), fitted(a.stdout)
 		if reported {
 			in.Error = ""
 		}
 		for _, line := range o.Transcript {
-			fmt.Fprintln(a.stdout, report.Plain(line, 2000))
+			fmt.Fprintln(out, report.Plain(line, 2000))
 		}
-		if err := report.Text(a.stdout, in); err != nil {
+		if err := a.printReport(in); err != nil {
 			return failed(err)
 		}
 		if cut := o.Cut(); cut != "" && o.Verdict == checker.Invalid { // else it is the reason
-			fmt.Fprintln(a.stdout, "note: "+cut)
+			fmt.Fprintln(out, "note: "+cut)
 		}
 		if o.Repeats != nil && o.State != store.Failed { // else that is the error
-			fmt.Fprintln(a.stdout, "note: "+o.Repeats.Note())
+			fmt.Fprintln(out, "note: "+o.Repeats.Note())
 		}
 		if e := o.Manifest.Explored; e != nil && len(e.Forbidden) > 0 {
-			fmt.Fprintln(a.stdout, report.Plain("note: the exploration has forbidden "+join(e.Forbidden)+", even where the target permits it", 2000))
+			fmt.Fprintln(out, report.Plain("note: the exploration has forbidden "+join(e.Forbidden)+", even where the target permits it", 2000))
 		}
 		if kinds := uncoveredFaults(o.Manifest, a.catalogue()); len(kinds) > 0 {
-			fmt.Fprintf(a.stdout, "note: the guarantees of %s do not cover %s, but were checked all the same: see %s targets show %s\n", o.Manifest.Target, join(kinds), a.torture(), o.Manifest.Target)
+			fmt.Fprintf(out, "note: the guarantees of %s do not cover %s, but were checked all the same: see %s targets show %s\n", o.Manifest.Target, join(kinds), a.torture(), o.Manifest.Target)
 		}
 		if m := o.Manifest; o.Verdict == checker.Invalid && replacesGuarantee(m, a.catalogue()) {
-			fmt.Fprintf(a.stdout, "note: the run was held to --model %s. For the guarantees of %s itself, see %s targets show %[2]s\n", m.Model, m.Target, a.torture())
+			fmt.Fprintf(out, "note: the run was held to --model %s. For the guarantees of %s itself, see %s targets show %[2]s\n", m.Model, m.Target, a.torture())
 		}
 	}
 	return errorOf(o.Verdict)
+}
+
+// printReport prints the result of a run or a file as text.
+func (a *app) printReport(in report.Input) error {
+	in.Colour = terminal.Is(a.stdout)
+	return report.Text(fitted(a.stdout), in)
 }
 
 // replacesGuarantee reports whether a run holds the registers of a named target to another model

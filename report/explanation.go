@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -117,6 +118,10 @@ func (t text) explanation(sentences []story.Sentence) {
 
 // hanging writes s after lead, and indents what does not fit on that line.
 func (t text) hanging(lead, s string) {
+	if screen := t.screen(); screen != nil {
+		fmt.Fprintln(t, layout.Hang(lead, strings.Join(strings.Fields(s), " "), len(lead)+2, min(screen.Width, textWidth)))
+		return
+	}
 	line := lead
 	for i, word := range strings.Fields(s) {
 		switch {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/layout"
 )
 
 const (
@@ -22,6 +23,7 @@ const (
 	textValue  = 160 // maximum size of a value, in bytes
 	kindsShown = 4   // maximum number of kinds of faults in the first line
 	textWidth  = 110 // approximate width of a list, in bytes
+	labelWidth = 8   // width of a row's name, with the space after it
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
 )
 
@@ -30,17 +32,12 @@ const (
 // repeat the run. If torture failed before a client began an operation, it writes only the
 // reason. For a file, it shows an anomaly of each kind in full, however many lines that takes.
 func Text(w io.Writer, in Input) error {
-	b := bufio.NewWriter(w)
-	t := text{Writer: b, in: in}
-	if t.title(); in.Error != "" && !Worked(in.History) {
-		return b.Flush()
+	if s, ok := w.(*layout.Screen); ok {
+		text{s, in}.result()
+		return s.Err()
 	}
-	t.guess()
-	t.reasons()
-	t.anomalies(textLines - 11)
-	t.permitted()
-	t.table()
-	t.footer()
+	b := bufio.NewWriter(w)
+	text{b, in}.result()
 	return b.Flush()
 }
 
@@ -58,6 +55,25 @@ func Worked(h histories.History) bool {
 type text struct {
 	io.Writer
 	in Input
+}
+
+// screen returns the terminal to which the command torture writes t, or nil for any other writer.
+func (t text) screen() *layout.Screen {
+	s, _ := t.Writer.(*layout.Screen)
+	return s
+}
+
+// result writes all parts of Text.
+func (t text) result() {
+	if t.title(); t.in.Error != "" && !Worked(t.in.History) {
+		return
+	}
+	t.guess()
+	t.reasons()
+	t.anomalies(textLines - 11)
+	t.permitted()
+	t.table()
+	t.footer()
 }
 
 // paint returns s in the colour code, or s itself if the output has no colours.
@@ -141,12 +157,21 @@ func (t text) guess() {
 
 // row writes a line with a name in its first column.
 func (t text) row(name, s string) {
-	fmt.Fprintf(t, "%s %s\n", t.paint(dim, fmt.Sprintf("%-7s", name)), s)
+	label := t.paint(dim, fmt.Sprintf("%-*s", labelWidth-1, name)) + " "
+	if screen := t.screen(); screen != nil {
+		fmt.Fprintln(t, layout.Hang(label, s, labelWidth, screen.Width))
+		return
+	}
+	fmt.Fprintln(t, label+s)
 }
 
 // rows writes a list of phrases in as many rows as it takes. It adds the services of nodes.
 func (t text) rows(name string, phrases []string) {
-	for _, line := range wrap(t.in.services().AnnotateAll(phrases), textWidth) {
+	width := textWidth
+	if screen := t.screen(); screen != nil {
+		width = min(width, screen.Width-labelWidth)
+	}
+	for _, line := range wrap(t.in.services().AnnotateAll(phrases), width) {
 		t.row(name, plain(line))
 		name = ""
 	}

@@ -1,21 +1,21 @@
 package terminal
 
 import (
+	"cmp"
 	"strings"
-	"unicode"
+
+	"github.com/torture-harness/torture/internal/layout"
 )
 
-// columns returns the number of columns that a terminal needs for r: 0 for a
-// combining character, 2 for a wide one such as 分, else 1.
-func columns(r rune) int {
-	switch {
-	case unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf):
+// usualColumns is the width of a terminal that does not report one.
+const usualColumns = 80
+
+// Columns returns the present width of the terminal, or 0 if s writes to no terminal.
+func (s *screen) Columns() int {
+	if !Is(s) {
 		return 0
-	case unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana),
-		0x3000 <= r && r <= 0x303e, 0xff01 <= r && r <= 0xff60, 0x1f300 <= r && r <= 0x1faff: // punctuation, full width, pictures
-		return 2
 	}
-	return 1
+	return cmp.Or(widthOf(s.w.(interface{ Fd() uintptr }).Fd()), usualColumns)
 }
 
 // fit cuts line so that it fits into one row of a terminal with width columns. A
@@ -24,10 +24,10 @@ func columns(r rune) int {
 // returns the whole line.
 func fit(line string, width int) string {
 	room := width - 1
-	if width <= 0 || strings.IndexFunc(line, func(r rune) bool { room -= columns(r); return room < 0 }) < 0 {
+	if width <= 0 || strings.IndexFunc(line, func(r rune) bool { room -= layout.Columns(r); return room < 0 }) < 0 {
 		return line
 	}
 	room = width - 2 // beside the ellipsis
-	end := strings.IndexFunc(line, func(r rune) bool { room -= columns(r); return room < 0 })
+	end := strings.IndexFunc(line, func(r rune) bool { room -= layout.Columns(r); return room < 0 })
 	return line[:max(end, 0)] + "…"
 }
