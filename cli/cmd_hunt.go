@@ -160,6 +160,9 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 // printSums prints the counts and the groups of a hunt.
 func (con console) printSums(r hunts.Result) {
 	terminal.Redraw(con.stderr, "")
+	if screen := con.screen(); screen != nil {
+		r.Had, r.Lacked = screen.Abridge(r.Had), screen.Abridge(r.Lacked)
+	}
 	fmt.Fprintln(fitted(con.stdout), r)
 	if r.Vacuous > 0 {
 		fmt.Fprintln(fitted(con.stdout), "the command printed under a vacuous seed shows what to change")

@@ -12,11 +12,12 @@ import (
 type console struct {
 	stdout, stderr io.Writer
 	json           bool   // results are printed as JSON
+	verbose        bool   // a terminal shows long lists whole
 	program        string // the beginning of printed commands
 }
 
 // console returns the output of the command, whose flags must be parsed.
-func (a *app) console() console { return console{a.stdout, a.stderr, a.json, a.torture()} }
+func (a *app) console() console { return console{a.stdout, a.stderr, a.json, a.verbose, a.torture()} }
 
 // columnsOf returns the present width of w, or 0 unless w is stdout or stderr of a terminal.
 func columnsOf(w io.Writer) int {
@@ -33,6 +34,15 @@ func fitted(w io.Writer) io.Writer {
 		return &layout.Screen{Out: w, Width: columns}
 	}
 	return w
+}
+
+// screen returns stdout as a Screen, or nil if it is no terminal.
+func (con console) screen() *layout.Screen {
+	columns := columnsOf(con.stdout)
+	if columns == 0 {
+		return nil
+	}
+	return &layout.Screen{Out: con.stdout, Width: columns, Verbose: con.verbose}
 }
 
 // warn prints a line to stderr. It may contain text from outside, such as file names.

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/external"
@@ -103,8 +102,12 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 
 // printReport prints the result of a run or a file as text.
 func (a *app) printReport(in report.Input) error {
-	in.Colour = terminal.Is(a.stdout)
-	return report.Text(fitted(a.stdout), in)
+	screen := a.console().screen()
+	if screen == nil {
+		return report.Text(a.stdout, in)
+	}
+	in.Colour = true
+	return report.Text(screen, in)
 }
 
 // replacesGuarantee reports whether a run holds the registers of a named target to another model

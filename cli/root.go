@@ -161,7 +161,7 @@ Easily confused:
 	root.PersistentFlags().StringVar(&a.store, "store", spec.StoreDefault, "folder of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
-	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "write a log to stderr")
+	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "list all that was checked, and write a log to stderr")
 	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand())
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root

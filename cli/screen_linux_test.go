@@ -2,6 +2,8 @@ package cli
 
 import (
 	"io"
+	"io/fs"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -71,13 +73,22 @@ func (s session) piped(line string) string {
 	return string(out)
 }
 
+// lastRun returns the directory of the newest run, from the session's folder.
+func (s session) lastRun() string {
+	s.t.Helper()
+	runs, err := fs.Glob(os.DirFS(s.dir), "runs/2*")
+	if err != nil || len(runs) == 0 {
+		s.t.Fatalf("no run in %s: %v", s.dir, err)
+	}
+	return runs[len(runs)-1]
+}
+
 // With --verbose, a terminal shows the words of a pipe in narrower lines.
 func TestTerminalHasTheWordsOfAPipe(t *testing.T) {
 	s := newSession(t)
 	s.piped("torture gen list-append --anomaly G2-item --out h.edn")
 	s.piped("torture run 2pc --bug forget-prepared --time-limit 8s --world sim --swarm --seed 1")
-	run := strings.TrimPrefix(onlyRun(t, s.dir+"/runs"), s.dir+"/")
-	for _, line := range []string{"torture check h.edn", "torture check " + run} {
+	for _, line := range []string{"torture check h.edn", "torture check " + s.lastRun()} {
 		piped := s.piped(line)
 		if !slices.ContainsFunc(strings.Split(piped, "\n"), func(row string) bool { return len(row) > 110 }) {
 			t.Errorf("%s: a pipe has no long line:\n%s", line, piped)
@@ -86,6 +97,20 @@ func TestTerminalHasTheWordsOfAPipe(t *testing.T) {
 		dense := strings.NewReplacer(" ", "", "\n", "")
 		if !strings.HasPrefix(dense.Replace(shown), dense.Replace(piped)) {
 			t.Errorf("%s: a terminal shows\n%s\nand a pipe\n%s", line, shown, piped)
+		}
+	}
+}
+
+func TestTerminalAbridgesWhatWasChecked(t *testing.T) {
+	s := newSession(t)
+	const run, late = "torture run raft --world sim --seed 2 --nemesis kill --aim one --time-limit 3s", "a final read of every written key"
+	if shown := strings.Join(s.shows(exitValid, run), "\n"); strings.Contains(shown, late) ||
+		!regexp.MustCompile(`\nchecked register: linearizability per key; and \d+ more \(--verbose\)\n`).MatchString(shown) {
+		t.Errorf("the list is not abridged:\n%s", shown)
+	}
+	for _, whole := range []string{s.piped(run), strings.Join(s.shows(exitValid, "torture check "+s.lastRun()+" --verbose"), "\n")} {
+		if !strings.Contains(whole, late) {
+			t.Errorf("the list lacks %q:\n%s", late, whole)
 		}
 	}
 }

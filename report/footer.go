@@ -84,10 +84,10 @@ func (t text) footer() {
 		}
 	}
 	t.rows("reached", t.in.Reached)
-	t.rows("checked", t.in.Result.Checked)
-	t.rows("skipped", t.in.Result.Unchecked)
-	t.rows("no sign", prefixed("of ", t.in.Finds))
-	t.rows("untried", t.in.Misses)
+	t.list("checked", t.in.Result.Checked)
+	t.list("skipped", t.in.Result.Unchecked)
+	t.list("no sign", prefixed("of ", t.in.Finds))
+	t.list("untried", t.in.Misses)
 	t.rows("try", t.in.Advice)
 	t.saved()
 	if t.in.Dir != "" {

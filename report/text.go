@@ -23,7 +23,6 @@ const (
 	textValue  = 160 // maximum size of a value, in bytes
 	kindsShown = 4   // maximum number of kinds of faults in the first line
 	textWidth  = 110 // approximate width of a list, in bytes
-	labelWidth = 8   // width of a row's name, with the space after it
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
 )
 
@@ -157,9 +156,9 @@ func (t text) guess() {
 
 // row writes a line with a name in its first column.
 func (t text) row(name, s string) {
-	label := t.paint(dim, fmt.Sprintf("%-*s", labelWidth-1, name)) + " "
+	label := t.paint(dim, fmt.Sprintf("%-*s", layout.LabelWidth-1, name)) + " "
 	if screen := t.screen(); screen != nil {
-		fmt.Fprintln(t, layout.Hang(label, s, labelWidth, screen.Width))
+		fmt.Fprintln(t, layout.Hang(label, s, layout.LabelWidth, screen.Width))
 		return
 	}
 	fmt.Fprintln(t, label+s)
@@ -169,12 +168,20 @@ func (t text) row(name, s string) {
 func (t text) rows(name string, phrases []string) {
 	width := textWidth
 	if screen := t.screen(); screen != nil {
-		width = min(width, screen.Width-labelWidth)
+		width = min(width, screen.Width-layout.LabelWidth)
 	}
 	for _, line := range wrap(t.in.services().AnnotateAll(phrases), width) {
 		t.row(name, plain(line))
 		name = ""
 	}
+}
+
+// list is like rows, but abridges a long list on a terminal.
+func (t text) list(name string, phrases []string) {
+	if screen := t.screen(); screen != nil {
+		phrases = screen.Abridge(phrases)
+	}
+	t.rows(name, phrases)
 }
 
 // reasons writes the reasons for the verdict that are not in an anomaly.
@@ -240,7 +247,11 @@ func (t text) anomalies(lines int) {
 		t.explanation(sentences)
 	}
 	if t.in.ofFile() && r.Verdict == checker.Invalid {
-		t.fileAnomalies(r)
+		if t.screen() != nil {
+			t.abridgedFileAnomalies(r)
+		} else {
+			t.fileAnomalies(r)
+		}
 		return
 	}
 	apart := true // an empty line separates anomalies, except similar ones that have no ops
@@ -271,6 +282,25 @@ func (t text) anomalies(lines int) {
 	}
 	if more := total(r) - len(r.Anomalies); more > 0 {
 		fmt.Fprintf(t, "\n%s\n", t.paint(dim, fmt.Sprintf("… and %d more", more)))
+	}
+}
+
+// abridgedFileAnomalies writes the first anomaly of each kind in r to a terminal, or all if that is verbose.
+func (t text) abridgedFileAnomalies(r checker.Result) {
+	shown := oneOfEachKindFirst(asEvidence(t.in, r.Anomalies))
+	if !t.screen().Verbose {
+		shown = firstOfEachKind(shown)
+	}
+	for _, a := range shown {
+		fmt.Fprintln(t)
+		t.evidence(a, callsShown)
+	}
+	if more := total(r) - len(shown); more > 0 {
+		where := ""
+		if len(r.Anomalies) > len(shown) {
+			where = fmt.Sprintf(": --verbose lists up to %d of each kind", checker.CasesMax)
+		}
+		fmt.Fprintf(t, "\n%s\n", t.paint(dim, fmt.Sprintf("… and %s more%s", number(more), where)))
 	}
 }
 

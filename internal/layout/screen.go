@@ -6,11 +6,15 @@ import (
 	"io"
 )
 
+// LabelWidth is the width of the label of a result's row, such as "checked", with the space after it.
+const LabelWidth = 8
+
 // A Screen is a writer that folds each line to the width of a terminal. It holds back a line until
 // its line break. Package report also lays out a result for a Screen in another way than for a pipe.
 type Screen struct {
-	Out   io.Writer
-	Width int // in columns
+	Out     io.Writer
+	Width   int  // in columns
+	Verbose bool // long lists are shown whole
 
 	partial []byte // the line that has no line break yet
 	err     error
