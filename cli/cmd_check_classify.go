@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/report"
 )
@@ -35,6 +36,11 @@ func (a *app) classify(ctx context.Context, path string, stdin io.Reader, f file
 		printJSON(a.stdout, answer.Document())
 		return errorOf(answer.Verdict())
 	}
+	a.conclusion = layout.Conclusion{Subject: "strongest models", Sentence: answer.Headline()}
+	if answer.Family.Claimed != "" {
+		a.conclusion.Verdict, a.conclusion.Subject = capitals(answer.Verdict()), answer.Family.Claimed
+	}
+	a.suggest(a.console().afterFile(a.args, path, f.ReportDir, answer.Verdict()))
 	text := answer.Text(terminal.Is(a.stdout))
 	if terminal.Is(a.stdout) {
 		text = listBreak.ReplaceAllString(text, ", ") // the terminal has another width

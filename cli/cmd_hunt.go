@@ -69,9 +69,12 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 		return err
 	}
 	if s.Given("on") {
-		return huntInPods(ctx, a, c)
+		err = huntInPods(ctx, a, c)
+	} else {
+		err = huntHere(ctx, a, c, view)
 	}
-	return huntHere(ctx, a, c, view)
+	a.suggest(a.console().afterHunt(s))
+	return err
 }
 
 // huntEnv checks the flags of the search, and returns what the hunt of t needs from this program.
@@ -153,6 +156,7 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 			}
 		}
 	}
+	a.conclusion = huntConclusion(r, a.conclusion)
 	a.job.AddHunt(r)
 	return huntError(r.Tally)
 }

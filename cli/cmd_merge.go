@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -45,7 +44,9 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 			case on != "" && len(args) > 1:
 				return fmt.Errorf("merge --on kubernetes collects one hunt, and got %d names", len(args))
 			case on != "":
-				return mergePods(cmd.Context(), a, cmp.Or(args...))
+				err := mergePods(cmd.Context(), a, cmp.Or(args...))
+				a.suggest(a.console().serving(a.store))
+				return err
 			case len(args) == 0:
 				args = []string{a.store}
 			}
@@ -56,7 +57,9 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 			if page != "" {
 				err = failed(site.WriteHunt(page, r))
 			}
-			return errors.Join(err, a.printMerged(r))
+			err = errors.Join(err, a.printMerged(r))
+			a.suggest(a.console().afterMerge(r))
+			return err
 		},
 	}
 	cmd.Flags().StringVar(&on, "on", "", "kubernetes: first collect the shards of a hunt in your cluster")
@@ -71,7 +74,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 // printMerged prints the result of a merge, and returns the error with which the command ends.
 func (a *app) printMerged(r hunts.Result) error {
 	if !a.json {
-		fmt.Fprintf(fitted(a.stdout), "%s  %s of hunt %s\n", strings.ToUpper(r.Verdict.String()), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
+		fmt.Fprintf(fitted(a.stdout), "%s  %s of hunt %s\n", capitals(r.Verdict), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
 	}
 	err := a.printHunt(r, false)
 	if r.Verdict == checker.Invalid { // a find outranks the failure of another shard

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -62,6 +63,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
 			verdict, hits, done := checker.Valid, 0, 0
+			var worst layout.Conclusion // of the first replay with the verdict
 			for ; done < times && ctx.Err() == nil && !c.Stuck; done++ {
 				stopProgress := a.console().follow(c, replay.Trial)
 				o, err := replay.Once(ctx)
@@ -76,6 +78,10 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				}
 				if o.Verdict == checker.Invalid {
 					hits++
+				}
+				if done == 0 || checker.Worse(verdict, o.Verdict) != verdict {
+					worst = a.conclusion
+					worst.Next = a.console().afterReplay(o, a.args, replay.Trial.Place.Repeatable())
 				}
 				verdict = checker.Worse(verdict, o.Verdict)
 				if times > 1 {
@@ -93,6 +99,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				fmt.Fprintf(a.stderr, "interrupted: %d of %d replays were not started\n", times-done, times)
 				verdict = checker.Worse(verdict, checker.Unknown)
 			}
+			a.conclusion = replaysConclusion(worst, verdict, hits, done, a.console().commandLine(a.args...))
 			return errorOf(verdict)
 		},
 	}

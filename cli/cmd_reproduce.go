@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -131,7 +132,8 @@ func (a *app) attempt(ctx context.Context, f finding, title string, m store.Mani
 		return attempt{}, err
 	}
 	if !a.json {
-		_ = a.printOutcome(o, false) // its error is the verdict
+		_ = a.printOutcome(o, false)       // its error is the verdict
+		a.conclusion = layout.Conclusion{} // the verdict of one run is not that of the command
 		fmt.Fprintln(a.stdout)
 	}
 	if ctx.Err() != nil {

@@ -75,7 +75,12 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 		plural.Count(m.Nodes, "node"), plural.Count(m.Clients, "client"), cmp.Or(join(faults), "none"))
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
-	return a.printOutcomeOr(a.addRun(a.conduct(ctx, tr, nil)))
+	o, err := a.addRun(a.conduct(ctx, tr, nil))
+	err = a.printOutcomeOr(o, err)
+	if o != nil {
+		a.conclusion.Next = a.console().afterRun(s, o)
+	}
+	return err
 }
 
 // newSeed returns a random seed.

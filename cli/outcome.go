@@ -81,6 +81,7 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 		if err := a.printReport(in); err != nil {
 			return failed(err)
 		}
+		a.suggest(a.console().afterOutcome(o))
 		if cut := o.Cut(); cut != "" && o.Verdict == checker.Invalid { // else it is the reason
 			fmt.Fprintln(out, "note: "+cut)
 		}
@@ -100,14 +101,16 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 	return errorOf(o.Verdict)
 }
 
-// printReport prints the result of a run or a file as text.
+// printReport prints the result of a run or a file as text. On a terminal, it also sets the command's conclusion.
 func (a *app) printReport(in report.Input) error {
 	screen := a.console().screen()
 	if screen == nil {
 		return report.Text(a.stdout, in)
 	}
 	in.Colour = true
-	return report.Text(screen, in)
+	err := report.Text(screen, in)
+	a.conclusion = screen.Conclusion
+	return err
 }
 
 // replacesGuarantee reports whether a run holds the registers of a named target to another model

@@ -32,6 +32,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/internal/real/relay"
@@ -60,7 +61,8 @@ type app struct {
 	systems        targets.Catalogue // its real systems
 	subcommands    subcommands
 
-	omissions []string // notes on the default faults that the engine cannot inject
+	omissions  []string          // notes on the default faults that the engine cannot inject
+	conclusion layout.Conclusion // the last lines on a terminal, unless an error ends the command
 }
 
 // Main runs the command torture for these targets, with the arguments of the process. It
@@ -126,7 +128,11 @@ func (a *app) execute() (code int) {
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	ctx := pinned.NewContext(context.Background())
-	return exitCode(a.adviser().explainUnknownCommand(root, root.ExecuteContext(ctx)), a.stderr)
+	code = exitCode(a.adviser().explainUnknownCommand(root, root.ExecuteContext(ctx)), a.stderr)
+	if code != exitFailed && code != exitUsage {
+		a.printConclusion()
+	}
+	return code
 }
 
 // newTopLevel returns the command torture with its commands. a.subcommands adds the levels below.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"io"
 	"io/fs"
 	"os"
@@ -41,9 +42,8 @@ var erased = regexp.MustCompile(`[^\n]*\r\x1b\[K`)
 // endsInCommand matches a line that the terminal may wrap, since only a command follows its label.
 var endsInCommand = regexp.MustCompile(`^(\w*) +torture [a-z]+ `)
 
-// shows runs a command, and returns the lines that stay on the terminal, without colours. It
-// verifies the exit code, and that the lines fit.
-func (s session) shows(code int, line string) []string {
+// text runs a command, verifies its exit code, and returns the text that stays on the terminal, without colours.
+func (s session) text(code int, line string) string {
 	s.t.Helper()
 	display, program := pseudoTerminal(s.t, 80)
 	cmd := s.command(line)
@@ -58,7 +58,13 @@ func (s session) shows(code int, line string) []string {
 	if got := cmd.ProcessState.ExitCode(); got != code {
 		s.t.Fatalf("%s: exit code %d, want %d:\n%s", line, got, code, text)
 	}
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	return text
+}
+
+// shows returns the lines of text, and verifies that they fit.
+func (s session) shows(code int, line string) []string {
+	s.t.Helper()
+	lines := strings.Split(strings.TrimSuffix(s.text(code, line), "\n"), "\n")
 	for _, row := range lines {
 		if layout.Width(row) > 80 && !endsInCommand.MatchString(row) {
 			s.t.Errorf("%s: this line has %d columns: %s", line, layout.Width(row), row)
@@ -121,5 +127,67 @@ func TestNoCommandIsFolded(t *testing.T) {
 		if line := cmd.CommandPath() + " with some long arguments"; layout.Fold(line, 20) != line {
 			t.Errorf("%s is folded", cmd.CommandPath())
 		}
+	}
+}
+
+// concludes runs a command, and verifies that its last lines are the verdict, a sentence and a next
+// command. The patterns must match the beginnings of these. It returns the next command.
+func (s session) concludes(code int, line, verdict, sentence, next string) string {
+	s.t.Helper()
+	text := strings.Join(s.shows(code, line), "\n")
+	last := text[strings.LastIndex(text, "\n\n")+2:]
+	found := regexp.MustCompile(`^` + verdict + `.*\n` + sentence + `.*(?:\n.+){0,4}\nnext    (` + next + `.*)$`).FindStringSubmatch(last)
+	if found == nil {
+		s.t.Fatalf("%s does not end with %q, %q and %q:\n%s", line, verdict, sentence, next, text)
+	}
+	return found[1]
+}
+
+func TestNextCommandsLeadFromAVacuousRunToAHunt(t *testing.T) {
+	s := newSession(t)
+	const run = "torture run raft --world sim --seed 2 --nemesis kill --aim all --budget all --time-limit 3s"
+	next := s.concludes(exitVacuous, run, "VACUOUS  raft/register", "Too little happened: none of", "torture run raft --aim one ")
+	next = s.concludes(exitValid, next, "VALID  raft/register", `No anomaly was found in \d+ operations`, "torture hunt raft --aim one ")
+	if strings.Contains(next, "--seed") {
+		t.Errorf("a hunt has no seed: %s", next)
+	}
+	s.text(exitValid, next+" --dry-run")
+	if piped := s.piped(run); strings.Count(piped, "VACUOUS") != 1 || strings.Contains(piped, "\nnext ") {
+		t.Errorf("a pipe has a conclusion:\n%s", piped)
+	}
+	next = s.concludes(exitVacuous, "torture run total --world sim --seed 1 --nemesis kill --time-limit 500ms", "VACUOUS", "Too little", "torture run total .*--time-limit 30s")
+	s.concludes(exitValid, next, "VALID", "No anomaly", "torture hunt total")
+}
+
+func TestNextCommandsLeadFromAFindToItsReport(t *testing.T) {
+	s := newSession(t)
+	const hunt = "torture hunt raft --bug local-reads --nemesis partition --time-limit 5s --workers 1"
+	next := s.concludes(exitInvalid, hunt+" --no-shrink", `INVALID  \d+ seeds?: .*1 invalid`, "stale-read: ", "torture shrink runs/")
+	next = s.concludes(exitInvalid, next, "INVALID  raft/", "stale-read: ", `torture replay runs/\S+-shrunk`)
+	s.concludes(exitInvalid, next+" --times 2", "INVALID  .*2 of 2 replays were invalid", "stale-read: ", "torture serve")
+}
+
+func TestHuntsWithoutAFindConclude(t *testing.T) {
+	s := newSession(t)
+	const hunt = "torture hunt total --nemesis none --steady --seeds 2 --workers 1 --time-limit "
+	next := s.concludes(exitValid, hunt+"3s", "VALID  2 seeds: 2 valid", "No seed has broken a guarantee", "torture hunt total .*--first 2 --seeds 2")
+	s.concludes(exitValid, next, "VALID", "No seed", "torture hunt total .*--first 4 ")
+	s.concludes(exitVacuous, hunt+"100ms", "VACUOUS  2 seeds: 2 vacuous", "Too little happened", "torture run total .*--seed 0")
+
+	merge := s.concludes(exitValid, hunt+"3s --store shards --shard 1/2", "VALID  1 seed", "No seed", "torture merge shards")
+	s.concludes(exitUnknown, merge, "UNKNOWN  1 seed", "The hunt is incomplete: ", "torture help merge")
+	s.piped(hunt + "3s --store shards --shard 2/2")
+	next = s.concludes(exitValid, merge, "VALID  2 seeds", "No seed", "torture hunt total --first 2 --seeds 2 ")
+	s.text(exitValid, next+" --dry-run")
+}
+
+func TestCheckOfAFileConcludes(t *testing.T) {
+	s := newSession(t)
+	s.piped("torture gen list-append --anomaly G2-item --out h.edn")
+	next := s.concludes(exitInvalid, "torture check h.edn", "INVALID  list-append", "G2-item: op ", "torture check h.edn --report h-report")
+	s.concludes(exitInvalid, next, "INVALID", "G2-item: op ", "torture help anomalies")
+	s.concludes(exitValid, "torture check h.edn --classify --model snapshot-isolation", "VALID  snapshot-isolation", "the history satisfies ", "torture check ")
+	if text := s.text(exitInvalid, "torture check h.edn --json"); !json.Valid([]byte(text)) {
+		t.Errorf("--json on a terminal: %s", text)
 	}
 }

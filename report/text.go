@@ -73,6 +73,9 @@ func (t text) result() {
 	t.permitted()
 	t.table()
 	t.footer()
+	if screen := t.screen(); screen != nil {
+		screen.Conclusion = conclusionOf(t.in)
+	}
 }
 
 // paint returns s in the colour code, or s itself if the output has no colours.

@@ -15,6 +15,8 @@ type Screen struct {
 	Out     io.Writer
 	Width   int  // in columns
 	Verbose bool // long lists are shown whole
+	// Conclusion is that of the result that was written last. The command prints it after its own notes.
+	Conclusion Conclusion
 
 	partial []byte // the line that has no line break yet
 	err     error

@@ -1,0 +1,169 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// This file chooses the command that a conclusion names as the next one.
+
+// commandLine returns the command that starts this program with args.
+func (con console) commandLine(args ...string) string {
+	words := []string{con.program}
+	for _, arg := range args {
+		words = append(words, shell.Word(arg))
+	}
+	return strings.Join(words, " ")
+}
+
+// commandOf is like commandLine for a run or a hunt. It sets the variables that s has from the environment.
+func (con console) commandOf(s spec.Spec, args []string) string {
+	return strings.Join(append(shell.Assignments(s.Declared().Given), con.commandLine(args...)), " ")
+}
+
+// commandOn returns the command with the given name for the directory of a run.
+func (con console) commandOn(name, dir string) string {
+	return con.program + " " + name + " " + shell.Path(dir)
+}
+
+// serving returns the command that shows the reports of a store.
+func (con console) serving(runs string) string {
+	if filepath.Clean(runs) == spec.StoreDefault {
+		return con.commandLine("serve")
+	}
+	return con.commandLine("serve", "--store", runs)
+}
+
+// afterOutcome returns the next command for a run whose command line is not known.
+func (con console) afterOutcome(o *conduct.Outcome) string {
+	dir := filepath.Clean(o.Run)
+	switch {
+	case o.Verdict == checker.Valid || o.Verdict == checker.Vacuous:
+		return con.serving(filepath.Dir(dir))
+	case o.Verdict != checker.Invalid || !worthShrinking(o):
+		return con.commandOn("replay", dir)
+	case exists(dir + "-shrunk"):
+		return con.commandOn("replay", dir+"-shrunk")
+	}
+	return con.commandOn("shrink", dir)
+}
+
+// worthShrinking reports whether shrink accepts the invalid run o. It is false for a schedule, which may be shrunk already.
+func worthShrinking(o *conduct.Outcome) bool {
+	m := o.Manifest
+	livelock := slices.ContainsFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "livelock" })
+	removable := m.World == run.Simulator().Name || len(m.Nemesis) > 0
+	return removable && o.State == store.Complete && !m.Schedule && m.Explored == nil && !livelock
+}
+
+// afterRun returns the next command for the outcome of the command run with the settings s.
+func (con console) afterRun(s spec.Spec, o *conduct.Outcome) string {
+	huntable := s.Schedule == "" && len(s.System.At) == 0 && s.Base.Triggers == nil
+	switch {
+	case o.Verdict == checker.Valid && huntable:
+		s.Command, s.World = spec.Hunt, o.Manifest.World
+		if s.InContainers() && !o.Manifest.System { // a hunt of these nodes is simulated by default
+			s = s.Giving("world")
+		}
+		return con.commandOf(s, withoutSeed(s.Args()))
+	case o.Verdict == checker.Vacuous && len(o.Advice) > 0:
+		if advised, ok := following(s, o.Advice[0], o.Manifest); ok {
+			return con.commandOf(advised, advised.Args())
+		}
+	}
+	return con.afterOutcome(o)
+}
+
+// withoutSeed returns the result of Spec.Args without the flags that select one run of a hunt.
+func withoutSeed(args []string) (rest []string) {
+	for i := 0; i < len(args); i++ {
+		switch args[i] {
+		case "--":
+			return append(rest, args[i:]...)
+		case "--seed":
+			i++
+		case "--swarm", "--swarm=false":
+		default:
+			rest = append(rest, args[i])
+		}
+	}
+	return rest
+}
+
+// following returns the settings s of the run m with the change that advice names. It returns false
+// if the user must choose the change.
+func following(s spec.Spec, advice string, m store.Manifest) (spec.Spec, bool) {
+	const longEnough = 30 * time.Second // for each kind of fault to have its turn
+	switch {
+	case strings.HasPrefix(advice, "--aim one"):
+		s.Base.Aim = "one"
+		return s.Giving("aim"), true
+	case strings.HasPrefix(advice, "a smaller --budget"):
+		s.Base.Budget = "minority"
+		return s.Giving("budget"), true
+	case strings.HasPrefix(advice, "a longer --time-limit"):
+		s.Base.TimeLimit = max(2*m.TimeLimit, 2*m.TimeLimitMax, longEnough)
+		return s.Giving("time-limit"), true
+	}
+	return s, false
+}
+
+// afterReplay returns the next command for the outcome of a replay, whose command line is args.
+func (con console) afterReplay(o *conduct.Outcome, args []string, repeatable bool) string {
+	hasTimes := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--times") })
+	switch {
+	case o.Verdict == checker.Valid && !repeatable && !hasTimes:
+		return con.commandLine(append(slices.Clone(args), "--times", "10")...)
+	case o.Verdict == checker.Invalid && worthShrinking(o):
+		return con.commandOn("shrink", o.Run)
+	}
+	return con.serving(filepath.Dir(o.Run))
+}
+
+// afterHunt returns the next command for a hunt with the settings s that has no seed to look at.
+func (con console) afterHunt(s spec.Spec) string {
+	if s.Search.Shard.Of > 0 {
+		return con.commandOn("merge", s.Common.Store)
+	}
+	s.Search.First += uint64(s.Search.Seeds)
+	return con.commandOf(s, s.Giving("first").Args())
+}
+
+// afterMerge is like afterHunt for a merge. Its records have only those flags that decide the run of a seed.
+func (con console) afterMerge(r hunts.Result) string {
+	of := r.Settings
+	target, flags, hasWorld := strings.Cut(of.Command, "--world ")
+	needsMore := of.Known != nil || strings.Contains(flags, " with ") // a file, or variables
+	if r.Verdict != checker.Valid || !hasWorld || needsMore {
+		return con.commandLine("help", "merge")
+	}
+	return report.Plain(fmt.Sprintf("%s hunt %s--first %d --seeds %d --world %s", con.program, target, of.First+uint64(of.Seeds), of.Seeds, flags), 4000)
+}
+
+// afterFile returns the next command for the check of a file, whose command line is args.
+func (con console) afterFile(args []string, path, reportDir string, v checker.Verdict) string {
+	decided := v == checker.Valid || v == checker.Invalid
+	switch {
+	case !decided:
+		return con.commandLine("help", "checkers")
+	case reportDir == "" && path != "-" && !slices.Contains(args, "--"):
+		name, _, _ := strings.Cut(filepath.Base(path), ".")
+		return con.commandLine(append(slices.Clone(args), "--report", cmp.Or(name, "history")+"-report")...)
+	case v == checker.Invalid:
+		return con.commandLine("help", "anomalies")
+	}
+	return con.commandLine("help", "models")
+}
