@@ -84,6 +84,26 @@ func TestHelpPages(t *testing.T) {
 	}
 }
 
+func TestHelpPagesFitANarrowTerminal(t *testing.T) {
+	words := func(page string) []string {
+		all := slices.DeleteFunc(strings.Fields(page), func(word string) bool { return word == `\` })
+		slices.Sort(all) // the comment of an example may move above it
+		return all
+	}
+	for _, cmd := range visibleCommands(testApp(nil)) {
+		page := help.PageWithin(80, cmd, "torture", false)
+		for line := range strings.SplitSeq(page, "\n") {
+			isOneFlag := strings.HasPrefix(strings.TrimSpace(line), "--option ") // a command continues only before a flag
+			if utf8.RuneCountInString(line) > 80 && !isOneFlag {
+				t.Errorf("%s: this line has more than 80 columns: %s", cmd.CommandPath(), line)
+			}
+		}
+		if !slices.Equal(words(page), words(help.Page(cmd, "torture", false))) {
+			t.Errorf("%s: the narrow page has other words:\n%s", cmd.CommandPath(), page)
+		}
+	}
+}
+
 func TestHelpDescribesTheMostNeededFlags(t *testing.T) {
 	for program, a := range programs() {
 		for _, cmd := range visibleCommands(a) {

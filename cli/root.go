@@ -162,7 +162,8 @@ Easily confused:
 	root.Version = version()
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		fmt.Fprint(cmd.OutOrStdout(), help.Page(cmd, cmp.Or(a.installed, a.torture()), a.verbose))
+		columns := cmp.Or(columnsOf(a.stdout), help.Width)
+		fmt.Fprint(cmd.OutOrStdout(), help.PageWithin(columns, cmd, cmp.Or(a.installed, a.torture()), a.verbose))
 	})
 	root.PersistentFlags().StringVar(&a.store, "store", spec.StoreDefault, "folder of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")

@@ -191,3 +191,9 @@ func TestCheckOfAFileConcludes(t *testing.T) {
 		t.Errorf("--json on a terminal: %s", text)
 	}
 }
+
+func TestHelpFitsTheTerminal(t *testing.T) {
+	s := newSession(t)
+	s.shows(exitValid, "torture run raft --help")
+	s.shows(exitValid, "torture help faults")
+}

@@ -34,26 +34,39 @@ var footers = regexp.MustCompile(`(?m)^(Easily confused|EXIT STATUS|See also)\b`
 // Page returns the help of cmd. program are the words with which the user starts the program,
 // such as "./torture". With whole, all flags have a description, however long the page gets.
 func Page(cmd *cobra.Command, program string, whole bool) string {
+	return PageWithin(Width, cmd, program, whole)
+}
+
+// PageWithin is like Page for a terminal with this number of columns. A narrow page has the same
+// text, so it may be longer than Height.
+func PageWithin(columns int, cmd *cobra.Command, program string, whole bool) string {
+	rare := strings.Fields(cmd.Annotations[keyRare])
+	page, brief := limit(Width).pages(cmd, program), 0
+	for !whole && brief < len(rare) && strings.Count(page(rare[:brief]), "\n") > Height {
+		brief++
+	}
+	if columns < Width {
+		page = limit(columns).pages(cmd, program)
+	}
+	return page(rare[:brief])
+}
+
+// pages returns a function that lays out the help of cmd. The flags named in brief get no description.
+func (l limit) pages(cmd *cobra.Command, program string) func(brief []string) string {
 	named := naming(cmd.Root(), program)
 	about, footer := named(cmp.Or(cmd.Long, cmd.Short+".")), ""
 	if at := footers.FindStringIndex(about); at != nil {
 		about, footer = about[:at[0]], about[at[0]:]
 	}
 	if isTopic(cmd) {
-		return join(reflow(about), reflow(footer))
+		return func([]string) string { return join(l.reflow(about), l.reflow(footer)) }
 	}
-	head := join(reflow(about), section("Usage", usage(cmd, program)), section("Examples", examples(named(cmd.Example))), subcommands(cmd, program))
+	head := join(l.reflow(about), section("Usage", l.usage(cmd, program)), section("Examples", l.examples(named(cmd.Example))), l.subcommands(cmd, program))
 	flags := entries(cmd)
 	for i := range flags {
 		flags[i].row[1] = named(flags[i].row[1])
 	}
-	rare := strings.Fields(cmd.Annotations[keyRare])
-	for brief := 0; ; brief++ {
-		page := join(head, flagSections(flags, rare[:brief]), reflow(footer))
-		if whole || brief == len(rare) || strings.Count(page, "\n") <= Height {
-			return page
-		}
-	}
+	return func(brief []string) string { return join(head, l.flagSections(flags, brief), l.reflow(footer)) }
 }
 
 // isTopic reports whether cmd is a help topic: a command below the command help.
@@ -76,17 +89,17 @@ func naming(root *cobra.Command, program string) func(string) string {
 }
 
 // usage returns the form of cmd's command line.
-func usage(cmd *cobra.Command, program string) string {
+func (l limit) usage(cmd *cobra.Command, program string) string {
 	words := append(strings.Fields(cmd.Use)[1:], "[flags]")
 	for c := cmd; c.HasParent(); c = c.Parent() {
 		words = slices.Insert(words, 0, c.Name())
 	}
-	return wrap("  ", 6, program+" "+strings.Join(words, " "))
+	return l.wrap("  ", 6, program+" "+strings.Join(words, " "))
 }
 
 // subcommands returns the sections with the subcommands of cmd. Those that share their flags
 // have only their names. The root also lists the help topics.
-func subcommands(cmd *cobra.Command, program string) string {
+func (l limit) subcommands(cmd *cobra.Command, program string) string {
 	var sections []string
 	var all []Row
 	byGroup := map[string][]Row{}
@@ -99,13 +112,13 @@ func subcommands(cmd *cobra.Command, program string) string {
 		others.Title = "Other commands"
 	}
 	for _, g := range append(slices.Clone(cmd.Groups()), others) {
-		text := table(column(all), byGroup[g.ID])
+		text := l.table(column(all), byGroup[g.ID])
 		if cmd.Annotations[keyShared] != "" {
 			var names []string
 			for _, row := range byGroup[g.ID] {
 				names = append(names, row[0])
 			}
-			text = List(names)
+			text = l.list(names)
 		}
 		sections = append(sections, section(g.Title, text))
 	}
@@ -115,7 +128,7 @@ func subcommands(cmd *cobra.Command, program string) string {
 			for _, topic := range inOrder(sub) {
 				topics = append(topics, Row{topic.Name(), topic.Short})
 			}
-			sections = append(sections, section("Help topics ("+program+" help TOPIC)", Table(topics...)))
+			sections = append(sections, section("Help topics ("+program+" help TOPIC)", l.table(column(topics), topics)))
 		}
 	}
 	return join(sections...)
@@ -132,7 +145,7 @@ func inOrder(cmd *cobra.Command) []*cobra.Command {
 
 // flagSections returns a section for each group of flags. The flags named in brief stand in a
 // last section, without their descriptions.
-func flagSections(flags []entry, brief []string) string {
+func (l limit) flagSections(flags []entry, brief []string) string {
 	var titles, names, sections []string
 	var all []Row
 	byGroup := map[string][]Row{}
@@ -147,9 +160,9 @@ func flagSections(flags []entry, brief []string) string {
 		all, byGroup[f.group] = append(all, f.row), append(byGroup[f.group], f.row)
 	}
 	for _, title := range titles {
-		sections = append(sections, section(title, table(column(all), byGroup[title])))
+		sections = append(sections, section(title, l.table(column(all), byGroup[title])))
 	}
-	return join(append(sections, section("More flags (--help --verbose describes them)", List(names)))...)
+	return join(append(sections, section("More flags (--help --verbose describes them)", l.list(names)))...)
 }
 
 // section returns text under a heading, or "" if text is empty.

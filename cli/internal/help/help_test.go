@@ -2,6 +2,7 @@ package help
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -74,7 +75,7 @@ func TestRareFlags(t *testing.T) {
 func TestLongExample(t *testing.T) {
 	first := "  tool brew --kind " + strings.Repeat("x", 70)
 	want := "  # strong\n" + first + " \\\n      --minutes 1000000"
-	if got := examples(first + " --minutes 1000000  # strong"); got != want {
+	if got := limit(Width).examples(first + " --minutes 1000000  # strong"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
@@ -82,7 +83,23 @@ func TestLongExample(t *testing.T) {
 // So does a long command in a description.
 func TestLongCommand(t *testing.T) {
 	first := "  tool brew --kind " + strings.Repeat("x", 70)
-	if got, want := reflow(first+" --minutes 1000000"), first+" \\\n      --minutes 1000000"; got != want {
+	if got, want := limit(Width).reflow(first+" --minutes 1000000"), first+" \\\n      --minutes 1000000"; got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// Tables and lists in a description were wrapped at Width. A narrow page wraps them anew.
+func TestNarrowPage(t *testing.T) {
+	cmd := &cobra.Command{Use: "tool", Long: Table(Row{"green", strings.Repeat("leaf ", 20)}, Row{"black", "strong"}) + "\n\n" + List(slices.Repeat([]string{"oolong"}, 14))}
+	want := `  green  leaf leaf leaf leaf leaf leaf leaf leaf leaf leaf
+         leaf leaf leaf leaf leaf leaf leaf leaf leaf leaf
+  black  strong
+
+  oolong, oolong, oolong, oolong, oolong, oolong, oolong,
+  oolong, oolong, oolong, oolong, oolong, oolong, oolong
+
+`
+	if got := PageWithin(60, cmd, "tool", false); !strings.HasPrefix(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

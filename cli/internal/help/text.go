@@ -12,6 +12,9 @@ const (
 	Height = 80  // lines of a command's help; a topic has no limit
 )
 
+// A limit is the number of columns that the lines of a page may have.
+type limit int
+
 // columnMax is the greatest column at which the descriptions of a table begin.
 const columnMax = 24
 
@@ -20,7 +23,7 @@ type Row [2]string
 
 // Table returns rows as indented lines, with the descriptions aligned and wrapped. A long name
 // moves the beginning of its own description only. The result has no final line break.
-func Table(rows ...Row) string { return table(column(rows), rows) }
+func Table(rows ...Row) string { return limit(Width).table(column(rows), rows) }
 
 // column returns the column at which the descriptions of rows begin.
 func column(rows []Row) int {
@@ -31,27 +34,29 @@ func column(rows []Row) int {
 	return min(len("  ")+widest+len("  "), columnMax)
 }
 
-func table(column int, rows []Row) string {
+func (l limit) table(column int, rows []Row) string {
 	lines := make([]string, len(rows))
 	for i, r := range rows {
 		name := "  " + r[0] + "  "
-		lines[i] = wrap(name+strings.Repeat(" ", max(0, column-width(name))), column, r[1])
+		lines[i] = l.wrap(name+strings.Repeat(" ", max(0, column-width(name))), column, r[1])
 	}
 	return strings.Join(lines, "\n")
 }
 
 // List returns words with commas, as indented lines without a final line break.
-func List(words []string) string { return wrap("  ", 2, strings.Join(words, ", ")) }
+func List(words []string) string { return limit(Width).list(words) }
 
-// wrap returns first followed by the words of text, in lines of at most Width columns. Further
+func (l limit) list(words []string) string { return l.wrap("  ", 2, strings.Join(words, ", ")) }
+
+// wrap returns first followed by the words of text, in lines of at most l columns. Further
 // lines are indented. A word that is too long for a line is not split.
-func wrap(first string, indent int, text string) string {
+func (l limit) wrap(first string, indent int, text string) string {
 	var b strings.Builder
 	b.WriteString(first)
 	used := width(first)
 	for i, word := range words(text) {
 		switch {
-		case used > indent && used+1+width(word) > Width:
+		case used > indent && used+1+width(word) > int(l):
 			b.WriteString("\n" + strings.Repeat(" ", indent))
 			used = indent
 		case i > 0:
@@ -76,59 +81,85 @@ func words(text string) (all []string) {
 	return all
 }
 
-// reflow returns text with its paragraphs filled to Width. An indented line belongs to a table
+// reflow returns text with its paragraphs filled to l columns. An indented line belongs to a table
 // or is a command. It keeps its layout, and is only wrapped if it is too long.
-func reflow(text string) string {
+func (l limit) reflow(text string) string {
 	var lines, paragraph []string
 	flush := func() {
 		if len(paragraph) > 0 {
-			lines, paragraph = append(lines, wrap("", 0, strings.Join(paragraph, " "))), nil
+			lines, paragraph = append(lines, l.wrap("", 0, strings.Join(paragraph, " "))), nil
 		}
 	}
-	for line := range strings.SplitSeq(strings.Trim(text, "\n"), "\n") {
+	given := strings.Split(strings.Trim(text, "\n"), "\n")
+	if l < Width {
+		given = unwrapped(given)
+	}
+	for _, line := range given {
 		if line != "" && line[0] != ' ' && line[0] != '\t' {
 			paragraph = append(paragraph, line)
 			continue
 		}
 		flush()
-		lines = append(lines, fit(line))
+		lines = append(lines, l.fit(line))
 	}
 	flush()
 	return strings.Join(lines, "\n")
 }
 
-// fit returns an indented line in at most Width columns. A command continues as a shell reads it.
+// unwrapped returns lines with each row of a Table, and each List, on one line again.
+func unwrapped(lines []string) (joined []string) {
+	indent := func(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
+	continues := func(i int) bool {
+		if i == 0 || indent(lines[i-1]) == 0 || strings.TrimSpace(lines[i]) == "" {
+			return false
+		}
+		row := joined[len(joined)-1]
+		wasFull := width(lines[i-1])+1+width(words(lines[i])[0]) > Width
+		inList := indent(lines[i]) == indent(row) && strings.HasSuffix(row, ",")
+		return wasFull && (indent(lines[i]) > indent(row) || inList)
+	}
+	for i, line := range lines {
+		if continues(i) {
+			joined[len(joined)-1] += " " + strings.TrimSpace(line)
+		} else {
+			joined = append(joined, line)
+		}
+	}
+	return joined
+}
+
+// fit returns an indented line in at most l columns. A command continues as a shell reads it.
 // The description in a row of a table, which follows two spaces, is wrapped.
-func fit(line string) string {
-	if width(line) <= Width {
+func (l limit) fit(line string) string {
+	if width(line) <= int(l) {
 		return line
 	}
 	name := line[:strings.LastIndex(line, "  ")+len("  ")]
 	if strings.TrimSpace(name) == "" && strings.Contains(line, " --") {
-		return continued(line)
+		return l.continued(line)
 	}
-	return wrap(name, min(width(name), columnMax), line[len(name):])
+	return l.wrap(name, min(width(name), columnMax), line[len(name):])
 }
 
 // examples returns the lines of text, each a command with an optional comment after "  # ". The
 // comments are aligned. One that does not fit beside its command gets the line above it.
-func examples(text string) string {
+func (l limit) examples(text string) string {
 	var rows []Row
 	widths := []int{0}
 	for line := range strings.SplitSeq(text, "\n") {
 		command, comment, _ := strings.Cut(line, "  # ")
-		if rows = append(rows, Row{command, comment}); comment != "" && width(line) <= Width {
+		if rows = append(rows, Row{command, comment}); comment != "" && width(line) <= int(l) {
 			widths = append(widths, width(command))
 		}
 	}
 	var lines []string
 	for _, r := range rows {
 		command, comment := r[0], "  # "+r[1]
-		switch room := Width - width(command) - width(comment); {
+		switch room := int(l) - width(command) - width(comment); {
 		case r[1] == "":
-			lines = append(lines, continued(command))
+			lines = append(lines, l.continued(command))
 		case room < 0:
-			lines = append(lines, comment, continued(command))
+			lines = append(lines, comment, l.continued(command))
 		default:
 			lines = append(lines, command+strings.Repeat(" ", min(room, slices.Max(widths)-width(command)))+comment)
 		}
@@ -136,9 +167,9 @@ func examples(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// continued returns a command in lines of at most Width columns, as a shell reads them. It breaks
+// continued returns a command in lines of at most l columns, as a shell reads them. It breaks
 // a line only before a flag.
-func continued(command string) string {
+func (l limit) continued(command string) string {
 	parts := strings.Split(command, " --")
 	done, line := "", parts[0]
 	for i, flag := range parts[1:] {
@@ -147,7 +178,7 @@ func continued(command string) string {
 		if i == len(parts)-2 {
 			reserved = 0
 		}
-		if width(line+flag)+reserved > Width {
+		if width(line+flag)+reserved > int(l) {
 			done, line = done+line+" \\\n", "     "
 		}
 		line += flag
