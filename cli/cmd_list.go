@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -160,30 +160,13 @@ use torture targets.` + seeAlso("run-files", "prune"),
 				if cmd.Flags().Changed("store") {
 					there = " --store " + conduct.Quoted(a.store)
 				}
-				fmt.Fprintf(a.stdout, "no runs in %s yet: %s run %s%s makes one\n", a.store, a.torture(), a.catalogue()[0].Name, there)
+				fmt.Fprintf(fitted(a.stdout), "no runs in %s yet: %s run %s%s makes one\n", a.store, a.torture(), a.catalogue()[0].Name, there)
 				return nil
 			case len(runs) == 0:
-				fmt.Fprintf(a.stdout, "none of the %s in %s matches these flags\n", plural.Count(len(all), "run"), a.store)
+				fmt.Fprintf(fitted(a.stdout), "none of the %s in %s matches these flags\n", plural.Count(len(all), "run"), a.store)
 				return nil
 			}
-			w := tabwriter.NewWriter(a.stdout, 0, 4, 2, ' ', 0)
-			fmt.Fprintln(w, "RUN\tVERDICT\tTARGET\tWORLD\tSEED\tBUG\tSTARTED\tSIZE")
-			var size int64
-			for _, r := range runs {
-				if r.Error != "" {
-					fmt.Fprintf(w, "%s\tbroken: %s\n", tableField(r.Name), report.Plain(r.Error, 500))
-					continue
-				}
-				m := r.Manifest
-				size += r.Size
-				fmt.Fprintf(w, "%s\t%s\t%s/%s\t%s\t%d\t%s\t%s\t%s\n", tableField(r.Name), tableField(verdictText(r)), tableField(m.Target), tableField(m.Workload), tableField(m.World), m.Seed, tableField(m.Bug),
-					m.Started.Local().Format(time.DateTime), bytesText(r.Size))
-			}
-			if err := w.Flush(); err != nil {
-				return err
-			}
-			fmt.Fprintf(a.stdout, "%s, %s\n", plural.Count(len(runs), "run"), bytesText(size))
-			return nil
+			return printRuns(a.stdout, runs, s.sort)
 		},
 	}
 	s.add(cmd, a.catalogue().Names())
@@ -192,6 +175,56 @@ use torture targets.` + seeAlso("run-files", "prune"),
 	complete(cmd, "sort", strings.Split(sortWords, ", ")...)
 	help.Group(cmd, "Flags", selectionFlags+" sort=KEY")
 	return cmd
+}
+
+// printRuns prints the table of list, whose runs are in the order of the value of --sort.
+func printRuns(out io.Writer, runs []store.Summary, order string) error {
+	rows := [][]string{{"RUN", "VERDICT", "TARGET", "WORLD", "SEED", "BUG", "STARTED", "SIZE"}}
+	var size int64
+	for _, r := range runs {
+		if m := r.Manifest; r.Error == "" {
+			size += r.Size
+			rows = append(rows, []string{
+				tableField(r.Name), tableField(verdictText(r)), tableField(m.Target) + "/" + tableField(m.Workload), tableField(m.World),
+				fmt.Sprint(m.Seed), tableField(m.Bug), m.Started.Local().Format(time.DateTime), bytesText(r.Size),
+			})
+		}
+	}
+	if columns := columnsOf(out); columns > 0 {
+		dropColumns(rows, columns, strings.ToUpper(order))
+	}
+	w := newTable(fitted(out))
+	printNext := func() {
+		fmt.Fprintln(w, strings.Join(rows[0], "\t"))
+		rows = rows[1:]
+	}
+	printNext()
+	for _, r := range runs {
+		if r.Error != "" {
+			fmt.Fprintf(w, "%s\tbroken: %s\n", tableField(r.Name), report.Plain(r.Error, 500))
+		} else {
+			printNext()
+		}
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%s, %s\n", plural.Count(len(runs), "run"), bytesText(size))
+	return nil
+}
+
+// dropColumns removes columns from the table of list until it fits into width, but not the column keep.
+// The first to go are those that a run's name repeats.
+func dropColumns(rows [][]string, width int, keep string) {
+	for _, name := range []string{"STARTED", "WORLD", "SEED", "SIZE", "TARGET", "BUG"} {
+		if name == keep || tableWidth(rows) <= width {
+			continue
+		}
+		column := slices.Index(rows[0], name)
+		for i, row := range rows {
+			rows[i] = slices.Delete(row, column, column+1)
+		}
+	}
 }
 
 // tableField returns text from a run's files in a form that is safe in a table.

@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,7 +36,7 @@ systems. For recorded runs, use torture list.`,
 				printJSON(a.stdout, list)
 				return nil
 			}
-			w := tabwriter.NewWriter(a.stdout, 0, 4, 2, ' ', 0)
+			w := newTable(fitted(a.stdout))
 			for _, t := range a.targets {
 				fmt.Fprintf(w, "%s\t%s\n", t.Name, t.Doc)
 			}
@@ -64,7 +63,7 @@ systems. For recorded runs, use torture list.`,
 				printJSON(a.stdout, viewTarget(t))
 				return nil
 			}
-			a.showTarget(a.stdout, t)
+			a.showTarget(fitted(a.stdout), t)
 			return nil
 		},
 		ValidArgsFunction: cobra.FixedCompletions(a.catalogue().Names(), cobra.ShellCompDirectiveNoFileComp),
@@ -161,11 +160,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 			return
 		}
 		fmt.Fprintf(out, "\n%s\n", title)
-		w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-		for _, r := range rows {
-			fmt.Fprintln(w, strings.TrimSuffix("  "+r[0]+"\t"+r[1], "\t"))
-		}
-		w.Flush()
+		printDescriptions(out, rows)
 		rows = nil
 	}
 	for _, u := range t.Uses {

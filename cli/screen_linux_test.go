@@ -197,3 +197,18 @@ func TestHelpFitsTheTerminal(t *testing.T) {
 	s.shows(exitValid, "torture run raft --help")
 	s.shows(exitValid, "torture help faults")
 }
+
+func TestTablesFitTheTerminal(t *testing.T) {
+	s := newSession(t)
+	s.piped("torture run raft --world sim --seed 1 --bug read-index-skips-quorum --time-limit 1s")
+	for line, want := range map[string]string{"torture list": "RUN VERDICT BUG", "torture list --sort size": "RUN VERDICT BUG SIZE"} {
+		if shown := s.shows(exitValid, line); len(shown) != 3 || strings.Join(strings.Fields(shown[0]), " ") != want {
+			t.Errorf("%s: want a row for the run, and the columns %s:\n%s", line, want, strings.Join(shown, "\n"))
+		}
+	}
+	for _, line := range []string{"torture targets", "torture targets show raft", "torture targets show etcd"} {
+		if shown := strings.Join(s.shows(exitValid, line), "\n"); !slices.Equal(strings.Fields(shown), strings.Fields(s.piped(line))) {
+			t.Errorf("%s: a terminal shows other words than a pipe:\n%s", line, shown)
+		}
+	}
+}
