@@ -47,6 +47,7 @@ func TestBrowser(t *testing.T) {
 	}{
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
+		{"names", testNames},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")
@@ -140,7 +141,7 @@ func testLinks(t *testing.T, b *browser.Browser) {
 	}
 	op := in.Result.Anomalies[0].Ops[1]
 	b.Click(`document.querySelector('a[href$="op=%d"]')`, op)
-	b.Await(`byId("details").textContent.includes("to %d")`, op)
+	b.Await(`document.querySelectorAll("#details dt")[1].textContent === "op %d"`, op)
 	inView(t, b, in.History, in.Result.Anomalies[0])
 }
 
@@ -226,7 +227,7 @@ func testPointers(t *testing.T, b *browser.Browser) {
 	b.Drag(at[0], at[1], 100)
 	b.Await(`state.selected < 0`)
 	b.Drag(at[0]+100, at[1], 0)
-	b.Await(`byId("details").textContent.includes("op %d to %d")`, op, in.History.Pair(op))
+	b.Await(`/op %d\D.*invokedop %d\D/.test(byId("details").textContent)`, in.History.Pair(op), op)
 
 	width := browser.Eval[float64](b, `state.to - state.from`)
 	for i, kind := range []string{"touchStart", "touchMove", "touchMove"} {

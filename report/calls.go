@@ -50,6 +50,15 @@ func lastOp(c histories.Span) int {
 	return c.End
 }
 
+// citedOp returns the op by which an anomaly names its call c. Some checkers name a call of unknown outcome
+// by its invocation.
+func citedOp(a checker.Anomaly, c histories.Span) int {
+	if slices.Contains(a.Ops, c.Begin) && !slices.Contains(a.Ops, c.End) {
+		return c.Begin
+	}
+	return lastOp(c)
+}
+
 // calls writes a table of the calls of an anomaly, in the order of the history. If there are
 // more than most, it prefers those that the text said names.
 func (t text) calls(a checker.Anomaly, said string, most int) {

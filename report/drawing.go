@@ -115,14 +115,22 @@ func (s subject) node(i int) string {
 	return s.h.Node(i)
 }
 
+// name returns the name that the anomaly's sentence has for a call, such as "op 7".
+func (s subject) name(c histories.Span) string { return fmt.Sprint("op ", citedOp(s.Anomaly, c)) }
+
+// client returns the name of the client of a call, such as "process 3".
+func (s subject) client(c histories.Span) string {
+	return "process " + Plain(s.h.Process(c.Begin).String(), 30)
+}
+
 // party returns the client and the node of a call, or the process of a record.
 func (s subject) party(c histories.Span) string {
 	p := s.h.Process(c.Begin)
 	switch actor := s.actor(c); {
 	case p.Client() && actor != "":
-		return "client " + Plain(p.String(), 30) + " → " + actor
+		return s.client(c) + " → " + actor
 	case p.Client():
-		return "client " + Plain(p.String(), 30)
+		return s.client(c)
 	case actor != "":
 		return actor
 	}

@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -15,7 +14,6 @@ const linksMax = 10
 
 // A chainLink is a call of a cycle or a chain, with the reason why it precedes the next.
 type chainLink struct {
-	name   string
 	call   histories.Span
 	reason string // "": no arrow leaves the call
 }
@@ -32,13 +30,15 @@ func (s subject) callOf(i int) (histories.Span, bool) {
 func (s subject) cycle() drawing {
 	cycle, _ := fact.Cycle.In(s.Facts)
 	var links []chainLink
-	for i, d := range cycle {
+	for _, d := range cycle {
 		call, ok := s.callOf(d.Op)
 		if !ok {
 			return drawing{}
 		}
-		this, next := fmt.Sprint("T", i+1), fmt.Sprint("T", (i+1)%len(cycle)+1)
-		links = append(links, chainLink{this, call, dependencyText(d, this, next)})
+		links = append(links, chainLink{call: call})
+	}
+	for i, d := range cycle {
+		links[i].reason = dependencyText(d, s.name(links[i].call), s.name(links[(i+1)%len(links)].call))
 	}
 	if len(links) < 2 {
 		return drawing{}
@@ -57,7 +57,7 @@ func dependencyText(d fact.Dependency, this, next string) string {
 	case "rw":
 		return fmt.Sprintf("rw: %s read %s without the %s that %s wrote", this, key, write, next)
 	case "process":
-		return fmt.Sprintf("process: one client ran %s, and later %s", this, next)
+		return fmt.Sprintf("process: one process ran %s, and later %s", this, next)
 	}
 	return fmt.Sprintf("%s: %s had completed before %s began", Plain(d.Type, 20), this, next)
 }
@@ -88,9 +88,6 @@ func (s subject) chain() drawing {
 			links = append(links, chainLink{call: c})
 		}
 	}
-	for i := range links {
-		links[i].name = fmt.Sprint("op ", lastOp(links[i].call))
-	}
 	return s.drawLinks("chain", links, "Each arrow leads from a cause to its effect. The text above says which further order contradicts these.")
 }
 
@@ -112,7 +109,10 @@ func (s subject) drawLinks(kind string, links []chainLink, caption string) drawi
 			class = "culprit"
 		}
 		c.box(left, y, drawingWidth-left-2, boxHeight, "card "+class)
-		head := strings.Join([]string{l.name, s.party(l.call), s.label(lastOp(l.call))}, " · ")
+		head := s.name(l.call) + " · " + s.party(l.call)
+		if s.timed {
+			head += " · " + s.label(citedOp(s.Anomaly, l.call))
+		}
 		c.text(left+10, y+13, "strong "+class, fit(head, drawingWidth-left-20))
 		c.text(left+10, y+31, "", fit(s.content(l.call), drawingWidth-left-20))
 		if y += boxHeight; l.reason != "" {

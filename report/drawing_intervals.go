@@ -74,7 +74,7 @@ func (s subject) intervals() drawing {
 		} else {
 			c.box(x(call.Begin), y+19, x(call.End)-x(call.Begin), 9, bar)
 		}
-		row(s.party(call), s.content(call), text, x(call.Begin))
+		row(s.party(call), s.name(call)+": "+s.content(call), text, x(call.Begin))
 	}
 	caption := "The calls and faults of this anomaly. Time runs to the right, with an equal step for each event."
 	if len(s.Faults) > 0 {

@@ -74,17 +74,18 @@ func (s subject) opMoments(last int) []moment {
 	}
 	calls, culprit := s.nearCulprit(intervalsMax)
 	for i, c := range calls {
-		end := moment{op: lastOp(c), text: s.actor(c) + " answers " + s.content(c), class: "strong"}
+		named := s.name(c) + ": " + s.content(c)
+		end := moment{op: lastOp(c), text: s.actor(c) + " answers " + named, class: "strong"}
 		if !h.Process(c.Begin).Client() {
-			end.text = s.party(c) + " records " + s.content(c)
+			end.text = s.party(c) + " records " + named
 		} else if c.Outcome != histories.OK {
-			end.text = s.party(c) + ": " + s.content(c)
+			end.text = s.party(c) + ", " + named
 		}
 		if i == culprit {
 			end.class = "culprit"
 		}
 		asked := histories.Span{Begin: c.Begin, End: histories.Never}
-		byOp[c.Begin] = moment{op: c.Begin, text: fmt.Sprintf("client %s asks %s: %s", Plain(h.Process(c.Begin).String(), 30), Plain(s.node(c.Begin), 60), callText(h, asked, s.words))}
+		byOp[c.Begin] = moment{op: c.Begin, text: fmt.Sprintf("%s sends %s to %s: %s", s.client(c), s.name(c), Plain(s.node(c.Begin), 60), callText(h, asked, s.words))}
 		byOp[end.op] = end
 	}
 	return slices.SortedFunc(maps.Values(byOp), func(a, b moment) int { return a.op - b.op })

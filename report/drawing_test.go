@@ -122,13 +122,13 @@ func TestEvidenceComesFirst(t *testing.T) {
 		want []string
 	}{
 		"intervals": {staleRun(t), []string{
-			"|partition|n1 (leader of term 1) was cut off from n2 and n3|client 0 → n2|write 7|client 1 → n1 (leader of term 1)|read → null|", "had ended 1ms before it began",
+			"|partition|n1 (leader of term 1) was cut off from n2 and n3|process 0 → n2|op 4: write 7|process 1 → n1 (leader of term 1)|op 6: read → null|", "had ended 1ms before it began",
 		}},
 		"space-time": {tracedRun(t), []string{
-			"|n1 becomes leader of term 1|", "|partition-1: n1 (leader of term 1) was cut off", "|client 0 asks n2: write 7|n2 writes and syncs|n2 → n1, n3: append <7>|" +
-				"partition-1 drops append from n2 to n1|append from n2 reaches n3|", "|n1 (leader of term 1) answers read → null|", "2 of the 2 traced messages",
+			"|n1 becomes leader of term 1|", "|partition-1: n1 (leader of term 1) was cut off", "|process 0 sends op 4 to n2: write 7|n2 writes and syncs|n2 → n1, n3: append <7>|" +
+				"partition-1 drops append from n2 to n1|append from n2 reaches n3|", "|n1 (leader of term 1) answers op 6: read → null|", "2 of the 2 traced messages",
 		}},
-		"cycle":   {cycleRun(t), []string{"|T1 · client 0 → n1 · 0.002s|", "|rw: T1 read key x without the 2 that T2 wrote|T2 ·", "|wr: T1 read the 3 that T2 wrote to key y|"}},
+		"cycle":   {cycleRun(t), []string{"|op 1 · process 0 → n1 · 0.002s|", "|rw: op 1 read key x without the 2 that op 3 wrote|op 3 ·", "|wr: op 1 read the 3 that op 3 wrote to key y|"}},
 		"chain":   {chainRun(t), []string{"|write 7|the next call reads this write|", "|read → 7|the same session goes on|", "|read → null|"}},
 		"crash":   {crashedRun(t), []string{"|The log of n2 ends with:|starting\npanic: <index> out of range|"}},
 		"vacuous": {vacuousRun(t), []string{"|more successful operations under kill|3 operations succeeded during kill faults: want 10 or more|", "|no pause fault was injected|", "|Try|a longer --time-limit", "|kill|3|2|3|", "|pause|0|0|0|–|", "|Not checked|message storms|"}},

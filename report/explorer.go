@@ -102,7 +102,7 @@ func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.A
 	for _, a := range slices.Backward(anomalies) {
 		mark := anomalyMark{Kind: Plain(a.Kind, 60), Ops: []int{}}
 		for _, call := range callsOf(h, a) {
-			mark.Ops, cited[call.Begin] = append(mark.Ops, call.Begin), true
+			mark.Ops, cited[call.Begin] = append(mark.Ops, citedOp(a, call)), true
 		}
 		if x.Anomalies = slices.Insert(x.Anomalies, 0, mark); len(mark.Ops) > 0 {
 			focus = slices.Max(mark.Ops)

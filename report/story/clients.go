@@ -90,8 +90,8 @@ func steps(txn json.RawMessage) string {
 	return clip(strings.Join(all, ", "), 120)
 }
 
-// client returns the name of the client of op i.
-func (c *cluster) client(i int) string { return "client " + clip(c.h.Process(i).String(), 30) }
+// client returns the name of the client of op i, as the checkers and the history have it.
+func (c *cluster) client(i int) string { return "process " + clip(c.h.Process(i).String(), 30) }
 
 // call returns a clause about the client's op i: its node, request, outcome and time.
 func (s *scene) call(i int) string {
@@ -198,7 +198,7 @@ func twoHolders(s *scene) []string {
 	}
 	grant, write := s.ops[0], s.last
 	granted := func(i int) string {
-		return fmt.Sprintf("%s granted the lock to client %s with token %s %s", s.actor(i), s.h.Process(i), value(s.h.Value(i)), s.at(i))
+		return fmt.Sprintf("%s granted the lock to process %s with token %s %s", s.actor(i), s.h.Process(i), value(s.h.Value(i)), s.at(i))
 	}
 	first := ""
 	for i := grant - 1; i >= 0 && first == ""; i-- {
@@ -206,6 +206,6 @@ func twoHolders(s *scene) []string {
 			first, s.first = granted(i)+"; ", min(s.first, i)
 		}
 	}
-	return []string{capital(first + granted(grant)), fmt.Sprintf("Then %s acknowledged a write of client %s under the older token %s %s%s",
+	return []string{capital(first + granted(grant)), fmt.Sprintf("Then %s acknowledged a write of process %s under the older token %s %s%s",
 		s.actor(write), s.h.Process(write), value(s.h.Value(write)), s.at(write), s.after(grant, write))}
 }

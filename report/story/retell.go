@@ -185,7 +185,7 @@ func (s *scene) reference(m []string) string {
 }
 
 // party returns the node of a client's op i after a preposition, such as "on n1". If the history
-// names no node, it returns the client instead: "of client 3".
+// names no node, it returns the client instead: "of process 3".
 func (s *scene) party(i int, preposition string) string {
 	if s.node(i) == "" {
 		return "of " + s.client(i)

@@ -68,5 +68,5 @@ func (s *scene) session(i int) string {
 	if name := cmp.Or(s.field(s.begin(i), "session"), s.field(i, "session")); name != "" {
 		return "session " + name
 	}
-	return "process " + clip(s.h.Process(i).String(), 30)
+	return s.client(i)
 }

@@ -40,22 +40,26 @@ func (s *scene) conflict() []Sentence {
 	var steps []Step
 	w := s.writeWords()
 	for i, out := range cycle {
-		before, next := (i+n-1)%n, (i+1)%n
-		clauses := slices.Compact(appendSome(appendSome(nil, w.follows(cycle[before], before+1)), w.precedes(out, next+1)))
-		steps = append(steps, s.transactionStep(i+1, out.Op, strings.Join(clauses, ", and ")))
+		before, next := cycle[(i+n-1)%n], cycle[(i+1)%n]
+		clauses := slices.Compact(appendSome(appendSome(nil, w.follows(before)), w.precedes(out, next.Op)))
+		steps = append(steps, s.transactionStep(out.Op, strings.Join(clauses, ", and ")))
 	}
 	return []Sentence{{heading, steps}}
 }
 
-// transactionStep returns the step in which op i, the nth transaction of a sentence, did something.
-func (s *scene) transactionStep(n, i int, did string) Step {
+// transactionStep returns the step in which the transaction of op i did something.
+func (s *scene) transactionStep(i int, did string) Step {
 	if did == "" {
 		did = "ran " + s.request(i)
 	}
 	if s.h.Type(i) != histories.OK {
 		did += " (its outcome is unknown)"
 	}
-	return Step{s.time(i), fmt.Sprintf("T%d %s %s", n, s.party(i, "on"), did)}
+	step := Step{Text: fmt.Sprintf("op %d %s %s", i, s.party(i, "on"), did)}
+	if s.timed() { // otherwise the time is the op's number again
+		step.Time = s.time(i)
+	}
+	return step
 }
 
 // writeWords are the words for a write to a list, or to a register.
@@ -76,31 +80,31 @@ func (w writeWords) did(d fact.Dependency) string {
 	return fmt.Sprintf("%s %s to %s", w.verb, value(json.RawMessage(d.Write)), keyName(d.Key))
 }
 
-// follows returns the clause by which a transaction comes after the nth, whose dependency is d.
-func (w writeWords) follows(d fact.Dependency, n int) string {
+// follows returns the clause by which a transaction comes after the one with the dependency d.
+func (w writeWords) follows(d fact.Dependency) string {
 	switch d.Type {
 	case "wr":
-		return fmt.Sprintf("read T%d's %s %s %s", n, value(json.RawMessage(d.Write)), w.within, keyName(d.Key))
+		return fmt.Sprintf("read the %s of op %d %s %s", value(json.RawMessage(d.Write)), d.Op, w.within, keyName(d.Key))
 	case "ww":
-		return fmt.Sprintf("%s after T%d's %s", w.did(d), n, w.noun)
+		return fmt.Sprintf("%s after the %s of op %d", w.did(d), w.noun, d.Op)
 	case "rw":
 		return w.did(d)
 	case "process":
-		return fmt.Sprintf("followed T%d in the same client", n)
+		return fmt.Sprintf("followed op %d in the same process", d.Op)
 	}
-	return fmt.Sprintf("began after T%d had completed", n)
+	return fmt.Sprintf("began after op %d had completed", d.Op)
 }
 
-// precedes returns the clause by which a transaction with the dependency d comes before the nth. It
-// returns "" if the clause of the nth says it all.
-func (w writeWords) precedes(d fact.Dependency, n int) string {
+// precedes returns the clause by which a transaction with the dependency d comes before the op next. It
+// returns "" if the clause of next says it all.
+func (w writeWords) precedes(d fact.Dependency, next int) string {
 	switch d.Type {
 	case "wr":
 		return w.did(d)
 	case "ww":
-		return fmt.Sprintf("changed %s before T%d did", keyName(d.Key), n)
+		return fmt.Sprintf("changed %s before op %d did", keyName(d.Key), next)
 	case "rw":
-		return fmt.Sprintf("read %s without T%d's %s", keyName(d.Key), n, value(json.RawMessage(d.Write)))
+		return fmt.Sprintf("read %s without the %s of op %d", keyName(d.Key), value(json.RawMessage(d.Write)), next)
 	}
 	return ""
 }
@@ -124,7 +128,7 @@ func (s *scene) divergence() []Sentence {
 				}
 				var steps []Step
 				for n, i := range s.ops {
-					steps = append(steps, s.transactionStep(n+1, i, "read "+value(lists[n][at])+" there"))
+					steps = append(steps, s.transactionStep(i, "read "+value(lists[n][at])+" there"))
 				}
 				return []Sentence{{fmt.Sprintf("Two reads of key %s disagree about element %d of its list:", clip(s.Key, 70), at+1), steps}}
 			}
@@ -136,13 +140,13 @@ func (s *scene) divergence() []Sentence {
 // lostUpdate tells what two transactions read from the anomaly's key, and then wrote to it.
 func (s *scene) lostUpdate() []Sentence {
 	var steps []Step
-	for n, i := range s.ops {
+	for _, i := range s.ops {
 		onKey := s.onKey(i)
 		write := slices.IndexFunc(onKey, func(m microOp) bool { return string(m[0]) != `"r"` })
 		if len(s.ops) != 2 || write < 1 {
 			return nil
 		}
-		steps = append(steps, s.transactionStep(n+1, i, fmt.Sprintf("read %s, and %s %s", ending(onKey[0][2]), s.writeWords().verb, value(onKey[write][2]))))
+		steps = append(steps, s.transactionStep(i, fmt.Sprintf("read %s, and %s %s", ending(onKey[0][2]), s.writeWords().verb, value(onKey[write][2]))))
 	}
 	return []Sentence{{"Two transactions read the same state of key " + clip(s.Key, 70) + ", and both changed it:", steps}}
 }

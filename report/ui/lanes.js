@@ -5,7 +5,7 @@ const canvas = /** @type {HTMLCanvasElement} */ (byId("canvas"));
 const pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
 
 /** The width of the lanes' names, and the gap between lanes, in pixels. */
-const NAMES = 88, GAP = 8;
+const NAMES = 104, GAP = 8;
 
 /** @type {Record<string, Lane>} */
 const lanes = {};
@@ -152,6 +152,28 @@ function visibleRange() {
 }
 
 /**
+ * @param {Uint8Array} inView 1 for each process that has a call in the window
+ * @returns {string[]} the label of each row of clients. In a shared row, it prefers the selected call and the marked ones.
+ */
+function clientLabels(inView) {
+  const members = run.clients.map(() => 0), shown = run.clients.map(() => 0), named = run.clients.map(() => 0);
+  run.rows.forEach((row, n) => {
+    if (row < 0) return;
+    members[row]++;
+    shown[row] += inView[n + 1];
+    if (inView[n + 1] && !named[row]) named[row] = n + 1;
+  });
+  for (const i of [...state.marked, state.selected]) {
+    const process = i >= 0 && events.kind[i] < RECORD ? events.process.numbers[i] : 0;
+    if (inView[process]) named[run.rows[process - 1]] = process;
+  }
+  return run.clients.map((first, row) => {
+    if (members[row] === 1) return "process " + first;
+    return named[row] ? "process " + events.process.texts[named[row]] + (shown[row] > 1 ? " +" + (shown[row] - 1) : "") : "";
+  });
+}
+
+/**
  * Draws each matching event in its row. It first collects the gravest kind for each pixel, so that its time
  * hardly depends on the number of calls, and a single failure among thousands shows.
  */
@@ -160,6 +182,7 @@ function drawEvents() {
   const { time, took, kind } = events, processes = events.process.numbers, pixels = new Uint8Array((run.clients.length + 2) * width);
   /** @type {number[]} */
   const wide = [];
+  const inView = new Uint8Array(events.process.texts.length);
   for (let i = first; i < last; i++) {
     if (!state.matches[i] || time[i] + took[i] < state.from) continue;
     const row = kind[i] < RECORD ? run.rows[processes[i] - 1] : run.clients.length + Number(kind[i] === LOG);
@@ -167,15 +190,16 @@ function drawEvents() {
     const to = Math.min(width, Math.max(from + 1, Math.floor(NAMES + (time[i] + took[i] - state.from) * scale) - 1));
     const rank = kind[i] === OPEN ? 1 : kind[i] + 2; // an open call must not hide later ones
     for (let x = row * width + from; x < row * width + to; x++) pixels[x] = Math.max(pixels[x], rank);
+    if (kind[i] < RECORD) inView[processes[i]] = 1;
     if (to - from > 24 && wide.length < 1000) wide.push(i);
   }
-  const colours = ["", "open", "ok", "fail", "info", "", "soft", "soft", "soft"].map(colour);
+  const colours = ["", "open", "ok", "fail", "info", "", "soft", "soft", "soft"].map(colour), labels = clientLabels(inView);
   pen.globalAlpha = 1;
   for (let row = 0; row < run.clients.length + 2; row++) {
     const lane = [lanes.clients, lanes.records, lanes.logs][Math.max(0, row - run.clients.length + 1)];
     const y = lane.top + (row < run.clients.length ? row * lane.row : 0);
     const hasOwnName = lane === lanes.clients && lane.row >= 11;
-    if (lane.height && (hasOwnName || y === lane.top)) nameRow(hasOwnName ? "client " + run.clients[row] : lane.name, y + 7);
+    if (lane.height && (hasOwnName || y === lane.top)) nameRow(hasOwnName ? labels[row] : lane.name, y + 7);
     for (let x = NAMES, from = x; lane.height && x <= width; x++) {
       const rank = pixels[row * width + from];
       if (x < width && pixels[row * width + x] === rank) continue;
@@ -254,7 +278,7 @@ function frame(i, name, margin) {
   pen.lineWidth = 2;
   pen.strokeRect(left - margin, y - margin + 1, right - left + 2 * margin, height + 2 * margin - 2);
   if (right - left > 60 || state.marked.length > 12 || (name !== "bad" && state.marked.includes(i))) return;
-  const label = describe(i).slice(0, 40), width = pen.measureText(label).width + 6;
+  const label = (events.op[i] < 0 ? "" : `op ${opOf(i)}: `) + describe(i).slice(0, 40), width = pen.measureText(label).width + 6;
   const x = right + width + 6 < canvasWidth ? right + 6 : left - width - 6;
   pen.fillStyle = colour("paper");
   pen.fillRect(x, y + height / 2 - 7, width, 14);

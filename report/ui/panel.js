@@ -37,10 +37,11 @@ function showDetails() {
   /** @type {[string, string][]} */
   const rows = [["cursor", timeText(at)]];
   if (i >= 0) {
-    const isCall = events.kind[i] < RECORD, ops = [...new Set([events.op[i], events.end[i]])].join(" to ");
+    const isCall = events.kind[i] < RECORD;
     const took = isCall && events.kind[i] !== OPEN ? " after " + durationText(events.took[i]) : "";
-    rows.push([events.op[i] < 0 ? "line" : "op " + ops, describe(i)], ["type", KINDS[events.kind[i]] + took]);
+    rows.push([events.op[i] < 0 ? "line" : "op " + opOf(i), describe(i)], ["type", KINDS[events.kind[i]] + took]);
     rows.push(["process", textOf(events.process, i)], ["node", textOf(events.node, i)]);
+    if (events.op[i] !== events.end[i]) rows.push(opOf(i) === events.end[i] ? ["invoked", "op " + events.op[i]] : ["completed", "op " + events.end[i]]);
   }
   const faults = run.faults.filter(f => f.inject <= at && at <= f.to).map(f => `${f.id} (${f.victims})`);
   const roles = run.spans.filter(s => s.from <= at && (at < s.to || s.to === run.end)).map(s => `${run.nodes[s.node]} ${s.text}`);
@@ -55,7 +56,7 @@ function showDetails() {
 function listRow(i) {
   const kind = KINDS[events.kind[i]], type = element("td", kind);
   type.className = "type";
-  const cells = [timeText(events.time[i]), events.op[i] < 0 ? "" : String(events.end[i]), textOf(events.process, i), textOf(events.node, i)];
+  const cells = [timeText(events.time[i]), events.op[i] < 0 ? "" : String(opOf(i)), textOf(events.process, i), textOf(events.node, i)];
   const row = element("tr", ...cells.map(text => element("td", text)), type, element("td", element("code", describe(i))));
   row.className = [kind, i === state.selected && "selected", state.marked.includes(i) && "marked"].filter(Boolean).join(" ");
   row.dataset.event = String(i);

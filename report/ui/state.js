@@ -67,6 +67,15 @@ function select(i) {
   if (events.time[i] + events.took[i] < state.from || state.cursor > state.to) pan(state.cursor - (state.from + state.to) / 2);
 }
 
+/**
+ * @param {number} i an event
+ * @returns {number} the op that names it: its last one, unless the marked anomaly names it by its invocation
+ */
+function opOf(i) {
+  const isCited = state.anomaly > 0 && run.anomalies[state.anomaly - 1].ops.includes(events.op[i]);
+  return isCited ? events.op[i] : events.end[i];
+}
+
 /** @param {string} query */
 function setQuery(query) {
   if (query !== state.query || state.matches.length !== events.count) state.matches = search(query);
@@ -79,7 +88,7 @@ function addressOfState() {
   const parts = [`t=${seconds(state.from)}-${seconds(state.to)}`], i = state.selected;
   if (state.anomaly) parts.push("anomaly=" + state.anomaly);
   if (i < 0) parts.push("at=" + seconds(state.cursor));
-  else parts.push(events.op[i] < 0 ? "line=" + i : "op=" + events.op[i]);
+  else parts.push(events.op[i] < 0 ? "line=" + i : "op=" + opOf(i));
   if (state.query) parts.push("q=" + encodeURIComponent(state.query).replace(/%3A/g, ":").replace(/%20/g, "+"));
   return "#" + parts.join("&");
 }

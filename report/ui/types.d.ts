@@ -14,7 +14,7 @@ interface Run {
   rows: number[];
   faults: Fault[];
   spans: Span[];
-  /** The ops are those that begin the anomaly's calls. */
+  /** The ops are those by which the anomaly names its calls. */
   anomalies: { kind: string; ops: number[] }[];
   /** Number of events. */
   count: number;
