@@ -47,7 +47,7 @@ func TestBrowser(t *testing.T) {
 	}{
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
-		{"names", testNames},
+		{"names", testNames}, {"keys of transactions", testTransactionKeys},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")
@@ -180,6 +180,23 @@ func testSearch(t *testing.T, b *browser.Browser) {
 		want := len(slices.DeleteFunc(in.History.Calls(), func(c histories.Call) bool { return !matches(c) }))
 		if got := browser.Eval[string](b, `byId("count").textContent`); want == 0 || !strings.HasPrefix(got, number(want)+" of ") {
 			t.Errorf("%s: %s, want %d", query, got, want)
+		}
+	}
+}
+
+// testTransactionKeys searches keys that also occur as values, and as parts of other keys.
+func testTransactionKeys(t *testing.T, b *browser.Browser) {
+	long := "[" + strings.Repeat(`["r","a",null],`, pageValue/10) + `["w","user:7",10]]`
+	address := stored(t, runOf(t, checker.Anomaly{}, slices.Concat(
+		call(0, "n1", "txn", `[["append",1,10]]`, ""),
+		call(1, "n1", "txn", `[["r",100,null],["r",10,null]]`, `[["r",100,[1]],["r",10,[]]]`),
+		call(2, "n1", "txn", long, ""),
+		call(3, "n1", "poll", `[["poll"]]`, `[["poll",{"10":[[0,1]]}]]`),
+		call(4, "n1", "scan", "", `[["r",10]]`))...))
+	for query, want := range map[string]string{"key:10": "1 3", "key:1": "0", "key:1,100": "0 1", "key:10+key:100": "1", "key:user:7": "2", "key:r": ""} {
+		open(t, b, address+"#q="+query)
+		if got := browser.Eval[string](b, `[...byId("list").rows].map(row => row.cells[2].textContent).join(" ")`); got != want {
+			t.Errorf("%s finds the processes %q, want %q", query, got, want)
 		}
 	}
 }

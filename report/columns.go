@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"math"
 )
 
 // An event is a call, a record of a node, an op of a nemesis or a line of a log, as the explorer shows it.
@@ -17,6 +18,7 @@ type event struct {
 
 	process, node, f, err string
 	key, value, result    json.RawMessage
+	keys                  string // see transactionKeys
 }
 
 // The kinds of events. ui/data.js has their names in this order.
@@ -39,7 +41,7 @@ type columns struct {
 	before                     event
 	time, took, op, end, kind  []byte
 	process, node, f, key, err textColumn
-	value, result              textColumn
+	keys, value, result        textColumn
 }
 
 // A textColumn refers to the texts of a dictionary.
@@ -70,6 +72,7 @@ func newColumns(size int) *columns {
 		return textColumn{dictionary: &dictionary{numbers: map[string]int{}, size: size}}
 	}
 	c := &columns{process: column(60), node: column(60), f: column(60), key: column(size), err: column(size), value: column(size)}
+	c.keys = column(math.MaxInt)
 	c.result.dictionary = c.value.dictionary
 	return c
 }
@@ -105,6 +108,7 @@ func (c *columns) add(e event) {
 	c.f.add(e.f, Plain)
 	c.err.add(e.err, Plain)
 	c.key.add(string(e.key), showJSON)
+	c.keys.add(e.keys, func(escaped string, _ int) string { return escaped })
 	if e.op < 0 { // a line of a log is no JSON
 		showJSON = Plain
 	}
@@ -123,7 +127,7 @@ func (c *columns) packed() string {
 	for _, part := range [][]byte{
 		c.time, c.took, c.op, c.end, c.kind,
 		c.process.lines, c.process.codes, c.node.lines, c.node.codes, c.f.lines, c.f.codes, c.key.lines, c.key.codes, c.err.lines, c.err.codes,
-		c.value.lines, c.value.codes, c.result.codes,
+		c.keys.lines, c.keys.codes, c.value.lines, c.value.codes, c.result.codes,
 	} {
 		// A write to memory cannot fail. After a flush, the next part gets Huffman codes of its own.
 		_, _ = zip.Write(binary.AppendUvarint(nil, uint64(len(part))))

@@ -151,6 +151,7 @@ func callEvent(c clock, call histories.Span) event {
 		e.took, e.end, e.kind = max(0, c.at(j)-e.time), j, eventOK+int(call.Outcome-histories.OK)
 		e.node, e.result, e.err = cmp.Or(e.node, h.Node(j)), h.Value(j), h.Error(j)
 	}
+	e.keys = transactionKeys(e.value, e.result)
 	return e
 }
 

@@ -97,9 +97,9 @@ async function readEvents() {
     if (kind[i] === OPEN) took[i] = run.end - at;
     reach[i] = latest = Math.max(latest, at + took[i]);
   }
-  const [process, node, f, key, error] = [1, 1, 1, 1, 1].map(columns => readTexts(all, columns)[0]);
+  const [process, node, f, key, error, keys] = [1, 1, 1, 1, 1, 1].map(columns => readTexts(all, columns)[0]);
   const [value, result] = readTexts(all, 2);
-  return { count, time, took, reach, op, end, kind, final, process, node, f, key, error, value, result };
+  return { count, time, took, reach, op, end, kind, final, process, node, f, key, error, keys, value, result };
 }
 
 /**

@@ -20,7 +20,12 @@ function termTest(term) {
   const values = (rest || "").split(",");
   if (name === "type") return i => values.includes(KINDS[events.kind[i]]) || (events.final[i] === 1 && values.includes("final"));
   if (name === "op") return i => values.includes(String(events.op[i])) || values.includes(String(events.end[i]));
-  if (name) return having(events[/** @type {"key" | "f" | "node" | "process"} */ (name)], text => values.includes(text));
+  if (name === "key") {
+    const isWanted = (/** @type {string} */ key) => values.includes(key) || values.includes(key.replace(/^"(.*)"$/, "$1"));
+    const own = having(events.key, isWanted), within = having(events.keys, keys => keys.split("\t").some(isWanted));
+    return i => own(i) || within(i);
+  }
+  if (name) return having(events[/** @type {"f" | "node" | "process"} */ (name)], text => values.includes(text));
 
   const [, sign, amount, unit] = /^([<>])([0-9.]+)(us|µs|ms|s)$/.exec(term) || [];
   if (sign) {

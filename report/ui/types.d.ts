@@ -66,6 +66,8 @@ interface Events {
   f: Texts;
   key: Texts;
   error: Texts;
+  /** The keys of a transaction, separated by tabs. */
+  keys: Texts;
   value: Texts;
   result: Texts;
 }
