@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -112,6 +113,10 @@ Models of the checker linearizable, with their operations. The default is regist
 
 // anomaliesTopic returns the topic that takes a kind of anomaly, and prints its rule.
 func (a *app) anomaliesTopic(known checker.Registry) *cobra.Command {
+	var common []help.Row
+	for _, kind := range kinds.WithCommonNames() {
+		common = append(common, help.Row{kind, kinds.CommonName("", kind)})
+	}
 	cmd := topic("anomalies [NAME]", "The meaning of an anomaly: help anomalies NAME", `An anomaly is a violation of a checker's rule. With the name of an anomaly, this topic prints that
 rule, and the checkers that report it:
 
@@ -119,7 +124,11 @@ rule, and the checkers that report it:
   torture help anomalies G2-item
 
 torture help checkers NAME lists the anomalies of one checker. torture targets show TARGET lists
-those that a target permits.`, "anomaly")
+those that a target permits.
+
+These anomalies have a common name too, which may stand for NAME:
+
+`+help.Table(common...), "anomaly")
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.ValidArgsFunction = func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return anomalyNames(known), cobra.ShellCompDirectiveNoFileComp
@@ -129,6 +138,9 @@ those that a target permits.`, "anomaly")
 			return cmd.Help()
 		}
 		kind, _, _ := strings.Cut(args[0], ":") // never-ok:cas
+		if !slices.Contains(anomalyNames(known), kind) {
+			kind = cmp.Or(kinds.ByCommonName(kind), kind)
+		}
 		var rules []string
 		reporters := map[string][]string{} // by rule
 		for _, d := range known {
@@ -141,7 +153,7 @@ those that a target permits.`, "anomaly")
 		if len(rules) == 0 {
 			return fmt.Errorf("no checker reports the anomaly %q%s (see %s help checkers)", kind, didYouMean(targets.Closest(kind, anomalyNames(known))), a.torture())
 		}
-		cmd.Long = kind
+		cmd.Long = kinds.Title("", kind)
 		for _, rule := range rules {
 			rows := []help.Row{{"broken rule", rule}, {"reported by", join(reporters[rule])}}
 			cmd.Long += "\n\n" + help.Table(slices.DeleteFunc(rows, func(r help.Row) bool { return r[1] == "" })...) // a checker of another module has no rules

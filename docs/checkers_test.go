@@ -65,6 +65,9 @@ Some names have different rules in different checkers. 'torture help anomalies N
 	alphabetical := func(a, b string) int { return strings.Compare(anchor(a)+" "+a, anchor(b)+" "+b) }
 	for _, name := range slices.SortedFunc(maps.Keys(uses), alphabetical) {
 		p.text("## %s", name)
+		if common := kinds.CommonName("", name); common != "" {
+			p.text("Common name: %s.", common)
+		}
 		written := map[string]bool{}
 		for _, use := range uses[name] {
 			if !written[use.Rule] {

@@ -63,3 +63,15 @@ func testNames(t *testing.T, b *browser.Browser) {
 	open(t, b, stored(t, in)+"#anomaly=1&op=0")
 	wantTexts(t, b, map[string]string{".drawing text": "|op 0: outcome unknown: write 7|", "#details dt": "|op 0|", "#list tr.selected td": "|0|0|n1|info|"})
 }
+
+func testCommonNames(t *testing.T, b *browser.Browser) {
+	in := skewRun(t)
+	in.Result.Anomalies[0].Steps = []string{"a step of the checker"}
+	for _, target := range []string{"store", ""} { // a run, and a file
+		in.Manifest.Target = target
+		open(t, b, stored(t, in))
+		wantTexts(t, b, map[string]string{
+			"#explanation h2": "What happened: write skew (G2-item)|", "#explanation li": "without the 1 of op 7|", ".anomaly summary b": "write skew (G2-item)|",
+		})
+	}
+}

@@ -9,12 +9,15 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/report/story"
 )
 
@@ -128,6 +131,7 @@ func parts(r checker.Result) (views []partView) {
 type anomalyView struct {
 	Number               int // in the explorer, from 1
 	Kind, Key, Why, File string
+	Title                string           // Kind, after its common name if it has one
 	Gist                 string           // the beginning of Why
 	Anchor               string           // the id by which links address the first anomaly of its kind, or ""
 	Story                []story.Sentence // the explanation of an anomaly with an Anchor, unless the page begins with it
@@ -180,6 +184,9 @@ func newView(in Input) view {
 	}
 	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
 		v.Drawing = drawAnomaly(in, shown[0])
+		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil { // of a file, whose checker has one long sentence
+			v.Explanation = explain(in, shown[:1])
+		}
 	} else {
 		v.Coverage = coverageOf(in, cs, every)
 	}
@@ -205,6 +212,7 @@ func newView(in Input) view {
 func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 	h := in.History
 	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(in.why(a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
+	v.Title = plain(kinds.Title(path.Base(cmp.Or(a.Part, in.Result.Checker)), a.Kind))
 	v.Gist = fit(plain(v.Why), 800)
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
@@ -213,8 +221,8 @@ func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 		v.Log = append(v.Log, logLine(line))
 	}
 	if v.Minimal != nil && v.Minimal.File != "" {
-		if path, err := filepath.Rel(in.Dir, v.Minimal.File); err == nil {
-			v.MinimalLink = filepath.ToSlash(path)
+		if file, err := filepath.Rel(in.Dir, v.Minimal.File); err == nil {
+			v.MinimalLink = filepath.ToSlash(file)
 		}
 	}
 	words := wordsOf(a.Why + " " + strings.Join(a.Steps, " "))

@@ -49,3 +49,17 @@ func TestRule(t *testing.T) {
 		}
 	}
 }
+
+func TestCommonNames(t *testing.T) {
+	for name, common := range commonNames {
+		if general[name] == "" {
+			t.Errorf("%s has a common name, but no general rule", name)
+		}
+		if got := ByCommonName(common); got != name {
+			t.Errorf("%q leads to %s, want %s", common, got, name)
+		}
+	}
+	if got := Title(Judge, "G2-item"); got != "G2-item" {
+		t.Errorf("a judge's own kind is called %q", got)
+	}
+}
