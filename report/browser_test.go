@@ -47,7 +47,7 @@ func TestBrowser(t *testing.T) {
 	}{
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
-		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys},
+		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys}, {"messages", testMessages},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")

@@ -21,6 +21,9 @@ type drawing struct {
 	Caption string
 	SVG     template.HTML
 	Log     []string // of a crash, in place of SVG
+
+	Unshown      []string // the latest messages that a space-time diagram lacks
+	UnshownCount int      // number of all that it lacks
 }
 
 // crashLogLines is the number of lines of a log in a drawing.

@@ -2,7 +2,9 @@ package report
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -87,62 +89,69 @@ func (s subject) burstsOf(events []trace.Event) (all []*burst) {
 	return all
 }
 
-// byRelevance returns the bursts that precede the op last, the most relevant first.
-func (s subject) byRelevance(events []trace.Event, last int) (ranked []*burst) {
-	all := slices.DeleteFunc(s.burstsOf(events), func(b *burst) bool { return events[b.own[0]].Ops > last })
-	// pick ranks some bursts that have a matching event: the first head of them, and the last tail.
-	pick := func(head, tail int, match func(trace.Event) bool) {
-		matching := slices.DeleteFunc(slices.Clone(all), func(b *burst) bool {
-			return !slices.ContainsFunc(slices.Concat(b.own, b.ends), func(i int) bool { return events[i].Ops <= last && match(events[i]) })
-		})
-		for i, b := range matching {
-			if (i < head || i >= len(matching)-tail) && !slices.Contains(ranked, b) {
-				ranked = append(ranked, b)
-			}
-		}
-	}
-	// at reports whether e is a step of the node.
-	at := func(node string, e trace.Event) bool {
-		return e.Kind == trace.Deliver && e.To == node || e.Kind != trace.Deliver && e.Kind != trace.Drop && e.Node == node
-	}
-	calls, _ := s.nearCulprit(intervalsMax)
-	during := func(head, tail int) {
-		for _, c := range slices.Backward(calls) {
-			node := s.node(c.Begin)
-			if c.Begin == c.End { // a record follows from the message before it
-				pick(0, tail, func(e trace.Event) bool { return e.Kind == trace.Deliver && e.To == node && e.Ops <= c.Begin })
-			} else {
-				pick(head, tail, func(e trace.Event) bool { return at(node, e) && c.Begin < e.Ops && e.Ops <= lastOp(c) })
-			}
-		}
-	}
-	var faults []string
+// unshownMax is the number of messages in the list below a space-time diagram.
+const unshownMax = 500
+
+// unshown returns a line for each message before the op last that the moments lack.
+func unshown(moments []moment, events []trace.Event, last int) (lines []string) {
+	drawn, fates := drawnMessages(moments, events), map[int]string{}
 	for _, e := range events {
-		if e.Kind == trace.Drop && !slices.Contains(faults, e.Fault) && len(faults) < intervalsMax {
-			faults = append(faults, e.Fault)
+		switch {
+		case e.Ops > last || fates[e.Message] != "":
+		case e.Kind == trace.Deliver:
+			fates[e.Message] = "arrived at " + seconds(e.Time)
+		case e.Kind == trace.Drop && e.Fault != "":
+			fates[e.Message] = "dropped by " + e.Fault
+		case e.Kind == trace.Drop:
+			fates[e.Message] = "dropped: " + e.Why
 		}
 	}
-	during(1, 1)
-	for _, fault := range faults {
-		involved := func(e trace.Event) bool { return slices.Contains(s.Nodes, e.Node) || slices.Contains(s.Nodes, e.To) }
-		pick(0, 1, func(e trace.Event) bool { return e.Kind == trace.Drop && e.Fault == fault && involved(e) })
+	for _, e := range events {
+		if e.Kind == trace.Send && e.Ops <= last && !drawn[e.Message] {
+			lines = append(lines, Plain(fmt.Sprintf("%s  %s → %s: %s (%s)", seconds(e.Time), e.Node, e.To, e.Text, cmp.Or(fates[e.Message], "not arrived")), pageValue))
+		}
 	}
-	for _, f := range s.Faults {
-		if s.h.F(f.From) == histories.CrashRecord {
-			for _, node := range f.Nodes {
-				pick(0, 2, func(e trace.Event) bool {
-					return (e.Kind == trace.Write || e.Kind == trace.Sync) && e.Node == node && e.Ops <= f.From
-				})
+	return lines
+}
+
+// drawnMessages returns the numbers of the messages that the moments send.
+func drawnMessages(moments []moment, events []trace.Event) map[int]bool {
+	drawn := map[int]bool{}
+	for _, m := range moments {
+		for _, i := range m.events {
+			if events[i].Kind == trace.Send {
+				drawn[events[i].Message] = true
 			}
 		}
 	}
-	during(3, 3)
-	if len(all) <= spaceTimeRows { // a short run has room for all that follows the first request
-		first := 0
-		for first < last && !s.h.Process(first).Client() {
-			first++
+	return drawn
+}
+
+// messagesCaption returns the sentences that say which messages the moments have. own are the bursts of the anomaly's calls.
+func messagesCaption(moments []moment, events []trace.Event, own []*burst) string {
+	drawn := drawnMessages(moments, events)
+	wanted, shown := 0, 0
+	for _, b := range own {
+		for _, i := range b.own {
+			if events[i].Kind != trace.Send {
+				continue
+			}
+			wanted++
+			if drawn[events[i].Message] {
+				shown++
+			}
 		}
-		pick(len(all), 0, func(e trace.Event) bool { return e.Ops > first })
 	}
-	return ranked
+	const relation = " that the trace links to these ops, as a cause or an effect"
+	text := "The diagram has every message" + relation
+	switch {
+	case wanted == 0:
+		return "The trace links no message to these ops. The diagram has " + plural(len(drawn), "other message") + "."
+	case shown < wanted:
+		text = "The diagram has room for only " + number(shown) + " of the " + plural(wanted, "message") + relation
+	}
+	if others := len(drawn) - shown; others > 0 {
+		text += ". It also has " + plural(others, "other message")
+	}
+	return text + "."
 }

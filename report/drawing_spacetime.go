@@ -14,9 +14,11 @@ import (
 )
 
 const (
-	spaceTimeRows  = 28 // messages are added while the diagram has at most these rows
-	spaceTimeNodes = 9
-	momentMax      = 5 * time.Millisecond // events further apart get rows of their own, so that a delay shows
+	spaceTimeRowsMax = 90 // rows for the ops and their own messages
+	spaceTimeRows    = 28 // other messages are added while the diagram has at most these rows
+	spaceTimeSpare   = 8  // rows that other messages get in a longer diagram
+	spaceTimeNodes   = 9
+	momentMax        = 5 * time.Millisecond // events further apart get rows of their own, so that a delay shows
 )
 
 // A moment is a row of a space-time diagram: an op of the history, or events of the trace.
@@ -35,18 +37,17 @@ func (s subject) spaceTime(events []trace.Event) drawing {
 		return drawing{}
 	}
 	ops := s.opMoments(last)
-	moments := ops
-	var chosen []*burst
-	for _, b := range s.byRelevance(events, last) {
-		if more := withBursts(ops, events, append(slices.Clip(chosen), b), last); len(more) <= max(spaceTimeRows, len(ops)+8) {
-			chosen, moments = append(chosen, b), more
-		}
-	}
-	nodes := s.nodesOf(moments, events)
-	if len(chosen) == 0 || len(nodes) > spaceTimeNodes {
+	chosen := selection{subject: s, events: events, last: last, ops: ops, moments: ops}
+	own := chosen.fill()
+	if len(chosen.bursts) == 0 {
 		return drawing{}
 	}
-	return s.drawMoments(moments, events, nodes, last)
+	caption := "Each node is a line, and time runs down. " + messagesCaption(chosen.moments, events, own) +
+		" A dashed message has not arrived, and a cross marks its loss. An empty square is a write, and a filled one a sync."
+	d := s.drawMoments(chosen.moments, events, caption)
+	others := unshown(chosen.moments, events, last)
+	d.Unshown, d.UnshownCount = others[max(0, len(others)-unshownMax):], len(others)
+	return d
 }
 
 // opMoments returns the ops that the diagram always has: those of the anomaly, of its faults, and the last elections.
@@ -186,8 +187,9 @@ func eventsText(all []trace.Event, sent map[int]trace.Event) string {
 	return fmt.Sprintf("%s from %s reaches %s", messageType(message), first.Node, to)
 }
 
-func (s subject) drawMoments(moments []moment, events []trace.Event, nodes []string, last int) drawing {
+func (s subject) drawMoments(moments []moment, events []trace.Event, caption string) drawing {
 	const top, row, left = 32.0, 19.0, 120.0
+	nodes := s.nodesOf(moments, events)
 	step := min(90, 330/float64(max(len(nodes)-1, 1)))
 	x := func(node string) float64 { return left + step*float64(slices.Index(nodes, node)) }
 	textAt, height := left+step*float64(len(nodes)-1)+30, top+row*float64(len(moments))
@@ -252,12 +254,5 @@ func (s subject) drawMoments(moments []moment, events []trace.Event, nodes []str
 			c.line(x(e.Node), sentAt[number], x(e.Node)+0.7*(x(e.To)-x(e.Node)), sentAt[number]+row/2, "message dropped")
 		}
 	}
-	total := 0
-	for _, e := range events {
-		if e.Kind == trace.Send && e.Ops <= last {
-			total = max(total, e.Message)
-		}
-	}
-	return c.done("space-time", height, fmt.Sprintf("Each node is a line, and time runs down. The diagram has %s of the %s until the anomaly. "+
-		"A dashed message has not arrived, and a cross marks its loss. An empty square is a write, and a filled one a sync.", number(len(sent)), plural(total, "traced message")))
+	return c.done("space-time", height, caption)
 }

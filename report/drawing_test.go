@@ -62,14 +62,22 @@ func staleRun(t testing.TB) Input {
 // tracedRun is staleRun with the trace of the write.
 func tracedRun(t testing.TB) Input {
 	in := staleRun(t)
-	in.Dir = t.TempDir()
-	var lines []byte
-	for _, e := range []trace.Event{
+	events := []trace.Event{
 		{Kind: trace.Write, Node: "n2"}, {Kind: trace.Sync, Node: "n2"},
 		{Kind: trace.Send, Node: "n2", To: "n1", Message: 1, Text: "append <7>"}, {Kind: trace.Send, Node: "n2", To: "n3", Message: 2, Text: "append <7>"},
 		{Kind: trace.Drop, Node: "n2", To: "n1", Message: 1, Fault: "partition-1"}, {Kind: trace.Deliver, Node: "n2", To: "n3", Message: 2},
-	} {
-		e.Ops, e.Time = 4, in.History.Time(3)
+	}
+	for i := range events {
+		events[i].Ops, events[i].Time = 4, in.History.Time(3)
+	}
+	return withTrace(t, in, events)
+}
+
+// withTrace returns the run with a directory that has the trace.
+func withTrace(t testing.TB, in Input, events []trace.Event) Input {
+	in.Dir = t.TempDir()
+	var lines []byte
+	for _, e := range events {
 		lines = append(append(lines, histories.Encode(e)...), '\n')
 	}
 	if err := os.WriteFile(filepath.Join(in.Dir, trace.FileName), lines, 0o666); err != nil {
@@ -126,7 +134,7 @@ func TestEvidenceComesFirst(t *testing.T) {
 		}},
 		"space-time": {tracedRun(t), []string{
 			"|n1 becomes leader of term 1|", "|partition-1: n1 (leader of term 1) was cut off", "|process 0 sends op 4 to n2: write 7|n2 writes and syncs|n2 → n1, n3: append <7>|" +
-				"partition-1 drops append from n2 to n1|append from n2 reaches n3|", "|n1 (leader of term 1) answers op 6: read → null|", "2 of the 2 traced messages",
+				"partition-1 drops append from n2 to n1|append from n2 reaches n3|", "|n1 (leader of term 1) answers op 6: read → null|", "has every message that the trace links to these ops",
 		}},
 		"cycle":   {cycleRun(t), []string{"|op 1 · process 0 → n1 · 0.002s|", "|rw: op 1 read key x without the 2 that op 3 wrote|op 3 ·", "|wr: op 1 read the 3 that op 3 wrote to key y|"}},
 		"chain":   {chainRun(t), []string{"|write 7|the next call reads this write|", "|read → 7|the same session goes on|", "|read → null|"}},
