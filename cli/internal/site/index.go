@@ -25,31 +25,58 @@ import (
 const runsShown, huntsShown, groupsShown = 100, 20, 5
 
 // A Filter selects runs. An empty field selects all.
-type Filter struct{ Target, Verdict, Since, Text string }
+type Filter struct{ Target, Verdict, Since, Text, Anomaly string }
 
 type indexView struct {
 	Store, Count, Error string
 	Filter              Filter
 	Targets, Verdicts   []string
+	Kinds               []kindView // of all runs
 	Runs                []runView
 	Older               string // the address of the next page
 	Hunts               []huntView
 	MoreHunts           int
 }
 
-type runView struct{ Started, Class, Verdict, Title, World, Seed, Faults, Page, Files string }
+type runView struct {
+	Started, Class, Verdict, Title, World, Seed, Faults, Page, Files string
 
-func (s *Server) newRunView(r store.Summary) runView {
+	Kinds     []kindView
+	MoreKinds int // number of kinds that are not shown
+}
+
+// matches reports whether the run called name has the anomaly and all words of a filter.
+func (v runView) matches(name string, f Filter) bool {
+	texts, hasAnomaly := []string{name, v.Title, v.World, v.Seed, v.Faults}, f.Anomaly == ""
+	for _, k := range v.Kinds {
+		texts = append(texts, k.Title)
+		hasAnomaly = hasAnomaly || k.Name == f.Anomaly
+	}
+	text := strings.ToLower(strings.Join(texts, " "))
+	return hasAnomaly && !slices.ContainsFunc(strings.Fields(strings.ToLower(f.Text)), func(word string) bool { return !strings.Contains(text, word) })
+}
+
+// withFewKinds returns the view with at most kindsShown kinds. The wanted kind comes first.
+func (v runView) withFewKinds(wanted string) runView {
+	if i := slices.IndexFunc(v.Kinds, func(k kindView) bool { return k.Name == wanted }); i > 0 {
+		v.Kinds = slices.Concat(v.Kinds[i:i+1], v.Kinds[:i], v.Kinds[i+1:])
+	}
+	v.MoreKinds = max(0, len(v.Kinds)-kindsShown)
+	v.Kinds = v.Kinds[:len(v.Kinds)-v.MoreKinds]
+	return v
+}
+
+func (s *Server) newRunView(r store.Summary, kinds []kindView) runView {
 	m := r.Manifest
 	v := runView{
 		Class: r.Verdict, Verdict: report.Plain(s.Verdict(r), 60), Title: m.Target + "/" + m.Workload, World: report.Plain(m.World, 60),
-		Seed: fmt.Sprint(m.Seed), Faults: report.Plain(strings.Join(m.Nemesis, ", "), 300), Page: s.pageOf(r.Name), Files: fileLink(r.Name) + "/",
-		Started: m.Started.UTC().Format(time.DateTime),
+		Seed: fmt.Sprint(m.Seed), Faults: report.Plain(strings.Join(s.faultsOf(r), ", "), 300), Page: s.pageOf(r.Name), Files: fileLink(r.Name) + "/",
+		Started: m.Started.UTC().Format(time.DateTime), Kinds: kinds,
 	}
 	if m.Bug != "" {
 		v.Title += ", bug " + m.Bug
 	}
-	if strings.HasSuffix(r.Name, "-shrunk") {
+	if isShrunk(r) {
 		v.Title += ", shrunk"
 	}
 	if r.Error != "" {
@@ -71,16 +98,24 @@ func (s *Server) pageOf(run string) string {
 // index serves the runs that the address selects, the newest first, and the latest hunts.
 func (s *Server) index(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	v := indexView{Store: report.Plain(s.Store, 400), Verdicts: s.Verdicts, Filter: Filter{query.Get("target"), query.Get("verdict"), query.Get("since"), query.Get("q")}}
+	v := indexView{Store: report.Plain(s.Store, 400), Verdicts: s.Verdicts, Filter: Filter{query.Get("target"), query.Get("verdict"), query.Get("since"), query.Get("q"), query.Get("anomaly")}}
 	all, err := s.Limits.List(s.Store)
 	if errors.Is(err, fs.ErrNotExist) { // the first run may be yet to come
 		err = nil
 	}
 	all = slices.DeleteFunc(all, func(r store.Summary) bool { return !s.isServed(r.Name) })
-	targets := map[string]bool{}
+	targets, ofRun, byName := map[string]bool{}, map[string][]kindView{}, map[string]kindView{}
 	for _, r := range all {
 		targets[r.Manifest.Target] = true
+		ofRun[r.Name] = kindsOf(r)
+		for _, k := range ofRun[r.Name] {
+			byName[k.Name] = k
+		}
 	}
+	if wanted := v.Filter.Anomaly; wanted != "" && byName[wanted].Name == "" { // the form must show why no run is listed
+		byName[wanted] = kindView{Name: wanted, Title: report.Plain(wanted, 100)}
+	}
+	v.Kinds = slices.SortedFunc(maps.Values(byName), func(a, b kindView) int { return strings.Compare(a.Title, b.Title) })
 	delete(targets, "")
 	v.Targets = slices.Sorted(maps.Keys(targets))
 	chosen, wrong := s.Choose(all, v.Filter)
@@ -88,10 +123,8 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) {
 		v.Error = report.Plain(wrong.Error(), 400)
 	}
 	for _, r := range slices.Backward(chosen) {
-		run := s.newRunView(r)
-		text := strings.ToLower(strings.Join([]string{r.Name, run.Title, run.World, run.Seed, run.Faults}, " "))
-		if !slices.ContainsFunc(strings.Fields(strings.ToLower(v.Filter.Text)), func(word string) bool { return !strings.Contains(text, word) }) {
-			v.Runs = append(v.Runs, run)
+		if run := s.newRunView(r, ofRun[r.Name]); run.matches(r.Name, v.Filter) {
+			v.Runs = append(v.Runs, run.withFewKinds(v.Filter.Anomaly))
 		}
 	}
 	v.Count = fmt.Sprintf("%d of %s.", len(v.Runs), plural.Count(len(all), "run"))

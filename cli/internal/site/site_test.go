@@ -33,6 +33,10 @@ func check(t *testing.T, err error) {
 func serve(t *testing.T) (address, runs string) {
 	outside := t.TempDir()
 	runs = filepath.Join(outside, "runs")
+	anomalies := [][]checker.Anomaly{
+		{{Kind: markup}, {Kind: "stale-read"}, {Kind: "stale-read"}, {Kind: "few-operations", Part: "stats"}},
+		{{Kind: "stale-read-late"}, {Kind: "lost"}, {Kind: "revived"}, {Kind: "G2-item"}},
+	}
 	for i, name := range []string{"first #1", "second"} {
 		m := store.Manifest{Version: store.ManifestVersion, ID: name, Target: []string{markup, "raft"}[i], Seed: uint64(70 + i), Nemesis: []string{"kill"}}
 		r, err := store.Create(filepath.Join(runs, name), m)
@@ -41,6 +45,7 @@ func serve(t *testing.T) (address, runs string) {
 		var page strings.Builder
 		check(t, report.HTML(&page, report.Input{Manifest: m}))
 		check(t, r.Dir.SaveFile(store.ReportName, []byte(page.String())))
+		check(t, r.Dir.Save(store.ResultName, map[string]any{"verdict": checker.Invalid, "result": checker.Result{Anomalies: anomalies[i]}}))
 		check(t, r.Dir.SaveFile("nodes/n1/log", []byte("<html>"+markup)))
 	}
 	recorder, err := hunts.Begin(hunts.Settings{Command: "raft " + markup, Seeds: 1, KeepGoing: true}, hunts.Shard{}, runs)
@@ -159,4 +164,51 @@ func TestBrowser(t *testing.T) {
 	showsMarkup()
 	follow(".groups a")
 	b.Await(`document.getElementById("explorer")`)
+}
+
+// column returns the texts of a column in the table of runs, separated by bars.
+func column(b *browser.Browser, heading string) string {
+	return browser.Eval[string](b, `(i => [...document.querySelectorAll("#runs tbody tr")].map(row => row.cells[i].textContent).join("|"))(
+		[...document.querySelectorAll("#runs th")].findIndex(th => th.textContent === %q))`, heading)
+}
+
+func TestAnomaliesOfRuns(t *testing.T) {
+	b := browser.Start(t)
+	address, _ := serve(t)
+	b.Screen(1280, 800, "light")
+	for query, want := range map[string]string{
+		"":                   "stale-read-late, lost, revived, and 1 more|" + markup + ", stale-read",
+		"anomaly=stale-read": "stale-read, " + markup,
+		"anomaly=G2-item":    "write skew (G2-item), stale-read-late, lost, and 1 more",
+		"q=write+skew":       "stale-read-late, lost, revived, and 1 more",
+		"anomaly=absent":     "",
+	} {
+		b.Open(address + "/?" + query)
+		if got := column(b, "anomalies"); got != want {
+			t.Errorf("%s: %q, want %q", query, got, want)
+		}
+	}
+
+	b.Open(address)
+	b.Navigate(func() { b.Click(`document.querySelector(".kinds a[href$=lost]")`) })
+	if got := column(b, "seed") + " " + browser.Eval[string](b, `document.forms[0].anomaly.value`); got != "71 lost" {
+		t.Errorf("the link of an anomaly shows %q", got)
+	}
+	browser.Eval[string](b, `document.forms[0].anomaly.value = %q`, markup)
+	b.Navigate(func() { b.Click(`document.querySelector("form button")`) })
+	if got := column(b, "seed"); got != "70" {
+		t.Errorf("the form selects the seeds %q", got)
+	}
+}
+
+func TestFaultsOfShrunkRun(t *testing.T) {
+	run := store.Summary{Name: "a-shrunk", Dir: store.Dir(t.TempDir()), Manifest: store.Manifest{Nemesis: []string{"kill", "pause"}}}
+	const read = `{"time":"1s","process":0,"f":"read"}` + "\n"
+	const kill = `{"time":"2s","process":"nemesis/kill","f":"inject","value":{"id":"kill-1","kind":"kill","targets":["n1"]}}` + "\n"
+	for schedule, want := range map[string]string{read: "", read + kill: "kill"} {
+		check(t, run.Dir.SaveFile(store.ScheduleName, []byte(schedule)))
+		if got := strings.Join(new(Server).faultsOf(run), " "); got != want {
+			t.Errorf("faults %q, want %q", got, want)
+		}
+	}
 }

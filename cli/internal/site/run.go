@@ -1,0 +1,71 @@
+package site
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/report"
+)
+
+// kindsShown is the number of kinds of anomalies in the row of a run.
+const kindsShown = 3
+
+// A kindView is a kind of anomaly in the index.
+type kindView struct {
+	Name, Title string
+	Link        string // the address of all runs that have the kind
+}
+
+// kindsOf returns the kinds of anomalies of an invalid run, each once. It returns nil for other runs, since the
+// anomalies of a vacuous run are only the reasons for that verdict.
+func kindsOf(r store.Summary) (all []kindView) {
+	var stored struct {
+		Result struct {
+			Checker   string
+			Anomalies []struct{ Kind, Part string }
+		}
+	}
+	if r.Verdict != checker.Invalid.String() || r.Dir.Load(store.ResultName, &stored) != nil { // the run may be gone by now
+		return nil
+	}
+	seen := map[string]bool{}
+	for _, a := range stored.Result.Anomalies {
+		finder, name := path.Base(cmp.Or(a.Part, stored.Result.Checker)), report.Plain(a.Kind, 100)
+		if finder != "stats" && !seen[name] {
+			seen[name] = true
+			all = append(all, kindView{Name: name, Title: kinds.Title(finder, name), Link: "/?anomaly=" + url.QueryEscape(name)})
+		}
+	}
+	return all
+}
+
+// faultsOf returns the kinds of faults of a run. Shrinking removes faults, so those of a shrunk run are in its schedule.
+func (s *Server) faultsOf(r store.Summary) []string {
+	if !isShrunk(r) {
+		return r.Manifest.Nemesis
+	}
+	schedule, err := r.Dir.ReadSchedule(s.Limits)
+	if err != nil {
+		return r.Manifest.Nemesis
+	}
+	injected := map[string]bool{}
+	for _, op := range schedule.Ops {
+		if !op.Process.Nemesis() || op.F != histories.Inject {
+			continue
+		}
+		if fault, err := histories.Decode[histories.FaultHead](op); err == nil {
+			injected[fault.Kind] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(injected))
+}
+
+func isShrunk(r store.Summary) bool { return strings.HasSuffix(r.Name, "-shrunk") }
