@@ -112,6 +112,10 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request, name string) {
 	}
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Content-Security-Policy", storedPolicy)
+	if links := linksOf(name); links != "" {
+		serveWithLinks(w, f, links)
+		return
+	}
 	http.ServeContent(w, r, "", info.ModTime(), f)
 }
 
@@ -140,12 +144,15 @@ func (s *Server) folder(w http.ResponseWriter, name string) {
 	answer(w, "folder", map[string]any{"Name": report.Plain(name, 400), "Files": files}, err)
 }
 
-// answer writes a page, or the error that has kept it from being made.
+// answer writes a page with a link to the index, or the error that has kept it from being made.
 func answer(w http.ResponseWriter, template string, data any, err error) {
 	page, unrendered := render(template, data)
 	if err := errors.Join(err, unrendered); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
+	}
+	if template != "index" {
+		page = withLinks(page, indexLink)
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	_, _ = w.Write(page) // the browser may have left

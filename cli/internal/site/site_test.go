@@ -212,3 +212,25 @@ func TestFaultsOfShrunkRun(t *testing.T) {
 		}
 	}
 }
+
+func TestPagesLinkBack(t *testing.T) {
+	b := browser.Start(t)
+	address, runs := serve(t)
+	b.Screen(1280, 800, "light")
+	follow := func(text string) {
+		b.Navigate(func() { b.Click(`[...document.links].find(a => a.textContent === %q)`, text) })
+	}
+	hunts, err := os.ReadDir(filepath.Join(runs, store.HuntsName))
+	check(t, err)
+	const report = "/files/first%20%231/" + store.ReportName
+	for _, page := range []string{report, "/files/second/", "/hunt?name=" + hunts[0].Name(), fileLink(store.HuntsName, hunts[0].Name(), HuntPageName)} {
+		b.Open(address + page)
+		follow("all runs")
+		if got := column(b, "seed"); got != "71|70" {
+			t.Errorf("%s leads to the seeds %q", page, got)
+		}
+	}
+	b.Open(address + report)
+	follow("files")
+	b.Await(`document.querySelector("h1").textContent === "first #1"`)
+}
