@@ -38,6 +38,7 @@ type subject struct {
 	culprit  int              // index of the call at which the anomaly shows
 	words    map[string]bool  // of the checker's sentences
 	services nodename.Services
+	digits   int // decimals of times
 }
 
 // drawAnomaly returns the drawing that fits a.
@@ -46,7 +47,7 @@ func drawAnomaly(in Input, a checker.Anomaly) (d drawing) {
 	s := subject{Anomaly: a, Scene: story.Involved(storyRun(in), a), clock: clockOf(h), calls: callsOf(h, a), services: in.services()}
 	s.words = wordsOf(a.Why + " " + strings.Join(a.Steps, " "))
 	slices.SortFunc(s.calls, func(a, b histories.Span) int { return a.Begin - b.Begin })
-	s.culprit = s.findCulprit()
+	s.culprit, s.digits = s.findCulprit(), cast.Digits(h, a.Ops)
 	if d = s.crashLog(); d.Log != nil || len(s.calls) == 0 {
 		return d
 	}
@@ -116,6 +117,14 @@ func (s subject) node(i int) string {
 		return s.h.Node(j)
 	}
 	return s.h.Node(i)
+}
+
+// label returns the time of op i for display.
+func (s subject) label(i int) string {
+	if !s.timed {
+		return "op " + number(i)
+	}
+	return secondsTo(s.h.Time(i), s.digits)
 }
 
 // name returns the name that the anomaly's sentence has for a call, such as "op 7".

@@ -61,11 +61,13 @@ func (s subject) opMoments(last int) []moment {
 			byOp[i], leaders = moment{op: i, text: Plain(s.node(i), 60) + " becomes " + strings.Replace(strings.TrimSpace(label), " ", " of term ", 1)}, leaders+1
 		}
 	}
+	intervals := h.Intervals()
 	for _, f := range s.Faults {
 		class := fmt.Sprint("fault k", kindColour(f.Kind))
-		byOp[f.From] = moment{op: f.From, text: s.faultName(f.From) + plain(f.Effect), class: class}
+		verified, curing := s.toldTimes(f, intervals)
+		byOp[f.From] = moment{op: f.From, text: s.faultName(f.From, verified) + plain(f.Effect), class: class}
 		if h.F(f.From) != histories.CrashRecord && f.To <= last && f.To != f.From && f.Kind != "maintenance" {
-			byOp[f.To] = moment{op: f.To, text: s.faultName(f.From) + "the fault is over", class: "soft"}
+			byOp[f.To] = moment{op: f.To, text: s.faultName(f.From, "") + "the fault is over" + curing, class: "soft"}
 		}
 		for _, node := range f.Nodes {
 			if end := s.resumes(node, f); h.F(f.From) == histories.CrashRecord && end <= last {
@@ -92,6 +94,22 @@ func (s subject) opMoments(last int) []moment {
 	return slices.SortedFunc(maps.Values(byOp), func(a, b moment) int { return a.op - b.op })
 }
 
+// toldTimes returns remarks on the times that the explanation gives for f, where they differ from those of its rows.
+// The rows include the time to inject and to cure the fault, since it may act then.
+func (s subject) toldTimes(f cast.Fault, all []histories.Interval) (verified, curing string) {
+	i := slices.IndexFunc(all, func(iv histories.Interval) bool { return iv.Inject == f.From })
+	if i < 0 || !all[i].Verified || f.Kind == "maintenance" {
+		return "", ""
+	}
+	if op := all[i].InForce; op >= 0 && s.label(op) != s.label(f.From) {
+		verified = " (verified at " + s.label(op) + ")"
+	}
+	if op := all[i].Cure; op >= 0 && f.To != histories.Never && s.label(op) != s.label(f.To) {
+		curing = " (its cure began at " + s.label(op) + ")"
+	}
+	return verified, curing
+}
+
 // resumes returns the op at which a victim of f runs again, or histories.Never. Nodes that crash together may
 // restart apart.
 func (s subject) resumes(node string, f cast.Fault) int {
@@ -103,11 +121,11 @@ func (s subject) resumes(node string, f cast.Fault) int {
 	return f.To
 }
 
-// faultName returns a prefix with the id of the fault that op i injects or enacts, or "".
-func (s subject) faultName(i int) string {
+// faultName returns a prefix with the id of the fault that op i injects or enacts and a remark, or "".
+func (s subject) faultName(i int, remark string) string {
 	named, _ := histories.Decode[struct{ ID, Fault string }](s.h.At(i))
 	if id := cmp.Or(named.ID, named.Fault); id != "" {
-		return Plain(id, 40) + ": "
+		return Plain(id, 40) + remark + ": "
 	}
 	return ""
 }
@@ -188,7 +206,7 @@ func eventsText(all []trace.Event, sent map[int]trace.Event) string {
 }
 
 func (s subject) drawMoments(moments []moment, events []trace.Event, caption string) drawing {
-	const top, row, left = 32.0, 19.0, 120.0
+	const top, row, left = 32.0, 19.0, 134.0
 	nodes := s.nodesOf(moments, events)
 	step := min(90, 330/float64(max(len(nodes)-1, 1)))
 	x := func(node string) float64 { return left + step*float64(slices.Index(nodes, node)) }
@@ -208,7 +226,7 @@ func (s subject) drawMoments(moments []moment, events []trace.Event, caption str
 	}
 	for i, f := range s.Faults {
 		class, extent := fmt.Sprint("fault k", kindColour(f.Kind)), max(y(f.To)-y(f.From), 6)
-		c.box(66+8*float64(i), y(f.From), 5, extent, class)
+		c.box(78+8*float64(i), y(f.From), 5, extent, class)
 		for _, node := range f.Nodes {
 			if stops := s.h.F(f.From) == histories.CrashRecord || f.Kind == "pause"; stops && slices.Contains(nodes, node) {
 				c.box(x(node)-4, y(f.From), 8, max(y(s.resumes(node, f))-y(f.From), 6), class)
@@ -222,7 +240,7 @@ func (s subject) drawMoments(moments []moment, events []trace.Event, caption str
 		var these []trace.Event
 		for _, j := range m.events {
 			e := events[j]
-			these, when = append(these, e), seconds(e.Time)
+			these, when = append(these, e), secondsTo(e.Time, s.digits)
 			switch e.Kind {
 			case trace.Send:
 				sent[e.Message], sentAt[e.Message] = e, at

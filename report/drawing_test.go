@@ -86,6 +86,20 @@ func withTrace(t testing.TB, in Input, events []trace.Event) Input {
 	return in
 }
 
+// earlyRun has a stale read within the first millisecond.
+func earlyRun(t testing.TB) Input {
+	ops := slices.Concat(call(0, "n2", "write", "7", ""), call(1, "n1", "read", "", ""))
+	in := runOf(t, checker.Anomaly{Kind: "stale-read", Ops: []int{1, 3}})
+	for i := range ops {
+		ops[i].Time = histories.Time(i+1) * histories.Time(10*time.Microsecond)
+	}
+	var err error
+	if in.History, err = histories.Of(ops...); err != nil {
+		t.Fatal(err)
+	}
+	return in
+}
+
 func cycleRun(t testing.TB) Input {
 	cycle := []fact.Dependency{{Op: 1, Type: "rw", Key: `"x"`, Write: "2"}, {Op: 3, Type: "wr", Key: `"y"`, Write: "3"}}
 	return runOf(t, checker.Anomaly{Kind: "G-single", Ops: []int{1, 3}, Facts: stating(fact.Cycle.Is(cycle))}, slices.Concat(
@@ -133,9 +147,10 @@ func TestEvidenceComesFirst(t *testing.T) {
 			"|partition|n1 (leader of term 1) was cut off from n2 and n3|process 0 → n2|op 4: write 7|process 1 → n1 (leader of term 1)|op 6: read → null|", "had ended 1ms before it began",
 		}},
 		"space-time": {tracedRun(t), []string{
-			"|n1 becomes leader of term 1|", "|partition-1: n1 (leader of term 1) was cut off", "|process 0 sends op 4 to n2: write 7|n2 writes and syncs|n2 → n1, n3: append <7>|" +
+			"|n1 becomes leader of term 1|", "|0.002s|partition-1 (verified at 0.003s): n1 (leader of term 1) was cut off from n2 and n3|", "|process 0 sends op 4 to n2: write 7|n2 writes and syncs|n2 → n1, n3: append <7>|" +
 				"partition-1 drops append from n2 to n1|append from n2 reaches n3|", "|n1 (leader of term 1) answers op 6: read → null|", "has every message that the trace links to these ops",
 		}},
+		"early":   {earlyRun(t), []string{"|0.000010s|0.000020s|0.000030s|0.000040s|"}},
 		"cycle":   {cycleRun(t), []string{"|op 1 · process 0 → n1 · 0.002s|", "|rw: op 1 read key x without the 2 that op 3 wrote|op 3 ·", "|wr: op 1 read the 3 that op 3 wrote to key y|"}},
 		"chain":   {chainRun(t), []string{"|write 7|the next call reads this write|", "|read → 7|the same session goes on|", "|read → null|"}},
 		"crash":   {crashedRun(t), []string{"|The log of n2 ends with:|starting\npanic: <index> out of range|"}},

@@ -78,14 +78,6 @@ func (c clock) at(i int) int64 {
 	return micros(c.h.Time(i)) - c.origin
 }
 
-// label returns the time of op i for display.
-func (c clock) label(i int) string {
-	if !c.timed {
-		return "op " + number(i)
-	}
-	return seconds(c.h.Time(i))
-}
-
 // explore returns the explorer of a run. It has all calls. Of records and lines of logs, it has those
 // nearest to the first anomaly, or else to the end.
 func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.Anomaly) *explorer {

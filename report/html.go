@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
 
@@ -225,7 +226,7 @@ func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 			v.MinimalLink = filepath.ToSlash(file)
 		}
 	}
-	words := wordsOf(a.Why + " " + strings.Join(a.Steps, " "))
+	words, digits := wordsOf(a.Why+" "+strings.Join(a.Steps, " ")), cast.Digits(h, a.Ops)
 	for i, index := range a.Ops {
 		if i == max(anomalyOps, len(a.Steps)+1) {
 			v.More = len(a.Ops) - i
@@ -240,7 +241,7 @@ func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 			op.Value = shortened(op.Value, words)
 		}
 		v.Ops = append(v.Ops, opView{
-			Index: index, Time: seconds(op.Time), Process: in.label(op.Process.String()), Node: in.label(op.Node),
+			Index: index, Time: secondsTo(op.Time, digits), Process: in.label(op.Process.String()), Node: in.label(op.Node),
 			Type: op.Type.String(), F: plain(clip(op.F, 60)), Key: value(op.Key, pageValue), Value: cmp.Or(value(op.Value, pageValue), nullResult(op.Type, op.F)),
 			Error: plain(clip(op.Error, pageValue)), Final: op.Final,
 		})

@@ -266,8 +266,11 @@ func value(raw json.RawMessage, n int) string {
 }
 
 // seconds returns a time of the run for display, such as "12.034s".
-func seconds(t histories.Time) string {
-	return fmt.Sprintf("%.3fs", time.Duration(t).Seconds())
+func seconds(t histories.Time) string { return secondsTo(t, 3) }
+
+// secondsTo is like seconds, with that many decimals.
+func secondsTo(t histories.Time, digits int) string {
+	return fmt.Sprintf("%.*fs", digits, time.Duration(t).Seconds())
 }
 
 // brief returns d with three digits, such as "1.53ms". From 1000 s on, it returns whole

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/torture-harness/torture/report/internal/cast"
 )
 
 // word matches a name, such as n1, k2, or the id n1.2.7.
@@ -33,9 +35,9 @@ func (s *scene) time(i int) string {
 	alike := func(digits int) bool {
 		return slices.ContainsFunc(s.ops, func(j int) bool { return j != i && format(j, digits) == format(i, digits) })
 	}
-	switch {
-	case s.family.leadUp != nil || !s.proves(i) || !alike(3):
-		return format(i, 3)
+	switch digits := cast.Digits(s.h, s.ops); {
+	case s.family.leadUp != nil || !s.proves(i) || !alike(digits):
+		return format(i, digits)
 	case !alike(6):
 		return format(i, 6)
 	}
