@@ -48,6 +48,7 @@ func TestBrowser(t *testing.T) {
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
 		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys}, {"messages", testMessages},
+		{"scales", testScales},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")
@@ -253,6 +254,29 @@ func testPointers(t *testing.T, b *browser.Browser) {
 	}
 	b.Call("Input.dispatchTouchEvent", map[string]any{"type": "touchEnd", "touchPoints": []any{}}, nil)
 	b.Await(`state.to - state.from < %f`, width*0.8)
+}
+
+// testScales opens a call of 10µs, in a run with a call of a second and a recovery.
+func testScales(t *testing.T, b *browser.Browser) {
+	ops := slices.Concat(call(0, "n1", "write", "7", ""), call(1, "n1", "write", "8", ""), call(0, "n1", "read", "", "8"))
+	for i, at := range []time.Duration{0, 10 * time.Microsecond, time.Second, 2 * time.Second, 12 * time.Second, 12*time.Second + time.Millisecond} {
+		ops[i].Time, ops[i].Final = histories.Time(at), i >= 4
+	}
+	h, err := histories.Of(ops...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	open(t, b, stored(t, Input{History: h})+"#op=1")
+	if width := browser.Eval[float64](b, `state.to - state.from`); width < 5000 {
+		t.Errorf("the window has %.0fµs", width)
+	}
+	if texts := strings.Join(painted(b), "|"); !strings.Contains(texts, "|1 in ") || strings.Contains(texts, "/s") {
+		t.Errorf("one call has a rate: %s", texts)
+	}
+	b.Press("0")
+	if texts := strings.Join(painted(b), "|"); !strings.Contains(texts, "|1s|100ms|10ms|1ms|100µs|10µs|recovery: no calls") {
+		t.Errorf("a decade or the recovery has no label: %s", texts)
+	}
 }
 
 func testHostileTexts(t *testing.T, b *browser.Browser) {

@@ -133,6 +133,7 @@ function followAddress() {
 
 async function start() {
   events = await readEvents();
+  recovery = findRecovery();
   byId("controls").hidden = false;
   byId("loading").remove();
   layOut();

@@ -13,6 +13,9 @@ const lanes = {};
 /** The width of the canvas in CSS pixels. */
 let canvasWidth = 0;
 
+/** @type {[number, number] | null} see findRecovery */
+let recovery = null;
+
 /**
  * @param {string} name of a variable in page.css
  * @returns {string}
@@ -90,6 +93,18 @@ function nameRow(text, y) {
   pen.globalAlpha = 1;
   pen.fillStyle = colour("soft");
   pen.fillText(text, 0, y, NAMES - 6);
+}
+
+/**
+ * Writes a value of a lane's scale, next to the lane.
+ * @param {string} text
+ * @param {number} y of its middle
+ */
+function nameTick(text, y) {
+  pen.textAlign = "right";
+  pen.fillStyle = colour("soft");
+  pen.fillText(text, NAMES - 6, y, NAMES - 6);
+  pen.textAlign = "left";
 }
 
 /** Draws the place of the window in the run, the ticks, and their lines through all lanes. */
@@ -226,8 +241,13 @@ function drawLatency() {
   nameRow("latency", top + height / 2);
   if (least > most) return;
   const low = Math.floor(Math.log10(least)), high = Math.max(Math.ceil(Math.log10(most)), low + 1);
-  nameRow(durationText(10 ** high), top + 6);
-  nameRow(durationText(10 ** low), top + height - 6);
+  const decade = (height - 2) / (high - low);
+  for (let power = high; power >= low; power -= Math.ceil(11 / decade)) {
+    const y = top + (high - power) * decade;
+    nameTick(durationText(10 ** power), y);
+    pen.fillStyle = colour("line");
+    pen.fillRect(NAMES, y, canvasWidth - NAMES, 1);
+  }
   const columns = Math.ceil((canvasWidth - NAMES) / 2) + 1, rows = height / 2, cells = new Uint8Array(columns * rows);
   for (let i = first; i < last; i++) {
     if (kind[i] >= OPEN || !state.matches[i]) continue;
@@ -252,8 +272,9 @@ function drawRate() {
     if (kind[i] < OPEN && state.matches[i] && column >= 0 && column < columns) counts[column * OPEN + kind[i]]++;
   }
   const sums = Array.from({ length: columns }, (_, c) => counts[c * OPEN] + counts[c * OPEN + 1] + counts[c * OPEN + 2]);
-  const most = Math.max(1, ...sums), seconds = (timeOf(STEP) - timeOf(0)) / 1e6;
-  nameRow(Number((most / seconds).toPrecision(2)).toLocaleString("en") + "/s", top + 6);
+  const most = Math.max(1, ...sums), period = timeOf(STEP) - timeOf(0);
+  const perSecond = Number(((most / period) * 1e6).toPrecision(2)).toLocaleString("en") + "/s";
+  nameTick(most < 10 ? `${most} in ${durationText(period)}` : perSecond, top + 10); // a few calls make no rate
   nameRow("rate", top + height / 2);
   const bottoms = new Float64Array(columns).fill(top + height);
   KINDS.slice(0, OPEN).forEach((name, k) => {
@@ -263,6 +284,23 @@ function drawRate() {
       pen.fillRect(NAMES + c * STEP, (bottoms[c] -= size), STEP - 1, size);
     }
   });
+}
+
+/** @returns {[number, number] | null} the period without calls before the final phase, if there is one */
+function findRecovery() {
+  const first = events.final.indexOf(1);
+  let from = 0;
+  for (let i = 0; i < first; i++) {
+    if (events.kind[i] < RECORD) from = Math.max(from, events.time[i] + (events.kind[i] === OPEN ? 0 : events.took[i]));
+  }
+  return first >= 0 && from < events.time[first] ? [from, events.time[first]] : null;
+}
+
+/** Labels the recovery in the lane of the rate, where it would look like an outage. */
+function drawRecovery() {
+  if (!recovery) return;
+  pen.fillStyle = colour("zebra");
+  bar(recovery[0], recovery[1], lanes.rate.top, lanes.rate.height, "recovery: no calls until the final phase", colour("soft"));
 }
 
 /**
@@ -298,6 +336,7 @@ function drawLanes() {
   drawEvents();
   if (run.timed) {
     drawLatency();
+    drawRecovery();
     drawRate();
   }
   state.marked.slice(0, 200).forEach(i => frame(i, "bad", 2));

@@ -4,6 +4,9 @@
 /** The shortest window, in microseconds. */
 const WINDOW_MIN = 10;
 
+/** The least time that a window shows on each side of the events that it was fitted around, in microseconds. */
+const CONTEXT_MIN = 2500;
+
 const state = {
   from: 0,
   to: 1,
@@ -52,7 +55,7 @@ function pan(micros) {
 function showEvents(all) {
   const from = all.reduce((least, i) => Math.min(least, events.time[i]), Infinity);
   const to = all.reduce((most, i) => Math.max(most, events.time[i] + (events.kind[i] === OPEN ? 0 : events.took[i])), 0);
-  const margin = Math.max((to - from) * 0.25, to > from ? 0 : run.end / 200);
+  const margin = Math.max((to - from) * 0.25, to > from ? Math.min(CONTEXT_MIN, run.end / 200) : run.end / 200);
   if (all.length > 0) setWindow(from - margin, to + margin);
 }
 
