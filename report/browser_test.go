@@ -48,7 +48,7 @@ func TestBrowser(t *testing.T) {
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
 		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys}, {"messages", testMessages},
-		{"scales", testScales},
+		{"scales", testScales}, {"selected fault", testSelectedFault},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")
@@ -276,6 +276,18 @@ func testScales(t *testing.T, b *browser.Browser) {
 	b.Press("0")
 	if texts := strings.Join(painted(b), "|"); !strings.Contains(texts, "|1s|100ms|10ms|1ms|100µs|10µs|recovery: no calls") {
 		t.Errorf("a decade or the recovery has no label: %s", texts)
+	}
+}
+
+// testSelectedFault selects a fault on a screen that is lower than the lanes.
+func testSelectedFault(t *testing.T, b *browser.Browser) {
+	b.Screen(1280, 300, "light")
+	open(t, b, stored(t, staleRun(t))+"#op=1")
+	wantTexts(t, b, map[string]string{
+		"#details dd": "partition-1: n1 cannot hear n2, n3; n2 cannot hear n1; n3 cannot hear n1|", "#list code": "partition-1 was verified|",
+	})
+	if !browser.Eval[bool](b, `canvas.getBoundingClientRect().bottom > innerHeight && byId("details").getBoundingClientRect().bottom <= innerHeight + 1`) {
+		t.Error("the details are below the screen")
 	}
 }
 

@@ -158,6 +158,7 @@ func (x *explorer) otherOps(c clock, focus int, cited map[int]bool) (events []ev
 	}
 	middle, _ := slices.BinarySearch(ops, focus)
 	first := max(0, min(middle-recordsMax*3/4, len(ops)-recordsMax))
+	words := faultWords(h)
 	for n, i := range ops {
 		if near := first <= n && n < first+recordsMax; !near && !cited[i] {
 			continue
@@ -166,6 +167,9 @@ func (x *explorer) otherOps(c clock, focus int, cited map[int]bool) (events []ev
 		e := event{time: c.at(i), op: i, end: i, kind: eventRecord, process: p.String(), f: h.F(i), key: h.Key(i), value: h.Value(i), err: h.Error(i)}
 		if p.Nemesis() {
 			e.kind, e.f = eventNemesis, e.f+" "+h.Type(i).String()
+			if words[i] != "" {
+				e.value = []byte(words[i])
+			}
 		} else if p != histories.World {
 			e.node = e.process
 		}
