@@ -80,6 +80,7 @@ type view struct {
 	Counts         []counts
 	Reasons        []reason
 	Drawing        drawing // of the explained anomaly
+	Shrink         string  // command that shrinks an invalid simulation, or ""
 	HasNemesis     bool
 	Coverage       []coverage
 	Shortfalls     []shortfall // of a vacuous run
@@ -108,6 +109,16 @@ func (in Input) setting() string {
 		}
 	}
 	return strings.Join(parts, " · ")
+}
+
+// shrinkCommand returns the command that shrinks a simulated run. It returns "" for a run that follows a schedule, as a
+// shrunk one does, and for one that the command replay does not repeat.
+func (in Input) shrinkCommand() string {
+	program, run, replays := strings.Cut(in.Command, " replay ")
+	if !replays || in.Manifest.World != "sim" || in.Manifest.Schedule {
+		return ""
+	}
+	return program + " shrink " + run
 }
 
 // partView is the result of one checker, with the number of its anomalies.
@@ -184,7 +195,7 @@ func newView(in Input) view {
 		v.Permitted = append(v.Permitted, newAnomaly(in, a, len(shown)+i))
 	}
 	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
-		v.Drawing = drawAnomaly(in, shown[0])
+		v.Drawing, v.Shrink = drawAnomaly(in, shown[0]), in.shrinkCommand()
 		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil { // of a file, whose checker has one long sentence
 			v.Explanation = explain(in, shown[:1])
 		}

@@ -113,6 +113,16 @@ func TestPage(t *testing.T) {
 	render(t, "valid", synthetic(t, 2000))
 }
 
+func TestPageSuggestsShrinking(t *testing.T) {
+	shrunk, real := broken(t, 200), broken(t, 200)
+	shrunk.Manifest.Schedule, real.Manifest.World = true, "docker"
+	for name, in := range map[string]Input{"whole": broken(t, 200), "shrunk": shrunk, "real": real, "valid": synthetic(t, 200)} {
+		if got := strings.Contains(render(t, name, in), "torture shrink runs/20260102T030405-raft-sim-42"); got != (name == "whole") {
+			t.Errorf("%s run: the page suggests shrinking: %v", name, got)
+		}
+	}
+}
+
 // The page loads nothing, and is the same each time.
 func TestPageIsSelfContained(t *testing.T) {
 	in := broken(t, 500)
