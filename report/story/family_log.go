@@ -279,7 +279,8 @@ func (s *scene) positions() (all []int) {
 	return all
 }
 
-// addEntries notes what the first node and those of the anomaly did at its places in the log.
+// addEntries notes what the first node and those of the anomaly did at its places in the log. It notes every
+// node that logged an entry there, since a part of them would look like a broken quorum.
 func (t *timeline) addEntries() {
 	positions, told, has := t.positions(), map[string]bool{}, map[string]int{}
 	for i, r := range t.records(t.last, logAppend, logApply, record.PrimaryHeld{}, logTruncate, record.RaftSnapshot{}) {
@@ -304,8 +305,8 @@ func (t *timeline) addEntries() {
 			if t.is(i, logAppend) {
 				verb = "logged"
 			}
-			first := !told[deed] && (t.is(i, logAppend) || t.recorded[record.RaftCommit{}.Name()])
-			if (first || t.involves(i)) && (e.op != "noop" || !t.onlyClients()) {
+			firstToApply := !told[deed] && t.recorded[record.RaftCommit{}.Name()]
+			if (t.is(i, logAppend) || firstToApply || t.involves(i)) && (e.op != "noop" || !t.onlyClients()) {
 				told[deed] = true
 				t.add(i, "%s %s as entry %d", verb, t.name(e.op), e.idx)
 			}
