@@ -2,7 +2,7 @@ package hunts
 
 import "slices"
 
-// faultCounts say how often the seeds of a hunt had each kind of fault, whatever their verdicts.
+// faultCounts say how often the seeds of a hunt had each kind of fault. Valid seeds count too.
 type faultCounts struct {
 	Seeds  int            `json:"seeds"`
 	ByKind map[string]int `json:"by-kind,omitempty"`

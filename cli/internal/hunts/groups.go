@@ -7,7 +7,7 @@ import (
 )
 
 // A Group is a find: failures that probably show the same defect. They all have its anomaly, usually as
-// their first one. The other anomalies of these seeds belong to the group too, unless only its own is known.
+// their first one. The other anomalies of these seeds belong to the group too, unless another line of --known decides on them.
 type Group struct {
 	Anomaly  string   `json:"anomaly"`
 	Cause    string   `json:"cause,omitempty"`
@@ -45,15 +45,15 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 		}
 		own := class{s.Anomaly, s.Cause, known.entry(s.Symptom)}
 		first := class{s.Follows.Anomaly, s.Follows.Cause, known.entry(*s.Follows)}
-		// A known find takes only the anomalies that its line lists, so that it hides no other defect.
-		belongsToFirst := first.entry == "" || first.entry == own.entry
-		if belongsToFirst && heads[first] != nil {
+		// A known find takes only the anomalies that its line lists, and a new one takes no known anomalies.
+		if first.entry == own.entry && heads[first] != nil {
 			followers[first] = append(followers[first], s)
 		} else {
 			heads[own] = append(heads[own], s)
 		}
 	}
 	absorb(heads, followers)
+	joinExtensions(heads, followers, known)
 	for c, members := range heads {
 		g := groupOf(members, followers[c], faults)
 		g.Known, g.Entry = c.entry != "", cmp.Or(c.entry, newEntry(g, members, known).String())
@@ -69,10 +69,7 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 // absorb lets a new group take each smaller one whose seeds all have its anomaly too. The anomalies of one defect
 // often swap their order. heads has the members of each group, and followers has the other sightings of their seeds.
 func absorb(heads, followers map[class][]sighting) {
-	classes := slices.SortedFunc(maps.Keys(heads), func(a, b class) int {
-		return cmp.Or(seedsOf(heads[b])-seedsOf(heads[a]), cmp.Compare(a.anomaly, b.anomaly), cmp.Compare(a.cause, b.cause), cmp.Compare(a.entry, b.entry))
-	})
-	classes = slices.DeleteFunc(classes, func(c class) bool { return c.entry != "" })
+	classes := newClasses(heads)
 	for i, small := range classes {
 		for _, large := range classes[:i] {
 			var shared, others []sighting
@@ -91,6 +88,32 @@ func absorb(heads, followers map[class][]sighting) {
 			}
 		}
 	}
+}
+
+// joinExtensions makes one group of the new anomalies that occurred only beside the same known find.
+func joinExtensions(heads, followers map[class][]sighting, known Known) {
+	largest := map[int]class{} // by the index of the known entry
+	for _, c := range newClasses(heads) {
+		i := extendedEntry(heads[c], known)
+		if i < 0 {
+			continue
+		}
+		if large, joins := largest[i]; joins {
+			followers[large] = append(followers[large], heads[c]...)
+			delete(heads, c)
+		} else {
+			largest[i] = c
+		}
+	}
+}
+
+// newClasses returns the classes of the groups that are not known, the most frequent first.
+func newClasses(heads map[class][]sighting) []class {
+	classes := slices.DeleteFunc(slices.Collect(maps.Keys(heads)), func(c class) bool { return c.entry != "" })
+	slices.SortFunc(classes, func(a, b class) int {
+		return cmp.Or(seedsOf(heads[b])-seedsOf(heads[a]), cmp.Compare(a.anomaly, b.anomaly), cmp.Compare(a.cause, b.cause))
+	})
+	return classes
 }
 
 func seedsOf(some []sighting) (seeds int) {
@@ -129,22 +152,32 @@ func exampleOf(some []sighting) sighting {
 	return slices.MinFunc(some, func(a, b sighting) int { return keptFirst(a.Example, b.Example) })
 }
 
-// newEntry returns an entry that matches the members of g and their followers. If the members all follow
-// one known find, it extends the entry of that find, which keeps the anomaly new wherever it occurs alone.
+// newEntry returns an entry that matches the members of g and their followers. If it can, it extends a known
+// entry, so that the anomalies stay new wherever they occur alone.
 func newEntry(g Group, members []sighting, known Known) Entry {
+	i := extendedEntry(members, known)
+	if i < 0 {
+		return Entry{Anomaly: g.Anomaly, Under: g.Under, With: g.With, Text: g.Cause}
+	}
+	extended := known[i]
+	extended.With = sortedSet(slices.Concat(extended.With, g.With, []string{g.Anomaly}))
+	return extended
+}
+
+// extendedEntry returns the index of the entry whose anomaly all members follow, or -1. It returns -1 for members
+// with a message too, since a line of their own is more precise.
+func extendedEntry(members []sighting, known Known) int {
 	entryOfFirst := func(s sighting) int {
-		if s.Follows == nil {
+		if s.Follows == nil || s.Cause != "" {
 			return -1
 		}
 		return slices.IndexFunc(known, func(e Entry) bool { return e.matches(*s.Follows) })
 	}
 	i := entryOfFirst(members[0])
-	if i < 0 || slices.ContainsFunc(members, func(s sighting) bool { return entryOfFirst(s) != i }) {
-		return Entry{Anomaly: g.Anomaly, Under: g.Under, With: g.With, Text: g.Cause}
+	if slices.ContainsFunc(members, func(s sighting) bool { return entryOfFirst(s) != i }) {
+		return -1
 	}
-	extended := known[i]
-	extended.With = sortedSet(append(slices.Clone(extended.With), g.Anomaly))
-	return extended
+	return i
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -50,6 +50,11 @@ func TestGroups(t *testing.T) {
 			want: "lost ×1 [kill] seed 2; known lost under power ×2 [power] seed 0", absent: "stale"},
 		{name: "a line without consequences covers none", seeds: "lost,stale power", known: "lost under power",
 			want: "lost under power with stale ×1 [power] seed 0; known lost under power ×1 [power] seed 0"},
+		{name: "several new anomalies beside a known one", seeds: "lost,stale power; lost,panic,stale power", known: "lost",
+			want: "lost with panic,stale ×2 [power] seed 0; known lost ×2 [power] seed 0"},
+		{name: "a known anomaly after a new one", seeds: "lost,stale power", known: "stale", want: "lost ×1 [power] seed 0; known stale ×1 [power] seed 0"},
+		{name: "a known seed gives nothing to a new find", seeds: "lost,stale kill; stale,lost,panic kill; stale kill", known: "lost with stale\npanic",
+			want: "stale ×1 [kill] seed 2; known lost with stale ×2 [kill] seed 0; known panic ×1 [kill] seed 1"},
 		{name: "a line for each anomaly", seeds: "lost,stale power", known: "lost\nstale", want: "known lost ×1 [power] seed 0; known stale ×1 [power] seed 0"},
 		{name: "anomalies swap their order", seeds: "stale,lost,panic kill; lost,stale kill; lost kill", want: "lost with panic,stale ×3 [kill] seed 1"},
 		{name: "a known consequence is new alone", seeds: "lost,stale kill; stale,lost kill; stale kill", known: "lost with stale",
@@ -125,8 +130,16 @@ func TestEntriesOfGroupsCoverTheirSeeds(t *testing.T) {
 			backwards.add(all[len(all)-1-i])
 		}
 		groups := forwards.groups(earlier, faults)
+		counted := 0
 		for _, g := range groups {
 			file += g.Entry + "\n"
+			counted += g.Seeds
+			if !g.Known && earlier.Covers(seeds[g.Seed]) {
+				t.Fatalf("the new find %v has a known seed as its example", g)
+			}
+		}
+		if len(earlier) == 0 && counted != len(seeds) {
+			t.Fatalf("%v count %d of %d seeds", groups, counted, len(seeds))
 		}
 		known := knownOf(t, file)
 		uncovered := slices.ContainsFunc(seeds, func(s hunt.Seed) bool { return !known.Covers(s) })

@@ -109,7 +109,8 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 		}
 	}
 	for i, s := range all {
-		if newFirst != nil && s.Follows != nil && k.entry(s) == "" {
+		followsOldFirst := s.Follows != nil && s.Follows == symptoms[i].Follows
+		if newFirst != nil && followsOldFirst {
 			all[i].Follows = newFirst
 		}
 	}
