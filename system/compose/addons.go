@@ -75,7 +75,7 @@ func (r *reader) spareAddOns(services []*service) {
 	}
 }
 
-// portChooses reports whether --port names s, or a port that s alone has among all. s is then no helper.
+// portChooses reports whether --port names s, or a port that s alone has among all. s is then no add-on.
 func (r *reader) portChooses(s *service, all []*service) bool {
 	offering := filter(all, func(other *service) bool { return other.kind.IsNode() && r.hasAskedPort(other) })
 	return r.settings.Port.Named("", s.handles()...) != "" || slices.Equal(offering, []*service{s})

@@ -113,7 +113,8 @@ func (r *reader) arrangeApplication(services []*service) bool {
 		case s.stated || !s.kind.IsNode() || hasTwin:
 			return false
 		case s.setUpStep() != "":
-			return !s.isContacted(services)
+			hasOwnPort := slices.ContainsFunc(r.settings.Port, func(rule treat.Rule) bool { return rule.Name == s.Name }) // a pattern may match by accident
+			return !hasOwnPort && !s.isContacted(services)
 		}
 		return s.product == nil && s.addOnName() != "" && !r.portChooses(s, services)
 	}
