@@ -126,7 +126,7 @@ rule, and the checkers that report it:
 torture help checkers NAME lists the anomalies of one checker. torture targets show TARGET lists
 those that a target permits.
 
-These anomalies have a common name too, which may stand for NAME:
+These anomalies have a common name too. With hyphens, as in write-skew, it may stand for NAME:
 
 `+help.Table(common...), "anomaly")
 	cmd.Args = cobra.MaximumNArgs(1)
@@ -137,7 +137,7 @@ These anomalies have a common name too, which may stand for NAME:
 		if len(args) == 0 {
 			return cmd.Help()
 		}
-		kind, _, _ := strings.Cut(args[0], ":") // never-ok:cas
+		kind, _, _ := strings.Cut(strings.ReplaceAll(args[0], " ", "-"), ":") // never-ok:cas
 		if !slices.Contains(anomalyNames(known), kind) {
 			kind = cmp.Or(kinds.ByCommonName(kind), kind)
 		}

@@ -48,7 +48,7 @@ func TestBrowser(t *testing.T) {
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
 		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys}, {"messages", testMessages},
-		{"scales", testScales}, {"selected fault", testSelectedFault},
+		{"link of a kind", testLinkOfAKind}, {"scales", testScales}, {"selected fault", testSelectedFault},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")
@@ -144,6 +144,13 @@ func testLinks(t *testing.T, b *browser.Browser) {
 	b.Click(`document.querySelector('a[href$="op=%d"]')`, op)
 	b.Await(`document.querySelectorAll("#details dt")[1].textContent === "op %d"`, op)
 	inView(t, b, in.History, in.Result.Anomalies[0])
+}
+
+func testLinkOfAKind(t *testing.T, b *browser.Browser) {
+	in := broken(t, 500)
+	kind := in.Result.Anomalies[1].Kind
+	open(t, b, stored(t, in)+"#kind-"+kind)
+	b.Await(`(e => e.open && e.getBoundingClientRect().top >= -1 && e.getBoundingClientRect().top < innerHeight)(byId(%q))`, "kind-"+kind)
 }
 
 // shown is all that the explorer shows.

@@ -42,7 +42,11 @@ type columns struct {
 	time, took, op, end, kind  []byte
 	process, node, f, key, err textColumn
 	keys, value, result        textColumn
+	keysCut                    int // number of events whose keys have exceeded keysSize
 }
+
+// keysSize limits the keys of all transactions in a page, in bytes.
+const keysSize = 20_000_000
 
 // A textColumn refers to the texts of a dictionary.
 type textColumn struct {
@@ -108,6 +112,10 @@ func (c *columns) add(e event) {
 	c.f.add(e.f, Plain)
 	c.err.add(e.err, Plain)
 	c.key.add(string(e.key), showJSON)
+	if e.keys != "" && len(c.keys.lines) > keysSize {
+		e.keys = ""
+		c.keysCut++
+	}
 	c.keys.add(e.keys, func(escaped string, _ int) string { return escaped })
 	if e.op < 0 { // a line of a log is no JSON
 		showJSON = Plain

@@ -93,13 +93,13 @@ func (s subject) burstsOf(events []trace.Event) (all []*burst) {
 const unshownMax = 500
 
 // unshown returns a line for each message before the op last that the moments lack.
-func unshown(moments []moment, events []trace.Event, last int) (lines []string) {
+func (s subject) unshown(moments []moment, events []trace.Event, last int) (lines []string) {
 	drawn, fates := drawnMessages(moments, events), map[int]string{}
 	for _, e := range events {
 		switch {
 		case e.Ops > last || fates[e.Message] != "":
 		case e.Kind == trace.Deliver:
-			fates[e.Message] = "arrived at " + seconds(e.Time)
+			fates[e.Message] = "arrived at " + secondsTo(e.Time, s.digits)
 		case e.Kind == trace.Drop && e.Fault != "":
 			fates[e.Message] = "dropped by " + e.Fault
 		case e.Kind == trace.Drop:
@@ -108,7 +108,7 @@ func unshown(moments []moment, events []trace.Event, last int) (lines []string) 
 	}
 	for _, e := range events {
 		if e.Kind == trace.Send && e.Ops <= last && !drawn[e.Message] {
-			lines = append(lines, Plain(fmt.Sprintf("%s  %s → %s: %s (%s)", seconds(e.Time), e.Node, e.To, e.Text, cmp.Or(fates[e.Message], "not arrived")), pageValue))
+			lines = append(lines, Plain(fmt.Sprintf("%s  %s → %s: %s (%s)", secondsTo(e.Time, s.digits), e.Node, e.To, e.Text, cmp.Or(fates[e.Message], "not arrived")), pageValue))
 		}
 	}
 	return lines

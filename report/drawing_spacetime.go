@@ -39,13 +39,14 @@ func (s subject) spaceTime(events []trace.Event) drawing {
 	ops := s.opMoments(last)
 	chosen := selection{subject: s, events: events, last: last, ops: ops, moments: ops}
 	own := chosen.fill()
-	if len(chosen.bursts) == 0 {
+	lacksOwn := len(own) > 0 && !slices.Contains(chosen.bursts, own[0]) // as after a broadcast to too many nodes
+	if len(chosen.bursts) == 0 || lacksOwn {
 		return drawing{}
 	}
 	caption := "Each node is a line, and time runs down. " + messagesCaption(chosen.moments, events, own) +
 		" A dashed message has not arrived, and a cross marks its loss. An empty square is a write, and a filled one a sync."
 	d := s.drawMoments(chosen.moments, events, caption)
-	others := unshown(chosen.moments, events, last)
+	others := s.unshown(chosen.moments, events, last)
 	d.Unshown, d.UnshownCount = others[max(0, len(others)-unshownMax):], len(others)
 	return d
 }

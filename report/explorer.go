@@ -36,6 +36,7 @@ type explorer struct {
 	// For the page's note on what the explorer lacks:
 	records, recordsShown        int
 	lanesCut, logsCut, logsTimed bool
+	keysCut                      int // number of transactions whose keys are left out
 }
 
 type faultKind struct {
@@ -127,6 +128,7 @@ func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.A
 		add(e, -1)
 	}
 	x.Count, x.Events = all.count, all.packed()
+	x.keysCut = all.keysCut
 	return x
 }
 
@@ -170,6 +172,9 @@ func (x *explorer) otherOps(c clock, focus int, cited map[int]bool) (events []ev
 			if words[i] != "" {
 				e.value = []byte(words[i])
 			}
+			if words[i] != "" && isUnverified(h, i) {
+				e.result = h.Value(i) // the evidence says why
+			}
 		} else if p != histories.World {
 			e.node = e.process
 		}
@@ -177,6 +182,12 @@ func (x *explorer) otherOps(c clock, focus int, cited map[int]bool) (events []ev
 	}
 	x.records, x.recordsShown = len(ops), len(events)
 	return events
+}
+
+// isUnverified reports whether op i completes an injection or a cure that its evidence does not verify.
+func isUnverified(h histories.History, i int) bool {
+	evidence, _ := histories.Decode[struct{ Verified bool }](h.At(i))
+	return h.Type(i) != histories.Invoke && !evidence.Verified
 }
 
 // logLines returns the events of the lines of the nodes' logs around the op focus.
@@ -200,6 +211,9 @@ func (x *explorer) logLines(dir string, c clock, focus int) (events []event) {
 func (x *explorer) omissions(hasLogs bool) (notes []string) {
 	if x.recordsShown < x.records {
 		notes = append(notes, "The run has "+number(x.records)+" records. The explorer keeps the "+number(x.recordsShown)+" nearest to the first anomaly, or to the end.")
+	}
+	if x.keysCut > 0 {
+		notes = append(notes, "A search by key does not find the last "+plural(x.keysCut, "transaction")+".")
 	}
 	if x.lanesCut {
 		notes = append(notes, "The lanes of faults and nodes end early, after "+number(spansMax)+" entries.")

@@ -195,8 +195,10 @@ func newView(in Input) view {
 		v.Permitted = append(v.Permitted, newAnomaly(in, a, len(shown)+i))
 	}
 	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
-		v.Drawing, v.Shrink = drawAnomaly(in, shown[0]), in.shrinkCommand()
-		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil { // of a file, whose checker has one long sentence
+		v.Drawing = drawAnomaly(in, shown[0])
+		v.Shrink = in.shrinkCommand()
+		// A checked file usually gets no explanation, but a cycle is easier to read in steps than in one sentence.
+		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil {
 			v.Explanation = explain(in, shown[:1])
 		}
 	} else {

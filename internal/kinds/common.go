@@ -9,19 +9,17 @@ import (
 // commonNames has the name that engineers use for a kind, if the kind's own name does not say it. Most are
 // those of Adya, "Weak Consistency", and of Berenson et al., "A Critique of ANSI SQL Isolation Levels".
 var commonNames = map[string]string{
-	"G0":                     "dirty write",
-	"G1a":                    "aborted read",
-	"G1b":                    "intermediate read",
-	"G1c":                    "circular information flow",
-	"G-cursor":               "lost update",
-	"G-single-item":          "read skew",
-	"G-single-item-realtime": "stale read",
-	"G2-item":                "write skew",
-	"G2":                     "write skew on a predicate",
-	"G-SIa":                  "interference",
-	"G-SIb":                  "missed effects",
-	"non-repeatable-read":    "fuzzy read",
-	"two-leaders-in-term":    "split brain",
+	"G0":                  "dirty write",
+	"G1a":                 "aborted read",
+	"G1b":                 "intermediate read",
+	"G1c":                 "circular information flow",
+	"G-cursor":            "lost update",
+	"G-single-item":       "read skew",
+	"G2-item":             "write skew",
+	"G2":                  "write skew on a predicate",
+	"G-SIa":               "interference",
+	"G-SIb":               "missed effects",
+	"non-repeatable-read": "fuzzy read",
 }
 
 // CommonName returns the name that engineers use for a kind of a checker, such as "write skew" for G2-item.

@@ -116,12 +116,20 @@ function listenToPointers() {
   });
 }
 
+/** Opens the anomaly that the address names, as the link of a hunt's find does. */
+function openTarget() {
+  const anomaly = document.querySelector("details:target");
+  anomaly?.setAttribute("open", "");
+  anomaly?.scrollIntoView();
+}
+
 /**
  * Shows the state in the address. An address without one, such as that of a section, leaves the state alone.
  * @returns {boolean} whether the address had a state
  */
 function followAddress() {
   clearTimeout(addressDue);
+  openTarget();
   if (!location.hash.includes("=")) return false;
   setStateFrom(location.hash);
   searchField.value = state.query;
@@ -156,6 +164,7 @@ async function start() {
   for (const medium of ["(prefers-color-scheme: dark)", "print"]) matchMedia(medium).addEventListener("change", draw);
 }
 
+addEventListener("load", openTarget); // a page that is still loading has no target
 start().catch(error => {
   byId("count").textContent = "The explorer cannot start: " + error;
   throw error;

@@ -286,12 +286,15 @@ function drawRate() {
   });
 }
 
-/** @returns {[number, number] | null} the period without calls before the final phase, if there is one */
+/** @returns {[number, number] | null} the period without calls and faults before the final phase, if there is one */
 function findRecovery() {
   const first = events.final.indexOf(1);
   let from = 0;
   for (let i = 0; i < first; i++) {
     if (events.kind[i] < RECORD) from = Math.max(from, events.time[i] + (events.kind[i] === OPEN ? 0 : events.took[i]));
+  }
+  for (const fault of run.faults) { // clients may all hang during a fault
+    if (first >= 0 && fault.from < events.time[first]) from = Math.max(from, fault.to);
   }
   return first >= 0 && from < events.time[first] ? [from, events.time[first]] : null;
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"html/template"
 	"io"
+	"io/fs"
 	"net/http"
 	"path"
 	"slices"
@@ -34,17 +35,25 @@ func withLinks(page []byte, links string) []byte {
 // linksOf returns the links that the server adds to a file of the store, or "". A stored page cannot have them
 // itself, since it must work without a server.
 func linksOf(name string) string {
-	switch path.Base(name) {
-	case store.ReportName:
+	isReport, _ := path.Match("*/"+store.ReportName, name) // the patterns are valid
+	isHunt, _ := path.Match(store.HuntsName+"/*/"+HuntPageName, name)
+	switch {
+	case isReport:
 		return indexLink + ` <a href="` + template.HTMLEscapeString(fileLink(path.Dir(name))) + `/">files</a>`
-	case HuntPageName:
+	case isHunt:
 		return indexLink
 	}
 	return ""
 }
 
 // serveWithLinks serves a stored page with links, without holding all of it in memory.
-func serveWithLinks(w http.ResponseWriter, page io.Reader, links string) {
+func serveWithLinks(w http.ResponseWriter, r *http.Request, page io.Reader, info fs.FileInfo, links string) {
+	changed := info.ModTime().UTC().Format(http.TimeFormat)
+	w.Header().Set("Last-Modified", changed)
+	if r.Header.Get("If-Modified-Since") == changed {
+		w.WriteHeader(http.StatusNotModified)
+		return
+	}
 	head, err := io.ReadAll(io.LimitReader(page, headSize))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)

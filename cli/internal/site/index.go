@@ -47,13 +47,15 @@ type runView struct {
 
 // matches reports whether the run called name has the anomaly and all words of a filter.
 func (v runView) matches(name string, f Filter) bool {
-	texts, hasAnomaly := []string{name, v.Title, v.World, v.Seed, v.Faults}, f.Anomaly == ""
+	texts := []string{name, v.Title, v.World, v.Seed, v.Faults}
+	hasAnomaly := f.Anomaly == ""
 	for _, k := range v.Kinds {
 		texts = append(texts, k.Title)
 		hasAnomaly = hasAnomaly || k.Name == f.Anomaly
 	}
 	text := strings.ToLower(strings.Join(texts, " "))
-	return hasAnomaly && !slices.ContainsFunc(strings.Fields(strings.ToLower(f.Text)), func(word string) bool { return !strings.Contains(text, word) })
+	lacksWord := slices.ContainsFunc(strings.Fields(strings.ToLower(f.Text)), func(word string) bool { return !strings.Contains(text, word) })
+	return hasAnomaly && !lacksWord
 }
 
 // withFewKinds returns the view with at most kindsShown kinds. The wanted kind comes first.
@@ -70,7 +72,7 @@ func (s *Server) newRunView(r store.Summary, kinds []kindView) runView {
 	m := r.Manifest
 	v := runView{
 		Class: r.Verdict, Verdict: report.Plain(s.Verdict(r), 60), Title: m.Target + "/" + m.Workload, World: report.Plain(m.World, 60),
-		Seed: fmt.Sprint(m.Seed), Faults: report.Plain(strings.Join(s.faultsOf(r), ", "), 300), Page: s.pageOf(r.Name), Files: fileLink(r.Name) + "/",
+		Seed: fmt.Sprint(m.Seed), Faults: report.Plain(strings.Join(s.digestOf(r).faults, ", "), 300), Page: s.pageOf(r.Name), Files: fileLink(r.Name) + "/",
 		Started: m.Started.UTC().Format(time.DateTime), Kinds: kinds,
 	}
 	if m.Bug != "" {
@@ -107,7 +109,7 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) {
 	targets, ofRun, byName := map[string]bool{}, map[string][]kindView{}, map[string]kindView{}
 	for _, r := range all {
 		targets[r.Manifest.Target] = true
-		ofRun[r.Name] = kindsOf(r)
+		ofRun[r.Name] = s.digestOf(r).kinds
 		for _, k := range ofRun[r.Name] {
 			byName[k.Name] = k
 		}

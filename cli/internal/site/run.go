@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -22,6 +23,30 @@ const kindsShown = 3
 type kindView struct {
 	Name, Title string
 	Link        string // the address of all runs that have the kind
+}
+
+// A digest has those facts about a run that take long to read.
+type digest struct {
+	kinds  []kindView
+	faults []string
+
+	changed time.Time // of the run's result
+}
+
+// digestOf returns the digest of a run. It reads the run again only if its result has changed.
+func (s *Server) digestOf(r store.Summary) digest {
+	result, err := s.stat(r.Name + "/" + store.ResultName)
+	if err != nil {
+		return digest{faults: r.Manifest.Nemesis}
+	}
+	if known, ok := s.digests.Load(r.Name); ok && known.(digest).changed.Equal(result.ModTime()) {
+		return known.(digest)
+	}
+	d := digest{kinds: kindsOf(r), faults: s.faultsOf(r), changed: result.ModTime()}
+	if r.Complete { // else its verdict or its schedule may be yet to come
+		s.digests.Store(r.Name, d)
+	}
+	return d
 }
 
 // kindsOf returns the kinds of anomalies of an invalid run, each once. It returns nil for other runs, since the

@@ -9,12 +9,13 @@ import (
 	"os"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/report"
 )
 
-// A Server serves a store. It reads the store anew for each request, and writes nothing.
+// A Server serves a store. It lists the store anew for each request, and writes nothing.
 type Server struct {
 	Store  string
 	Limits store.Limits
@@ -23,6 +24,8 @@ type Server struct {
 	// Verdicts are the values of Filter.Verdict, and Verdict returns the words for that of a run.
 	Verdicts []string
 	Verdict  func(store.Summary) string
+
+	digests sync.Map // by the name of a run
 }
 
 // filesPrefix precedes the path of a file within the store.
@@ -113,7 +116,7 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Content-Security-Policy", storedPolicy)
 	if links := linksOf(name); links != "" {
-		serveWithLinks(w, f, links)
+		serveWithLinks(w, r, f, info, links)
 		return
 	}
 	http.ServeContent(w, r, "", info.ModTime(), f)
