@@ -73,7 +73,7 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 	} else {
 		err = huntHere(ctx, a, c, view)
 	}
-	a.suggest(a.console().afterHunt(s))
+	a.suggest(a.console().afterHunt(s, err == nil))
 	return err
 }
 

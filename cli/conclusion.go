@@ -47,7 +47,7 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 		c.Sentence, c.Next = ofRun.Sentence, ofRun.Next
 	case r.Verdict == checker.Invalid && len(r.Groups) > 0: // new finds come first
 		g := r.Groups[0]
-		c.Sentence, c.Next = fmt.Sprintf("Seed %d has shown %s", g.Seed, g.Anomaly), g.Repeat
+		c.Sentence, c.Next = cmp.Or(g.Sentence, fmt.Sprintf("Seed %d has shown %s", g.Seed, g.Anomaly)), g.Repeat
 	case r.Verdict == checker.Invalid:
 		c.Sentence = "A seed has broken a guarantee"
 	case r.Verdict == checker.Vacuous:

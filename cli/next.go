@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -50,6 +51,9 @@ func (con console) serving(runs string) string {
 // afterOutcome returns the next command for a run whose command line is not known.
 func (con console) afterOutcome(o *conduct.Outcome) string {
 	dir := filepath.Clean(o.Run)
+	if base := filepath.Base(dir); base == "." || base == ".." { // the commands need the names of the run and of its store
+		dir, _ = filepath.Abs(dir)
+	}
 	switch {
 	case o.Verdict == checker.Valid || o.Verdict == checker.Vacuous:
 		return con.serving(filepath.Dir(dir))
@@ -61,7 +65,8 @@ func (con console) afterOutcome(o *conduct.Outcome) string {
 	return con.commandOn("shrink", dir)
 }
 
-// worthShrinking reports whether shrink accepts the invalid run o. It is false for a schedule, which may be shrunk already.
+// worthShrinking reports whether to suggest shrink for the invalid run o. Shrink must accept the run, which must not
+// come from a schedule, since that may be shrunk already.
 func worthShrinking(o *conduct.Outcome) bool {
 	m := o.Manifest
 	livelock := slices.ContainsFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "livelock" })
@@ -71,7 +76,8 @@ func worthShrinking(o *conduct.Outcome) bool {
 
 // afterRun returns the next command for the outcome of the command run with the settings s.
 func (con console) afterRun(s spec.Spec, o *conduct.Outcome) string {
-	huntable := s.Schedule == "" && len(s.System.At) == 0 && s.Base.Triggers == nil
+	simulatesTrigger := s.Base.Triggers != nil && o.Manifest.World == run.Simulator().Name
+	huntable := s.Schedule == "" && len(s.System.At) == 0 && !simulatesTrigger
 	switch {
 	case o.Verdict == checker.Valid && huntable:
 		s.Command, s.World = spec.Hunt, o.Manifest.World
@@ -133,8 +139,12 @@ func (con console) afterReplay(o *conduct.Outcome, args []string, repeatable boo
 	return con.serving(filepath.Dir(o.Run))
 }
 
-// afterHunt returns the next command for a hunt with the settings s that has no seed to look at.
-func (con console) afterHunt(s spec.Spec) string {
+// afterHunt returns the next command for a hunt with the settings s, if none of its seeds needs a closer look.
+// Only a valid hunt is done with its seeds.
+func (con console) afterHunt(s spec.Spec, valid bool) string {
+	if !valid {
+		return con.commandOf(s, s.Args())
+	}
 	if s.Search.Shard.Of > 0 {
 		return con.commandOn("merge", s.Common.Store)
 	}
@@ -142,7 +152,8 @@ func (con console) afterHunt(s spec.Spec) string {
 	return con.commandOf(s, s.Giving("first").Args())
 }
 
-// afterMerge is like afterHunt for a merge. Its records have only those flags that decide the run of a seed.
+// afterMerge is like afterHunt for a merge. Records keep only the flags that decide the run of a seed, so the
+// command lacks the others, such as --keep-going.
 func (con console) afterMerge(r hunts.Result) string {
 	of := r.Settings
 	target, flags, hasWorld := strings.Cut(of.Command, "--world ")
@@ -156,10 +167,12 @@ func (con console) afterMerge(r hunts.Result) string {
 // afterFile returns the next command for the check of a file, whose command line is args.
 func (con console) afterFile(args []string, path, reportDir string, v checker.Verdict) string {
 	decided := v == checker.Valid || v == checker.Invalid
+	info, err := os.Stat(path)
+	isStream := path == "-" || err != nil || strings.HasPrefix(path, "/dev/") || !info.Mode().IsRegular() && !info.IsDir()
 	switch {
 	case !decided:
 		return con.commandLine("help", "checkers")
-	case reportDir == "" && path != "-" && !slices.Contains(args, "--"):
+	case reportDir == "" && !isStream && !slices.Contains(args, "--"):
 		name, _, _ := strings.Cut(filepath.Base(path), ".")
 		return con.commandLine(append(slices.Clone(args), "--report", cmp.Or(name, "history")+"-report")...)
 	case v == checker.Invalid:

@@ -53,7 +53,8 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
 			return strings.HasPrefix(a.Kind, "few-operations") && noneSucceeded(a)
 		})
-		if none || m.Services == nil && aimsAtMost(m.Aim) && exceedsMinority(m) {
+		lostMajority := m.Services == nil && aimsAtMajority(m.Aim) && exceedsMinority(m)
+		if none || lostMajority {
 			more = append(more, keepServing(m, overloaded)...)
 		}
 		if more = append(more, longer); keepsUp && !overloaded {
@@ -160,8 +161,8 @@ func noneSucceeded(a checker.Anomaly) bool {
 	return counted && succeeded == 0
 }
 
-// aimsAtMost reports whether a part of the aim selects more than half of the nodes.
-func aimsAtMost(aim string) bool {
+// aimsAtMajority reports whether a part of the aim selects more than half of the nodes.
+func aimsAtMajority(aim string) bool {
 	return slices.ContainsFunc(strings.Split(aim, ";"), func(part string) bool {
 		victims := strings.TrimSpace(part[strings.IndexByte(part, '=')+1:])
 		return victims == "all" || victims == "majority"
@@ -178,19 +179,21 @@ func exceedsMinority(m store.Manifest) bool {
 }
 
 // keepServing returns advice for a run whose faults have left too few nodes to answer. It names no
-// flags that the run has already, and never both a smaller and a larger budget.
+// flags that the run has already, and never both a smaller and a larger budget. Package cli recognizes
+// the beginnings "--aim one" and "a smaller --budget", to suggest the next command.
 func keepServing(m store.Manifest, overloaded bool) []string {
 	const spare = "--aim at nodes that the system can do without"
 	smaller := fmt.Sprintf("a smaller --budget (now %s)", m.Budget)
 	ownSystem := m.Services != nil
+	mayNeedBudget := aimsAtMajority(m.Aim) || exceedsMinority(m) && m.Aim != "" && m.Aim != "one" // a smaller one may forbid the aim
 	switch {
 	case len(m.Nemesis) == 0:
 		return nil
 	case m.Schedule:
 		return []string{"faults with fewer victims in the schedule"}
-	case aimsAtMost(m.Aim) && ownSystem: // a smaller budget would forbid this aim
+	case aimsAtMajority(m.Aim) && ownSystem: // a smaller budget would forbid this aim
 		return []string{fmt.Sprintf("%s (now %s)", spare, m.Aim)}
-	case aimsAtMost(m.Aim):
+	case !ownSystem && mayNeedBudget && m.Nodes > 2:
 		return []string{fmt.Sprintf("--aim one (now %s), so that enough nodes are left to answer", m.Aim)}
 	case exceedsMinority(m) && ownSystem:
 		return []string{spare, smaller}
