@@ -34,7 +34,7 @@ func (j judge) judgeAftermath() (collapsed bool) {
 		j.Looked(underLoad)
 	case j.overdue() && later.share() >= usual.share()+lasting && unexplained:
 		j.Vacuous(fmt.Sprintf("%d of the last %d requests under load failed, against %d of %d before the first fault. "+
-			"These are too few for a comparison: begin the faults later, or raise --rate", later.failed, later.all, usual.failed, usual.all))
+			"Too few requests preceded that fault for a comparison: begin the faults later, or raise --rate", later.failed, later.all, usual.failed, usual.all))
 	default:
 		j.Skipped(fmt.Sprintf("%s: %d requests, of which %d succeeded, do not show it", underLoad, len(m.calls), m.oks))
 	}
