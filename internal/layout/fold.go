@@ -9,10 +9,14 @@ import (
 // gap matches the spaces between two columns of a table.
 var gap = regexp.MustCompile(`\S  +`)
 
+// findLine matches the beginning of a hunt's find. The user copies the rest into the file of --known.
+var findLine = regexp.MustCompile(`^  (?:found  |new    |known  |absent ) \S`)
+
 // Fold returns line in rows of at most width columns. Further rows of a table begin under its last
 // column that leaves them half of the width. Those of other text are indented by two more columns.
+// The line of a find stays whole.
 func Fold(line string, width int) string {
-	if Width(line) <= width {
+	if Width(line) <= width || findLine.MatchString(line) {
 		return line
 	}
 	text := colourless(line)
