@@ -185,7 +185,8 @@ func keepServing(m store.Manifest, overloaded bool) []string {
 	const spare = "--aim at nodes that the system can do without"
 	smaller := fmt.Sprintf("a smaller --budget (now %s)", m.Budget)
 	ownSystem := m.Services != nil
-	mayNeedBudget := aimsAtMajority(m.Aim) || exceedsMinority(m) && m.Aim != "" && m.Aim != "one" // a smaller one may forbid the aim
+	listsMany := strings.Contains(m.Aim, ",") && 2*(strings.Count(m.Aim, ",")+1) >= m.Nodes
+	mayNeedBudget := aimsAtMajority(m.Aim) || listsMany && exceedsMinority(m) // a smaller budget may forbid the aim
 	switch {
 	case len(m.Nemesis) == 0:
 		return nil

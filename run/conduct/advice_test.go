@@ -124,6 +124,7 @@ func TestAdviceNamesWhatLeftTooFewNodes(t *testing.T) {
 		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "all", Budget: "all"}, "--aim one (now all)"},
 		{store.Manifest{Nemesis: kill, Nodes: 9, Aim: "partition=halves; kill=majority", Budget: "all"}, "--aim one (now partition"},
 		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "n1,n2,n3", Budget: "all"}, "--aim one (now n1,n2,n3)"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "primaries", Budget: "all"}, "a smaller --budget (now all)"},
 		{store.Manifest{Nemesis: kill, Nodes: 2, Aim: "all", Budget: "all"}, "more --nodes"},
 		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "all"}, "a smaller --budget (now all)"},
 		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "3; voter=3"}, "a smaller --budget (now 3"},
