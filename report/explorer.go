@@ -186,8 +186,7 @@ func (x *explorer) otherOps(c clock, focus int, cited map[int]bool) (events []ev
 
 // isUnverified reports whether op i completes an injection or a cure that its evidence does not verify.
 func isUnverified(h histories.History, i int) bool {
-	evidence, _ := histories.Decode[struct{ Verified bool }](h.At(i))
-	return h.Type(i) != histories.Invoke && !evidence.Verified
+	return h.Type(i) != histories.Invoke && !histories.Verified(h.Value(i))
 }
 
 // logLines returns the events of the lines of the nodes' logs around the op focus.

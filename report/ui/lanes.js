@@ -293,7 +293,7 @@ function findRecovery() {
   for (let i = 0; i < first; i++) {
     if (events.kind[i] < RECORD) from = Math.max(from, events.time[i] + (events.kind[i] === OPEN ? 0 : events.took[i]));
   }
-  for (const fault of run.faults) { // clients may all hang during a fault
+  for (const fault of run.faults) { // clients may all hang during a fault, and without its cure there is no recovery
     if (first >= 0 && fault.from < events.time[first]) from = Math.max(from, fault.to);
   }
   return first >= 0 && from < events.time[first] ? [from, events.time[first]] : null;

@@ -7,7 +7,8 @@ import (
 )
 
 // A Group is a find: failures that probably show the same defect. They all have its anomaly, usually as
-// their first one. The other anomalies of these seeds belong to the group too, unless another line of --known decides on them.
+// their first one. The other anomalies of these seeds belong to the group too. But a new group takes no known
+// anomalies, and a known group takes only those that its line lists.
 type Group struct {
 	Anomaly  string   `json:"anomaly"`
 	Cause    string   `json:"cause,omitempty"`
@@ -90,7 +91,8 @@ func absorb(heads, followers map[class][]sighting) {
 	}
 }
 
-// joinExtensions makes one group of the new anomalies that occurred only beside the same known find.
+// joinExtensions makes one group of the new anomalies that occurred only beside the same known find. They
+// are probably its rarer consequences. They need not share a seed, and the group counts those of the most frequent one.
 func joinExtensions(heads, followers map[class][]sighting, known Known) {
 	largest := map[int]class{} // by the index of the known entry
 	for _, c := range newClasses(heads) {

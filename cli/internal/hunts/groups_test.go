@@ -52,6 +52,8 @@ func TestGroups(t *testing.T) {
 			want: "lost under power with stale ×1 [power] seed 0; known lost under power ×1 [power] seed 0"},
 		{name: "several new anomalies beside a known one", seeds: "lost,stale power; lost,panic,stale power", known: "lost",
 			want: "lost with panic,stale ×2 [power] seed 0; known lost ×2 [power] seed 0"},
+		{name: "they need not share a seed", seeds: "lost,stale power; lost,panic power", known: "lost",
+			want: "lost with panic,stale ×1 [power] seed 1; known lost ×2 [power] seed 0"},
 		{name: "a known anomaly after a new one", seeds: "lost,stale power", known: "stale", want: "lost ×1 [power] seed 0; known stale ×1 [power] seed 0"},
 		{name: "a known seed gives nothing to a new find", seeds: "lost,stale kill; stale,lost,panic kill; stale kill", known: "lost with stale\npanic",
 			want: "stale ×1 [kill] seed 2; known lost with stale ×2 [kill] seed 0; known panic ×1 [kill] seed 1"},

@@ -108,6 +108,7 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 			newFirst = all[i].Follows
 		}
 	}
+	// If the first symptom now follows a known one, its remaining followers move there too.
 	for i, s := range all {
 		followsOldFirst := s.Follows != nil && s.Follows == symptoms[i].Follows
 		if newFirst != nil && followsOldFirst {

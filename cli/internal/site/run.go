@@ -43,7 +43,7 @@ func (s *Server) digestOf(r store.Summary) digest {
 		return known.(digest)
 	}
 	d := digest{kinds: kindsOf(r), faults: s.faultsOf(r), changed: result.ModTime()}
-	if r.Complete { // else its verdict or its schedule may be yet to come
+	if r.Complete { // else its verdict is yet to come
 		s.digests.Store(r.Name, d)
 	}
 	return d
