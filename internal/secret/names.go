@@ -1,0 +1,62 @@
+package secret
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	// nameWord matches a word of a name such as DB_PASSWORD, ssl.key-password or apiKey.
+	nameWord = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
+	// strongWord matches the words that mark a secret anywhere in a name.
+	strongWord = regexp.MustCompile(`passw(?:or)?d|passphrase|secret|credential`)
+	// lastWord matches the words that mark a secret only at the end of a name.
+	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master)?auth|authorization|cookie|salt)$`)
+)
+
+// aboutSecrets are the last words of names whose values only describe a secret, as in POSTGRES_PASSWORD_FILE.
+var aboutSecrets = strings.Fields(`file files path dir name id method mode type encryption algorithm policy provider encoder
+	enabled disabled required length size ttl timeout lifetime stdin env url uri`)
+
+// dataKeys are the words before "key" with which it names data, or a key that is public.
+var dataKeys = strings.Fields("public pub first last partition routing primary sort shard row cache idempotency")
+
+// IsName reports whether the value of a variable or an option of this name is a secret. It is true for
+// DB_PASSWORD, --requirepass and apiKey. It is false for PASSWORD_FILE, PWD and --key.
+func IsName(name string) bool {
+	words := nameWord.FindAllString(name, -1)
+	for i, word := range words {
+		words[i] = strings.ToLower(word)
+	}
+	if len(words) == 0 || name == "PWD" {
+		return false
+	}
+	switch last := words[len(words)-1]; {
+	case slices.Contains(aboutSecrets, last), words[0] == "no", slices.Contains(words, "empty"):
+		return false
+	case last == "key":
+		return len(words) > 1 && !slices.Contains(dataKeys, words[len(words)-2])
+	default:
+		return lastWord.MatchString(last) || slices.ContainsFunc(words, strongWord.MatchString)
+	}
+}
+
+// valueMin is the length of the shortest secret that is masked by its value.
+const valueMin = 6
+
+// commonWords has the usual placeholders for passwords, and the words that checkers read in errors and records. To mask
+// one of them everywhere would make logs unreadable and reveal the word, and could change a verdict.
+const commonWords = `password passwords secret secrets example changeme default development production testing disabled enabled required
+	string administrator username localhost database cluster primary replica leader follower master server client torture
+	postgres postgresql mariadb mongodb rabbitmq cassandra elasticsearch clickhouse zookeeper minioadmin keycloak 1234567890
+	timeout mismatch not-leader not sent object-gone key-in-use compacted absent unavailable unsupported
+	connection refused: the node stays down with a damaged file
+	partition bandwidth duplicate reorder membership maintenance corrupt reply-loss blackhole external supervised removed
+	snapshot invalid unknown vacuous complete interrupted failed`
+
+// isCommon reports whether value is too short or too common to be masked wherever it occurs. public has further common words.
+func isCommon(value string, public []string) bool {
+	within := func(word string) bool { return strings.Contains(word, value) }
+	return len(value) < valueMin || strings.Contains(commonWords, strings.ToLower(value)) || slices.ContainsFunc(public, within)
+}

@@ -1,0 +1,238 @@
+// Package secret finds passwords and tokens in commands, variables and files, and masks them in the texts that users share.
+//
+// It finds a secret by its position, as in PASSWORD=… or in a URL. Commands and URLs are masked at these positions,
+// even if the secret is short. Any other text is masked by the values that were found, except short and common ones.
+// docs/reference/secrets.md says what it cannot find.
+package secret
+
+import (
+	"cmp"
+	"html"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/jsontext"
+)
+
+// Mask replaces a secret.
+const Mask = "***"
+
+// Sources are the texts in which New looks for secrets.
+type Sources struct {
+	Values    []string          // each is a secret as a whole
+	Variables []string          // NAME=value
+	Commands  []string          // for a shell
+	Args      [][]string        // programs with their arguments
+	Files     map[string]string // contents by path
+	Public    []string          // names that reports need, such as those of services; no part of one is masked by its value
+}
+
+// A Set masks the secrets of some Sources. It is safe for concurrent use. A nil Set masks nothing.
+type Set struct {
+	values   []string // the secrets that are masked wherever they occur, the longest first
+	replacer *strings.Replacer
+}
+
+// New returns the Set of the secrets in from.
+func New(from Sources) *Set {
+	f := found{public: from.Public, values: map[string]bool{}, replacements: map[string]string{}}
+	for _, value := range from.Values {
+		f.addValue(value)
+		f.add(value, inConfig(value))
+	}
+	for _, variable := range from.Variables {
+		f.add(variable, inVariable(variable))
+	}
+	for _, command := range from.Commands {
+		f.add(command, inCommand(command))
+	}
+	for _, args := range from.Args {
+		for i, arg := range args {
+			f.add(arg, inArgument(args, i))
+		}
+	}
+	for name, content := range from.Files {
+		f.add(content, inFile(name, content))
+	}
+	var pairs []string
+	for _, text := range longestFirst(f.replacements) {
+		pairs = append(pairs, text, f.replacements[text])
+	}
+	return &Set{longestFirst(f.values), strings.NewReplacer(pairs...)}
+}
+
+func longestFirst[V any](m map[string]V) []string {
+	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
+}
+
+// found collects the secrets for New.
+type found struct {
+	public       []string
+	values       map[string]bool
+	replacements map[string]string
+}
+
+// add adds the secrets at the spans of text. A short or common one is masked only after its context, as in PASSWORD=postgres.
+func (f found) add(text string, spans []span) {
+	for _, s := range spans {
+		value := text[s.from:s.to]
+		decoded, _ := url.PathUnescape(value) // "" after an error
+		for _, form := range []string{value, unquoted(value), decoded} {
+			f.addValue(form)
+		}
+		if context := text[s.context:s.from]; context != "" && isCommon(unquoted(value), f.public) {
+			f.replace(context+value, context+Mask)
+		}
+	}
+}
+
+// addValue adds each line of a secret, since logs are quoted by lines.
+func (f found) addValue(value string) {
+	for line := range strings.Lines(value) {
+		line = strings.TrimSpace(line)
+		isArmour := strings.HasPrefix(line, "-----")
+		if !isArmour && !isCommon(unquoted(line), f.public) && !strings.Contains(line, Mask) {
+			f.values[line] = true
+			f.replace(line, Mask)
+		}
+	}
+}
+
+// replace makes a Set replace text, also where a program has escaped it.
+func (f found) replace(text, by string) {
+	for _, escape := range escapes {
+		f.replacements[escape(text)] = escape(by)
+		if by == Mask {
+			f.replacements[escape(text)] = Mask
+		}
+	}
+}
+
+var escapes = []func(string) string{
+	func(s string) string { return s },
+	func(s string) string { return withoutEnds(strconv.Quote(s)) },
+	func(s string) string { return withoutEnds(string(jsontext.AppendString(nil, s))) },
+	strings.NewReplacer(`\`, `\\`, `"`, `\"`, "<", `\u003c`, ">", `\u003e`, "&", `\u0026`).Replace,
+	strings.NewReplacer(`'`, `'\''`).Replace,
+	func(s string) string { return strings.ReplaceAll(html.EscapeString(s), "+", "&#43;") },
+	url.QueryEscape,
+}
+
+func withoutEnds(quoted string) string { return quoted[1 : len(quoted)-1] }
+
+// Values returns the secrets that s masks wherever they occur.
+func (s *Set) Values() []string {
+	if s == nil {
+		return nil
+	}
+	return slices.Clone(s.values)
+}
+
+// Text returns any text without the values of s, and without the passwords of URLs.
+func (s *Set) Text(text string) string {
+	if s == nil || text == "" {
+		return text
+	}
+	text = s.replacer.Replace(text)
+	return masked(text, slices.Concat(inURLs(text), s.atCuts(text)))
+}
+
+// Texts returns a copy of texts, in which each is masked as by Text.
+func (s *Set) Texts(texts []string) []string {
+	texts = slices.Clone(texts)
+	for i, text := range texts {
+		texts[i] = s.Text(text)
+	}
+	return texts
+}
+
+const (
+	// ellipsis marks the place at which a quotation is cut.
+	ellipsis = "…"
+	// silentCut is the least length of a text that torture cuts without an ellipsis, such as a line of a log in a record.
+	silentCut = 280
+	// partMin is the length of the shortest part of a secret that is masked at a cut.
+	partMin = 4
+)
+
+// atCuts returns the parts of secrets at the places where text was shortened.
+func (s *Set) atCuts(text string) (spans []span) {
+	before := func(end int) {
+		for _, value := range s.values {
+			for n := min(len(value), end); n >= partMin; n-- {
+				if text[end-n:end] == value[:n] {
+					spans = append(spans, span{end - n, end - n, end})
+				}
+			}
+		}
+	}
+	after := func(start int) {
+		for _, value := range s.values {
+			for n := min(len(value), len(text)-start); n >= partMin; n-- {
+				if text[start:start+n] == value[len(value)-n:] {
+					spans = append(spans, span{start, start, start + n})
+				}
+			}
+		}
+	}
+	if len(text) >= silentCut {
+		before(len(text))
+	}
+	for at := 0; ; {
+		next := strings.Index(text[at:], ellipsis)
+		if next < 0 {
+			return spans
+		}
+		before(at + next)
+		at += next + len(ellipsis)
+		after(at)
+	}
+}
+
+// Command returns a shell command without the values of s, and with Mask at each position of a secret.
+func (s *Set) Command(command string) string {
+	if s == nil {
+		return command
+	}
+	return s.Text(masked(command, inCommand(command)))
+}
+
+// Args is like Command for the arguments of a program. It returns a copy.
+func (s *Set) Args(args []string) []string {
+	shown := slices.Clone(args)
+	for i := 0; s != nil && i < len(args); i++ {
+		shown[i] = s.Text(masked(args[i], inArgument(args, i)))
+	}
+	return shown
+}
+
+// Variables returns a copy of the variables, with Mask in place of each secret.
+func (s *Set) Variables(variables map[string]string) map[string]string {
+	shown := maps.Clone(variables)
+	for name, value := range variables {
+		if variable := name + "=" + value; s != nil {
+			shown[name] = s.Text(masked(value, shifted(inVariable(variable), -len(name)-1)))
+		}
+	}
+	return shown
+}
+
+// Error returns err with a message that is masked as by Text. It returns err itself if the message has no secret.
+// Otherwise the result wraps err.
+func (s *Set) Error(err error) error {
+	if err == nil || s.Text(err.Error()) == err.Error() {
+		return err
+	}
+	return maskedError{s.Text(err.Error()), err}
+}
+
+type maskedError struct {
+	message string
+	cause   error
+}
+
+func (e maskedError) Error() string { return e.message }
+func (e maskedError) Unwrap() error { return e.cause }

@@ -1,0 +1,192 @@
+package secret
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"html"
+	"io/fs"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
+)
+
+func TestIsName(t *testing.T) {
+	for want, names := range map[bool]string{
+		true: `PASSWORD PGPASSWORD POSTGRES_PASSWORD MYSQL_PWD PW RABBITMQ_DEFAULT_PASS RABBITMQ_ERLANG_COOKIE REDISCLI_AUTH NEO4J_AUTH GITHUB_TOKEN
+			AWS_SECRET_ACCESS_KEY API_KEY apiKey --requirepass --masterauth -Dssl.keystore.password PATRONI_SUPERUSER_PASSWORD DB_PASSWORD_2 JWT_SECRET`,
+		false: `PWD OLDPWD PATH POSTGRES_PASSWORD_FILE POSTGRES_HOST_AUTH_METHOD SSH_AUTH_SOCK ALLOW_EMPTY_PASSWORD --key --keys --first-key
+			--no-password BYPASS AUTHOR MAX_TOKENS password_encryption`,
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if IsName(name) != want {
+				t.Errorf("IsName(%s) is not %v", name, want)
+			}
+		}
+	}
+}
+
+// Each command has the secret at @@. It is masked there even if it is short, and elsewhere unless it is.
+func TestCommands(t *testing.T) {
+	for _, form := range []string{
+		"PW=@@; read x", "PGPASSWORD=@@ psql", "env A=1 API_KEY=@@ ./client", "./client --password=@@ -v", "./client --password @@ -v", "./client -token @@",
+		"redis-server --appendonly yes --requirepass @@", "./client postgres://app:@@@db:5432/app", "./client redis://:@@@cache", "./client 'app:@@@tcp(db:3306)/x'",
+		"./client 'host=db password=@@ user=app'", "./client 'jdbc:mysql://db/x?password=@@&ssl=0'", "mysqladmin ping -u root -p@@", "redis-cli -h n1 -a @@ ping",
+		"curl -s -u admin:@@ http://n1", "etcdctl --user root:@@ get k", `curl -H "Authorization: Bearer @@" n1`, `mysql -e "create user u identified by '@@'"`,
+		`sh -c 'exec server --secret @@'`, "AUTH @@\r\nPING\r\n",
+	} {
+		for value, byValue := range map[string]bool{"Made-up7": true, "pw": false, "postgres": false} {
+			command := strings.Replace(form, "@@", value, 1)
+			s := New(Sources{Commands: []string{command}})
+			want := strings.Replace(form, "@@", Mask, 1)
+			if got := s.Command(command); got != want || s.Command(got) != got {
+				t.Errorf("%s: got %s", command, got)
+			}
+			if got := s.Args([]string{"run", "--client", command}); got[2] != want {
+				t.Errorf("%s as an argument: got %s", command, got)
+			}
+			if got := s.Text(fmt.Sprintf("the client %q has ended", command)); got != fmt.Sprintf("the client %q has ended", want) {
+				t.Errorf("%s in a message: got %s", command, got)
+			}
+			if got := s.Text("it is " + value); (got == "it is "+Mask) != byValue {
+				t.Errorf("%s: a log has %s", command, got)
+			}
+		}
+	}
+}
+
+func TestQuotedSecrets(t *testing.T) {
+	for command, want := range map[string]string{
+		`PW='two words; more' ./client`: "PW=*** ./client", `./client --password "two words; more" -v`: "./client --password *** -v", `PW=two\ words\;\ more x`: "PW=*** x",
+	} {
+		if s := New(Sources{Commands: []string{command}}); s.Command(command) != want || s.Text("a two words; more b") != "a *** b" {
+			t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
+		}
+	}
+}
+
+func TestCommandsWithoutSecrets(t *testing.T) {
+	for _, command := range []string{
+		"PW=$DB_PASSWORD ./client", `./client --password "$(cat pw)"`, "./client --password-file /x", "psql --password -h db", "server --tls-key certs/server.pem",
+		"mysql -P3306 --port 1", "./client http://db:5432/a@b", "mkdir -p data", "mysqld; mkdir -pv data", "git clone git@host:a/b", "./client --key user:1",
+		"run --env 'PW=***' -- '--password=***'",
+	} {
+		if s := New(Sources{Commands: []string{command}}); s.Command(command) != command || len(s.Values()) > 0 {
+			t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
+		}
+	}
+}
+
+func TestArgs(t *testing.T) {
+	const value = `a b;c'$d"e`
+	for _, form := range [][]string{
+		{"server", "--password", "@@", "-v"}, {"server", "--password=@@"}, {"run", "--env", "DB_PASSWORD=@@"}, {"run", "--env=DB_PASSWORD=@@"},
+		{"redis-cli", "-a", "@@", "ping"}, {"mysqladmin", "ping", "-p@@"}, {"curl", "-u", "admin:@@"},
+	} {
+		var args, want []string
+		for _, arg := range form {
+			args, want = append(args, strings.Replace(arg, "@@", value, 1)), append(want, strings.Replace(arg, "@@", Mask, 1))
+		}
+		if s := New(Sources{Args: [][]string{args}}); !slices.Equal(s.Args(args), want) || s.Text(value) != Mask {
+			t.Errorf("%q: got %q, and the values %q", args, s.Args(args), s.Values())
+		}
+	}
+}
+
+func TestSources(t *testing.T) {
+	s := New(Sources{
+		Values:    []string{"-----BEGIN KEY-----\r\nHidden-1\r\nHidden-2\r\n-----END KEY-----\r\n"},
+		Variables: []string{"DB_PASSWORD=Hidden 3", "URL=amqp://app:Hidden%2F4@mq", "OPTS=-Xmx1g -Ddb.password=Hidden-5", "USER=Shown-1", "PW=orders-db"},
+		Files: map[string]string{
+			"/app/.env": "export TOKEN='Hidden-6'\nNAME=Shown-2\n", "/etc/redis.conf": "requirepass Hidden-7\n", "/a.yaml": "db:\n  password: Hidden-8\n",
+			"/a.json": `{"user":"Shown-3","secret":"Hidden-9"}`, "/main.py": "password=Shown-4",
+		},
+		Public: []string{"orders-db"},
+	})
+	for _, value := range []string{"Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
+		if got := s.Text("<" + value + ">"); got != "<***>" {
+			t.Errorf("got %s", got)
+		}
+	}
+	shown := "Shown-1 Shown-2 Shown-3 Shown-4 orders-db -----BEGIN KEY-----"
+	if got := s.Text(shown); got != shown {
+		t.Errorf("got %s", got)
+	}
+	if got := s.Text("PW=orders-db at tcp://other:unknown@db"); got != "PW=*** at tcp://other:***@db" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestEscapedAndCutSecrets(t *testing.T) {
+	const value = `Made"up<7>\+é`
+	s := New(Sources{Values: []string{value}})
+	marshalled, _ := json.Marshal(value)
+	long := strings.Repeat("x", silentCut)
+	for text, want := range map[string]string{
+		fmt.Sprintf("%q", value): `"***"`, string(marshalled): `"***"`, url.QueryEscape(value): Mask, strings.ReplaceAll(html.EscapeString(value), "+", "&#43;"): Mask,
+		"a " + value[:6] + "… b": "a ***… b", "…" + value[3:] + " b": "…*** b", long + value[:6]: long + Mask, "Made it": "Made it",
+	} {
+		if got := s.Text(text); got != want {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestOp(t *testing.T) {
+	s := New(Sources{Values: []string{"Made-up7", "11223344"}})
+	value := json.RawMessage(`{"Made-up7": ["is Made-up7", 11223344]}`)
+	if got := s.Op(histories.Op{Process: 1, Value: value, Error: "timeout: Made-up7"}); string(got.Value) != string(value) || got.Error != "timeout: ***" {
+		t.Errorf("a client's op has %s and %s", got.Value, got.Error)
+	}
+	if got := s.Op(histories.Op{Process: histories.Named("n1"), Value: value}); string(got.Value) != `{"Made-up7": ["is ***", 11223344]}` {
+		t.Errorf("a record has %s", got.Value)
+	}
+}
+
+// A password that equals a word which checkers read must not change that word.
+func TestWordsOfCheckersStay(t *testing.T) {
+	words := []string{
+		string(system.Mismatch), string(system.NotLeader), string(system.Gone), histories.NotReceived, histories.NotSent, corruption.StaysDown, idempotent.KeyInUse,
+		histories.CrashExternal, histories.CrashSupervised, histories.CrashRemoved, "timeout", "compacted", "absent", "leader",
+	}
+	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
+		words = append(words, string(kind))
+	}
+	for _, word := range words {
+		passwords := append(strings.Fields(strings.ReplaceAll(word, ":", "")), word[1:])
+		if got := New(Sources{Values: passwords}).Text(word); got != word {
+			t.Errorf("%s becomes %s", word, got)
+		}
+	}
+}
+
+func TestError(t *testing.T) {
+	s := New(Sources{Values: []string{"Made-up7"}})
+	if err := s.Error(fmt.Errorf("Made-up7: %w", fs.ErrExist)); err.Error() != "***: file already exists" || !errors.Is(err, fs.ErrExist) {
+		t.Errorf("got %v", err)
+	}
+	if err := s.Error(fs.ErrExist); err != fs.ErrExist {
+		t.Errorf("got %#v, want the same error", err)
+	}
+}
+
+func FuzzSet(f *testing.F) {
+	f.Add(`PW='a b' mysql -p"x" a://b:c@d --token`, "…x")
+	f.Fuzz(func(t *testing.T, command, text string) {
+		args := strings.Split(command, " ")
+		s := New(Sources{Values: []string{text}, Variables: []string{command}, Commands: []string{command}, Args: [][]string{args}, Files: map[string]string{".env": command}})
+		s.Command(command)
+		s.Args(args)
+		s.Variables(map[string]string{text: command})
+		if quoted := histories.Encode(command + text); !json.Valid(s.JSON(quoted)) {
+			t.Errorf("%s becomes %s", quoted, s.JSON(quoted))
+		}
+	})
+}
