@@ -36,7 +36,7 @@ func actInPod(ctx context.Context, p *pod.Pod, action string, runs []string) err
 		if err := awaitEngine(ctx); err != nil {
 			return err
 		}
-		return p.Prepare(func(images io.Reader) error { return docker.LoadImages(ctx, images) })
+		return p.Prepare(pod.CopyDir, func(images io.Reader) error { return docker.LoadImages(ctx, images) })
 	case pod.ActionRun:
 		return p.Run(ctx, os.Stdout)
 	case pod.ActionSend:

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -121,11 +122,12 @@ func (con console) announceSystem(s *system.System) {
 	if s.Nodes[0].Address == "" {
 		con.warn("the nodes have the recorded images and files: test a repair with %s run", con.program)
 	}
+	secrets := realsystem.Secrets(s, nil)
 	announce := func(role string, p *system.Program) {
 		if p != nil && p.In != nil {
-			con.warn("%s program: %s, in a container of %s, with files from %s", role, p.Command, p.In.Role, p.Dir)
+			con.warn("%s program: %s, in a container of %s, with files from %s", role, secrets.Command(p.Command), p.In.Role, p.Dir)
 		} else if p != nil {
-			con.warn("%s program: %s, in %s", role, p.Command, p.Dir)
+			con.warn("%s program: %s, in %s", role, secrets.Command(p.Command), p.Dir)
 		}
 	}
 	announce("client", s.Client)

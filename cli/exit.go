@@ -9,6 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/process"
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/report"
 )
 
@@ -53,6 +55,17 @@ func failed(err error) error {
 		return nil
 	}
 	return failure{err}
+}
+
+// secrets returns the secrets of the command line, of the environment, and of the user's system.
+func (a *app) secrets() *secret.Set { return realsystem.Secrets(a.declared, a.args) }
+
+// masked returns the error of a command without secrets in its message. An error may quote any input.
+func (a *app) masked(err error) error {
+	if err == nil {
+		return nil
+	}
+	return a.secrets().Error(err)
 }
 
 // exitCode returns the exit code for the error of a command, and prints the error unless it

@@ -42,7 +42,7 @@ func huntInPods(ctx context.Context, a *app, c *campaign.Campaign) error {
 		return end.explain(err)
 	}
 	if c.Spec.Pods.PrintJob {
-		return failed(pods.Print(a.stdout, job))
+		return failed(pods.Print(end.ctx, a.stdout, job))
 	}
 	if err := pods.Start(end.ctx, c, job); err != nil {
 		return failed(err)

@@ -106,6 +106,11 @@ func TestWorkflowCommands(t *testing.T) {
 			for _, s := range job.Steps {
 				uploaded = append(uploaded, strings.Fields(s.With["path"])...)
 			}
+			for _, s := range job.Steps { // the upload of a copy counts for its original
+				if f := strings.Fields(s.Run); len(f) == 4 && f[1] == "share" && slices.Contains(uploaded, f[3]+"/") {
+					uploaded = append(uploaded, f[2]+"/")
+				}
+			}
 			for _, s := range job.Steps {
 				for _, line := range command.FindAllStringSubmatch(s.Run, -1) {
 					args := strings.Fields(expressions.Replace(line[1]))

@@ -34,7 +34,7 @@ func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
 		if err := a.job.Begin(a.jobCommand(cmd, t)); err != nil {
 			return failed(err)
 		}
-		return endJob(work(cmd, args), &a.job)
+		return endJob(a.masked(work(cmd, args)), &a.job)
 	}
 }
 
@@ -42,7 +42,7 @@ func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
 func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command {
 	c := jobfiles.Command{
 		Name:  "torture" + strings.TrimPrefix(cmd.CommandPath(), cmd.Root().DisplayName()),
-		Class: cmd.Name(), Program: a.torture(), Args: a.args, Checks: cmd.Name() == "check",
+		Class: cmd.Name(), Program: a.torture(), Args: a.secrets().Args(a.args), Checks: cmd.Name() == "check",
 	}
 	if t != nil {
 		c.Class = classOf(*t, func(name string) string {

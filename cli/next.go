@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -21,10 +22,10 @@ import (
 
 // This file chooses the command that a conclusion names as the next one.
 
-// commandLine returns the command that starts this program with args.
+// commandLine returns the command that starts this program with args, whose secrets it masks.
 func (con console) commandLine(args ...string) string {
 	words := []string{con.program}
-	for _, arg := range args {
+	for _, arg := range realsystem.Secrets(nil, args).Args(args) {
 		words = append(words, shell.Word(arg))
 	}
 	return strings.Join(words, " ")
@@ -32,7 +33,7 @@ func (con console) commandLine(args ...string) string {
 
 // commandOf is like commandLine for a run or a hunt. It sets the variables that s has from the environment.
 func (con console) commandOf(s spec.Spec, args []string) string {
-	return strings.Join(append(shell.Assignments(s.Declared().Given), con.commandLine(args...)), " ")
+	return strings.Join(append(s.Assignments(), con.commandLine(s.Secrets().Args(args)...)), " ")
 }
 
 // commandOn returns the command with the given name for the directory of a run.

@@ -37,6 +37,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/internal/real/relay"
 	"github.com/torture-harness/torture/sim"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -61,6 +62,7 @@ type app struct {
 	systems        targets.Catalogue // its real systems
 	subcommands    subcommands
 
+	declared   *system.System    // the user's system, once it is read
 	omissions  []string          // notes on the default faults that the engine cannot inject
 	conclusion layout.Conclusion // the last lines on a terminal, unless an error ends the command
 }
@@ -128,7 +130,7 @@ func (a *app) execute() (code int) {
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	ctx := pinned.NewContext(context.Background())
-	code = exitCode(a.adviser().explainUnknownCommand(root, root.ExecuteContext(ctx)), a.stderr)
+	code = exitCode(a.adviser().explainUnknownCommand(root, a.masked(root.ExecuteContext(ctx))), a.stderr)
 	if code != exitFailed && code != exitUsage {
 		a.printConclusion()
 	}
@@ -176,7 +178,7 @@ Easily confused:
 	help.Group(root, "Flags of all commands", "store=DIR json verbose")
 	help.Commands(root, "Start here", newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newReplayCommand(a), newTargetsCommand(a))
 	help.Commands(root, "Search and measure", newShrinkCommand(a), newMergeCommand(a), newExploreCommand(a), newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a))
-	help.Commands(root, "Recorded runs and histories", newListCommand(a), newServeCommand(a), newPruneCommand(a), newConvertCommand(a), newGenCommand(a))
+	help.Commands(root, "Recorded runs and histories", newListCommand(a), newServeCommand(a), newShareCommand(a), newPruneCommand(a), newConvertCommand(a), newGenCommand(a))
 	help.Commands(root, "Containers and real systems", newDoctorCommand(a), newCleanCommand(a), newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a))
 	root.SetHelpCommand(a.newHelpCommand(root))
 	root.InitDefaultHelpCmd()

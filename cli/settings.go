@@ -45,6 +45,7 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 			if err != nil {
 				return err
 			}
+			a.declared = &declared.System
 			a.job.SetClass(declared.System.Name)
 			s, t = s.For(declared)
 		}

@@ -268,7 +268,7 @@ func runFilesTopic() *cobra.Command {
 		help.Row{"schedule.jsonl", "the operations and faults of a shrunk or replayed run"},
 		help.Row{"trace.jsonl", "the messages, writes and syncs of a shrunk simulated run, or of an explored one"},
 		help.Row{"nodes/n1/log", "the output of a node in its container"},
-		help.Row{"system.json", "for a real system: its containers, images and client command"},
+		help.Row{"system.json", "for a real system: its containers, images and client command, with their secrets"},
 		help.Row{"torture.log", "what torture did"},
 	)+`
 
@@ -278,6 +278,8 @@ run, hunt, merge, explore, check and selftest also write files for a CI system:
 		help.Row{"--junit FILE", "JUnit XML, with a test case for each guarantee or planted bug"},
 		help.Row{"--summary FILE", "Markdown; it is appended if $GITHUB_STEP_SUMMARY names the file"},
 	)+`
+
+Reports and these files mask passwords. torture share copies runs without the files that have them.
 
 See also: torture list --help, torture prune --help, torture help exit-status.`, "runs", "report", "ci")
 }

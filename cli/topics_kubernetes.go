@@ -26,6 +26,7 @@ It uses kubectl, with its present context and namespace. Finds and their runs co
 	)+`
 
 A simulated hunt needs no privileges. In a hunt in containers, each pod has a privileged container.
+The variables, commands and small files of your system reach the pods in a Kubernetes Secret.
 
 A pod that has ended its shard waits until it is collected. An interrupt of hunt, or a find without
 --keep-going, ends the hunt and removes its Job.`+seeAlso("hunt", "merge"), "k8s")

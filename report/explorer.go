@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/ansi"
 	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/secret"
 )
 
 const (
@@ -81,7 +82,7 @@ func (c clock) at(i int) int64 {
 
 // explore returns the explorer of a run. It has all calls. Of records and lines of logs, it has those
 // nearest to the first anomaly, or else to the end.
-func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.Anomaly) *explorer {
+func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.Anomaly, secrets *secret.Set) *explorer {
 	h, c := in.History, clockOf(in.History)
 	rows := assignRows(h, in.Manifest.Clients)
 	x := &explorer{Timed: c.timed, Nodes: rows.names(in.services()), Clients: rows.clientNames(), Kinds: []faultKind{}, Rows: []int{}, Anomalies: []anomalyMark{}}
@@ -104,7 +105,7 @@ func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.A
 	x.addFaults(c, fs)
 	x.addStates(c, rows)
 
-	others := slices.Concat(x.otherOps(c, focus, cited), x.logLines(in.Dir, c, focus))
+	others := slices.Concat(x.otherOps(c, focus, cited), x.logLines(in.Dir, c, focus, secrets))
 	slices.SortStableFunc(others, func(a, b event) int { return cmp.Compare(a.time, b.time) })
 	byTime := func(a, b histories.Span) int { return cmp.Compare(c.at(a.Begin), c.at(b.Begin)) }
 	if !slices.IsSortedFunc(calls, byTime) {
@@ -190,7 +191,7 @@ func isUnverified(h histories.History, i int) bool {
 }
 
 // logLines returns the events of the lines of the nodes' logs around the op focus.
-func (x *explorer) logLines(dir string, c clock, focus int) (events []event) {
+func (x *explorer) logLines(dir string, c clock, focus int, secrets *secret.Set) (events []event) {
 	if dir == "" || !c.timed {
 		return nil
 	}
@@ -200,7 +201,7 @@ func (x *explorer) logLines(dir string, c clock, focus int) (events []event) {
 		x.logsCut, x.logsTimed = x.logsCut || !whole, x.logsTimed || len(lines) > 0
 		for _, line := range lines {
 			at := min(max(0, micros(line.Time)-c.origin), x.End) // a node logs before the run, and after it
-			events = append(events, event{time: at, op: -1, end: -1, kind: eventLog, node: node, value: ansi.Strip([]byte(line.Text))})
+			events = append(events, event{time: at, op: -1, end: -1, kind: eventLog, node: node, value: []byte(secrets.Text(string(ansi.Strip([]byte(line.Text)))))})
 		}
 	}
 	return events

@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -169,12 +170,13 @@ func newView(in Input) view {
 	cs := slices.Collect(h.Spans())
 	every, services := in.faults(), in.services()
 	fs := every[:min(len(every), faultsMax)]
+	secrets := realsystem.SecretsIn(in.Dir)
 	v := view{
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Vacuous: in.Result.Verdict == checker.Vacuous, Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: services.AnnotateAll(in.Result.Checked), Not: services.AnnotateAll(in.Result.Unchecked),
 		Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
-		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir), Parts: parts(in.Result), Why: services.AnnotateAll(otherReasons(in.Result)), Unproven: unproven(in.Result),
+		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir, secrets), Parts: parts(in.Result), Why: services.AnnotateAll(otherReasons(in.Result)), Unproven: unproven(in.Result),
 		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
 	}
 	for _, model := range models(in.History) {
@@ -208,7 +210,7 @@ func newView(in Input) view {
 		v.Shortfalls = shortfalls(in.Result)
 	}
 	v.nameServices(services)
-	x := explore(in, cs, every, slices.Concat(shown, permitted))
+	x := explore(in, cs, every, slices.Concat(shown, permitted), secrets)
 	v.Explorer, v.Omissions = template.JS(histories.Encode(x)), x.omissions(len(v.Logs) > 0)
 	for name := range in.Result.Files {
 		v.Files = append(v.Files, name)

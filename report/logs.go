@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/secret"
 )
 
 // nodeLog is the end of a node's log.
@@ -21,9 +22,9 @@ const (
 	logBytes = 64 << 10
 )
 
-// readLogs returns the ends of the nodes' logs in a run's directory. If a log cannot be
-// read, its text is the error.
-func readLogs(dir string) []nodeLog {
+// readLogs returns the ends of the nodes' logs in a run's directory, without the secrets. If a log
+// cannot be read, its text is the error.
+func readLogs(dir string, secrets *secret.Set) []nodeLog {
 	if dir == "" {
 		return nil
 	}
@@ -34,7 +35,7 @@ func readLogs(dir string) []nodeLog {
 	}
 	var logs []nodeLog
 	for _, n := range nodes {
-		text, cut, err := tail(d, n)
+		text, cut, err := tail(d, n, secrets)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -49,7 +50,7 @@ func readLogs(dir string) []nodeLog {
 
 // tail returns the last logLines lines of a node's log, or fewer if they exceed logBytes
 // bytes. cut reports whether there is more text before.
-func tail(d store.Dir, node string) (text string, cut bool, err error) {
+func tail(d store.Dir, node string, secrets *secret.Set) (text string, cut bool, err error) {
 	f, err := d.OpenNode(node, store.NodeLogName)
 	if err != nil {
 		return "", false, err
@@ -72,7 +73,7 @@ func tail(d store.Dir, node string) (text string, cut bool, err error) {
 		lines, start = lines[n:], 1
 	}
 	for i, l := range lines {
-		lines[i] = plain(clip(strings.TrimSuffix(l, "\r"), 2000))
+		lines[i] = plain(clip(secrets.Text(strings.TrimSuffix(l, "\r")), 2000))
 	}
 	return strings.Join(lines, "\n"), start > 0, nil
 }

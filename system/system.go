@@ -32,6 +32,9 @@ type System struct {
 	// its history. Each may be nil. docs/reference/own-workload.md has their protocols.
 	Generator *Program `json:"generator,omitempty"`
 	Judge     *Program `json:"judge,omitempty"`
+	// Secrets are texts that reports and shared logs must not show. They need not include the values of variables
+	// and options with names such as PASSWORD, or the passwords of URLs: see docs/reference/secrets.md.
+	Secrets []string `json:"secrets,omitempty"`
 }
 
 // Node is the container of one node. Besides Env, its process has the variables TORTURE_NODE,

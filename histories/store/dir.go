@@ -23,6 +23,8 @@ import (
 //	transcript.txt              the events of an explored run
 //	torture.log                 torture's own log of the run
 //	result.json, report.html    the verdict and the report, written after each check
+//
+// Only the owner can read system.json, client/, files/ and the disks, since they may have secrets.
 type Dir string
 
 // Names of files in a run's directory.

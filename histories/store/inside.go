@@ -109,7 +109,7 @@ func (d Dir) open(name string, flag int, make bool) (*os.File, error) {
 		return nil, d.notFile(name, info)
 	}
 	// O_NONBLOCK: if the file has become a pipe since, opening it must not wait.
-	f, err := root.OpenFile(name, flag|syscall.O_NONBLOCK, 0o644)
+	f, err := root.OpenFile(name, flag|syscall.O_NONBLOCK, modeOf(name))
 	if err != nil {
 		return nil, d.error(name, err)
 	}
@@ -218,9 +218,9 @@ func (d Dir) writeAtomically(name string, write func(*os.File) error) (err error
 	}
 	folder, base := filepath.Split(name)
 	temporary := filepath.Join(folder, "."+base+"."+rand.Text())
-	f, link := createUnnamed(root, temporary)
+	f, link := createUnnamed(root, temporary, modeOf(name))
 	if f == nil {
-		if f, err = root.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644); err != nil {
+		if f, err = root.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, modeOf(name)); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // createUnnamed creates a file without a name in the folder of path, which is within root. The file
 // vanishes with the process, unless link has given it the name path. f is nil if the file system
 // cannot do that.
-func createUnnamed(root *os.Root, path string) (f *os.File, link func() error) {
+func createUnnamed(root *os.Root, path string, mode os.FileMode) (f *os.File, link func() error) {
 	inFolder := func(do func(folder int) error) error {
 		folder, err := root.Open(filepath.Dir(path))
 		if err != nil {
@@ -22,7 +22,7 @@ func createUnnamed(root *os.Root, path string) (f *os.File, link func() error) {
 	}
 	var fd int
 	if err := inFolder(func(folder int) (err error) {
-		fd, err = unix.Openat(folder, ".", unix.O_TMPFILE|unix.O_WRONLY|unix.O_CLOEXEC, 0o644)
+		fd, err = unix.Openat(folder, ".", unix.O_TMPFILE|unix.O_WRONLY|unix.O_CLOEXEC, uint32(mode))
 		return err
 	}); err != nil {
 		return nil, nil

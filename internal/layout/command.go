@@ -10,7 +10,7 @@ const (
 	colours   = `(?:\x1b\[[0-9;]*m)*`
 	variables = `(?:\w+=(?:'[^']*'|[^ ]*) )*`
 	program   = `(?:go run )?(?:torture|'[^']*'|\.\.?|[^ ]*[/\\][^ ]*[^ ,;:.])`
-	verbs     = `run|hunt|check|replay|targets|shrink|merge|explore|selftest|bench|matrix|list|serve|prune|convert|gen|` +
+	verbs     = `run|hunt|check|replay|targets|shrink|merge|explore|selftest|bench|matrix|list|serve|share|prune|convert|gen|` +
 		`doctor|clean|workloads|findings|reproduce|completion|help`
 	others = `kubectl (?:apply|config|delete)|docker (?:buildx|compose|context|login|pull|run)|sudo \w+|go build`
 )

@@ -24,6 +24,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/replica"
 	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/sim"
@@ -76,13 +77,21 @@ func name(m store.Manifest) string {
 // the world removed in any case. If same is not nil, the run must repeat that history. An
 // error is torture's own failure or ErrNotJudged; there may be an outcome with it.
 func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Outcome, error) {
+	secrets := secretsOf(tr)
+	o, err := c.do(ctx, tr, same, secrets)
+	return o, secrets.Error(err)
+}
+
+// do implements Do. The files that users share get none of the secrets.
+func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secrets *secret.Set) (*Outcome, error) {
 	if err := c.prepare(ctx, tr); err != nil {
 		return nil, err
 	}
 	m := &tr.Manifest
 	m.Started = time.Now().UTC().Truncate(time.Microsecond)
 	m.Version = store.ManifestVersion
-	m.Args, m.Revision, m.Build = c.Args, Revision(), Build()
+	m.Args, m.Revision, m.Build = secrets.Args(c.Args), Revision(), Build()
+	m.Settings = secrets.Variables(m.Settings)
 	if m.ID == "" {
 		m.ID = name(*m)
 	}
@@ -104,7 +113,7 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 		return nil, err
 	}
 	defer logFile.Close()
-	log := c.logger(logFile)
+	log := maskedLogger(c.logger(logFile), secrets)
 	defer func() { _ = log.Sync() }()
 	log.Info("run begins", zap.Any("manifest", m))
 
@@ -115,13 +124,13 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 		ifKilled = fmt.Sprintf("%s clean %s removes the leftovers on the engine, and %s", c.program(), shell.Path(dir), check)
 	}
 	c.leaves(ifKilled)
-	runErr := c.play(ctx, ownwork.Supplied(tr), r, same, log)
+	runErr := c.play(ctx, ownwork.Supplied(tr), r, same, log, secrets)
 	removal, recordedWhole := runErr.(removalNote)
 	if recordedWhole {
 		c.say(removal.Error())
 		runErr = nil
 	}
-	if runErr != nil {
+	if runErr = secrets.Error(runErr); runErr != nil {
 		log.Info("the run is cut short", zap.Error(runErr)) // the command says it to the user
 	}
 	if closed := runErr == nil || errors.Is(runErr, ErrInterrupted); closed {
@@ -184,7 +193,7 @@ func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
 }
 
 // play runs the loop in a new world until it or ctx ends, and removes the world.
-func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same *Identity, log *zap.Logger) (err error) {
+func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same *Identity, log *zap.Logger, secrets *secret.Set) (err error) {
 	defer func() {
 		// A store that could not record says so again when it is synced.
 		if unsynced := r.Sync(); unsynced != nil && !errors.Is(err, unsynced) {
@@ -194,7 +203,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	if tr.Place.Play != nil {
 		return playExplored(ctx, tr, r, same)
 	}
-	say := func(line string) { c.say(nodename.Services(tr.Manifest.Services).Annotate(line)) }
+	say := func(line string) { c.say(nodename.Services(tr.Manifest.Services).Annotate(secrets.Text(line))) }
 	world, err := tr.Place.Launch(ctx, tr, run.Setting{Dir: string(r.Dir), Log: log, Say: say, Program: c.program()})
 	if left(err) {
 		return fmt.Errorf("%w; %w", err, c.remains(r.Dir))
@@ -236,7 +245,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 			same.note(op)
 		}
 		traced.ops++
-		return r.Record(op)
+		return r.Record(secrets.Op(op))
 	})
 	if stuck != "" {
 		c.say(stuck)

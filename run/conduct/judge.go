@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/reach"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -55,6 +56,7 @@ type Outcome struct {
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
 
 	spelled   map[string]string // the target's flags as users write them; nil if the outcome was read from JSON
+	secrets   *secret.Set       // those that its texts must not have
 	misjudged error             // the failure of the judge program
 	upheld    bool              // the result has the verdict of an earlier judge program
 	unmerged  error             // why records from the nodes' files are missing in history.jsonl
@@ -68,7 +70,7 @@ type Outcome struct {
 func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	if p := realsystem.JudgeOf(tr.System); p != nil {
 		return nil, fmt.Errorf("%s: the run had a judge program, and torture executes no stored command unasked. If you trust it, pass --judge %s",
-			dir, shell.Word(report.Plain(p.Command, 400)))
+			dir, shell.Word(report.Plain(secretsOf(tr).Command(p.Command), 400)))
 	}
 	return c.JudgeBy(ctx, nil, tr, dir, cut)
 }
@@ -80,6 +82,10 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + shell.Path(dir)}
 	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
+	if tr.System != nil { // the judge may be another than the run's own
+		o.secrets = realsystem.Secrets(tr.System, c.Args)
+		o.Manifest.Args = o.secrets.Args(o.Manifest.Args)
+	}
 	page, err := promptly(ctx, func() ([]byte, error) { return o.weigh(ctx, o.withJudge(tr, judge), c.Limits) })
 	if err != nil {
 		return nil, err
@@ -89,7 +95,7 @@ func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.
 	}
 	err = errors.Join(o.unmerged, store.Dir(dir).ReplaceResult(o.Verdict.String(), func() error { return o.save(page) }))
 	o.Unsaved = err != nil
-	return o, errors.Join(o.misjudged, err)
+	return o, errors.Join(o.secrets.Error(o.misjudged), err)
 }
 
 // weigh reads the run's directory, fills in the verdict, and returns report.html.
@@ -141,6 +147,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 		o.Result.Verdict = checker.Unknown
 		o.Result.Why = strings.TrimSuffix(o.Cut()+"; "+o.Result.Why, "; ")
 	}
+	o.Result, o.Error = maskedResult(o.Result, o.secrets), o.secrets.Text(o.Error)
 	_, slow := report.Slow(o.Manifest, h)
 	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, !slow, o.Extended != "")
 	o.Unpromised = tr.Unpromised()

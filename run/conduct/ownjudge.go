@@ -21,7 +21,7 @@ import (
 // other guarantees, so its silence refutes nothing.
 func (o *Outcome) withJudge(tr *run.Trial, judge *system.Program) *run.Trial {
 	own := realsystem.JudgeOf(tr.System)
-	substitute := own != nil && (judge == nil || judge.Command != own.Command)
+	substitute := own != nil && (judge == nil || o.secrets.Command(judge.Command) != o.secrets.Command(own.Command))
 	earlier, stands := o.earlierJudgement(substitute)
 	if judge == nil && !stands {
 		return tr

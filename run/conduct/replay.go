@@ -73,6 +73,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	if !info.IsDir() {
 		dir = filepath.Dir(path)
 	}
+	if err := realsystem.CheckRepeatable(dir); err != nil && m.System {
+		return nil, err
+	}
 	t, err := realsystem.Target(c.Targets, dir, m)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

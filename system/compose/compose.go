@@ -78,7 +78,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 		settings: settings, volumes: o.Volumes, files: map[string]*entry{}, scopes: map[string]*scope{}, said: map[string]bool{},
 		contents: o.contents, substituted: map[string][]substitution{}, noted: map[*yaml.Node]bool{},
 		imageVolumes: o.imageVolumes, closures: map[string]map[string]bool{},
-		overrides: values, drawn: map[string]drawnVariable{}, usedInEnvFiles: map[string]bool{},
+		overrides: values, drawn: map[string]drawnVariable{}, usedInEnvFiles: map[string]bool{}, secrets: map[string]bool{},
 	}
 	if err := r.openAll(o.Files); err != nil {
 		return Project{}, errors.Join(err, r.falseSpaces)
@@ -89,6 +89,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	if r.project != nil {
 		r.classify(services)
 		p.System = r.system(services)
+		p.System.Secrets = r.allSecrets()
 		p.Settings, p.Given = r.declaredSettings()
 		p.Summary, p.Advice = r.summary(p.System, services)
 		ofFlags = settings.Check(p.System.Nodes, r.serviceNames(services))
@@ -157,6 +158,7 @@ type reader struct {
 	overrides      map[string]string        // see Project.With
 	drawn          map[string]drawnVariable // by name
 	usedInEnvFiles map[string]bool          // variables to which files of variables refer
+	secrets        map[string]bool          // see allSecrets
 
 	// Caches, since YAML aliases and replicas would repeat the same work.
 	contents     map[string]system.Bytes    // of the host's files, by path
@@ -182,7 +184,7 @@ type remark struct {
 }
 
 func (r *reader) wrong(at *entry, format string, args ...any) {
-	r.mistakes = append(r.mistakes, remark{at.file, at.line, fmt.Sprintf(format, args...)})
+	r.mistakes = append(r.mistakes, remark{at.file, at.line, withoutSecrets(fmt.Sprintf(format, args...), at)})
 }
 
 func (r *reader) note(at *entry, format string, args ...any) {

@@ -14,6 +14,8 @@ import (
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/torture-harness/torture/internal/secret"
 )
 
 const projectName = "COMPOSE_PROJECT_NAME"
@@ -62,6 +64,7 @@ func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, er
 		}
 		one, err := dotenv.UnmarshalWithLookup(statement, lookup)
 		if err != nil && r.excess == nil {
+			err = secret.New(secret.Sources{Files: map[string]string{".env": statement}}).Error(err) // it may quote the value
 			if m := lineInError.FindStringSubmatch(err.Error()); m != nil {
 				return nil, fmt.Errorf("%s:%d: %s. Write NAME=value", path, line, m[2])
 			}

@@ -46,7 +46,6 @@ func (r *reader) mount(s *service, n *system.Node, all []*service) {
 	}
 	for _, ref := range s.Secrets {
 		attach("secrets", "/run/secrets", types.FileReferenceConfig(ref), types.FileObjectConfig(r.project.Secrets[ref.Source]))
-		r.note(cmp.Or(r.declared("secrets", ref.Source), s.at("secrets")), "the run's directory will hold secret %s in plain text", ref.Source)
 	}
 	fresh := r.freshDirectories(s, n, all)
 	for dir := range fresh {
@@ -211,6 +210,9 @@ func (r *reader) attach(at *entry, section string, ref types.FileReferenceConfig
 		return
 	}
 	f := &c.files[first]
+	if section == "secrets" {
+		r.addSecret(string(f.Content))
+	}
 	if f.Mode = f.Mode&0o111 | 0o444; ref.Mode != nil {
 		f.Mode = uint32(*ref.Mode) & 0o777
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/internal/steer"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -76,7 +75,7 @@ func newCampaign(env Env, s spec.Spec, tr *run.Trial, note string) *Campaign {
 
 // Repeat returns the command that repeats the run of a seed.
 func (c *Campaign) Repeat(seed uint64) string {
-	return strings.Join(append(shell.Assignments(c.Spec.Declared().Given), c.program, c.Spec.OfSeed(seed).String()), " ")
+	return strings.Join(append(c.Spec.Assignments(), c.program, c.Spec.OfSeed(seed).String()), " ")
 }
 
 // Begin writes the first record of the hunt, and returns its folder.

@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
@@ -94,7 +93,7 @@ func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, s
 		if err := s.Declared().Verify(); err != nil {
 			return given, "", err
 		}
-		if set := shell.Assignments(s.Declared().Given); set != nil {
+		if set := s.Assignments(); set != nil {
 			env.Warn("the hunt does not draw the settings that the environment or .env gives: " + strings.Join(set, " "))
 		}
 	}

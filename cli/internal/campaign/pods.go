@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -46,12 +48,44 @@ func (p *Pods) Connect(ctx context.Context) (err error) {
 	return p.Cluster.Authorize(ctx)
 }
 
-// Print writes the manifest of job to w, for the user to apply.
-func (p *Pods) Print(w io.Writer, job kube.Job) error {
+// Print writes the manifest of job to w, for the user to apply. It never writes the Secret there.
+func (p *Pods) Print(ctx context.Context, w io.Writer, job kube.Job) error {
 	manifest, err := job.Manifest()
+	if err == nil && job.HasSecret {
+		err = p.provideSecret(ctx, job)
+	}
+	if err != nil {
+		return err
+	}
 	fmt.Fprintf(w, "%s", manifest)
 	p.Warn("after kubectl apply, collect the hunt with: " + p.collectCommand(job.Hunt))
-	return err
+	return nil
+}
+
+// provideSecret saves the Secret of a printed job. It also creates it if a cluster answers, so that the
+// printed manifest needs only kubectl apply.
+func (p *Pods) provideSecret(ctx context.Context, job kube.Job) error {
+	file := p.secretFile(job.Hunt)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, job.SecretManifest(), 0o600)); err != nil {
+		return err
+	}
+	create := "kubectl create --filename " + shell.Path(file)
+	cluster, err := kube.Connect(ctx)
+	if err == nil {
+		err = cluster.CreateSecret(ctx, job)
+	}
+	if err != nil {
+		p.Warn(fmt.Sprintf("the Secret of the Job is not created: %v", err))
+		p.Warn("before kubectl apply, create it with: " + create)
+	} else {
+		p.Warn(fmt.Sprintf("created the Secret %s in %s. For another namespace, use: %s", job.Name, cluster, create))
+	}
+	return nil
+}
+
+// secretFile returns the path of the manifest of a printed job's Secret.
+func (p *Pods) secretFile(h kube.Hunt) string {
+	return filepath.Join(hunts.Folder(p.Conductor.Store, h.Name), "secret.json")
 }
 
 // Start creates the Job of c. If that fails, it removes the image.
@@ -127,8 +161,9 @@ func (p *Pods) Collect(ctx context.Context, h kube.Hunt) (*hunts.Result, error) 
 	return &r, err
 }
 
-// remove deletes the Job, the pods and the image of h, and reports what stays.
+// remove deletes the Job, the pods, the Secret and the image of h, and reports what stays.
 func (p *Pods) remove(h kube.Hunt) {
+	_ = os.Remove(p.secretFile(h)) // only a printed job has one
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	if err := p.Cluster.Remove(ctx, h); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"debug/buildinfo"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,7 +15,9 @@ import (
 	"github.com/torture-harness/torture/cli/internal/kube"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -67,7 +70,25 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 			return job, err
 		}
 	}
+	if secrets := s.Secrets(); secrets != nil {
+		if job.Secret, err = p.withdraw(bundle, secrets); err != nil {
+			return job, err
+		}
+		job.HasSecret = true
+	}
 	return job, job.Push(ctx, bundle)
+}
+
+// withdraw returns the archive for the Secret of a hunt, and tells the user of the files that stay in the image.
+func (p *Pods) withdraw(bundle pod.Bundle, secrets *secret.Set) ([]byte, error) {
+	s, err := bundle.Withdraw(secrets)
+	if s.Left > 0 {
+		p.Warn(fmt.Sprintf("note: the image has %s of the system or its programs, since a Kubernetes Secret holds only %d KiB", plural.Count(s.Left, "large file"), pod.SecretMax>>10))
+	}
+	for _, name := range s.Exposed {
+		p.Warn(fmt.Sprintf("warning: %s has a secret, and is pushed with the image. Pass the secret in a variable or a small file", name))
+	}
+	return s.Archive, err
 }
 
 // arch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.
@@ -97,6 +118,9 @@ func PodSpec(s spec.Spec, pods int) (pod.Spec, error) {
 			ofPods.Store = spec.StoreDefault
 		}
 		return ofPods, nil
+	}
+	if s.Secrets() != nil {
+		ofPods.Secrets = realsystem.Inherited(s.Declared().System, ofPods.Args)
 	}
 	dir, err := os.Getwd()
 	ofPods.Dir = pod.PathOf(dir)

@@ -26,6 +26,7 @@ const (
 	commandKey    = "torture/command"
 	repositoryKey = "torture/registry"
 	seedsKey      = "torture/seeds"
+	secretKey     = "torture/secret"
 )
 
 const (
@@ -39,10 +40,11 @@ const (
 // A Hunt is a hunt in a cluster. Its Job has all of these facts, so that any machine can collect it.
 type Hunt struct {
 	Name       string // of the Job, and the tag of its image
-	Command    string // as the user has typed it, without the flags that may have passwords
+	Command    string // as the user has typed it, without the flags that may have passwords, and with other secrets masked
 	Repository registry.Repository
 	Pods       int // each has one shard
 	Seeds      int
+	HasSecret  bool // the pods need a Secret with the Job's name
 }
 
 // Job is the description of a new hunt.
@@ -54,6 +56,8 @@ type Job struct {
 	EngineImage string
 	// PodImage is the image in which torture and the user's programs run beside that engine.
 	PodImage string
+	// Secret is the archive of a pod.Secret. Manifest leaves it out.
+	Secret []byte
 }
 
 var officialEngine = regexp.MustCompile(`(^|/)docker([:@][^/]*)?$`)
@@ -107,7 +111,7 @@ func (j Job) Manifest() ([]byte, error) {
 		"huntLabel": huntLabel, "commandKey": commandKey, "repositoryKey": repositoryKey, "seedsKey": seedsKey,
 		"huntContainer": huntContainer, "readyVariable": pod.ReadyVariable, "readyPort": readyPort,
 		"socketDir": socketDir, "socket": "unix://" + socketDir + "/docker.sock", "engineScript": engineScript,
-		"bundleDir": pod.BundleDir, "scratchDir": pod.ScratchDir, "copyDir": pod.CopyDir,
+		"bundleDir": pod.BundleDir, "scratchDir": pod.ScratchDir, "copyDir": pod.CopyDir, "secretDir": pod.SecretDir, "secretKey": secretKey,
 	} {
 		functions[name] = func() any { return value }
 	}
@@ -121,14 +125,21 @@ func podCommand(action string, args ...string) []string {
 	return append([]string{pod.Executable, pod.Command, action}, args...)
 }
 
-// Start creates the Job.
+// Start creates the Job and its Secret. After an error, the caller must Remove the hunt.
 func (c *Cluster) Start(ctx context.Context, j Job) error {
 	manifest, err := j.Manifest()
-	if err == nil {
-		_, err = c.output(ctx, bytes.NewReader(manifest), "create", "--filename", "-")
+	if err != nil {
+		return err
 	}
+	if err := c.CreateSecret(ctx, j); err != nil {
+		return err
+	}
+	uid, err := c.output(ctx, bytes.NewReader(manifest), "create", "--filename", "-", "--output", "jsonpath={.metadata.uid}")
 	if err != nil {
 		return fmt.Errorf("create the Job %s in %s: %w", j.Name, c, err)
+	}
+	if j.HasSecret {
+		c.adoptSecret(ctx, j.Hunt, string(uid))
 	}
 	return nil
 }
@@ -141,7 +152,7 @@ func (c *Cluster) Hunts(ctx context.Context) (all []Hunt, err error) {
 	}
 	for _, job := range jobs.Items {
 		notes := job.Metadata.Annotations
-		h := Hunt{Name: job.Metadata.Labels[huntLabel], Command: notes[commandKey], Pods: job.Spec.Completions}
+		h := Hunt{Name: job.Metadata.Labels[huntLabel], Command: notes[commandKey], Pods: job.Spec.Completions, HasSecret: notes[secretKey] != ""}
 		if h.Name == "" || notInNames.ReplaceAllString(h.Name, "-") != h.Name { // it becomes the name of a folder
 			continue
 		}
@@ -156,8 +167,12 @@ func (c *Cluster) Hunts(ctx context.Context) (all []Hunt, err error) {
 // podsEndTime is the time in which the pods of a deleted Job end, unless their node is lost.
 const podsEndTime = 20 * time.Second
 
-// Remove deletes the Job and the pods of a hunt.
+// Remove deletes the Job, the pods and the Secret of a hunt.
 func (c *Cluster) Remove(ctx context.Context, h Hunt) error {
+	return errors.Join(c.removeJob(ctx, h), c.removeSecret(ctx, h))
+}
+
+func (c *Cluster) removeJob(ctx context.Context, h Hunt) error {
 	selected := []string{"--selector", huntLabel + "=" + h.Name}
 	if _, err := c.output(ctx, nil, append([]string{"delete", "jobs", "--wait=false"}, selected...)...); err != nil {
 		return fmt.Errorf("%w. Remove the hunt with kubectl delete job %s", err, h.Name)

@@ -7,6 +7,9 @@ metadata:
     {{commandKey}}: {{quote .Command}}
     {{repositoryKey}}: {{quote .Repository.String}}
     {{seedsKey}}: "{{.Seeds}}"
+{{- if .HasSecret}}
+    {{secretKey}}: {{.Name}}
+{{- end}}
 spec:
   completionMode: Indexed
   completions: {{.Pods}}
@@ -31,6 +34,9 @@ spec:
         - {name: bundle, emptyDir: {}}
         - {name: socket, emptyDir: {}}
         - {name: engine, emptyDir: {}}
+{{- if .HasSecret}}
+        - {name: secret, secret: {secretName: {{.Name}}}}
+{{- end}}
       initContainers:
         - name: engine
           image: {{quote .EngineImage}}
@@ -64,6 +70,9 @@ spec:
           volumeMounts:
             - {name: socket, mountPath: {{socketDir}}}
             - {name: bundle, mountPath: {{copyDir}}}
+{{- if .HasSecret}}
+            - {name: secret, mountPath: {{secretDir}}, readOnly: true}
+{{- end}}
 {{- end}}
       containers:
         - name: {{huntContainer}}

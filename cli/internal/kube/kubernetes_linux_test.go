@@ -255,7 +255,8 @@ func testPrintedJob(t *testing.T, s site) {
 
 // testCompose hunts for a defect that only a power loss shows. The compose file needs a file beside it.
 func testCompose(t *testing.T, s site, executable, image string) {
-	compose := fmt.Sprintf("services:\n  store:\n    image: %s\n    command: [-defect=$DEFECT]\n    deploy: {replicas: 3}\n    stop_grace_period: 1s\n", image)
+	const password = "Made-up-7"
+	compose := fmt.Sprintf("services:\n  store:\n    image: %s\n    environment: {PASSWORD: "+password+"}\n    command: [-defect=$DEFECT]\n    deploy: {replicas: 3}\n    stop_grace_period: 1s\n", image)
 	for name, content := range map[string]string{"compose.yaml": compose, ".env": "DEFECT=no-sync\n", "client.sh": "exec $1 client\n"} {
 		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(content), 0o666); err != nil {
 			t.Fatal(err)
@@ -267,6 +268,18 @@ func testCompose(t *testing.T, s site, executable, image string) {
 		t.Fatalf("want a run, and a find under power: %+v", r)
 	}
 	s.start(t, "check", r.Run.Run).want(t, 1, "INVALID")
+	declaration := filepath.Join(s.dir, r.Run.Run, store.SystemName)
+	text, _ := os.ReadFile(declaration) // Stat fails too
+	if info, err := os.Stat(declaration); err != nil || info.Mode().Perm() != 0o600 || !bytes.Contains(text, []byte(password)) {
+		t.Errorf("want a private declaration with the password: %v, %v, %s", info, err, text)
+	}
+
+	// A printed Job needs only kubectl apply.
+	apply := s.inside(s.user, "kubectl", "apply", "--filename", "-")
+	apply.Stdin = &s.start(t, "hunt --compose compose.yaml --nemesis none --steady --time-limit 3s --seeds 1 --pods 1 --print-job"+onCluster+" --engine-image "+registryHost+"/docker:1",
+		"--client", "sh client.sh "+executable).want(t, 0, "created the Secret").out
+	must(t, apply)
+	s.start(t, "merge --on kubernetes").want(t, 0, "1 seed")
 }
 
 // A reference is the local result of manySeeds.

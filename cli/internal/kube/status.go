@@ -154,11 +154,12 @@ func (c *Cluster) warnings(ctx context.Context, name string) (found []obstacle) 
 			InvolvedObject  struct{ Name string }
 		}
 	}
-	for _, reason := range []string{"FailedCreate", "FailedCreatePodSandBox"} {
+	for _, reason := range []string{"FailedCreate", "FailedCreatePodSandBox", "FailedMount"} {
 		events.Items = nil
 		_ = c.get(ctx, &events, "get", "events", "--field-selector", "reason="+reason)
 		for _, e := range events.Items {
-			if strings.HasPrefix(e.InvolvedObject.Name, name) {
+			lacksSecret := strings.Contains(e.Message, fmt.Sprintf("secret %q not found", name))
+			if strings.HasPrefix(e.InvolvedObject.Name, name) && (reason != "FailedMount" || lacksSecret) {
 				found = append(found, obstacle{reason, explainRefusal(e.Message), reason == "FailedCreate"})
 				break
 			}
@@ -175,6 +176,9 @@ func explainRefusal(message string) string {
 	text := "Kubernetes cannot create a pod: " + strings.TrimPrefix(message, "Error creating: ")
 	if needsLimits.MatchString(message) {
 		text += ". The Job sets no limits: pass --print-job, add resources.limits to each container, and use kubectl apply"
+	}
+	if strings.Contains(message, "MountVolume") {
+		text += ". Create the Secret in this namespace, from the file that --print-job has named"
 	}
 	return text
 }

@@ -53,6 +53,9 @@ type Run struct {
 // stored verdict is invalid.
 func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string) (*Run, error) {
 	dir = filepath.Clean(dir)
+	if err := realsystem.CheckRepeatable(dir); err != nil {
+		return nil, err
+	}
 	var stored conduct.Outcome
 	if err := store.Dir(dir).Load(store.ResultName, &stored); err != nil {
 		return nil, fmt.Errorf("%w. Judge the run first: %s check %s", err, c.Program, shell.Path(dir))

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
 )
 
@@ -17,8 +19,24 @@ func (s Spec) Args() []string {
 	return slices.Concat([]string{s.Command}, s.subject(), s.flagWords(), s.imageCommand())
 }
 
-// String returns Args as a line for a shell.
-func (s Spec) String() string { return line(s.Args()) }
+// String returns Args as a line for a shell, with its secrets masked.
+func (s Spec) String() string { return line(s.Secrets().Args(s.Args())) }
+
+// Secrets returns the secrets that printed commands of s must not show. It returns nil if s names no system and no program.
+func (s Spec) Secrets() *secret.Set {
+	if s.declared.System.Nodes == nil && s.firstGiven(having(private)) == "" {
+		return nil
+	}
+	return realsystem.Secrets(&s.declared.System, s.Args())
+}
+
+// Assignments returns a word NAME=value for each setting that s has from the environment, with its secrets masked.
+func (s Spec) Assignments() []string {
+	if len(s.declared.Given) == 0 {
+		return nil
+	}
+	return shell.Assignments(s.Secrets().Variables(s.declared.Given))
+}
 
 func line(args []string) string {
 	var words []string
@@ -124,9 +142,10 @@ func (s Spec) draw() Spec {
 }
 
 // Identity returns the target, the flags and the variables that decide the run of each seed. Shards merge only if they agree on it.
+// Its secrets are masked, so shards may have different passwords.
 func (s Spec) Identity() string {
-	identity := line(slices.Concat(s.subject(), []string{"--world", s.World}, s.draw().flagWords(), s.imageCommand()))
-	if given := shell.Assignments(s.declared.Given); given != nil {
+	identity := line(s.Secrets().Args(slices.Concat(s.subject(), []string{"--world", s.World}, s.draw().flagWords(), s.imageCommand())))
+	if given := s.Assignments(); given != nil {
 		identity += " with " + strings.Join(given, " ")
 	}
 	return identity
@@ -141,7 +160,8 @@ func (s Spec) OfPod(known string) Spec {
 
 // Public returns s as the annotation of its Job shows it to all users of the cluster.
 func (s Spec) Public() Spec {
-	return s.keeping(func(f Flag) bool { return f.scope != ofJob && !f.has(secret) })
+	s.System.Command = nil // like the private flags, it may have a secret that no name marks
+	return s.keeping(func(f Flag) bool { return f.scope != ofJob && !f.has(private) })
 }
 
 // InContainers reports whether --world names containers.

@@ -56,7 +56,7 @@ const (
 	absent                          // set by adapt: the form lacks it
 	common                          // see Flag.Common
 	positive                        // 0 is refused, since it stands for the default
-	secret                          // it may hold a password, so a Job's annotation leaves it out
+	private                         // it may hold a password, so a Job's annotation leaves it out
 	injects                         // it concerns faults, so --at excludes it
 	starts                          // it concerns the start of nodes, so --at excludes it
 	drawsFaults                     // --schedule excludes it

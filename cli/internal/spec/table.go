@@ -207,7 +207,7 @@ var table = slices.Concat(
 		Usage:  "test your own system: the services of this compose file or directory; repeat it for override files",
 	}, {
 		Name: "client", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Client },
-		traits: realOnly | secret,
+		traits: realOnly | private,
 		Usage:  "your client program, a shell command: JSON lines on stdin and stdout",
 	}, {
 		Name: "client-in", Value: "SERVICE", field: func(s *Spec) any { return &s.System.ClientIn },
@@ -239,7 +239,7 @@ var table = slices.Concat(
 		Usage:  "a line of a node's log that matches this is an anomaly; can be repeated",
 	}, {
 		Name: "env", Value: "NAME=VALUE", field: func(s *Spec) any { return &s.System.Env },
-		traits: ownOnly | starts | declares | secret,
+		traits: ownOnly | starts | declares | private,
 		Usage:  "with --image: environment variable as NAME=value; can be repeated",
 	}, {
 		Name: "cpus", field: func(s *Spec) any { return &s.Base.CPUs },
@@ -258,11 +258,11 @@ var table = slices.Concat(
 		Usage:  "test a system that already runs, without faults: its nodes are at these addresses. The run writes to it",
 	}, {
 		Name: "generator", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Generator },
-		traits: ownOnly | secret,
+		traits: ownOnly | private,
 		Usage:  "your program that supplies the operations, in place of --workload; a shell command",
 	}, {
 		Name: "judge", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Judge },
-		traits: ownOnly | secret,
+		traits: ownOnly | private,
 		Usage:  "your program that judges the history, besides the workload's checker; a shell command",
 	}}),
 	group("Input and output", []Flag{{

@@ -3,11 +3,14 @@ package child
 import (
 	"bytes"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/torture-harness/torture/internal/secret"
 )
 
 // Limits of what an error quotes.
@@ -25,12 +28,17 @@ type Log struct {
 	once sync.Once
 }
 
-// Write never fails, since the process would then die of a broken pipe.
+// inherited has the secrets of the environment that the process inherits.
+var inherited = sync.OnceValue(func() *secret.Set { return secret.New(secret.Sources{Variables: os.Environ()}) })
+
+// Write masks the inherited secrets at once, since no file of a run names them for a later reader. It never fails,
+// since the process would then die of a broken pipe.
 func (l *Log) Write(b []byte) (int, error) {
-	l.tail = append(l.tail, b...)
+	text := []byte(inherited().Text(string(b)))
+	l.tail = append(l.tail, text...)
 	l.tail = l.tail[max(0, len(l.tail)-tailBytes):]
 	if l.File != nil && l.err == nil {
-		_, l.err = l.File.Write(b)
+		_, l.err = l.File.Write(text)
 	}
 	return len(b), nil
 }

@@ -3,8 +3,10 @@ package realsystem
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/system"
@@ -77,10 +79,16 @@ func storeFiles(dir store.Dir, s system.System, saved map[system.Bytes]string) (
 	return stored, err
 }
 
-// loadDeclaration reads system.json, and the files that it names.
+// loadDeclaration reads system.json, and the files that it names. From a shared copy of a run, it reads the Outline.
 func loadDeclaration(dir store.Dir) (s system.System, err error) {
 	var stored storedSystem
-	if err := dir.Load(store.SystemName, &stored); err != nil {
+	name := store.SystemName
+	if isOutlined(dir) {
+		name = OutlineName
+	}
+	if err := dir.Load(name, &stored); errors.Is(err, fs.ErrPermission) {
+		return s, fmt.Errorf("%w. Only the run's owner can read that file. Ask the owner for a copy from the command share", err)
+	} else if err != nil {
 		return s, err
 	}
 	return restoreFiles(dir, stored, map[string]system.Bytes{})

@@ -1,7 +1,9 @@
 package realsystem
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,11 +19,18 @@ const clientFileMax = 1 << 20
 
 // Save writes the declaration of a system to the run's directory. It also copies the files
 // that the commands of its programs name, as in "python3 client.py". It does nothing if s is nil.
+//
+// Only the owner can read these files, and the folder of the nodes, whose logs may repeat the system's secrets.
 func Save(dir store.Dir, s *system.System) error {
 	if s == nil {
 		return nil
 	}
-	if err := saveDeclaration(dir, *s); err != nil {
+	declared := *s
+	declared.Secrets = slices.Concat(s.Secrets, Inherited(*s, nil))
+	if err := saveDeclaration(dir, declared); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir.NodePath("", ""), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	for _, p := range Programs(*s) {
@@ -40,23 +49,36 @@ func Programs(s system.System) []*system.Program {
 	return slices.DeleteFunc([]*system.Program{s.Client, s.Generator, s.Judge}, func(p *system.Program) bool { return p == nil })
 }
 
-// saveFiles copies the small files that the command of p names to the run's directory.
-func saveFiles(dir store.Dir, p system.Program) error {
+// A programFile is a file that the command of a program names.
+type programFile struct {
+	content []byte
+	mode    fs.FileMode
+}
+
+// filesOf returns the small readable files that the command of p names, by their paths below p.Dir.
+func filesOf(p system.Program) map[string]programFile {
+	files := map[string]programFile{}
 	for _, word := range strings.Fields(p.Command) {
 		name := strings.Trim(word, `"'`)
-		from, to := filepath.Join(p.Dir, name), filepath.Join(store.ClientName, name)
-		info, err := os.Stat(from)
+		info, err := os.Stat(filepath.Join(p.Dir, name))
 		if !filepath.IsLocal(name) || err != nil || !info.Mode().IsRegular() || info.Size() > clientFileMax {
 			continue
 		}
-		content, err := os.ReadFile(from)
-		if err != nil {
+		if content, err := os.ReadFile(filepath.Join(p.Dir, name)); err == nil {
+			files[name] = programFile{content, info.Mode()}
+		}
+	}
+	return files
+}
+
+// saveFiles copies the files of p to the run's directory.
+func saveFiles(dir store.Dir, p system.Program) error {
+	for name, f := range filesOf(p) {
+		to := filepath.Join(store.ClientName, name)
+		if err := dir.SaveFile(to, f.content); err != nil {
 			return err
 		}
-		if err := dir.SaveFile(to, content); err != nil {
-			return err
-		}
-		if err := os.Chmod(dir.Path(to), info.Mode().Perm()); err != nil {
+		if err := os.Chmod(dir.Path(to), f.mode&0o700); err != nil {
 			return err
 		}
 	}

@@ -78,7 +78,7 @@ type Line struct {
 // Around returns the lines of a node's log that are near a time: those within reach bytes before it, and
 // within reach bytes after it. whole is set if there are no others. A log without times has no lines.
 func Around(dir store.Dir, node string, at histories.Time, reach int64) (lines []Line, whole bool) {
-	offsets, times := readTimes(dir, node)
+	offsets, times := readTimes(dir, node, store.NodeLogName)
 	f, err := dir.OpenNode(node, store.NodeLogName)
 	if err != nil {
 		return nil, true
@@ -106,9 +106,9 @@ func Around(dir store.Dir, node string, at histories.Time, reach int64) (lines [
 	return lines, whole
 }
 
-// readTimes returns the arrivals of a node's log, up to the first line that is not one.
-func readTimes(dir store.Dir, node string) (offsets []int64, times []histories.Time) {
-	f, err := dir.OpenNode(node, store.NodeLogName+timesSuffix)
+// readTimes returns the arrivals of a log in the node's folder, up to the first line that is not one.
+func readTimes(dir store.Dir, node, name string) (offsets []int64, times []histories.Time) {
+	f, err := dir.OpenNode(node, name+timesSuffix)
 	if err != nil {
 		return nil, nil
 	}

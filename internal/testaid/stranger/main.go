@@ -40,6 +40,7 @@ const (
 var (
 	defect  = flag.String("defect", "", "the defect to introduce")
 	logPath = flag.String("log", "/data/log", "the file of the data")
+	tell    = flag.String("tell", "", "a file that a node prints at its start, with its arguments and its environment")
 	damaged = flag.String("damaged", "", "what a node does at an invalid entry of its log: exit, hang, or tell its peers and exit; by default it cuts the log there")
 )
 
@@ -65,6 +66,11 @@ func runNode() {
 		log.Fatal(lock, " exists")
 	}
 	check(os.WriteFile(lock, []byte(strconv.Itoa(os.Getpid())), 0o644))
+	if *tell != "" {
+		content, err := os.ReadFile(*tell)
+		check(err)
+		log.Printf("arguments %q\nenvironment %s\n%s", os.Args, os.Environ(), content)
+	}
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	s := &server{replica: openReplica(*logPath), nodes: strings.Split(os.Getenv("TORTURE_NODES"), ",")}

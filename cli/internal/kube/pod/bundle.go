@@ -27,7 +27,7 @@ const Command = "hunt-pod"
 
 // The actions of Command.
 const (
-	ActionPrepare = "prepare" // load the images into the engine, and copy the bundle to CopyDir
+	ActionPrepare = "prepare" // load the images into the engine, and copy the bundle and the files of the Secret to CopyDir
 	ActionRun     = "run"     // hunt, and wait for ActionRelease
 	ActionSend    = "send"    // write the results so far to stdout; further arguments name runs to leave out
 	ActionStop    = "stop"    // interrupt the hunt
@@ -45,7 +45,7 @@ const (
 
 // Names of the bundle and its parts.
 const (
-	bundleName, scratchName = "hunt", "scratch"
+	bundleName, scratchName, secretName = "hunt", "scratch", "secret"
 
 	executableName = "torture"
 	specName       = "spec.json"
@@ -66,6 +66,8 @@ type Spec struct {
 	Shards  int      `json:"shards"`
 	Dir     string   `json:"dir"`   // working directory; "": ScratchDir
 	Store   string   `json:"store"` // absolute, or relative to Dir
+	// Secrets are values from the user's environment that the hunt must mask. Only a hunt with a Secret has any.
+	Secrets []string `json:"secrets,omitempty"`
 }
 
 // ShardArgs returns the command line of the shard with this index, which counts from 1.

@@ -48,6 +48,9 @@ func Open() (*Pod, error) {
 	}
 	p := &Pod{bundle: filepath.Dir(self)}
 	p.scratch = filepath.Join(p.bundle, "..", scratchName)
+	if exists(p.secretFile()) { // the container only prepares, and the Secret has the hunt
+		return p, nil
+	}
 	if err := store.Dir(p.bundle).Load(specName, &p.spec); err != nil {
 		return nil, fmt.Errorf("%s runs only in a pod of hunt --on kubernetes: %w", Command, err)
 	}
@@ -87,8 +90,9 @@ func (p *Pod) Stop() error { return p.mark(stopMark) }
 // Release makes Run return once the hunt has ended. It interrupts a hunt that still runs.
 func (p *Pod) Release() error { return errors.Join(p.mark(releasedMark), p.Stop()) }
 
-// Prepare calls load with the archive of images, if the bundle has one. It then copies the rest of the bundle to CopyDir.
-func (p *Pod) Prepare(load func(io.Reader) error) error {
+// Prepare calls load with the archive of images, if the bundle has one. It then copies the rest of the
+// bundle, and the files of the Secret, to dir.
+func (p *Pod) Prepare(dir string, load func(io.Reader) error) error {
 	archive, err := os.Open(filepath.Join(p.bundle, imagesName))
 	if err == nil {
 		defer archive.Close()
@@ -99,7 +103,7 @@ func (p *Pod) Prepare(load func(io.Reader) error) error {
 	if err != nil {
 		return err
 	}
-	return copyMissing(p.bundle, CopyDir, imagesName)
+	return errors.Join(copyMissing(p.bundle, dir, imagesName), p.unpackSecret(dir))
 }
 
 // Run hunts the pod's shard, and waits for Release. The hunt writes to output. Run returns an error
@@ -169,6 +173,9 @@ func (p *Pod) command() (*exec.Cmd, error) {
 	cmd.Args[0], cmd.Dir = p.spec.Program, p.spec.Dir
 	if declared := filepath.Join(p.bundle, systemName); exists(declared) {
 		cmd.Env = append(cmd.Environ(), DeclaredVariable+"="+declared)
+	}
+	for i, value := range p.spec.Secrets { // the name of the variable marks its value as a secret
+		cmd.Env = append(cmd.Environ(), fmt.Sprintf("TORTURE_SECRET_%d=%s", i+1, value))
 	}
 	return cmd, nil
 }

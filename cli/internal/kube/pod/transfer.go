@@ -173,7 +173,7 @@ func unpack(r io.Reader, dir string) (name string, record []byte, err error) {
 		case !filepath.IsLocal(header.Name):
 			err = fmt.Errorf("the archive has the file %q, which is outside of its store", header.Name)
 		case header.Typeflag == tar.TypeDir:
-			err = os.MkdirAll(to, 0o777)
+			err = os.MkdirAll(to, fs.FileMode(header.Mode).Perm()|0o700)
 		case strings.Contains(header.Name, "/"):
 			err = writeFile(to, fs.FileMode(header.Mode).Perm()|0o600, archive)
 		case hunts.IsRecord(header.Name) && header.Size <= store.RecordMax:

@@ -1,0 +1,159 @@
+package pod
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"compress/flate"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/secret"
+)
+
+// SecretMax is the size of the archive that the Secret of a hunt may have. Kubernetes allows 1 MiB.
+const SecretMax = 1000 << 10
+
+// SecretKey is the name of that archive in the Secret, and SecretDir is the mount of the Secret.
+const (
+	SecretKey = "hunt.zip"
+	SecretDir = "/" + secretName
+)
+
+// A Secret is the part of a Bundle that must not be in an image.
+type Secret struct {
+	Archive []byte
+	// Left has the number of files that stay in the image, since the archive is full. Exposed has the names of those
+	// among them that contain a known secret.
+	Left    int
+	Exposed []string
+}
+
+// A candidate is a file that Withdraw may move.
+type candidate struct {
+	name     string
+	size     int // in the archive, at most
+	required bool
+	exposing bool
+}
+
+// Withdraw moves the command line, the declaration and as many of the user's files as fit out of the image. It
+// takes the files with known secrets first, and then the smallest ones.
+func (b Bundle) Withdraw(secrets *secret.Set) (s Secret, err error) {
+	dir := string(b.in(huntLayer))
+	all, err := candidatesIn(dir, secrets)
+	if err != nil {
+		return s, err
+	}
+	rank := func(c candidate) int { return slices.Index([]bool{c.required, c.exposing, true}, true) }
+	slices.SortFunc(all, func(a, b candidate) int {
+		return cmp.Or(rank(a)-rank(b), a.size-b.size, strings.Compare(a.name, b.name))
+	})
+	var packed bytes.Buffer
+	archive, room := zip.NewWriter(&packed), SecretMax
+	for _, c := range all {
+		switch {
+		case c.size <= room:
+			room -= c.size
+			if err := move(archive, dir, c.name); err != nil {
+				return s, err
+			}
+		case c.required:
+			return s, fmt.Errorf("the commands and variables of the system do not fit into a Kubernetes Secret of %d KiB. Mount large values from files", SecretMax>>10)
+		case c.exposing:
+			s.Left, s.Exposed = s.Left+1, append(s.Exposed, describe(c.name))
+		default:
+			s.Left++
+		}
+	}
+	err = archive.Close()
+	s.Archive = packed.Bytes()
+	return s, err
+}
+
+// describe returns the name of a bundle's file for the user.
+func describe(name string) string {
+	if local, ofProgram := strings.CutPrefix(name, filesName+"/"); ofProgram {
+		return "/" + local
+	}
+	return "the mounted file with the SHA-256 " + path.Base(name)
+}
+
+func candidatesIn(dir string, secrets *secret.Set) (all []candidate, err error) {
+	const headers = 256 // of an entry of the archive, besides its name
+	values := secrets.Values()
+	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(filepath.Join(dir, name))
+		all = append(all, candidate{
+			name: name, size: packedSize(content) + headers + 2*len(name),
+			required: name == specName || path.Dir(name) == systemName,
+			exposing: slices.ContainsFunc(values, func(value string) bool { return bytes.Contains(content, []byte(value)) }),
+		})
+		return err
+	})
+	return all, err
+}
+
+// zipLevel is the level of compression of package zip.
+const zipLevel = 5
+
+// packedSize returns the size of content in an archive. It stops counting soon after SecretMax.
+func packedSize(content []byte) int {
+	var packed bytes.Buffer
+	w, _ := flate.NewWriter(&packed, zipLevel) // the level is valid
+	for part := range slices.Chunk(content, SecretMax) {
+		if _, _ = w.Write(part); packed.Len() > SecretMax { // a Buffer never fails
+			break
+		}
+	}
+	_ = w.Close()
+	return packed.Len()
+}
+
+func move(archive *zip.Writer, dir, name string) error {
+	file := filepath.Join(dir, name)
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	w, err := archive.Create(name)
+	if err == nil {
+		_, err = w.Write(content)
+	}
+	return errors.Join(err, os.Remove(file))
+}
+
+// secretFile returns the path of the archive in a container that mounts the Secret.
+func (p *Pod) secretFile() string { return filepath.Join(p.bundle, "..", secretName, SecretKey) }
+
+// unpackSecret writes the files of the pod's Secret to dir, if it has one.
+func (p *Pod) unpackSecret(dir string) error {
+	archive, err := zip.OpenReader(p.secretFile())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("read the Secret of the hunt: %w", err)
+	}
+	defer archive.Close()
+	return fs.WalkDir(archive, ".", func(name string, e fs.DirEntry, err error) error {
+		file := filepath.Join(dir, name)
+		if err != nil || e.IsDir() || exists(file) { // the container may have been restarted
+			return err
+		}
+		content, err := archive.Open(name)
+		if err != nil {
+			return err
+		}
+		defer content.Close()
+		return writeFile(file, 0o700, content)
+	})
+}

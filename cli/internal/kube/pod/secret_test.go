@@ -1,0 +1,84 @@
+package pod
+
+import (
+	"crypto/rand"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/system"
+)
+
+// The Secret takes the files with known secrets before smaller ones, and a pod gets all files in either case.
+func TestSecretReachesThePod(t *testing.T) {
+	const password = "Made-up7"
+	noise := func(size int) []byte {
+		content := make([]byte, size)
+		rand.Read(content)
+		return content
+	}
+	work := store.Dir(t.TempDir())
+	files := map[string][]byte{
+		"small": []byte("text"), "plain": noise(SecretMax / 2), "telling": append(noise(SecretMax*2/3), password...), "huge": append(noise(2*SecretMax), password...),
+	}
+	for name, content := range files {
+		if err := work.SaveFile(name, content); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b, err := NewBundle(nil, Spec{Args: []string{"hunt", password}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Remove()
+	if err := b.AddProgram(system.Program{Command: "run small plain telling huge", Dir: string(work)}); err != nil {
+		t.Fatal(err)
+	}
+	s, err := b.Withdraw(secret.New(secret.Sources{Values: []string{password}}))
+	if err != nil || len(s.Archive) > SecretMax || s.Left != 2 || !slices.Equal(s.Exposed, []string{PathOf(work.Path("huge"))}) {
+		t.Fatalf("%d bytes, %d files left, exposed %q: %v", len(s.Archive), s.Left, s.Exposed, err)
+	}
+	inBundle := filesName + PathOf(string(work)) + "/"
+	if got := filesIn(t, string(b.in(huntLayer))); !slices.Equal(got, []string{inBundle + "huge", inBundle + "plain"}) {
+		t.Errorf("the image has %q", got)
+	}
+
+	p, copied := &Pod{bundle: string(b.in(huntLayer))}, t.TempDir()
+	if err := writeFile(p.secretFile(), 0o600, strings.NewReader(string(s.Archive))); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // Kubernetes may restart the container
+		if err := p.Prepare(copied, func(io.Reader) error { return nil }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var spec Spec
+	if err := store.Dir(copied).Load(specName, &spec); err != nil || !slices.Contains(spec.Args, password) {
+		t.Errorf("the pod has %+v: %v", spec, err)
+	}
+	for name, want := range files {
+		if got, err := os.ReadFile(filepath.Join(copied, inBundle, name)); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s has %d bytes, want %d: %v", name, len(got), len(want), err)
+		}
+	}
+}
+
+func TestDeclarationMustFitTheSecret(t *testing.T) {
+	var args []string
+	for len(args) < SecretMax/10 {
+		args = append(args, rand.Text())
+	}
+	b, err := NewBundle(nil, Spec{Args: args})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Remove()
+	if _, err := b.Withdraw(nil); err == nil || !strings.Contains(err.Error(), "do not fit") {
+		t.Errorf("got %v", err)
+	}
+}

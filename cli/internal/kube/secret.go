@@ -1,0 +1,47 @@
+package kube
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/torture-harness/torture/cli/internal/kube/pod"
+)
+
+// SecretManifest returns the Secret of the job as JSON. It has the job's name, and names no namespace.
+func (j Job) SecretManifest() []byte {
+	manifest, _ := json.Marshal(map[string]any{ // these types always marshal
+		"apiVersion": "v1", "kind": "Secret", "immutable": true,
+		"metadata": map[string]any{"name": j.Name, "labels": map[string]string{"app.kubernetes.io/managed-by": "torture", huntLabel: j.Name}},
+		"data":     map[string][]byte{pod.SecretKey: j.Secret},
+	})
+	return append(manifest, '\n')
+}
+
+// CreateSecret creates the Secret of the job, if it has one.
+func (c *Cluster) CreateSecret(ctx context.Context, j Job) error {
+	if !j.HasSecret {
+		return nil
+	}
+	if _, err := c.output(ctx, bytes.NewReader(j.SecretManifest()), "create", "--filename", "-"); err != nil {
+		return fmt.Errorf("create the Secret %s in %s: %w", j.Name, c, err)
+	}
+	return nil
+}
+
+// adoptSecret makes the Job with that UID the owner of its Secret, so that Kubernetes deletes both together.
+func (c *Cluster) adoptSecret(ctx context.Context, h Hunt, uid string) {
+	const patch = `{"metadata":{"ownerReferences":[{"apiVersion":"batch/v1","kind":"Job","name":%q,"uid":%q}]}}`
+	_, _ = c.output(ctx, nil, "patch", "secret", h.Name, "--patch", fmt.Sprintf(patch, h.Name, uid)) // Remove deletes it in any case
+}
+
+func (c *Cluster) removeSecret(ctx context.Context, h Hunt) error {
+	if !h.HasSecret {
+		return nil
+	}
+	if _, err := c.output(ctx, nil, "delete", "secret", h.Name, "--ignore-not-found", "--wait=false"); err != nil {
+		return fmt.Errorf("%w. Remove the hunt's Secret with kubectl delete secret %s", err, h.Name)
+	}
+	return nil
+}

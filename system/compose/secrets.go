@@ -1,0 +1,60 @@
+package compose
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/torture-harness/torture/internal/secret"
+)
+
+// secretMax is the size of the largest secret of a compose file whose text reports mask.
+const secretMax = 64 << 10
+
+// plainDefault matches a reference to a variable that has a plain default.
+var plainDefault = regexp.MustCompile(`\$\{(\w+):?-([^${}]+)\}`)
+
+// addSecret notes the content of a secret that a service mounts.
+func (r *reader) addSecret(content string) {
+	if content != "" && len(content) <= secretMax && utf8.ValidString(content) {
+		r.secrets[content] = true
+	}
+}
+
+// allSecrets returns the mounted secrets, and the values of those interpolated variables that are secrets by their
+// names. After the interpolation, a command no longer shows which of its words came from such a variable.
+func (r *reader) allSecrets() []string {
+	addVariable := func(name, value string) {
+		if secret.IsName(name) {
+			r.addSecret(value)
+		}
+	}
+	for text, substitutions := range r.substituted {
+		for _, m := range plainDefault.FindAllStringSubmatch(text, -1) {
+			addVariable(m[1], m[2])
+		}
+		for _, s := range substitutions {
+			for name, v := range s.read {
+				addVariable(name, v.value)
+			}
+		}
+	}
+	for name := range r.usedInEnvFiles {
+		addVariable(name, r.env[name])
+	}
+	return slices.Sorted(maps.Keys(r.secrets))
+}
+
+// withoutSecrets returns a message about e, which may quote its value, without the secrets in that value.
+func withoutSecrets(message string, e *entry) string {
+	if e.node == nil || e.node.Value == "" || !strings.Contains(message, e.node.Value) {
+		return message
+	}
+	assignment := e.node.Value
+	if e.key != "" {
+		assignment = e.key + "=" + assignment
+	}
+	return secret.New(secret.Sources{Variables: []string{assignment}}).Text(message)
+}
