@@ -95,6 +95,11 @@ func Names(checker string) []string {
 	return names
 }
 
+// Declared reports whether a checker of this module reports the named kind. The name may have a suffix, as for Rule.
+func Declared(name string) bool {
+	return slices.ContainsFunc(Checkers(), func(checker string) bool { return Rule(checker, name) != "" })
+}
+
 // Rule returns the rule that an anomaly of the named kind breaks, or "" if the kind is unknown.
 // The name may have a suffix after a colon, as never-ok:cas has. If the checker is unknown or
 // lacks the kind, the result is the general rule of that name, if there is one.

@@ -66,6 +66,10 @@ func TestGroups(t *testing.T) {
 		{name: "two known defects in one run", seeds: "lost,panic,silent,stale kill", known: "lost with stale\npanic with silent",
 			want: "known lost with stale ×1 [kill] seed 0; known panic with silent ×1 [kill] seed 0"},
 		{name: "a later line adds a consequence", seeds: "lost,stale,panic kill", known: "lost with stale\nlost with panic", want: "known lost with stale ×1 [kill] seed 0"},
+		{name: "a line hides another defect with its anomaly", seeds: "lost power; lost partition", known: "lost", want: "known lost ×2 [partition] seed 1"},
+		{name: "a mistyped first kind", seeds: "- kill", known: "lots with stale", absent: "lots with stale"},
+		{name: "a mistyped consequence", seeds: "lost,own kill", known: `lost with "never-ok:cas",no-recovery,own,stael`,
+			want: `known lost with "never-ok:cas",no-recovery,own,stael ×1 [kill] seed 0`, absent: "lost with stael"},
 	} {
 		known := knownOf(t, c.known)
 		all, faults := seen(known, strings.Split(c.seeds, ";")...)

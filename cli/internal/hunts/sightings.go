@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -64,11 +65,19 @@ func (all sightings) sorted() []sighting {
 	})
 }
 
-// absent returns the lines of the entries that match no sighting.
+// absent returns the lines of the entries that match no sighting. It also returns the line of a matching entry
+// with only those consequences that may be mistyped: no sighting has them, and no checker of torture reports them.
 func (all sightings) absent(known Known) (lines []string) {
 	seen := all.sorted()
+	exists := func(kind string) bool {
+		return kinds.Declared(kind) || slices.ContainsFunc(seen, func(s sighting) bool { return s.Anomaly == kind })
+	}
 	for _, e := range known {
-		if !slices.ContainsFunc(seen, func(s sighting) bool { return e.matches(s.Symptom) }) && !slices.Contains(lines, e.String()) {
+		matches := slices.ContainsFunc(seen, func(s sighting) bool { return e.matches(s.Symptom) })
+		if matches {
+			e.With = slices.DeleteFunc(slices.Clone(e.With), exists)
+		}
+		if (!matches || len(e.With) > 0) && !slices.Contains(lines, e.String()) {
 			lines = append(lines, e.String())
 		}
 	}

@@ -198,7 +198,7 @@ func groupCases(r hunts.Result) (cases []report.Case) {
 		cases = append(cases, c)
 	}
 	for _, entry := range r.Absent {
-		why := "absent: no seed showed it. If it is repaired, remove its line"
+		why := "absent: no seed showed it. If it is repaired, remove its line. Otherwise check the spelling of its kinds"
 		cases = append(cases, report.Case{Class: r.Settings.Class, Name: entry, Status: report.Skipped, Type: "absent", Why: why})
 	}
 	return cases
