@@ -159,3 +159,16 @@ func sorted(all []version) (values []string) {
 	slices.Sort(values)
 	return values
 }
+
+// With the bug forget-own-counter, peers return the versions that a replica holds. Copies would multiply with each restart.
+func TestHeldVersionIsNotCopied(t *testing.T) {
+	held := version{Dot: kit.Dot{By: "n1", N: 1}, Key: `"k"`, Value: json.RawMessage("1")}
+	reused := held
+	reused.Value = json.RawMessage("2")
+	forgetful := &replica{resolve: "siblings", versions: versions{held}}
+	m := &mesh{names: []node.ID{"n1"}, replicas: []*replica{forgetful}, skew: []time.Duration{0}, Rand: rand.New(rand.NewPCG(1, 2))}
+	m.step(0, func(r *replica, env *node.Env) { r.merge(env, kit.Vector{held.Dot}, versions{held, reused}) })
+	if len(forgetful.versions) != 2 {
+		t.Errorf("the replica holds %v, want each of the two updates once", forgetful.versions)
+	}
+}

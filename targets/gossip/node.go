@@ -239,7 +239,9 @@ func (m *replica) replaces(w, v version) bool {
 // Afterwards the replica counts all updates in the vector seen as received. The same
 // write to disk also includes the notes, which are records for the history.
 func (m *replica) merge(env *node.Env, seen kit.Vector, some versions, notes ...node.Change) {
-	fresh := some.without(func(v version) bool { return m.seen.Has(v.Dot) }) // without those that are here or were replaced
+	// A version that is here or was replaced counts as seen, unless the replica has forgotten its own counter. Its peers
+	// then return versions that it holds, and each restart would multiply their copies.
+	fresh := some.without(func(v version) bool { return m.seen.Has(v.Dot) || slices.ContainsFunc(m.versions, v.equal) })
 	all := slices.Concat(m.versions, fresh)
 	slices.SortFunc(all, later)
 	rest := all.without(func(v version) bool {

@@ -24,6 +24,11 @@ type version struct {
 
 func (v version) isDelete() bool { return v.Value == nil }
 
+// equal reports whether v and w come from the same update. Their dots do not tell, since a planted bug may reuse one.
+func (v version) equal(w version) bool {
+	return v.Dot == w.Dot && v.Key == w.Key && string(v.Value) == string(w.Value) && slices.Equal(v.Past, w.Past)
+}
+
 // accepted returns the record that a replica accepted v, which a client requested by the operation f.
 func (v version) accepted(f string) record.GossipUpdate {
 	r := record.GossipUpdate{F: f, Key: json.RawMessage(v.Key), Value: v.Value, Dot: record.Dot(v.By, v.N), Ctx: v.Past.Counts(), Op: v.Op}
