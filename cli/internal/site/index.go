@@ -163,8 +163,8 @@ func (s *Server) huntNames() (names []string) {
 	return names
 }
 
-// readHunt returns the view of the hunt with that name.
-func (s *Server) readHunt(name string, groups int) (huntView, error) {
+// readHunt returns the view of the hunt with that name. Unless anomaly is "", it has only the finds with that kind.
+func (s *Server) readHunt(name, anomaly string, groups int) (huntView, error) {
 	folder := s.Store
 	if name != looseShards {
 		folder = hunts.Folder(s.Store, name)
@@ -173,12 +173,20 @@ func (s *Server) readHunt(name string, groups int) (huntView, error) {
 	if err != nil {
 		return huntView{}, err
 	}
+	if anomaly != "" {
+		r.Groups = slices.DeleteFunc(r.Groups, func(g hunts.Group) bool { return !hasKind(g, anomaly) })
+	}
 	v := newHuntView(r, groups, s.pageOf)
 	v.Name, v.Link = report.Plain(name, 200), "/hunt?name="+url.QueryEscape(name)
 	return v, nil
 }
 
-// addHunts adds the latest hunts whose command has the target of the filter.
+// hasKind reports whether a find or one of its consequences has the kind that a kindView names.
+func hasKind(g hunts.Group, name string) bool {
+	return slices.ContainsFunc(append([]string{g.Anomaly}, g.With...), func(kind string) bool { return kindName(kind) == name })
+}
+
+// addHunts adds the latest hunts that have the target, the verdict and the anomaly of the filter.
 func (s *Server) addHunts(v *indexView) {
 	names := s.huntNames()
 	for i, name := range names {
@@ -186,9 +194,11 @@ func (s *Server) addHunts(v *indexView) {
 			v.MoreHunts = len(names) - i
 			return
 		}
-		h, err := s.readHunt(name, groupsShown)
+		h, err := s.readHunt(name, v.Filter.Anomaly, groupsShown)
 		ofTarget := v.Filter.Target == "" || slices.Contains(strings.Fields(h.Command), v.Filter.Target)
-		if err == nil && ofTarget && (v.Filter.Verdict == "" || v.Filter.Verdict == h.Verdict) { // a hunt that has just begun has no record
+		hasVerdict := v.Filter.Verdict == "" || v.Filter.Verdict == h.Verdict
+		hasAnomaly := v.Filter.Anomaly == "" || len(h.Groups) > 0
+		if err == nil && ofTarget && hasVerdict && hasAnomaly { // a hunt that has just begun has no record
 			v.Hunts = append(v.Hunts, h)
 		}
 	}
@@ -201,6 +211,6 @@ func (s *Server) hunt(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	v, err := s.readHunt(name, groupsMax)
+	v, err := s.readHunt(name, "", groupsMax)
 	answer(w, "hunt", v, err)
 }

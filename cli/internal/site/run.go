@@ -25,6 +25,9 @@ type kindView struct {
 	Link        string // the address of all runs that have the kind
 }
 
+// kindName returns the Name of a kind in a kindView.
+func kindName(kind string) string { return report.Plain(kind, 100) }
+
 // A digest has those facts about a run that take long to read.
 type digest struct {
 	kinds  []kindView
@@ -63,7 +66,7 @@ func kindsOf(r store.Summary) (all []kindView) {
 	}
 	seen := map[string]bool{}
 	for _, a := range stored.Result.Anomalies {
-		finder, name := path.Base(cmp.Or(a.Part, stored.Result.Checker)), report.Plain(a.Kind, 100)
+		finder, name := path.Base(cmp.Or(a.Part, stored.Result.Checker)), kindName(a.Kind)
 		if finder != "stats" && !seen[name] {
 			seen[name] = true
 			all = append(all, kindView{Name: name, Title: kinds.Title(finder, name), Link: "/?anomaly=" + url.QueryEscape(name)})

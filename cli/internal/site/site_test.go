@@ -1,6 +1,7 @@
 package site
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -198,6 +199,33 @@ func TestAnomaliesOfRuns(t *testing.T) {
 	b.Navigate(func() { b.Click(`document.querySelector("form button")`) })
 	if got := column(b, "seed"); got != "70" {
 		t.Errorf("the form selects the seeds %q", got)
+	}
+}
+
+func TestHuntsAreFilteredByAnomaly(t *testing.T) {
+	address, runs := serve(t)
+	recorder, err := hunts.Begin(hunts.Settings{Command: "chain", Seeds: 2, KeepGoing: true}, hunts.Shard{}, runs)
+	check(t, err)
+	lost := hunt.Symptom{Anomaly: "lost"}
+	recorder.Judged(hunt.Seed{Seed: 0, Verdict: checker.Invalid, Symptoms: []hunt.Symptom{lost, {Anomaly: "stale-read", Follows: &lost}}})
+	recorder.Judged(hunt.Seed{Seed: 1, Verdict: checker.Invalid, Symptoms: []hunt.Symptom{{Anomaly: "revived"}}})
+	_, err = recorder.End(&hunt.Tally{State: store.Complete, Verdict: checker.Invalid, Seeds: 2, Invalid: 2}, hunts.Coverage{})
+	check(t, err)
+	for anomaly, want := range map[string][]string{
+		"":           {"hunt raft", "node-panic", "hunt chain", "lost with stale-read", "revived"},
+		"node-panic": {"hunt raft", "node-panic"},
+		"stale-read": {"hunt chain", "lost with stale-read"},
+		"G2-item":    nil,
+	} {
+		response, err := http.Get(address + "/?anomaly=" + anomaly)
+		check(t, err)
+		page, err := io.ReadAll(response.Body)
+		check(t, errors.Join(err, response.Body.Close()))
+		_, section, _ := strings.Cut(string(page), `<div id="hunts">`)
+		got := slices.DeleteFunc([]string{"hunt raft", "node-panic", "hunt chain", "lost with stale-read", "revived"}, func(text string) bool { return !strings.Contains(section, text) })
+		if !slices.Equal(got, want) {
+			t.Errorf("anomaly %q: the hunts have %q, want %q", anomaly, got, want)
+		}
 	}
 }
 
