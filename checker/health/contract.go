@@ -111,7 +111,11 @@ func reportUnsynced(f *checker.Findings, op histories.Op) {
 	u, _ := histories.Decode[histories.Unsynced](op) // the op is an anomaly, whatever its value
 	act, nodes := "answered a client", []string{op.Process.String()}
 	if u.Message != "" {
-		act, nodes = fmt.Sprintf("sent the message %s to %s", u.Message, u.To), append(nodes, u.To)
+		message := "the message " + u.Message
+		if u.Message == "message" { // the type's name says nothing, as for a wrapper around the messages of a library
+			message = "a message"
+		}
+		act, nodes = fmt.Sprintf("sent %s to %s", message, u.To), append(nodes, u.To)
 	}
 	when := fmt.Sprintf("while its write of %q was not synced. A power loss could still undo that write", u.Key)
 	if u.Key == "" {
