@@ -98,6 +98,7 @@ events in a history for which explanations use the records of nodes | {report/st
 anomalies in a report, and operations in one drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | The others are left out.
 rows for the messages of an anomaly in its diagram, and further messages listed below it | {report/drawing_spacetime.go spaceTimeRowsMax}, {report/drawing_messages.go unshownMax} | The report says how many are left out.
 faults, records of nodes, and rows in the timeline of a report | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | The report shows a selection.
+bytes for the keys of all transactions in a report | {report/columns.go keysSize} | A search by key does not find the later transactions, and the report says how many.
 `
 
 var placeholder = regexp.MustCompile(`\{(\S+) (\w+)( bytes)?\}`)
