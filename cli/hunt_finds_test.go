@@ -4,10 +4,12 @@ package cli
 
 import (
 	"encoding/json"
+	"encoding/xml"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,6 +50,54 @@ func TestKnownFindsPass(t *testing.T) {
 	apart(t, shortHunt("--known", other, "--store", t.TempDir(), "--junit", junit)...).want(t, exitInvalid, "new     "+first.Groups[0].Anomaly, "1 absent")
 	if xml := read(t, dir, "junit.xml"); !strings.Contains(xml, `<failure type="new"`) {
 		t.Error(xml)
+	}
+}
+
+// The bug needs a restart. Every seed would have kill, the bug's declared fault, but only some draw stop.
+func TestFindNamesTheFaultThatMatters(t *testing.T) {
+	t.Parallel()
+	short.Skip(t, "hunts of several seeds")
+	const hunt = "hunt fifo --bug counter-reset-on-restart --nemesis stop,delay,duplicate,clock --time-limit 4s --seeds 40 --keep-going --workers 1 --twice 0 --no-shrink --json"
+	r := decode[hunts.Result](t, apart(t, append(strings.Fields(hunt), "--store", t.TempDir())...))
+	if len(r.Groups) != 1 || !slices.Equal(r.Groups[0].Under, []string{"stop"}) || !strings.HasPrefix(r.Groups[0].Entry, "fifo-order under stop ") {
+		t.Errorf("want one find, under stop alone: %v", r)
+	}
+}
+
+// The guarantee that only a consequence breaks has not passed either, even if the find's own example keeps it.
+func TestConsequencesOfAKnownFindAreSkippedInJUnit(t *testing.T) {
+	t.Parallel()
+	short.Skip(t, "hunts of several seeds")
+	hunt := strings.Fields("hunt raft --bug ack-before-sync --time-limit 10s --first 5 --seeds 2 --keep-going --workers 1 --twice 0 --no-shrink --json --store " + t.TempDir())
+	first := decode[hunts.Result](t, apart(t, hunt...))
+	if len(first.Groups) != 1 || !slices.Contains(first.Groups[0].With, "node-panic") {
+		t.Fatalf("want one find with a panic: %v", first)
+	}
+	find := first.Groups[0]
+	if strings.Contains(read(t, find.Run, "result.json"), `"node-panic"`) {
+		t.Fatalf("want an example without a panic: %v", first)
+	}
+	junit := filepath.Join(t.TempDir(), "junit.xml")
+	apart(t, append(hunt, "--known", write(t, "known.txt", find.Entry), "--junit", junit)...).want(t, exitValid)
+	var file struct {
+		Cases []struct {
+			Name    string `xml:"name,attr"`
+			Skipped struct {
+				Type string `xml:"type,attr"`
+			} `xml:"skipped"`
+		} `xml:"testsuite>testcase"`
+	}
+	if err := xml.Unmarshal([]byte(read(t, junit)), &file); err != nil {
+		t.Fatal(err)
+	}
+	skipped := map[string]string{}
+	for _, c := range file.Cases {
+		skipped[c.Name] = c.Skipped.Type
+	}
+	for name, want := range map[string]string{find.Entry: "known", "contract": "known", "panics": "known", "storm": ""} {
+		if got, exists := skipped[name]; !exists || got != want {
+			t.Errorf("the case %s is skipped as %q, want %q: %q", name, got, want, skipped)
+		}
 	}
 }
 

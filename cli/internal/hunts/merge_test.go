@@ -42,8 +42,9 @@ func TestShardsHaveEachSeedOnce(t *testing.T) {
 type attempt struct {
 	shard    Shard
 	settings Settings
-	fails    func(seed uint64) bool // nil: all seeds are valid
-	state    store.State            // store.Killed: it does not end
+	fails    func(seed uint64) bool     // nil: all seeds are valid
+	nemesis  func(seed uint64) []string // nil: no seed has faults
+	state    store.State                // store.Killed: it does not end
 	build    string
 	gaps     []sim.Gap
 }
@@ -63,6 +64,9 @@ func (a attempt) write(t testing.TB, root string) string {
 	tally := &hunt.Tally{State: a.state, Asked: share.Seeds, Seeds: share.Seeds, Gaps: &hunt.Gaps{Classes: a.gaps}}
 	for i := range share.Seeds {
 		s := hunt.Seed{Seed: share.Seed(i), Verdict: checker.Valid}
+		if a.nemesis != nil {
+			s.Manifest.Nemesis = a.nemesis(s.Seed)
+		}
 		if tally.Valid++; a.fails != nil && a.fails(s.Seed) {
 			s.Verdict, s.Kinds, s.Symptoms = checker.Invalid, []string{"lost"}, []hunt.Symptom{{Anomaly: "lost", Faults: []string{"power"}}}
 			s.Run = fmt.Sprint("/elsewhere/run-", s.Seed)
@@ -125,6 +129,31 @@ func TestMerge(t *testing.T) {
 			t.Errorf("%s: %v, %v", c.name, r, err)
 		} else if c.verdict == checker.Invalid && (len(r.Groups) != 1 || r.Groups[0].Seeds != 1 || !strings.HasPrefix(r.Groups[0].Run, root) || len(r.Found) != 1) {
 			t.Errorf("%s: groups %+v, found %+v", c.name, r.Groups, r.Found)
+		}
+	}
+}
+
+// Each shard has too few seeds to name a fault, but all shards together have enough.
+func TestMergeSumsTheEvidenceForAFault(t *testing.T) {
+	fails := func(seed uint64) bool { return seed < 6 }
+	for want, hasPower := range map[string]func(uint64) bool{
+		"lost under power": fails,
+		"lost":             func(seed uint64) bool { return fails(seed) || seed%3 != 0 }, // the valid seeds of two shards have it too
+	} {
+		root := t.TempDir()
+		for i := range 3 {
+			path := attempt{shard: Shard{i + 1, 3}, settings: Settings{Seeds: 15, KeepGoing: true}, fails: fails, nemesis: func(seed uint64) []string {
+				if hasPower(seed) {
+					return []string{"power"}
+				}
+				return []string{"delay"}
+			}}.write(t, root)
+			if alone, err := Merge([]string{filepath.Dir(path)}, "torture", store.Limits{}); err != nil || len(alone.Groups) != 1 || alone.Groups[0].Entry != "lost" {
+				t.Errorf("shard %d alone: %v, %v", i+1, alone, err)
+			}
+		}
+		if r, err := Merge([]string{root}, "torture", store.Limits{}); err != nil || len(r.Groups) != 1 || r.Groups[0].Entry != want {
+			t.Errorf("want the find %q: %v, %v", want, r, err)
 		}
 	}
 }
