@@ -70,7 +70,7 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 				return err
 			}
 			if why != "" {
-				fmt.Fprintf(a.stderr, "in %s, since %s\n", place.Title, why)
+				fmt.Fprintf(fitted(a.stderr), "in %s, since %s\n", place.Title, why)
 			}
 			b.Place, b.Store, b.Args, b.Longer = place, a.store, a.args, "raise --run-limit"
 			if b.Workers = huntWorkers(b.Workers.Count); !place.InProcess() { // one run at a time, since containers share the machine
@@ -173,7 +173,7 @@ func (con console) printMeasured(all []targets.Measured, pages map[string]*strin
 			if i > 0 {
 				fmt.Fprintln(con.stdout)
 			}
-			if err := report.MeasuredText(con.stdout, m); err != nil {
+			if err := report.MeasuredText(fitted(con.stdout), m); err != nil {
 				return failed(err)
 			}
 		}

@@ -74,7 +74,7 @@ func (a *app) cleanRuns(ctx context.Context, args []string) error {
 	if a.json {
 		printJSON(a.stdout, r)
 	} else if err == nil {
-		fmt.Fprintln(a.stdout, "removed", r)
+		fmt.Fprintln(fitted(a.stdout), "removed", r)
 	}
 	if err != nil {
 		return failed(err)
@@ -125,14 +125,14 @@ func (con console) printLeftovers(ctx context.Context) error {
 	}
 	switch {
 	case !r.Empty():
-		fmt.Fprintf(con.stderr, "nothing removed: %[1]s clean RUN removes one run's leftovers, %[1]s clean --all everything, also the nodes of runs under way\n", con.program)
+		fmt.Fprintf(fitted(con.stderr), "nothing removed: %[1]s clean RUN removes one run's leftovers, %[1]s clean --all everything, also the nodes of runs under way\n", con.program)
 	case len(r.UnderWay) > 0:
 		fmt.Fprintln(con.stderr, "no leftovers of other runs")
 	default:
 		fmt.Fprintln(con.stderr, "no runs under way, and no leftovers")
 	}
 	if len(r.Built) > 0 {
-		fmt.Fprintf(con.stderr, "built images are kept for later runs: %s clean --images removes them\n", con.program)
+		fmt.Fprintf(fitted(con.stderr), "built images are kept for later runs: %s clean --images removes them\n", con.program)
 	}
 	return nil
 }

@@ -37,12 +37,12 @@ engine, it is 0.` + seeAlso("faults"),
 			a.process.SetAdvice(a.torture() + " clean lists what is left on the engine")
 			d := diagnose(ctx, a.trialConfig())
 			if ctx.Err() != nil {
-				fmt.Fprintln(a.stderr, "interrupted before every fault was tried: "+d.Why)
+				fmt.Fprintln(fitted(a.stderr), "interrupted before every fault was tried: "+d.Why)
 				return verdictError(checker.Unknown)
 			}
 			if a.json {
 				printJSON(a.stdout, d)
-			} else if err := d.print(a.stdout); err != nil {
+			} else if err := d.print(fitted(a.stdout)); err != nil {
 				return err
 			}
 			return d.failure

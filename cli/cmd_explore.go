@@ -156,7 +156,7 @@ func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) 
 	if err := o.Check(t); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stderr, "exploring %s%s: %s\n", t.Name, spec.When(t.Spelled(changedFlags(t, o))), o.Bounds)
+	fmt.Fprintf(fitted(a.stderr), "exploring %s%s: %s\n", t.Name, spec.When(t.Spelled(changedFlags(t, o))), o.Bounds)
 	if b, _ := t.Bug(o.Bug); b.Explored.Beyond != "" {
 		a.warn("note: a search hardly finds this bug, since %s. %s hunt finds it", b.Explored.Beyond, a.torture())
 	}
@@ -182,7 +182,7 @@ func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) 
 	if a.job.AddExploration(r, text.String(), withProgram(kept, a.torture())); a.json {
 		printJSON(a.stdout, e)
 	} else {
-		fmt.Fprint(a.stdout, text.String())
+		fmt.Fprint(fitted(a.stdout), text.String())
 	}
 	if errors.As(err, new(failure)) {
 		return err

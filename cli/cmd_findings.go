@@ -50,8 +50,9 @@ appears. torture reproduce NAME runs one.`,
 				fmt.Fprintln(a.stdout, "no target of this program has findings")
 				return nil
 			}
+			out := fitted(a.stdout)
 			for _, f := range all {
-				fmt.Fprintf(a.stdout, "%s: %s\n", f.ID, f.Doc)
+				fmt.Fprintf(out, "%s: %s\n", f.ID, f.Doc)
 				workload := f.Workload
 				if f.Model != "" {
 					workload += ", judged as " + f.Model
@@ -65,11 +66,11 @@ appears. torture reproduce NAME runs one.`,
 					{"frequency", fmt.Sprintf("%d of %s", f.Seen, plural.Count(f.Runs, "run"))},
 					{"control", "valid" + spec.When(f.Control)},
 				} {
-					fmt.Fprintf(a.stdout, "  %-10s %s\n", row[0], row[1])
+					fmt.Fprintf(out, "  %-10s %s\n", row[0], row[1])
 				}
-				fmt.Fprintln(a.stdout)
+				fmt.Fprintln(out)
 			}
-			fmt.Fprintf(a.stdout, "%s reproduce NAME runs a finding and its control.\n", a.torture())
+			fmt.Fprintf(out, "%s reproduce NAME runs a finding and its control.\n", a.torture())
 			return nil
 		},
 	}

@@ -152,7 +152,7 @@ func (con console) printMatrix(m *compare.Matrix, details bool, page string) err
 	}
 	if con.json {
 		printJSON(con.stdout, m)
-	} else if err := report.MatrixText(con.stdout, m, details, con.program); err != nil {
+	} else if err := report.MatrixText(fitted(con.stdout), m, details, con.program); err != nil {
 		return failed(err)
 	}
 	return errorOf(m.Verdict)

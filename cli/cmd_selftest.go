@@ -95,12 +95,12 @@ listed as beyond, with the reason, and do not make selftest invalid.` + exitStat
 			if a.job.AddSelftest(test, text.String()); a.json {
 				printJSON(a.stdout, test)
 			} else {
-				fmt.Fprint(a.stdout, text.String())
+				fmt.Fprint(fitted(a.stdout), text.String())
 				if rare > 0 {
-					fmt.Fprintf(a.stdout, "%s left out by --within: more than %s may be necessary\n", plural.Count(rare, "bug"), plural.Count(within, "seed"))
+					fmt.Fprintf(fitted(a.stdout), "%s left out by --within: more than %s may be necessary\n", plural.Count(rare, "bug"), plural.Count(within, "seed"))
 				}
 				if unclear > 0 {
-					fmt.Fprintf(a.stdout, "%s left out: no declaration says how clients notice such a defect\n", plural.Count(unclear, "bug"))
+					fmt.Fprintf(fitted(a.stdout), "%s left out: no declaration says how clients notice such a defect\n", plural.Count(unclear, "bug"))
 				}
 			}
 			return selftestError(test)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/node"
@@ -30,6 +32,9 @@ may retry: to test that, use the workload idempotency. Besides the answers above
   {"type":"info","error":"…"}           the outcome is unknown, as after a timeout
 With run --at, each run has keys of its own, whose numbers have 14 digits (SQL: BIGINT).
 `
+
+// besideAnswer matches an answer in clientRules, and the spaces before its meaning. A narrow terminal has the meaning below.
+var besideAnswer = regexp.MustCompile(`(?m)^(  \{.*\}) +`)
 
 // protocolView is a workload as the author of a client sees it.
 type protocolView struct {
@@ -83,7 +88,7 @@ shipped system it prints that system's workloads.` + seeAlso("own-system"),
 				printJSON(a.stdout, views)
 				return nil
 			}
-			printProtocols(a.stdout, views, a.torture())
+			printProtocols(fitted(a.stdout), views, a.torture())
 			return nil
 		},
 	}
@@ -130,10 +135,14 @@ func printProtocols(w io.Writer, views []protocolView, program string) {
 	if common != "" {
 		fmt.Fprintf(w, "Every request ends like this:\n  {…,%s\n", common)
 	}
-	fmt.Fprint(w, clientRules)
+	rules := clientRules
 	if several {
-		fmt.Fprintf(w, "\nworkloads:\n%s\n", help.Table(index...))
+		rules += "\nworkloads:\n" + help.Table(index...) + "\n"
 	}
+	if screen, ok := w.(*layout.Screen); ok && screen.Width < help.Width {
+		rules = help.Reflow(screen.Width, besideAnswer.ReplaceAllString(rules, "$1\n      ")) + "\n"
+	}
+	fmt.Fprint(w, rules)
 }
 
 // modelChoices returns the values of --model, and marks the default.

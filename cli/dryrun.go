@@ -71,7 +71,7 @@ func (a *app) dryRun(ctx context.Context, form spec.Form, s spec.Spec) error {
 		printJSON(a.stdout, d)
 	default:
 		for _, line := range d.lines() {
-			fmt.Fprintln(a.stdout, report.Plain(line, 4000))
+			fmt.Fprintln(fitted(a.stdout), report.Plain(line, 4000))
 		}
 	}
 	return nil

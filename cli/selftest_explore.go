@@ -44,7 +44,7 @@ func (a *app) selftestByExploring(ctx context.Context, chosen targets.Catalogue,
 	if a.job.AddExploredSelftest(s, text.String()); a.json {
 		printJSON(a.stdout, s)
 	} else {
-		fmt.Fprint(a.stdout, text.String())
+		fmt.Fprint(fitted(a.stdout), text.String())
 	}
 	for _, p := range s.Bugs {
 		if p.Error != "" {

@@ -9,21 +9,20 @@ import (
 	"github.com/torture-harness/torture/internal/layout"
 )
 
-// columnGap is the number of spaces between two columns of a table.
-const columnGap = 2
-
 // newTable returns a writer that aligns the cells between tabs, and writes them to w when it is flushed.
-func newTable(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 4, columnGap, ' ', 0) }
+func newTable(w io.Writer) *tabwriter.Writer {
+	return tabwriter.NewWriter(w, 0, 4, layout.ColumnGap, ' ', 0)
+}
 
 // tableWidth returns the number of a terminal's columns that rows take. All rows have as many cells as the first.
 func tableWidth(rows [][]string) int {
-	width := -columnGap
+	width := -layout.ColumnGap
 	for column := range rows[0] {
 		widest := 0
 		for _, row := range rows {
 			widest = max(widest, layout.Width(row[column]))
 		}
-		width += widest + columnGap
+		width += widest + layout.ColumnGap
 	}
 	return width
 }
@@ -34,7 +33,7 @@ func printDescriptions(out io.Writer, rows [][2]string) {
 	const indent = "  "
 	column := 0
 	for _, r := range rows {
-		column = max(column, len(indent)+layout.Width(r[0])+columnGap)
+		column = max(column, len(indent)+layout.Width(r[0])+layout.ColumnGap)
 	}
 	screen, isScreen := out.(*layout.Screen)
 	stacked := isScreen && column > screen.Width/2

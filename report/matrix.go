@@ -5,10 +5,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run/compare"
 	"github.com/torture-harness/torture/targets"
@@ -18,7 +18,7 @@ import (
 // and the runs that prove the answers no. With details, each target also has a table with a line
 // for each fault. program is the command with which the user started torture.
 func MatrixText(w io.Writer, m *compare.Matrix, details bool, program string) error {
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+	t := layout.NewTable(w)
 	fmt.Fprintln(t, "target\tpromises\tlinearizable\tcausal\tconverging\tmajority answers\tminority answers\tms\tms, worst fault\tstale reads\trecovery\truns\toperations")
 	for _, r := range m.Rows {
 		if !slices.ContainsFunc(r.Cells, func(c compare.Cell) bool { return c.Seeds > 0 }) {
@@ -147,7 +147,7 @@ func rounded(d time.Duration) string {
 // rowText writes the cells of a row, with a line for each fault.
 func rowText(w io.Writer, r compare.Row, columns []compare.Column) error {
 	fmt.Fprintf(w, "\n%s\n", r.Name)
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+	t := layout.NewTable(w)
 	fmt.Fprintln(t, "  fault\tpromises\tlinearizable\tcausal\tconverging\tmajority\tminority\tms\tms, fault\tanswered\tstale reads\trecovery\truns\toperations")
 	for i, c := range r.Cells {
 		if why := blank(c); why != "" {

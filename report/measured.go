@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -14,7 +14,7 @@ import (
 // its runs, and whether they support the claim.
 func MeasuredText(w io.Writer, m targets.Measured) error {
 	fmt.Fprintf(w, "%s %s: %s\n", m.Target, m.Measure, m.Claim)
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+	t := layout.NewTable(w)
 	fmt.Fprintf(t, "  %s\t%s\n", m.Against, strings.Join(m.Columns, "\t"))
 	for _, r := range m.Runs {
 		fmt.Fprintf(t, "  %s\t%s\n", r.At, strings.Join(cells(r), "\t"))

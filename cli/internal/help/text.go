@@ -81,6 +81,9 @@ func words(text string) (all []string) {
 	return all
 }
 
+// Reflow returns a text that was written for Width in lines of at most that many columns, without a final line break.
+func Reflow(columns int, text string) string { return limit(columns).reflow(text) }
+
 // reflow returns text with its paragraphs filled to l columns. An indented line belongs to a table
 // or is a command. It keeps its layout, and is only wrapped if it is too long.
 func (l limit) reflow(text string) string {
