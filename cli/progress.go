@@ -27,7 +27,7 @@ func (con console) watch(tr *run.Trial) (note func(histories.Op), stop func()) {
 	return p.begin(), con.draw(p)
 }
 
-// follow is like watch, but also shows the start of the nodes and the check of the history. c must conduct the run.
+// follow is like watch, but also shows the start and the removal of the nodes, and the check of the history. c must conduct the run.
 func (con console) follow(c *conduct.Conductor, tr *run.Trial) (stop func()) {
 	if !con.drawsProgress() {
 		return func() {}
@@ -36,6 +36,7 @@ func (con console) follow(c *conduct.Conductor, tr *run.Trial) (stop func()) {
 	c.Watch = func(*run.Trial) (func(histories.Op), func()) {
 		return p.begin(), func() { p.enter(stageCheck, time.Now()) }
 	}
+	c.Removing = func() { p.enter(stageRemoval, time.Now()) }
 	return con.draw(p)
 }
 
@@ -70,6 +71,7 @@ type stage int
 const (
 	stageStart stage = iota
 	stageRun
+	stageRemoval
 	stageCheck
 )
 
@@ -147,30 +149,11 @@ func (p *progress) noteFault(op histories.Op) {
 
 // faultText returns the kind of f with its victims, such as "kill n2" or "partition n1 ↔ n2 n3".
 func faultText(f nemesis.Fault, services nodename.Services) string {
-	links := map[string][]string{}
-	switch {
-	case f.Params.From != "":
-		links[f.Params.From] = []string{f.Params.To}
-	case f.Params.Links != nil:
-		links = f.Params.Links
-	case len(f.Targets) > 0:
-		return string(f.Kind) + " " + services.List(nodename.Sorted(f.Targets))
-	default:
-		for receiver, senders := range f.Params.Drop {
-			for _, sender := range senders {
-				links[sender] = append(links[sender], receiver)
-			}
-		}
+	victims := services.List(nodename.Sorted(f.Targets))
+	if p := f.Params; p.From != "" || len(f.Targets) == 0 {
+		victims = services.Links(nodename.Links{From: p.From, To: p.To, Links: p.Links, Drop: p.Drop})
 	}
-	var parts []string
-	for _, b := range nodename.Bundles(links) {
-		arrow := " → "
-		if b.Both {
-			arrow = " ↔ "
-		}
-		parts = append(parts, services.List(b.From)+arrow+services.List(b.To))
-	}
-	return string(f.Kind) + " " + strings.Join(parts, " and ")
+	return string(f.Kind) + " " + victims
 }
 
 // line returns the progress at the real time now. The counts come last, since a narrow terminal cuts the line.
@@ -183,6 +166,10 @@ func (p *progress) line(now time.Time) string {
 		return fmt.Sprintf("connecting to %s, %.1fs", plural.Count(p.manifest.Nodes, "node"), waited.Seconds())
 	case p.stage == stageStart:
 		return fmt.Sprintf("starting %s, %.1fs", plural.Count(p.manifest.Nodes, "node"), waited.Seconds())
+	case p.stage == stageRemoval && p.external:
+		return fmt.Sprintf("disconnecting from %s, %.1fs", plural.Count(p.manifest.Nodes, "node"), waited.Seconds())
+	case p.stage == stageRemoval:
+		return fmt.Sprintf("removing %s, %.1fs", plural.Count(p.manifest.Nodes, "node"), waited.Seconds())
 	case p.stage == stageCheck:
 		return fmt.Sprintf("checking %s, %.1fs", plural.Count(p.counts[histories.Invoke], "operation"), waited.Seconds())
 	}

@@ -45,16 +45,19 @@ func TestProgressNamesPhasesAndVictims(t *testing.T) {
 	read.Final = true
 	record(20*time.Second, read, histories.Invoke, histories.OK)
 	shows(20*time.Second, "final reads at 20.0s · 2 ok, 1 fail, 0 info")
+	p.enter(stageRemoval, begin.Add(20*time.Second))
+	shows(21*time.Second, "removing 3 nodes, 1.0s")
 	p.enter(stageCheck, begin.Add(21*time.Second))
 	shows(23*time.Second, "checking 3 operations, 2.0s")
 }
 
 func TestFaultText(t *testing.T) {
 	for want, f := range map[string]nemesis.Fault{
-		"pause n1 n2 (app)":               {Kind: nemesis.Pause, Targets: []string{"n2", "n1"}},
-		"delay n1 (app) → n3 (db)":        {Kind: nemesis.Delay, Params: nemesis.Params{From: "n1", To: "n3"}},
-		"partition n3 (db) → n1 (app)":    {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}}}},
-		"partition n1 n2 (app) ↔ n3 (db)": {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}, "n2": {"n3"}, "n3": {"n1", "n2"}}}},
+		"pause n1 n2 (app)":                            {Kind: nemesis.Pause, Targets: []string{"n2", "n1"}},
+		"delay n1 (app) → n3 (db)":                     {Kind: nemesis.Delay, Params: nemesis.Params{From: "n1", To: "n3"}},
+		"loss n1 (app) → n2 (app); n2 (app) → n3 (db)": {Kind: nemesis.Loss, Params: nemesis.Params{Links: map[string][]string{"n1": {"n2"}, "n2": {"n3"}}}},
+		"partition n3 (db) → n1 (app)":                 {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}}}},
+		"partition n1 n2 (app) ↔ n3 (db)":              {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}, "n2": {"n3"}, "n3": {"n1", "n2"}}}},
 	} {
 		if got := faultText(f, []string{"app", "app", "db"}); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -28,19 +28,20 @@ func newSession(t *testing.T) session {
 	return session{t, t.TempDir()}
 }
 
-// command returns the command of a line without quotes, such as "torture list".
+// command returns the command of a line without quotes, such as "torture list". It finds no engine.
 func (s session) command(line string) *exec.Cmd {
 	words := strings.Fields(line)
 	cmd := exec.Command(self(s.t), words[1:]...)
 	cmd.Args[0], cmd.Dir = words[0], s.dir
+	cmd.Env = append(cmd.Environ(), "DOCKER_HOST="+nowhere)
 	return cmd
 }
 
 // erased matches a line of progress, up to the sequence that erases it.
 var erased = regexp.MustCompile(`[^\n]*\r\x1b\[K`)
 
-// endsInCommand matches a line that the terminal may wrap, since only a command follows its label.
-var endsInCommand = regexp.MustCompile(`^(\w*) +torture [a-z]+ `)
+// copied matches a line that the terminal may wrap, since only a command or an address follows its label.
+var copied = regexp.MustCompile(`^ *\w* +(torture [a-z]+ |https://\S+$)`)
 
 // text runs a command, verifies its exit code, and returns the text that stays on the terminal, without colours.
 func (s session) text(code int, line string) string {
@@ -66,7 +67,7 @@ func (s session) shows(code int, line string) []string {
 	s.t.Helper()
 	lines := strings.Split(strings.TrimSuffix(s.text(code, line), "\n"), "\n")
 	for _, row := range lines {
-		if layout.Width(row) > 80 && !endsInCommand.MatchString(row) {
+		if layout.Width(row) > 80 && !copied.MatchString(row) {
 			s.t.Errorf("%s: this line has %d columns: %s", line, layout.Width(row), row)
 		}
 	}
@@ -89,7 +90,7 @@ func (s session) lastRun() string {
 	return runs[len(runs)-1]
 }
 
-// With --verbose, a terminal shows the words of a pipe in narrower lines.
+// With --verbose, a terminal shows the words of a pipe in narrower lines, and the common names of anomalies.
 func TestTerminalHasTheWordsOfAPipe(t *testing.T) {
 	s := newSession(t)
 	s.piped("torture gen list-append --anomaly G2-item --out h.edn")
@@ -101,7 +102,8 @@ func TestTerminalHasTheWordsOfAPipe(t *testing.T) {
 		}
 		shown := strings.Join(s.shows(exitInvalid, line+" --verbose"), "\n")
 		dense := strings.NewReplacer(" ", "", "\n", "")
-		if !strings.HasPrefix(dense.Replace(shown), dense.Replace(piped)) {
+		named := strings.ReplaceAll(piped, "\nG2-item", "\nwrite skew (G2-item)")
+		if strings.Contains(piped, "write skew") || !strings.HasPrefix(dense.Replace(shown), dense.Replace(named)) {
 			t.Errorf("%s: a terminal shows\n%s\nand a pipe\n%s", line, shown, piped)
 		}
 	}
@@ -159,6 +161,13 @@ func TestNextCommandsLeadFromAVacuousRunToAHunt(t *testing.T) {
 	s.concludes(exitValid, next, "VALID", "No anomaly", "torture hunt total")
 }
 
+func TestNextCommandLowersTheBudget(t *testing.T) {
+	s := newSession(t)
+	const run = "torture run raft --world sim --seed 1 --nemesis kill --budget all --interval 200ms --time-limit 3s"
+	next := s.concludes(exitVacuous, run, "VACUOUS", "Too little happened", "torture run raft .*--budget minority ")
+	s.text(exitValid, next+" --dry-run")
+}
+
 func TestNextCommandsLeadFromAFindToItsReport(t *testing.T) {
 	s := newSession(t)
 	const hunt = "torture hunt raft --bug local-reads --nemesis partition --time-limit 5s --workers 1"
@@ -184,8 +193,8 @@ func TestHuntsWithoutAFindConclude(t *testing.T) {
 func TestCheckOfAFileConcludes(t *testing.T) {
 	s := newSession(t)
 	s.piped("torture gen list-append --anomaly G2-item --out h.edn")
-	next := s.concludes(exitInvalid, "torture check h.edn", "INVALID  list-append", "G2-item: op ", "torture check h.edn --report h-report")
-	s.concludes(exitInvalid, next, "INVALID", "G2-item: op ", "torture help anomalies")
+	next := s.concludes(exitInvalid, "torture check h.edn", "INVALID  list-append", `write skew \(G2-item\): op `, "torture check h.edn --report h-report")
+	s.concludes(exitInvalid, next, "INVALID", `write skew \(G2-item\): op `, "torture help anomalies")
 	s.concludes(exitValid, "torture check h.edn --classify --model snapshot-isolation", "VALID  snapshot-isolation", "the history satisfies ", "torture check ")
 	if text := s.text(exitInvalid, "torture check h.edn --json"); !json.Valid([]byte(text)) {
 		t.Errorf("--json on a terminal: %s", text)
@@ -198,6 +207,51 @@ func TestHelpFitsTheTerminal(t *testing.T) {
 	s.shows(exitValid, "torture help faults")
 }
 
+// A new command needs a line here. The commands that need an engine only print their error.
+func TestEveryCommandFitsTheTerminal(t *testing.T) {
+	s := newSession(t)
+	s.piped("torture run chain --world sim --seed 3 --bug ack-at-head --time-limit 1s")
+	run := s.lastRun()
+	s.piped("torture hunt total --nemesis none --steady --seeds 1 --workers 1 --time-limit 3s --store shards --shard 1/1")
+	unfitted := map[string]string{"serve": "prints only an address", "completion": "prints a script", "reproduce": "prints its runs as run does"}
+	covered := map[string]bool{}
+	for _, c := range []struct {
+		code int
+		line string
+	}{
+		{exitValid, "run raft --world sim --dry-run"},
+		{exitValid, "hunt etcd --dry-run"},
+		{exitInvalid, "check " + run},
+		{exitInvalid, "replay " + run},
+		{exitInvalid, "shrink " + run},
+		{exitValid, "merge shards"},
+		{exitInvalid, "explore chain --bug ack-at-head --workers 1"},
+		{exitUnknown, "explore total --depth 3 --workers 1"},
+		{exitValid, "selftest total --within 5 --workers 1"},
+		{exitValid, "bench primary lag --workers 1"},
+		{exitValid, "matrix total --nemesis none --seeds 1 --workers 1"},
+		{exitValid, "targets"},
+		{exitValid, "list"},
+		{exitValid, "prune --keep 1 --dry-run"},
+		{exitValid, "gen list-append --out h.edn"},
+		{exitValid, "convert h.edn h.jsonl"},
+		{exitValid, "doctor"},
+		{exitFailed, "clean"},
+		{exitValid, "workloads"},
+		{exitValid, "workloads watch"},
+		{exitValid, "findings"},
+		{exitValid, "help timing"},
+	} {
+		covered[strings.Fields(c.line)[0]] = true
+		s.shows(c.code, "torture "+c.line)
+	}
+	for _, cmd := range visibleCommands(testApp(nil))[0].Commands() {
+		if name := cmd.Name(); !cmd.Hidden && !covered[name] && unfitted[name] == "" {
+			t.Errorf("the command %s is not tried", name)
+		}
+	}
+}
+
 func TestTablesFitTheTerminal(t *testing.T) {
 	s := newSession(t)
 	s.piped("torture run raft --world sim --seed 1 --bug read-index-skips-quorum --time-limit 1s")
@@ -206,7 +260,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 			t.Errorf("%s: want a row for the run, and the columns %s:\n%s", line, want, strings.Join(shown, "\n"))
 		}
 	}
-	for _, line := range []string{"torture targets", "torture targets show raft", "torture targets show etcd"} {
+	for _, line := range []string{"torture targets", "torture targets show raft", "torture targets show etcd", "torture findings", "torture run raft --world sim --dry-run"} {
 		if shown := strings.Join(s.shows(exitValid, line), "\n"); !slices.Equal(strings.Fields(shown), strings.Fields(s.piped(line))) {
 			t.Errorf("%s: a terminal shows other words than a pipe:\n%s", line, shown)
 		}

@@ -47,7 +47,7 @@ func invalidSentence(in Input) string {
 	if len(anomalies) == 0 {
 		return "A guarantee was broken: " + firstReason(in)
 	}
-	s := plain(anomalies[0].Kind) + ": " + oneLine(in.why(anomalies[0]))
+	s := in.kindTitle(anomalies[0]) + ": " + oneLine(in.why(anomalies[0]))
 	if len(in.Unpromised) > 0 {
 		s += fmt.Sprintf("; but %s promises nothing under %s", plain(in.Manifest.Target), plain(strings.Join(in.Unpromised, ", ")))
 	}

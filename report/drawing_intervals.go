@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // intervalsMax is the number of calls in a drawing of intervals.
@@ -42,6 +43,10 @@ func (s subject) intervals() drawing {
 	}
 	var c canvas
 	height := axisHeight + intervalRow*float64(len(s.Faults)+len(calls)) + 6
+	lacking, lacks := fact.Lacking.In(s.Facts)
+	if lacks {
+		height += intervalRow
+	}
 	for i, free := 0, 0.0; i < len(ops); i++ {
 		c.line(x(ops[i]), axisHeight-4, x(ops[i]), height, "grid")
 		if label := s.label(ops[i]); x(ops[i])-widthOf(label)/2 >= free {
@@ -75,6 +80,11 @@ func (s subject) intervals() drawing {
 			c.box(x(call.Begin), y+19, x(call.End)-x(call.Begin), 9, bar)
 		}
 		row(s.party(call), s.name(call)+": "+s.content(call), text, x(call.Begin))
+	}
+	if lacks {
+		end := x(lastOp(calls[culprit]))
+		c.shape(`<circle class="card culprit" cx="%.0f" cy="%.0f" r="5"/>`, end, y+23)
+		row(Plain(lacking, 60), "has not stored the write of "+s.name(calls[culprit])+" yet", "culprit", end)
 	}
 	caption := "The calls and faults of this anomaly. Time runs to the right, with an equal step for each event."
 	if len(s.Faults) > 0 {

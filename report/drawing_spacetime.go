@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/trace"
 	"github.com/torture-harness/torture/report/internal/cast"
 )
@@ -165,9 +166,10 @@ func withBursts(ops []moment, events []trace.Event, bursts []*burst, last int) (
 	return append(all, ops...)
 }
 
-// nodesOf returns the nodes that the moments have.
+// nodesOf returns the nodes that the moments have. It adds a node that lacks the anomaly's write, which may have no event.
 func (s subject) nodesOf(moments []moment, events []trace.Event) []string {
-	var nodes []string
+	lacking, _ := fact.Lacking.In(s.Facts)
+	nodes := []string{lacking}
 	for _, m := range moments {
 		if m.events == nil {
 			nodes = append(nodes, s.node(m.op))

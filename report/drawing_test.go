@@ -100,6 +100,11 @@ func earlyRun(t testing.TB) Input {
 	return in
 }
 
+// lackingRun has a write that n2 acknowledges before n3 has it. n3 has no op and no event.
+func lackingRun(t testing.TB) Input {
+	return runOf(t, checker.Anomaly{Kind: "ack-before-tail", Ops: []int{1}, Facts: stating(fact.Lacking.Is("n3"))}, call(0, "n2", "write", "7", "")...)
+}
+
 func cycleRun(t testing.TB) Input {
 	cycle := []fact.Dependency{{Op: 1, Type: "rw", Key: `"x"`, Write: "2"}, {Op: 3, Type: "wr", Key: `"y"`, Write: "3"}}
 	return runOf(t, checker.Anomaly{Kind: "G-single", Ops: []int{1, 3}, Facts: stating(fact.Cycle.Is(cycle))}, slices.Concat(
@@ -118,7 +123,7 @@ func crashedRun(t testing.TB) Input {
 
 func vacuousRun(t testing.TB) Input {
 	in := synthetic(t, 200)
-	in.Advice = []string{"a longer --time-limit (now 1m0s)"}
+	in.Advice = []string{"a longer --time-limit (now 1m0s)", "report.html, which shows why no operation cas succeeded"}
 	in.Result = checker.Result{Verdict: checker.Vacuous, Unchecked: []string{"message storms"}, Anomalies: []checker.Anomaly{
 		{Kind: "few-operations:kill", Why: "3 operations succeeded during kill faults: want 10 or more"},
 		{Kind: "fault-not-verified:pause", Why: "no pause fault was injected"},
@@ -150,11 +155,16 @@ func TestEvidenceComesFirst(t *testing.T) {
 			"|n1 becomes leader of term 1|", "|0.002s|partition-1 (verified at 0.003s): n1 (leader of term 1) was cut off from n2 and n3|", "|process 0 sends op 4 to n2: write 7|n2 writes and syncs|n2 → n1, n3: append <7>|" +
 				"partition-1 drops append from n2 to n1|append from n2 reaches n3|", "|n1 (leader of term 1) answers op 6: read → null|", "has every message that the trace links to these ops",
 		}},
+		"lacking": {lackingRun(t), []string{"|process 0 → n2|op 1: write 7|n3|has not stored the write of op 1 yet|"}},
+		"lacking in space-time": {
+			withTrace(t, lackingRun(t), []trace.Event{{Kind: trace.Write, Node: "n2", Ops: 1, Time: histories.Time(time.Millisecond)}}),
+			[]string{"|n2|n3|", "|n2 writes, not yet synced|"},
+		},
 		"early":   {earlyRun(t), []string{"|0.000010s|0.000020s|0.000030s|0.000040s|"}},
 		"cycle":   {cycleRun(t), []string{"|op 1 · process 0 → n1 · 0.002s|", "|rw: op 1 read key x without the 2 that op 3 wrote|op 3 ·", "|wr: op 1 read the 3 that op 3 wrote to key y|"}},
 		"chain":   {chainRun(t), []string{"|write 7|the next call reads this write|", "|read → 7|the same session goes on|", "|read → null|"}},
 		"crash":   {crashedRun(t), []string{"|The log of n2 ends with:|starting\npanic: <index> out of range|"}},
-		"vacuous": {vacuousRun(t), []string{"|more successful operations under kill|3 operations succeeded during kill faults: want 10 or more|", "|no pause fault was injected|", "|Try|a longer --time-limit", "|kill|3|2|3|", "|pause|0|0|0|–|", "|Not checked|message storms|"}},
+		"vacuous": {vacuousRun(t), []string{"|more successful operations under kill|3 operations succeeded during kill faults: want 10 or more|", "|no pause fault was injected|", "|Try|a longer --time-limit", "|the rest of this page, which shows why", "|kill|3|2|3|", "|pause|0|0|0|–|", "|Not checked|message storms|"}},
 	} {
 		_, section, _ := strings.Cut(render(t, name, c.in), `<section id="evidence"`)
 		section, _, _ = strings.Cut(section, "</section>")

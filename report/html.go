@@ -9,15 +9,14 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -97,8 +96,11 @@ type view struct {
 	Parts          []partView
 }
 
-// setting returns a phrase such as "sim · seed 7 · bug local-reads".
+// setting returns a phrase such as "sim · seed 7 · bug local-reads", or the name of a checked file.
 func (in Input) setting() string {
+	if in.File != "" {
+		return Plain(in.File, 200)
+	}
 	var parts []string
 	for _, f := range in.facts() {
 		switch f[0] {
@@ -207,6 +209,7 @@ func newView(in Input) view {
 	if v.Vacuous {
 		v.Shortfalls = shortfalls(in.Result)
 	}
+	v.Input.Advice = adviceOnPage(in.Advice)
 	v.nameServices(services)
 	x := explore(in, cs, every, slices.Concat(shown, permitted))
 	v.Explorer, v.Omissions = template.JS(histories.Encode(x)), x.omissions(len(v.Logs) > 0)
@@ -222,11 +225,19 @@ func newView(in Input) view {
 	return v
 }
 
+// adviceOnPage returns advice in the words of the page, which must not send its reader to its own file.
+func adviceOnPage(advice []string) (reworded []string) {
+	for _, s := range advice {
+		reworded = append(reworded, strings.ReplaceAll(s, store.ReportName+", which", "the rest of this page, which"))
+	}
+	return reworded
+}
+
 // newAnomaly returns the view of an anomaly. position is its index in the explorer.
 func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 	h := in.History
 	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(in.why(a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
-	v.Title = plain(kinds.Title(path.Base(cmp.Or(a.Part, in.Result.Checker)), a.Kind))
+	v.Title = in.kindTitle(a)
 	v.Gist = fit(plain(v.Why), 800)
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))

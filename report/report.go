@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Input is a run and its result. Only History and Result are required.
@@ -42,6 +44,7 @@ type Input struct {
 	Unpromised []string
 
 	// Of a file only:
+	File    string    // its name, for the page; "" for stdin
 	Guess   string    // workload and flags, if the checker was guessed from the operations
 	Others  []string  // flags of other checkers that fit these operations
 	Minimal []Minimal // minimal history of each of Result.Anomalies, or nil
@@ -58,6 +61,11 @@ func (in Input) title() string {
 	default:
 		return m.Target + "/" + m.Workload
 	}
+}
+
+// kindTitle returns the kind of a after its common name, if it has one: "write skew (G2-item)".
+func (in Input) kindTitle(a checker.Anomaly) string {
+	return plain(kinds.Title(path.Base(cmp.Or(a.Part, in.Result.Checker)), a.Kind))
 }
 
 // facts returns names and values of the run's parameters, in the order for display.

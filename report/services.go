@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/nodename"
@@ -74,40 +73,17 @@ func (v *view) nameServices(services nodename.Services) {
 func victims(encoded json.RawMessage, services nodename.Services) string {
 	var f struct {
 		Targets []string
-		Params  struct {
-			From, To    string
-			Links, Drop map[string][]string
-		}
+		Params  nodename.Links
 	}
 	_ = json.Unmarshal(encoded, &f) // a malformed fault has no victims
-	list := func(nodes []string) string {
-		nodes = slices.Clone(nodes)
-		for i, n := range nodes {
-			nodes[i] = Plain(n, 60)
+	if f.Params.From == "" && len(f.Targets) > 0 {
+		for i, n := range f.Targets {
+			f.Targets[i] = Plain(n, 60)
 		}
-		return services.List(nodes)
+		return services.List(f.Targets)
 	}
-	links := f.Params.Links
-	switch {
-	case f.Params.From != "":
-		links = map[string][]string{f.Params.From: {f.Params.To}}
-	case len(f.Targets) > 0:
-		return list(f.Targets)
-	case links == nil && services.Several():
-		links = map[string][]string{}
-		for to, senders := range f.Params.Drop { // Bundles sorts the nodes
-			for _, from := range senders {
-				links[from] = append(links[from], to)
-			}
-		}
+	if !services.Several() {
+		f.Params.Drop = nil
 	}
-	var parts []string
-	for _, b := range nodename.Bundles(links) {
-		arrow := " → "
-		if b.Both {
-			arrow = " ↔ "
-		}
-		parts = append(parts, list(b.From)+arrow+list(b.To))
-	}
-	return clip(strings.Join(parts, "; "), pageValue)
+	return Plain(services.Links(f.Params), pageValue)
 }

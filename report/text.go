@@ -393,9 +393,13 @@ func withoutStats(r checker.Result) checker.Result {
 	return r
 }
 
-// heading writes the kind of an anomaly and its reason.
+// heading writes the kind of an anomaly and its reason. A terminal also gets the kind's common name.
 func (t text) heading(a checker.Anomaly) {
-	fmt.Fprint(t, t.paint(red, plain(a.Kind)))
+	kind := plain(a.Kind)
+	if t.screen() != nil {
+		kind = t.in.kindTitle(a)
+	}
+	fmt.Fprint(t, t.paint(red, kind))
 	if a.Key != "" && !strings.HasPrefix(a.Why, strings.Trim(a.Key, `"`)+": ") { // else the reason begins with the key
 		fmt.Fprintf(t, " %s", t.paint(bold, "key "+plain(clip(a.Key, 60))))
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // A Bundle is the set of all links from some nodes to some others.
@@ -39,4 +40,41 @@ func Sorted(nodes []string) []string {
 	return slices.Compact(slices.SortedFunc(slices.Values(nodes), func(a, b string) int {
 		return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 	}))
+}
+
+// Links has the parameters in which a fault names its links. The first of the three forms that is set counts.
+type Links struct {
+	From, To string              // a single link
+	Links    map[string][]string // the receivers of each sender
+	Drop     map[string][]string // the senders of each receiver
+}
+
+// receivers returns the receivers of each sender.
+func (l Links) receivers() map[string][]string {
+	switch {
+	case l.From != "":
+		return map[string][]string{l.From: {l.To}}
+	case l.Links != nil:
+		return l.Links
+	}
+	receivers := map[string][]string{}
+	for to, senders := range l.Drop { // Bundles sorts the nodes
+		for _, from := range senders {
+			receivers[from] = append(receivers[from], to)
+		}
+	}
+	return receivers
+}
+
+// Links returns the bundles of l in words, such as "n1 ↔ n2 n3; n4 → n5".
+func (s Services) Links(l Links) string {
+	var parts []string
+	for _, b := range Bundles(l.receivers()) {
+		arrow := " → "
+		if b.Both {
+			arrow = " ↔ "
+		}
+		parts = append(parts, s.List(b.From)+arrow+s.List(b.To))
+	}
+	return strings.Join(parts, "; ")
 }

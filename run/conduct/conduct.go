@@ -50,7 +50,9 @@ type Conductor struct {
 	// Watch is called at the start of a run. note then gets each op as it is recorded,
 	// and stop is called at the end.
 	Watch func(*run.Trial) (note func(histories.Op), stop func())
-	Exit  func() // ends the process after a run that hangs; nil: os.Exit(255)
+	// Removing is called when a run is over, before its world is removed.
+	Removing func()
+	Exit     func() // ends the process after a run that hangs; nil: os.Exit(255)
 
 	Hang    time.Duration // a run without a new op for this long hangs; 0: see hangLimit
 	Handler time.Duration // a simulated node's handler that runs this long is a livelock; 0: handlerPatience

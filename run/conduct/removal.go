@@ -17,6 +17,9 @@ const removalFactor = 10
 
 // remove closes the world, and ends the process if that takes longer than limit.
 func (c *Conductor) remove(world io.Closer, limit time.Duration, dir store.Dir, log *zap.Logger) error {
+	if c.Removing != nil {
+		c.Removing()
+	}
 	dog := newWatchdog(limit, func() { c.hangs(limit, string(dir), world, log) })
 	defer dog.stop()
 	return world.Close()

@@ -15,6 +15,7 @@ import (
 type Answer struct {
 	Classification
 	History         histories.History
+	File            string           // the name of the history, or ""
 	Workload        string           // a phrase, such as "transactions over lists"
 	Counterexamples []Counterexample // for each model of WeakestViolated
 	Skipped         []string         // parts of the history that no checker saw
@@ -133,7 +134,7 @@ func (a Answer) counterexampleOf(model string) *Counterexample {
 // counterexample one of its anomalies.
 func (a Answer) Page() report.Input {
 	r := checker.Result{Checker: a.Headline(), Verdict: a.Verdict(), Checked: Names(a.With(Satisfied)), Unchecked: a.unchecked(), Files: map[string][]byte{}}
-	in := report.Input{History: a.History, Dir: a.ReportDir}
+	in := report.Input{History: a.History, Dir: a.ReportDir, File: a.File}
 	for _, s := range a.Standings {
 		part := checker.Result{Checker: s.Name, Verdict: s.Status.verdict(), Why: s.Why}
 		if s.From != "" {

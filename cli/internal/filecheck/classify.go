@@ -88,7 +88,7 @@ func (c *classifier) answer(ctx context.Context) (classify.Answer, error) {
 		return classify.Answer{}, err
 	}
 	c.Warn = once(c.Warn) // each model's check would repeat a warning about the order
-	a := classify.Answer{History: c.history, Workload: workload, Skipped: c.unseen(c.f), ReportDir: c.f.ReportDir}
+	a := classify.Answer{History: c.history, File: shownName(c.path), Workload: workload, Skipped: c.unseen(c.f), ReportDir: c.f.ReportDir}
 	a.Classification = classify.Search(ctx, family, func(m classify.Model) checker.Result {
 		return c.unlessMismatched(m, c.verdict(ctx, c.path, c.jobFor(m), c.f.Order))
 	})

@@ -61,11 +61,19 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 	if err != nil {
 		return Outcome{}, err
 	}
-	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir}
+	in := report.Input{History: j.history, Result: r, Dir: f.ReportDir, File: shownName(path)}
 	if r.Verdict == checker.Invalid && j.choice.Checker != "" {
 		in.Minimal = judge.saveMinimal(ctx, j, r, cmp.Or(f.ReportDir, judge.Store))
 	}
 	return newOutcome(in, j.guess), nil
+}
+
+// shownName returns the name under which a page shows the history at path. It is "" for stdin.
+func shownName(path string) string {
+	if path == "-" {
+		return ""
+	}
+	return path
 }
 
 // judgeFile is Check without the minimal histories.
