@@ -33,10 +33,7 @@ func (con console) follow(c *conduct.Conductor, tr *run.Trial) (stop func()) {
 		return func() {}
 	}
 	p := newProgress(tr)
-	c.Watch = func(*run.Trial) (func(histories.Op), func()) {
-		return p.begin(), func() { p.enter(stageCheck, time.Now()) }
-	}
-	c.Removing = func() { p.enter(stageRemoval, time.Now()) }
+	p.attach(c)
 	return con.draw(p)
 }
 
@@ -99,6 +96,14 @@ type shownFault struct {
 
 func newProgress(tr *run.Trial) *progress {
 	return &progress{manifest: tr.Manifest, external: tr.Place.External, realTime: !tr.Place.Repeatable(), changed: time.Now()}
+}
+
+// attach makes c tell p the ops and the stages of its run.
+func (p *progress) attach(c *conduct.Conductor) {
+	c.Watch = func(*run.Trial) (func(histories.Op), func()) {
+		return p.begin(), func() { p.enter(stageCheck, time.Now()) }
+	}
+	c.Removing = func() { p.enter(stageRemoval, time.Now()) }
 }
 
 // begin enters stageRun, and returns the function that takes each recorded op.

@@ -2,12 +2,17 @@ package cli
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/fifo"
 )
 
 func TestProgressNamesPhasesAndVictims(t *testing.T) {
@@ -49,6 +54,27 @@ func TestProgressNamesPhasesAndVictims(t *testing.T) {
 	shows(21*time.Second, "removing 3 nodes, 1.0s")
 	p.enter(stageCheck, begin.Add(21*time.Second))
 	shows(23*time.Second, "checking 3 operations, 2.0s")
+}
+
+func TestProgressShowsTheRemovalBeforeTheCheck(t *testing.T) {
+	c := &conduct.Conductor{Targets: targets.Catalogue{fifo.Target}, Store: t.TempDir()}
+	tr, err := c.Trial(fifo.Target, store.Manifest{World: run.Simulator().Name, Nodes: 2, TimeLimit: 100 * time.Millisecond}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newProgress(tr)
+	p.attach(c)
+	tell, duringRemoval := c.Removing, ""
+	c.Removing = func() {
+		tell()
+		duringRemoval = p.line(time.Now())
+	}
+	if _, err := c.Do(t.Context(), tr, nil); err != nil {
+		t.Fatal(err)
+	}
+	if last := p.line(time.Now()); !strings.HasPrefix(duringRemoval, "removing 2 nodes") || !strings.HasPrefix(last, "checking ") {
+		t.Errorf("the progress shows %q, and then %q", duringRemoval, last)
+	}
 }
 
 func TestFaultText(t *testing.T) {
