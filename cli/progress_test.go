@@ -2,12 +2,17 @@ package cli
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/fifo"
 )
 
 func TestProgressNamesPhasesAndVictims(t *testing.T) {
@@ -45,16 +50,40 @@ func TestProgressNamesPhasesAndVictims(t *testing.T) {
 	read.Final = true
 	record(20*time.Second, read, histories.Invoke, histories.OK)
 	shows(20*time.Second, "final reads at 20.0s · 2 ok, 1 fail, 0 info")
+	p.enter(stageRemoval, begin.Add(20*time.Second))
+	shows(21*time.Second, "removing 3 nodes, 1.0s")
 	p.enter(stageCheck, begin.Add(21*time.Second))
 	shows(23*time.Second, "checking 3 operations, 2.0s")
 }
 
+func TestProgressShowsTheRemovalBeforeTheCheck(t *testing.T) {
+	c := &conduct.Conductor{Targets: targets.Catalogue{fifo.Target}, Store: t.TempDir()}
+	tr, err := c.Trial(fifo.Target, store.Manifest{World: run.Simulator().Name, Nodes: 2, TimeLimit: 100 * time.Millisecond}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newProgress(tr)
+	p.attach(c)
+	tell, duringRemoval := c.Removing, ""
+	c.Removing = func() {
+		tell()
+		duringRemoval = p.line(time.Now())
+	}
+	if _, err := c.Do(t.Context(), tr, nil); err != nil {
+		t.Fatal(err)
+	}
+	if last := p.line(time.Now()); !strings.HasPrefix(duringRemoval, "removing 2 nodes") || !strings.HasPrefix(last, "checking ") {
+		t.Errorf("the progress shows %q, and then %q", duringRemoval, last)
+	}
+}
+
 func TestFaultText(t *testing.T) {
 	for want, f := range map[string]nemesis.Fault{
-		"pause n1 n2 (app)":               {Kind: nemesis.Pause, Targets: []string{"n2", "n1"}},
-		"delay n1 (app) → n3 (db)":        {Kind: nemesis.Delay, Params: nemesis.Params{From: "n1", To: "n3"}},
-		"partition n3 (db) → n1 (app)":    {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}}}},
-		"partition n1 n2 (app) ↔ n3 (db)": {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}, "n2": {"n3"}, "n3": {"n1", "n2"}}}},
+		"pause n1 n2 (app)":                            {Kind: nemesis.Pause, Targets: []string{"n2", "n1"}},
+		"delay n1 (app) → n3 (db)":                     {Kind: nemesis.Delay, Params: nemesis.Params{From: "n1", To: "n3"}},
+		"loss n1 (app) → n2 (app); n2 (app) → n3 (db)": {Kind: nemesis.Loss, Params: nemesis.Params{Links: map[string][]string{"n1": {"n2"}, "n2": {"n3"}}}},
+		"partition n3 (db) → n1 (app)":                 {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}}}},
+		"partition n1 n2 (app) ↔ n3 (db)":              {Kind: nemesis.Partition, Params: nemesis.Params{Drop: map[string][]string{"n1": {"n3"}, "n2": {"n3"}, "n3": {"n1", "n2"}}}},
 	} {
 		if got := faultText(f, []string{"app", "app", "db"}); got != want {
 			t.Errorf("got %q, want %q", got, want)
