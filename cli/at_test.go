@@ -179,7 +179,6 @@ func TestAtRefusesOtherFlags(t *testing.T) {
 		"--treat n2=read-only":         "nothing has the name n2",
 		"--generator x --workload set": "Leave out --workload",
 		"--judge=":                     "--judge is empty",
-		"--swarm":                      "without --at",
 	} {
 		do(t, append([]string{"run", "--at", "127.0.0.1:1", "--client", "x", "--store", t.TempDir()}, strings.Fields(flags)...)...).want(t, exitUsage, want)
 	}

@@ -27,7 +27,8 @@ line leaves open, such as workload, load and faults. Hunt stops at the first bro
 that run, and prints the command that repeats it. It also shrinks a simulated run.
 
 Flags follow the target's name, and torture hunt TARGET --help adds the target's own. To hunt in
-your own system, pass --compose or --image in place of a target, and --client.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
+your own system, pass --compose or --image in place of a target, and --client. With --at in their
+place, hunt soaks a system that already runs, in rounds with fresh keys and without faults.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",

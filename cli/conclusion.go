@@ -98,6 +98,9 @@ func validHuntSentence(r hunts.Result) string {
 	if r.Unproven > 0 {
 		s += ", but validity is not proven for " + plural.Count(r.Unproven, "seed")
 	}
+	if r.Soaked() {
+		s += "; " + hunts.AcrossRounds + " go unchecked"
+	}
 	return s
 }
 

@@ -132,7 +132,9 @@ func (a *app) planHuntWithoutEngine(t targets.Target, s spec.Spec, note func(str
 	}
 	env.Warn = note
 	plan := new(campaign.Simulator).Plan
-	if s.InContainers() {
+	if s.External() {
+		plan = campaign.PlanSoak
+	} else if s.InContainers() {
 		plan = campaign.Engine{Place: a.containers.Place()}.Plan
 	}
 	c, err := plan(env, t, s)
@@ -154,7 +156,9 @@ func (a *app) planHuntWithoutEngine(t targets.Target, s spec.Spec, note func(str
 
 // describeHunt adds the seeds of the hunt s, and removes the settings that they draw.
 func (d *dryRun) describeHunt(s spec.Spec) {
-	d.Seeds = s.Search.Share().Seeds
+	if !s.Endless() {
+		d.Seeds = s.Search.Share().Seeds
+	}
 	if s.Search.Steady {
 		return
 	}

@@ -32,6 +32,9 @@ type huntView interface {
 }
 
 func newHuntView(a *app, t targets.Target, s spec.Spec) huntView {
+	if s.External() {
+		return soakView{a, t, s}
+	}
 	if s.InContainers() {
 		return containerView{a, t, s}
 	}

@@ -77,8 +77,10 @@ func worthShrinking(o *conduct.Outcome) bool {
 // afterRun returns the next command for the outcome of the command run with the settings s.
 func (con console) afterRun(s spec.Spec, o *conduct.Outcome) string {
 	simulatesTrigger := s.Base.Triggers != nil && o.Manifest.World == run.Simulator().Name
-	huntable := s.Schedule == "" && len(s.System.At) == 0 && !simulatesTrigger
+	huntable := s.Schedule == "" && !simulatesTrigger
 	switch {
+	case o.Verdict == checker.Valid && s.External():
+		return con.commandOf(s, s.Soak().Args())
 	case o.Verdict == checker.Valid && huntable:
 		s.Command, s.World = spec.Hunt, o.Manifest.World
 		if s.InContainers() && !o.Manifest.System { // a hunt of these nodes is simulated by default

@@ -32,8 +32,8 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	var drawn store.Manifest // the settings before the seed draws the open ones
 	switch {
 	case !s.Swarm:
-	case s.Schedule != "" || place.External:
-		return nil, nil, errors.New("--swarm draws the faults, so it works only without a schedule, and without --at. Leave one of the flags out")
+	case s.Schedule != "":
+		return nil, nil, errors.New("--swarm draws the faults, so it works only without a schedule. Leave one of the flags out")
 	case !place.Repeatable() && s.World == spec.Auto:
 		return nil, nil, errors.New("--swarm repeats a seed of a hunt, and each world draws other settings. Pass --world sim or --world docker")
 	case !place.Repeatable():
@@ -53,6 +53,9 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 			return nil, nil, err
 		}
 		drawn, m = m, run.Draw(t, m)
+	}
+	if place.External {
+		m.Recovery = s.RecoveryAt(m.Workload)
 	}
 	var script []histories.Op
 	if s.Schedule != "" {

@@ -54,8 +54,8 @@ func outcomes(t *hunt.Tally) string {
 func timeLeft(t *hunt.Tally, limit time.Duration) string {
 	left := limit - t.Elapsed
 	if t.Seeds > 0 {
-		if need := time.Duration(float64(t.Asked-t.Seeds) / float64(t.Seeds) * float64(t.Elapsed)); limit == 0 || need < left {
-			left = need
+		if need := float64(t.Asked-t.Seeds) / float64(t.Seeds) * float64(t.Elapsed); limit == 0 || need < float64(left) {
+			left = time.Duration(need)
 		}
 	}
 	if left <= 0 {

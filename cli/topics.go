@@ -178,7 +178,8 @@ workloads shows these lines. --workload selects one of these, by default the fir
 transactions, pass --workload list-append, and their isolation as --model. See torture help models.
 
 --at HOST:PORT,… tests a system that already runs, without an engine and without faults. The run
-writes to it, under keys of its own.
+writes to it, under keys of its own. hunt --at soaks such a system for any time, in rounds with
+fresh keys. Losses across rounds go unchecked.
 
 --generator names a program that supplies your own operations. It answers "hello" with an operation
 that changes nothing, each "next" with an operation or null, and "final" with a list of operations.

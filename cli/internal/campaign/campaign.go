@@ -118,6 +118,9 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 		}
 	}
 	tally, err := h.Run(searching)
+	if c.Spec.Endless() {
+		settleAsked(tally)
+	}
 	if err == nil {
 		c.Executor.Finish(ctx, tally, c.recorder)
 	}

@@ -54,16 +54,22 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 	c := newCampaign(env, s.WithFaults(given.Nemesis), tr, note)
 	c.given = s
 	c.Source = clusters.NewQueue(plan, search.Share())
-	workers := search.Workers
-	if workers == 0 && hasFixedSubnet(tr.System) {
-		workers = 1
+	cfg := c.poolConfig(env)
+	if cfg.Clusters == 0 && hasFixedSubnet(tr.System) {
+		cfg.Clusters = 1
 	}
-	c.Executor = clusters.NewPool(clusters.Config{
-		Clusters: workers, Limit: search.SeedLimit, KeepGoing: search.KeepGoing, Known: env.Known.Covers,
+	c.Executor = clusters.NewPool(cfg)
+	return c, nil
+}
+
+// poolConfig returns the settings for the processes that run the seeds of c.
+func (c *Campaign) poolConfig(env Env) clusters.Config {
+	s, search := c.Spec, c.Spec.Search
+	return clusters.Config{
+		Clusters: search.Workers, Limit: search.SeedLimit, KeepGoing: search.KeepGoing, Known: env.Known.Covers,
 		Store: s.Common.Store, Limits: s.Common.Limits, Program: c.program, Say: env.Warn,
 		Args: func(seed uint64) []string { return c.Spec.OfChild(seed).Args() },
-	})
-	return c, nil
+	}
 }
 
 // hasFixedSubnet reports whether s declares a subnet, which only one cluster can use at a time. s may be nil.

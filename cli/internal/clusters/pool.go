@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/internal/real/hunted"
@@ -41,7 +42,8 @@ type Config struct {
 
 // A Pool performs the runs of a hunt in containers. It keeps each run that is not proven valid.
 type Pool struct {
-	cfg Config
+	cfg  Config
+	keys *hunted.Keys // nil unless the runs share a system
 
 	mu       sync.Mutex
 	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
@@ -213,6 +215,9 @@ func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome) {
 
 // describe returns a line about the run of a seed, whose settings are m.
 func describe(res hunt.Seed, m store.Manifest) string {
+	if m.World == external.Name {
+		return fmt.Sprintf("seed %d, %s: %s", res.Seed, m.Workload, resultOf(res))
+	}
 	faults := "no faults"
 	if len(m.Nemesis) > 0 {
 		faults = strings.Join(m.Nemesis, ", ")
@@ -264,6 +269,9 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 	return res
 }
 
+// runLine precedes the directory of a failed run at the end of its error.
+const runLine = "\nrun: "
+
 // perform runs a seed in another process, since a run that hangs ends its process. If ctx ends, that
 // process removes its cluster. There may be an outcome beside an error.
 func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, error) {
@@ -278,6 +286,9 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 		return nil, err
 	}
 	cmd.Env = append(cmd.Environ(), pinned.Env(ctx), hunted.Variable+"=1")
+	if p.keys != nil {
+		cmd.Env = append(cmd.Env, p.keys.Env())
+	}
 	// A run that the hunt has interrupted would take the terminal's signal as its second interrupt, and would
 	// exit without removing its cluster.
 	proc.OwnGroup(cmd)
@@ -296,7 +307,7 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	}
 	switch failed := errors.As(err, new(proc.Failure)); {
 	case failed && o != nil:
-		return o, fmt.Errorf("%w\nrun: %s", err, o.Run)
+		return o, fmt.Errorf("%w%s%s", err, runLine, o.Run)
 	case failed:
 		return nil, err
 	case unread != nil:

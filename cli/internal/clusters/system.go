@@ -215,7 +215,7 @@ func (p *Plan) clients(m store.Manifest, r *rand.Rand) int {
 	}
 	anyNumber := bearsManyClients(m) && m.Workload != "watch" // its clients have roles
 	switch n := r.IntN(4); {
-	case n == 0 && anyNumber && p.size() == 1: // requests of other clients could make the node sync in time
+	case n == 0 && anyNumber && p.size() == 1 && len(m.Nemesis) > 0: // requests of other clients could make the node sync in time
 		return 1
 	case n == 1 && anyNumber:
 		return max(usual, most)

@@ -272,6 +272,7 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 		res.Had, res.Lacked = union(res.Had, r.Had), union(res.Lacked, r.Lacked)
 		res.Reached.Add(r.Reached)
 		res.VariantsLacking = union(res.VariantsLacking, r.VariantsLacking)
+		res.Unchecked = cmp.Or(res.Unchecked, r.Unchecked)
 	}
 	res.Lacked = slices.DeleteFunc(res.Lacked, func(defect string) bool { return slices.Contains(res.Had, defect) })
 	res.Found = m.otherFinds()

@@ -37,7 +37,18 @@ type Coverage struct {
 	Reached reach.Counts `json:"reached,omitzero"`
 
 	VariantsLacking []string `json:"variants-lacking,omitempty"` // variants that the client could add
+
+	Unchecked string `json:"unchecked,omitempty"` // AcrossRounds for a soak, else ""
 }
+
+// AcrossRounds names the defects that a soak cannot find.
+const AcrossRounds = "losses across rounds"
+
+// Soaked reports whether the hunt was at a system that already runs.
+func (c Coverage) Soaked() bool { return c.Unchecked == AcrossRounds }
+
+// SoakCaveat is the caveat of every soak.
+const SoakCaveat = AcrossRounds + " go unchecked, since no round reads the keys of an earlier one"
 
 // Settings describe a hunt. They are the same in all of its shards.
 type Settings struct {
@@ -66,6 +77,9 @@ func (r Result) String() string {
 	parts := []string{r.Tally.String()}
 	if r.Warning != "" {
 		parts = append(parts, "warning: "+r.Warning)
+	}
+	if r.Soaked() {
+		parts = append(parts, "note: "+SoakCaveat)
 	}
 	if len(r.unmerged) > 0 {
 		parts = append(parts, "note: the hunts without --shard in "+strings.Join(r.unmerged, ", ")+" are no part of this result. Merge each folder there by itself")
@@ -166,6 +180,7 @@ func (r Result) Status(g Group) string {
 func (r Result) Frequency(g Group) string {
 	phrase := fmt.Sprintf("in %d of %s", g.Seeds, plural.Count(max(r.Seeds, g.Seeds), "seed"))
 	switch {
+	case r.Soaked(): // the user may have injected faults
 	case len(g.Faults) == 0:
 		phrase += "; it needs no fault"
 	case len(g.Under) > 0:

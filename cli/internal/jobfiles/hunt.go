@@ -74,6 +74,9 @@ func huntCounts(r hunts.Result) [][2]string {
 	if never != "" {
 		counts = append(counts, [2]string{"never reached", never})
 	}
+	if r.Soaked() {
+		counts = append(counts, [2]string{"unchecked", r.Unchecked})
+	}
 	return append(counts, [2]string{"time", r.Elapsed.Round(time.Second).String()})
 }
 
@@ -87,6 +90,9 @@ func (j *Files) addFound(r hunts.Result) {
 	}
 	for i, seed := range r.Found {
 		if seed.Error != "" || i >= foundMax && !examples[seed.Seed] { // with an error, the seed gave two histories
+			continue
+		}
+		if r.Soaked() && seed.Run == "" { // the soak has kept other rounds with its anomalies
 			continue
 		}
 		again := seed.Repeat
@@ -141,7 +147,7 @@ func (j *Files) skipUnproven(r hunts.Result) {
 	}
 }
 
-// caveatCases returns skipped test cases for the warning, the second tries and each excused kind of anomaly.
+// caveatCases returns skipped test cases for the warning, a soak, the second tries and each excused kind of anomaly.
 // CI systems list test cases, but few show the output of a suite.
 func caveatCases(r hunts.Result) (cases []report.Case) {
 	skip := func(name, kind, why string) {
@@ -149,6 +155,9 @@ func caveatCases(r hunts.Result) (cases []report.Case) {
 	}
 	if r.Warning != "" {
 		skip("valid seeds", "unproven", r.Warning)
+	}
+	if r.Soaked() {
+		skip(r.Unchecked, "unchecked", hunts.SoakCaveat)
 	}
 	if len(r.WhySecondTry) > 0 {
 		skip("second tries", "second-try", fmt.Sprintf("%d with a second try, such as %s", r.SecondTries, r.WhySecondTry[0]))

@@ -161,7 +161,7 @@ func (s Spec) checkAt(program string) error {
 	case start != "":
 		return fmt.Errorf("--%s is for nodes that torture starts, and those of --at run already. Pass only one of the two flags", start)
 	}
-	return nil
+	return s.checkSoak()
 }
 
 func noClient(program string) error {

@@ -93,10 +93,13 @@ func (s Spec) WithFaults(kinds []string) Spec {
 // only the flags that decide it.
 func (s Spec) OfSeed(seed uint64) Spec {
 	kept := within(ofRun)
-	if s.InContainers() {
+	if s.InContainers() || s.External() {
 		kept = within(ofRun, ofReader, ofMachine)
 	}
-	s = s.keeping(kept).Giving("world", "seed")
+	s = s.keeping(kept).Giving("seed")
+	if !s.External() {
+		s = s.Giving("world")
+	}
 	s.Command, s.Seed, s.Swarm = Run, seed, !s.Search.Steady
 	if s.Swarm {
 		s = s.Giving("swarm")
@@ -125,7 +128,11 @@ func (s Spec) draw() Spec {
 
 // Identity returns the target, the flags and the variables that decide the run of each seed. Shards merge only if they agree on it.
 func (s Spec) Identity() string {
-	identity := line(slices.Concat(s.subject(), []string{"--world", s.World}, s.draw().flagWords(), s.imageCommand()))
+	world := []string{"--world", s.World}
+	if s.External() {
+		world = nil
+	}
+	identity := line(slices.Concat(s.subject(), world, s.draw().flagWords(), s.imageCommand()))
 	if given := shell.Assignments(s.declared.Given); given != nil {
 		identity += " with " + strings.Join(given, " ")
 	}
@@ -144,5 +151,5 @@ func (s Spec) Public() Spec {
 	return s.keeping(func(f Flag) bool { return f.scope != ofJob && !f.has(secret) })
 }
 
-// InContainers reports whether --world names containers.
-func (s Spec) InContainers() bool { return s.World == containers.Name }
+// InContainers reports whether torture starts the nodes in containers.
+func (s Spec) InContainers() bool { return s.World == containers.Name && !s.External() }

@@ -13,9 +13,8 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/adapter/external"
+	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
 	"github.com/torture-harness/torture/targets"
@@ -93,12 +92,7 @@ func (s Spec) For(d realsystem.Declaration) (Spec, targets.Target) {
 	declared := d.System
 	s.declared, s.Base.Settings = d, d.Given
 	if len(s.System.At) > 0 {
-		s.Nemesis, s.Base.FirstKey = "none", realsystem.NewFirstKey()
-		traits := workload.Of("", OwnSystem().WorkloadOf(s.Base.Workload, ""))
-		weakModel := traits.Stale || s.Base.Model != "" && s.Base.Model != registers.Linearizable
-		if mayLag := s.System.Generator != "" || weakModel && len(declared.Nodes) > 1; !mayLag {
-			s.Base.Recovery = cmp.Or(s.Base.Recovery, external.Recovery(traits))
-		}
+		s.Nemesis, s.Base.FirstKey = "none", cmp.Or(hunted.FirstKey(), realsystem.NewFirstKey())
 	}
 	for _, n := range declared.Nodes {
 		s.Base.Services = append(s.Base.Services, n.Role)

@@ -254,8 +254,8 @@ var table = slices.Concat(
 	}}),
 	group("Your own system", []Flag{{
 		Name: "at", Value: "HOST:PORT,…", field: func(s *Spec) any { return (*commaList)(&s.System.At) },
-		traits: runOnly | ownOnly,
-		Usage:  "test a system that already runs, without faults: its nodes are at these addresses. The run writes to it",
+		traits: ownOnly, adapt: adaptAt,
+		Usage: "test a system that already runs, without faults: its nodes are at these addresses. The run writes to it",
 	}, {
 		Name: "generator", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Generator },
 		traits: ownOnly | secret,

@@ -64,13 +64,17 @@ func launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error
 
 // announcement returns the message that tells the user where the run will write.
 func announcement(s system.System, firstKey int) string {
-	var written []string
+	return fmt.Sprintf("the run will write to %s, with keys from number %d on. Its data stays there", strings.Join(Written(s), ", "), firstKey)
+}
+
+// Written returns the addresses of the nodes that get writes.
+func Written(s system.System) (written []string) {
 	for _, n := range s.Nodes {
 		if !n.ReadOnly && !n.Internal {
 			written = append(written, n.Address)
 		}
 	}
-	return fmt.Sprintf("the run will write to %s, with keys from number %d on. Its data stays there", strings.Join(written, ", "), firstKey)
+	return written
 }
 
 // start connects the clients. It returns an error unless each node answers, and has no data under the

@@ -1,5 +1,6 @@
 // Package hunted connects a run in containers to the hunt that has started its process. The run reports the
-// load of the engine's machine on its stderr, since the hunt may be on another machine.
+// load of the engine's machine on its stderr, since the hunt may be on another machine. The round
+// of a soak gets its first key from the hunt.
 package hunted
 
 import (

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/adapter/external"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/targets"
+)
+
+// soakView is the huntView for a system that already runs.
+type soakView struct {
+	app    *app
+	target targets.Target
+	spec   spec.Spec
+}
+
+func (v soakView) plan(_ context.Context, env campaign.Env) (*campaign.Campaign, error) {
+	return campaign.PlanSoak(env, v.target, v.spec)
+}
+
+func (v soakView) announce(c *campaign.Campaign) campaign.Progress {
+	a, search := v.app, v.spec.Search
+	extent := "with " + search.SeedsText()
+	if v.spec.Endless() {
+		extent = fmt.Sprint("for ", search.For)
+	}
+	fmt.Fprintf(fitted(a.stderr), "soaking %s %s, in rounds with fresh keys; %s go unchecked\n", v.target.Name, extent, hunts.AcrossRounds)
+	a.inform("the rounds will write to " + join(external.Written(*c.Trial.System)) + ". Their data stays there")
+	return campaign.Progress{Interval: search.Heartbeat, Show: func(t *hunt.Tally, finds, _ int) {
+		a.inform(fmt.Sprintf("%s: %s; %s%s", plural.Count(t.Seeds, "round"), outcomes(t), plural.Count(finds, "find"), timeLeft(t, search.For)))
+	}}
+}
+
+// shrink does nothing, since a round has no faults to remove.
+func (soakView) shrink(context.Context, *hunt.Tally) bool { return false }
