@@ -43,7 +43,7 @@ type Config struct {
 // A Pool performs the runs of a hunt in containers. It keeps each run that is not proven valid.
 type Pool struct {
 	cfg  Config
-	keys *hunted.Keys // nil unless the runs share a system
+	keys *hunted.Keys // nil unless the runs are the rounds of a soak
 
 	mu       sync.Mutex
 	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
@@ -188,11 +188,11 @@ func (p *Pool) receiver(seed uint64) *hunted.Receiver {
 }
 
 // mayRetry reports whether a failed start gets a second try. A first run that fails by itself gets none, since
-// its command line is probably wrong.
+// its command line is probably wrong. Neither does the round of a soak, which starts no node.
 func (p *Pool) mayRetry() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.verdicts || len(p.pace.runs) > 1
+	return p.keys == nil && (p.verdicts || len(p.pace.runs) > 1)
 }
 
 // release ends a run.
