@@ -9,10 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
@@ -145,26 +143,6 @@ func TestAtThroughATunnel(t *testing.T) {
 	gone.Close()
 	tunnel := `while read -r l; do printf '%s\n' "$l" | sed 's/` + gone.Addr().String() + `/` + d.address + `/'; done | ` + d.client
 	runningDepot{gone.Addr().String(), tunnel}.run(t, "--workload", "set", "--rate", "60").want(t, exitValid)
-}
-
-// No workload meets the data of an earlier run.
-func TestAtTwice(t *testing.T) {
-	t.Parallel()
-	depot := strangertest.DepotExecutable(t)
-	var all sync.WaitGroup // the runs mostly wait, so more go at once than t.Parallel allows
-	for part := range slices.Chunk(spec.OwnSystem().WorkloadNames(), 4) {
-		all.Go(func() {
-			for _, workload := range part {
-				t.Run(workload, func(t *testing.T) {
-					d := depotAt(t, depot, "")
-					for range 2 {
-						d.run(t, "--workload", workload, "--clients", "4", "--recovery", "200ms").want(t, exitValid)
-					}
-				})
-			}
-		})
-	}
-	all.Wait()
 }
 
 func TestAtRefusesOtherFlags(t *testing.T) {

@@ -26,9 +26,8 @@ func newHuntCommand(a *app) *cobra.Command {
 line leaves open, such as workload, load and faults. Hunt stops at the first broken guarantee, keeps
 that run, and prints the command that repeats it. It also shrinks a simulated run.
 
-Flags follow the target's name, and torture hunt TARGET --help adds the target's own. To hunt in
-your own system, pass --compose or --image in place of a target, and --client. With --at in their
-place, hunt soaks a system that already runs, in rounds with fresh keys and without faults.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
+Flags follow the target's name, and torture hunt TARGET --help adds its own. Your own system needs
+--client, and --compose or --image. With --at, hunt soaks one that already runs.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",
