@@ -75,6 +75,7 @@ size of a node's data that is saved with the run | {docker/internal/cluster/nati
 size of a file named in the command of a client, generator or judge | {internal/real/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
 total size of the files named in the client's command, with '--client-in' | {docker/internal/cluster/client_files.go clientFilesMax bytes} | Refused.
 unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
+rounds that 'hunt --at' keeps for each workload and result | {cli/internal/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
 faults
 delay between a trigger (a new leader or a log line) and its fault | 1 s | No fault is injected for this event.
 time that a schedule waits for a trigger, unless it sets 'within' | 10 s | The fault is injected without the trigger.
