@@ -22,10 +22,11 @@ func newShareCommand(a *app) *cobra.Command {
 		Long: `Share copies DIR, a run or a store with its hunts, to the new folder COPY. The commands check, serve
 and merge open the copy, and give the same verdicts.
 
-The copy of a real system's run lacks the system's variables, commands, files and disks, so it cannot
-be replayed. Its logs have *** in place of each secret that torture knows: the secrets of a compose
-file, the values of variables and options with names such as PASSWORD, and the passwords of URLs.
-Share cannot find a secret that has an ordinary name, is encoded, or is data of an operation.
+The copy of a real system's run lacks the variables, commands, files and disks of its containers, so
+it cannot be replayed. Its other files have *** in place of each secret that torture knows: the
+secrets of a compose file, the values of variables and options with names such as PASSWORD, and the
+passwords of URLs. Share cannot find a secret that has an ordinary name, is encoded, or is data of an
+operation.
 
 The runs of targets in Go have no secrets, and are copied whole.` + seeAlso("run-files"),
 		Example: examples(a.sample(), recordExample, "share demo upload", "check upload/*"),
@@ -69,6 +70,6 @@ func (con console) printShared(r share.Result) {
 	out := fitted(con.stdout)
 	fmt.Fprintf(out, "%s: %s and %s\n", report.Plain(r.Dir, 4000), plural.Count(r.Runs, "run"), plural.Count(r.Hunts, "hunt"))
 	if r.Outlined > 0 {
-		fmt.Fprintln(out, "the copy has masked logs, and none of the system's variables, commands, files and disks. Only the original can be replayed")
+		fmt.Fprintln(out, "the copy has masked logs, and lacks the containers' variables, commands, files and disks. Only the original can be replayed")
 	}
 }

@@ -85,8 +85,8 @@ func TestContainerSecrets(t *testing.T) {
 		if log := read(t, onlyRun(t, replays), "nodes/n1/log"); len(madeUp.FindAllString(log, -1)) != 7 {
 			t.Errorf("the replayed node has logged\n%s", log)
 		}
-		if page := read(t, onlyRun(t, replays), store.ReportName); madeUp.MatchString(page) {
-			t.Errorf("the page of the replay has %q", madeUp.FindAllString(page, -1))
+		if found := passwordsIn(t, filepath.Join(onlyRun(t, replays), store.ReportName)); found != nil {
+			t.Errorf("the page of the replay has %q", found)
 		}
 	})
 	// The pattern matches only the password, so the anomaly would vanish if masking came first.
@@ -109,20 +109,17 @@ func TestContainerSecrets(t *testing.T) {
 	t.Run("pushed image", func(t *testing.T) {
 		address, storage := startRegistry(t)
 		for password, flags := range map[string][]string{"MadeUp-mounted": composed, "MadeUp-argument": ofImage} {
-			j := newJob("PATH=") // without kubectl, so that no cluster gets the Secret
+			temporary := t.TempDir()
+			j := newJob("PATH=", "TMPDIR="+temporary) // without kubectl, so that no cluster gets the Secret
 			args := append([]string{"hunt", "--on", "kubernetes", "--registry", "http://" + address + "/hunts", "--print-job", "--store", j.path("runs")}, flags...)
 			d := start(t, program, j.env, args...).wait(t)
 			d.want(t, exitValid, "secretName: torture-", "kubectl create --filename")
 			if found := slices.Concat(passwordsIn(t, storage), madeUp.FindAllString(d.String(), -1)); found != nil {
 				t.Errorf("the image or the manifest has %q", found)
 			}
-			files, _ := filepath.Glob(j.path("runs/.hunts/*/secret.json"))
+			files, _ := filepath.Glob(filepath.Join(temporary, "*-secret-*.json"))
 			if len(files) != 1 || readableByOthers(t, "", files[0]) || !strings.Contains(filesOfSecret(t, files[0]), password) {
 				t.Errorf("want a private Secret with %s: %v", password, files)
-			}
-			do(t, "share", j.path("runs"), j.path("upload")).want(t, exitValid)
-			if left, _ := os.ReadDir(j.path("upload")); len(left) > 0 {
-				t.Errorf("the upload has %v", left)
 			}
 		}
 	})

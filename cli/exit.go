@@ -58,7 +58,12 @@ func failed(err error) error {
 }
 
 // secrets returns the secrets of the command line, of the environment, and of the user's system.
-func (a *app) secrets() *secret.Set { return realsystem.Secrets(a.declared, a.args) }
+func (a *app) secrets() *secret.Set {
+	if a.ofSettings != nil {
+		return a.ofSettings
+	}
+	return realsystem.Secrets(nil, a.args)
+}
 
 // masked returns the error of a command without secrets in its message. An error may quote any input.
 func (a *app) masked(err error) error {

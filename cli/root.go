@@ -36,8 +36,8 @@ import (
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/internal/real/relay"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/sim"
-	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -62,7 +62,7 @@ type app struct {
 	systems        targets.Catalogue // its real systems
 	subcommands    subcommands
 
-	declared   *system.System    // the user's system, once it is read
+	ofSettings *secret.Set       // the secrets of a run or a hunt, once its system is read
 	omissions  []string          // notes on the default faults that the engine cannot inject
 	conclusion layout.Conclusion // the last lines on a terminal, unless an error ends the command
 }

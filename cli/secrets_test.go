@@ -5,8 +5,12 @@ package cli
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/base64"
+	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +20,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
@@ -24,7 +29,8 @@ import (
 // madeUp matches the passwords of these tests. Each has another suffix, which names its place.
 var madeUp = regexp.MustCompile(`MadeUp-\w*`)
 
-// passwordsIn returns the made-up passwords in the files at path and below it, each with its file. It unpacks compressed files.
+// passwordsIn returns the made-up passwords in the files at path and below it, each with its file. It unpacks
+// compressed files, and the events of a page.
 func passwordsIn(t *testing.T, path string) (found []string) {
 	t.Helper()
 	err := filepath.WalkDir(path, func(file string, e fs.DirEntry, err error) error {
@@ -39,6 +45,9 @@ func passwordsIn(t *testing.T, path string) (found []string) {
 			defer zip.Close()
 			content, _ = io.ReadAll(zip)
 		}
+		if filepath.Base(file) == store.ReportName {
+			content = append(content, eventsOf(t, content)...)
+		}
 		for _, password := range madeUp.FindAll(append(content, file...), -1) {
 			found = append(found, string(password)+" in "+strings.TrimPrefix(file, path))
 		}
@@ -48,6 +57,23 @@ func passwordsIn(t *testing.T, path string) (found []string) {
 		t.Fatal(err)
 	}
 	return slices.Compact(slices.Sorted(slices.Values(found)))
+}
+
+// eventsOf returns the unpacked events of a run's page.
+func eventsOf(t *testing.T, page []byte) []byte {
+	packed := regexp.MustCompile(`"events":"([^"]+)"`).FindSubmatch(page)
+	if packed == nil {
+		t.Fatal("the page has no events")
+	}
+	zip, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, bytes.NewReader(packed[1])))
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, err := io.ReadAll(zip)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return events
 }
 
 // A nightlyJob is the folder in which a CI job runs a command, and then shares its store.
@@ -76,6 +102,11 @@ func (j nightlyJob) run(t *testing.T, args ...string) done {
 		_, file, _ := strings.Cut(found, " in ")
 		if readableByOthers(t, j.path("runs"), file) {
 			t.Errorf("others can read %s", found)
+		}
+		served := httptest.NewRecorder()
+		(&site.Server{Store: j.path("runs")}).ServeHTTP(served, httptest.NewRequest(http.MethodGet, "http://localhost/files"+file, nil))
+		if refused := served.Code == http.StatusForbidden; madeUp.Match(served.Body.Bytes()) || refused == strings.HasSuffix(file, "log") {
+			t.Errorf("serve answers with %d for %s:\n%s", served.Code, found, served.Body)
 		}
 	}
 	return d
@@ -110,6 +141,9 @@ func (j nightlyJob) checkCopies(t *testing.T, flags ...string) {
 		if got.Verdict != want.Verdict || len(got.Result.Anomalies) != len(want.Result.Anomalies) || !slices.Equal(got.Result.Checked, want.Result.Checked) {
 			t.Errorf("the copy of %s has %+v, want %+v", r.Name, got.Result, want.Result)
 		}
+		if !strings.HasPrefix(got.Repeat, "torture run ") || !strings.Contains(got.Repeat, fmt.Sprint("--seed ", r.Manifest.Seed)) {
+			t.Errorf("the copy is repeated by %s", got.Repeat)
+		}
 		do(t, "replay", string(r.Dir)).want(t, exitUsage, "is a shared copy")
 	}
 }
@@ -118,7 +152,8 @@ func TestSecretsOfPrograms(t *testing.T) {
 	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	// Each program tells all that it knows. Some requests fail with a password in their error.
-	const tell = `PW=MadeUp-assigned; echo "$PW $DB_PASSWORD" db://app:MadeUp-url@db >&2; : MadeUp-expanded; `
+	const tell = `PW=MadeUp-assigned; echo "$PW $DB_PASSWORD" db://app:MadeUp-url@db >&2; : MadeUp-expanded; ` +
+		`printf %.9s "$DB_PASSWORD" >&2; sleep 0.02; echo "${DB_PASSWORD#?????????}" >&2; `
 	client := tell + depot + ` client | while read -r l; do case $((i += 1)) in 9) echo '{"type":"info","error":"login '$DB_PASSWORD'"}';; *) echo "$l";; esac; done`
 	judge := tell + `cat >/dev/null; echo '{"kind":"odd","ops":[1],"why":"it is '$PW'"}'; echo '{"verdict":"invalid"}'`
 	for name, c := range map[string]struct {
@@ -128,6 +163,7 @@ func TestSecretsOfPrograms(t *testing.T) {
 		says            string
 	}{
 		"valid":         {"run", "", nil, exitValid, "login ***"},
+		"soak":          {"hunt", "dropped-adds", []string{"--seeds", "1", "--steady", "--client", client + " # testdata/passwords.env MadeUp-file"}, exitInvalid, "lost"},
 		"invalid":       {"run", "dropped-adds", nil, exitInvalid, "lost"},
 		"judged":        {"run", "", []string{"--judge", judge}, exitInvalid, "it is ***"},
 		"failed client": {"run", "", []string{"--client", tell + "read x; echo {}; read x; exit 3"}, exitFailed, "*** *** db://app:***@db"},

@@ -45,10 +45,10 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 			if err != nil {
 				return err
 			}
-			a.declared = &declared.System
 			a.job.SetClass(declared.System.Name)
 			s, t = s.For(declared)
 		}
+		a.ofSettings = s.Secrets()
 		return do(cmd.Context(), a, t, s)
 	}
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error { // before the files of a CI system are begun

@@ -20,7 +20,7 @@ It uses kubectl, with its present context and namespace. Finds and their runs co
 		help.Row{"--registry REPOSITORY", "gets the pods' image, with your docker login; http:// before it means no TLS"},
 		help.Row{"--pods N", fmt.Sprintf("number of pods; the default is %d", spec.PodsDefault)},
 		help.Row{"--workers N", "runs at once in each pod; the default is 1"},
-		help.Row{"--print-job", "push the image, and print the Job for kubectl apply"},
+		help.Row{"--print-job", "push the image, create any Secret, and print the Job for kubectl apply"},
 		help.Row{"--engine-image REF", "in containers: image of the Docker Engine in each pod"},
 		help.Row{"--pod-image REF", "in containers: image with all that --client needs, such as python:3"},
 	)+`

@@ -24,7 +24,7 @@ import (
 //	torture.log                 torture's own log of the run
 //	result.json, report.html    the verdict and the report, written after each check
 //
-// Only the owner can read system.json, client/, files/ and the disks, since they may have secrets.
+// The declaration of a foreign system, its files, its disks and its logs may have secrets. Only the owner can read them.
 type Dir string
 
 // Names of files in a run's directory.

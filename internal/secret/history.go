@@ -21,10 +21,13 @@ func (s *Set) Strings(text []byte, mask func(string) string) []byte {
 	}
 	return jsonString.ReplaceAllFunc(text, func(literal []byte) []byte {
 		var value string
-		if json.Unmarshal(literal, &value) != nil || mask(value) == value { // a name is no valid value, because of its colon
+		if json.Unmarshal(literal, &value) != nil { // a name is no valid value, because of its colon
 			return literal
 		}
-		return jsontext.AppendString(nil, mask(value))
+		if shown := mask(value); shown != value {
+			return jsontext.AppendString(nil, shown)
+		}
+		return literal
 	})
 }
 

@@ -20,7 +20,7 @@ var aboutSecrets = strings.Fields(`file files path dir name id method mode type 
 	enabled disabled required length size ttl timeout lifetime stdin env url uri`)
 
 // dataKeys are the words before "key" with which it names data, or a key that is public.
-var dataKeys = strings.Fields("public pub first last partition routing primary sort shard row cache idempotency")
+var dataKeys = strings.Fields("public pub first last partition routing sort shard row cache idempotency")
 
 // IsName reports whether the value of a variable or an option of this name is a secret. It is true for
 // DB_PASSWORD, --requirepass and apiKey. It is false for PASSWORD_FILE, PWD and --key.
@@ -32,13 +32,18 @@ func IsName(name string) bool {
 	if len(words) == 0 || name == "PWD" {
 		return false
 	}
-	switch last := words[len(words)-1]; {
+	last, joined := words[len(words)-1], strings.Join(words, "")
+	switch {
+	case strings.HasSuffix(joined, "secretid"): // as in HashiCorp's Vault
+		return true
 	case slices.Contains(aboutSecrets, last), words[0] == "no", slices.Contains(words, "empty"):
 		return false
+	case strongWord.MatchString(joined):
+		return true
 	case last == "key":
 		return len(words) > 1 && !slices.Contains(dataKeys, words[len(words)-2])
 	default:
-		return lastWord.MatchString(last) || slices.ContainsFunc(words, strongWord.MatchString)
+		return lastWord.MatchString(last)
 	}
 }
 
@@ -53,7 +58,8 @@ const commonWords = `password passwords secret secrets example changeme default 
 	timeout mismatch not-leader not sent object-gone key-in-use compacted absent unavailable unsupported
 	connection refused: the node stays down with a damaged file
 	partition bandwidth duplicate reorder membership maintenance corrupt reply-loss blackhole external supervised removed
-	snapshot invalid unknown vacuous complete interrupted failed`
+	snapshot invalid unknown vacuous complete interrupted failed the client is broken no answer from the client program
+	aborted not-holder deadlock serialization-failure unreachable deadline exceeded timed out not answer not seen hidden by within`
 
 // isCommon reports whether value is too short or too common to be masked wherever it occurs. public has further common words.
 func isCommon(value string, public []string) bool {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // A span is the position of a secret in a text. The text from context to from shows that it is one, as "PASSWORD=" does.
@@ -24,10 +25,11 @@ var programOptions = []struct{ programs, option string }{
 
 var (
 	// urlPassword matches the password of a URL, and that of a data source name of MySQL. A password may contain an unescaped @.
-	urlPassword = regexp.MustCompile(`://[^\s:/@"'\\]*:([^\s/"'\\]+)@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
+	// It may also contain a slash, unless the text before that looks like a port.
+	urlPassword = regexp.MustCompile(`://[^\s:/@"'\\[]*:(?:([^\s/"'\\]+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
 	// assigned and separate match a name that may be followed by a secret. quotedValue then matches that secret.
 	assigned    = regexp.MustCompile(`(-*[A-Za-z_][\w.-]*)=`)
-	separate    = regexp.MustCompile(`(?:^|[\s'"])(--?[A-Za-z][\w.-]*)\s+`)
+	separate    = regexp.MustCompile(`(?:^|[\s'"])(--?[A-Za-z][\w.-]*)`)
 	quotedValue = regexp.MustCompile(`^` + shellValue)
 	// phrases match a secret in their last group.
 	phrases = append(programPhrases(),
@@ -37,7 +39,7 @@ var (
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
 	)
 	// keyFile matches the path of a file with a secret, which options such as --tls-key take.
-	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*\.(?:pem|key|crt|jks|p12|txt|json))$`)
+	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*/[\w.-]+\.(?:pem|key|crt|jks|p12|txt|json))$`)
 )
 
 func programPhrases() (all []*regexp.Regexp) {
@@ -75,7 +77,7 @@ func inCommand(text string) []span {
 		value := strings.TrimLeft(rest, " \t\n")
 		if strings.HasPrefix(rest, "=") {
 			value = rest[1:]
-		} else if strings.HasPrefix(value, "-") {
+		} else if value == rest || strings.HasPrefix(value, "-") {
 			continue
 		}
 		if from := len(text) - len(value); IsName(text[name.from:name.to]) {
@@ -132,11 +134,12 @@ func inArgument(args []string, i int) []span {
 	}
 	name, _, assigns := strings.Cut(word, "=")
 	isVariable := assigns && !strings.ContainsAny(name, " \t\n") && (previous == "--env" || strings.HasPrefix(name, "-") || !strings.ContainsAny(word, " \t\n"))
-	switch {
-	case isVariable:
-		return inVariable(word)
-	case word == "" || keyFile.MatchString(word):
+	if word == "" || keyFile.MatchString(word) {
 		return nil
+	}
+	spans := inCommand(word)
+	if isVariable {
+		spans = inVariable(word)
 	}
 	// The options before the word decide whether it has a secret. The placeholder stands for characters that a shell would need quoted.
 	plain := strings.Map(func(r rune) rune {
@@ -146,7 +149,6 @@ func inArgument(args []string, i int) []span {
 		return r
 	}, word)
 	before := strings.Join(args[max(0, i-optionsBefore):i], " ") + " "
-	spans := inCommand(word)
 	for _, s := range shifted(inCommand(before+plain), -len(before)) {
 		if s.from >= 0 && s.context < 0 {
 			spans = append(spans, span{0, s.from, len(word)})
@@ -180,14 +182,37 @@ func inFile(name, content string) []span {
 	if !configName.MatchString(path.Base(name)) || len(content) > configMax {
 		return nil
 	}
-	return inConfig(content)
+	spans, ok := searched.Load(content)
+	if !ok {
+		spans, _ = searched.LoadOrStore(content, inConfig(content))
+	}
+	return spans.([]span)
 }
 
-func inConfig(content string) []span {
-	spans := inCommand(content)
-	for _, at := range setting.FindAllStringSubmatchIndex(content, -1) {
-		value := unquoted(content[at[4]:at[5]])
-		if IsName(content[at[2]:at[3]]) && !strings.HasPrefix(value, "$") && !keyFile.MatchString(value) {
+// searched has the result of inConfig for the content of each file, since each report of a run asks for the same files.
+var searched sync.Map
+
+// hints has a part of each name and each phrase that marks a secret. A line without one needs no slow search.
+var hints = strings.Fields("pass pw secret credential token auth cookie salt key identified user @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
+
+func inConfig(content string) (spans []span) {
+	start := 0
+	for line := range strings.Lines(content) {
+		lower := strings.ToLower(line)
+		if slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) {
+			spans = append(spans, shifted(inSetting(line), start)...)
+		}
+		start += len(line)
+	}
+	return spans
+}
+
+// inSetting returns the secrets in a line of a configuration.
+func inSetting(line string) []span {
+	spans := inCommand(line)
+	for _, at := range setting.FindAllStringSubmatchIndex(line, -1) {
+		value := unquoted(line[at[4]:at[5]])
+		if IsName(line[at[2]:at[3]]) && !strings.HasPrefix(value, "$") && !keyFile.MatchString(value) {
 			spans = append(spans, span{at[2], at[4], at[5]})
 		}
 	}

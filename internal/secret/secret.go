@@ -161,12 +161,8 @@ const (
 // atCuts returns the parts of secrets at the places where text was shortened.
 func (s *Set) atCuts(text string) (spans []span) {
 	before := func(end int) {
-		for _, value := range s.values {
-			for n := min(len(value), end); n >= partMin; n-- {
-				if text[end-n:end] == value[:n] {
-					spans = append(spans, span{end - n, end - n, end})
-				}
-			}
+		if n := s.Unfinished(text[:end]); n >= partMin {
+			spans = append(spans, span{end - n, end - n, end})
 		}
 	}
 	after := func(start int) {
@@ -192,6 +188,27 @@ func (s *Set) atCuts(text string) (spans []span) {
 	}
 }
 
+// Beginning is like Text for a text whose end is cut off, possibly within a secret.
+func (s *Set) Beginning(text string) string {
+	return strings.TrimSuffix(s.Text(text+ellipsis), ellipsis)
+}
+
+// Unfinished returns the length of the longest end of text with which a secret of s begins. A writer of a stream must
+// keep these bytes back until it has the next ones.
+func (s *Set) Unfinished(text string) (length int) {
+	if s == nil {
+		return 0
+	}
+	for _, value := range s.values {
+		for n := min(len(value)-1, len(text)); n > length; n-- {
+			if strings.HasSuffix(text, value[:n]) {
+				length = n
+			}
+		}
+	}
+	return length
+}
+
 // Command returns a shell command without the values of s, and with Mask at each position of a secret.
 func (s *Set) Command(command string) string {
 	if s == nil {
@@ -213,8 +230,10 @@ func (s *Set) Args(args []string) []string {
 func (s *Set) Variables(variables map[string]string) map[string]string {
 	shown := maps.Clone(variables)
 	for name, value := range variables {
-		if variable := name + "=" + value; s != nil {
-			shown[name] = s.Text(masked(value, shifted(inVariable(variable), -len(name)-1)))
+		if s != nil && IsName(name) && value != "" {
+			shown[name] = Mask
+		} else {
+			shown[name] = s.Command(value)
 		}
 	}
 	return shown

@@ -16,12 +16,14 @@ import (
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/systems/all"
 )
 
 func TestIsName(t *testing.T) {
 	for want, names := range map[bool]string{
 		true: `PASSWORD PGPASSWORD POSTGRES_PASSWORD MYSQL_PWD PW RABBITMQ_DEFAULT_PASS RABBITMQ_ERLANG_COOKIE REDISCLI_AUTH NEO4J_AUTH GITHUB_TOKEN
-			AWS_SECRET_ACCESS_KEY API_KEY apiKey --requirepass --masterauth -Dssl.keystore.password PATRONI_SUPERUSER_PASSWORD DB_PASSWORD_2 JWT_SECRET`,
+			AWS_SECRET_ACCESS_KEY API_KEY apiKey --requirepass --masterauth -Dssl.keystore.password PATRONI_SUPERUSER_PASSWORD DB_PASSWORD_2 JWT_SECRET
+			VAULT_SECRET_ID COSMOS_PRIMARY_KEY`,
 		false: `PWD OLDPWD PATH POSTGRES_PASSWORD_FILE POSTGRES_HOST_AUTH_METHOD SSH_AUTH_SOCK ALLOW_EMPTY_PASSWORD --key --keys --first-key
 			--no-password BYPASS AUTHOR MAX_TOKENS password_encryption`,
 	} {
@@ -37,6 +39,7 @@ func TestIsName(t *testing.T) {
 func TestCommands(t *testing.T) {
 	for _, form := range []string{
 		"PW=@@; read x", "PGPASSWORD=@@ psql", "env A=1 API_KEY=@@ ./client", "./client --password=@@ -v", "./client --password @@ -v", "./client -token @@",
+		"./client -v --password @@", "./client -v --quiet --passWord @@",
 		"redis-server --appendonly yes --requirepass @@", "./client postgres://app:@@@db:5432/app", "./client redis://:@@@cache", "./client 'app:@@@tcp(db:3306)/x'",
 		"./client 'host=db password=@@ user=app'", "./client 'jdbc:mysql://db/x?password=@@&ssl=0'", "mysqladmin ping -u root -p@@", "redis-cli -h n1 -a @@ ping",
 		"curl -s -u admin:@@ http://n1", "etcdctl --user root:@@ get k", `curl -H "Authorization: Bearer @@" n1`, `mysql -e "create user u identified by '@@'"`,
@@ -75,7 +78,7 @@ func TestQuotedSecrets(t *testing.T) {
 func TestCommandsWithoutSecrets(t *testing.T) {
 	for _, command := range []string{
 		"PW=$DB_PASSWORD ./client", `./client --password "$(cat pw)"`, "./client --password-file /x", "psql --password -h db", "server --tls-key certs/server.pem",
-		"mysql -P3306 --port 1", "./client http://db:5432/a@b", "mkdir -p data", "mysqld; mkdir -pv data", "git clone git@host:a/b", "./client --key user:1",
+		"mysql -P3306 --port 1", "./client http://db:5432/a@b http://[::1]:80/a@b http://db:$PORT/a@b", "mkdir -p data", "mysqld; mkdir -pv data", "git clone git@host:a/b", "./client --key user:1",
 		"run --env 'PW=***' -- '--password=***'",
 	} {
 		if s := New(Sources{Commands: []string{command}}); s.Command(command) != command || len(s.Values()) > 0 {
@@ -85,9 +88,14 @@ func TestCommandsWithoutSecrets(t *testing.T) {
 }
 
 func TestArgs(t *testing.T) {
-	const value = `a b;c'$d"e`
+	for _, value := range []string{`a b;c'$d"e`, "TWFkZS11cA==", "made-up.key"} {
+		testArgs(t, value)
+	}
+}
+
+func testArgs(t *testing.T, value string) {
 	for _, form := range [][]string{
-		{"server", "--password", "@@", "-v"}, {"server", "--password=@@"}, {"run", "--env", "DB_PASSWORD=@@"}, {"run", "--env=DB_PASSWORD=@@"},
+		{"server", "--quiet", "--password", "@@", "-v"}, {"server", "--password=@@"}, {"run", "--env", "DB_PASSWORD=@@"}, {"run", "--env=DB_PASSWORD=@@"},
 		{"redis-cli", "-a", "@@", "ping"}, {"mysqladmin", "ping", "-p@@"}, {"curl", "-u", "admin:@@"},
 	} {
 		var args, want []string
@@ -103,14 +111,14 @@ func TestArgs(t *testing.T) {
 func TestSources(t *testing.T) {
 	s := New(Sources{
 		Values:    []string{"-----BEGIN KEY-----\r\nHidden-1\r\nHidden-2\r\n-----END KEY-----\r\n"},
-		Variables: []string{"DB_PASSWORD=Hidden 3", "URL=amqp://app:Hidden%2F4@mq", "OPTS=-Xmx1g -Ddb.password=Hidden-5", "USER=Shown-1", "PW=orders-db"},
+		Variables: []string{"DB_PASSWORD=Hidden 3", "URL=amqp://app:Hidden%2F4@mq", "DSN=db://app:7Hidden/0@db/x", "OPTS=-Xmx1g -Ddb.password=Hidden-5", "USER=Shown-1", "PW=orders-db"},
 		Files: map[string]string{
 			"/app/.env": "export TOKEN='Hidden-6'\nNAME=Shown-2\n", "/etc/redis.conf": "requirepass Hidden-7\n", "/a.yaml": "db:\n  password: Hidden-8\n",
 			"/a.json": `{"user":"Shown-3","secret":"Hidden-9"}`, "/main.py": "password=Shown-4",
 		},
 		Public: []string{"orders-db"},
 	})
-	for _, value := range []string{"Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
+	for _, value := range []string{"7Hidden/0", "Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
 		if got := s.Text("<" + value + ">"); got != "<***>" {
 			t.Errorf("got %s", got)
 		}
@@ -155,6 +163,10 @@ func TestWordsOfCheckersStay(t *testing.T) {
 	words := []string{
 		string(system.Mismatch), string(system.NotLeader), string(system.Gone), histories.NotReceived, histories.NotSent, corruption.StaysDown, idempotent.KeyInUse,
 		histories.CrashExternal, histories.CrashSupervised, histories.CrashRemoved, "timeout", "compacted", "absent", "leader",
+		histories.ClientSilent, system.ErrBroken.Error(), "aborted",
+	}
+	for _, target := range all.Systems() {
+		words = append(words, target.Answers...)
 	}
 	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
 		words = append(words, string(kind))
@@ -179,6 +191,7 @@ func TestError(t *testing.T) {
 
 func FuzzSet(f *testing.F) {
 	f.Add(`PW='a b' mysql -p"x" a://b:c@d --token`, "…x")
+	f.Add("y", "PW=x")
 	f.Fuzz(func(t *testing.T, command, text string) {
 		args := strings.Split(command, " ")
 		s := New(Sources{Values: []string{text}, Variables: []string{command}, Commands: []string{command}, Args: [][]string{args}, Files: map[string]string{".env": command}})

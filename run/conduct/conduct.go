@@ -81,6 +81,9 @@ func name(m store.Manifest) string {
 func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Outcome, error) {
 	secrets := secretsOf(tr)
 	o, err := c.do(ctx, tr, same, secrets)
+	if err == ErrNotJudged || err == ErrInterrupted { // callers compare them
+		return o, err
+	}
 	return o, secrets.Error(err)
 }
 
@@ -132,7 +135,10 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 		c.say(removal.Error())
 		runErr = nil
 	}
-	if runErr = secrets.Error(runErr); runErr != nil {
+	if runErr != ErrInterrupted {
+		runErr = secrets.Error(runErr)
+	}
+	if runErr != nil {
 		log.Info("the run is cut short", zap.Error(runErr)) // the command says it to the user
 	}
 	if closed := runErr == nil || errors.Is(runErr, ErrInterrupted); closed {

@@ -56,7 +56,7 @@ type Outcome struct {
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
 
 	spelled   map[string]string // the target's flags as users write them; nil if the outcome was read from JSON
-	secrets   *secret.Set       // those that its texts must not have
+	secrets   *secret.Set       // masked in the outcome's texts
 	misjudged error             // the failure of the judge program
 	upheld    bool              // the result has the verdict of an earlier judge program
 	unmerged  error             // why records from the nodes' files are missing in history.jsonl
@@ -80,7 +80,7 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 // judge program has found invalid stays invalid. If the run's own judge has answered vacuous or unknown,
 // only the same command can make the run valid.
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
-	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: "torture replay " + shell.Path(dir)}
+	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: realsystem.RepeatCommand("torture", dir, tr.Manifest)}
 	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
 	if tr.System != nil { // the judge may be another than the run's own
 		o.secrets = realsystem.Secrets(tr.System, c.Args)

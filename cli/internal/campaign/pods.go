@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -62,30 +61,28 @@ func (p *Pods) Print(ctx context.Context, w io.Writer, job kube.Job) error {
 	return nil
 }
 
-// provideSecret saves the Secret of a printed job. It also creates it if a cluster answers, so that the
-// printed manifest needs only kubectl apply.
+// provideSecret creates the Secret of a printed job, so that the manifest needs only kubectl apply. If that fails, it
+// writes the Secret to a temporary file. The file is outside of the store, which CI jobs may upload.
 func (p *Pods) provideSecret(ctx context.Context, job kube.Job) error {
-	file := p.secretFile(job.Hunt)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, job.SecretManifest(), 0o600)); err != nil {
+	cluster, refused := kube.Connect(ctx)
+	if refused == nil {
+		refused = cluster.CreateSecret(ctx, job)
+	}
+	if refused == nil {
+		p.Warn(fmt.Sprintf("created the Secret %s in %s. If you do not apply the Job there, remove it with: kubectl delete secret %[1]s", job.Name, cluster))
+		return nil
+	}
+	f, err := os.CreateTemp("", job.Name+"-secret-*.json") // only the owner can read it
+	if err != nil {
 		return err
 	}
-	create := "kubectl create --filename " + shell.Path(file)
-	cluster, err := kube.Connect(ctx)
-	if err == nil {
-		err = cluster.CreateSecret(ctx, job)
+	_, err = f.Write(job.SecretManifest())
+	if err := errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
 	}
-	if err != nil {
-		p.Warn(fmt.Sprintf("the Secret of the Job is not created: %v", err))
-		p.Warn("before kubectl apply, create it with: " + create)
-	} else {
-		p.Warn(fmt.Sprintf("created the Secret %s in %s. For another namespace, use: %s", job.Name, cluster, create))
-	}
+	p.Warn(fmt.Sprintf("the Secret of the Job is not created: %v", refused))
+	p.Warn(fmt.Sprintf("before kubectl apply, create it with: kubectl create --filename %s && rm %[1]s", shell.Path(f.Name())))
 	return nil
-}
-
-// secretFile returns the path of the manifest of a printed job's Secret.
-func (p *Pods) secretFile(h kube.Hunt) string {
-	return filepath.Join(hunts.Folder(p.Conductor.Store, h.Name), "secret.json")
 }
 
 // Start creates the Job of c. If that fails, it removes the image.
@@ -163,9 +160,11 @@ func (p *Pods) Collect(ctx context.Context, h kube.Hunt) (*hunts.Result, error) 
 
 // remove deletes the Job, the pods, the Secret and the image of h, and reports what stays.
 func (p *Pods) remove(h kube.Hunt) {
-	_ = os.Remove(p.secretFile(h)) // only a printed job has one
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
+	if err := p.Cluster.RemoveSecret(ctx, h); err != nil {
+		p.Report(err)
+	}
 	if err := p.Cluster.Remove(ctx, h); err != nil {
 		p.Report(err)
 	} else if err := h.Repository.Remove(ctx, h.Name); err != nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -42,6 +41,13 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 	if s.InContainers() {
 		job.EngineImage, job.PodImage = s.Pods.EngineImage, cmp.Or(s.Pods.Image, s.Pods.EngineImage)
 		p.Warn("each pod gets a Docker Engine in a privileged container, which can take over its node")
+	}
+	secrets := s.Secrets()
+	job.HasSecret = secrets != nil
+	if job.HasSecret && p.Cluster != nil {
+		if err := p.Cluster.AuthorizeSecret(ctx); err != nil {
+			return job, err
+		}
 	}
 	if job.Arch, err = p.arch(ctx, c, images); err != nil {
 		return job, err
@@ -70,25 +76,16 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 			return job, err
 		}
 	}
-	if secrets := s.Secrets(); secrets != nil {
-		if job.Secret, err = p.withdraw(bundle, secrets); err != nil {
+	if job.HasSecret {
+		var left int
+		if job.Secret, left, err = bundle.Withdraw(secrets); err != nil {
 			return job, err
 		}
-		job.HasSecret = true
+		if left > 0 {
+			p.Warn(fmt.Sprintf("note: the image has %s of the system or its programs, since a Kubernetes Secret holds only %d KiB", plural.Count(left, "file"), pod.SecretMax>>10))
+		}
 	}
 	return job, job.Push(ctx, bundle)
-}
-
-// withdraw returns the archive for the Secret of a hunt, and tells the user of the files that stay in the image.
-func (p *Pods) withdraw(bundle pod.Bundle, secrets *secret.Set) ([]byte, error) {
-	s, err := bundle.Withdraw(secrets)
-	if s.Left > 0 {
-		p.Warn(fmt.Sprintf("note: the image has %s of the system or its programs, since a Kubernetes Secret holds only %d KiB", plural.Count(s.Left, "large file"), pod.SecretMax>>10))
-	}
-	for _, name := range s.Exposed {
-		p.Warn(fmt.Sprintf("warning: %s has a secret, and is pushed with the image. Pass the secret in a variable or a small file", name))
-	}
-	return s.Archive, err
 }
 
 // arch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.

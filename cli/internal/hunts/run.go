@@ -2,7 +2,7 @@ package hunts
 
 import (
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -13,7 +13,7 @@ func ReadOutcome(dir, program string) (*conduct.Outcome, error) {
 	if err := store.Dir(dir).Load(store.ResultName, o); err != nil {
 		return nil, err
 	}
-	o.Run, o.Repeat = dir, program+" replay "+shell.Path(dir)
+	o.Run, o.Repeat = dir, realsystem.RepeatCommand(program, dir, o.Manifest)
 	return o, nil
 }
 

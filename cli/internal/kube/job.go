@@ -56,7 +56,7 @@ type Job struct {
 	EngineImage string
 	// PodImage is the image in which torture and the user's programs run beside that engine.
 	PodImage string
-	// Secret is the archive of a pod.Secret. Manifest leaves it out.
+	// Secret is the archive from pod.Bundle.Withdraw. Manifest leaves it out.
 	Secret []byte
 }
 
@@ -125,7 +125,7 @@ func podCommand(action string, args ...string) []string {
 	return append([]string{pod.Executable, pod.Command, action}, args...)
 }
 
-// Start creates the Job and its Secret. After an error, the caller must Remove the hunt.
+// Start creates the Job and its Secret. After an error, the caller must remove both.
 func (c *Cluster) Start(ctx context.Context, j Job) error {
 	manifest, err := j.Manifest()
 	if err != nil {
@@ -167,12 +167,8 @@ func (c *Cluster) Hunts(ctx context.Context) (all []Hunt, err error) {
 // podsEndTime is the time in which the pods of a deleted Job end, unless their node is lost.
 const podsEndTime = 20 * time.Second
 
-// Remove deletes the Job, the pods and the Secret of a hunt.
+// Remove deletes the Job and the pods of a hunt.
 func (c *Cluster) Remove(ctx context.Context, h Hunt) error {
-	return errors.Join(c.removeJob(ctx, h), c.removeSecret(ctx, h))
-}
-
-func (c *Cluster) removeJob(ctx context.Context, h Hunt) error {
 	selected := []string{"--selector", huntLabel + "=" + h.Name}
 	if _, err := c.output(ctx, nil, append([]string{"delete", "jobs", "--wait=false"}, selected...)...); err != nil {
 		return fmt.Errorf("%w. Remove the hunt with kubectl delete job %s", err, h.Name)

@@ -82,8 +82,17 @@ func (c *Cluster) Arch(ctx context.Context) string {
 
 // Authorize returns an error that names each permission for a hunt that the user lacks.
 func (c *Cluster) Authorize(ctx context.Context) error {
+	return c.authorize(ctx, "create jobs", "list jobs", "delete jobs", "list pods", "create pods --subresource=exec")
+}
+
+// AuthorizeSecret is like Authorize for the further permissions of a hunt with a Secret.
+func (c *Cluster) AuthorizeSecret(ctx context.Context) error {
+	return c.authorize(ctx, "create secrets", "delete secrets")
+}
+
+func (c *Cluster) authorize(ctx context.Context, needs ...string) error {
 	var lacking []string
-	for _, need := range []string{"create jobs", "list jobs", "delete jobs", "list pods", "create pods --subresource=exec"} {
+	for _, need := range needs {
 		// If the server cannot tell, a later request shows it.
 		if out, _ := c.output(ctx, nil, append([]string{"auth", "can-i"}, strings.Fields(need)...)...); bytes.HasPrefix(out, []byte("no")) {
 			lacking = append(lacking, strings.Replace(need, " --subresource=", "/", 1))

@@ -33,10 +33,11 @@ func (c *Cluster) CreateSecret(ctx context.Context, j Job) error {
 // adoptSecret makes the Job with that UID the owner of its Secret, so that Kubernetes deletes both together.
 func (c *Cluster) adoptSecret(ctx context.Context, h Hunt, uid string) {
 	const patch = `{"metadata":{"ownerReferences":[{"apiVersion":"batch/v1","kind":"Job","name":%q,"uid":%q}]}}`
-	_, _ = c.output(ctx, nil, "patch", "secret", h.Name, "--patch", fmt.Sprintf(patch, h.Name, uid)) // Remove deletes it in any case
+	_, _ = c.output(ctx, nil, "patch", "secret", h.Name, "--patch", fmt.Sprintf(patch, h.Name, uid)) // RemoveSecret deletes it in any case
 }
 
-func (c *Cluster) removeSecret(ctx context.Context, h Hunt) error {
+// RemoveSecret deletes the Secret of a hunt, if it has one.
+func (c *Cluster) RemoveSecret(ctx context.Context, h Hunt) error {
 	if !h.HasSecret {
 		return nil
 	}

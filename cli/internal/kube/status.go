@@ -178,7 +178,7 @@ func explainRefusal(message string) string {
 		text += ". The Job sets no limits: pass --print-job, add resources.limits to each container, and use kubectl apply"
 	}
 	if strings.Contains(message, "MountVolume") {
-		text += ". Create the Secret in this namespace, from the file that --print-job has named"
+		text += ". The Job and its Secret must be in one namespace: see the messages of --print-job"
 	}
 	return text
 }

@@ -12,14 +12,17 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/trace"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -34,7 +37,7 @@ type Result struct {
 
 // CheckTarget returns an error unless the folder to is missing or empty. Older files in it might have secrets.
 func CheckTarget(to string) error {
-	entries, err := os.ReadDir(to)
+	entries, err := os.ReadDir(filepath.Clean(to))
 	if len(entries) > 0 {
 		return fmt.Errorf("%s is not empty. Remove it, or name a new folder", to)
 	}
@@ -44,92 +47,136 @@ func CheckTarget(to string) error {
 	return err
 }
 
-// Copy copies from, which is a run or a store, to the folder to. A run that cannot be read is left out, and
-// gets an error. The other runs are still copied.
-func Copy(ctx context.Context, c *conduct.Conductor, from, to string) (Result, error) {
-	r := Result{Dir: to}
-	if err := os.MkdirAll(to, 0o777); err != nil {
-		return r, err
+// A copier copies one store.
+type copier struct {
+	Result
+	conductor *conduct.Conductor
+	from, to  store.Dir
+	records   []string // of hunts, by their paths within from
+	values    []string // the secrets of the runs so far
+}
+
+// Copy copies from, which is a run or a store, to a folder that CheckTarget has accepted. A run that cannot be read is
+// left out, and gets an error. The other runs are still copied.
+func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (Result, error) {
+	c := &copier{Result: Result{Dir: to}, conductor: conductor, from: store.Dir(from), to: store.Dir(filepath.Clean(to))}
+	if err := os.MkdirAll(string(c.to), 0o777); err != nil {
+		return c.Result, err
 	}
-	target, err := os.Stat(to)
+	target, err := os.Stat(string(c.to))
 	if err != nil {
-		return r, err
+		return c.Result, err
 	}
-	var skipped []error
+	var errs []error
 	err = fs.WalkDir(os.DirFS(from), ".", func(name string, e fs.DirEntry, err error) error {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		original, copied := filepath.Join(from, name), filepath.Join(to, name)
 		if !e.IsDir() {
-			return r.addFile(store.Dir(from), store.Dir(to), name, e)
+			return c.addFile(name, e)
 		}
 		isTemporary := name != "." && strings.HasPrefix(e.Name(), ".") && e.Name() != store.HuntsName
 		if info, err := e.Info(); isTemporary || err == nil && os.SameFile(info, target) {
 			return fs.SkipDir
 		}
-		if _, err := os.Lstat(store.Dir(original).Path(store.ManifestName)); err != nil {
+		original, copied := store.Dir(c.from.Path(name)), store.Dir(c.to.Path(name))
+		if _, err := os.Lstat(original.Path(store.ManifestName)); err != nil {
 			return nil
 		}
-		if err := r.addRun(c, store.Dir(original), store.Dir(copied)); err != nil {
-			skipped = append(skipped, fmt.Errorf("%s is left out: %w", original, errors.Join(err, os.RemoveAll(copied))))
+		if err := c.addRun(original, copied); err != nil {
+			errs = append(errs, fmt.Errorf("%s is left out: %w", original, errors.Join(err, os.RemoveAll(string(copied)))))
 		}
 		return fs.SkipDir
 	})
-	return r, errors.Join(append(skipped, err)...)
+	secrets := secret.New(secret.Sources{Values: c.values, Variables: os.Environ()})
+	for _, name := range c.records {
+		errs = append(errs, c.addRecord(name, secrets))
+	}
+	return c.Result, errors.Join(append(errs, err)...)
 }
 
-func (r *Result) addRun(c *conduct.Conductor, from, to store.Dir) error {
-	var m struct{ System bool }
-	err := from.Load(store.ManifestName, &m)
-	if err == nil && m.System {
-		err = copySystemRun(c, from, to)
-	} else if err == nil {
-		err = eachFile(from, func(name string) error { return copyFile(from, to, name) })
+func (c *copier) addRun(from, to store.Dir) error {
+	var m struct {
+		Version int
+		Target  string
+		System  bool
 	}
-	if err != nil {
+	switch err := from.Load(store.ManifestName, &m); {
+	case err != nil:
 		return err
+	case m.Version == 0 || m.Target == "":
+		return fmt.Errorf("its %s is not that of a run", store.ManifestName)
+	case m.System:
+		secrets, err := copySystemRun(c.conductor, from, to)
+		if err != nil {
+			return err
+		}
+		c.values, c.Outlined = append(c.values, secrets.Values()...), c.Outlined+1
+	default:
+		if err := copyOwnRun(from, to); err != nil {
+			return err
+		}
 	}
-	if r.Runs++; m.System {
-		r.Outlined++
+	c.Runs++
+	return nil
+}
+
+// ownFiles are the files in the directory of a run of torture's own nodes, besides drawings and the folders of nodes.
+var ownFiles = []string{
+	store.ManifestName, store.HistoryName, store.HistoryName + ".zst", store.ResultName, store.ScheduleName, store.TranscriptName,
+	store.LogName, trace.FileName, dumpName,
+}
+
+// dumpName is the file with the goroutines of a run that hung.
+const dumpName = "goroutines.txt"
+
+// isPage reports whether a file in a run's directory is its report, or the drawing of a checker.
+func isPage(name string) bool {
+	return path.Dir(name) == "." && (path.Ext(name) == ".html" || path.Ext(name) == ".svg")
+}
+
+func copyOwnRun(from, to store.Dir) error {
+	return eachFile(from, func(name string) error {
+		if slices.Contains(ownFiles, name) || isPage(name) || strings.HasPrefix(name, "nodes/") {
+			return copyFile(from, to, name)
+		}
+		return nil
+	})
+}
+
+// addFile copies a minimal history, and notes the record of a hunt. It ignores other files that belong to no run.
+func (c *copier) addFile(name string, e fs.DirEntry) error {
+	switch {
+	case !e.Type().IsRegular():
+	case strings.HasPrefix(name, store.AnomaliesName+"/"):
+		return copyFile(c.from, c.to, name)
+	case hunts.IsRecord(e.Name()):
+		c.records = append(c.records, name)
 	}
 	return nil
 }
 
-// addFile copies a file that belongs to no run, if it is the record of a hunt or a minimal history.
-func (r *Result) addFile(from, to store.Dir, name string, e fs.DirEntry) error {
-	switch {
-	case !e.Type().IsRegular():
-		return nil
-	case strings.HasPrefix(name, store.AnomaliesName+"/"):
-		return copyFile(from, to, name)
-	case !hunts.IsRecord(e.Name()):
-		return nil
-	}
-	record, err := readFile(from, name)
+// recordedCommand matches the members of a record that may have a command line.
+var recordedCommand = regexp.MustCompile(`"(?:command|repeat|error|why)": *"(?:[^"\\]|\\.)*"`)
+
+// addRecord copies the record of a hunt, and the page beside it. Only those of earlier revisions have secrets. Such a
+// record is masked, and its page is left out.
+func (c *copier) addRecord(name string, secrets *secret.Set) error {
+	record, err := readFile(c.from, name)
 	if err != nil {
 		return err
 	}
-	r.Hunts++
-	masked := maskedRecord(record)
-	page := filepath.Join(filepath.Dir(name), site.HuntPageName)
-	if _, err := os.Lstat(from.Path(page)); err == nil && bytes.Equal(masked, record) { // else it has the same secrets
-		if err := copyFile(from, to, page); err != nil {
-			return err
-		}
+	masked := recordedCommand.ReplaceAllFunc(secrets.JSON(record), func(member []byte) []byte { return secrets.Strings(member, secrets.Command) })
+	if err := c.to.SaveFile(name, masked); err != nil {
+		return err
 	}
-	return to.SaveFile(name, masked)
-}
-
-// recordedCommand matches the members of a record that have a command line.
-var recordedCommand = regexp.MustCompile(`"(?:command|repeat|error|why)": *"(?:[^"\\]|\\.)*"`)
-
-// maskedRecord returns the record of a hunt without secrets. Only records of earlier revisions have any.
-func maskedRecord(record []byte) []byte {
-	secrets := realsystem.Secrets(nil, nil)
-	return recordedCommand.ReplaceAllFunc(record, func(member []byte) []byte {
-		return secrets.Strings(member, secrets.Command)
-	})
+	c.Hunts++
+	pageName := path.Join(path.Dir(name), site.HuntPageName)
+	page, err := readFile(c.from, pageName)
+	if err != nil || !bytes.Equal(masked, record) || secrets.Text(string(page)) != string(page) { // a shard has no page
+		return nil
+	}
+	return c.to.SaveFile(pageName, page)
 }
 
 // eachFile calls do with the name of each regular file in dir and below it.

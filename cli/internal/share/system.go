@@ -13,6 +13,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -33,30 +34,38 @@ type systemCopy struct {
 	trial    *run.Trial
 	secrets  *secret.Set
 	outline  system.System
-	// stalePage means that the original report has secrets, so the copy needs a new one.
-	stalePage bool
 }
 
-func copySystemRun(c *conduct.Conductor, from, to store.Dir) error {
+// copySystemRun copies the run of a real system, and returns its secrets.
+func copySystemRun(c *conduct.Conductor, from, to store.Dir) (*secret.Set, error) {
 	tr, _, err := c.Open(string(from))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	declared, err := realsystem.Load(from)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	s := &systemCopy{from: from, to: to, trial: tr, secrets: realsystem.Secrets(tr.System, tr.Manifest.Args)}
 	if s.outline, err = realsystem.Outline(declared, s.secrets); err != nil {
-		return err
+		return nil, err
 	}
 	if err := eachFile(from, s.add); err != nil {
-		return err
+		return nil, err
 	}
-	if err := to.Save(realsystem.OutlineName, s.outline); err != nil || !s.stalePage {
-		return err
+	if err := to.Save(realsystem.OutlineName, s.outline); err != nil {
+		return nil, err
 	}
-	o, err := hunts.OpenRun(string(to), "torture", c.Limits)
+	return s.secrets, s.writePage(c.Limits)
+}
+
+// writePage makes the report of a run with a verdict anew, from the masked files. The original has its events
+// in compressed form, where no search would find a secret.
+func (s *systemCopy) writePage(limits store.Limits) error {
+	if head, err := s.to.ReadResult(limits); err != nil || head.Verdict == "" {
+		return nil
+	}
+	o, err := hunts.OpenRun(string(s.to), "torture", limits)
 	if err != nil {
 		return err
 	}
@@ -64,7 +73,7 @@ func copySystemRun(c *conduct.Conductor, from, to store.Dir) error {
 	if err := report.HTML(&page, o.Input()); err != nil {
 		return err
 	}
-	return to.SaveFile(store.ReportName, page.Bytes())
+	return s.to.SaveFile(store.ReportName, page.Bytes())
 }
 
 // add copies a file of the run in masked form, or leaves it out.
@@ -82,9 +91,7 @@ func (s *systemCopy) add(name string) error {
 		return s.rewrite(name, s.maskArgs)
 	case base == store.ResultName, base == store.LogName:
 		return s.rewrite(name, func(text []byte) []byte { return s.secrets.JSON(s.maskArgs(text)) })
-	case base == store.ReportName:
-		return s.addPage()
-	case slices.Contains([]string{".log", ".html", ".svg"}, path.Ext(base)), base == "goroutines.txt":
+	case isPage(name) && name != store.ReportName, slices.Contains([]string{"generator.log", "judge.log", dumpName}, name):
 		return s.rewrite(name, func(text []byte) []byte { return []byte(s.secrets.Text(string(text))) })
 	}
 	return nil
@@ -96,18 +103,6 @@ func (s *systemCopy) rewrite(name string, mask func([]byte) []byte) error {
 		return err
 	}
 	return s.to.SaveFile(name, mask(text))
-}
-
-// addPage copies the report unless it has secrets. To mask them in place could break its script.
-func (s *systemCopy) addPage() error {
-	page, err := readFile(s.from, store.ReportName)
-	if err != nil {
-		return err
-	}
-	if s.stalePage = s.secrets.Text(string(page)) != string(page); s.stalePage {
-		return nil
-	}
-	return s.to.SaveFile(store.ReportName, page)
 }
 
 // argsMember matches the command line in a manifest.
@@ -181,7 +176,8 @@ func (s *systemCopy) maskOp(line []byte) []byte {
 // hiddenLine replaces a line of a log that only its mask would make fatal.
 const hiddenLine = "[torture has left out a line with a secret]"
 
-// addLog copies a log in masked form. Each line that was fatal stays so, and no other line becomes fatal.
+// addLog copies a log in masked form. If a pattern matches a fatal line only before it is masked, the outline gets a
+// pattern for the masked line. No other line becomes fatal.
 func (s *systemCopy) addLog(node, name string) error {
 	i := slices.IndexFunc(s.outline.Nodes, func(n system.Node) bool { return n.Name == node })
 	if i < 0 || name != store.NodeLogName {
@@ -195,16 +191,19 @@ func (s *systemCopy) addLog(node, name string) error {
 	kept := slices.DeleteFunc(slices.Clone(patterns), func(p *regexp.Regexp) bool {
 		return slices.Contains(declared.FatalLogs, p.String()) && !slices.Contains(outlined.FatalLogs, p.String())
 	})
+	added := 0
 	return runlog.Copy(s.from, s.to, node, name, func(line string) string {
 		masked := s.secrets.Text(line)
 		if masked == line && len(kept) == len(patterns) {
 			return line
 		}
 		wasFatal, isFatal := matchesAny(patterns, line), matchesAny(kept, masked)
-		if exactly := "^" + regexp.QuoteMeta(strings.ToValidUTF8(masked, "\uFFFD")) + "$"; wasFatal && !isFatal && !slices.Contains(outlined.FatalLogs, exactly) {
-			outlined.FatalLogs = append(outlined.FatalLogs, exactly)
-		} else if isFatal && !wasFatal {
+		if isFatal && !wasFatal {
 			return hiddenLine
+		}
+		if wasFatal && !isFatal && added < checker.CasesMax { // a result lists no more lines
+			outlined.FatalLogs = append(outlined.FatalLogs, "^"+regexp.QuoteMeta(strings.ToValidUTF8(masked, "\uFFFD"))+"$")
+			added++
 		}
 		return masked
 	})

@@ -100,6 +100,10 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request, name string) {
 		s.folder(w, name)
 		return
 	}
+	if isPrivate(name) {
+		http.Error(w, "this file may have secrets, so only its owner can read it. Open it in the run's directory", http.StatusForbidden)
+		return
+	}
 	f, err := store.Dir(s.Store).Open(name)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -119,7 +123,14 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request, name string) {
 		serveWithLinks(w, r, f, info, links)
 		return
 	}
-	http.ServeContent(w, r, "", info.ModTime(), f)
+	switch text, isLog, err := s.maskedLog(name, f); {
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	case isLog:
+		http.ServeContent(w, r, "", info.ModTime(), strings.NewReader(text))
+	default:
+		http.ServeContent(w, r, "", info.ModTime(), f)
+	}
 }
 
 // folderMax is the number of files in the page of a folder.

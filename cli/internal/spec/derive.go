@@ -27,7 +27,12 @@ func (s Spec) Secrets() *secret.Set {
 	if s.declared.System.Nodes == nil && s.firstGiven(having(private)) == "" {
 		return nil
 	}
-	return realsystem.Secrets(&s.declared.System, s.Args())
+	declared := s.declared.System
+	// The files of the programs may have secrets too. An error here also ends the run.
+	declared.Client, _ = realsystem.Program(s.System.Client)
+	declared.Generator, _ = realsystem.Program(s.System.Generator)
+	declared.Judge, _ = realsystem.Program(s.System.Judge)
+	return realsystem.Secrets(&declared, s.Args())
 }
 
 // Assignments returns a word NAME=value for each setting that s has from the environment, with its secrets masked.

@@ -126,7 +126,7 @@ var table = slices.Concat(
 	}, {
 		Name: "print-job", field: func(s *Spec) any { return &s.Pods.PrintJob },
 		scope: ofJob, traits: huntOnly,
-		Usage: "push the image, and print the Job instead of creating it",
+		Usage: "push the image, create the Secret if there is one, and print the Job instead of creating it",
 	}}),
 	group("Faults", []Flag{{
 		Name: "aim", Value: "VICTIMS", field: func(s *Spec) any { return &s.Base.Aim },

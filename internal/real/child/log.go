@@ -25,6 +25,7 @@ type Log struct {
 	File io.WriteCloser // nil: none
 	err  error          // the first one of File
 	tail []byte
+	held string // the unfinished last line, if it ends like the beginning of a secret
 	once sync.Once
 }
 
@@ -34,18 +35,30 @@ var inherited = sync.OnceValue(func() *secret.Set { return secret.New(secret.Sou
 // Write masks the inherited secrets at once, since no file of a run names them for a later reader. It never fails,
 // since the process would then die of a broken pipe.
 func (l *Log) Write(b []byte) (int, error) {
-	text := []byte(inherited().Text(string(b)))
+	text := l.held + string(b)
+	end := len(text)
+	if inherited().Unfinished(text) > 0 { // the whole line waits, since a secret may end with the beginning of one
+		end = max(strings.LastIndexByte(text, '\n')+1, len(text)-tailBytes)
+	}
+	l.held = text[end:]
+	l.pass([]byte(inherited().Text(text[:end])))
+	return len(b), nil
+}
+
+func (l *Log) pass(text []byte) {
 	l.tail = append(l.tail, text...)
 	l.tail = l.tail[max(0, len(l.tail)-tailBytes):]
 	if l.File != nil && l.err == nil {
 		_, l.err = l.File.Write(text)
 	}
-	return len(b), nil
 }
 
 // Close closes File once, and returns its first error.
 func (l *Log) Close() error {
 	l.once.Do(func() {
+		if l.held != "" {
+			l.pass([]byte(inherited().Beginning(l.held)))
+		}
 		if l.File == nil {
 			return
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -83,10 +85,35 @@ func isOutlined(dir store.Dir) bool {
 	return noDeclaration != nil && noOutline == nil
 }
 
+// IsPrivate reports whether a path within a run's directory has the declaration of a system, its files or its disks.
+func IsPrivate(name string) bool {
+	folder, _, inFolder := strings.Cut(name, "/")
+	return name == store.SystemName || inFolder && (folder == filesFolder || folder == store.ClientName || path.Base(name) == store.DiskName)
+}
+
 // CheckRepeatable returns an error if the run in dir lacks the files with which its system starts.
 func CheckRepeatable(dir string) error {
 	if isOutlined(store.Dir(dir)) {
-		return fmt.Errorf("%s is a shared copy, without the variables, commands and files of its system. Only the original run can be repeated", dir)
+		return fmt.Errorf("%s is a shared copy, without the variables and files of its system. Use the original run, or the command after \"repeat\" in the copy's report", dir)
 	}
 	return nil
+}
+
+// RepeatCommand returns the command that repeats the run m in dir. For a shared copy, which cannot be replayed, that is the
+// run's own command line with its seed, or "" if the run was a replay itself.
+func RepeatCommand(program, dir string, m store.Manifest) string {
+	if !m.System || !isOutlined(store.Dir(dir)) {
+		return program + " replay " + shell.Path(dir)
+	}
+	if len(m.Args) == 0 || m.Args[0] != "run" {
+		return ""
+	}
+	args := slices.DeleteFunc(slices.Clone(m.Args), func(arg string) bool { return arg == "--json" }) // a hunt adds it
+	if !slices.Contains(args, "--seed") {
+		args = shell.WithFlags(args, "--seed", fmt.Sprint(m.Seed))
+	}
+	for _, arg := range args {
+		program += " " + shell.Word(arg)
+	}
+	return program
 }

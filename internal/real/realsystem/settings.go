@@ -108,7 +108,7 @@ func (d Declaration) Verify() error {
 }
 
 // Describe returns phrases about the system of the run m, such as "3 nodes" and "SNAPSHOT_EVERY=10". It returns
-// nil unless m has settings, or is a real system's run whose syncs take time.
+// nil unless m has settings, or is a real system's run whose syncs take time. Secrets are masked.
 func Describe(m store.Manifest) (phrases []string) {
 	slowSyncs := m.SyncTime > 0 && (m.System || m.Services != nil)
 	if len(m.Settings) == 0 && !slowSyncs {
@@ -123,7 +123,7 @@ func Describe(m store.Manifest) (phrases []string) {
 	if m.SyncTime > 0 {
 		phrases = append(phrases, fmt.Sprint("syncs of ", m.SyncTime))
 	}
-	return append(phrases, shell.Assignments(m.Settings)...)
+	return append(phrases, shell.Assignments(Secrets(nil, nil).Variables(m.Settings))...)
 }
 
 // settingsName is the file beside system.json that has a storedSettings.

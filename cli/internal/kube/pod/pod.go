@@ -48,7 +48,7 @@ func Open() (*Pod, error) {
 	}
 	p := &Pod{bundle: filepath.Dir(self)}
 	p.scratch = filepath.Join(p.bundle, "..", scratchName)
-	if exists(p.secretFile()) { // the container only prepares, and the Secret has the hunt
+	if exists(p.secretFile()) { // this container only prepares, and unpacks the spec from the Secret
 		return p, nil
 	}
 	if err := store.Dir(p.bundle).Load(specName, &p.spec); err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/secret"
 )
 
-// SecretMax is the size of the archive that the Secret of a hunt may have. Kubernetes allows 1 MiB.
+// SecretMax is the largest size of the archive in the Secret of a hunt. Kubernetes allows 1 MiB.
 const SecretMax = 1000 << 10
 
 // SecretKey is the name of that archive in the Secret, and SecretDir is the mount of the Secret.
@@ -25,15 +25,6 @@ const (
 	SecretKey = "hunt.zip"
 	SecretDir = "/" + secretName
 )
-
-// A Secret is the part of a Bundle that must not be in an image.
-type Secret struct {
-	Archive []byte
-	// Left has the number of files that stay in the image, since the archive is full. Exposed has the names of those
-	// among them that contain a known secret.
-	Left    int
-	Exposed []string
-}
 
 // A candidate is a file that Withdraw may move.
 type candidate struct {
@@ -43,13 +34,14 @@ type candidate struct {
 	exposing bool
 }
 
-// Withdraw moves the command line, the declaration and as many of the user's files as fit out of the image. It
-// takes the files with known secrets first, and then the smallest ones.
-func (b Bundle) Withdraw(secrets *secret.Set) (s Secret, err error) {
+// Withdraw moves the command line, the declaration and as many of the user's files as fit from the image to the
+// archive of a Secret. It takes the files with known secrets first, and then the smallest ones. It returns the archive,
+// and the number of files that stay. It fails if one of these has a known secret.
+func (b Bundle) Withdraw(secrets *secret.Set) (_ []byte, left int, err error) {
 	dir := string(b.in(huntLayer))
 	all, err := candidatesIn(dir, secrets)
 	if err != nil {
-		return s, err
+		return nil, 0, err
 	}
 	rank := func(c candidate) int { return slices.Index([]bool{c.required, c.exposing, true}, true) }
 	slices.SortFunc(all, func(a, b candidate) int {
@@ -62,19 +54,19 @@ func (b Bundle) Withdraw(secrets *secret.Set) (s Secret, err error) {
 		case c.size <= room:
 			room -= c.size
 			if err := move(archive, dir, c.name); err != nil {
-				return s, err
+				return nil, 0, err
 			}
 		case c.required:
-			return s, fmt.Errorf("the commands and variables of the system do not fit into a Kubernetes Secret of %d KiB. Mount large values from files", SecretMax>>10)
+			return nil, 0, fmt.Errorf("the commands and variables of the system do not fit into a Kubernetes Secret of %d KiB. Mount large values from files", SecretMax>>10)
 		case c.exposing:
-			s.Left, s.Exposed = s.Left+1, append(s.Exposed, describe(c.name))
+			return nil, 0, fmt.Errorf("%s contains a secret, and does not fit into a Kubernetes Secret of %d KiB. Move the secret to a variable or a small file, or put the file into an image of your own",
+				describe(c.name), SecretMax>>10)
 		default:
-			s.Left++
+			left++
 		}
 	}
 	err = archive.Close()
-	s.Archive = packed.Bytes()
-	return s, err
+	return packed.Bytes(), left, err
 }
 
 // describe returns the name of a bundle's file for the user.

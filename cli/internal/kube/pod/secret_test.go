@@ -24,7 +24,7 @@ func TestSecretReachesThePod(t *testing.T) {
 	}
 	work := store.Dir(t.TempDir())
 	files := map[string][]byte{
-		"small": []byte("text"), "plain": noise(SecretMax / 2), "telling": append(noise(SecretMax*2/3), password...), "huge": append(noise(2*SecretMax), password...),
+		"small": []byte("text"), "plain": noise(SecretMax / 2), "telling": append(noise(SecretMax*2/3), password...), "huge": noise(2 * SecretMax),
 	}
 	for name, content := range files {
 		if err := work.SaveFile(name, content); err != nil {
@@ -39,9 +39,9 @@ func TestSecretReachesThePod(t *testing.T) {
 	if err := b.AddProgram(system.Program{Command: "run small plain telling huge", Dir: string(work)}); err != nil {
 		t.Fatal(err)
 	}
-	s, err := b.Withdraw(secret.New(secret.Sources{Values: []string{password}}))
-	if err != nil || len(s.Archive) > SecretMax || s.Left != 2 || !slices.Equal(s.Exposed, []string{PathOf(work.Path("huge"))}) {
-		t.Fatalf("%d bytes, %d files left, exposed %q: %v", len(s.Archive), s.Left, s.Exposed, err)
+	archive, left, err := b.Withdraw(secret.New(secret.Sources{Values: []string{password}}))
+	if err != nil || len(archive) > SecretMax || left != 2 {
+		t.Fatalf("%d bytes, %d files left: %v", len(archive), left, err)
 	}
 	inBundle := filesName + PathOf(string(work)) + "/"
 	if got := filesIn(t, string(b.in(huntLayer))); !slices.Equal(got, []string{inBundle + "huge", inBundle + "plain"}) {
@@ -49,7 +49,7 @@ func TestSecretReachesThePod(t *testing.T) {
 	}
 
 	p, copied := &Pod{bundle: string(b.in(huntLayer))}, t.TempDir()
-	if err := writeFile(p.secretFile(), 0o600, strings.NewReader(string(s.Archive))); err != nil {
+	if err := writeFile(p.secretFile(), 0o600, strings.NewReader(string(archive))); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // Kubernetes may restart the container
@@ -66,6 +66,14 @@ func TestSecretReachesThePod(t *testing.T) {
 			t.Errorf("%s has %d bytes, want %d: %v", name, len(got), len(want), err)
 		}
 	}
+
+	inHuge := secret.New(secret.Sources{Values: []string{password}})
+	if err := b.in(huntLayer).SaveFile(inBundle+"huge", append(files["huge"], password...)); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := b.Withdraw(inHuge); err == nil || !strings.Contains(err.Error(), "/huge contains a secret") {
+		t.Errorf("a large file with a secret gives %v", err)
+	}
 }
 
 func TestDeclarationMustFitTheSecret(t *testing.T) {
@@ -78,7 +86,7 @@ func TestDeclarationMustFitTheSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Remove()
-	if _, err := b.Withdraw(nil); err == nil || !strings.Contains(err.Error(), "do not fit") {
+	if _, _, err := b.Withdraw(nil); err == nil || !strings.Contains(err.Error(), "do not fit") {
 		t.Errorf("got %v", err)
 	}
 }
