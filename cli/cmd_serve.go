@@ -26,7 +26,7 @@ func newServeCommand(a *app) *cobra.Command {
 the finds of each hunt, and each run's report and files.
 
 It listens only on 127.0.0.1, serves nothing outside the store, and changes nothing. Other users of
-this machine can read the store through it.` + seeAlso("list", "run-files"),
+this machine can read the store through it, except the secrets of a real system.` + seeAlso("list", "run-files"),
 		Example: examples(a.sample(), "serve", "serve --store nightly --port 8080"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

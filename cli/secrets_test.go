@@ -266,6 +266,7 @@ func TestSecretsInMistakes(t *testing.T) {
 	for _, args := range [][]string{
 		{"--compose", withVariables},
 		{"--at", "postgres://app:MadeUp-at@db:5432"},
+		{"--at", "app:MadeUp-login@db:5432"},
 		{"--at", "db:5432", "--password=MadeUp-flag"},
 		{"--at", "db:5432", "PW=MadeUp-argument"},
 		{"--compose", compose("environment: {DB_PASSWORD: 'MadeUp-${dollar'}")},

@@ -12,12 +12,15 @@ var (
 	// strongWord matches the words that mark a secret anywhere in a name.
 	strongWord = regexp.MustCompile(`passw(?:or)?d|passphrase|secret|credential`)
 	// lastWord matches the words that mark a secret only at the end of a name.
-	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master)?auth|authorization|cookie|salt)$`)
+	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|(?:root|admin|bind|db)?pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master)?auth|authorization|cookie|salt)$`)
 )
 
 // aboutSecrets are the last words of names whose values only describe a secret, as in POSTGRES_PASSWORD_FILE.
 var aboutSecrets = strings.Fields(`file files path dir name id method mode type encryption algorithm policy provider encoder
 	enabled disabled required length size ttl timeout lifetime stdin env url uri`)
+
+// switches are the first words of names that take no secret, as in --skip-auth.
+var switches = strings.Fields("no skip ask prompt use with without enable disable")
 
 // dataKeys are the words before "key" with which it names data, or a key that is public.
 var dataKeys = strings.Fields("public pub first last partition routing sort shard row cache idempotency")
@@ -36,7 +39,9 @@ func IsName(name string) bool {
 	switch {
 	case strings.HasSuffix(joined, "secretid"): // as in HashiCorp's Vault
 		return true
-	case slices.Contains(aboutSecrets, last), words[0] == "no", slices.Contains(words, "empty"):
+	case slices.Contains(aboutSecrets, last), slices.Contains(switches, words[0]), slices.Contains(words, "empty"):
+		return false
+	case strings.HasSuffix(joined, "initialclustertoken"): // the name of a cluster of etcd
 		return false
 	case strongWord.MatchString(joined):
 		return true
@@ -64,5 +69,9 @@ const commonWords = `password passwords secret secrets example changeme default 
 // isCommon reports whether value is too short or too common to be masked wherever it occurs. public has further common words.
 func isCommon(value string, public []string) bool {
 	within := func(word string) bool { return strings.Contains(word, value) }
-	return len(value) < valueMin || strings.Contains(commonWords, strings.ToLower(value)) || slices.ContainsFunc(public, within)
+	if len(value) < valueMin {
+		return true
+	}
+	repeatsOneByte := strings.Trim(value, value[:1]) == ""
+	return repeatsOneByte || strings.Contains(commonWords, strings.ToLower(value)) || slices.ContainsFunc(public, within)
 }

@@ -14,13 +14,14 @@ type span struct{ context, from, to int }
 // shellValue matches a word of a shell, or the rest of one.
 const shellValue = `((?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\;&|<>()])+)`
 
-// programOptions are the short options with which well-known programs take a password.
+// programOptions are the options and words after which well-known programs take a password.
 var programOptions = []struct{ programs, option string }{
 	{`mysql\w*|mariadb[\w-]*`, `-p`},
-	{`(?:redis|valkey|keydb)-(?:cli|benchmark)`, `-a\s+`},
+	{`(?:redis|valkey|keydb)-(?:cli|benchmark)`, `(?:-a|(?i:auth))\s+`},
+	{`rabbitmqctl`, `(?:add_user|change_password|authenticate_user)\s+\S+\s+`},
 	{`mongo\w*|cqlsh|sshpass|rabbitmqadmin`, `-p\s*`},
 	{`sqlcmd|mosquitto_\w+`, `-P\s*`},
-	{`curl`, `-u\s*['"]?[^\s:]*:`},
+	{`curl`, `-[a-zA-Z]*u\s*['"]?[^\s:]*:`},
 }
 
 var (
@@ -29,11 +30,19 @@ var (
 	urlPassword = regexp.MustCompile(`://[^\s:/@"'\\[]*:(?:([^\s/"'\\]+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
 	// assigned and separate match a name that may be followed by a secret. quotedValue then matches that secret.
 	assigned    = regexp.MustCompile(`(-*[A-Za-z_][\w.-]*)=`)
-	separate    = regexp.MustCompile(`(?:^|[\s'"])(--?[A-Za-z][\w.-]*)`)
+	separate    = regexp.MustCompile(`(?:^|[\s'"=])(--?[A-Za-z][\w.-]*)`)
 	quotedValue = regexp.MustCompile(`^` + shellValue)
+	// member matches a member of an object in JSON or JavaScript, with its name and its string.
+	member = regexp.MustCompile(`([A-Za-z_][\w.-]*)\\?['"]? *: *(?:\\"([^"\\]+)|"((?:[^"\\]|\\.)+)|'([^']+))`)
+	// reference matches a variable that a shell replaces.
+	reference = regexp.MustCompile(`^\$(?:[A-Z_]+|\{\w+\})$`)
 	// phrases match a secret in their last group.
 	phrases = append(programPhrases(),
-		regexp.MustCompile(`--user[= ]['"]?[^\s:]*:([^\s'"]+)`),
+		regexp.MustCompile(`--user[= ]['"]?\d*[^\s:\d][^\s:]*:([^\s'"]*[^\s'";])`),
+		regexp.MustCompile(`\buser_\w+=\\?"([^"\\]+)`),                                            // JAAS
+		regexp.MustCompile(`(?i)\b(?:set)?user +\S+ +(?:\S+ +)*?on +(?:\S+ +)*?['"]?>([^\s'"]+)`), // Redis
+		regexp.MustCompile(`\.auth\([^,()]*, *\\?['"]([^'"\\]+)`),                                 // MongoDB
+		regexp.MustCompile(`(?i)<\w*(?:password|secret)>([^<]+)`),
 		regexp.MustCompile(`(?i)\b(?:authorization: *(?:bearer|basic|token)|x-[\w-]*(?:key|token):) +([^\s'"]+)`),
 		regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|password) +'([^']+)'`),
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
@@ -66,7 +75,7 @@ func inURLs(text string) []span {
 	if !strings.Contains(text, "@") {
 		return nil
 	}
-	return matchesOf(urlPassword, text)
+	return slices.DeleteFunc(matchesOf(urlPassword, text), func(s span) bool { return reference.MatchString(text[s.from:s.to]) })
 }
 
 // inCommand returns the secrets of a shell command. It leaves out references such as $PASSWORD, which the shell replaces.
@@ -81,7 +90,12 @@ func inCommand(text string) []span {
 			continue
 		}
 		if from := len(text) - len(value); IsName(text[name.from:name.to]) {
-			spans = append(spans, span{name.from, from, from + len(quotedValue.FindString(value))})
+			spans = append(spans, span{name.from, from, from + len(valueAt(text, from))})
+		}
+	}
+	for _, s := range matchesOf(member, text) {
+		if IsName(member.FindStringSubmatch(text[s.context:s.to])[1]) {
+			spans = append(spans, s)
 		}
 	}
 	for _, phrase := range phrases {
@@ -92,6 +106,24 @@ func inCommand(text string) []span {
 		isReference := strings.HasPrefix(strings.TrimPrefix(value, `"`), "$")
 		return value == "" || isReference || strings.HasPrefix(value, Mask) || keyFile.MatchString(unquoted(value))
 	})
+}
+
+// valueAt returns the word of a shell command that begins at from. Within quotes, as in 'host=db password=x', it ends with them.
+func valueAt(command string, from int) string {
+	var quote byte
+	for i := 0; i < len(command) && (i < from || quote != 0); i++ {
+		switch c := command[i]; {
+		case c == quote && i > from:
+			return quotedValue.FindString(command[from:i])
+		case c == quote:
+			quote = 0
+		case quote == 0 && (c == '\'' || c == '"'):
+			quote = c
+		case c == '\\' && quote != '\'':
+			i++
+		}
+	}
+	return quotedValue.FindString(command[from:])
 }
 
 // unquoted returns the value of a word of a shell.
@@ -168,7 +200,7 @@ func shifted(spans []span, by int) []span {
 }
 
 var (
-	configName = regexp.MustCompile(`(?i)^\.?env\b|\.(?:env|conf|cnf|cfg|config|ini|properties|ya?ml|json|toml|hcl|sql|sh)$`)
+	configName = regexp.MustCompile(`(?i)^\.?env\b|\.(?:env|conf|cnf|cfg|config|ini|properties|ya?ml|json|toml|hcl|xml|acl|sql|sh)$`)
 	// setting matches a line of a configuration, such as password: "x" or requirepass x.
 	setting = regexp.MustCompile(`(?m)(?:^[ \t-]*(?:export )?|[{,][ \t]*)["']?([A-Za-z_][\w.-]*)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)("[^"\n]*"|'[^'\n]*'|[^\s,}]+)`)
 )

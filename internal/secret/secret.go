@@ -7,14 +7,9 @@ package secret
 
 import (
 	"cmp"
-	"html"
 	"maps"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
-
-	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Mask replaces a secret.
@@ -32,13 +27,14 @@ type Sources struct {
 
 // A Set masks the secrets of some Sources. It is safe for concurrent use. A nil Set masks nothing.
 type Set struct {
-	values   []string // the secrets that are masked wherever they occur, the longest first
-	replacer *strings.Replacer
+	values []string // the secrets that are masked wherever they occur, the longest first
+	// byValue masks these. inContext then masks the short and common ones after their names.
+	byValue, inContext *strings.Replacer
 }
 
 // New returns the Set of the secrets in from.
 func New(from Sources) *Set {
-	f := found{public: from.Public, values: map[string]bool{}, replacements: map[string]string{}}
+	f := found{public: from.Public, values: map[string]string{}, phrases: map[string]string{}}
 	for _, value := range from.Values {
 		f.addValue(value)
 		f.add(value, inConfig(value))
@@ -57,34 +53,36 @@ func New(from Sources) *Set {
 	for name, content := range from.Files {
 		f.add(content, inFile(name, content))
 	}
-	var pairs []string
-	for _, text := range longestFirst(f.replacements) {
-		pairs = append(pairs, text, f.replacements[text])
-	}
-	return &Set{longestFirst(f.values), strings.NewReplacer(pairs...)}
+	return &Set{longestFirst(f.values), replacer(f.values), replacer(f.phrases)}
 }
 
-func longestFirst[V any](m map[string]V) []string {
+func longestFirst(m map[string]string) []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
 }
 
 // found collects the secrets for New.
 type found struct {
-	public       []string
-	values       map[string]bool
-	replacements map[string]string
+	public []string
+	// Both have the masked form of each text: of a secret, and of a short or common secret with its context.
+	values, phrases map[string]string
 }
 
 // add adds the secrets at the spans of text. A short or common one is masked only after its context, as in PASSWORD=postgres.
 func (f found) add(text string, spans []span) {
 	for _, s := range spans {
 		value := text[s.from:s.to]
-		decoded, _ := url.PathUnescape(value) // "" after an error
-		for _, form := range []string{value, unquoted(value), decoded} {
+		for _, form := range []string{value, unquoted(value), percentDecoded(value)} {
 			f.addValue(form)
 		}
-		if context := text[s.context:s.from]; context != "" && isCommon(unquoted(value), f.public) {
-			f.replace(context+value, context+Mask)
+		context := text[s.context:s.from]
+		if context == "" || !isCommon(unquoted(value), f.public) {
+			continue
+		}
+		f.phrases[context+value] = context + Mask
+		if name, assigns := strings.CutSuffix(context, "="); assigns {
+			for _, separator := range []string{": ", `":"`, `": "`, "': '"} { // as in a dump of the variables
+				f.phrases[name+separator+value] = name + separator + Mask
+			}
 		}
 	}
 }
@@ -95,33 +93,26 @@ func (f found) addValue(value string) {
 		line = strings.TrimSpace(line)
 		isArmour := strings.HasPrefix(line, "-----")
 		if !isArmour && !isCommon(unquoted(line), f.public) && !strings.Contains(line, Mask) {
-			f.values[line] = true
-			f.replace(line, Mask)
+			f.values[line] = Mask
 		}
 	}
 }
 
-// replace makes a Set replace text, also where a program has escaped it.
-func (f found) replace(text, by string) {
-	for _, escape := range escapes {
-		f.replacements[escape(text)] = escape(by)
-		if by == Mask {
-			f.replacements[escape(text)] = Mask
+// replacer returns a Replacer of the keys of m by their values, also where a program has escaped them. The longest key wins.
+func replacer(m map[string]string) *strings.Replacer {
+	escaped := map[string]string{}
+	for _, text := range longestFirst(m) {
+		for _, escape := range escapes {
+			before, after, _ := strings.Cut(m[text], Mask)
+			escaped[escape(text)] = escape(before) + Mask + escape(after)
 		}
 	}
+	var pairs []string
+	for _, text := range longestFirst(escaped) {
+		pairs = append(pairs, text, escaped[text])
+	}
+	return strings.NewReplacer(pairs...)
 }
-
-var escapes = []func(string) string{
-	func(s string) string { return s },
-	func(s string) string { return withoutEnds(strconv.Quote(s)) },
-	func(s string) string { return withoutEnds(string(jsontext.AppendString(nil, s))) },
-	strings.NewReplacer(`\`, `\\`, `"`, `\"`, "<", `\u003c`, ">", `\u003e`, "&", `\u0026`).Replace,
-	strings.NewReplacer(`'`, `'\''`).Replace,
-	func(s string) string { return strings.ReplaceAll(html.EscapeString(s), "+", "&#43;") },
-	url.QueryEscape,
-}
-
-func withoutEnds(quoted string) string { return quoted[1 : len(quoted)-1] }
 
 // Values returns the secrets that s masks wherever they occur.
 func (s *Set) Values() []string {
@@ -136,7 +127,7 @@ func (s *Set) Text(text string) string {
 	if s == nil || text == "" {
 		return text
 	}
-	text = s.replacer.Replace(text)
+	text = s.inContext.Replace(s.byValue.Replace(text))
 	return masked(text, slices.Concat(inURLs(text), s.atCuts(text)))
 }
 

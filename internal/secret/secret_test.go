@@ -43,7 +43,9 @@ func TestCommands(t *testing.T) {
 		"redis-server --appendonly yes --requirepass @@", "./client postgres://app:@@@db:5432/app", "./client redis://:@@@cache", "./client 'app:@@@tcp(db:3306)/x'",
 		"./client 'host=db password=@@ user=app'", "./client 'jdbc:mysql://db/x?password=@@&ssl=0'", "mysqladmin ping -u root -p@@", "redis-cli -h n1 -a @@ ping",
 		"curl -s -u admin:@@ http://n1", "etcdctl --user root:@@ get k", `curl -H "Authorization: Bearer @@" n1`, `mysql -e "create user u identified by '@@'"`,
-		`sh -c 'exec server --secret @@'`, "AUTH @@\r\nPING\r\n",
+		`sh -c 'exec server --secret @@'`, "AUTH @@\r\nPING\r\n", "ARGS=--requirepass @@", `./client '{"user":"a","password":"@@"}'`,
+		`mongosh --eval 'db.createUser({pwd:"@@"})'`, `mongosh --eval "db.auth('root', '@@')"`, "rabbitmqctl add_user app @@", "redis-cli AUTH @@", "curl -fsu u:@@ n1",
+		"./client --dsn 'host=db password=@@' --table 'orders'", "etcdctl --user root:@@; exit", `echo 'user app on >@@ +@all'`, `echo 'required user_alice="@@";'`,
 	} {
 		for value, byValue := range map[string]bool{"Made-up7": true, "pw": false, "postgres": false} {
 			command := strings.Replace(form, "@@", value, 1)
@@ -79,6 +81,7 @@ func TestCommandsWithoutSecrets(t *testing.T) {
 	for _, command := range []string{
 		"PW=$DB_PASSWORD ./client", `./client --password "$(cat pw)"`, "./client --password-file /x", "psql --password -h db", "server --tls-key certs/server.pem",
 		"mysql -P3306 --port 1", "./client http://db:5432/a@b http://[::1]:80/a@b http://db:$PORT/a@b", "mkdir -p data", "mysqld; mkdir -pv data", "git clone git@host:a/b", "./client --key user:1",
+		"./client --skip-auth client.py --user 1000:1000 db://app:${PW}@db", "etcd --initial-cluster-token etcd-cluster",
 		"run --env 'PW=***' -- '--password=***'",
 	} {
 		if s := New(Sources{Commands: []string{command}}); s.Command(command) != command || len(s.Values()) > 0 {
@@ -127,19 +130,20 @@ func TestSources(t *testing.T) {
 	if got := s.Text(shown); got != shown {
 		t.Errorf("got %s", got)
 	}
-	if got := s.Text("PW=orders-db at tcp://other:unknown@db"); got != "PW=*** at tcp://other:***@db" {
+	if got := s.Text(`PW=orders-db {"PW":"orders-db"} at tcp://other:unknown@db`); got != `PW=*** {"PW":"***"} at tcp://other:***@db` {
 		t.Errorf("got %s", got)
 	}
 }
 
 func TestEscapedAndCutSecrets(t *testing.T) {
-	const value = `Made"up<7>\+é`
+	const value = `Made"up<7>\+é/ !`
 	s := New(Sources{Values: []string{value}})
 	marshalled, _ := json.Marshal(value)
 	long := strings.Repeat("x", silentCut)
 	for text, want := range map[string]string{
 		fmt.Sprintf("%q", value): `"***"`, string(marshalled): `"***"`, url.QueryEscape(value): Mask, strings.ReplaceAll(html.EscapeString(value), "+", "&#43;"): Mask,
 		"a " + value[:6] + "… b": "a ***… b", "…" + value[3:] + " b": "…*** b", long + value[:6]: long + Mask, "Made it": "Made it",
+		`Made\"up<7>\\+\u00e9\/ !`: Mask, "Made%22up%3C7%3E%5C%2B%C3%A9/%20%21": Mask, "Made%22up%3C7%3E%5C%2B%C3%A9%2F%20!": Mask,
 	} {
 		if got := s.Text(text); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)

@@ -183,7 +183,10 @@ func (r *reader) noteUnset(e *entry) {
 		r.noted[e.node] = true
 		for _, m := range reference.FindAllStringSubmatch(e.node.Value, -1) {
 			name := m[1] + m[2]
-			if _, set := r.scopes[e.file].env[name]; !set && name != "" {
+			_, set := r.scopes[e.file].env[name]
+			if key, withinSecret := partOfSecret(e, m[0]); !set && m[1] != "" && withinSecret {
+				r.noteOnce("$"+name, e, "the value of %s has a $ before a name that is not set, so that part is dropped. For the character itself, write $$", key)
+			} else if !set && name != "" {
 				r.noteOnce("$"+name, e, "variable %s is not set, so it is empty. For a variable of the container, write $$%[1]s", name)
 			}
 		}

@@ -58,3 +58,13 @@ func withoutSecrets(message string, e *entry) string {
 	}
 	return secret.New(secret.Sources{Variables: []string{assignment}}).Text(message)
 }
+
+// partOfSecret reports whether e sets a variable that is a secret by its name, and whether part is less than its whole
+// value. It also returns that name.
+func partOfSecret(e *entry, part string) (name string, ok bool) {
+	name, value, assigns := e.key, e.node.Value, true
+	if name == "" {
+		name, value, assigns = strings.Cut(value, "=")
+	}
+	return name, assigns && !strings.Contains(name, " ") && secret.IsName(name) && value != part
+}

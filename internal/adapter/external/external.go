@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -40,7 +41,7 @@ func System(addresses []string) (system.System, error) {
 	for i, address := range addresses {
 		host, port, err := net.SplitHostPort(address)
 		if number, _ := strconv.ParseUint(port, 10, 32); err != nil || number == 0 || number > 65535 || !hostName.MatchString(host) {
-			errs = append(errs, fmt.Errorf("address %q: want HOST:PORT, such as localhost:5432. The client program adds a scheme or a password", address))
+			errs = append(errs, fmt.Errorf("address %q: want HOST:PORT, such as localhost:5432. The client program adds a scheme or a password", withoutLogin(address)))
 		} else if slices.Contains(addresses[:i], address) {
 			errs = append(errs, fmt.Errorf("address %s is named twice: name each node once, and raise --clients for more load", address))
 		}
@@ -59,4 +60,12 @@ func Recovery(t workload.Traits) time.Duration {
 		return 100 * time.Millisecond
 	}
 	return 0
+}
+
+// withoutLogin returns a mistaken address without the user and the password before its host.
+func withoutLogin(address string) string {
+	if at := strings.LastIndex(address, "@"); at >= 0 {
+		return secret.Mask + address[at:]
+	}
+	return address
 }
