@@ -159,6 +159,7 @@ func TestVariants(t *testing.T) {
 		{"causal", "causal"},
 		{"chain", "chain; chain --leases=true; chain --reads craq"},
 		{"raft", "raft; raft --reads lease"},
+		{"total", "total; total --order sequencer; total --order raft"},
 		{"fifo", "fifo; fifo --by tcp"},
 		{"breaker", "breaker; breaker --breaker=false"},
 		{"primary", "primary; primary --reads primary; primary --sync one; primary --sync quorum; primary --failover monitor; " +

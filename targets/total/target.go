@@ -105,7 +105,6 @@ var Target = targets.Target{
 	},
 
 	Uses: uses, Measures: measures,
-	Compared: []map[string]string{{"order": "raft"}},
 }
 
 // withMajority is what nodes serve if another node can replace the sequencer. The exception
