@@ -73,6 +73,7 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 	} else {
 		err = huntHere(ctx, a, c, view)
 	}
+	s.Search.Seeds = c.Spec.Search.Seeds
 	a.suggest(a.console().afterHunt(s, err == nil))
 	return err
 }

@@ -61,6 +61,8 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 		seed := r.WhyUnknown[0]
 		reason, _, _ := strings.Cut(seed.Why, "; ")
 		c.Sentence, c.Next = fmt.Sprintf("Seed %d has no verdict: %s", seed.Seed, reason), seed.Repeat
+	case r.Stalled != "":
+		c.Sentence = "The soak has stalled: " + r.Stalled
 	case r.State == store.Interrupted:
 		c.Sentence = "The hunt was interrupted before it had a find"
 	default:
@@ -98,7 +100,7 @@ func validHuntSentence(r hunts.Result) string {
 	if r.Unproven > 0 {
 		s += ", but validity is not proven for " + plural.Count(r.Unproven, "seed")
 	}
-	if r.Soaked() {
+	if r.Settings.Soak {
 		s += "; " + hunts.AcrossRounds + " go unchecked"
 	}
 	return s

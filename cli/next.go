@@ -143,7 +143,8 @@ func (con console) afterReplay(o *conduct.Outcome, args []string, repeatable boo
 }
 
 // afterHunt returns the next command for a hunt with the settings s, if none of its seeds needs a closer look.
-// A valid hunt goes on after its whole range, even if --for has ended it early. Any other hunt is repeated.
+// A valid hunt goes on after its whole range, even if --for has ended it early. The range of an endless soak
+// ends with its last round. Any other hunt is repeated.
 func (con console) afterHunt(s spec.Spec, valid bool) string {
 	if !valid {
 		return con.commandOf(s, s.Args())

@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,14 +108,18 @@ func TestSoak(t *testing.T) {
 		t.Parallel()
 		depotAt(t, depot, "one-set").soak(t, t.TempDir(), "--workload", "set", "--variants", "none").want(t, exitFailed, "1 valid, 0 invalid", "has data under the keys")
 	})
-	t.Run("time is up within a round", func(t *testing.T) {
+	t.Run("stall", func(t *testing.T) {
 		t.Parallel()
 		runs := t.TempDir()
-		got := depotAt(t, depot, "").soak(t, runs, "--workload", "queue", "--time-limit", "1h", "--for", "2s")
-		got.want(t, exitUnknown, "for 2s", "0 valid, 0 invalid")
-		record, _ := filepath.Glob(filepath.Join(runs, store.HuntsName, "*", "*.json"))
-		if entries, _ := os.ReadDir(runs); len(entries) != 1 || !strings.Contains(read(t, record[0]), `"seeds": 2147483647`) {
-			t.Errorf("the store has %v, and the record\n%s", entries, read(t, record[0]))
+		junit, summary := filepath.Join(runs, "junit.xml"), filepath.Join(runs, "summary.md")
+		const why = "writes of seed 1 succeeded, although the system had served an earlier round"
+		got := depotAt(t, depot, "fills-up").soak(t, runs, "--workload", "set", "--variants", "none", "--seeds", "2", "--shard", "1/1", "--junit", junit, "--summary", summary)
+		got.want(t, exitUnknown, "1 valid, 0 invalid, 1 vacuous", why)
+		do(t, "merge", runs).want(t, exitUnknown, why)
+		for _, text := range []string{read(t, junit), read(t, summary)} {
+			if !strings.Contains(text, why) {
+				t.Errorf("no reason in\n%s", text)
+			}
 		}
 	})
 }

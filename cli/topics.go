@@ -179,7 +179,7 @@ transactions, pass --workload list-append, and their isolation as --model. See t
 
 --at HOST:PORT,… tests a system that already runs, without an engine and without faults. The run
 writes to it, under keys of its own. hunt --at soaks such a system for any time, in rounds with
-fresh keys. Losses across rounds go unchecked.
+fresh keys. Losses across rounds go unchecked. A soak outlasts --for by up to one round.
 
 --generator names a program that supplies your own operations. It answers "hello" with an operation
 that changes nothing, each "next" with an operation or null, and "final" with a list of operations.
@@ -296,5 +296,6 @@ func exitStatusTopic() *cobra.Command {
   255  torture itself failed or crashed, a client program is broken, or a real system did not start
 
 Over several runs the most severe code wins: 255, then 1, 2, 3, and 0 if all are valid. A hunt
-tolerates some vacuous seeds, and is vacuous itself if most of its seeds are.`, "exit-codes", "exit", "verdicts")
+tolerates some vacuous seeds, and is vacuous itself if most of its seeds are. A soak is unknown if
+its system stalls after a valid round.`, "exit-codes", "exit", "verdicts")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"syscall"
 )
 
 // Torture returns a command that runs a build of torture. The end of ctx interrupts it, so that it can
@@ -18,6 +19,12 @@ func Torture(ctx context.Context, path string, args ...string) *exec.Cmd {
 		return nil
 	}
 	return cmd
+}
+
+// Interrupted reports whether a process has died of an interrupt that it did not handle.
+func Interrupted(state *os.ProcessState) bool {
+	status, ok := state.Sys().(syscall.WaitStatus)
+	return ok && status.Signaled() && status.Signal() == syscall.SIGINT
 }
 
 // Self is like Torture for the running program. The child has the name of this process, so that both print

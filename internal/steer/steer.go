@@ -2,7 +2,15 @@
 // these choices out of the released API of package hunt.
 package steer
 
-import "github.com/torture-harness/torture/histories/store"
+import (
+	"errors"
+
+	"github.com/torture-harness/torture/histories/store"
+)
+
+// ErrOver is the error with which a worker declines a run, and all later ones. The hunt does not count that run, and
+// lets those of other workers finish.
+var ErrOver = errors.New("no further run may begin")
 
 // Controls replace the choices of a hunt. The hunt calls them one at a time, and never during its Judged.
 type Controls struct {

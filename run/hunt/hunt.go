@@ -176,33 +176,35 @@ func (h *Hunt) work(ctx context.Context) error {
 			return nil
 		}
 		err := s.ready()
-		if err == nil {
-			h.try(ctx, s, m)
-		}
+		declined := err == nil && h.try(ctx, s, m)
 		h.release()
-		if err != nil {
+		if err != nil || declined {
 			return err
 		}
 	}
 }
 
-// try performs the run m, and adds its result.
-func (h *Hunt) try(ctx context.Context, s *simulator, m store.Manifest) {
+// try performs the run m, and adds its result. It reports whether the worker has declined the run instead.
+func (h *Hunt) try(ctx context.Context, s *simulator, m store.Manifest) (declined bool) {
 	again := h.Twice > 0 && (m.Seed-h.First)/max(h.Stride, 1)%uint64(h.Twice) == 0
 	perform := s.simulate
 	if again {
 		perform = s.twice
 	}
 	res, err := perform(ctx, h.request(m))
+	if errors.Is(err, steer.ErrOver) {
+		return true
+	}
 	hasAnomaly := res.Verdict == checker.Invalid || len(res.Excused) > 0
 	if recorded := res.Run != "" && hasAnomaly; ctx.Err() != nil && !recorded {
-		return // it may be half a seed: nobody waits for it
+		return false // it may be half a seed: nobody waits for it
 	}
 	if err != nil {
 		res = Seed{Seed: m.Seed, Error: err.Error()}
 	}
 	res.Manifest = m
 	h.add(res, again)
+	return false
 }
 
 func (h *Hunt) request(m store.Manifest) Request { return Request{Manifest: m, Clients: h.ClientsOnly} }

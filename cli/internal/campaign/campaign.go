@@ -69,7 +69,7 @@ type Env struct {
 func newCampaign(env Env, s spec.Spec, tr *run.Trial, note string) *Campaign {
 	return &Campaign{Spec: s, Trial: tr, Note: note, given: s, program: env.Conductor.Program, settings: hunts.Settings{
 		Command: s.Identity(), First: s.Search.First, Seeds: s.Search.Seeds, KeepGoing: s.Search.KeepGoing,
-		Known: env.Known, Class: env.Class, Guarantees: jobfiles.Guarantees(tr),
+		Known: env.Known, Class: env.Class, Guarantees: jobfiles.Guarantees(tr), Soak: s.External(),
 	}}
 }
 
@@ -93,6 +93,7 @@ type Progress struct {
 }
 
 // Run searches the seeds as hunt.Hunt.Run does. An error means that a worker could not be started.
+// After an endless soak, Spec has the number of seeds that it took.
 func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, error) {
 	searching, abort := context.WithCancel(ctx)
 	defer abort()
@@ -119,6 +120,7 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 	tally, err := h.Run(searching)
 	if c.Spec.Endless() {
 		settleAsked(tally)
+		c.Spec.Search.Seeds = tally.Asked
 	}
 	if err == nil {
 		c.Executor.Finish(ctx, tally, c.recorder)

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/torture-harness/torture/cli/internal/clusters"
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/external"
@@ -37,18 +36,9 @@ func PlanSoak(env Env, t targets.Target, s spec.Spec) (*Campaign, error) {
 		note = `note: the generator must number its keys from the "first-key" of its hello, or a round meets the data of earlier ones`
 	}
 	c := newCampaign(env, s, tr, note)
-	c.Source = rounds{clusters.NewQueue(plan, s.Search.Share())}
+	c.Source = &rounds{Source: clusters.NewQueue(plan, s.Search.Share())}
 	c.Executor = clusters.NewSoak(c.poolConfig(env))
 	return c, nil
-}
-
-// rounds is the Source of a soak.
-type rounds struct{ *clusters.Queue }
-
-func (r rounds) Coverage() hunts.Coverage {
-	c := r.Queue.Coverage()
-	c.Unchecked = hunts.AcrossRounds
-	return c
 }
 
 // settleAsked sets the number of seeds that an endless soak was asked for: those that it has judged, and one that an

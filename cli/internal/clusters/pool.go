@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -117,7 +118,7 @@ func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error)
 // so a failed start may get a second try. A later failure gets none, since it may be the only sign of a rare defect.
 func (w worker) try(ctx context.Context, m store.Manifest) (hunt.Seed, *conduct.Outcome) {
 	seed := m.Seed
-	earlier, failedStart := w.storedRuns(seed), ""
+	earlier, failedStart := len(w.storedRuns(seed)), ""
 	o, err := w.perform(ctx, seed)
 	if errors.As(err, new(proc.Failure)) && ctx.Err() == nil && w.neverBegan(seed, o, earlier) && w.mayRetry() {
 		failedStart, _, _ = strings.Cut(err.Error(), "\n")
@@ -148,20 +149,20 @@ func provenValid(s hunt.Seed) bool { return s.Verdict == checker.Valid && len(s.
 // its outcome, or nil. earlier is the number of runs that the store had of the seed before.
 func (p *Pool) neverBegan(seed uint64, o *conduct.Outcome, earlier int) bool {
 	if o == nil { // a process that hangs or crashes under load prints no outcome either, but leaves a directory
-		return p.storedRuns(seed) == earlier
+		return len(p.storedRuns(seed)) == earlier
 	}
 	return o.Verdict != checker.Invalid && !report.Worked(o.History)
 }
 
-// storedRuns returns the number of runs of a seed in the store. The name of a run ends with its seed.
-func (p *Pool) storedRuns(seed uint64) (n int) {
+// storedRuns returns the directories of the runs of a seed in the store. The name of a run ends with its seed.
+func (p *Pool) storedRuns(seed uint64) (dirs []string) {
 	entries, _ := os.ReadDir(p.cfg.Store) // a store that does not exist has none
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), fmt.Sprint("-", seed)) {
-			n++
+			dirs = append(dirs, filepath.Join(p.cfg.Store, e.Name()))
 		}
 	}
-	return n
+	return dirs
 }
 
 func (p *Pool) say(line string) {
@@ -308,6 +309,8 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	switch failed := errors.As(err, new(proc.Failure)); {
 	case failed && o != nil:
 		return o, fmt.Errorf("%w%s%s", err, runLine, o.Run)
+	case failed && ctx.Err() != nil && proc.Interrupted(cmd.ProcessState): // the process did not yet, or no longer, handle the signal
+		return nil, ctx.Err()
 	case failed:
 		return nil, err
 	case unread != nil:

@@ -30,7 +30,11 @@ func TestRunProcess(t *testing.T) {
 	if end == "no-engine" {
 		os.Exit(255)
 	}
-	r, err := store.Create(dir, store.Manifest{Version: store.ManifestVersion, Target: "store", World: "docker"})
+	if end == "deaf" { // it has no handler of interrupts yet
+		_ = os.WriteFile(dir, nil, 0o666)
+		time.Sleep(time.Minute)
+	}
+	r, err := store.Create(dir, store.Manifest{Version: store.ManifestVersion, Target: "store", World: "docker", FirstKey: hunted.FirstKey()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +44,7 @@ func TestRunProcess(t *testing.T) {
 	if end == "unproven" {
 		err = errors.Join(err, recordFault(r, 1, "kill", true), recordFault(r, 3, "pause", false))
 	}
-	o, code := conduct.Outcome{Run: dir, State: store.Failed}, 255
+	o, code := conduct.Outcome{Run: dir, State: store.Failed, Manifest: store.Manifest{FirstKey: hunted.FirstKey()}}, 255
 	if end == "valid" || end == "unproven" {
 		o.State, o.Verdict, o.Result.Verdict, code = store.Complete, checker.Valid, checker.Valid, 0
 	}
@@ -93,7 +97,7 @@ func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
 		p.verdicts = true
 		s, err := worker{p}.Simulate(t.Context(), hunt.Request{})
 		failure, _, _ := strings.Cut(s.Error, "\n")
-		if kept := p.storedRuns(s.Seed); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
+		if kept := len(p.storedRuns(s.Seed)); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
 			t.Errorf("%s: %+v, %v, with %d runs kept", c.ends, s, err, kept)
 		}
 	}

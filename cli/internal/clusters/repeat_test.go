@@ -62,7 +62,7 @@ func TestExcusedSeedRunsAgainAlone(t *testing.T) {
 				p.begin(otherSeed)
 			}
 			s, err := worker{p}.Simulate(ctx, hunt.Request{})
-			if kept := p.storedRuns(s.Seed); err != nil || resultOf(s) != c.want || tries != len(ends) || kept != c.kept {
+			if kept := len(p.storedRuns(s.Seed)); err != nil || resultOf(s) != c.want || tries != len(ends) || kept != c.kept {
 				t.Errorf("%q, %v, after %d tries, with %d runs kept; want %q", resultOf(s), err, tries, kept, c.want)
 			}
 		})

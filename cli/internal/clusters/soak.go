@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/hunted"
+	"github.com/torture-harness/torture/internal/steer"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -34,6 +37,7 @@ type result struct {
 	workload string
 	verdict  checker.Verdict
 	failed   bool
+	worked   bool // a client has begun an operation
 	known    bool
 	symptom  [3]string // an anomaly, its cause, and the first anomaly of the round
 }
@@ -46,27 +50,37 @@ func NewSoak(cfg Config) *Soak {
 	return s
 }
 
-// Equip gives h a worker for each round that may be in progress.
+// Equip gives h a worker for each round that may be in progress. The workers take over the time limit of h, which
+// then ends no round. The rounds of a sick system are the slow ones, so these must not be dropped.
 func (s *Soak) Equip(ctx context.Context, h *hunt.Hunt) {
 	s.Pool.Equip(ctx, h)
-	h.Workers.Start = func() (hunt.Worker, error) { return &soaker{soak: s}, nil }
+	var until time.Time
+	if h.Limit > 0 {
+		until, h.Limit = time.Now().Add(h.Limit), 0
+	}
+	h.Workers.Start = func() (hunt.Worker, error) { return &soaker{soak: s, until: until}, nil }
 }
 
 // A soaker performs one round after the other.
 type soaker struct {
 	soak    *Soak
+	until   time.Time     // no round but its first begins later; zero: no limit
 	began   time.Time     // of its latest round
 	spacing time.Duration // from then to the start of the next one
 }
 
 func (*soaker) Close() {}
 
-// Simulate performs the requested round as soon as it is due.
+// Simulate performs the requested round as soon as it is due. It returns steer.ErrOver if that is too late.
 func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
+	wait := max(0, time.Until(w.began.Add(w.spacing)))
+	if limited := !w.until.IsZero() && !w.began.IsZero(); limited && time.Until(w.until) <= wait {
+		return hunt.Seed{}, steer.ErrOver
+	}
 	select {
 	case <-ctx.Done():
 		return hunt.Seed{}, ctx.Err()
-	case <-time.After(time.Until(w.began.Add(w.spacing))):
+	case <-time.After(wait):
 	}
 	w.began = time.Now()
 	res, err := worker{w.soak.Pool}.Simulate(ctx, r)
@@ -87,28 +101,46 @@ func spacingAfter(res hunt.Seed, last time.Duration) time.Duration {
 func (s *Soak) thin(res hunt.Seed) hunt.Seed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	o := s.outcomes[res.Seed]
-	if o == nil || provenValid(res) {
+	if provenValid(res) {
+		return res
+	}
+	dir, worked := s.runOf(res.Seed)
+	if dir == "" {
 		return res
 	}
 	needed := false
-	for _, r := range s.resultsOf(res) {
+	for _, r := range s.resultsOf(res, worked) {
 		needed = needed || s.kept[r] < examplesMax
 		s.kept[r]++
 	}
 	if needed {
 		return res
 	}
-	if err := os.RemoveAll(o.Run); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
 		s.cfg.Say(fmt.Sprintf("seed %d: %v", res.Seed, err))
 	}
-	res.Run, res.Repeat, res.Error = "", "", strings.TrimSuffix(res.Error, runLine+o.Run)
+	res.Run, res.Repeat, res.Error = "", "", strings.TrimSuffix(res.Error, runLine+dir)
 	return res
 }
 
+// runOf returns the directory of a round, or "", and reports whether its load has begun. A process that was killed
+// has no outcome, and counts as one under load.
+func (s *Soak) runOf(seed uint64) (dir string, worked bool) {
+	if o := s.outcomes[seed]; o != nil {
+		return o.Run, report.Worked(o.History)
+	}
+	for _, dir := range s.storedRuns(seed) { // other hunts may have runs of the same seed there
+		var m store.Manifest
+		if store.Dir(dir).Load(store.ManifestName, &m) == nil && s.keys.Gave(m.FirstKey) {
+			return dir, true
+		}
+	}
+	return "", false
+}
+
 // resultsOf returns a result for each symptom of a round, or a single one if it has none.
-func (s *Soak) resultsOf(res hunt.Seed) (all []result) {
-	r := result{workload: res.Manifest.Workload, verdict: res.Verdict, failed: res.Error != ""}
+func (s *Soak) resultsOf(res hunt.Seed, worked bool) (all []result) {
+	r := result{workload: res.Manifest.Workload, verdict: res.Verdict, failed: res.Error != "", worked: worked}
 	if len(res.Symptoms) == 0 {
 		return []result{r}
 	}

@@ -1,9 +1,11 @@
 package clusters
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +22,7 @@ func TestSoakKeepsFewRunsOfEachResult(t *testing.T) {
 	}})
 	s.verdicts = true
 	seed := uint64(0)
-	for _, end = range []string{"stale-read", "no-recovery", "no-start", "unproven"} {
+	for _, end = range []string{"stale-read", "no-recovery", "no-start", "broken-judge", "unproven"} {
 		for i := range examplesMax + 1 {
 			seed++
 			res, err := (&soaker{soak: s}).Simulate(t.Context(), hunt.Request{Manifest: store.Manifest{Seed: seed}})
@@ -32,6 +34,74 @@ func TestSoakKeepsFewRunsOfEachResult(t *testing.T) {
 			}
 		}
 	}
+}
+
+// soakOf returns a Soak in the store runs whose rounds all end in the same way. See TestRunProcess.
+func soakOf(runs, end string, say func(string)) *Soak {
+	return NewSoak(Config{Store: runs, Say: say, Args: func(seed uint64) []string {
+		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint("round-", seed)), end}
+	}})
+}
+
+func performRound(ctx context.Context, t *testing.T, s *Soak, seed uint64) hunt.Seed {
+	t.Helper()
+	res, err := (&soaker{soak: s}).Simulate(ctx, hunt.Request{Manifest: store.Manifest{Seed: seed}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return res
+}
+
+func TestSoakThinsOnlyItsOwnKilledRounds(t *testing.T) {
+	runs := t.TempDir()
+	foreign, err := store.Create(filepath.Join(runs, fmt.Sprint("earlier-", examplesMax)), store.Manifest{Version: store.ManifestVersion, FirstKey: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer foreign.CloseAs(store.Complete)
+	s := soakOf(runs, "crash", func(string) {})
+	for seed := range uint64(examplesMax + 1) {
+		performRound(t.Context(), t, s, seed)
+		if kept := s.storedRuns(seed); len(kept) != 1 || seed == examplesMax && kept[0] != string(foreign.Dir) {
+			t.Errorf("the store has %v of seed %d", kept, seed)
+		}
+	}
+}
+
+func TestRoundsGetTheirKeysFromTheSoak(t *testing.T) {
+	s := soakOf(t.TempDir(), "unproven", func(string) {})
+	var firsts []int
+	for seed := range uint64(2) {
+		performRound(t.Context(), t, s, seed)
+		firsts = append(firsts, s.outcomes[seed].Manifest.FirstKey)
+	}
+	if distance := max(firsts[0]-firsts[1], firsts[1]-firsts[0]); distance < 30e12 || !s.keys.Gave(firsts[0]) || !s.keys.Gave(firsts[1]) {
+		t.Errorf("successive rounds have the first keys %v", firsts)
+	}
+}
+
+func TestTimeLimitOfASoakEndsNoRound(t *testing.T) {
+	h := &hunt.Hunt{Seeds: 3, Limit: time.Nanosecond, Steady: true}
+	soakOf(t.TempDir(), "excused", func(string) {}).Equip(t.Context(), h)
+	if tally, err := h.Run(t.Context()); err != nil || tally.Seeds != 1 || tally.Unknown != 1 || tally.State != store.Complete {
+		t.Errorf("%v, with the tally\n%s", err, tally)
+	}
+}
+
+func TestInterruptedRoundSaysNothing(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot interrupt a process")
+	}
+	runs := t.TempDir()
+	s := soakOf(runs, "deaf", func(line string) { t.Errorf("the soak says %q", line) })
+	ctx, interrupt := context.WithCancel(t.Context())
+	go func() {
+		for len(s.storedRuns(0)) == 0 && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		interrupt()
+	}()
+	performRound(ctx, t, s, 0)
 }
 
 func TestSoakSlowsDownWhileRoundsFail(t *testing.T) {

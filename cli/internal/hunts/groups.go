@@ -16,6 +16,7 @@ type Group struct {
 	With     []string `json:"with,omitempty"`     // sorted kinds of the other anomalies in its seeds
 	Known    bool     `json:"known"`
 	Entry    string   `json:"entry"`           // the line of --known that matches the group, or one that would
+	Note     string   `json:"note,omitempty"`  // names the kinds in the line of a known group that may be mistyped
 	Seeds    int      `json:"seeds"`           // number of seeds that showed it
 	Faults   []string `json:"faults"`          // the fewest kinds of faults that showed it
 	Under    []string `json:"under,omitempty"` // the kinds of faults that preceded it too often for a coincidence
@@ -58,6 +59,9 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	for c, members := range heads {
 		g := groupOf(members, followers[c], faults)
 		g.Known, g.Entry = c.entry != "", cmp.Or(c.entry, newEntry(g, members, known).String())
+		if g.Known {
+			g.Note = spellingNote(known, slices.Concat(members, followers[c]), seen)
+		}
 		groups = append(groups, g)
 	}
 	rank := map[bool]int{true: 1}

@@ -69,13 +69,16 @@ func TestGroups(t *testing.T) {
 		{name: "a line hides another defect with its anomaly", seeds: "lost power; lost partition", known: "lost", want: "known lost ×2 [partition] seed 1"},
 		{name: "a mistyped first kind", seeds: "- kill", known: "lots with stale", absent: "lots with stale"},
 		{name: "a mistyped consequence", seeds: "lost,own kill", known: `lost with "never-ok:cas",no-recovery,own,stael`,
-			want: `known lost with "never-ok:cas",no-recovery,own,stael ×1 [kill] seed 0`, absent: "lost with stael"},
+			want: `known lost with "never-ok:cas",no-recovery,own,stael ×1 [kill] seed 0` +
+				"no seed had stael, and no checker of torture reports it: check its spelling"},
+		{name: "mistyped consequences in a later line", seeds: "lost kill", known: "lost\nlost with panci,stael",
+			want: "known lost ×1 [kill] seed 0" + "no seed had panci or stael, and no checker of torture reports them: check their spelling"},
 	} {
 		known := knownOf(t, c.known)
 		all, faults := seen(known, strings.Split(c.seeds, ";")...)
 		var got []string
 		for _, g := range all.groups(known, faults) {
-			got = append(got, fmt.Sprintf("%s%s ×%d %v seed %d", map[bool]string{true: "known "}[g.Known], g.Entry, g.Seeds, g.Faults, g.Seed))
+			got = append(got, fmt.Sprintf("%s%s ×%d %v seed %d", map[bool]string{true: "known "}[g.Known], g.Entry, g.Seeds, g.Faults, g.Seed)+g.Note)
 		}
 		if strings.Join(got, "; ") != c.want || strings.Join(all.absent(known), "; ") != c.absent {
 			t.Errorf("%s: %q, absent %q", c.name, got, all.absent(known))

@@ -272,7 +272,7 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 		res.Had, res.Lacked = union(res.Had, r.Had), union(res.Lacked, r.Lacked)
 		res.Reached.Add(r.Reached)
 		res.VariantsLacking = union(res.VariantsLacking, r.VariantsLacking)
-		res.Unchecked = cmp.Or(res.Unchecked, r.Unchecked)
+		res.Stalled = cmp.Or(res.Stalled, r.Stalled)
 	}
 	res.Lacked = slices.DeleteFunc(res.Lacked, func(defect string) bool { return slices.Contains(res.Had, defect) })
 	res.Found = m.otherFinds()
@@ -280,7 +280,7 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 	if len(m.problems) > 0 && res.Verdict != checker.Invalid {
 		res.Verdict = checker.Unknown
 	}
-	res.Warning = warning(res.Tally)
+	res.conclude()
 	res.Groups, res.Absent = m.seen.groups(res.Settings.Known, faults), m.seen.absent(res.Settings.Known)
 	// A find stands even if its run was not copied with the record.
 	if whole, shrunk := m.example(res.Found); whole != "" {

@@ -262,3 +262,29 @@ func TestMergeSumsEvents(t *testing.T) {
 		t.Errorf("%v, %v", r, err)
 	}
 }
+
+func TestMergeOfAKilledSoak(t *testing.T) {
+	root := t.TempDir()
+	attempt{shard: Shard{1, 1}, settings: Settings{Seeds: 1, KeepGoing: true, Soak: true}, state: store.Killed, fails: func(uint64) bool { return true }}.write(t, root)
+	r, err := Merge([]string{root}, "torture", store.Limits{})
+	if err != nil || r.Unchecked != AcrossRounds || !strings.Contains(r.String(), SoakCaveat) || strings.Contains(r.Frequency(r.Groups[0]), "fault") {
+		t.Errorf("%v, with the result\n%s", err, r)
+	}
+}
+
+func TestStallOfASoak(t *testing.T) {
+	for _, c := range []struct {
+		tally hunt.Tally
+		want  checker.Verdict
+	}{
+		{hunt.Tally{Verdict: checker.Valid, Valid: 9, Vacuous: 1}, checker.Unknown},
+		{hunt.Tally{Verdict: checker.Vacuous, Known: 1, Vacuous: 9}, checker.Unknown},
+		{hunt.Tally{Verdict: checker.Vacuous, Vacuous: 2}, checker.Vacuous},
+		{hunt.Tally{Verdict: checker.Invalid, Valid: 1, Invalid: 1, Vacuous: 1}, checker.Invalid},
+	} {
+		r := Result{Tally: &c.tally, Coverage: Coverage{Stalled: "the last round was vacuous"}}
+		if r.conclude(); r.Verdict != c.want {
+			t.Errorf("the verdict is %v, want %v, for\n%s", r.Verdict, c.want, r)
+		}
+	}
+}

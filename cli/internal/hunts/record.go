@@ -165,11 +165,14 @@ func (r *Recorder) Kept(seed uint64, dir string) {
 }
 
 // End returns the result of the hunt, and completes its record. The result is valid
-// even with an error.
+// even with an error. If a soak has stalled, End changes the verdict of t.
 func (r *Recorder) End(t *hunt.Tally, c Coverage) (Result, error) {
 	for _, failed := range t.WhyFailed { // a seed may fail when its run is kept
 		r.mark(failed.Seed, letterFailed)
 	}
+	settings := r.record.Settings
+	res := Result{Tally: t, Groups: r.Groups(), Absent: r.seen.absent(settings.Known), Coverage: c, Settings: settings}
+	res.conclude()
 	stored := *t
 	stored.Run, stored.Shrunk = nil, nil
 	stored.Found = slices.Clone(t.Found)
@@ -183,6 +186,5 @@ func (r *Recorder) End(t *hunt.Tally, c Coverage) (Result, error) {
 		r.record.Shrunk = t.Shrunk.Run
 	}
 	r.record.Tally, r.record.Coverage = &stored, c
-	settings := r.record.Settings
-	return Result{Tally: t, Groups: r.Groups(), Absent: r.seen.absent(settings.Known), Coverage: c, Warning: warning(t), Settings: settings}, r.save()
+	return res, r.save()
 }

@@ -20,6 +20,8 @@ type Result struct {
 	Coverage
 	// Warning is the reason why a valid hunt says little, or "".
 	Warning string `json:"warning,omitempty"`
+	// Unchecked is AcrossRounds for a soak, else "".
+	Unchecked string `json:"unchecked,omitempty"`
 	// unmerged are the folders of hunts without shards in the stores of a merge.
 	unmerged []string
 
@@ -38,14 +40,12 @@ type Coverage struct {
 
 	VariantsLacking []string `json:"variants-lacking,omitempty"` // variants that the client could add
 
-	Unchecked string `json:"unchecked,omitempty"` // AcrossRounds for a soak, else ""
+	// Stalled is the reason to doubt that the system of a soak kept serving, or "".
+	Stalled string `json:"stalled,omitempty"`
 }
 
 // AcrossRounds names the defects that a soak cannot find.
 const AcrossRounds = "losses across rounds"
-
-// Soaked reports whether the hunt was at a system that already runs.
-func (c Coverage) Soaked() bool { return c.Unchecked == AcrossRounds }
 
 // SoakCaveat is the caveat of every soak.
 const SoakCaveat = AcrossRounds + " go unchecked, since no round reads the keys of an earlier one"
@@ -59,6 +59,23 @@ type Settings struct {
 	Known      Known    `json:"known"`
 	Class      string   `json:"class"`      // of its JUnit test cases
 	Guarantees []string `json:"guarantees"` // names of these cases
+
+	Soak bool `json:"soak,omitempty"` // the hunt is at a system that already runs
+}
+
+// conclude adds the caveats of a hunt that has ended. It makes a stalled soak unknown, unless that is invalid or no
+// round has passed. The rounds share one system, so the valid ones do not outweigh a later stall.
+func (r *Result) conclude() {
+	if r.Settings.Soak {
+		r.Unchecked = AcrossRounds
+	}
+	if r.Valid+r.Known == 0 {
+		r.Stalled = ""
+	}
+	if r.Stalled != "" && r.Verdict != checker.Invalid {
+		r.Verdict = checker.Unknown
+	}
+	r.Warning = warning(r.Tally)
 }
 
 // warning returns the Warning of a hunt that has ended.
@@ -78,7 +95,10 @@ func (r Result) String() string {
 	if r.Warning != "" {
 		parts = append(parts, "warning: "+r.Warning)
 	}
-	if r.Soaked() {
+	if r.Stalled != "" {
+		parts = append(parts, "stalled: "+report.Plain(r.Stalled, 2000))
+	}
+	if r.Settings.Soak {
 		parts = append(parts, "note: "+SoakCaveat)
 	}
 	if len(r.unmerged) > 0 {
@@ -176,11 +196,11 @@ func (r Result) Status(g Group) string {
 }
 
 // Frequency returns a phrase such as "in 12 of 40 seeds, each time after power". For a known find, whose entry is the
-// user's, it adds the consequences and the cause that the hunt has seen.
+// user's, it adds the consequences and the cause that the hunt has seen, and its note.
 func (r Result) Frequency(g Group) string {
 	phrase := fmt.Sprintf("in %d of %s", g.Seeds, plural.Count(max(r.Seeds, g.Seeds), "seed"))
 	switch {
-	case r.Soaked(): // the user may have injected faults
+	case r.Settings.Soak: // the user may have injected faults
 	case len(g.Faults) == 0:
 		phrase += "; it needs no fault"
 	case len(g.Under) > 0:
@@ -191,6 +211,9 @@ func (r Result) Frequency(g Group) string {
 	}
 	if !strings.HasSuffix(g.Entry, g.Cause) {
 		phrase += "; " + g.Cause
+	}
+	if g.Note != "" {
+		phrase += "; " + g.Note
 	}
 	return phrase
 }

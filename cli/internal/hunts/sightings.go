@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -65,21 +66,38 @@ func (all sightings) sorted() []sighting {
 	})
 }
 
-// absent returns the lines of the entries that match no sighting. It also returns the line of a matching entry
-// with only those consequences that may be mistyped: no sighting has them, and no checker of torture reports them.
+// absent returns the lines of the entries that match no sighting.
 func (all sightings) absent(known Known) (lines []string) {
 	seen := all.sorted()
-	exists := func(kind string) bool {
-		return kinds.Declared(kind) || slices.ContainsFunc(seen, func(s sighting) bool { return s.Anomaly == kind })
-	}
 	for _, e := range known {
-		matches := slices.ContainsFunc(seen, func(s sighting) bool { return e.matches(s.Symptom) })
-		if matches {
-			e.With = slices.DeleteFunc(slices.Clone(e.With), exists)
-		}
-		if (!matches || len(e.With) > 0) && !slices.Contains(lines, e.String()) {
+		if !e.matchesAny(seen) && !slices.Contains(lines, e.String()) {
 			lines = append(lines, e.String())
 		}
 	}
 	return lines
+}
+
+func (e Entry) matchesAny(some []sighting) bool {
+	return slices.ContainsFunc(some, func(s sighting) bool { return e.matches(s.Symptom) })
+}
+
+// spellingNote returns a note about the consequences that may be mistyped in the entries that match the sightings
+// of a group, or "". seen are the sightings of the whole hunt.
+func spellingNote(known Known, ofGroup, seen []sighting) string {
+	var listed []string
+	for _, e := range known {
+		if e.matchesAny(ofGroup) {
+			listed = append(listed, e.With...)
+		}
+	}
+	suspects := slices.DeleteFunc(sortedSet(listed), func(kind string) bool {
+		return kinds.Declared(kind) || slices.ContainsFunc(seen, func(s sighting) bool { return s.Anomaly == kind })
+	})
+	switch len(suspects) {
+	case 0:
+		return ""
+	case 1:
+		return "no seed had " + suspects[0] + ", and no checker of torture reports it: check its spelling"
+	}
+	return "no seed had " + plural.List(suspects, "or") + ", and no checker of torture reports them: check their spelling"
 }

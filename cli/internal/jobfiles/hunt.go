@@ -74,7 +74,7 @@ func huntCounts(r hunts.Result) [][2]string {
 	if never != "" {
 		counts = append(counts, [2]string{"never reached", never})
 	}
-	if r.Soaked() {
+	if r.Settings.Soak {
 		counts = append(counts, [2]string{"unchecked", r.Unchecked})
 	}
 	return append(counts, [2]string{"time", r.Elapsed.Round(time.Second).String()})
@@ -92,7 +92,7 @@ func (j *Files) addFound(r hunts.Result) {
 		if seed.Error != "" || i >= foundMax && !examples[seed.Seed] { // with an error, the seed gave two histories
 			continue
 		}
-		if r.Soaked() && seed.Run == "" { // the soak has kept other rounds with its anomalies
+		if r.Settings.Soak && seed.Run == "" { // the soak has kept other rounds with its anomalies
 			continue
 		}
 		again := seed.Repeat
@@ -156,7 +156,7 @@ func caveatCases(r hunts.Result) (cases []report.Case) {
 	if r.Warning != "" {
 		skip("valid seeds", "unproven", r.Warning)
 	}
-	if r.Soaked() {
+	if r.Settings.Soak {
 		skip(r.Unchecked, "unchecked", hunts.SoakCaveat)
 	}
 	if len(r.WhySecondTry) > 0 {
@@ -227,6 +227,8 @@ func whyUnproven(r hunts.Result) string {
 		return fmt.Sprintf("interrupted after %s, %d of them valid", plural.Count(r.Seeds, "seed"), r.Valid)
 	case len(reasons) > 0:
 		return reasons[0].String()
+	case r.Stalled != "":
+		return r.Stalled
 	case r.Valid+r.Known == 0:
 		return "no seed was valid"
 	case 2*r.Vacuous > r.Seeds:

@@ -29,8 +29,18 @@ type Keys struct {
 // NewKeys returns Keys with a random start, so that other soaks of the same system have other keys.
 func NewKeys() *Keys { return &Keys{start: rand.Int64N(keySlots)} }
 
-func (k *Keys) next() int64 {
-	return keyBase + (k.start+k.rounds.Add(1)*keyStep)%keySlots*keyUnit
+func (k *Keys) next() int64 { return k.of(k.rounds.Add(1)) }
+
+func (k *Keys) of(round int64) int64 { return keyBase + (k.start+round*keyStep)%keySlots*keyUnit }
+
+// Gave reports whether k has handed out a first key.
+func (k *Keys) Gave(key int) bool {
+	for round := k.rounds.Load(); round > 0; round-- {
+		if k.of(round) == int64(key) {
+			return true
+		}
+	}
+	return false
 }
 
 // Env returns the entry of the environment that gives the process of a round the next first key.
