@@ -134,9 +134,10 @@ func readBackChecker(f string) checker.Checker {
 // out. Each node that has answered a final read gets all of these keys.
 type readingBack struct {
 	*readBackPlan
-	g      gen.Generator // nil: it has ended
-	events *eventList    // invocations of writes, and all events of final operations
-	unread int           // number of keys with which the latest round began; 0: there was none
+	g       gen.Generator // nil: it has ended
+	written keySet        // keys that clients have tried to write
+	events  *eventList    // all events of final operations
+	unread  int           // number of keys with which the latest round began; 0: there was none
 }
 
 type readBackPlan struct {
@@ -175,8 +176,14 @@ func (r *readingBack) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Tim
 func (r *readingBack) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next := *r
 	next.g = gen.Tell(r.g, ctx, ev)
-	if ev.Process.Client() && (ev.Final || ev.Type == histories.Invoke && !gen.ReadOnly(ev)) {
+	switch {
+	case !ev.Process.Client():
+	case ev.Final:
 		next.events = &eventList{ev, r.events}
+	case ev.Type == histories.Invoke && !gen.ReadOnly(ev):
+		for _, key := range keysWritten(ev, r.reads[0].F) {
+			next.written = next.written.with(key)
+		}
 	}
 	return &next
 }
@@ -189,6 +196,7 @@ func (r *readingBack) round() (gen.Generator, int) {
 		events = append(events, &e.Op)
 	}
 	a := newKeyAccount(r.reads[0].F)
+	a.written = r.written.keys
 	for _, ev := range slices.Backward(events) {
 		a.add(*ev)
 	}

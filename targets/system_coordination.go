@@ -100,8 +100,8 @@ func leasedLocks(serving int) Workload {
 		},
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: gen.Op{F: "locked", Key: p.nthKey(0)}}} },
 		CatchUp: func(p Params) gen.Generator {
-			return &rounds{plan: func(done []gen.Op) gen.Generator {
-				return lastAcquires(p, p.oneClientPerNode(serving), leaseValue, done)
+			return &rounds[struct{}]{plan: func(_ struct{}, finals []gen.Op) gen.Generator {
+				return lastAcquires(p, p.oneClientPerNode(serving), leaseValue, finals)
 			}}
 		},
 	}.judged(func() checker.Checker { return lock.New(lock.Options{Fenced: true, LeaseTime: lease - leaseMargin}) })
@@ -111,11 +111,11 @@ func leasedLocks(serving int) Workload {
 // lock shows tokens that the last fault has undone, and a lease that never ends. Each lock has one of
 // the first n clients for that, so no other client keeps it waiting. If that client's node answers
 // not-leader, the lock passes to the next client.
-func lastAcquires(p Params, n int, leaseValue json.RawMessage, done []gen.Op) gen.Generator {
+func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) gen.Generator {
 	acquired, refusals := map[string]bool{}, map[string]int{} // by key
-	for _, op := range done {
+	for _, op := range finals {
 		switch {
-		case !op.Final || op.F != "acquire":
+		case op.F != "acquire":
 		case op.Type == histories.OK:
 			acquired[string(op.Key)] = true
 		case refused(op):

@@ -59,7 +59,10 @@ func logsOf(name, doc string, write system.Request) Workload {
 		},
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: pollOp(p.FirstKey, 0)}} },
 		CatchUp: func(p Params) gen.Generator {
-			return &rounds{plan: func(done []gen.Op) gen.Generator { return sweepRound(p, write.F, done) }}
+			return &rounds[logLoad]{
+				summarize: logLoad.after,
+				plan:      func(load logLoad, finals []gen.Op) gen.Generator { return sweepRound(p, write.F, load, finals) },
+			}
 		},
 	}.judged(func() checker.Checker { return kafka.New(kafka.Options{}) })
 }

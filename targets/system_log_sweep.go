@@ -12,15 +12,16 @@ import (
 // sweepRound returns the next round of final operations, or nil in the end. First each log gets one
 // more message. Then each node polls each log from its start to that message. A log that has lost
 // its end thus reuses an offset or skips a message, which proves the loss. Empty polls would not.
-func sweepRound(p Params, write string, done []gen.Op) gen.Generator {
-	s := sweepIn(done)
-	if (done[len(done)-1].Time-s.advanced).Duration() >= stallLimit(p) && !awaitsService(done) {
+func sweepRound(p Params, write string, load logLoad, finals []gen.Op) gen.Generator {
+	s := sweepIn(load, finals)
+	stalled := len(finals) > 0 && (finals[len(finals)-1].Time-s.advanced).Duration() >= stallLimit(p)
+	if stalled && !awaitsService(finals) {
 		return nil
 	}
 	keys := slices.Sorted(maps.Keys(s.ends))
 	var sends []gen.Generator
 	send := func(node string, key int) {
-		step := []any{"send", key, fmt.Sprint("final", len(done), node)}
+		step := []any{"send", key, fmt.Sprint("final", load.completions+len(finals), node)}
 		sends = append(sends, gen.Of(gen.Op{F: write, Node: node, Value: histories.Encode([][]any{step})}))
 	}
 	for _, key := range keys {
@@ -78,30 +79,54 @@ type sweep struct {
 	advanced     histories.Time    // time of the latest progress
 }
 
-// sweepIn returns the progress of the final operations, given all completions so far.
-func sweepIn(done []gen.Op) sweep {
-	s := sweep{ends: map[int]int64{}, closed: map[int]bool{}, next: map[nodeKey]int64{}, refuses: map[nodeKey]bool{}, answeredSend: map[string]bool{}}
-	sending := false // the final sends have begun
-	for _, op := range done {
-		if !sending {
-			s.advanced, sending = op.Time, op.Final && op.F != "poll"
+// A logLoad is the summary of the operations before the final ones.
+type logLoad struct {
+	completions int
+	ends        map[int]int64 // by key: the greatest acknowledged offset
+}
+
+// after returns l after more events of the load.
+func (l logLoad) after(events []gen.Op) logLoad {
+	next := logLoad{l.completions, map[int]int64{}}
+	maps.Copy(next.ends, l.ends)
+	for _, ev := range events {
+		if ev.Type != histories.Invoke {
+			next.completions++
 		}
-		if !op.Final && op.F == "poll" {
+		if ev.Type != histories.OK || ev.F == "poll" {
 			continue
 		}
+		for _, step := range logSteps(ev.Value) {
+			if last, some := step.lastOffset(); some && step.f == "send" {
+				next.ends[step.key] = max(next.ends[step.key], last)
+			}
+		}
+	}
+	return next
+}
+
+// sweepIn returns the progress of the final operations, given their completions.
+func sweepIn(load logLoad, finals []gen.Op) sweep {
+	s := sweep{ends: map[int]int64{}, closed: map[int]bool{}, next: map[nodeKey]int64{}, refuses: map[nodeKey]bool{}, answeredSend: map[string]bool{}}
+	maps.Copy(s.ends, load.ends)
+	sending := false // the final sends have begun
+	for _, op := range finals {
+		if !sending {
+			s.advanced, sending = op.Time, op.F != "poll"
+		}
 		answered := op.Type == histories.OK || refused(op)
-		if op.Final && op.F != "poll" {
+		if op.F != "poll" {
 			s.answeredSend[op.Node] = s.answeredSend[op.Node] || answered
 		}
 		for _, step := range logSteps(op.Value) {
 			last, some := step.lastOffset()
 			some = some && op.Type == histories.OK
 			switch at := (nodeKey{op.Node, step.key}); {
-			case step.f == "send" && some && op.Final && !s.closed[step.key]:
+			case step.f == "send" && some && !s.closed[step.key]:
 				s.ends[step.key], s.closed[step.key], s.advanced = last, true, op.Time
 			case step.f == "send" && some:
 				s.ends[step.key], s.advanced = max(s.ends[step.key], last), op.Time
-			case step.f == "poll" && op.Final:
+			case step.f == "poll":
 				if s.refuses[at] = refused(op); answered && !slices.Contains(s.nodes, op.Node) {
 					s.nodes = append(s.nodes, op.Node)
 				}

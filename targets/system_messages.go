@@ -22,48 +22,92 @@ func messageOffers() []offer {
 // roundPause is the time between two rounds of final operations.
 const roundPause = 100 * time.Millisecond
 
-// rounds is a generator for Workload.CatchUp that plans one round of operations after the other.
-type rounds struct {
-	// plan returns the next round, or nil in the end. It gets the completions of all clients so far,
-	// of which there is at least one.
-	plan  func(done []gen.Op) gen.Generator
-	done  *completions
-	round gen.Generator // nil: it has ended
-	n     uint64        // number of the round; each chooses its clients anew
+// batchEvents is the number of events of the load that a generator collects before it copies its summary of them.
+const batchEvents = 256
+
+// rounds is a generator for Workload.CatchUp that plans one round of operations after the other. Of the
+// load it keeps only a summary S, so that its memory does not grow with the run.
+type rounds[S any] struct {
+	// plan returns the next round, or nil in the end. It gets the summary of the load, and the completions
+	// of the final operations so far.
+	plan func(load S, finals []gen.Op) gen.Generator
+	// summarize returns the summary after more events of clients. It must not change its argument. If it
+	// is nil, the plan needs no summary.
+	summarize func(load S, events []gen.Op) S
+
+	load    S
+	news    *eventList // the events of the load that load lacks
+	finals  *eventList
+	started bool          // some operation has completed
+	round   gen.Generator // nil: it has ended
+	n       uint64        // number of the round; each chooses its clients anew
 }
 
-// completions is an immutable list, the latest first.
-type completions struct {
+// An eventList is an immutable list, the latest first. nil is empty.
+type eventList struct {
 	gen.Op
-	before *completions
+	before *eventList
+	length int
 }
 
-func (r *rounds) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+func (l *eventList) with(ev gen.Op) *eventList {
+	if l == nil {
+		return &eventList{ev, nil, 1}
+	}
+	return &eventList{ev, l, l.length + 1}
+}
+
+// inOrder returns the events of l, the earliest first.
+func (l *eventList) inOrder() (events []gen.Op) {
+	for ; l != nil; l = l.before {
+		events = append(events, l.Op)
+	}
+	slices.Reverse(events)
+	return events
+}
+
+func (r *rounds[S]) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	next := *r
 	op, rest, at := gen.Ask(r.round, ctx.At(r.n))
-	if op != nil || rest != nil || !ctx.AllFree() {
-		return op, &rounds{r.plan, r.done, rest, r.n}, at
+	if next.round = rest; op != nil || rest != nil || !ctx.AllFree() {
+		return op, &next, at
 	}
-	var done []gen.Op
-	for c := r.done; c != nil; c = c.before {
-		done = append(done, c.Op)
-	}
-	if len(done) == 0 {
+	if !r.started {
 		return nil, nil, 0
 	}
-	slices.Reverse(done)
-	round := r.plan(done)
+	next.digestNews()
+	round := r.plan(next.load, r.finals.inOrder())
 	if round == nil {
 		return nil, nil, 0
 	}
-	return (&rounds{r.plan, r.done, gen.Seq(gen.Sleep(roundPause), round), r.n + 1}).Op(ctx)
+	next.round, next.n = gen.Seq(gen.Sleep(roundPause), round), r.n+1
+	return next.Op(ctx)
 }
 
-func (r *rounds) Update(ctx gen.Context, ev gen.Op) gen.Generator {
-	next := &rounds{r.plan, r.done, gen.Tell(r.round, ctx.At(r.n), ev), r.n}
-	if ev.Process.Client() && ev.Type != histories.Invoke {
-		next.done = &completions{ev, r.done}
+func (r *rounds[S]) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	next := *r
+	next.round = gen.Tell(r.round, ctx.At(r.n), ev)
+	if !ev.Process.Client() {
+		return &next
 	}
-	return next
+	completes := ev.Type != histories.Invoke
+	next.started = r.started || completes
+	switch {
+	case ev.Final && completes:
+		next.finals = r.finals.with(ev)
+	case !ev.Final && r.summarize != nil:
+		if next.news = r.news.with(ev); next.news.length == batchEvents {
+			next.digestNews()
+		}
+	}
+	return &next
+}
+
+// digestNews moves r.news into r.load.
+func (r *rounds[S]) digestNews() {
+	if r.news != nil {
+		r.load, r.news = r.summarize(r.load, r.news.inOrder()), nil
+	}
 }
 
 // stallLimit returns for how long rounds go on without progress at nodes that serve them.
@@ -72,19 +116,16 @@ func stallLimit(p Params) time.Duration { return 2*p.Recovery + time.Second }
 // awaitsService reports whether the cluster does not yet serve some final operation: a node has
 // answered none of its attempts, or no node has performed one. The rounds then get their whole time,
 // since the cluster may still recover.
-func awaitsService(done []gen.Op) bool {
+func awaitsService(finals []gen.Op) bool {
 	type request struct{ f, key, node string } // without a node: at any node
 	served := map[request]bool{}
-	for _, op := range slices.Backward(done) {
-		if !op.Final {
-			break
-		}
+	for _, op := range finals {
 		here, anywhere := request{op.F, string(op.Key), op.Node}, request{op.F, string(op.Key), ""}
 		served[here] = served[here] || op.Type == histories.OK || refused(op)
 		served[anywhere] = served[anywhere] || op.Type == histories.OK
 	}
-	for _, op := range done {
-		if op.Final && !(served[request{op.F, string(op.Key), op.Node}] && served[request{op.F, string(op.Key), ""}]) {
+	for _, op := range finals {
+		if !served[request{op.F, string(op.Key), op.Node}] || !served[request{op.F, string(op.Key), ""}] {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -43,7 +44,10 @@ func queueWorkload() Workload {
 		Ops:   func(p Params) gen.Generator { return &queueOps{key: busyQueue(p)} },
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: gen.Op{F: "dequeue", Key: idleQueue(p)}}} },
 		CatchUp: func(p Params) gen.Generator {
-			return &rounds{plan: func(done []gen.Op) gen.Generator { return drainRound(p, done) }}
+			return &rounds[queued]{
+				summarize: queued.after,
+				plan:      func(load queued, finals []gen.Op) gen.Generator { return drainRound(p, load, finals) },
+			}
 		},
 		Variants: map[string][]system.Request{variant.LargeValues: largeValues(queueRequests[0], largeValue)},
 		Checker:  queueChecker, Clients: queueChecker,
@@ -120,11 +124,11 @@ func (g *queueOps) Update(_ gen.Context, ev gen.Op) gen.Generator {
 // drainRound returns the next round of the final drain, or nil if the drain is over. Every client
 // takes part, since each may hold elements that its library has fetched ahead. Single dequeues keep
 // the doubt small: one of unknown outcome removes at most one element.
-func drainRound(p Params, done []gen.Op) gen.Generator {
-	d := drainIn(done, busyQueue(p))
+func drainRound(p Params, load queued, finals []gen.Op) gen.Generator {
+	d := drainIn(load, finals, busyQueue(p))
 	// A broker may need time until it delivers the elements of a dead consumer again.
 	complete := d.empty && (d.missing == 0 || d.quiet >= p.Recovery)
-	if complete || d.quiet >= stallLimit(p) && !awaitsService(done) {
+	if complete || d.quiet >= stallLimit(p) && !awaitsService(finals) {
 		return nil
 	}
 	noElement := func(done gen.Op) bool { return done.Type != histories.OK || jsontext.Null(done.Value) }
@@ -139,23 +143,49 @@ type drain struct {
 	empty   bool          // in that time some node has found the queue empty, and all others have too, or refuse
 }
 
-// drainIn returns the progress of the drain of the queue key, given all completions so far.
-func drainIn(done []gen.Op, key json.RawMessage) (d drain) {
-	out := map[string]bool{}
+// queued has the elements that may be in the queue, and whether each was acknowledged.
+type queued map[string]bool
+
+// elementOf returns the value of op as the history spells it. A client may return 7.0 for 7.
+func elementOf(op gen.Op) string {
+	value, _ := jsontext.Canon(op.Value)
+	return string(value)
+}
+
+// after returns q after more events of the load.
+func (q queued) after(events []gen.Op) queued {
+	next := queued{}
+	maps.Copy(next, q)
+	for _, ev := range events {
+		element := elementOf(ev)
+		_, awaited := next[element] // an element may come out before its enqueue completes
+		switch {
+		case ev.F == "enqueue" && ev.Type == histories.Invoke:
+			next[element] = false
+		case ev.F == "enqueue" && ev.Type == histories.OK && awaited:
+			next[element] = true
+		case ev.F == "enqueue" && ev.Type == histories.Fail, ev.F == "dequeue" && ev.Type == histories.OK:
+			delete(next, element)
+		}
+	}
+	return next
+}
+
+// drainIn returns the progress of the drain of the queue key, given the completions of the final operations.
+func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
+	left := maps.Clone(load)
 	foundEmpty, refuses := map[string]bool{}, map[string]bool{} // by node
 	var since histories.Time
-	for _, op := range done {
+	for _, op := range finals {
 		if op.F != "dequeue" || !bytes.Equal(op.Key, key) {
 			continue
 		}
 		isNull := jsontext.Null(op.Value)
-		isNew := op.Type == histories.OK && !isNull && !out[string(op.Value)]
+		_, awaited := left[elementOf(op)]
+		isNew := op.Type == histories.OK && awaited
 		if isNew {
-			out[string(op.Value)] = true
+			delete(left, elementOf(op))
 			clear(foundEmpty)
-		}
-		if !op.Final {
-			continue
 		}
 		if isNew || len(refuses) == 0 {
 			since = op.Time
@@ -165,8 +195,8 @@ func drainIn(done []gen.Op, key json.RawMessage) (d drain) {
 		}
 		refuses[op.Node], d.quiet = refused(op), (op.Time - since).Duration()
 	}
-	for _, op := range done {
-		if op.F == "enqueue" && op.Type == histories.OK && !out[string(op.Value)] {
+	for _, acknowledged := range left {
+		if acknowledged {
 			d.missing++
 		}
 	}

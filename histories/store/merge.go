@@ -66,11 +66,8 @@ func mergeRecords(d Dir, h histories.History, l Limits) (_ histories.History, to
 		return h, 0, err
 	}
 	files := 0
-	events := make([]event, h.Len())
-	placed := make([]bool, h.Len())
-	for i := range events {
-		events[i].index = i
-	}
+	var events []event
+	var placed []bool
 	for _, node := range nodes {
 		records, t, err := d.readRecords(node, l)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +76,12 @@ func mergeRecords(d Dir, h histories.History, l Limits) (_ histories.History, to
 		if err != nil {
 			return h, 0, err
 		}
-		files++
+		if files++; files == 1 { // the nodes of a real system have no such files, and its history may be long
+			events, placed = make([]event, h.Len()), make([]bool, h.Len())
+			for i := range events {
+				events[i].index = i
+			}
+		}
 		torn += t
 		events = placeRecords(h, events, placed, histories.Named(node), records)
 	}
