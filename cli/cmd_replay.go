@@ -65,7 +65,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 			verdict, hits, done := checker.Valid, 0, 0
 			var worst layout.Conclusion // of the first replay with the verdict
 			for ; done < times && ctx.Err() == nil && !c.Stuck; done++ {
-				stopProgress := a.console().follow(c, replay.Trial)
+				stopProgress := a.accompany(c, replay.Trial)
 				o, err := replay.Once(ctx)
 				stopProgress()
 				said := a.printOutcomeOr(o, commandError(err))

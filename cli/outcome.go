@@ -33,7 +33,7 @@ func (a *app) conductor() *conduct.Conductor {
 // compared with that one. There can be an outcome beside an error.
 func (a *app) conduct(ctx context.Context, tr *run.Trial, same *conduct.Identity) (*conduct.Outcome, error) {
 	c := a.conductor()
-	defer a.console().follow(c, tr)()
+	defer a.accompany(c, tr)()
 	o, err := c.Do(ctx, tr, same)
 	return o, commandError(err)
 }

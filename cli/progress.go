@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -28,11 +30,12 @@ func (con console) watch(tr *run.Trial) (note func(histories.Op), stop func()) {
 }
 
 // follow is like watch, but also shows the start of the nodes and the check of the history. c must conduct the run.
-func (con console) follow(c *conduct.Conductor, tr *run.Trial) (stop func()) {
+func (con console) follow(c *conduct.Conductor, tr *run.Trial, violation *atomic.Pointer[checker.Anomaly]) (stop func()) {
 	if !con.drawsProgress() {
 		return func() {}
 	}
 	p := newProgress(tr)
+	p.violation = violation
 	c.Watch = func(*run.Trial) (func(histories.Op), func()) {
 		return p.begin(), func() { p.enter(stageCheck, time.Now()) }
 	}
@@ -78,6 +81,8 @@ type progress struct {
 	manifest store.Manifest
 	external bool // the nodes run without torture
 	realTime bool // the run's time also passes between ops
+
+	violation *atomic.Pointer[checker.Anomaly] // that an interim check has found; nil: the run has no such checks
 
 	mu       sync.Mutex
 	stage    stage
@@ -191,6 +196,9 @@ func (p *progress) line(now time.Time) string {
 		at += waited
 	}
 	parts := []string{p.phase(at)}
+	if p.violation != nil && p.violation.Load() != nil {
+		parts = append(parts, "INVALID: "+p.violation.Load().Kind)
+	}
 	for _, f := range p.faults {
 		if f.inForce {
 			parts = append(parts, f.text)

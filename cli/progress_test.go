@@ -2,13 +2,23 @@ package cli
 
 import (
 	"encoding/json"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 )
+
+func TestProgressKeepsShowingAViolation(t *testing.T) {
+	p := &progress{manifest: store.Manifest{TimeLimit: time.Hour}, stage: stageRun, violation: new(atomic.Pointer[checker.Anomaly])}
+	p.violation.Store(&checker.Anomaly{Kind: "stale-read"})
+	if got, want := p.line(time.Time{}), "load at 0.0s of 1h0m0s · INVALID: stale-read · 0 ok, 0 fail, 0 info"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
 
 func TestProgressNamesPhasesAndVictims(t *testing.T) {
 	var begin time.Time

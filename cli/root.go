@@ -78,9 +78,9 @@ func Main(all ...targets.Target) {
 }
 
 // internalCommand reports whether args name a command that only torture itself starts:
-// a node, its agent, the relay of clients, or a worker or a pod of a hunt.
+// a node, its agent, the relay of clients, an interim check, or a worker or a pod of a hunt.
 func internalCommand(args []string) bool {
-	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command}, args[0])
+	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command, interimCommand}, args[0])
 }
 
 // asksForHelp reports whether args only ask for help, or for the completion of a command line.
@@ -169,7 +169,7 @@ Easily confused:
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "list all that was checked, and write a log to stderr")
-	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand())
+	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand(), newInterimCommand(a))
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root
 	}

@@ -85,6 +85,9 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	if note != "" {
 		warn(note)
 	}
+	for _, line := range a.shortageWarnings(tr) {
+		warn(line)
+	}
 	return tr, m.Nemesis, nil
 }
 

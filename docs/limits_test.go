@@ -63,6 +63,7 @@ runs
 length of a line that a client, generator or judge program writes | {internal/real/child/process.go LineMax bytes} | The run fails.
 time for each response of a generator program, except the first | 10 s | The run fails.
 running time of a judge program, plus 1 ms for each event of the history | 5 min | The run fails.
+running time of an interim check, or a third of the run so far if that is longer | 1 min | The check is cancelled, and the run goes on.
 size of a request to a built-in target's node in a container | {host/op.go bodyMax bytes} | Refused.
 size of a message between a built-in target's nodes in containers | {host/frame.go frameMax bytes} | Refused.
 size of the response to an HTTP probe | {docker/internal/probe/probe.go answerMax bytes} | The rest of the response is not searched.

@@ -189,7 +189,7 @@ func measure(b *testing.B, torture string, in input) time.Duration {
 		if err := check.Start(); err != nil {
 			b.Fatal(err)
 		}
-		peak := watchMemory(check.Process.Pid)
+		peak := watchMemory(torture)
 		err := check.Wait()
 		walls, cpus = append(walls, time.Since(start)), append(cpus, check.ProcessState.UserTime()+check.ProcessState.SystemTime())
 		peaks = append(peaks, peak())
@@ -214,26 +214,30 @@ func median[T int | time.Duration](all []T) T {
 	return all[len(all)/2]
 }
 
-// watchMemory samples the anonymous memory of a process and of its child, in which torture
-// works. The result stops the sampling, and returns the peak in kB. Without Linux's /proc
-// the peak is 0. The maximum of rusage would include mapped files.
-func watchMemory(pid int) (stop func() int) {
+// watchMemory samples the anonymous memory of all processes of a program together. The result stops
+// the sampling, and returns the peak in kB. Without Linux's /proc the peak is 0. The maximum of
+// rusage would include mapped files.
+func watchMemory(program string) (stop func() int) {
 	done, result := make(chan struct{}), make(chan int)
 	go func() {
 		ticker := time.NewTicker(5 * time.Millisecond)
 		defer ticker.Stop()
-		peak, child := 0, 0
-		for {
+		peak, pids := 0, []int{}
+		for tick := 0; ; tick++ {
 			select {
 			case <-done:
 				result <- peak
 				return
 			case <-ticker.C:
-				if child == 0 {
-					child = childOf(pid)
-				}
-				peak = max(peak, status(pid, "RssAnon")+status(child, "RssAnon"))
 			}
+			if len(pids) < 2 || tick%40 == 0 { // torture works in a child, which may start another
+				pids = processesOf(program)
+			}
+			sum := 0
+			for _, pid := range pids {
+				sum += status(pid, "RssAnon")
+			}
+			peak = max(peak, sum)
 		}
 	}()
 	return func() int {
@@ -242,15 +246,16 @@ func watchMemory(pid int) (stop func() int) {
 	}
 }
 
-// childOf returns the id of a child of the process, or 0.
-func childOf(parent int) int {
+// processesOf returns the ids of the processes that execute a program.
+func processesOf(program string) (pids []int) {
 	entries, _ := os.ReadDir("/proc")
-	for _, e := range slices.Backward(entries) {
-		if pid, err := strconv.Atoi(e.Name()); err == nil && status(pid, "PPid") == parent {
-			return pid
+	for _, e := range entries {
+		executed, _ := os.Readlink("/proc/" + e.Name() + "/exe")
+		if pid, err := strconv.Atoi(e.Name()); err == nil && executed == program {
+			pids = append(pids, pid)
 		}
 	}
-	return 0
+	return pids
 }
 
 // status returns a number from the status of a process, or 0.

@@ -51,6 +51,8 @@ type Conductor struct {
 	// and stop is called at the end.
 	Watch func(*run.Trial) (note func(histories.Op), stop func())
 	Exit  func() // ends the process after a run that hangs; nil: os.Exit(255)
+	// Meanwhile is like Watch, for work that needs the run's directory or log. stop is called as soon as the loop has ended.
+	Meanwhile func(context.Context, *run.Trial, run.Setting) (note func(histories.Op), stop func())
 
 	Hang    time.Duration // a run without a new op for this long hangs; 0: see hangLimit
 	Handler time.Duration // a simulated node's handler that runs this long is a livelock; 0: handlerPatience
@@ -195,7 +197,8 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		return playExplored(ctx, tr, r, same)
 	}
 	say := func(line string) { c.say(nodename.Services(tr.Manifest.Services).Annotate(line)) }
-	world, err := tr.Place.Launch(ctx, tr, run.Setting{Dir: string(r.Dir), Log: log, Say: say, Program: c.program()})
+	setting := run.Setting{Dir: string(r.Dir), Log: log, Say: say, Program: c.program()}
+	world, err := tr.Place.Launch(ctx, tr, setting)
 	if left(err) {
 		return fmt.Errorf("%w; %w", err, c.remains(r.Dir))
 	}
@@ -222,12 +225,14 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	defer stop()
 	announce, traced := c.announceExtension(tr.Manifest), c.startTracing(world)
 	var toHunt hunted.Reporter
+	noteMeanwhile, stopMeanwhile := c.meanwhile(ctx, tr, setting)
 
 	stuck, err := c.Loop(ctx, tr.Plan(world.Now()), world, func(op histories.Op) error {
 		if showsProgress(op) {
 			dog.pat()
 		}
 		note(op)
+		noteMeanwhile(op)
 		announce(op)
 		if report, ok := toHunt.Note(op); ok {
 			hunted.Send(report)
@@ -238,6 +243,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		traced.ops++
 		return r.Record(op)
 	})
+	stopMeanwhile()
 	if stuck != "" {
 		c.say(stuck)
 	} else if err == nil {

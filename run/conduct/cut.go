@@ -97,6 +97,11 @@ func (d disturbed) Disturbance() string { return string(d) }
 // Virtual Time and Global States of Distributed Systems, 1989, calls this a consistent
 // cut. Nodes that have ended do not count, since their records are complete.
 func known(h histories.History, nodes []string) histories.History {
+	return prefix(h, knownLength(h, nodes))
+}
+
+// knownLength returns the length of known(h, nodes).
+func knownLength(h histories.History, nodes []string) int {
 	last := map[histories.Process]uint64{}
 	ended := map[histories.Process]bool{}
 	for i := range h.Len() {
@@ -117,6 +122,11 @@ func known(h histories.History, nodes []string) histories.History {
 			}
 		}
 	}
+	return n
+}
+
+// prefix returns the first n ops of h.
+func prefix(h histories.History, n int) histories.History {
 	if n == h.Len() {
 		return h
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/interimtest"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -132,6 +133,20 @@ func (o outcome) String() string {
 // run performs and judges the subject's trial at a store with the behaviour b.
 func (s subject) run(t *testing.T, b behaviour) outcome {
 	t.Helper()
+	tr, w := s.prepare(t, b)
+	var ops histories.Builder
+	if err := run.Loop(t.Context(), tr.Plan(0), w, ops.Add); err != nil {
+		t.Fatal(err)
+	}
+	h := ops.History()
+	r := tr.Checker().Check(t.Context(), h)
+	interimtest.NoFalseAlarm(t, tr, h, r.Verdict)
+	return outcome{r, tr, h}
+}
+
+// prepare returns the subject's trial, and a store with the behaviour b.
+func (s subject) prepare(t *testing.T, b behaviour) (*run.Trial, *world) {
+	t.Helper()
 	kill := histories.Encode(nemesis.Fault{ID: "kill-1", Kind: nemesis.Kill, Targets: []string{"n2"}})
 	script := []histories.Op{
 		{Time: killed, Process: nemesis.Kill.Process(), Type: histories.Invoke, F: histories.Inject, Value: kill},
@@ -153,10 +168,5 @@ func (s subject) run(t *testing.T, b behaviour) outcome {
 	if b.probe != nil {
 		w.sample()
 	}
-	var ops histories.Builder
-	if err := run.Loop(t.Context(), tr.Plan(0), w, ops.Add); err != nil {
-		t.Fatal(err)
-	}
-	h := ops.History()
-	return outcome{tr.Checker().Check(t.Context(), h), tr, h}
+	return tr, w
 }

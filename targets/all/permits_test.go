@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/interimtest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -114,7 +115,7 @@ func TestPermits(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					_, r, err := trial.Simulate(context.Background())
+					h, r, err := trial.Simulate(context.Background())
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -123,6 +124,7 @@ func TestPermits(t *testing.T) {
 					}
 					i := slices.IndexFunc(r.Permitted, func(a checker.Anomaly) bool { return a.Kind == p.Anomaly })
 					t.Logf("in run %d: %s", n+1, r.Permitted[i].Why)
+					interimtest.NoFalseAlarm(t, trial, h, r.Verdict)
 					if r.Verdict != checker.Valid {
 						t.Errorf("seed %d: %v %s%s", how.manifest.Seed, r.Verdict, r.Why, anomalies(r))
 					}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/interimtest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
@@ -74,5 +75,6 @@ func play(t *testing.T, target targets.Target, m store.Manifest, script []histor
 	if err != nil {
 		t.Fatal(err)
 	}
+	interimtest.NoFalseAlarm(t, tr, h, r.Verdict)
 	return tr, h, r
 }

@@ -1,0 +1,139 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/capacity"
+	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/adapter/interim"
+	"github.com/torture-harness/torture/internal/proc"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// interimCommand is the internal command that checks a run while it goes on.
+const interimCommand = "interim-check"
+
+// accompany shows the progress of the run tr until stop is called, and checks a long run meanwhile. c must
+// conduct the run.
+func (a *app) accompany(c *conduct.Conductor, tr *run.Trial) (stop func()) {
+	checks := &interimChecks{recordLimit: spec.Size(a.limits.Record)}
+	if interim.Suits(tr) {
+		c.Meanwhile = checks.begin
+	}
+	return a.console().follow(c, tr, &checks.violation)
+}
+
+// interimChecks are the checks of one run. Each is a process with one thread and a low priority. So the run's
+// loop shares no garbage collector with it, it can be ended at any moment, and it returns all of its memory.
+type interimChecks struct {
+	recordLimit spec.Size
+	trial       *run.Trial
+	setting     run.Setting
+
+	operations atomic.Int64
+	violation  atomic.Pointer[checker.Anomaly]
+}
+
+// begin implements Conductor.Meanwhile. The checks end with the first final operation.
+func (k *interimChecks) begin(ctx context.Context, tr *run.Trial, s run.Setting) (note func(histories.Op), stop func()) {
+	k.trial, k.setting = tr, s
+	ctx, cancel := context.WithCancel(ctx)
+	var checking sync.WaitGroup
+	checking.Go(func() { k.announce(interim.Await(ctx, k.check)) })
+	note = func(op histories.Op) {
+		if op.Final {
+			cancel() // before op is recorded
+		} else if op.Process.Client() && op.Type == histories.Invoke {
+			k.operations.Add(1)
+		}
+	}
+	return note, func() {
+		cancel()
+		checking.Wait()
+	}
+}
+
+// announce tells the user of the violation v, unless that is nil.
+func (k *interimChecks) announce(v *checker.Anomaly) {
+	if v == nil {
+		return
+	}
+	k.violation.Store(v)
+	k.setting.Log.Info("an interim check found a violation", zap.String("kind", v.Kind), zap.String("why", v.Why))
+	k.setting.Say("violation: " + report.Plain(v.Kind+": "+v.Why, 1000))
+	k.setting.Say("the run goes on. Ctrl-C ends it now, with the verdict INVALID and a report")
+}
+
+// check implements interim.Check. A check that fails does not affect the run.
+func (k *interimChecks) check(ctx context.Context) (violation *checker.Anomaly, cost time.Duration) {
+	operations := k.operations.Load()
+	log := k.setting.Log.With(zap.Int64("operations", operations))
+	if !capacity.SparesMemory(k.trial, operations) {
+		log.Info("an interim check is skipped, since memory is scarce")
+		return nil, 0
+	}
+	cost, err := k.execute(ctx, &violation)
+	switch {
+	case ctx.Err() != nil:
+		log.Info("an interim check is cancelled", zap.Duration("cpu", cost), zap.Error(ctx.Err()))
+	case err != nil:
+		log.Info("an interim check has failed", zap.Duration("cpu", cost), zap.Error(err))
+	default:
+		log.Info("an interim check has ended", zap.Duration("cpu", cost))
+	}
+	return violation, cost
+}
+
+// execute runs interimCommand, decodes its output into result, and returns its processor time.
+func (k *interimChecks) execute(ctx context.Context, result any) (time.Duration, error) {
+	cmd, err := proc.Self(ctx, interimCommand, "--max-record", k.recordLimit.String(), "--", k.setting.Dir)
+	if err != nil {
+		return 0, err
+	}
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1")
+	proc.CancelWithChildren(cmd)
+	lifeline, err := cmd.StdinPipe()
+	if err != nil {
+		return 0, err
+	}
+	defer lifeline.Close()
+	if _, err = proc.Decode(cmd, result); cmd.ProcessState == nil {
+		return 0, err
+	}
+	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), err
+}
+
+func newInterimCommand(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:    interimCommand + " DIR",
+		Short:  "Print a violation of safety in a run that goes on, or null; give up when stdin ends",
+		Hidden: true,
+		Args:   cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			proc.Yield()
+			go func() {
+				_, _ = io.Copy(io.Discard, os.Stdin)
+				os.Exit(exitFailed) // the run has died
+			}()
+			violation, err := a.conductor().JudgeSoFar(cmd.Context(), args[0])
+			if err == nil {
+				printJSON(a.stdout, violation)
+			}
+			return failed(err)
+		},
+	}
+	a.addRecordFlag(cmd)
+	return cmd
+}

@@ -1,0 +1,27 @@
+// Package interim checks the history of a run in real time while the run goes on. It decides when a
+// check takes place, and which anomalies of an unfinished history the run's verdict cannot take back.
+package interim
+
+import (
+	"context"
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/run"
+)
+
+// Violation returns the first violation of safety in h, or nil. h is a prefix of the history of tr, and has
+// the cause of each of its events.
+//
+// An anomaly that reports slow nodes is none, since an overload later in the run may excuse it.
+func Violation(ctx context.Context, tr *run.Trial, h histories.History) *checker.Anomaly {
+	safety := checker.Excuse(tr.Checker(), func(histories.History) string { return "the run goes on" })
+	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
+	kinds := run.Kinds(r) // without those that only make a run vacuous
+	i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) })
+	if i < 0 {
+		return nil
+	}
+	return &r.Anomalies[i]
+}

@@ -1,0 +1,43 @@
+package interim
+
+import (
+	"context"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/all"
+)
+
+func TestOnlySafetyCounts(t *testing.T) {
+	h, err := histories.Of(histories.Op{Type: histories.Invoke, F: "read"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The target permits stale-read, slow may be excused, and empty makes the run vacuous.
+	for kind, counts := range map[string]bool{"wrong": true, "slow": false, "stale-read": false, "empty": false} {
+		target := all.Targets()[0]
+		target.Permits = []targets.Permit{{Anomaly: "stale-read"}}
+		tr, err := run.NewTrial(target, store.Manifest{}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tr.Workload.Checker = func(targets.Params) checker.Checker {
+			return checker.Func(func(context.Context, histories.History) checker.Result {
+				f := checker.Find(checker.Declaration{Name: "test", Kinds: []string{kind}, Timely: []string{"slow"}})
+				if kind == "empty" {
+					f.Emptyf(kind, "op 0 is all")
+				} else {
+					f.Addf(kind, []int{0}, "op 0 is %s", kind)
+				}
+				return f.Result()
+			})
+		}
+		if v := Violation(t.Context(), tr, h); (v != nil) != counts || counts && v.Kind != kind {
+			t.Errorf("the anomaly %s yields the violation %v", kind, v)
+		}
+	}
+}
