@@ -24,7 +24,7 @@ type audit struct {
 	p *Params
 	progress
 	news  *auditEvent   // the events that books lacks
-	load  int           // number of the completed attempts before the final operations
+	load  batches       // of the completed attempts before the final operations
 	books books         // as of the start of the round, or of a batch of the load
 	round gen.Generator // nil: it has ended
 	n     uint64        // number of rounds so far
@@ -53,10 +53,9 @@ func (a *audit) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if ev.Type != histories.Invoke && (ev.Final || ev.F == idempotent.Submit) {
 		next.news = &auditEvent{ev, a.keyOf(ev.Process), a.news}
 	}
-	if ev.Type != histories.Invoke && !ev.Final && ev.F == idempotent.Submit {
-		if next.load++; next.load%batchEvents == 0 { // the books take less memory than the events
-			next.books, next.news = a.books.with(a.p, next.news), nil
-		}
+	ofLoad := ev.Type != histories.Invoke && !ev.Final && ev.F == idempotent.Submit
+	if ofLoad && next.load.count() { // the books take less memory than the events
+		next.books, next.news = a.books.with(a.p, next.news), nil
 	}
 	return &next
 }

@@ -22,8 +22,19 @@ func messageOffers() []offer {
 // roundPause is the time between two rounds of final operations.
 const roundPause = 100 * time.Millisecond
 
-// batchEvents is the number of events of the load that a generator collects before it copies its summary of them.
-const batchEvents = 256
+// batches counts the events of the load that a generator collects before it copies its summary of them. A
+// summary may grow with the run, so the batches grow too.
+type batches struct{ events, due int }
+
+// count counts one more event, and reports whether that completes a batch.
+func (b *batches) count() bool {
+	const least, share = 256, 4096
+	if b.events++; b.events < max(least, b.due) {
+		return false
+	}
+	b.due = b.events + max(least, b.events/share)
+	return true
+}
 
 // rounds is a generator for Workload.CatchUp that plans one round of operations after the other. Of the
 // load it keeps only a summary S, so that its memory does not grow with the run.
@@ -37,6 +48,7 @@ type rounds[S any] struct {
 
 	load    S
 	news    *eventList // the events of the load that load lacks
+	batches batches
 	finals  *eventList
 	started bool          // some operation has completed
 	round   gen.Generator // nil: it has ended
@@ -47,14 +59,6 @@ type rounds[S any] struct {
 type eventList struct {
 	gen.Op
 	before *eventList
-	length int
-}
-
-func (l *eventList) with(ev gen.Op) *eventList {
-	if l == nil {
-		return &eventList{ev, nil, 1}
-	}
-	return &eventList{ev, l, l.length + 1}
 }
 
 // inOrder returns the events of l, the earliest first.
@@ -94,9 +98,10 @@ func (r *rounds[S]) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next.started = r.started || completes
 	switch {
 	case ev.Final && completes:
-		next.finals = r.finals.with(ev)
+		next.finals = &eventList{ev, r.finals}
 	case !ev.Final && r.summarize != nil:
-		if next.news = r.news.with(ev); next.news.length == batchEvents {
+		next.news = &eventList{ev, r.news}
+		if next.batches.count() {
 			next.digestNews()
 		}
 	}

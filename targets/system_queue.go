@@ -143,7 +143,7 @@ type drain struct {
 	empty   bool          // in that time some node has found the queue empty, and all others have too, or refuse
 }
 
-// queued has the elements that may be in the queue, and whether each was acknowledged.
+// queued has the elements that were sent and have not come out, and whether each was acknowledged.
 type queued map[string]bool
 
 // elementOf returns the value of op as the history spells it. A client may return 7.0 for 7.
@@ -164,7 +164,7 @@ func (q queued) after(events []gen.Op) queued {
 			next[element] = false
 		case ev.F == "enqueue" && ev.Type == histories.OK && awaited:
 			next[element] = true
-		case ev.F == "enqueue" && ev.Type == histories.Fail, ev.F == "dequeue" && ev.Type == histories.OK:
+		case ev.F == "dequeue" && ev.Type == histories.OK:
 			delete(next, element)
 		}
 	}
