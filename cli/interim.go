@@ -2,8 +2,10 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,17 +24,28 @@ import (
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// interimCommand is the internal command that checks a run while it goes on.
-const interimCommand = "interim-check"
+const (
+	// interimCommand is the internal command that checks a run while it goes on.
+	interimCommand = "interim-check"
+	// longHistory is the number of operations from which a run's checks save memory.
+	longHistory = 100_000
+	// garbagePercent is their GOGC. By default, garbage doubles the peak. A history has few pointers, so
+	// frequent collections cost little.
+	garbagePercent = 20
+)
 
 // accompany shows the progress of the run tr until stop is called, and checks a long run meanwhile. c must
 // conduct the run.
 func (a *app) accompany(c *conduct.Conductor, tr *run.Trial) (stop func()) {
-	checks := &interimChecks{recordLimit: spec.Size(a.limits.Record)}
+	checks := &interimChecks{recordLimit: spec.Size(a.limits.Record), restoreGC: func() {}}
 	if interim.Suits(tr) {
 		c.Meanwhile = checks.begin
 	}
-	return a.console().follow(c, tr, &checks.violation)
+	stopProgress := a.console().follow(c, tr, &checks.violation)
+	return func() {
+		stopProgress()
+		checks.restoreGC()
+	}
 }
 
 // interimChecks are the checks of one run. Each is a process with one thread and a low priority. So the run's
@@ -41,6 +54,7 @@ type interimChecks struct {
 	recordLimit spec.Size
 	trial       *run.Trial
 	setting     run.Setting
+	restoreGC   func()
 
 	operations atomic.Int64
 	violation  atomic.Pointer[checker.Anomaly]
@@ -62,7 +76,16 @@ func (k *interimChecks) begin(ctx context.Context, tr *run.Trial, s run.Setting)
 	return note, func() {
 		cancel()
 		checking.Wait()
+		if k.savesMemory() { // in the check at the end
+			usual := debug.SetGCPercent(garbagePercent)
+			k.restoreGC = func() { debug.SetGCPercent(usual) }
+		}
 	}
+}
+
+// savesMemory reports whether checks use garbagePercent. A user's GOGC takes precedence.
+func (k *interimChecks) savesMemory() bool {
+	return k.operations.Load() >= longHistory && os.Getenv("GOGC") == ""
 }
 
 // announce tells the user of the violation v, unless that is nil.
@@ -103,6 +126,9 @@ func (k *interimChecks) execute(ctx context.Context, result any) (time.Duration,
 		return 0, err
 	}
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1")
+	if k.savesMemory() {
+		cmd.Env = append(cmd.Env, fmt.Sprint("GOGC=", garbagePercent))
+	}
 	proc.CancelWithChildren(cmd)
 	lifeline, err := cmd.StdinPipe()
 	if err != nil {

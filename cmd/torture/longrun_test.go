@@ -98,8 +98,8 @@ func BenchmarkLongRun(b *testing.B) {
 			b.ReportMetric(ofRun, "run-MB")
 			b.ReportMetric(ofDir, "check-dir-MB")
 			b.ReportMetric(ofFile, "check-file-MB")
-			if ofRun > ratioMax*ofDir {
-				b.Errorf("the run needs %.0f MB, and its check %.0f MB", ofRun, ofDir)
+			if least := min(ofDir, ofFile); ofRun > ratioMax*least {
+				b.Errorf("the run needs %.0f MB, and a check of it %.0f MB", ofRun, least)
 			}
 		})
 	}

@@ -19,9 +19,15 @@ func Violation(ctx context.Context, tr *run.Trial, h histories.History) *checker
 	safety := checker.Excuse(tr.Checker(), func(histories.History) string { return "the run goes on" })
 	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
 	kinds := run.Kinds(r) // without those that only make a run vacuous
-	i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) })
+	i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) && !awaitsFinalReads(tr, a) })
 	if i < 0 {
 		return nil
 	}
 	return &r.Anomalies[i]
+}
+
+// awaitsFinalReads reports whether a rests on the ids of a real system's effects. Only the final reads show
+// whether the client reports these correctly.
+func awaitsFinalReads(tr *run.Trial, a checker.Anomaly) bool {
+	return tr.Manifest.System && a.Part == "idempotency"
 }
