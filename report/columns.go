@@ -63,12 +63,17 @@ const (
 	codeOld
 )
 
-// A dictionary has each text of some columns once, in the order of their first use.
+// A dictionary has the texts of some columns, in the order of their first use. Unless it forgets, it has each once.
 type dictionary struct {
 	numbers map[string]int
+	count   int // of lines
 	lines   []byte
-	size    int // of a text at most, in bytes
+	size    int  // of a text at most, in bytes
+	forgets bool // numbers is emptied at rememberedMax texts
 }
+
+// rememberedMax limits the memory for the values of a long history. Few of them recur much later.
+const rememberedMax = 1 << 16
 
 // newColumns returns columns that shorten values to size bytes.
 func newColumns(size int) *columns {
@@ -77,6 +82,7 @@ func newColumns(size int) *columns {
 	}
 	c := &columns{process: column(60), node: column(60), f: column(60), key: column(size), err: column(size), value: column(size)}
 	c.keys = column(math.MaxInt)
+	c.keys.forgets, c.value.forgets = true, true
 	c.result.dictionary = c.value.dictionary
 	return c
 }
@@ -91,10 +97,14 @@ func (c *textColumn) add(text string, show func(string, int) string) {
 		text, show = show(text, c.size), func(shown string, _ int) string { return shown }
 	}
 	if n, ok := c.numbers[text]; ok {
-		c.codes = binary.AppendUvarint(c.codes, uint64(codeOld+len(c.numbers)-1-n))
+		c.codes = binary.AppendUvarint(c.codes, uint64(codeOld+c.count-1-n))
 		return
 	}
-	c.numbers[text] = len(c.numbers)
+	if c.forgets && len(c.numbers) == rememberedMax {
+		clear(c.numbers)
+	}
+	c.numbers[text] = c.count
+	c.count++
 	c.codes, c.lines = append(c.codes, codeNew), append(append(c.lines, show(text, c.size)...), '\n')
 }
 
