@@ -39,7 +39,7 @@ The runs of targets in Go have no secrets, and are copied whole.` + seeAlso("run
 		RunE: func(cmd *cobra.Command, args []string) error {
 			from, to := args[0], args[1]
 			if info, err := os.Stat(from); err != nil {
-				return err
+				return fmt.Errorf("%w. Name the directory of a run, or a store", err)
 			} else if !info.IsDir() {
 				return fmt.Errorf("%s is a file. Name the directory of a run, or a store", from)
 			}

@@ -123,7 +123,7 @@ func crashedRun(t testing.TB) Input {
 
 func vacuousRun(t testing.TB) Input {
 	in := synthetic(t, 200)
-	in.Advice = []string{"a longer --time-limit (now 1m0s)", "report.html, which shows why no operation cas succeeded"}
+	in.Advice = []string{"a longer --time-limit (now 1m0s)", "report.html, which shows why no cas operation succeeded"}
 	in.Result = checker.Result{Verdict: checker.Vacuous, Unchecked: []string{"message storms"}, Anomalies: []checker.Anomaly{
 		{Kind: "few-operations:kill", Why: "3 operations succeeded during kill faults: want 10 or more"},
 		{Kind: "fault-not-verified:pause", Why: "no pause fault was injected"},

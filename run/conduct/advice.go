@@ -99,7 +99,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		case family == "fault-not-verified":
 			unseen = append(unseen, kind)
 		case family == "never-ok":
-			more = append(more, fmt.Sprintf("report.html, which shows why no operation %s succeeded", kind), longer)
+			more = append(more, fmt.Sprintf("report.html, which shows why no %s operation succeeded", kind), longer)
 		case family == "final-never-ok":
 			more = append(more, fmt.Sprintf("a longer --recovery (now %v)", m.Recovery), fmt.Sprintf("a longer --timeout (now %v)", m.Timeout))
 		}

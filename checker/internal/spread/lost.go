@@ -26,7 +26,7 @@ func (t *Tracker) addLosses(writes []Call, reads []Read) {
 		}
 		n := t.nodeOf(r.Call)
 		counted = append(counted, n)
-		if mayBeLatest := r.Source != Initial && t.h.Type(int(r.Source.End)) != histories.OK; mayBeLatest {
+		if mayBeLatest := r.Source != Initial && !t.acknowledged(r.Source); mayBeLatest {
 			continue
 		}
 		for _, w := range writes {
@@ -44,6 +44,11 @@ func (t *Tracker) addLosses(writes []Call, reads []Read) {
 			}
 		}
 	}
+}
+
+// acknowledged reports whether a write has succeeded. The End of any other write may lie outside of the history.
+func (t *Tracker) acknowledged(write Call) bool {
+	return write.End >= 0 && int(write.End) < t.h.Len() && t.h.Type(int(write.End)) == histories.OK
 }
 
 // hadTime reports whether an eighth of the load followed a write without a fault.

@@ -128,3 +128,23 @@ func TestTimedOutUpdatesCountOnlyIfTheStateChanges(t *testing.T) {
 		}
 	}
 }
+
+// A write of unknown outcome may take effect last, so a final read of its value has lost nothing.
+func TestFinalReadOfUnknownWrite(t *testing.T) {
+	s := script{t: t}
+	write := func(value int) histories.Op {
+		return histories.Op{F: "write", Node: "n1", Value: histories.Encode(value)}
+	}
+	s.add(write(0), histories.Invoke, histories.Info)
+	for value := 1; value <= 2*Enough; value++ {
+		op := write(value)
+		op.Process = 1
+		s.call(op)
+		op.F = "read"
+		s.call(op)
+	}
+	s.call(histories.Op{Process: 1, F: "read", Node: "n1", Value: histories.Encode(0), Final: true})
+	if h := s.History(); Registers(h).Stalled(h) != "" {
+		t.Errorf("got %q", Registers(h).Stalled(h))
+	}
+}
