@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -68,6 +69,18 @@ func (in Input) kindTitle(a checker.Anomaly) string {
 	return plain(kinds.Title(path.Base(cmp.Or(a.Part, in.Result.Checker)), a.Kind))
 }
 
+// shrunkName matches the name of a shrunk run, with the seed of its original.
+var shrunkName = regexp.MustCompile(`-sim-(\d+)(?:-shrunk)+$`)
+
+// seedOf returns the seed of a run for display. Shrinking may change the seed, while the run keeps the name of its original.
+func seedOf(m store.Manifest) string {
+	seed := fmt.Sprint(m.Seed)
+	if name := shrunkName.FindStringSubmatch(m.ID); name != nil && name[1] != seed {
+		return seed + " (shrunk from seed " + name[1] + ")"
+	}
+	return seed
+}
+
 // facts returns names and values of the run's parameters, in the order for display.
 func (in Input) facts() [][2]string {
 	m := in.Manifest
@@ -81,7 +94,7 @@ func (in Input) facts() [][2]string {
 	if !generated(m) {
 		m.Clients, m.Rate, m.TimeLimit, m.Interval, m.Budget = 0, 0, 0, 0, ""
 	} else if m.World != "" {
-		facts = append(facts, [2]string{"seed", fmt.Sprint(m.Seed)})
+		facts = append(facts, [2]string{"seed", seedOf(m)})
 	}
 	add("model", m.Model)
 	add("bug", m.Bug)

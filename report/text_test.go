@@ -189,3 +189,11 @@ func TestVerdictNamesTheWriteback(t *testing.T) {
 		}
 	}
 }
+
+func TestShrunkRunNamesItsOriginalSeed(t *testing.T) {
+	for id, want := range map[string]string{"x-2pc-sim-1-shrunk": "2 (shrunk from seed 1)", "x-2pc-sim-2-shrunk": "2", "x-2pc-sim-1": "2"} {
+		if got := seedOf(store.Manifest{ID: id, Seed: 2}); got != want {
+			t.Errorf("%s has the seed %q, want %q", id, got, want)
+		}
+	}
+}

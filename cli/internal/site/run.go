@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"maps"
+	"math"
 	"net/url"
 	"path"
 	"slices"
@@ -52,18 +53,33 @@ func (s *Server) digestOf(r store.Summary) digest {
 	return d
 }
 
-// kindsOf returns the kinds of anomalies of an invalid run, each once. It returns nil for other runs, since the
-// anomalies of a vacuous run are only the reasons for that verdict.
+// A storedAnomaly has those fields of an anomaly that the index needs.
+type storedAnomaly struct {
+	Kind, Part string
+	Ops        []int
+}
+
+// lastOp returns the op with which a shows. An anomaly without ops shows at the end.
+func (a storedAnomaly) lastOp() int {
+	if len(a.Ops) == 0 {
+		return math.MaxInt
+	}
+	return slices.Max(a.Ops)
+}
+
+// kindsOf returns the kinds of anomalies of an invalid run, each once, the earliest first. It returns nil for other
+// runs, since the anomalies of a vacuous run are only the reasons for that verdict.
 func kindsOf(r store.Summary) (all []kindView) {
 	var stored struct {
 		Result struct {
 			Checker   string
-			Anomalies []struct{ Kind, Part string }
+			Anomalies []storedAnomaly
 		}
 	}
 	if r.Verdict != checker.Invalid.String() || r.Dir.Load(store.ResultName, &stored) != nil { // the run may be gone by now
 		return nil
 	}
+	slices.SortStableFunc(stored.Result.Anomalies, func(a, b storedAnomaly) int { return cmp.Compare(a.lastOp(), b.lastOp()) })
 	seen := map[string]bool{}
 	for _, a := range stored.Result.Anomalies {
 		finder, name := path.Base(cmp.Or(a.Part, stored.Result.Checker)), kindName(a.Kind)

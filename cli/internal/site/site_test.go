@@ -229,6 +229,14 @@ func TestHuntsAreFilteredByAnomaly(t *testing.T) {
 	}
 }
 
+func TestEarliestKindComesFirst(t *testing.T) {
+	run := store.Summary{Verdict: "invalid", Dir: store.Dir(t.TempDir())}
+	check(t, run.Dir.SaveFile(store.ResultName, []byte(`{"result":{"anomalies":[{"kind":"c"},{"kind":"b","ops":[1,9]},{"kind":"a","ops":[5]}]}}`)))
+	if got := kindsOf(run); len(got) != 3 || got[0].Name+got[1].Name+got[2].Name != "abc" {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestFaultsOfShrunkRun(t *testing.T) {
 	run := store.Summary{Name: "a-shrunk", Dir: store.Dir(t.TempDir()), Manifest: store.Manifest{Nemesis: []string{"kill", "pause"}}}
 	const read = `{"time":"1s","process":0,"f":"read"}` + "\n"
