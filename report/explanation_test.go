@@ -73,7 +73,7 @@ func TestExplorerShowsSeenRoles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, want := explore(Input{History: h}, nil, nil, nil), []stateSpan{{From: 100, To: 200, Text: "seen as leader"}}
+	got, want := explore(Input{History: h}, nil, nil, nil, nil), []stateSpan{{From: 100, To: 200, Text: "seen as leader"}}
 	if !slices.Equal(got.Spans, want) {
 		t.Errorf("spans %v, want only %v", got.Spans, want)
 	}

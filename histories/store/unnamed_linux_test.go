@@ -15,7 +15,7 @@ func TestPartialFileHasNoName(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	probe, _ := createUnnamed(root, "probe")
+	probe, _ := createUnnamed(root, "probe", 0o644)
 	if probe == nil {
 		t.Skip("the file system has no files without a name")
 	}
