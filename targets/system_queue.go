@@ -143,8 +143,11 @@ type drain struct {
 	empty   bool          // in that time some node has found the queue empty, and all others have too, or refuse
 }
 
-// queued has the elements that were sent and have not come out, and whether each was acknowledged.
-type queued map[string]bool
+// queued is the summary of the load of a queue.
+type queued struct {
+	elements map[string]bool              // those that may be in the queue, and whether each was acknowledged
+	sending  map[histories.Process]string // the element of each pending enqueue, whose completion may have any value
+}
 
 // elementOf returns the value of op as the history spells it. A client may return 7.0 for 7.
 func elementOf(op gen.Op) string {
@@ -154,26 +157,39 @@ func elementOf(op gen.Op) string {
 
 // after returns q after more events of the load.
 func (q queued) after(events []gen.Op) queued {
-	next := queued{}
-	maps.Copy(next, q)
+	next := queued{map[string]bool{}, map[histories.Process]string{}}
+	maps.Copy(next.elements, q.elements)
+	maps.Copy(next.sending, q.sending)
 	for _, ev := range events {
-		element := elementOf(ev)
-		_, awaited := next[element] // an element may come out before its enqueue completes
 		switch {
 		case ev.F == "enqueue" && ev.Type == histories.Invoke:
-			next[element] = false
-		case ev.F == "enqueue" && ev.Type == histories.OK && awaited:
-			next[element] = true
+			element := elementOf(ev)
+			next.sending[ev.Process], next.elements[element] = element, false
+		case ev.F == "enqueue":
+			next.completeEnqueue(ev)
 		case ev.F == "dequeue" && ev.Type == histories.OK:
-			delete(next, element)
+			delete(next.elements, elementOf(ev))
 		}
 	}
 	return next
 }
 
+// completeEnqueue changes the maps of q by the completion of an enqueue.
+func (q queued) completeEnqueue(done gen.Op) {
+	element := q.sending[done.Process]
+	delete(q.sending, done.Process)
+	_, awaited := q.elements[element] // an element may come out before its enqueue completes
+	switch {
+	case done.Type == histories.OK && awaited:
+		q.elements[element] = true
+	case done.Type == histories.Fail:
+		delete(q.elements, element)
+	}
+}
+
 // drainIn returns the progress of the drain of the queue key, given the completions of the final operations.
 func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
-	left := maps.Clone(load)
+	left := maps.Clone(load.elements)
 	foundEmpty, refuses := map[string]bool{}, map[string]bool{} // by node
 	var since histories.Time
 	for _, op := range finals {
