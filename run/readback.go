@@ -13,6 +13,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/linked"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/targets"
@@ -134,10 +135,10 @@ func readBackChecker(f string) checker.Checker {
 // out. Each node that has answered a final read gets all of these keys.
 type readingBack struct {
 	*readBackPlan
-	g       gen.Generator // nil: it has ended
-	written keySet        // keys that clients have tried to write
-	events  *eventList    // all events of final operations
-	unread  int           // number of keys with which the latest round began; 0: there was none
+	g       gen.Generator       // nil: it has ended
+	written keySet              // keys that clients have tried to write
+	events  linked.List[gen.Op] // all events of final operations
+	unread  int                 // number of keys with which the latest round began; 0: there was none
 }
 
 type readBackPlan struct {
@@ -153,12 +154,6 @@ func (tr *Trial) readBackPlan(reads []targets.FinalOp) *readBackPlan {
 		p.clients = tr.Manifest.Clients
 	}
 	return p
-}
-
-// An eventList is an immutable list of events, the latest first.
-type eventList struct {
-	gen.Op
-	before *eventList
 }
 
 func (r *readingBack) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -179,7 +174,7 @@ func (r *readingBack) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	switch {
 	case !ev.Process.Client():
 	case ev.Final:
-		next.events = &eventList{ev, r.events}
+		next.events = r.events.With(ev)
 	case ev.Type == histories.Invoke && !gen.ReadOnly(ev):
 		for _, key := range keysWritten(ev, r.reads[0].F) {
 			next.written = next.written.with(key)
@@ -191,24 +186,22 @@ func (r *readingBack) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 // round returns the reads of the keys that are still unread, and the number of these keys. If the
 // leader changes, all nodes may refuse some keys. So rounds follow while each one reads a key.
 func (r *readingBack) round() (gen.Generator, int) {
-	var events []*gen.Op
-	for e := r.events; e != nil; e = e.before {
-		events = append(events, &e.Op)
-	}
+	events := r.events.Items()
 	a := newKeyAccount(r.reads[0].F)
 	a.written = r.written.keys
-	for _, ev := range slices.Backward(events) {
-		a.add(*ev)
+	for _, ev := range events {
+		a.add(ev)
 	}
 	unread := a.unread()
 	if len(unread) == 0 || len(unread) == r.unread {
 		return nil, 0
 	}
+	slices.Reverse(events) // the latest first
 	var answered []targets.FinalOp
 	serves := map[string]bool{} // by node
 	for _, read := range r.reads {
-		latest := slices.IndexFunc(events, func(ev *gen.Op) bool { return ev.Final && ev.Node == read.Node && ev.F == read.F })
-		if latest >= 0 && read.AnsweredBy(*events[latest]) {
+		latest := slices.IndexFunc(events, func(ev gen.Op) bool { return ev.Final && ev.Node == read.Node && ev.F == read.F })
+		if latest >= 0 && read.AnsweredBy(events[latest]) {
 			answered = append(answered, read)
 			serves[read.Node] = events[latest].Type == histories.OK
 		}

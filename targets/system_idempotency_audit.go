@@ -11,6 +11,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/internal/linked"
 	"github.com/torture-harness/torture/internal/variant"
 )
 
@@ -23,7 +24,7 @@ import (
 type audit struct {
 	p *Params
 	progress
-	news  *auditEvent   // the events that books lacks
+	news  auditEvents   // the events that books lacks
 	load  batches       // of the completed attempts before the final operations
 	books books         // as of the start of the round, or of a batch of the load
 	round gen.Generator // nil: it has ended
@@ -34,12 +35,13 @@ type audit struct {
 	polled  bool           // a read was repeated since the last time that all accounts were read
 }
 
-// An auditEvent is a client's completion in an immutable list, the latest first.
+// An auditEvent is a client's completion.
 type auditEvent struct {
 	gen.Op
-	key    string // the idempotency key of an attempt
-	before *auditEvent
+	key string // the idempotency key of an attempt
 }
+
+type auditEvents = linked.List[auditEvent]
 
 func (a *audit) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if !ev.Process.Client() {
@@ -51,11 +53,11 @@ func (a *audit) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		next.progress = a.after(ev)
 	}
 	if ev.Type != histories.Invoke && (ev.Final || ev.F == idempotent.Submit) {
-		next.news = &auditEvent{ev, a.keyOf(ev.Process), a.news}
+		next.news = a.news.With(auditEvent{ev, a.keyOf(ev.Process)})
 	}
 	ofLoad := ev.Type != histories.Invoke && !ev.Final && ev.F == idempotent.Submit
 	if ofLoad && next.load.count() { // the books take less memory than the events
-		next.books, next.news = a.books.with(a.p, next.news), nil
+		next.books, next.news = a.books.with(a.p, next.news), auditEvents{}
 	}
 	return &next
 }
@@ -67,7 +69,7 @@ func (a *audit) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	if op != nil || rest != nil || !ctx.AllFree() {
 		return op, &next, at
 	}
-	next.books, next.news, next.n = a.books.with(a.p, a.news), nil, a.n+1
+	next.books, next.news, next.n = a.books.with(a.p, a.news), auditEvents{}, a.n+1
 	switch {
 	case len(next.books.tallies) == 0 || len(next.books.nodes(a.p)) == 0:
 		return nil, nil, 0
@@ -210,16 +212,12 @@ func (b books) outdated() books {
 }
 
 // with returns b after more events.
-func (b books) with(p *Params, news *auditEvent) books {
-	var events []*auditEvent
-	for ev := news; ev != nil; ev = ev.before {
-		events = append(events, ev)
-	}
+func (b books) with(p *Params, news auditEvents) books {
 	service := map[string]nodeService{}
 	maps.Copy(service, b.service)
 	b.tallies, b.service, b.unanswered = slices.Clone(b.tallies), service, false
 	copied := map[int]bool{}
-	for _, ev := range slices.Backward(events) {
+	for _, ev := range news.Items() {
 		number, _ := strconv.Atoi(strings.Trim(string(ev.Key), `"k`))
 		i := number - p.FirstKey
 		for len(b.tallies) <= i {
@@ -237,7 +235,7 @@ func (b books) with(p *Params, news *auditEvent) books {
 	return b
 }
 
-func (b *books) addAttempt(t *idempotent.Tally, done *auditEvent) {
+func (b *books) addAttempt(t *idempotent.Tally, done auditEvent) {
 	if n, numbered := requestNumber(done.key); numbered {
 		b.lastRequest = max(b.lastRequest, n)
 	}

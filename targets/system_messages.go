@@ -1,12 +1,12 @@
 package targets
 
 import (
-	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/linked"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -47,27 +47,12 @@ type rounds[S any] struct {
 	summarize func(load S, events []gen.Op) S
 
 	load    S
-	news    *eventList // the events of the load that load lacks
+	news    linked.List[gen.Op] // the events of the load that load lacks
 	batches batches
-	finals  *eventList
+	finals  linked.List[gen.Op]
 	started bool          // some operation has completed
 	round   gen.Generator // nil: it has ended
 	n       uint64        // number of the round; each chooses its clients anew
-}
-
-// An eventList is an immutable list, the latest first. nil is empty.
-type eventList struct {
-	gen.Op
-	before *eventList
-}
-
-// inOrder returns the events of l, the earliest first.
-func (l *eventList) inOrder() (events []gen.Op) {
-	for ; l != nil; l = l.before {
-		events = append(events, l.Op)
-	}
-	slices.Reverse(events)
-	return events
 }
 
 func (r *rounds[S]) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -80,7 +65,7 @@ func (r *rounds[S]) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 		return nil, nil, 0
 	}
 	next.digestNews()
-	round := r.plan(next.load, r.finals.inOrder())
+	round := r.plan(next.load, r.finals.Items())
 	if round == nil {
 		return nil, nil, 0
 	}
@@ -98,9 +83,9 @@ func (r *rounds[S]) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next.started = r.started || completes
 	switch {
 	case ev.Final && completes:
-		next.finals = &eventList{ev, r.finals}
+		next.finals = r.finals.With(ev)
 	case !ev.Final && r.summarize != nil:
-		next.news = &eventList{ev, r.news}
+		next.news = r.news.With(ev)
 		if next.batches.count() {
 			next.digestNews()
 		}
@@ -110,8 +95,8 @@ func (r *rounds[S]) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 
 // digestNews moves r.news into r.load.
 func (r *rounds[S]) digestNews() {
-	if r.news != nil {
-		r.load, r.news = r.summarize(r.load, r.news.inOrder()), nil
+	if !r.news.Empty() {
+		r.load, r.news = r.summarize(r.load, r.news.Items()), linked.List[gen.Op]{}
 	}
 }
 
