@@ -62,7 +62,7 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 		reason, _, _ := strings.Cut(seed.Why, "; ")
 		c.Sentence, c.Next = fmt.Sprintf("Seed %d has no verdict: %s", seed.Seed, reason), seed.Repeat
 	case r.Stalled != "":
-		c.Sentence = "The soak has stalled: " + r.Stalled
+		c.Sentence, c.Next = "The soak has stalled: "+r.Stalled, r.StalledRepeat
 	case r.State == store.Interrupted:
 		c.Sentence = "The hunt was interrupted before it had a find"
 	default:

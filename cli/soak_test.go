@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
@@ -38,13 +40,26 @@ func TestSoakOfEveryWorkload(t *testing.T) {
 	for part := range slices.Chunk(spec.OwnSystem().WorkloadNames(), 4) {
 		all.Go(func() {
 			for _, workload := range part {
-				t.Run(workload, func(t *testing.T) {
-					depotAt(t, depot, "").soak(t, t.TempDir(), "--workload", workload, "--seeds", "2").want(t, exitValid, "2 seeds: 2 valid")
-				})
+				t.Run(workload, func(t *testing.T) { depotAt(t, depot, "").wantTwoValidRounds(t, workload) })
 			}
 		})
 	}
 	all.Wait()
+}
+
+// wantTwoValidRounds soaks d with a workload. A busy machine may leave a short round vacuous, so such a soak is
+// repeated with longer rounds. Any other result but valid fails at once.
+func (d runningDepot) wantTwoValidRounds(t *testing.T, workload string) {
+	var got done
+	for _, length := range []string{"500ms", "2s", "8s"} {
+		got = d.soak(t, t.TempDir(), "--workload", workload, "--seeds", "2", "--time-limit", length, "--json")
+		r := decode[hunts.Result](t, got)
+		if onlyVacuous := r.Vacuous > 0 && r.Valid+r.Vacuous == 2; !onlyVacuous {
+			break
+		}
+		t.Logf("rounds of %s: %v", length, r.WhyVacuous)
+	}
+	got.want(t, exitValid, `"valid":2`)
 }
 
 func TestSoak(t *testing.T) {
@@ -112,10 +127,18 @@ func TestSoak(t *testing.T) {
 		t.Parallel()
 		runs := t.TempDir()
 		junit, summary := filepath.Join(runs, "junit.xml"), filepath.Join(runs, "summary.md")
-		const why = "writes of seed 1 succeeded, although the system had served an earlier round"
+		const why = "operations of seed 1 succeeded, although some did in an earlier round"
 		got := depotAt(t, depot, "fills-up").soak(t, runs, "--workload", "set", "--variants", "none", "--seeds", "2", "--shard", "1/1", "--junit", junit, "--summary", summary)
 		got.want(t, exitUnknown, "1 valid, 0 invalid, 1 vacuous", why)
-		do(t, "merge", runs).want(t, exitUnknown, why)
+		moved := filepath.Join(t.TempDir(), "moved")
+		if err := os.CopyFS(moved, os.DirFS(runs)); err != nil {
+			t.Fatal(err)
+		}
+		merged := do(t, "merge", moved, "--json")
+		merged.want(t, exitUnknown, why)
+		if next := huntConclusion(decode[hunts.Result](t, merged), layout.Conclusion{}).Next; !strings.Contains(next, filepath.Dir(storedRuns(moved)[0])) {
+			t.Errorf("the next command is %q", next)
+		}
 		for _, text := range []string{read(t, junit), read(t, summary)} {
 			if !strings.Contains(text, why) {
 				t.Errorf("no reason in\n%s", text)

@@ -297,5 +297,5 @@ func exitStatusTopic() *cobra.Command {
 
 Over several runs the most severe code wins: 255, then 1, 2, 3, and 0 if all are valid. A hunt
 tolerates some vacuous seeds, and is vacuous itself if most of its seeds are. A soak is unknown if
-its system stalls after a valid round.`, "exit-codes", "exit", "verdicts")
+it has valid rounds, but its system stops taking some kind of write.`, "exit-codes", "exit", "verdicts")
 }

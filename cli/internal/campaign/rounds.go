@@ -3,6 +3,8 @@ package campaign
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
@@ -12,47 +14,95 @@ import (
 	"github.com/torture-harness/torture/run/hunt"
 )
 
-// unservedMin is the least number of writes without any success that shows a stall. Fewer may be bad luck.
+// unservedMin is the least number of writes of one kind without any success that shows a stall. Fewer may be bad luck.
 const unservedMin = 5
 
-// rounds is the Source of a soak. It notices a stall of the system: a round without a successful write after one
-// that has passed, or a vacuous last round. Any other vacuous round is harmless, since a later one shows that the
-// system still serves.
+// rounds is the Source of a soak. It notices a stall of the system: a vacuous round in which a kind of write no longer
+// succeeds, or a vacuous last round that does not show that writes still do. Any other vacuous round is harmless.
 type rounds struct {
 	Source
-	passed     bool   // some round was valid, or had only known finds
-	unwritable string // describes the first round after it in which no write succeeded
-	vacuousEnd string // describes the latest round if that was vacuous
+	release func(seed uint64) // gets each vacuous round as soon as it cannot be the evidence of a stall
+
+	served     map[string]bool // by F: a write has succeeded in some round
+	unwritable *stall          // the first round in which a kind of write no longer succeeded
+	vacuousEnd *stall          // the latest round, if it is a stall unless another one follows
+}
+
+// A stall is a round that shows that the system may have stopped serving.
+type stall struct {
+	seed             uint64
+	why, run, repeat string
+}
+
+func newRounds(seeds Source, release func(seed uint64)) *rounds {
+	return &rounds{Source: seeds, release: release, served: map[string]bool{}}
 }
 
 func (r *rounds) Done(s hunt.Seed, o *conduct.Outcome) {
 	r.Source.Done(s, o)
-	r.passed = r.passed || s.Verdict == checker.Valid || s.Known
-	r.vacuousEnd = ""
-	if s.Verdict != checker.Vacuous {
+	if r.vacuousEnd != nil {
+		r.release(r.vacuousEnd.seed)
+		r.vacuousEnd = nil
+	}
+	if o == nil {
 		return
 	}
-	r.vacuousEnd = fmt.Sprintf("the last round, seed %d, was vacuous, so the system may have stopped serving", s.Seed)
-	if tried, succeeded := countWrites(o.History); r.passed && r.unwritable == "" && tried >= unservedMin && succeeded == 0 {
-		r.unwritable = fmt.Sprintf("none of the %d writes of seed %d succeeded, although the system had served an earlier round", tried, s.Seed)
+	writes := countWrites(o.History)
+	if s.Verdict == checker.Vacuous {
+		r.judgeVacuous(s.Seed, o, writes)
+	}
+	for f, n := range writes {
+		r.served[f] = r.served[f] || n.succeeded > 0
+	}
+}
+
+// judgeVacuous notes a vacuous round as a stall, or releases it.
+func (r *rounds) judgeVacuous(seed uint64, o *conduct.Outcome, writes map[string]writeCount) {
+	ceased, anySucceeded := "", false // of the kinds that no longer succeed, the one with the most tries
+	for _, f := range slices.Sorted(maps.Keys(writes)) {
+		n := writes[f]
+		anySucceeded = anySucceeded || n.succeeded > 0
+		if r.served[f] && n.succeeded == 0 && n.tried > writes[ceased].tried {
+			ceased = f
+		}
+	}
+	switch tried := writes[ceased].tried; {
+	case r.unwritable != nil, anySucceeded && ceased == "":
+		r.release(seed)
+	case tried >= unservedMin:
+		why := fmt.Sprintf("none of the %d %q operations of seed %d succeeded, although some did in an earlier round", tried, ceased, seed)
+		r.unwritable = &stall{seed, why, o.Run, o.Repeat}
+	default:
+		why := fmt.Sprintf("the last round, seed %d, was vacuous, so the system may have stopped serving", seed)
+		r.vacuousEnd = &stall{seed, why, o.Run, o.Repeat}
 	}
 }
 
 func (r *rounds) Coverage() hunts.Coverage {
 	c := r.Source.Coverage()
-	c.Stalled = cmp.Or(r.unwritable, r.vacuousEnd)
+	if s := cmp.Or(r.unwritable, r.vacuousEnd); s != nil {
+		c.Stalled, c.StalledRun, c.StalledRepeat = s.why, s.run, s.repeat
+	}
 	return c
 }
 
-func countWrites(h histories.History) (tried, succeeded int) {
+type writeCount struct{ tried, succeeded int }
+
+// countWrites returns the counts of the operations of h that are not known as reads, by F. One sum would hide a stall
+// behind empty dequeues, or behind the reads of a user's generator.
+func countWrites(h histories.History) map[string]writeCount {
+	counts := map[string]writeCount{}
 	for call := range h.Spans() {
-		if gen.ReadOnly(h.At(call.Begin)) {
+		op := h.At(call.Begin)
+		if gen.ReadOnly(op) {
 			continue
 		}
-		tried++
+		n := counts[op.F]
+		n.tried++
 		if call.Outcome == histories.OK {
-			succeeded++
+			n.succeeded++
 		}
+		counts[op.F] = n
 	}
-	return tried, succeeded
+	return counts
 }

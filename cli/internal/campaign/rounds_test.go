@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,8 +19,8 @@ type plainSource struct{ Source }
 func (plainSource) Done(hunt.Seed, *conduct.Outcome) {}
 func (plainSource) Coverage() (c hunts.Coverage)     { return c }
 
-// roundWith returns the outcome of a round with a successful read, and with that many writes.
-func roundWith(failed, succeeded int) *conduct.Outcome {
+// roundWith returns the outcome of a round with a successful read and dequeue, and with that many enqueues.
+func roundWith(failed, succeeded int) conduct.Outcome {
 	var b histories.Builder
 	call := func(f string, times int, outcome histories.Type) {
 		for range times {
@@ -27,33 +29,39 @@ func roundWith(failed, succeeded int) *conduct.Outcome {
 		}
 	}
 	call("read", 1, histories.OK)
-	call("write", failed, histories.Fail)
-	call("write", succeeded, histories.OK)
-	return &conduct.Outcome{History: b.History()}
+	call("dequeue", 1, histories.OK)
+	call("enqueue", failed, histories.Fail)
+	call("enqueue", succeeded, histories.OK)
+	return conduct.Outcome{History: b.History()}
 }
 
 func TestRoundsNoticeAStall(t *testing.T) {
-	vacuous := map[string]*conduct.Outcome{"thin": roundWith(unservedMin, 1), "idle": roundWith(unservedMin-1, 0), "refused": roundWith(unservedMin, 0)}
-	for results, want := range map[string]string{
-		"valid thin idle valid":       "",
-		"refused valid":               "",
-		"valid valid thin":            "the last round, seed 2, was vacuous",
-		"valid refused refused valid": "none of the 5 writes of seed 1 succeeded",
-		"known refused valid":         "none of the 5 writes of seed 1 succeeded",
+	outcomes := map[string]conduct.Outcome{
+		"valid": roundWith(0, 1), "thin": roundWith(unservedMin, 1), "unlucky": roundWith(unservedMin-1, 0), "refused": roundWith(unservedMin, 0), "idle": {},
+	}
+	for results, want := range map[string]struct{ why, kept string }{
+		"valid thin unlucky valid":    {},
+		"refused valid":               {},
+		"valid valid thin":            {},
+		"valid unlucky unlucky":       {"the last round, seed 2, was vacuous", "2"},
+		"valid idle":                  {"the last round, seed 1, was vacuous", "1"},
+		"valid refused refused valid": {`none of the 5 "enqueue" operations of seed 1 succeeded`, "1"},
 	} {
-		r := rounds{Source: plainSource{}}
+		var kept []string
+		r := newRounds(plainSource{}, func(seed uint64) {
+			kept = slices.DeleteFunc(kept, func(s string) bool { return s == fmt.Sprint(seed) })
+		})
 		for i, result := range strings.Fields(results) {
-			verdict := checker.Vacuous
-			switch result {
-			case "valid":
-				verdict = checker.Valid
-			case "known":
-				verdict = checker.Invalid
+			s, o := hunt.Seed{Seed: uint64(i), Verdict: checker.Valid}, outcomes[result]
+			o.Repeat = fmt.Sprint(i)
+			if result != "valid" {
+				s.Verdict, kept = checker.Vacuous, append(kept, o.Repeat)
 			}
-			r.Done(hunt.Seed{Seed: uint64(i), Verdict: verdict, Known: result == "known"}, vacuous[result])
+			r.Done(s, &o)
 		}
-		if got := r.Coverage().Stalled; !strings.HasPrefix(got, want) || (got == "") != (want == "") {
-			t.Errorf("%s: got %q, want %q", results, got, want)
+		got := r.Coverage()
+		if !strings.HasPrefix(got.Stalled, want.why) || got.StalledRepeat != want.kept || strings.Join(kept, " ") != want.kept {
+			t.Errorf("%s: got %+v with the runs %v, want %+v", results, got, kept, want)
 		}
 	}
 }

@@ -29,7 +29,9 @@ const (
 // the system misbehaves, the Soak keeps only a few runs, and slows down while its rounds fail.
 type Soak struct {
 	*Pool
-	kept map[result]int // number of stored runs; Pool.mu guards it
+	// Pool.mu guards these.
+	kept    map[result]int    // number of stored runs
+	surplus map[uint64]string // by seed: the directories of vacuous rounds that Release deletes
 }
 
 // A result is an aspect in which rounds are alike.
@@ -45,7 +47,7 @@ type result struct {
 // NewSoak returns the Soak for one hunt. With cfg.Clusters 0, it performs one round at a time.
 func NewSoak(cfg Config) *Soak {
 	cfg.Clusters = cmp.Or(cfg.Clusters, 1)
-	s := &Soak{Pool: NewPool(cfg), kept: map[result]int{}}
+	s := &Soak{Pool: NewPool(cfg), kept: map[result]int{}, surplus: map[uint64]string{}}
 	s.keys = hunted.NewKeys()
 	return s
 }
@@ -97,7 +99,7 @@ func spacingAfter(res hunt.Seed, last time.Duration) time.Duration {
 }
 
 // thin deletes the run of a round if the store has enough examples of all its results. It returns res, without the
-// mention of a deleted run.
+// mention of such a run. A vacuous round may be the evidence of a stall, so its run stays until Release.
 func (s *Soak) thin(res hunt.Seed) hunt.Seed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,11 +118,29 @@ func (s *Soak) thin(res hunt.Seed) hunt.Seed {
 	if needed {
 		return res
 	}
-	if err := os.RemoveAll(dir); err != nil {
-		s.cfg.Say(fmt.Sprintf("seed %d: %v", res.Seed, err))
+	if res.Verdict == checker.Vacuous {
+		s.surplus[res.Seed] = dir
+	} else {
+		s.remove(res.Seed, dir)
 	}
 	res.Run, res.Repeat, res.Error = "", "", strings.TrimSuffix(res.Error, runLine+dir)
 	return res
+}
+
+// Release deletes the run of a vacuous round, unless the store needs it as an example.
+func (s *Soak) Release(seed uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if dir, isSurplus := s.surplus[seed]; isSurplus {
+		delete(s.surplus, seed)
+		s.remove(seed, dir)
+	}
+}
+
+func (s *Soak) remove(seed uint64, dir string) {
+	if err := os.RemoveAll(dir); err != nil {
+		s.cfg.Say(fmt.Sprintf("seed %d: %v", seed, err))
+	}
 }
 
 // runOf returns the directory of a round, or "", and reports whether its load has begun. A process that was killed

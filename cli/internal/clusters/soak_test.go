@@ -11,7 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -32,6 +34,20 @@ func TestSoakKeepsFewRunsOfEachResult(t *testing.T) {
 			if err != nil || (missing == nil) != wanted || named != wanted || res.FailedStart != "" {
 				t.Errorf("%s, round %d: %+v, %v; its directory: %v", end, i, res, err, missing)
 			}
+		}
+	}
+}
+
+func TestVacuousRoundStaysUntilItsRelease(t *testing.T) {
+	s := soakOf(t.TempDir(), "", nil)
+	for seed := range uint64(examplesMax + 1) {
+		dir := t.TempDir()
+		s.outcomes[seed] = &conduct.Outcome{Run: dir}
+		s.thin(hunt.Seed{Seed: seed, Verdict: checker.Vacuous})
+		_, before := os.Stat(dir)
+		s.Release(seed)
+		if _, after := os.Stat(dir); before != nil || (after == nil) != (seed < examplesMax) {
+			t.Errorf("round %d: %v before its release, and %v after it", seed, before, after)
 		}
 	}
 }

@@ -101,6 +101,7 @@ func readRecord(path, program string) (*record, error) {
 	}
 	move(&r.Run, nil)
 	move(&r.Shrunk, nil)
+	move(&r.StalledRun, &r.StalledRepeat)
 	for i := range r.Sightings {
 		move(&r.Sightings[i].Run, &r.Sightings[i].Repeat)
 	}
@@ -272,7 +273,9 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 		res.Had, res.Lacked = union(res.Had, r.Had), union(res.Lacked, r.Lacked)
 		res.Reached.Add(r.Reached)
 		res.VariantsLacking = union(res.VariantsLacking, r.VariantsLacking)
-		res.Stalled = cmp.Or(res.Stalled, r.Stalled)
+		if res.Stalled == "" {
+			res.Stalled, res.StalledRun, res.StalledRepeat = r.Stalled, r.StalledRun, r.StalledRepeat
+		}
 	}
 	res.Lacked = slices.DeleteFunc(res.Lacked, func(defect string) bool { return slices.Contains(res.Had, defect) })
 	res.Found = m.otherFinds()

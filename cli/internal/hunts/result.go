@@ -42,6 +42,9 @@ type Coverage struct {
 
 	// Stalled is the reason to doubt that the system of a soak kept serving, or "".
 	Stalled string `json:"stalled,omitempty"`
+	// StalledRun is the directory of the round that Stalled names, and StalledRepeat the command that repeats it.
+	StalledRun    string `json:"stalled-run,omitempty"`
+	StalledRepeat string `json:"stalled-repeat,omitempty"`
 }
 
 // AcrossRounds names the defects that a soak cannot find.
@@ -63,14 +66,14 @@ type Settings struct {
 	Soak bool `json:"soak,omitempty"` // the hunt is at a system that already runs
 }
 
-// conclude adds the caveats of a hunt that has ended. It makes a stalled soak unknown, unless that is invalid or no
-// round has passed. The rounds share one system, so the valid ones do not outweigh a later stall.
+// conclude adds the caveats of a hunt that has ended. A stalled soak becomes unknown: its rounds share one system, so
+// the valid ones do not outweigh a stall. An invalid soak keeps its verdict, and so does one in which no round has passed.
 func (r *Result) conclude() {
 	if r.Settings.Soak {
 		r.Unchecked = AcrossRounds
 	}
 	if r.Valid+r.Known == 0 {
-		r.Stalled = ""
+		r.Stalled, r.StalledRun, r.StalledRepeat = "", "", ""
 	}
 	if r.Stalled != "" && r.Verdict != checker.Invalid {
 		r.Verdict = checker.Unknown
@@ -97,6 +100,9 @@ func (r Result) String() string {
 	}
 	if r.Stalled != "" {
 		parts = append(parts, "stalled: "+report.Plain(r.Stalled, 2000))
+	}
+	if r.StalledRepeat != "" {
+		parts = append(parts, "    "+report.Plain(r.StalledRepeat, 4000))
 	}
 	if r.Settings.Soak {
 		parts = append(parts, "note: "+SoakCaveat)
