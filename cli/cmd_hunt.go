@@ -68,6 +68,7 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 	if err != nil {
 		return err
 	}
+	a.warnOfHuntShortage(c, env.Warn)
 	if s.Given("on") {
 		err = huntInPods(ctx, a, c)
 	} else {

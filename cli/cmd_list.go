@@ -237,6 +237,8 @@ func bytesText(n int64) string {
 		return fmt.Sprintf("%d kB", (n+999)/1000)
 	case n < 10_000_000_000:
 		return fmt.Sprintf("%.1f MB", float64(n)/1e6)
+	case n < 10_000_000_000_000:
+		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
 	}
-	return fmt.Sprintf("%.1f GB", float64(n)/1e9)
+	return fmt.Sprintf("%.1f TB", float64(n)/1e12)
 }

@@ -147,6 +147,7 @@ func (a *app) planHuntWithoutEngine(t targets.Target, s spec.Spec, note func(str
 	if line := budgetNote(s.Base.Budget, run.Largest(t, s.Base)); line != "" {
 		note(line)
 	}
+	a.warnOfHuntShortage(c, note)
 	tr := *c.Trial
 	if s.InContainers() && c.Spec.Nemesis != "none" { // the trial has only the faults of one seed
 		tr.Manifest.Nemesis = strings.Split(c.Spec.Nemesis, ",")

@@ -2,10 +2,12 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,13 +50,14 @@ func (a *app) accompany(c *conduct.Conductor, tr *run.Trial) (stop func()) {
 	}
 }
 
-// interimChecks are the checks of one run. Each is a process with one thread and a low priority. So the run's
-// loop shares no garbage collector with it, it can be ended at any moment, and it returns all of its memory.
+// interimChecks are the checks of one run. Each is a process that uses one processor, on Unix at a low priority. So
+// the run's loop shares no garbage collector with it, it can be ended at any moment, and it returns all of its memory.
 type interimChecks struct {
 	recordLimit spec.Size
 	trial       *run.Trial
 	setting     run.Setting
 	restoreGC   func()
+	toldOfGap   bool // the user knows that a check had no result
 
 	operations atomic.Int64
 	violation  atomic.Pointer[checker.Anomaly]
@@ -99,20 +102,35 @@ func (k *interimChecks) announce(v *checker.Anomaly) {
 	k.setting.Say("the run goes on. Ctrl-C ends it now, with the verdict INVALID and a report")
 }
 
+// tellOfGap tells the user of the first check without a result, since silence would suggest that all is well.
+// fate completes "an interim check …".
+func (k *interimChecks) tellOfGap(fate string) {
+	if !k.toldOfGap {
+		k.toldOfGap = true
+		k.setting.Say("an interim check " + fate + ". From now on, a violation may show only in the check at the end, which still takes place")
+	}
+}
+
 // check implements interim.Check. A check that fails does not affect the run.
 func (k *interimChecks) check(ctx context.Context) (violation *checker.Anomaly, cost time.Duration) {
 	operations := k.operations.Load()
 	log := k.setting.Log.With(zap.Int64("operations", operations))
 	if !capacity.SparesMemory(k.trial, operations) {
 		log.Info("an interim check is skipped, since memory is scarce")
+		k.tellOfGap("was skipped, since memory is scarce")
 		return nil, 0
 	}
 	cost, err := k.execute(ctx, &violation)
 	switch {
 	case ctx.Err() != nil:
 		log.Info("an interim check is cancelled", zap.Duration("cpu", cost), zap.Error(ctx.Err()))
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) { // else the load has ended
+			k.tellOfGap("was stopped, since it took too long")
+		}
 	case err != nil:
 		log.Info("an interim check has failed", zap.Duration("cpu", cost), zap.Error(err))
+		reason, _, _ := strings.Cut(err.Error(), "\n")
+		k.tellOfGap("has failed (" + report.Plain(reason, 300) + ")")
 	default:
 		log.Info("an interim check has ended", zap.Duration("cpu", cost))
 	}

@@ -54,11 +54,18 @@ func TestWarningOfARunThatDoesNotFit(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells the available memory")
 	}
-	dry := func(limit string) done {
-		return do(t, "run", "--at", "localhost:1", "--client", "true", "--workload", "set", "--rate", "10000", "--time-limit", limit, "--store", t.TempDir(), "--dry-run")
+	dry := func(command string, flags ...string) done {
+		return do(t, append([]string{command, "--at", "localhost:1", "--client", "true", "--workload", "set", "--rate", "10000", "--store", t.TempDir(), "--dry-run"}, flags...)...)
 	}
-	dry("8000h").want(t, exitValid, "warning: the run may have 288000000000 operations", "of memory", "the disk of", "pass --time-limit", "hunt --at … --for 8000h")
-	if got := dry("1s"); strings.Contains(got.out+got.errors, "warning") {
-		t.Error(got)
+	got := dry("run", "--time-limit", "8000h")
+	got.want(t, exitValid, "warning: the run may have 288 billion operations", "460.8 TB of memory", "the disk of", "hunt --at, and replace --time-limit by --for 8000h\n")
+	if strings.Count(got.String(), "pass --time-limit") != 1 || strings.Contains(got.String(), "m0s,") {
+		t.Errorf("want one short time limit:\n%s", got)
+	}
+	dry("hunt", "--time-limit", "8000h", "--workers", "2").want(t, exitValid, "each of 2 runs at once may have 288 billion", "921.6 TB of memory", "replace --time-limit by --for")
+	for _, got := range []done{dry("run", "--time-limit", "1s"), dry("hunt", "--time-limit", "1s", "--for", "8000h")} {
+		if strings.Contains(got.String(), "warning") {
+			t.Error(got)
+		}
 	}
 }

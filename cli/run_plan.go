@@ -88,9 +88,7 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	if note != "" {
 		warn(note)
 	}
-	for _, line := range a.shortageWarnings(tr) {
-		warn(line)
-	}
+	a.warnOfRunShortage(tr, warn)
 	return tr, m.Nemesis, nil
 }
 

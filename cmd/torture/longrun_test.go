@@ -79,6 +79,9 @@ func BenchmarkLongRun(b *testing.B) {
 		if cmd.ProcessState.ExitCode() != exitUnknown {
 			b.Fatalf("%v: %v, want the verdict of an interrupted run\n%.2000s", cmd, err, out)
 		}
+		if kB == 0 {
+			b.Fatalf("%v: no memory was measured; that needs the /proc of Linux", cmd)
+		}
 		return float64(kB) * 1024 / 1e6
 	}
 	for _, workload := range []string{"register", "list-append"} {

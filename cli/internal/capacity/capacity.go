@@ -16,17 +16,17 @@ const rateMax = 10_000
 // A cost is a number of bytes of memory and of disk space.
 type cost struct{ memory, disk int64 }
 
-// A Shortage is a resource of which a run needs more than there is.
+// A Shortage is a resource of which runs need more than there is.
 type Shortage struct {
 	Disk        bool          // the resource is disk space, and not memory
-	Operations  int64         // that the run performs if the system keeps up with its rate
-	Needs, Free int64         // bytes
-	Fits        time.Duration // a time limit for which the resource suffices, with room for error
+	Operations  int64         // that each run performs if the system keeps up with its rate
+	Needs, Free int64         // bytes, for all runs together
+	Fits        time.Duration // a time limit for which the resource suffices, with room for error; 0: none
 }
 
-// Shortages returns the resources that are likely to run out in the run tr, whose directory is in the folder
-// runs. It leaves out those whose amount is unknown, and knows none for a simulated run.
-func Shortages(tr *run.Trial, runs string) []Shortage {
+// Shortages returns the resources that are likely to run out in so many runs like tr at once, whose directories are
+// in the folder runs. It leaves out those whose amount is unknown, and knows none for a simulated run.
+func Shortages(tr *run.Trial, atOnce int, runs string) []Shortage {
 	if tr.Place.InProcess() {
 		return nil
 	}
@@ -37,35 +37,35 @@ func Shortages(tr *run.Trial, runs string) []Shortage {
 	if bytes, known := freeDisk(runs); known {
 		free.disk = bytes
 	}
-	return shortagesOf(tr.Manifest, free)
+	return shortagesOf(tr.Manifest, atOnce, free)
 }
 
 // unknown is the amount of a resource that never runs out.
 const unknown = 1<<63 - 1
 
-func shortagesOf(m store.Manifest, free cost) (all []Shortage) {
+func shortagesOf(m store.Manifest, atOnce int, free cost) (all []Shortage) {
 	length := m.TimeLimit - m.Quiet
 	operations, each := int64(meanRate(m)*length.Seconds()), costOf(m)
 	for _, s := range []Shortage{
-		{Needs: operations * each.memory, Free: free.memory},
-		{Needs: operations * each.disk, Free: free.disk, Disk: true},
+		{Needs: int64(atOnce) * operations * each.memory, Free: free.memory},
+		{Needs: int64(atOnce) * operations * each.disk, Free: free.disk, Disk: true},
 	} {
 		if s.Needs > s.Free {
-			s.Operations, s.Fits = operations, rounded(time.Duration(float64(length)*float64(s.Free)/float64(s.Needs)/2))
+			s.Operations, s.Fits = operations, timeLimit(time.Duration(float64(length)*float64(s.Free)/float64(s.Needs)/2), m.Quiet)
 			all = append(all, s)
 		}
 	}
 	return all
 }
 
-// rounded returns d without its minor units.
-func rounded(d time.Duration) time.Duration {
-	for _, unit := range []time.Duration{time.Hour, time.Minute} {
-		if d >= 2*unit {
-			return d.Truncate(unit)
+// timeLimit returns the sum of load and quiet without its minor units, or 0 if the load is too short for a run.
+func timeLimit(load, quiet time.Duration) time.Duration {
+	for _, unit := range []time.Duration{time.Hour, time.Minute, time.Second} {
+		if load >= 2*unit {
+			return (load + quiet).Truncate(unit)
 		}
 	}
-	return d.Truncate(time.Second)
+	return 0
 }
 
 // meanRate returns the operations per second of the run m, over all phases of its load.

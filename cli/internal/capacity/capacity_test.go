@@ -30,9 +30,14 @@ func TestShortages(t *testing.T) {
 		"short bursts": {idle, cost{gb, gb}, nil},
 		"no rate":      {unlimited, cost{gb, gb}, nil},
 	} {
-		if got := shortagesOf(c.Manifest, c.free); !reflect.DeepEqual(got, c.want) {
+		if got := shortagesOf(c.Manifest, 1, c.free); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
+	}
+	night.TimeLimit, night.Quiet = 11*time.Hour, 3*time.Hour
+	memory.Needs, memory.Free, memory.Fits = 2*memory.Needs, memory.Needs, 5*time.Hour
+	if got := shortagesOf(night, 2, cost{memory.Free, unknown}); !reflect.DeepEqual(got, []Shortage{memory}) {
+		t.Errorf("two runs with a quiet end: %+v, want %+v", got, memory)
 	}
 }
 

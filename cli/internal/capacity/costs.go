@@ -3,9 +3,9 @@ package capacity
 import "github.com/torture-harness/torture/histories/store"
 
 // costs has the cost of one operation for the workloads of real systems: the memory of its check and report, and
-// its lines in the history. BenchmarkLongRun has the memory of register and list-append. That of the others is 0.6
-// times the peak of torture check DIR on 60,000 operations, since a long run collects its garbage sooner. The
-// history has no padding, so large values cost nothing.
+// its lines in the history. The memory of register and list-append is the peak that BenchmarkLongRun measures. That
+// of the others is 0.6 times the peak of torture check DIR on 60,000 operations, since a long run collects its garbage
+// sooner. The history has no padding, so large values cost nothing.
 var costs = map[string]cost{
 	"set": {1600, 900}, "eventual-set": {1600, 900},
 	"append": {1300, 550}, "list-append": {800, 500}, "rw-register": {900, 350}, "long-fork": {700, 400},

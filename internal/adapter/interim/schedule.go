@@ -20,8 +20,8 @@ const (
 	restFactor = 9
 )
 
-// Suits reports whether the run tr is checked while it goes on. The runs of a hunt are not: they are short, and
-// the hunt starts as many as the machine bears.
+// Suits reports whether the run tr is checked while it goes on. The runs of a hunt are not, however long they
+// are: the hunt starts as many as the machine bears, and shows only their results.
 func Suits(tr *run.Trial) bool {
 	return !tr.Place.InProcess() && !hunted.Is() && max(tr.Manifest.TimeLimit, tr.Manifest.End) > shortRun
 }

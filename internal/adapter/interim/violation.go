@@ -14,7 +14,7 @@ import (
 // Violation returns the first violation of safety in h, or nil. h is a prefix of the history of tr, and has
 // the cause of each of its events.
 //
-// An anomaly that reports slow nodes is none, since an overload later in the run may excuse it.
+// An anomaly that reports slow nodes does not count as a violation, since an overload later in the run may excuse it.
 func Violation(ctx context.Context, tr *run.Trial, h histories.History) *checker.Anomaly {
 	safety := checker.Excuse(tr.Checker(), func(histories.History) string { return "the run goes on" })
 	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
