@@ -184,6 +184,13 @@ func TestSecretsOfPrograms(t *testing.T) {
 			switch name {
 			case "judged":
 				j.checkCopies(t, "--judge", judge)
+			case "soak":
+				folders, _ := filepath.Glob(j.path("ci/upload/.hunts/*"))
+				merged := do(t, append([]string{"merge"}, folders...)...)
+				if merged.want(t, exitInvalid, "torture run --at"); strings.Contains(merged.String(), " replay ") {
+					t.Errorf("the merge of the copy advises a replay:\n%s", merged)
+				}
+				j.checkCopies(t)
 			case "failed judge":
 			default:
 				j.checkCopies(t)

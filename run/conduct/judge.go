@@ -80,7 +80,7 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 // judge program has found invalid stays invalid. If the run's own judge has answered vacuous or unknown,
 // only the same command can make the run valid.
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
-	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: realsystem.RepeatCommand("torture", dir, tr.Manifest)}
+	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: realsystem.RepeatCommand("torture", dir)}
 	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
 	if tr.System != nil { // the judge may be another than the run's own
 		o.secrets = realsystem.Secrets(tr.System, c.Args)

@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -96,7 +96,7 @@ func readRecord(path, program string) (*record, error) {
 		}
 		*run = filepath.Join(runs, runName(*run))
 		if repeat != nil && strings.Contains(*repeat, " replay ") {
-			*repeat = program + " replay " + shell.Path(*run)
+			*repeat = realsystem.RepeatCommand(program, *run)
 		}
 	}
 	move(&r.Run, nil)

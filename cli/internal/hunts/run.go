@@ -13,7 +13,7 @@ func ReadOutcome(dir, program string) (*conduct.Outcome, error) {
 	if err := store.Dir(dir).Load(store.ResultName, o); err != nil {
 		return nil, err
 	}
-	o.Run, o.Repeat = dir, realsystem.RepeatCommand(program, dir, o.Manifest)
+	o.Run, o.Repeat = dir, realsystem.RepeatCommand(program, dir)
 	return o, nil
 }
 

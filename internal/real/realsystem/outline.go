@@ -99,16 +99,20 @@ func CheckRepeatable(dir string) error {
 	return nil
 }
 
-// RepeatCommand returns the command that repeats the run m in dir. For a shared copy, which cannot be replayed, that is the
+// RepeatCommand returns the command that repeats the run in dir. For a shared copy, which cannot be replayed, that is the
 // run's own command line with its seed, or "" if the run was a replay itself.
-func RepeatCommand(program, dir string, m store.Manifest) string {
-	if !m.System || !isOutlined(store.Dir(dir)) {
+func RepeatCommand(program, dir string) string {
+	if !isOutlined(store.Dir(dir)) {
 		return program + " replay " + shell.Path(dir)
 	}
-	if len(m.Args) == 0 || m.Args[0] != "run" {
+	var m struct {
+		Args []string
+		Seed uint64
+	}
+	if store.Dir(dir).Load(store.ManifestName, &m) != nil || len(m.Args) == 0 || m.Args[0] != "run" {
 		return ""
 	}
-	args := slices.DeleteFunc(slices.Clone(m.Args), func(arg string) bool { return arg == "--json" }) // a hunt adds it
+	args := slices.DeleteFunc(m.Args, func(arg string) bool { return arg == "--json" }) // a hunt adds it
 	if !slices.Contains(args, "--seed") {
 		args = shell.WithFlags(args, "--seed", fmt.Sprint(m.Seed))
 	}
