@@ -53,6 +53,9 @@ The runs of targets in Go have no secrets, and are copied whole.` + seeAlso("run
 				a.warn("interrupted: %s has only some of the runs", to)
 				return verdictError(checker.Unknown)
 			}
+			if r.Runs+r.Hunts == 0 && err == nil {
+				a.warn("warning: %s has no run and no hunt. Name the folder that --store has named", from)
+			}
 			a.console().printShared(r)
 			return failed(err)
 		},

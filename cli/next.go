@@ -56,7 +56,7 @@ func (con console) afterOutcome(o *conduct.Outcome) string {
 		dir, _ = filepath.Abs(dir)
 	}
 	switch {
-	case o.Verdict == checker.Valid || o.Verdict == checker.Vacuous:
+	case o.Verdict == checker.Valid || o.Verdict == checker.Vacuous, realsystem.CheckRepeatable(dir) != nil:
 		return con.serving(filepath.Dir(dir))
 	case o.Verdict != checker.Invalid || !worthShrinking(o):
 		return con.commandOn("replay", dir)

@@ -163,7 +163,7 @@ func TestSecretsOfPrograms(t *testing.T) {
 		says            string
 	}{
 		"valid":         {"run", "", nil, exitValid, "login ***"},
-		"soak":          {"hunt", "dropped-adds", []string{"--seeds", "1", "--steady", "--client", client + " # testdata/passwords.env MadeUp-file"}, exitInvalid, "lost"},
+		"soak":          {"hunt", "dropped-adds", []string{"--seeds", "1", "--steady", "--client", client + " # --config=testdata/passwords.env MadeUp-file"}, exitInvalid, "lost"},
 		"invalid":       {"run", "dropped-adds", nil, exitInvalid, "lost"},
 		"judged":        {"run", "", []string{"--judge", judge}, exitInvalid, "it is ***"},
 		"failed client": {"run", "", []string{"--client", tell + "read x; echo {}; read x; exit 3"}, exitFailed, "*** *** db://app:***@db"},

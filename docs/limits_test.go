@@ -77,7 +77,7 @@ size of a file named in the command of a client, generator or judge | {internal/
 total size of the files named in the client's command, with '--client-in' | {docker/internal/cluster/client_files.go clientFilesMax bytes} | Refused.
 unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
 length of a secret that is masked wherever it occurs, in bytes | at least {internal/secret/names.go valueMin} | A shorter one is masked only after its name.
-size of a configuration file in which secrets are found; size of a compose file's secret | {internal/secret/position.go configMax bytes}; {system/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
+size of a configuration file in which secrets are found; size of a compose file's secret | {internal/secret/config.go ConfigMax bytes}; {system/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
 compressed size of the Kubernetes Secret of a hunt | {cli/internal/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
 rounds that 'hunt --at' keeps for each workload and result | {cli/internal/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
 faults

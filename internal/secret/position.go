@@ -1,18 +1,13 @@
 package secret
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // A span is the position of a secret in a text. The text from context to from shows that it is one, as "PASSWORD=" does.
 type span struct{ context, from, to int }
-
-// shellValue matches a word of a shell, or the rest of one.
-const shellValue = `((?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\;&|<>()])+)`
 
 // programOptions are the options and words after which well-known programs take a password.
 var programOptions = []struct{ programs, option string }{
@@ -27,33 +22,39 @@ var programOptions = []struct{ programs, option string }{
 var (
 	// urlPassword matches the password of a URL, and that of a data source name of MySQL. A password may contain an unescaped @.
 	// It may also contain a slash, unless the text before that looks like a port.
-	urlPassword = regexp.MustCompile(`://[^\s:/@"'\\[]*:(?:([^\s/"'\\]+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
-	// assigned and separate match a name that may be followed by a secret. quotedValue then matches that secret.
-	assigned    = regexp.MustCompile(`(-*[A-Za-z_][\w.-]*)=`)
-	separate    = regexp.MustCompile(`(?:^|[\s'"=])(--?[A-Za-z][\w.-]*)`)
-	quotedValue = regexp.MustCompile(`^` + shellValue)
+	urlPassword = regexp.MustCompile(`://[^\s:/"'\\[]*:(?:((?:[^\s/"'\\]|\\[$!&])+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
+	// assigned and separate match a name that may be followed by a secret, and nameGap matches the text between both.
+	assigned = regexp.MustCompile(`(-*[A-Za-z_][\w.-]*)=`)
+	separate = regexp.MustCompile(`(?:^|[\s'"=])(--?[A-Za-z][\w.-]*)`)
+	nameGap  = regexp.MustCompile(`^(?:=|['"],?\s+|\s+)`)
+	// withDefault matches a reference to a variable, with its name and its default.
+	withDefault = regexp.MustCompile(`\$\{(\w+):?-([^${}]+)\}`)
+	// firstName matches the name in a match of member or withDefault.
+	firstName = regexp.MustCompile(`[A-Za-z_][\w.-]*`)
 	// member matches a member of an object in JSON or JavaScript, with its name and its string.
 	member = regexp.MustCompile(`([A-Za-z_][\w.-]*)\\?['"]? *: *(?:\\"([^"\\]+)|"((?:[^"\\]|\\.)+)|'([^']+))`)
 	// reference matches a variable that a shell replaces.
 	reference = regexp.MustCompile(`^\$(?:[A-Z_]+|\{\w+\})$`)
 	// phrases match a secret in their last group.
-	phrases = append(programPhrases(),
-		regexp.MustCompile(`--user[= ]['"]?\d*[^\s:\d][^\s:]*:([^\s'"]*[^\s'";])`),
+	phrases = []*regexp.Regexp{
 		regexp.MustCompile(`\buser_\w+=\\?"([^"\\]+)`),                                            // JAAS
 		regexp.MustCompile(`(?i)\b(?:set)?user +\S+ +(?:\S+ +)*?on +(?:\S+ +)*?['"]?>([^\s'"]+)`), // Redis
 		regexp.MustCompile(`\.auth\([^,()]*, *\\?['"]([^'"\\]+)`),                                 // MongoDB
 		regexp.MustCompile(`(?i)<\w*(?:password|secret)>([^<]+)`),
-		regexp.MustCompile(`(?i)\b(?:authorization: *(?:bearer|basic|token)|x-[\w-]*(?:key|token):) +([^\s'"]+)`),
+		regexp.MustCompile(`(?i)\b(?:authorization:(?: *(?:bearer|basic|token))?|x-[\w-]*(?:key|token):) +([^\s'"]+)`),
 		regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|password) +'([^']+)'`),
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
-	)
+	}
 	// keyFile matches the path of a file with a secret, which options such as --tls-key take.
 	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*/[\w.-]+\.(?:pem|key|crt|jks|p12|txt|json))$`)
 )
 
-func programPhrases() (all []*regexp.Regexp) {
+// options match the text up to a password.
+var options = append(programPatterns(), regexp.MustCompile(`--user[= ]['"]?\d*[^\s:\d][^\s:]*:`))
+
+func programPatterns() (all []*regexp.Regexp) {
 	for _, p := range programOptions {
-		all = append(all, regexp.MustCompile(`\b(?:`+p.programs+`)['"]?\s(?:[^;&|\n]*?\s)??`+p.option+`((?:'[^']*'|"[^"]*"|[^\s'";&|<>()])+)`))
+		all = append(all, regexp.MustCompile(`\b(?:`+p.programs+`)['"]?\s(?:[^;&|\n]*?\s)??`+p.option))
 	}
 	return all
 }
@@ -80,22 +81,19 @@ func inURLs(text string) []span {
 
 // inCommand returns the secrets of a shell command. It leaves out references such as $PASSWORD, which the shell replaces.
 func inCommand(text string) []span {
-	spans := inURLs(text)
-	for _, name := range slices.Concat(matchesOf(assigned, text), matchesOf(separate, text)) {
-		rest := text[name.to:]
-		value := strings.TrimLeft(rest, " \t\n")
-		if strings.HasPrefix(rest, "=") {
-			value = rest[1:]
-		} else if value == rest || strings.HasPrefix(value, "-") {
-			continue
-		}
-		if from := len(text) - len(value); IsName(text[name.from:name.to]) {
-			spans = append(spans, span{name.from, from, from + len(valueAt(text, from))})
+	text = joinedLines(text)
+	c := parse(text)
+	spans := slices.Concat(inURLs(text), c.afterNames())
+	for _, option := range options {
+		for _, at := range option.FindAllStringIndex(text, -1) {
+			spans = append(spans, c.secretAt(at[0], at[1]))
 		}
 	}
-	for _, s := range matchesOf(member, text) {
-		if IsName(member.FindStringSubmatch(text[s.context:s.to])[1]) {
-			spans = append(spans, s)
+	for _, named := range []*regexp.Regexp{member, withDefault} {
+		for _, s := range matchesOf(named, text) {
+			if IsName(firstName.FindString(text[s.context:])) {
+				spans = append(spans, s)
+			}
 		}
 	}
 	for _, phrase := range phrases {
@@ -103,47 +101,22 @@ func inCommand(text string) []span {
 	}
 	return slices.DeleteFunc(spans, func(s span) bool {
 		value := text[s.from:s.to]
-		isReference := strings.HasPrefix(strings.TrimPrefix(value, `"`), "$")
+		isReference := strings.HasPrefix(strings.TrimPrefix(value, `"`), "$") && !strings.HasSuffix(text[:s.from], "'")
 		return value == "" || isReference || strings.HasPrefix(value, Mask) || keyFile.MatchString(unquoted(value))
 	})
 }
 
-// valueAt returns the word of a shell command that begins at from. Within quotes, as in 'host=db password=x', it ends with them.
-func valueAt(command string, from int) string {
-	var quote byte
-	for i := 0; i < len(command) && (i < from || quote != 0); i++ {
-		switch c := command[i]; {
-		case c == quote && i > from:
-			return quotedValue.FindString(command[from:i])
-		case c == quote:
-			quote = 0
-		case quote == 0 && (c == '\'' || c == '"'):
-			quote = c
-		case c == '\\' && quote != '\'':
-			i++
+// afterNames returns the values of the variables and options whose names mark a secret.
+func (c command) afterNames() (spans []span) {
+	for _, name := range slices.Concat(matchesOf(assigned, c.text), matchesOf(separate, c.text)) {
+		gap := nameGap.FindString(c.text[name.to:])
+		from := name.to + len(gap)
+		nextIsOption := gap != "=" && strings.HasPrefix(c.text[from:], "-")
+		if gap != "" && !nextIsOption && IsName(c.text[name.from:name.to]) {
+			spans = append(spans, c.secretAt(name.from, from))
 		}
 	}
-	return quotedValue.FindString(command[from:])
-}
-
-// unquoted returns the value of a word of a shell.
-func unquoted(word string) string {
-	var value strings.Builder
-	var quote byte
-	for i := 0; i < len(word); i++ {
-		switch c := word[i]; {
-		case c == quote:
-			quote = 0
-		case quote == 0 && (c == '\'' || c == '"'):
-			quote = c
-		case c == '\\' && quote != '\'' && i+1 < len(word):
-			i++
-			value.WriteByte(word[i])
-		default:
-			value.WriteByte(c)
-		}
-	}
-	return value.String()
+	return spans
 }
 
 // inVariable returns the secrets of a text NAME=value, whose value is not quoted.
@@ -173,7 +146,8 @@ func inArgument(args []string, i int) []span {
 	if isVariable {
 		spans = inVariable(word)
 	}
-	// The options before the word decide whether it has a secret. The placeholder stands for characters that a shell would need quoted.
+	// The options before the word decide whether it has a secret. Its special characters become _, so that
+	// inCommand sees one word.
 	plain := strings.Map(func(r rune) rune {
 		if strings.ContainsRune(" \t\n'\"\\;&|<>()$", r) {
 			return '_'
@@ -195,58 +169,6 @@ const optionsBefore = 20
 func shifted(spans []span, by int) []span {
 	for i, s := range spans {
 		spans[i] = span{s.context + by, s.from + by, s.to + by}
-	}
-	return spans
-}
-
-var (
-	configName = regexp.MustCompile(`(?i)^\.?env\b|\.(?:env|conf|cnf|cfg|config|ini|properties|ya?ml|json|toml|hcl|xml|acl|sql|sh)$`)
-	// setting matches a line of a configuration, such as password: "x" or requirepass x.
-	setting = regexp.MustCompile(`(?m)(?:^[ \t-]*(?:export )?|[{,][ \t]*)["']?([A-Za-z_][\w.-]*)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)("[^"\n]*"|'[^'\n]*'|[^\s,}]+)`)
-)
-
-// configMax is the size of the largest file that is searched for secrets.
-const configMax = 256 << 10
-
-// inFile returns the secrets in a file of variables or a configuration. It returns none for other files,
-// since source code has assignments to names such as password, too.
-func inFile(name, content string) []span {
-	if !configName.MatchString(path.Base(name)) || len(content) > configMax {
-		return nil
-	}
-	spans, ok := searched.Load(content)
-	if !ok {
-		spans, _ = searched.LoadOrStore(content, inConfig(content))
-	}
-	return spans.([]span)
-}
-
-// searched has the result of inConfig for the content of each file, since each report of a run asks for the same files.
-var searched sync.Map
-
-// hints has a part of each name and each phrase that marks a secret. A line without one needs no slow search.
-var hints = strings.Fields("pass pw secret credential token auth cookie salt key identified user @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
-
-func inConfig(content string) (spans []span) {
-	start := 0
-	for line := range strings.Lines(content) {
-		lower := strings.ToLower(line)
-		if slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) {
-			spans = append(spans, shifted(inSetting(line), start)...)
-		}
-		start += len(line)
-	}
-	return spans
-}
-
-// inSetting returns the secrets in a line of a configuration.
-func inSetting(line string) []span {
-	spans := inCommand(line)
-	for _, at := range setting.FindAllStringSubmatchIndex(line, -1) {
-		value := unquoted(line[at[4]:at[5]])
-		if IsName(line[at[2]:at[3]]) && !strings.HasPrefix(value, "$") && !keyFile.MatchString(value) {
-			spans = append(spans, span{at[2], at[4], at[5]})
-		}
 	}
 	return spans
 }

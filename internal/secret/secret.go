@@ -27,9 +27,9 @@ type Sources struct {
 
 // A Set masks the secrets of some Sources. It is safe for concurrent use. A nil Set masks nothing.
 type Set struct {
-	values []string // the secrets that are masked wherever they occur, the longest first
-	// byValue masks these. inContext then masks the short and common ones after their names.
-	byValue, inContext *strings.Replacer
+	values    []string          // the secrets that are masked wherever they occur, the longest first
+	byValue   *strings.Replacer // masks values
+	inContext *strings.Replacer // masks the short and common secrets, but only after their names
 }
 
 // New returns the Set of the secrets in from.
@@ -62,16 +62,16 @@ func longestFirst(m map[string]string) []string {
 
 // found collects the secrets for New.
 type found struct {
-	public []string
-	// Both have the masked form of each text: of a secret, and of a short or common secret with its context.
-	values, phrases map[string]string
+	public  []string
+	values  map[string]string // maps each secret to Mask
+	phrases map[string]string // maps a short or common secret with its context to the masked form
 }
 
 // add adds the secrets at the spans of text. A short or common one is masked only after its context, as in PASSWORD=postgres.
 func (f found) add(text string, spans []span) {
 	for _, s := range spans {
 		value := text[s.from:s.to]
-		for _, form := range []string{value, unquoted(value), percentDecoded(value)} {
+		for _, form := range []string{value, unquoted(value), unquoted(unquoted(value)), percentDecoded(value)} {
 			f.addValue(form)
 		}
 		context := text[s.context:s.from]
@@ -92,7 +92,7 @@ func (f found) addValue(value string) {
 	for line := range strings.Lines(value) {
 		line = strings.TrimSpace(line)
 		isArmour := strings.HasPrefix(line, "-----")
-		if !isArmour && !isCommon(unquoted(line), f.public) && !strings.Contains(line, Mask) {
+		if !isArmour && !isCommon(unquoted(line), f.public) && !strings.HasPrefix(line, Mask) {
 			f.values[line] = Mask
 		}
 	}

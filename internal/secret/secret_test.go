@@ -46,6 +46,8 @@ func TestCommands(t *testing.T) {
 		`sh -c 'exec server --secret @@'`, "AUTH @@\r\nPING\r\n", "ARGS=--requirepass @@", `./client '{"user":"a","password":"@@"}'`,
 		`mongosh --eval 'db.createUser({pwd:"@@"})'`, `mongosh --eval "db.auth('root', '@@')"`, "rabbitmqctl add_user app @@", "redis-cli AUTH @@", "curl -fsu u:@@ n1",
 		"./client --dsn 'host=db password=@@' --table 'orders'", "etcdctl --user root:@@; exit", `echo 'user app on >@@ +@all'`, `echo 'required user_alice="@@";'`,
+		"mysql -u root \\\n -p@@", "x --password \\\n @@", `curl -u "admin:@@" -H "Accept: x"`, `sh -c "mysql -p@@" "b"`, "x smtp://me@example.test:@@@mail",
+		`curl -H "Authorization: @@" n1`, "x --password=${PW:-@@}",
 	} {
 		for value, byValue := range map[string]bool{"Made-up7": true, "pw": false, "postgres": false} {
 			command := strings.Replace(form, "@@", value, 1)
@@ -70,6 +72,7 @@ func TestCommands(t *testing.T) {
 func TestQuotedSecrets(t *testing.T) {
 	for command, want := range map[string]string{
 		`PW='two words; more' ./client`: "PW=*** ./client", `./client --password "two words; more" -v`: "./client --password *** -v", `PW=two\ words\;\ more x`: "PW=*** x",
+		`curl -u 'a:two words; more' x`: "curl -u 'a:***' x", `x "--password" "two words; more"`: `x "--password" ***`, `x --user 'a:two words; more'`: "x --user 'a:***'",
 	} {
 		if s := New(Sources{Commands: []string{command}}); s.Command(command) != want || s.Text("a two words; more b") != "a *** b" {
 			t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
@@ -118,15 +121,16 @@ func TestSources(t *testing.T) {
 		Files: map[string]string{
 			"/app/.env": "export TOKEN='Hidden-6'\nNAME=Shown-2\n", "/etc/redis.conf": "requirepass Hidden-7\n", "/a.yaml": "db:\n  password: Hidden-8\n",
 			"/a.json": `{"user":"Shown-3","secret":"Hidden-9"}`, "/main.py": "password=Shown-4",
+			"/b.yaml": "secret: Hidden, 10 # note\ntoken: \"$Hidden11\"\n# Mind, password Shown-5\n", "/run.sh": "redis-cli \\\n -a Hidden-12",
 		},
 		Public: []string{"orders-db"},
 	})
-	for _, value := range []string{"7Hidden/0", "Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
+	for _, value := range []string{"Hidden, 10", "$Hidden11", "Hidden-12", "7Hidden/0", "Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
 		if got := s.Text("<" + value + ">"); got != "<***>" {
 			t.Errorf("got %s", got)
 		}
 	}
-	shown := "Shown-1 Shown-2 Shown-3 Shown-4 orders-db -----BEGIN KEY-----"
+	shown := "Shown-1 Shown-2 Shown-3 Shown-4 Shown-5 orders-db -----BEGIN KEY-----"
 	if got := s.Text(shown); got != shown {
 		t.Errorf("got %s", got)
 	}

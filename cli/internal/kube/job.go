@@ -26,7 +26,7 @@ const (
 	commandKey    = "torture/command"
 	repositoryKey = "torture/registry"
 	seedsKey      = "torture/seeds"
-	secretKey     = "torture/secret"
+	hasSecretKey  = "torture/secret"
 )
 
 const (
@@ -111,7 +111,7 @@ func (j Job) Manifest() ([]byte, error) {
 		"huntLabel": huntLabel, "commandKey": commandKey, "repositoryKey": repositoryKey, "seedsKey": seedsKey,
 		"huntContainer": huntContainer, "readyVariable": pod.ReadyVariable, "readyPort": readyPort,
 		"socketDir": socketDir, "socket": "unix://" + socketDir + "/docker.sock", "engineScript": engineScript,
-		"bundleDir": pod.BundleDir, "scratchDir": pod.ScratchDir, "copyDir": pod.CopyDir, "secretDir": pod.SecretDir, "secretKey": secretKey,
+		"bundleDir": pod.BundleDir, "scratchDir": pod.ScratchDir, "copyDir": pod.CopyDir, "secretDir": pod.SecretDir, "hasSecretKey": hasSecretKey,
 	} {
 		functions[name] = func() any { return value }
 	}
@@ -152,7 +152,7 @@ func (c *Cluster) Hunts(ctx context.Context) (all []Hunt, err error) {
 	}
 	for _, job := range jobs.Items {
 		notes := job.Metadata.Annotations
-		h := Hunt{Name: job.Metadata.Labels[huntLabel], Command: notes[commandKey], Pods: job.Spec.Completions, HasSecret: notes[secretKey] != ""}
+		h := Hunt{Name: job.Metadata.Labels[huntLabel], Command: notes[commandKey], Pods: job.Spec.Completions, HasSecret: notes[hasSecretKey] != ""}
 		if h.Name == "" || notInNames.ReplaceAllString(h.Name, "-") != h.Name { // it becomes the name of a folder
 			continue
 		}

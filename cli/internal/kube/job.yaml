@@ -8,7 +8,7 @@ metadata:
     {{repositoryKey}}: {{quote .Repository.String}}
     {{seedsKey}}: "{{.Seeds}}"
 {{- if .HasSecret}}
-    {{secretKey}}: {{.Name}}
+    {{hasSecretKey}}: {{.Name}}
 {{- end}}
 spec:
   completionMode: Indexed

@@ -54,6 +54,7 @@ type copier struct {
 	from, to  store.Dir
 	records   []string // of hunts, by their paths within from
 	values    []string // the secrets of the runs so far
+	names     []string // of these runs, by which records refer to them
 }
 
 // Copy copies from, which is a run or a store, to a folder that CheckTarget has accepted. A run that cannot be read is
@@ -76,7 +77,9 @@ func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (R
 			return c.addFile(name, e)
 		}
 		isTemporary := name != "." && strings.HasPrefix(e.Name(), ".") && e.Name() != store.HuntsName
-		if info, err := e.Info(); isTemporary || err == nil && os.SameFile(info, target) {
+		info, err := e.Info()
+		isCopy := err == nil && os.SameFile(info, target)
+		if isTemporary || isCopy {
 			return fs.SkipDir
 		}
 		original, copied := store.Dir(c.from.Path(name)), store.Dir(c.to.Path(name))
@@ -88,7 +91,7 @@ func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (R
 		}
 		return fs.SkipDir
 	})
-	secrets := secret.New(secret.Sources{Values: c.values, Variables: os.Environ()})
+	secrets := secret.New(secret.Sources{Values: c.values, Variables: os.Environ(), Public: c.names})
 	for _, name := range c.records {
 		errs = append(errs, c.addRecord(name, secrets))
 	}
@@ -117,7 +120,7 @@ func (c *copier) addRun(from, to store.Dir) error {
 			return err
 		}
 	}
-	c.Runs++
+	c.Runs, c.names = c.Runs+1, append(c.names, filepath.Base(string(from)))
 	return nil
 }
 

@@ -173,7 +173,7 @@ func (s *systemCopy) maskOp(line []byte) []byte {
 	return line
 }
 
-// hiddenLine replaces a line of a log that only its mask would make fatal.
+// hiddenLine replaces a line of a log that matches a fatal pattern only after masking.
 const hiddenLine = "[torture has left out a line with a secret]"
 
 // addLog copies a log in masked form. If a pattern matches a fatal line only before it is masked, the outline gets a

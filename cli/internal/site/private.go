@@ -1,6 +1,7 @@
 package site
 
 import (
+	"errors"
 	"io"
 	"path"
 	"path/filepath"
@@ -13,21 +14,28 @@ import (
 
 // Any user of the machine can reach the server. So it does not pass on the secrets of a real system's run.
 
-// isPrivate reports whether a path within the store is that of a declaration, a file or a disk of a real system.
+// isPrivate reports whether a path within the store may have secrets that the server cannot mask: those of a declaration,
+// a mounted file, a disk, or a run in a temporary folder. It ignores case, as some file systems do.
 func isPrivate(name string) bool {
-	_, inRun, _ := strings.Cut(name, "/")
-	return realsystem.IsPrivate(inRun)
+	_, inRun, _ := strings.Cut(strings.ToLower(name), "/")
+	folder, _, inFolder := strings.Cut(inRun, "/")
+	ofSystem := inRun == store.SystemName || inFolder && (folder == "files" || folder == store.ClientName || path.Base(inRun) == store.DiskName)
+	return ofSystem || strings.Contains("/"+inRun, "/.")
 }
 
 // maskedLog returns the content of the file f of the store without secrets. ok is false unless f is a log of a real system.
 func (s *Server) maskedLog(name string, f io.Reader) (text string, ok bool, err error) {
-	if path.Base(name) != store.NodeLogName && path.Ext(name) != ".log" {
+	base := strings.ToLower(path.Base(name))
+	if base != store.NodeLogName && path.Ext(base) != ".log" {
 		return "", false, nil
 	}
 	run, _, _ := strings.Cut(name, "/")
+	if _, err := s.stat(run + "/" + store.SystemName); err != nil {
+		return "", false, nil
+	}
 	secrets := realsystem.SecretsIn(filepath.Join(s.Store, run))
 	if secrets == nil {
-		return "", false, nil
+		return "", true, errors.New("this log may have secrets, and the run's " + store.SystemName + " cannot be read. Open the log in the run's directory")
 	}
 	content, err := io.ReadAll(io.LimitReader(f, 2*runlog.Limit))
 	return secrets.Text(string(content)), true, err

@@ -29,6 +29,9 @@ type Log struct {
 	once sync.Once
 }
 
+// heldMax is the number of bytes of an unfinished line that a Log keeps back.
+const heldMax = 1 << 20
+
 // inherited has the secrets of the environment that the process inherits.
 var inherited = sync.OnceValue(func() *secret.Set { return secret.New(secret.Sources{Variables: os.Environ()}) })
 
@@ -37,8 +40,8 @@ var inherited = sync.OnceValue(func() *secret.Set { return secret.New(secret.Sou
 func (l *Log) Write(b []byte) (int, error) {
 	text := l.held + string(b)
 	end := len(text)
-	if inherited().Unfinished(text) > 0 { // the whole line waits, since a secret may end with the beginning of one
-		end = max(strings.LastIndexByte(text, '\n')+1, len(text)-tailBytes)
+	if inherited().Unfinished(text) > 0 { // the whole line waits, since a cut within it could split an earlier secret
+		end = max(strings.LastIndexByte(text, '\n')+1, len(text)-heldMax)
 	}
 	l.held = text[end:]
 	l.pass([]byte(inherited().Text(text[:end])))

@@ -2,9 +2,7 @@ package realsystem
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/secret"
-	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -83,41 +80,4 @@ func isOutlined(dir store.Dir) bool {
 	_, noDeclaration := os.Lstat(dir.Path(store.SystemName))
 	_, noOutline := os.Lstat(dir.Path(OutlineName))
 	return noDeclaration != nil && noOutline == nil
-}
-
-// IsPrivate reports whether a path within a run's directory has the declaration of a system, its files or its disks.
-func IsPrivate(name string) bool {
-	folder, _, inFolder := strings.Cut(name, "/")
-	return name == store.SystemName || inFolder && (folder == filesFolder || folder == store.ClientName || path.Base(name) == store.DiskName)
-}
-
-// CheckRepeatable returns an error if the run in dir lacks the files with which its system starts.
-func CheckRepeatable(dir string) error {
-	if isOutlined(store.Dir(dir)) {
-		return fmt.Errorf("%s is a shared copy, without the variables and files of its system. Use the original run, or the command after \"repeat\" in the copy's report", dir)
-	}
-	return nil
-}
-
-// RepeatCommand returns the command that repeats the run in dir. For a shared copy, which cannot be replayed, that is the
-// run's own command line with its seed, or "" if the run was a replay itself.
-func RepeatCommand(program, dir string) string {
-	if !isOutlined(store.Dir(dir)) {
-		return program + " replay " + shell.Path(dir)
-	}
-	var m struct {
-		Args []string
-		Seed uint64
-	}
-	if store.Dir(dir).Load(store.ManifestName, &m) != nil || len(m.Args) == 0 || m.Args[0] != "run" {
-		return ""
-	}
-	args := slices.DeleteFunc(m.Args, func(arg string) bool { return arg == "--json" }) // a hunt adds it
-	if !slices.Contains(args, "--seed") {
-		args = shell.WithFlags(args, "--seed", fmt.Sprint(m.Seed))
-	}
-	for _, arg := range args {
-		program += " " + shell.Word(arg)
-	}
-	return program
 }

@@ -1,13 +1,16 @@
 package realsystem
 
 import (
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -24,9 +27,7 @@ func Secrets(s *system.System, args []string) *secret.Set {
 	from.Values, from.Public = slices.Clone(s.Secrets), []string{s.Name}
 	for _, p := range Programs(*s) {
 		from.Commands = append(from.Commands, p.Command)
-		for name, file := range filesOf(*p) {
-			from.Files["client/"+name] = string(file.content)
-		}
+		maps.Copy(from.Files, configsOf(*p))
 	}
 	for _, n := range containersOf(*s) {
 		addSources(&from, n)
@@ -46,6 +47,25 @@ func SecretsIn(dir string) *secret.Set {
 		return nil
 	}
 	return Secrets(&s, nil)
+}
+
+// configsOf returns the contents of the configurations that the command of p names, by their paths.
+func configsOf(p system.Program) map[string]string {
+	configs := map[string]string{}
+	for _, name := range shell.PathsIn(p.Command) {
+		file := filepath.FromSlash(name)
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(p.Dir, file)
+		}
+		if !secret.IsConfig(name) {
+			continue
+		}
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.Size() <= secret.ConfigMax {
+			content, _ := os.ReadFile(file) // the program cannot read it either
+			configs[filepath.ToSlash(file)] = string(content)
+		}
+	}
+	return configs
 }
 
 // containersOf returns the nodes, the jobs, the bystanders and the container of the clients.

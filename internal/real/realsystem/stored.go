@@ -49,36 +49,23 @@ func Programs(s system.System) []*system.Program {
 	return slices.DeleteFunc([]*system.Program{s.Client, s.Generator, s.Judge}, func(p *system.Program) bool { return p == nil })
 }
 
-// A programFile is a file that the command of a program names.
-type programFile struct {
-	content []byte
-	mode    fs.FileMode
-}
-
-// filesOf returns the small readable files that the command of p names, by their paths below p.Dir.
-func filesOf(p system.Program) map[string]programFile {
-	files := map[string]programFile{}
+// saveFiles copies the small files that the command of p names to the run's directory.
+func saveFiles(dir store.Dir, p system.Program) error {
 	for _, word := range strings.Fields(p.Command) {
 		name := strings.Trim(word, `"'`)
-		info, err := os.Stat(filepath.Join(p.Dir, name))
+		from, to := filepath.Join(p.Dir, name), filepath.Join(store.ClientName, name)
+		info, err := os.Stat(from)
 		if !filepath.IsLocal(name) || err != nil || !info.Mode().IsRegular() || info.Size() > clientFileMax {
 			continue
 		}
-		if content, err := os.ReadFile(filepath.Join(p.Dir, name)); err == nil {
-			files[name] = programFile{content, info.Mode()}
-		}
-	}
-	return files
-}
-
-// saveFiles copies the files of p to the run's directory.
-func saveFiles(dir store.Dir, p system.Program) error {
-	for name, f := range filesOf(p) {
-		to := filepath.Join(store.ClientName, name)
-		if err := dir.SaveFile(to, f.content); err != nil {
+		content, err := os.ReadFile(from)
+		if err != nil {
 			return err
 		}
-		if err := os.Chmod(dir.Path(to), f.mode&0o700); err != nil {
+		if err := dir.SaveFile(to, content); err != nil {
+			return err
+		}
+		if err := os.Chmod(dir.Path(to), info.Mode()&0o700); err != nil {
 			return err
 		}
 	}

@@ -13,8 +13,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/torture-harness/torture/internal/secret"
 )
 
 // SecretMax is the largest size of the archive in the Secret of a hunt. Kubernetes allows 1 MiB.
@@ -37,7 +35,7 @@ type candidate struct {
 // Withdraw moves the command line, the declaration and as many of the user's files as fit from the image to the
 // archive of a Secret. It takes the files with known secrets first, and then the smallest ones. It returns the archive,
 // and the number of files that stay. It fails if one of these has a known secret.
-func (b Bundle) Withdraw(secrets *secret.Set) (_ []byte, left int, err error) {
+func (b Bundle) Withdraw(secrets []string) (_ []byte, left int, err error) {
 	dir := string(b.in(huntLayer))
 	all, err := candidatesIn(dir, secrets)
 	if err != nil {
@@ -77,9 +75,8 @@ func describe(name string) string {
 	return "the mounted file with the SHA-256 " + path.Base(name)
 }
 
-func candidatesIn(dir string, secrets *secret.Set) (all []candidate, err error) {
+func candidatesIn(dir string, secrets []string) (all []candidate, err error) {
 	const headers = 256 // of an entry of the archive, besides its name
-	values := secrets.Values()
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
@@ -88,7 +85,7 @@ func candidatesIn(dir string, secrets *secret.Set) (all []candidate, err error) 
 		all = append(all, candidate{
 			name: name, size: packedSize(content) + headers + 2*len(name),
 			required: name == specName || path.Dir(name) == systemName,
-			exposing: slices.ContainsFunc(values, func(value string) bool { return bytes.Contains(content, []byte(value)) }),
+			exposing: slices.ContainsFunc(secrets, func(value string) bool { return bytes.Contains(content, []byte(value)) }),
 		})
 		return err
 	})
@@ -138,9 +135,10 @@ func (p *Pod) unpackSecret(dir string) error {
 	defer archive.Close()
 	return fs.WalkDir(archive, ".", func(name string, e fs.DirEntry, err error) error {
 		file := filepath.Join(dir, name)
-		if err != nil || e.IsDir() || exists(file) { // the container may have been restarted
+		if err != nil || e.IsDir() {
 			return err
 		}
+		_ = os.Remove(file) // an earlier start of the container may have left a part of it
 		content, err := archive.Open(name)
 		if err != nil {
 			return err

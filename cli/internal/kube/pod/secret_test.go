@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -39,7 +38,7 @@ func TestSecretReachesThePod(t *testing.T) {
 	if err := b.AddProgram(system.Program{Command: "run small plain telling huge", Dir: string(work)}); err != nil {
 		t.Fatal(err)
 	}
-	archive, left, err := b.Withdraw(secret.New(secret.Sources{Values: []string{password}}))
+	archive, left, err := b.Withdraw([]string{password})
 	if err != nil || len(archive) > SecretMax || left != 2 {
 		t.Fatalf("%d bytes, %d files left: %v", len(archive), left, err)
 	}
@@ -67,11 +66,10 @@ func TestSecretReachesThePod(t *testing.T) {
 		}
 	}
 
-	inHuge := secret.New(secret.Sources{Values: []string{password}})
 	if err := b.in(huntLayer).SaveFile(inBundle+"huge", append(files["huge"], password...)); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := b.Withdraw(inHuge); err == nil || !strings.Contains(err.Error(), "/huge contains a secret") {
+	if _, _, err := b.Withdraw([]string{password}); err == nil || !strings.Contains(err.Error(), "/huge contains a secret") {
 		t.Errorf("a large file with a secret gives %v", err)
 	}
 }
