@@ -232,6 +232,7 @@ func TestEveryCommandFitsTheTerminal(t *testing.T) {
 		{exitValid, "matrix total --nemesis none --seeds 1 --workers 1"},
 		{exitValid, "targets"},
 		{exitValid, "list"},
+		{exitValid, "share shards copy"},
 		{exitValid, "prune --keep 1 --dry-run"},
 		{exitValid, "gen list-append --out h.edn"},
 		{exitValid, "convert h.edn h.jsonl"},

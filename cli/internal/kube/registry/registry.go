@@ -152,7 +152,7 @@ func (r Repository) remedy(err error) string {
 // Many registries refuse the request, so the error tells the user what stays and how to delete it.
 func (r Repository) Remove(ctx context.Context, tag string) error {
 	if err := r.remove(ctx, tag); err != nil {
-		const remedy = "Delete it with the registry's own tools. It contains the images of the tested system, and any large files that the system mounts"
+		const remedy = "Delete it with the registry's own tools. It contains the images of the tested system, and any large files that the system mounts. Both may have passwords"
 		return fmt.Errorf("the image %s stays in its registry: %w. %s", r.Image(tag), err, remedy)
 	}
 	return nil
