@@ -14,7 +14,7 @@ var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(?:\s*:)?`)
 // JSON returns a JSON text whose strings are masked as by Text. Names of members, numbers and the layout stay as they are.
 func (s *Set) JSON(text []byte) []byte { return s.Strings(text, s.Text) }
 
-// Strings is like JSON, but masks each string with a method of s, such as Command.
+// Strings is like JSON, but masks each string with a method of s, such as CommandLine.
 func (s *Set) Strings(text []byte, mask func(string) string) []byte {
 	if s == nil || text == nil {
 		return text

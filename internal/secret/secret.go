@@ -21,6 +21,7 @@ type Sources struct {
 	Variables []string          // NAME=value
 	Commands  []string          // for a shell
 	Args      [][]string        // programs with their arguments
+	Own       []string          // the arguments of torture itself
 	Files     map[string]string // contents by path
 	Public    []string          // names that reports need, such as those of services; no part of one is masked by its value
 }
@@ -49,6 +50,9 @@ func New(from Sources) *Set {
 		for i, arg := range args {
 			f.add(arg, inArgument(args, i))
 		}
+	}
+	for i, arg := range from.Own {
+		f.add(arg, inCommandLine(from.Own, i))
 	}
 	for name, content := range from.Files {
 		f.add(content, inFile(name, content))
@@ -206,15 +210,6 @@ func (s *Set) Command(command string) string {
 		return command
 	}
 	return s.Text(masked(command, inCommand(command)))
-}
-
-// Args is like Command for the arguments of a program. It returns a copy.
-func (s *Set) Args(args []string) []string {
-	shown := slices.Clone(args)
-	for i := 0; s != nil && i < len(args); i++ {
-		shown[i] = s.Text(masked(args[i], inArgument(args, i)))
-	}
-	return shown
 }
 
 // Variables returns a copy of the variables, with Mask in place of each secret.

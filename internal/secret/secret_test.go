@@ -114,6 +114,18 @@ func testArgs(t *testing.T, value string) {
 	}
 }
 
+func TestServiceWithTheNameOfASecret(t *testing.T) {
+	const line = "run --treat auth=internal --port=token=8080 --budget db=1,auth=minority --client ./c -- curl --data "
+	args := strings.Fields(line + "password=Made-up7")
+	s := New(Sources{Own: args})
+	if got := strings.Join(s.Args(args), " "); got != line+"password=***" || !slices.Equal(s.Values(), []string{"Made-up7"}) {
+		t.Errorf("got %s, and the values %q", got, s.Values())
+	}
+	if got := s.CommandLine(line + "--env PW=x"); got != line+"--env PW=***" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestSources(t *testing.T) {
 	s := New(Sources{
 		Values:    []string{"-----BEGIN KEY-----\r\nHidden-1\r\nHidden-2\r\n-----END KEY-----\r\n"},
@@ -202,9 +214,10 @@ func FuzzSet(f *testing.F) {
 	f.Add("y", "PW=x")
 	f.Fuzz(func(t *testing.T, command, text string) {
 		args := strings.Split(command, " ")
-		s := New(Sources{Values: []string{text}, Variables: []string{command}, Commands: []string{command}, Args: [][]string{args}, Files: map[string]string{".env": command}})
+		s := New(Sources{Values: []string{text}, Variables: []string{command}, Commands: []string{command}, Args: [][]string{args}, Own: args, Files: map[string]string{".env": command}})
 		s.Command(command)
 		s.Args(args)
+		s.CommandLine(command)
 		s.Variables(map[string]string{text: command})
 		if quoted := histories.Encode(command + text); !json.Valid(s.JSON(quoted)) {
 			t.Errorf("%s becomes %s", quoted, s.JSON(quoted))

@@ -169,7 +169,7 @@ func (c *copier) addRecord(name string, secrets *secret.Set) error {
 	if err != nil {
 		return err
 	}
-	masked := recordedCommand.ReplaceAllFunc(secrets.JSON(record), func(member []byte) []byte { return secrets.Strings(member, secrets.Command) })
+	masked := recordedCommand.ReplaceAllFunc(secrets.JSON(record), func(member []byte) []byte { return secrets.Strings(member, secrets.CommandLine) })
 	if err := c.to.SaveFile(name, masked); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ const secretsFolder = "/run/secrets/"
 // Secrets returns the secrets of s, of a command line of torture, and of the environment, which the user's
 // programs inherit. s may be nil.
 func Secrets(s *system.System, args []string) *secret.Set {
-	from := secret.Sources{Variables: os.Environ(), Args: [][]string{args}, Files: map[string]string{}}
+	from := secret.Sources{Variables: os.Environ(), Own: args, Files: map[string]string{}}
 	if s == nil {
 		return secret.New(from)
 	}

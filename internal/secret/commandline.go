@@ -1,0 +1,41 @@
+package secret
+
+import (
+	"regexp"
+	"slices"
+)
+
+// ofService matches the text before the name in a value such as --treat auth=internal. In these flags of torture, the
+// name is that of a service or an option, and does not mark a secret.
+var ofService = regexp.MustCompile(`(?:^| )--(?:treat|port|data|alive|budget|option|rename)[= ]'?(?:\S*,)?$`)
+
+// inCommandLine is like inArgument for the arguments of torture itself.
+func inCommandLine(args []string, i int) []span {
+	spans := inArgument(args, i)
+	if slices.Contains(args[:i], "--") { // the command of a container
+		return spans
+	}
+	previous := ""
+	if i > 0 {
+		previous = args[i-1] + " "
+	}
+	return slices.DeleteFunc(spans, func(s span) bool { return ofService.MatchString(previous + args[i][:s.context]) })
+}
+
+// Args returns a copy of the arguments of torture, masked as by Command.
+func (s *Set) Args(args []string) []string {
+	shown := slices.Clone(args)
+	for i := 0; s != nil && i < len(args); i++ {
+		shown[i] = s.Text(masked(args[i], inCommandLine(args, i)))
+	}
+	return shown
+}
+
+// CommandLine is like Args for arguments that are quoted for a shell, and joined.
+func (s *Set) CommandLine(line string) string {
+	if s == nil {
+		return line
+	}
+	spans := slices.DeleteFunc(inCommand(line), func(s span) bool { return ofService.MatchString(line[:s.context]) })
+	return s.Text(masked(line, spans))
+}
