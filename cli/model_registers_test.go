@@ -55,10 +55,22 @@ func TestModelsOfRegisters(t *testing.T) {
 				d := replicasAt(t, depot, c.store, c.defect)
 				var got done
 				var o conduct.Outcome
+				checkWith := func(flag string) done {
+					return do(t, "check", filepath.Join(o.Run, store.HistoryName), flag, "--store", t.TempDir())
+				}
+				violatesOthers := func() bool {
+					for flag, code := range c.other {
+						if code == exitInvalid && checkWith(flag).code != exitInvalid {
+							return false
+						}
+					}
+					return true
+				}
 				// On a busy machine, a short run may have too few operations to show anything.
 				for _, limit := range []string{"3s", "10s", "40s"} {
 					got = d.run(t, "--model", c.model, "--clients", "4", "--time-limit", limit, "--json")
-					if o = decode[conduct.Outcome](t, got); slices.Contains(shown(o), c.shows) || got.code == exitInvalid && c.code != exitInvalid {
+					o = decode[conduct.Outcome](t, got)
+					if slices.Contains(shown(o), c.shows) && violatesOthers() || got.code == exitInvalid && c.code != exitInvalid {
 						break
 					}
 				}
@@ -67,7 +79,7 @@ func TestModelsOfRegisters(t *testing.T) {
 				}
 				do(t, "check", o.Run).want(t, c.code, "model "+c.model)
 				for flag, code := range c.other {
-					do(t, "check", filepath.Join(o.Run, store.HistoryName), flag, "--store", t.TempDir()).want(t, code)
+					checkWith(flag).want(t, code)
 				}
 			})
 		})

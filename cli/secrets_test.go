@@ -148,8 +148,8 @@ func (j nightlyJob) checkCopies(t *testing.T, flags ...string) {
 	}
 }
 
+// The many shells of these clients would slow down the runs of parallel tests.
 func TestSecretsOfPrograms(t *testing.T) {
-	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	// Each program tells all that it knows. Some requests fail with a password in their error.
 	const tell = `PW=MadeUp-assigned; echo "$PW $DB_PASSWORD" db://app:MadeUp-url@db >&2; : MadeUp-expanded; ` +
