@@ -33,7 +33,7 @@ func inFile(name, content string) []span {
 }
 
 // hints has a part of each name and each phrase that marks a secret. A line without one needs no slow search.
-var hints = strings.Fields("pass pw secret credential token auth cookie salt key identified user @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
+var hints = strings.Fields("pass pw secret credential token auth cookie salt key identified user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
 
 func inConfig(content string) (spans []span) {
 	start := 0
@@ -59,10 +59,8 @@ func inSetting(line string) []span {
 	spans := inCommand(line)
 	for _, setting := range settings {
 		for _, at := range setting.FindAllStringSubmatchIndex(line, -1) {
-			value := unquoted(line[at[4]:at[5]])
-			isReference := reference.MatchString(value) || strings.HasPrefix(value, "${") || strings.HasPrefix(value, "$(")
-			if IsName(line[at[2]:at[3]]) && !isReference && !keyFile.MatchString(value) {
-				spans = append(spans, span{at[2], at[4], at[5]})
+			if IsVariable(line[at[2]:at[3]], unquoted(line[at[4]:at[5]])) {
+				spans = append(spans, withoutReferences(line, []span{{at[2], at[4], at[5]}})...)
 			}
 		}
 	}

@@ -27,14 +27,10 @@ var (
 	assigned = regexp.MustCompile(`(-*[A-Za-z_][\w.-]*)=`)
 	separate = regexp.MustCompile(`(?:^|[\s'"=])(--?[A-Za-z][\w.-]*)`)
 	nameGap  = regexp.MustCompile(`^(?:=|['"],?\s+|\s+)`)
-	// withDefault matches a reference to a variable, with its name and its default.
-	withDefault = regexp.MustCompile(`\$\{(\w+):?-([^${}]+)\}`)
 	// firstName matches the name in a match of member or withDefault.
 	firstName = regexp.MustCompile(`[A-Za-z_][\w.-]*`)
 	// member matches a member of an object in JSON or JavaScript, with its name and its string.
 	member = regexp.MustCompile(`([A-Za-z_][\w.-]*)\\?['"]? *: *(?:\\"([^"\\]+)|"((?:[^"\\]|\\.)+)|'([^']+))`)
-	// reference matches a variable that a shell replaces.
-	reference = regexp.MustCompile(`^\$(?:[A-Z_]+|\{\w+\})$`)
 	// phrases match a secret in their last group.
 	phrases = []*regexp.Regexp{
 		regexp.MustCompile(`\buser_\w+=\\?"([^"\\]+)`),                                            // JAAS
@@ -45,8 +41,10 @@ var (
 		regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|password) +'([^']+)'`),
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
 	}
-	// keyFile matches the path of a file with a secret, which options such as --tls-key take.
-	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*/[\w.-]+\.(?:pem|key|crt|jks|p12|txt|json))$`)
+	// shortUser matches the text up to the password in -u NAME:PASSWORD. Some programs take an address after -u
+	// instead, whose rest matches addressEnd.
+	shortUser  = regexp.MustCompile(`(?:^|\s)-u +['"]?\d*[^\s:\d-][^\s:]*:`)
+	addressEnd = regexp.MustCompile(`^(?:[\w:]*//|\d{1,5}(?:$|[/,]))`)
 )
 
 // options match the text up to a password.
@@ -76,14 +74,14 @@ func inURLs(text string) []span {
 	if !strings.Contains(text, "@") {
 		return nil
 	}
-	return slices.DeleteFunc(matchesOf(urlPassword, text), func(s span) bool { return reference.MatchString(text[s.from:s.to]) })
+	return withoutReferences(text, matchesOf(urlPassword, text))
 }
 
 // inCommand returns the secrets of a shell command. It leaves out references such as $PASSWORD, which the shell replaces.
 func inCommand(text string) []span {
 	text = joinedLines(text)
 	c := parse(text)
-	spans := slices.Concat(inURLs(text), c.afterNames())
+	spans := slices.Concat(c.afterNames(), c.afterShortUser())
 	for _, option := range options {
 		for _, at := range option.FindAllStringIndex(text, -1) {
 			spans = append(spans, c.secretAt(at[0], at[1]))
@@ -99,11 +97,20 @@ func inCommand(text string) []span {
 	for _, phrase := range phrases {
 		spans = append(spans, matchesOf(phrase, text)...)
 	}
-	return slices.DeleteFunc(spans, func(s span) bool {
+	return slices.DeleteFunc(slices.Concat(inURLs(text), withoutReferences(text, spans)), func(s span) bool {
 		value := text[s.from:s.to]
-		isReference := strings.HasPrefix(strings.TrimPrefix(value, `"`), "$") && !strings.HasSuffix(text[:s.from], "'")
-		return value == "" || isReference || strings.HasPrefix(value, Mask) || keyFile.MatchString(unquoted(value))
+		return strings.HasPrefix(value, Mask) || isHarmless(unquoted(value))
 	})
+}
+
+// afterShortUser returns the passwords in the options -u NAME:PASSWORD of any program.
+func (c command) afterShortUser() (spans []span) {
+	for _, at := range shortUser.FindAllStringIndex(c.text, -1) {
+		if s := c.secretAt(at[0], at[1]); !addressEnd.MatchString(c.text[s.from:s.to]) {
+			spans = append(spans, s)
+		}
+	}
+	return spans
 }
 
 // afterNames returns the values of the variables and options whose names mark a secret.
@@ -122,7 +129,7 @@ func (c command) afterNames() (spans []span) {
 // inVariable returns the secrets of a text NAME=value, whose value is not quoted.
 func inVariable(text string) []span {
 	name, value, _ := strings.Cut(text, "=")
-	if IsName(name) && value != "" && !keyFile.MatchString(value) {
+	if IsVariable(name, value) {
 		return append(inCommand(text), span{0, len(name) + 1, len(text)})
 	}
 	return inCommand(text)
@@ -139,7 +146,7 @@ func inArgument(args []string, i int) []span {
 	}
 	name, _, assigns := strings.Cut(word, "=")
 	isVariable := assigns && !strings.ContainsAny(name, " \t\n") && (previous == "--env" || strings.HasPrefix(name, "-") || !strings.ContainsAny(word, " \t\n"))
-	if word == "" || keyFile.MatchString(word) {
+	if isHarmless(word) {
 		return nil
 	}
 	spans := inCommand(word)

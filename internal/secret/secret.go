@@ -216,7 +216,7 @@ func (s *Set) Command(command string) string {
 func (s *Set) Variables(variables map[string]string) map[string]string {
 	shown := maps.Clone(variables)
 	for name, value := range variables {
-		if s != nil && IsName(name) && value != "" {
+		if s != nil && IsVariable(name, value) {
 			shown[name] = Mask
 		} else {
 			shown[name] = s.Command(value)

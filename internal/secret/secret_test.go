@@ -47,9 +47,13 @@ func TestCommands(t *testing.T) {
 		`mongosh --eval 'db.createUser({pwd:"@@"})'`, `mongosh --eval "db.auth('root', '@@')"`, "rabbitmqctl add_user app @@", "redis-cli AUTH @@", "curl -fsu u:@@ n1",
 		"./client --dsn 'host=db password=@@' --table 'orders'", "etcdctl --user root:@@; exit", `echo 'user app on >@@ +@all'`, `echo 'required user_alice="@@";'`,
 		"mysql -u root \\\n -p@@", "x --password \\\n @@", `curl -u "admin:@@" -H "Accept: x"`, `sh -c "mysql -p@@" "b"`, "x smtp://me@example.test:@@@mail",
-		`curl -H "Authorization: @@" n1`, "x --password=${PW:-@@}",
+		`curl -H "Authorization: @@" n1`, "x --password=${PW:-@@}", "x --password ${P:-@@}", "x db://app:${P:-@@}@db", "./client -u bob:@@ -v", `./client -u 'bob:@@' -v`,
 	} {
-		for value, byValue := range map[string]bool{"Made-up7": true, "pw": false, "postgres": false} {
+		byValues := map[string]bool{"Made-up7": true, "pw": false, "postgres": false}
+		if !strings.Contains(form, ":-@@") { // a shell replaces a variable in a default
+			byValues["$adeUpPw7"], byValues["$ADEUP77"], byValues["${madeUp7"] = true, true, true
+		}
+		for value, byValue := range byValues {
 			command := strings.Replace(form, "@@", value, 1)
 			s := New(Sources{Commands: []string{command}})
 			want := strings.Replace(form, "@@", Mask, 1)
@@ -74,9 +78,24 @@ func TestQuotedSecrets(t *testing.T) {
 		`PW='two words; more' ./client`: "PW=*** ./client", `./client --password "two words; more" -v`: "./client --password *** -v", `PW=two\ words\;\ more x`: "PW=*** x",
 		`curl -u 'a:two words; more' x`: "curl -u 'a:***' x", `x "--password" "two words; more"`: `x "--password" ***`, `x --user 'a:two words; more'`: "x --user 'a:***'",
 	} {
-		if s := New(Sources{Commands: []string{command}}); s.Command(command) != want || s.Text("a two words; more b") != "a *** b" {
-			t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
-		}
+		wantMasked(t, command, want, "two words; more")
+	}
+}
+
+// Within single quotes, even the name of a variable is a password.
+func TestQuotedReference(t *testing.T) {
+	for _, form := range []string{"PW=@@ x", "x --password @@"} {
+		command := strings.Replace(form, "@@", "'$MADE_UP'", 1)
+		wantMasked(t, command, strings.Replace(form, "@@", Mask, 1), "$MADE_UP")
+	}
+	wantMasked(t, "curl -u 'bob:$MADE_UP' x", "curl -u 'bob:***' x", "$MADE_UP")
+}
+
+// wantMasked checks the masked form of a command, and that a log would not show its secret.
+func wantMasked(t *testing.T, command, want, value string) {
+	t.Helper()
+	if s := New(Sources{Commands: []string{command}}); s.Command(command) != want || s.Text("a "+value+" b") != "a *** b" {
+		t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
 	}
 }
 
@@ -85,7 +104,9 @@ func TestCommandsWithoutSecrets(t *testing.T) {
 		"PW=$DB_PASSWORD ./client", `./client --password "$(cat pw)"`, "./client --password-file /x", "psql --password -h db", "server --tls-key certs/server.pem",
 		"mysql -P3306 --port 1", "./client http://db:5432/a@b http://[::1]:80/a@b http://db:$PORT/a@b", "mkdir -p data", "mysqld; mkdir -pv data", "git clone git@host:a/b", "./client --key user:1",
 		"./client --skip-auth client.py --user 1000:1000 db://app:${PW}@db", "etcd --initial-cluster-token etcd-cluster",
-		"run --env 'PW=***' -- '--password=***'",
+		"run --env 'PW=***' -- '--password=***'", `sh -c 'PW=$S3_SECRET x --password "$PW" --token $1'`, "PW=$(cat pw) x --token $$TOKEN", `x --password "${PW:?set it}"`,
+		"curl -H 'Accept: x' -u bob:$PW n1", "redis-cli -u redis://cache", "x -u db:5432 -u jdbc:postgresql://db/x", "docker run -u 1000:1000 x", "python3 -u -m a:b",
+		"AUTH=http://auth:8080 ./client --auth=true",
 	} {
 		if s := New(Sources{Commands: []string{command}}); s.Command(command) != command || len(s.Values()) > 0 {
 			t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
@@ -129,20 +150,20 @@ func TestServiceWithTheNameOfASecret(t *testing.T) {
 func TestSources(t *testing.T) {
 	s := New(Sources{
 		Values:    []string{"-----BEGIN KEY-----\r\nHidden-1\r\nHidden-2\r\n-----END KEY-----\r\n"},
-		Variables: []string{"DB_PASSWORD=Hidden 3", "URL=amqp://app:Hidden%2F4@mq", "DSN=db://app:7Hidden/0@db/x", "OPTS=-Xmx1g -Ddb.password=Hidden-5", "USER=Shown-1", "PW=orders-db"},
+		Variables: []string{"DB_PASSWORD=Hidden 3", "URL=amqp://app:Hidden%2F4@mq", "DSN=db://app:7Hidden/0@db/x", "OPTS=-Xmx1g -Ddb.password=Hidden-5", "USER=Shown-1", "PW=orders-db", "AUTH=http://shown:6", "HOOK_SECRET=https://a/Hidden-13"},
 		Files: map[string]string{
 			"/app/.env": "export TOKEN='Hidden-6'\nNAME=Shown-2\n", "/etc/redis.conf": "requirepass Hidden-7\n", "/a.yaml": "db:\n  password: Hidden-8\n",
 			"/a.json": `{"user":"Shown-3","secret":"Hidden-9"}`, "/main.py": "password=Shown-4",
-			"/b.yaml": "secret: Hidden, 10 # note\ntoken: \"$Hidden11\"\n# Mind, password Shown-5\n", "/run.sh": "redis-cli \\\n -a Hidden-12",
+			"/b.yaml": "secret: Hidden, 10 # note\ntoken: \"$Hidden11\"\n# Mind, password Shown-5\nauth: true\ntoken: ${SHOWN_7}\npassword: ${P:-Hidden-14}\n", "/run.sh": "redis-cli \\\n -a Hidden-12",
 		},
 		Public: []string{"orders-db"},
 	})
-	for _, value := range []string{"Hidden, 10", "$Hidden11", "Hidden-12", "7Hidden/0", "Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
+	for _, value := range []string{"https://a/Hidden-13", "Hidden-14", "Hidden, 10", "$Hidden11", "Hidden-12", "7Hidden/0", "Hidden-1", "Hidden-2", "Hidden 3", "Hidden/4", "Hidden-5", "Hidden-6", "Hidden-7", "Hidden-8", "Hidden-9"} {
 		if got := s.Text("<" + value + ">"); got != "<***>" {
 			t.Errorf("got %s", got)
 		}
 	}
-	shown := "Shown-1 Shown-2 Shown-3 Shown-4 Shown-5 orders-db -----BEGIN KEY-----"
+	shown := "Shown-1 Shown-2 Shown-3 Shown-4 Shown-5 http://shown:6 auth: true ${SHOWN_7} orders-db -----BEGIN KEY-----"
 	if got := s.Text(shown); got != shown {
 		t.Errorf("got %s", got)
 	}

@@ -2,7 +2,6 @@ package compose
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -12,9 +11,6 @@ import (
 
 // secretMax is the size of the largest secret of a compose file whose text reports mask.
 const secretMax = 64 << 10
-
-// plainDefault matches a reference to a variable that has a plain default.
-var plainDefault = regexp.MustCompile(`\$\{(\w+):?-([^${}]+)\}`)
 
 // addSecret notes the content of a secret that a service mounts.
 func (r *reader) addSecret(content string) {
@@ -27,13 +23,13 @@ func (r *reader) addSecret(content string) {
 // names. After the interpolation, a command no longer shows which of its words came from such a variable.
 func (r *reader) allSecrets() []string {
 	addVariable := func(name, value string) {
-		if secret.IsName(name) {
+		if secret.IsVariable(name, value) {
 			r.addSecret(value)
 		}
 	}
 	for text, substitutions := range r.substituted {
-		for _, m := range plainDefault.FindAllStringSubmatch(text, -1) {
-			addVariable(m[1], m[2])
+		for _, value := range secret.Defaults(text) {
+			r.addSecret(value)
 		}
 		for _, s := range substitutions {
 			for name, v := range s.read {

@@ -1,0 +1,56 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+)
+
+// This file tells secrets from the other values that stand in their positions.
+
+var (
+	// reference matches a variable or a command that a shell replaces. A password may begin with $ too, so a name without
+	// braces must follow the convention for variables. A lone $ is the part of $(command) that shellWord matches.
+	reference = regexp.MustCompile(`^\$\$?(?:[A-Z]*|\d|[A-Z\d]*_[A-Z\d_]+|\{\w+(?:\}|:?[-=?+].*)|\(.*\))$`)
+	// withDefault matches a reference to a variable, with its name and its default.
+	withDefault = regexp.MustCompile(`\$\{(\w+):?[-=]([^${}]+)\}`)
+
+	// keyFile matches the path of a file with a secret, which options such as --tls-key take.
+	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*/[\w.-]+\.(?:pem|key|crt|jks|p12|txt|json))$`)
+	// serverURL matches a URL that has no more than a host and a port, as in AUTH=http://auth:8080.
+	serverURL = regexp.MustCompile(`^(?:https?|grpcs?|tcp)://[\w.-]+(?::\d+)?/?$`)
+	// boolean matches the value of a switch, as in "auth: true".
+	boolean = regexp.MustCompile(`^(?i:true|false|yes|no|on|off)$`)
+)
+
+// isHarmless reports whether value is no secret, even after a name that marks one.
+func isHarmless(value string) bool {
+	return value == "" || keyFile.MatchString(value) || serverURL.MatchString(value) || boolean.MatchString(value)
+}
+
+// IsVariable reports whether a variable with this name and this value is a secret as a whole.
+func IsVariable(name, value string) bool { return IsName(name) && !isHarmless(value) }
+
+// Defaults returns the secrets that text gives as the defaults of variables, as in ${DB_PASSWORD:-…}.
+func Defaults(text string) (secrets []string) {
+	for _, m := range withDefault.FindAllStringSubmatch(text, -1) {
+		if IsVariable(m[1], m[2]) {
+			secrets = append(secrets, m[2])
+		}
+	}
+	return secrets
+}
+
+// withoutReferences returns the spans of text that are no references. In place of a reference, it returns its default.
+// A shell replaces nothing within the single quotes of curl -u 'user:$X', so such a span stays.
+func withoutReferences(text string, spans []span) (kept []span) {
+	for _, s := range spans {
+		value := text[s.from:s.to]
+		inSingleQuotes := strings.Count(text[s.context:s.from], "'")%2 == 1
+		if inSingleQuotes || !reference.MatchString(strings.Trim(value, `"`)) {
+			kept = append(kept, s)
+		} else {
+			kept = append(kept, shifted(matchesOf(withDefault, value), s.from)...)
+		}
+	}
+	return kept
+}
