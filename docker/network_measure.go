@@ -74,12 +74,27 @@ func (g measurement) probe(to string) agent.Probe {
 		if f.Delay > 0 { // packets of one burst must not wait for each other as long as f holds them
 			p.Burst = min(max(int(time.Duration(f.Delay)/(4*p.Every)), 2), burstMax)
 		}
+	case nemesis.Delay:
+		// A reorder fault would move the median if it held half of the packets. That must lie 3.5 standard deviations away.
+		held := min(g.without.heldRate(), heldMax)
+		p.Count = max(int(math.Ceil(held*(1-held)*math.Pow(3.5/(0.5-held), 2))), probesMin)
 	case nemesis.Bandwidth:
 		// Send at once as much as the limit allows in a third of a second.
 		p.Every = 0
 		p.Size = int(min(max(f.Rate/50, 40), packetMax))
 		p.Count = int(min(max(f.Rate/3/int64(p.Size), 5), 1500))
 		p.Wait += time.Duration(float64(p.Size*p.Count) / float64(f.Rate) * 1.5e9)
+	}
+	return p
+}
+
+// cureProbe is like probe for a fault that should be over. A single measurement without the fault's effect verifies
+// the cure, so chance would hide a remaining fault in one of several attempts. Twice the packets make that rare.
+func (g measurement) cureProbe(to string) agent.Probe {
+	p := g.probe(to)
+	switch g.fault.Kind {
+	case nemesis.Loss, nemesis.Duplicate, nemesis.Reorder:
+		p.Count = min(2*p.Count, probesMax)
 	}
 	return p
 }
@@ -99,6 +114,17 @@ func (g measurement) shares() (without, with float64) {
 
 // lossRate returns the share of messages of which no copy arrives.
 func (y way) lossRate() float64 { return y.loss * (1 - y.duplicate*(1-y.loss)) }
+
+// heldRate returns the share of messages that reorder faults hold back.
+func (y way) heldRate() float64 {
+	passes := 1.0
+	for _, h := range y.holds {
+		if h.Probability < 1 {
+			passes *= 1 - h.Probability
+		}
+	}
+	return 1 - passes
+}
 
 // duplicateRate returns the share of messages that arrive twice, among those that arrive.
 func (y way) duplicateRate() float64 {

@@ -74,6 +74,38 @@ func simulateProbe(r *rand.Rand, y way, p agent.Probe) agent.Link {
 	return l
 }
 
+// simulate reports whether the attempts of a check find the fault on a link with the faults y.
+func (g measurement) simulate(r *rand.Rand, y way, inForce bool) (found bool) {
+	p := g.probe("n2")
+	if !inForce {
+		p = g.cureProbe("n2")
+	}
+	for range cluster.Attempts {
+		if _, seen := g.judge(simulateProbe(r, y, p), inForce); seen == inForce {
+			return inForce
+		}
+	}
+	return !inForce
+}
+
+// Chance hardly ever hides a random fault that has survived its cure.
+func TestFailedCuresShow(t *testing.T) {
+	const rounds = 10_000
+	r := rand.New(rand.NewPCG(5, 6))
+	for _, k := range []nemesis.Kind{nemesis.Loss, nemesis.Duplicate, nemesis.Reorder} {
+		g := newMeasurement(fault("f", k, nemesis.Params{Probability: 0.3, Delay: 20 * ms}, "n2"), nil, "n1", "n2")
+		hidden := 0
+		for range rounds {
+			if !g.simulate(r, g.with, false) {
+				hidden++
+			}
+		}
+		if hidden > 0 {
+			t.Errorf("%s: %d of %d failed cures count as verified", k, hidden, rounds)
+		}
+	}
+}
+
 // A measurement distinguishes each kind and size of fault from its absence, even beside
 // faults of other kinds. Combinations that hiddenOnLink reports are left out.
 func TestMeasurements(t *testing.T) {
@@ -116,21 +148,13 @@ func TestMeasurements(t *testing.T) {
 		}
 		measured[name]++
 		g := newMeasurement(f, others, "n1", "n2")
-		look := func(y way, inForce bool) (found bool) {
-			for range cluster.Attempts {
-				if _, seen := g.judge(simulateProbe(r, y, g.probe("n2")), inForce); seen == inForce {
-					return inForce
-				}
-			}
-			return !inForce
-		}
-		if !look(g.with, true) {
+		if !g.simulate(r, g.with, true) {
 			unseen[name]++
 		}
-		if look(g.without, true) {
+		if g.simulate(r, g.without, true) {
 			invented[name]++
 		}
-		if look(g.without, false) {
+		if g.simulate(r, g.without, false) {
 			uncured[name]++
 		}
 	}
