@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/torture-harness/torture/internal/runfile"
 )
 
 // Dir is the path of a run's directory:
@@ -36,8 +38,8 @@ const (
 	TranscriptName = "transcript.txt"
 	ReportName     = "report.html"
 	LogName        = "torture.log"
-	SystemName     = "system.json"
-	ClientName     = "client"
+	SystemName     = runfile.System // "system.json"
+	ClientName     = runfile.Client // "client"
 	nodesName      = "nodes"
 )
 
@@ -46,7 +48,7 @@ const (
 	RecordsName   = "records.jsonl"
 	NodeLogName   = "log"
 	ClientLogName = "client.log"
-	DiskName      = "disk.tar.zst"
+	DiskName      = runfile.Disk // "disk.tar.zst"
 )
 
 // Path returns the path of the file called name in the run's directory d.

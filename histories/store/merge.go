@@ -65,7 +65,7 @@ func mergeRecords(d Dir, h histories.History, l Limits) (_ histories.History, to
 	if err != nil {
 		return h, 0, err
 	}
-	files := 0
+	hasRecords := false // the nodes of a real system have none, and its history may be too long for an event of each op
 	var events []event
 	var placed []bool
 	for _, node := range nodes {
@@ -76,7 +76,8 @@ func mergeRecords(d Dir, h histories.History, l Limits) (_ histories.History, to
 		if err != nil {
 			return h, 0, err
 		}
-		if files++; files == 1 { // the nodes of a real system have no such files, and its history may be long
+		if !hasRecords {
+			hasRecords = true
 			events, placed = make([]event, h.Len()), make([]bool, h.Len())
 			for i := range events {
 				events[i].index = i
@@ -85,7 +86,7 @@ func mergeRecords(d Dir, h histories.History, l Limits) (_ histories.History, to
 		torn += t
 		events = placeRecords(h, events, placed, histories.Named(node), records)
 	}
-	if files == 0 {
+	if !hasRecords {
 		return h, 0, nil
 	}
 	placeRest(h, events, placed)

@@ -54,7 +54,7 @@ const leaf = "internal/jsontext"
 // layers lists the components of the module, from the bottom up. A package belongs to the component
 // that names it most precisely. It may import its own component, and those of lower layers. Tests are free.
 var layers = [][]selector{
-	{leaf},
+	{leaf, "internal/runfile"},
 	{"histories", "node/."},
 	{"internal"},
 	{"generators", "checker", "system/.", "host", "node"},

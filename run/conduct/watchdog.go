@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/internal/shell"
 )
 
@@ -70,9 +71,8 @@ func (d *watchdog) watch(every time.Duration, hangs func()) {
 // all goroutines to the run's directory and removes the world first. The hanging
 // goroutine itself cannot be ended.
 func (c *Conductor) hangs(limit time.Duration, dir string, world io.Closer, log *zap.Logger) {
-	const name = "goroutines.txt"
-	path := store.Dir(dir).Path(name)
-	err := store.Dir(dir).SaveFile(name, dump())
+	path := store.Dir(dir).Path(runfile.Goroutines)
+	err := store.Dir(dir).SaveFile(runfile.Goroutines, dump())
 	log.Info("nothing has happened for long: the run hangs", zap.Duration("limit", limit), zap.String("dump", path), zap.Error(err))
 	closed := make(chan struct{})
 	go func() { defer close(closed); _ = world.Close() }()

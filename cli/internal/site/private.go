@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/runfile"
 )
 
 // Any user of the machine can reach the server. So it does not pass on the secrets of a real system's run.
@@ -18,9 +19,7 @@ import (
 // a mounted file, a disk, or a run in a temporary folder. It ignores case, as some file systems do.
 func isPrivate(name string) bool {
 	_, inRun, _ := strings.Cut(strings.ToLower(name), "/")
-	folder, _, inFolder := strings.Cut(inRun, "/")
-	ofSystem := inRun == store.SystemName || inFolder && (folder == "files" || folder == store.ClientName || path.Base(inRun) == store.DiskName)
-	return ofSystem || strings.Contains("/"+inRun, "/.")
+	return runfile.IsUnmaskable(inRun) || strings.Contains("/"+inRun, "/.")
 }
 
 // maskedLog returns the content of the file f of the store without secrets. ok is false unless f is a log of a real system.

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/real/child"
+	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -32,12 +33,12 @@ type program struct {
 // start starts p. Its stderr goes to the file ROLE.log in dir, unless dir is "".
 func start(role string, p system.Program, dir store.Dir) (_ *program, err error) {
 	started := &program{role: role, command: p.Command}
-	if dir != "" {
-		started.log.File = &logFile{dir: dir, name: role + ".log"}
-	}
-	launch := child.Start
+	launch, logName := child.Start, runfile.GeneratorLog
 	if role == kinds.Judge {
-		launch = child.StartWatched
+		launch, logName = child.StartWatched, runfile.JudgeLog
+	}
+	if dir != "" {
+		started.log.File = &logFile{dir: dir, name: logName}
 	}
 	if started.Process, err = launch(p, &started.log); err != nil {
 		return nil, fmt.Errorf("the %s %q cannot start in directory %q: %w", role, p.Command, p.Dir, err)

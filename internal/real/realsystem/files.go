@@ -9,12 +9,9 @@ import (
 	"io/fs"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/system"
 )
-
-// filesFolder is the folder of a run's directory that has the files of the system's nodes. The
-// name of each is the SHA-256 of its content, so nodes with the same file share it.
-const filesFolder = "files"
 
 // storedSystem is the content of system.json. It differs from a system.System in its files.
 type storedSystem struct {
@@ -60,7 +57,7 @@ func storeFiles(dir store.Dir, s system.System, saved map[system.Bytes]string) (
 				name, ok := saved[f.Content]
 				if !ok && err == nil {
 					content := []byte(f.Content)
-					name = fmt.Sprintf("%s/%x", filesFolder, sha256.Sum256(content))
+					name = fmt.Sprintf("%s/%x", runfile.Mounted, sha256.Sum256(content)) // nodes with the same file share it
 					saved[f.Content], err = name, dir.SaveFile(name, content)
 				}
 				f.Content = ""

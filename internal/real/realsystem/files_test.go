@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -24,7 +25,7 @@ func TestMountedFilesAreStoredOnce(t *testing.T) {
 	if err := saveDeclaration(dir, s); err != nil {
 		t.Fatal(err)
 	}
-	files, _ := os.ReadDir(dir.Path(filesFolder))
+	files, _ := os.ReadDir(dir.Path(runfile.Mounted))
 	if declared, _ := os.ReadFile(dir.Path(store.SystemName)); len(files) != 4 || len(declared) > 6000 {
 		t.Errorf("%d files, and %d bytes of declaration: want 4, and no content", len(files), len(declared))
 	}
