@@ -91,7 +91,7 @@ func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Out
 
 // do implements Do. The files that users share get none of the secrets.
 func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secrets *secret.Set) (*Outcome, error) {
-	if err := c.prepare(ctx, tr); err != nil {
+	if err := c.prepare(ctx, tr, secrets); err != nil {
 		return nil, err
 	}
 	m := &tr.Manifest
@@ -183,7 +183,7 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 }
 
 // prepare verifies the judge of the trial's system, and gets its images. A trial may have neither.
-func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
+func (c *Conductor) prepare(ctx context.Context, tr *run.Trial, secrets *secret.Set) error {
 	if judge := realsystem.JudgeOf(tr.System); judge != nil {
 		if err := ownwork.VerifyJudge(*judge); err != nil {
 			return err
@@ -192,7 +192,7 @@ func (c *Conductor) prepare(ctx context.Context, tr *run.Trial) error {
 	if tr.System == nil || tr.Place.Resolve == nil {
 		return nil
 	}
-	s, err := tr.Place.Resolve(ctx, tr, c.say)
+	s, err := tr.Place.Resolve(ctx, tr, func(line string) { c.say(secrets.Text(line)) })
 	if ctx.Err() != nil {
 		return ErrInterrupted
 	}
@@ -262,7 +262,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	})
 	stopMeanwhile()
 	if stuck != "" {
-		c.say(stuck)
+		c.say(secrets.Text(stuck))
 	} else if err == nil {
 		err = saveTrace(r.Dir, traced.events)
 	}
@@ -293,7 +293,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		remains = c.remains(r.Dir)
 	}
 	if err == nil && onlyRemoval(closed) {
-		return removalNote(fmt.Sprintf("the removal of the cluster failed, which does not affect the verdict: %v", errors.Join(closed, remains)))
+		return removalNote("the removal of the cluster failed, which does not affect the verdict: " + secrets.Text(errors.Join(closed, remains).Error()))
 	}
 	if err != nil && err != ErrInterrupted {
 		return errors.Join(err, remains) // what follows from the failure would only hide it

@@ -1,7 +1,9 @@
 package conduct
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -46,7 +48,7 @@ func maskedResult(r checker.Result, secrets *secret.Set) checker.Result {
 	return r
 }
 
-// maskedLogger returns a logger that masks its messages, texts and errors before it passes them to log.
+// maskedLogger returns a logger that masks its messages and fields before it passes them to log.
 func maskedLogger(log *zap.Logger, secrets *secret.Set) *zap.Logger {
 	if secrets == nil {
 		return log
@@ -87,7 +89,23 @@ func (c maskingCore) masked(fields []zapcore.Field) []zapcore.Field {
 			fields[i] = zap.String(f.Key, c.secrets.Text(string(f.Interface.([]byte))))
 		case zapcore.ErrorType:
 			fields[i] = zap.NamedError(f.Key, c.secrets.Error(f.Interface.(error)))
+		case zapcore.ArrayMarshalerType, zapcore.ObjectMarshalerType, zapcore.ReflectType, zapcore.StringerType:
+			fields[i] = c.maskedValue(f)
 		}
 	}
 	return fields
+}
+
+// maskedValue masks the strings in the JSON form of a field. It returns f itself if these have no secret.
+func (c maskingCore) maskedValue(f zapcore.Field) zapcore.Field {
+	encoder := zapcore.NewMapObjectEncoder()
+	f.AddTo(encoder)
+	plain, err := json.Marshal(encoder.Fields[f.Key])
+	if err != nil {
+		return zap.String(f.Key, c.secrets.Text(fmt.Sprint(f.Interface)))
+	}
+	if masked := c.secrets.JSON(plain); !bytes.Equal(masked, plain) {
+		return zap.Reflect(f.Key, json.RawMessage(masked))
+	}
+	return f
 }
