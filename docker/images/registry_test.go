@@ -1,17 +1,13 @@
 package images
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -19,6 +15,7 @@ import (
 	"github.com/docker/docker/api/types/registry"
 	"github.com/docker/docker/client"
 
+	"github.com/torture-harness/torture/internal/testaid/registrytest"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -34,29 +31,10 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 // startRegistry starts a registry on loopback, and returns its address. It admits only "user" with
 // the password "a:b".
 func startRegistry(t *testing.T, cli *client.Client) string {
-	if _, err := exec.LookPath("docker-registry"); err != nil || !strings.HasPrefix(cli.DaemonHost(), "unix:") {
-		t.Skip("needs an engine on this machine, and docker-registry in PATH: .ci/run unpacks Debian's")
+	if !strings.HasPrefix(cli.DaemonHost(), "unix:") {
+		t.Skip("needs an engine on this machine")
 	}
-	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{
-		"htpasswd": "user:$2b$04$4HvqAXKWb/.UzsYHGe3F4eRLwavhnTPtxIsAfgaHs9aHU4CJq51iC\n",
-		"config.yml": fmt.Sprintf(`{version: 0.1, http: {addr: "127.0.0.1:0"}, storage: {filesystem: {rootdirectory: %q}}, auth: {htpasswd: {realm: test, path: %q}}}`,
-			dir, filepath.Join(dir, "htpasswd")),
-	})
-	server := exec.CommandContext(t.Context(), "docker-registry", "serve", filepath.Join(dir, "config.yml"))
-	log, err := server.StderrPipe()
-	must(t, err)
-	must(t, server.Start())
-	t.Cleanup(func() { _ = server.Wait() })
-	var seen string
-	for lines := bufio.NewScanner(log); lines.Scan(); seen += lines.Text() {
-		if found := regexp.MustCompile(`listening on ([0-9.:]+)`).FindStringSubmatch(lines.Text()); found != nil {
-			go io.Copy(io.Discard, log)
-			return found[1]
-		}
-	}
-	t.Fatalf("the registry ended: %s", seen)
-	return ""
+	return registrytest.StartWithLogin(t).Address
 }
 
 // forget removes an image's name from the engine, with the layers that nothing else uses.

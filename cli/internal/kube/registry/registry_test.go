@@ -1,17 +1,15 @@
 package registry
 
 import (
-	"bufio"
 	"encoding/base64"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/torture-harness/torture/internal/testaid/registrytest"
 )
 
 func write(t *testing.T, dir, name, content string) {
@@ -31,35 +29,9 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// serve starts a registry on loopback that admits "user" with the password "a:b". It returns its address and its directory.
-func serve(t *testing.T) (address, dir string) {
-	if _, err := exec.LookPath("docker-registry"); err != nil {
-		t.Skip("needs docker-registry in PATH: .ci/run unpacks Debian's")
-	}
-	dir = t.TempDir()
-	write(t, dir, "users", "user:$2b$04$4HvqAXKWb/.UzsYHGe3F4eRLwavhnTPtxIsAfgaHs9aHU4CJq51iC\n")
-	write(t, dir, "registry.yml", fmt.Sprintf(`{version: 0.1, http: {addr: "127.0.0.1:0"}, auth: {htpasswd: {realm: test, path: users}},
-  storage: {filesystem: {rootdirectory: %q}, delete: {enabled: true}}}`, dir))
-	server := exec.CommandContext(t.Context(), "docker-registry", "serve", "registry.yml")
-	server.Dir = dir
-	log, _ := server.StderrPipe() // it has not started
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Wait() })
-	listening := regexp.MustCompile(`listening on ([0-9.:]+)`)
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		if found := listening.FindStringSubmatch(lines.Text()); found != nil {
-			go io.Copy(io.Discard, log)
-			return found[1], dir
-		}
-	}
-	t.Fatal("the registry has ended")
-	return "", ""
-}
-
 func TestPushAndRemove(t *testing.T) {
-	address, dir := serve(t)
+	server := registrytest.StartWithLogin(t)
+	address, dir := server.Address, server.Storage
 	logins, layer := t.TempDir(), t.TempDir()
 	t.Setenv("DOCKER_CONFIG", logins)
 	write(t, layer, "file", "text")

@@ -14,12 +14,14 @@ import (
 	"testing/synctest"
 
 	"oras.land/oras-go/v2/registry/remote/errcode"
+
+	"github.com/torture-harness/torture/internal/testaid/registrytest"
 )
 
 // behindProxy returns a repository of a real registry, and an image for it. A proxy passes the requests with
 // this method to handle, which may forward them to the registry.
 func behindProxy(t *testing.T, method string, handle func(w http.ResponseWriter, r *http.Request, registry http.Handler)) (Repository, Content) {
-	address, _ := serve(t)
+	address := registrytest.StartWithLogin(t).Address
 	t.Setenv("DOCKER_CONFIG", t.TempDir())
 	registry := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
