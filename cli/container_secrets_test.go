@@ -4,15 +4,12 @@ package cli
 
 import (
 	"archive/zip"
-	"bufio"
 	"bytes"
+	"crypto/rand"
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +18,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/registrytest"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -107,14 +105,14 @@ func TestContainerSecrets(t *testing.T) {
 		}
 	})
 	t.Run("pushed image", func(t *testing.T) {
-		address, storage := startRegistry(t)
+		registry := registrytest.Start(t)
 		for password, flags := range map[string][]string{"MadeUp-mounted": composed, "MadeUp-argument": ofImage} {
 			temporary := t.TempDir()
 			j := newJob("PATH=", "TMPDIR="+temporary) // without kubectl, so that no cluster gets the Secret
-			args := append([]string{"hunt", "--on", "kubernetes", "--registry", "http://" + address + "/hunts", "--print-job", "--store", j.path("runs")}, flags...)
+			args := append([]string{"hunt", "--on", "kubernetes", "--registry", "http://" + registry.Address + "/hunts", "--print-job", "--store", j.path("runs")}, flags...)
 			d := start(t, program, j.env, args...).wait(t)
 			d.want(t, exitValid, "secretName: torture-", "kubectl create --filename")
-			if found := slices.Concat(passwordsIn(t, storage), madeUp.FindAllString(d.String(), -1)); found != nil {
+			if found := slices.Concat(passwordsIn(t, registry.Storage), madeUp.FindAllString(d.String(), -1)); found != nil {
 				t.Errorf("the image or the manifest has %q", found)
 			}
 			files, _ := filepath.Glob(filepath.Join(temporary, "*-secret-*.json"))
@@ -122,30 +120,18 @@ func TestContainerSecrets(t *testing.T) {
 				t.Errorf("want a private Secret with %s: %v", password, files)
 			}
 		}
-	})
-}
 
-// startRegistry starts a registry on loopback, and returns its address and the folder of its blobs.
-func startRegistry(t *testing.T) (address, storage string) {
-	if _, err := exec.LookPath("docker-registry"); err != nil {
-		t.Skip("needs docker-registry in PATH: .ci/run unpacks Debian's")
-	}
-	storage = t.TempDir()
-	config := write(t, "registry.yml", fmt.Sprintf(`{version: 0.1, http: {addr: "127.0.0.1:0"}, storage: {filesystem: {rootdirectory: %q}}}`, storage))
-	server := exec.CommandContext(t.Context(), "docker-registry", "serve", config)
-	log, _ := server.StderrPipe() // it has not started
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Wait() })
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		if found := regexp.MustCompile(`listening on ([0-9.:]+)`).FindStringSubmatch(lines.Text()); found != nil {
-			go io.Copy(io.Discard, log)
-			return found[1], storage
+		// Only the environment shows that this file has a secret.
+		noise := make([]byte, 2*pod.SecretMax)
+		rand.Read(noise)
+		large := write(t, "large.bin", string(noise)+"MadeUp-compiled")
+		j := newJob("PATH=", "TMPDIR="+t.TempDir(), "BUILD_TOKEN=MadeUp-compiled")
+		start(t, program, j.env, "hunt", "--on", "kubernetes", "--registry", "http://"+registry.Address+"/hunts", "--print-job", "--store", j.path("runs"),
+			"--image", image, "--client", executable+" client "+large).wait(t).want(t, exitFailed, "large.bin contains a secret", "BUILD_TOKEN")
+		if found := passwordsIn(t, registry.Storage); found != nil {
+			t.Errorf("the image has %q", found)
 		}
-	}
-	t.Fatal("the registry has ended")
-	return "", ""
+	})
 }
 
 // filesOfSecret returns the contents of all files in the manifest of a hunt's Secret.

@@ -76,8 +76,9 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 		}
 	}
 	if job.HasSecret {
+		secrets := slices.Concat(s.Secrets().Values(), s.Declared().System.Secrets)
 		var left int
-		if job.Secret, left, err = bundle.Withdraw(usedSecrets(s)); err != nil {
+		if job.Secret, left, err = bundle.Withdraw(secrets); err != nil {
 			return job, err
 		}
 		if left > 0 {
@@ -85,14 +86,6 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 		}
 	}
 	return job, job.Push(ctx, bundle)
-}
-
-// usedSecrets returns the secrets of the hunt s, without those of the environment that it does not use. A false one
-// among these could occur in any large program, and would keep the hunt from starting.
-func usedSecrets(s spec.Spec) []string {
-	ofEnvironment := realsystem.Secrets(nil, nil).Values()
-	own := slices.DeleteFunc(s.Secrets().Values(), func(value string) bool { return slices.Contains(ofEnvironment, value) })
-	return slices.Concat(own, s.Declared().System.Secrets, realsystem.Inherited(s.Declared().System, s.Args()))
 }
 
 // arch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.

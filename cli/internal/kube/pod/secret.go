@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/secret"
 )
 
 // SecretMax is the largest size of the archive in the Secret of a hunt. Kubernetes allows 1 MiB.
@@ -29,7 +31,8 @@ type candidate struct {
 	name     string
 	size     int // in the archive, at most
 	required bool
-	exposing bool
+	secret   string // a known secret in the file, or ""
+	offset   int    // of that secret
 }
 
 // Withdraw moves the command line, the declaration and as many of the user's files as fit from the image to the
@@ -41,7 +44,7 @@ func (b Bundle) Withdraw(secrets []string) (_ []byte, left int, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	rank := func(c candidate) int { return slices.Index([]bool{c.required, c.exposing, true}, true) }
+	rank := func(c candidate) int { return slices.Index([]bool{c.required, c.secret != "", true}, true) }
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(rank(a)-rank(b), a.size-b.size, strings.Compare(a.name, b.name))
 	})
@@ -56,15 +59,28 @@ func (b Bundle) Withdraw(secrets []string) (_ []byte, left int, err error) {
 			}
 		case c.required:
 			return nil, 0, fmt.Errorf("the commands and variables of the system do not fit into a Kubernetes Secret of %d KiB. Mount large values from files", SecretMax>>10)
-		case c.exposing:
-			return nil, 0, fmt.Errorf("%s contains a secret, and does not fit into a Kubernetes Secret of %d KiB. Move the secret to a variable or a small file, or put the file into an image of your own",
-				describe(c.name), SecretMax>>10)
+		case c.secret != "":
+			return nil, 0, c.refusal()
 		default:
 			left++
 		}
 	}
 	err = archive.Close()
 	return packed.Bytes(), left, err
+}
+
+// refusal returns the error for a file with a secret that would be pushed. It names the secret's variable, since a variable
+// may only seem to be a secret by its name.
+func (c candidate) refusal() error {
+	problem := fmt.Sprintf("%s contains a secret at byte %d, and does not fit into a Kubernetes Secret of %d KiB. "+
+		"Move the secret to a variable or a small file, or put the file into an image of your own", describe(c.name), c.offset, SecretMax>>10)
+	for _, variable := range os.Environ() {
+		if slices.Contains(secret.New(secret.Sources{Variables: []string{variable}}).Values(), c.secret) {
+			name, _, _ := strings.Cut(variable, "=")
+			return fmt.Errorf("%s. The secret is that of the variable %s. If its value is public, unset it for this command", problem, name)
+		}
+	}
+	return errors.New(problem)
 }
 
 // describe returns the name of a bundle's file for the user.
@@ -82,11 +98,14 @@ func candidatesIn(dir string, secrets []string) (all []candidate, err error) {
 			return err
 		}
 		content, err := os.ReadFile(filepath.Join(dir, name))
-		all = append(all, candidate{
-			name: name, size: packedSize(content) + headers + 2*len(name),
-			required: name == specName || path.Dir(name) == systemName,
-			exposing: slices.ContainsFunc(secrets, func(value string) bool { return bytes.Contains(content, []byte(value)) }),
-		})
+		c := candidate{name: name, size: packedSize(content) + headers + 2*len(name), required: name == specName || path.Dir(name) == systemName}
+		for _, value := range secrets {
+			if offset := bytes.Index(content, []byte(value)); offset >= 0 {
+				c.secret, c.offset = value, offset
+				break
+			}
+		}
+		all = append(all, c)
 		return err
 	})
 	return all, err
@@ -100,7 +119,8 @@ func packedSize(content []byte) int {
 	var packed bytes.Buffer
 	w, _ := flate.NewWriter(&packed, zipLevel) // the level is valid
 	for part := range slices.Chunk(content, SecretMax) {
-		if _, _ = w.Write(part); packed.Len() > SecretMax { // a Buffer never fails
+		_, _ = w.Write(part) // a Buffer never fails
+		if packed.Len() > SecretMax {
 			break
 		}
 	}

@@ -2,6 +2,7 @@ package pod
 
 import (
 	"crypto/rand"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -69,8 +70,12 @@ func TestSecretReachesThePod(t *testing.T) {
 	if err := b.in(huntLayer).SaveFile(inBundle+"huge", append(files["huge"], password...)); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := b.Withdraw([]string{password}); err == nil || !strings.Contains(err.Error(), "/huge contains a secret") {
-		t.Errorf("a large file with a secret gives %v", err)
+	t.Setenv("DB_PASSWORD", password)
+	_, _, err = b.Withdraw([]string{password})
+	for _, want := range []string{fmt.Sprint("/huge contains a secret at byte ", 2*SecretMax), "the variable DB_PASSWORD."} {
+		if said := fmt.Sprint(err); !strings.Contains(said, want) || strings.Contains(said, password) {
+			t.Errorf("a large file with a secret gives %v, want %q", err, want)
+		}
 	}
 }
 
