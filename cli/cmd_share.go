@@ -28,7 +28,9 @@ secrets of a compose file, the values of variables and options with names such a
 passwords of URLs. Share cannot find a secret that has an ordinary name, is encoded, or is data of an
 operation.
 
-The runs of targets in Go have no secrets, and are copied whole.` + seeAlso("run-files"),
+The runs of targets in Go are copied whole, and nothing in them is masked, not even their own flags.
+
+A run that cannot be read is left out. Share then names it, copies the others, and exits with 255.` + seeAlso("run-files"),
 		Example: examples(a.sample(), recordExample, "share demo upload", "check upload/*"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {

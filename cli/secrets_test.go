@@ -153,7 +153,7 @@ func TestSecretsOfPrograms(t *testing.T) {
 	depot := strangertest.DepotExecutable(t)
 	// Each program tells all that it knows. Some requests fail with a password in their error.
 	const tell = `PW=MadeUp-assigned; echo "$PW $DB_PASSWORD" db://app:MadeUp-url@db >&2; : MadeUp-expanded; ` +
-		`printf %.9s "$DB_PASSWORD" >&2; sleep 0.02; echo "${DB_PASSWORD#?????????}" >&2; `
+		`: curl -u 'bob:$MadeUp-dollar' -u amy:MadeUp-user; printf %.9s "$DB_PASSWORD" >&2; sleep 0.02; echo "${DB_PASSWORD#?????????}" >&2; `
 	client := tell + depot + ` client | while read -r l; do case $((i += 1)) in 9) echo '{"type":"info","error":"login '$DB_PASSWORD'"}';; *) echo "$l";; esac; done`
 	judge := tell + `cat >/dev/null; echo '{"kind":"odd","ops":[1],"why":"it is '$PW'"}'; echo '{"verdict":"invalid"}'`
 	for name, c := range map[string]struct {
@@ -219,13 +219,30 @@ func TestShareOlderRun(t *testing.T) {
 			t.Fatalf("%s is unchanged: %v", name, err)
 		}
 	}
-	hunt := store.Dir(j.path("runs/.hunts/old"))
-	for name, content := range map[string]string{"shard-1-of-1-old.json": `{"settings": {"command": "--client 'PW=MadeUp-hunt ./client'"}}`, "index.html": "MadeUp-hunt", "notes": "MadeUp-other"} {
-		if err := hunt.SaveFile(name, []byte(content)); err != nil {
+	const lookalike = `{"process":1,"type":"fail","f":"put","value":{"settings":{"token":"data"},"args":["PW=data"]},"error":"MadeUp-old"}`
+	inRun := filepath.Base(original) + "/"
+	for name, content := range map[string]string{
+		".hunts/old/shard-1-of-1-old.json": `{"settings": {"command": "--client 'PW=MadeUp-hunt ./client'"}}`,
+		".hunts/old/index.html":            "MadeUp-hunt",
+		".hunts/old/notes":                 "MadeUp-other",
+		"anomalies/lost-1.jsonl":           lookalike,
+		inRun + "judge.log":                "MadeUp-setting",
+		inRun + store.ManifestName:         strings.Replace(read(t, original, store.ManifestName), "{", `{"settings": {"DB_PASSWORD": "MadeUp-setting", "PW": "short"},`, 1),
+	} {
+		if err := store.Dir(j.path("runs")).SaveFile(name, []byte(content)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	do(t, "share", j.path("runs"), j.path("ci/upload")).want(t, exitValid, "1 run and 1 hunt")
+	do(t, "share", j.path("runs"), j.path("ci/upload")).want(t, exitValid, "1 run and 1 hunt", "index.html is left out")
+	if got := read(t, j.path("ci/upload/anomalies/lost-1.jsonl")); got != strings.Replace(lookalike, "MadeUp-old", "***", 1) {
+		t.Errorf("the copy of a minimal history has %s", got)
+	}
+	if manifest := read(t, j.path("ci/upload"), inRun+store.ManifestName); !strings.Contains(manifest, `"PW":"***"`) {
+		t.Errorf("the copy has a short secret in\n%s", manifest)
+	}
+	if readableByOthers(t, j.path("ci/upload"), "/"+inRun+"judge.log") != readableByOthers(t, j.path("ci/upload"), "/"+inRun+store.HistoryName) {
+		t.Errorf("the masked log of the judge has other permissions than the history")
+	}
 	if found := passwordsIn(t, j.path("ci")); found != nil {
 		t.Errorf("the upload has %q", found)
 	}
@@ -233,6 +250,24 @@ func TestShareOlderRun(t *testing.T) {
 		t.Errorf("the page lacks the anomaly")
 	}
 	j.checkCopies(t)
+}
+
+// A link to a run is copied, as list shows it. Any other link gets a warning.
+func TestShareLinks(t *testing.T) {
+	t.Parallel()
+	elsewhere, runs, upload := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "upload")
+	do(t, "share", runs, upload).want(t, exitValid, "has no run")
+	if exists(upload) {
+		t.Error("the copy of nothing has left a folder")
+	}
+	do(t, "run", "raft", "--world", "sim", "--store", elsewhere).want(t, exitValid)
+	for name, to := range map[string]string{"linked": onlyRun(t, elsewhere), "cycle": runs, "broken": "absent"} {
+		if err := os.Symlink(to, filepath.Join(runs, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	do(t, "share", runs, upload).want(t, exitValid, "1 run", "cycle is left out", "broken is left out")
+	do(t, "check", onlyRun(t, upload)).want(t, exitValid)
 }
 
 // The stored runs of released revisions keep their verdicts in a copy.

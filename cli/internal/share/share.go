@@ -9,20 +9,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -52,50 +53,93 @@ type copier struct {
 	Result
 	conductor *conduct.Conductor
 	from, to  store.Dir
-	records   []string // of hunts, by their paths within from
-	values    []string // the secrets of the runs so far
-	names     []string // of these runs, by which records refer to them
+	target    fs.FileInfo // of the folder to, which may be within from
+	leftOut   []error     // one for each run that could not be copied
+
+	// These files belong to no run. They are copied last, and masked for the secrets of all runs.
+	records map[string][]string // the paths of the records of hunts, by their folders
+	minimal []string            // the paths of minimal histories
+
+	values []string // the secrets of the runs so far
+	names  []string // of these runs, by which records refer to them
 }
 
 // Copy copies from, which is a run or a store, to a folder that CheckTarget has accepted. A run that cannot be read is
-// left out, and gets an error. The other runs are still copied.
-func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (Result, error) {
-	c := &copier{Result: Result{Dir: to}, conductor: conductor, from: store.Dir(from), to: store.Dir(filepath.Clean(to))}
+// left out, and gets an error. The other runs are still copied. If there is nothing to copy, Copy leaves no new folder.
+func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (_ Result, err error) {
+	c := &copier{Result: Result{Dir: to}, conductor: conductor, from: store.Dir(from), to: store.Dir(filepath.Clean(to)), records: map[string][]string{}}
+	if _, err := os.Lstat(string(c.to)); err != nil {
+		defer os.Remove(string(c.to)) // which fails unless it is empty
+	}
 	if err := os.MkdirAll(string(c.to), 0o777); err != nil {
 		return c.Result, err
 	}
-	target, err := os.Stat(string(c.to))
-	if err != nil {
+	if c.target, err = os.Stat(string(c.to)); err != nil {
 		return c.Result, err
 	}
-	var errs []error
 	err = fs.WalkDir(os.DirFS(from), ".", func(name string, e fs.DirEntry, err error) error {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		if !e.IsDir() {
-			return c.addFile(name, e)
-		}
-		isTemporary := name != "." && strings.HasPrefix(e.Name(), ".") && e.Name() != store.HuntsName
-		info, err := e.Info()
-		isCopy := err == nil && os.SameFile(info, target)
-		if isTemporary || isCopy {
+		return c.visit(name, e)
+	})
+	errs := append(c.leftOut, err)
+	secrets := secret.New(secret.Sources{Values: c.values, Variables: os.Environ(), Public: c.names})
+	for _, folder := range slices.Sorted(maps.Keys(c.records)) {
+		errs = append(errs, c.addHunt(folder, secrets))
+	}
+	for _, name := range c.minimal {
+		errs = append(errs, c.addMinimal(name, secrets))
+	}
+	return c.Result, errors.Join(errs...)
+}
+
+// visit copies an entry of the store if it is a run, and notes it if it is another known file. It returns
+// fs.SkipDir for a folder that needs no further search.
+func (c *copier) visit(name string, e fs.DirEntry) error {
+	isTemporary := name != "." && strings.HasPrefix(e.Name(), ".") && e.Name() != store.HuntsName
+	switch {
+	case e.IsDir():
+		if isTemporary || c.isTarget(name) || c.addIfRun(name) {
 			return fs.SkipDir
 		}
-		original, copied := store.Dir(c.from.Path(name)), store.Dir(c.to.Path(name))
-		if _, err := os.Lstat(original.Path(store.ManifestName)); err != nil {
-			return nil
+	case isTemporary:
+	case e.Type() == fs.ModeSymlink:
+		// The command list shows a linked run too. Any other link may lead to a cycle, or to files that are not ours.
+		if !c.isTarget(name) && !c.addIfRun(name) {
+			c.warn("%s is left out, since it is a symbolic link that does not lead to a run", c.from.Path(name))
 		}
-		if err := c.addRun(original, copied); err != nil {
-			errs = append(errs, fmt.Errorf("%s is left out: %w", original, errors.Join(err, os.RemoveAll(string(copied)))))
-		}
-		return fs.SkipDir
-	})
-	secrets := secret.New(secret.Sources{Values: c.values, Variables: os.Environ(), Public: c.names})
-	for _, name := range c.records {
-		errs = append(errs, c.addRecord(name, secrets))
+	case !e.Type().IsRegular():
+	case strings.HasPrefix(name, store.AnomaliesName+"/"):
+		c.minimal = append(c.minimal, name)
+	case hunts.IsRecord(e.Name()):
+		c.records[path.Dir(name)] = append(c.records[path.Dir(name)], name)
 	}
-	return c.Result, errors.Join(append(errs, err)...)
+	return nil
+}
+
+// isTarget reports whether an entry of the store is the folder of the copy.
+func (c *copier) isTarget(name string) bool {
+	info, err := os.Stat(c.from.Path(name))
+	return err == nil && os.SameFile(info, c.target)
+}
+
+func (c *copier) warn(format string, args ...any) {
+	if c.conductor.Say != nil {
+		c.conductor.Say(report.Plain("warning: "+fmt.Sprintf(format, args...), 4000))
+	}
+}
+
+// addIfRun copies an entry of the store if it has a manifest, and reports whether it has one.
+func (c *copier) addIfRun(name string) bool {
+	original, copied := store.Dir(c.from.Path(name)), store.Dir(c.to.Path(name))
+	if _, err := os.Lstat(original.Path(store.ManifestName)); err != nil {
+		return false
+	}
+	if err := c.addRun(original, copied); err != nil {
+		c.leftOut = append(c.leftOut, fmt.Errorf("%s is left out: %w", original, errors.Join(err, os.RemoveAll(string(copied)))))
+	}
+	return true
 }
 
 func (c *copier) addRun(from, to store.Dir) error {
@@ -127,11 +171,8 @@ func (c *copier) addRun(from, to store.Dir) error {
 // ownFiles are the files in the directory of a run of torture's own nodes, besides drawings and the folders of nodes.
 var ownFiles = []string{
 	store.ManifestName, store.HistoryName, store.HistoryName + ".zst", store.ResultName, store.ScheduleName, store.TranscriptName,
-	store.LogName, trace.FileName, dumpName,
+	store.LogName, trace.FileName, runfile.Goroutines,
 }
-
-// dumpName is the file with the goroutines of a run that hung.
-const dumpName = "goroutines.txt"
 
 // isPage reports whether a file in a run's directory is its report, or the drawing of a checker.
 func isPage(name string) bool {
@@ -147,70 +188,44 @@ func copyOwnRun(from, to store.Dir) error {
 	})
 }
 
-// addFile copies a minimal history, and notes the record of a hunt. It ignores other files that belong to no run.
-func (c *copier) addFile(name string, e fs.DirEntry) error {
-	switch {
-	case !e.Type().IsRegular():
-	case strings.HasPrefix(name, store.AnomaliesName+"/"):
-		return copyFile(c.from, c.to, name)
-	case hunts.IsRecord(e.Name()):
-		c.records = append(c.records, name)
-	}
-	return nil
-}
-
-// recordedCommand matches the members of a record that may have a command line.
-var recordedCommand = regexp.MustCompile(`"(?:command|repeat|error|why)": *"(?:[^"\\]|\\.)*"`)
-
-// addRecord copies the record of a hunt, and the page beside it. Only those of earlier revisions have secrets. Such a
-// record is masked, and its page is left out.
-func (c *copier) addRecord(name string, secrets *secret.Set) error {
-	record, err := readFile(c.from, name)
+// addMinimal copies a minimal history that the command check has saved.
+func (c *copier) addMinimal(name string, secrets *secret.Set) error {
+	f, err := c.from.Open(name)
 	if err != nil {
 		return err
 	}
-	masked := recordedCommand.ReplaceAllFunc(secrets.JSON(record), func(member []byte) []byte { return secrets.Strings(member, secrets.CommandLine) })
-	if err := c.to.SaveFile(name, masked); err != nil {
+	defer f.Close()
+	return copyOps(f, c.to, name, secrets)
+}
+
+// addHunt copies the records in a folder, and the hunt's page if the folder has one.
+//
+// A hunt of an earlier revision may have secrets in these files. Its records are then masked. Its page is left out,
+// because the page repeats the records in forms that cannot be masked reliably.
+func (c *copier) addHunt(folder string, secrets *secret.Set) error {
+	hasSecret := false
+	for _, name := range c.records[folder] {
+		record, err := readFile(c.from, name)
+		if err != nil {
+			return err
+		}
+		masked := maskRecord(record, secrets)
+		if err := c.to.SaveFile(name, masked); err != nil {
+			return err
+		}
+		hasSecret = hasSecret || !bytes.Equal(masked, record)
+		c.Hunts++
+	}
+	pageName := path.Join(folder, site.HuntPageName)
+	page, err := readFile(c.from, pageName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
 		return err
 	}
-	c.Hunts++
-	pageName := path.Join(path.Dir(name), site.HuntPageName)
-	page, err := readFile(c.from, pageName)
-	if err != nil || !bytes.Equal(masked, record) || secrets.Text(string(page)) != string(page) { // a shard has no page
+	if hasSecret || secrets.Text(string(page)) != string(page) {
+		c.warn("%s is left out, since its hunt has recorded a secret. The command merge prints the result of the masked records", c.from.Path(pageName))
 		return nil
 	}
 	return c.to.SaveFile(pageName, page)
-}
-
-// eachFile calls do with the name of each regular file in dir and below it.
-func eachFile(dir store.Dir, do func(name string) error) error {
-	return fs.WalkDir(os.DirFS(string(dir)), ".", func(name string, e fs.DirEntry, err error) error {
-		if err != nil || !e.Type().IsRegular() {
-			return err
-		}
-		return do(name)
-	})
-}
-
-func readFile(dir store.Dir, name string) ([]byte, error) {
-	f, err := dir.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(f)
-}
-
-func copyFile(from, to store.Dir, name string) error {
-	in, err := from.Open(name)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := to.Append(name)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Close())
 }

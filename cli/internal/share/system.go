@@ -1,11 +1,8 @@
 package share
 
 import (
-	"bufio"
 	"bytes"
-	"encoding/json"
-	"errors"
-	"io"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -15,11 +12,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -46,8 +42,11 @@ func copySystemRun(c *conduct.Conductor, from, to store.Dir) (*secret.Set, error
 	if err != nil {
 		return nil, err
 	}
-	s := &systemCopy{from: from, to: to, trial: tr, secrets: realsystem.Secrets(tr.System, tr.Manifest.Args)}
+	s := &systemCopy{from: from, to: to, trial: tr, secrets: secretsOf(tr)}
 	if s.outline, err = realsystem.Outline(declared, s.secrets); err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(string(to), 0o777); err != nil {
 		return nil, err
 	}
 	if err := eachFile(from, s.add); err != nil {
@@ -57,6 +56,17 @@ func copySystemRun(c *conduct.Conductor, from, to store.Dir) (*secret.Set, error
 		return nil, err
 	}
 	return s.secrets, s.writePage(c.Limits)
+}
+
+// secretsOf returns the secrets of a run. The declaration of an earlier revision does not list those of the settings.
+func secretsOf(tr *run.Trial) *secret.Set {
+	var settings []string
+	for name, value := range tr.Manifest.Settings {
+		settings = append(settings, name+"="+value)
+	}
+	declared := *tr.System
+	declared.Secrets = slices.Concat(declared.Secrets, secret.New(secret.Sources{Variables: settings}).Values())
+	return realsystem.Secrets(&declared, tr.Manifest.Args)
 }
 
 // writePage makes the report of a run with a verdict anew, from the masked files. The original has its events
@@ -88,89 +98,44 @@ func (s *systemCopy) add(name string) error {
 	case strings.TrimSuffix(base, ".zst") == store.HistoryName, base == store.ScheduleName:
 		return s.addOps(name)
 	case base == store.ManifestName:
-		return s.rewrite(name, s.maskArgs)
+		return s.rewrite(name, func(text []byte) []byte { return maskManifests(text, s.secrets) })
 	case base == store.ResultName, base == store.LogName:
-		return s.rewrite(name, func(text []byte) []byte { return s.secrets.JSON(s.maskArgs(text)) })
-	case isPage(name) && name != store.ReportName, slices.Contains([]string{"generator.log", "judge.log", dumpName}, name):
+		return s.rewrite(name, func(text []byte) []byte { return s.secrets.JSON(maskManifests(text, s.secrets)) })
+	case isPage(name) && name != store.ReportName, runfile.IsProgramLog(name), name == runfile.Goroutines:
 		return s.rewrite(name, func(text []byte) []byte { return []byte(s.secrets.Text(string(text))) })
 	}
 	return nil
 }
 
+// rewrite copies a file in masked form. Any user can read the copy, unlike a program's log that package store creates.
 func (s *systemCopy) rewrite(name string, mask func([]byte) []byte) error {
 	text, err := readFile(s.from, name)
 	if err != nil {
 		return err
 	}
-	return s.to.SaveFile(name, mask(text))
+	return os.WriteFile(s.to.Path(name), mask(text), 0o644)
 }
 
-// argsMember matches the command line in a manifest.
-var argsMember = regexp.MustCompile(`"args": *(\[(?:"(?:[^"\\]|\\.)*"|[\s,])*\])`)
-
-// maskArgs masks the command line of each manifest in a JSON text. It keeps the other members, which may be of an earlier format.
-func (s *systemCopy) maskArgs(text []byte) []byte {
-	return argsMember.ReplaceAllFunc(text, func(member []byte) []byte {
-		var args []string
-		if json.Unmarshal(argsMember.FindSubmatch(member)[1], &args) != nil || slices.Equal(args, s.secrets.Args(args)) {
-			return member
-		}
-		return append([]byte(`"args": `), histories.Encode(s.secrets.Args(args))...)
-	})
-}
-
-// addOps copies a history or a schedule line by line, so that the copy of an incomplete one is incomplete in the same way.
+// addOps copies a history or a schedule. The copy of a compressed one is plain.
 func (s *systemCopy) addOps(name string) error {
 	f, err := s.from.Open(name)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	in := bufio.NewReader(f)
 	name, isPacked := strings.CutSuffix(name, ".zst")
-	if isPacked {
-		if plain, err := s.from.Open(name); err == nil { // it takes precedence
-			return plain.Close()
-		}
-		unpacked, err := zstd.NewReader(f)
-		if err != nil {
-			return err
-		}
-		defer unpacked.Close()
-		in = bufio.NewReader(unpacked)
+	if !isPacked {
+		return copyOps(f, s.to, name, s.secrets)
 	}
-	file, err := s.to.Append(name)
+	if plain, err := s.from.Open(name); err == nil { // it takes precedence
+		return plain.Close()
+	}
+	unpacked, err := zstd.NewReader(f)
 	if err != nil {
 		return err
 	}
-	out := bufio.NewWriter(file)
-	for err == nil {
-		var line []byte
-		line, err = in.ReadBytes('\n')
-		_, _ = out.Write(s.maskOp(line)) // Flush returns the error
-	}
-	if err == io.EOF {
-		err = nil
-	}
-	return errors.Join(err, out.Flush(), file.Close())
-}
-
-// maskOp masks a line of a history or a schedule as secret.Set.Op does.
-func (s *systemCopy) maskOp(line []byte) []byte {
-	line = s.maskArgs(line)
-	if s.secrets.Text(string(line)) == string(line) {
-		return line
-	}
-	var op histories.Op
-	if json.Unmarshal(line, &op) != nil { // the head of a schedule, or a torn line
-		return s.secrets.JSON(line)
-	}
-	for _, name := range []string{"error", "value"} {
-		if member := jsontext.Field(bytes.TrimSpace(line), name); member != nil && (name == "error" || !op.Process.Client()) {
-			line = bytes.ReplaceAll(line, member, s.secrets.JSON(member))
-		}
-	}
-	return line
+	defer unpacked.Close()
+	return copyOps(unpacked, s.to, name, s.secrets)
 }
 
 // hiddenLine replaces a line of a log that matches a fatal pattern only after masking.
