@@ -9,10 +9,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -143,6 +147,39 @@ func TestAtThroughATunnel(t *testing.T) {
 	gone.Close()
 	tunnel := `while read -r l; do printf '%s\n' "$l" | sed 's/` + gone.Addr().String() + `/` + d.address + `/'; done | ` + d.client
 	runningDepot{gone.Addr().String(), tunnel}.run(t, "--workload", "set", "--rate", "60").want(t, exitValid)
+}
+
+// No workload meets the data of an earlier run. A busy machine may leave a short run vacuous, so such a run is
+// repeated with a longer limit.
+func TestAtTwice(t *testing.T) {
+	t.Parallel()
+	forEachWorkloadAtDepot(t, func(t *testing.T, d runningDepot, workload string) {
+		for range 2 {
+			var got done
+			for _, length := range []string{"1s", "4s", "16s"} {
+				got = d.run(t, "--workload", workload, "--time-limit", length, "--clients", "4", "--recovery", "200ms", "--json")
+				if decode[conduct.Outcome](t, got).Verdict != checker.Vacuous {
+					break
+				}
+			}
+			got.want(t, exitValid)
+		}
+	})
+}
+
+// forEachWorkloadAtDepot runs test for each workload of a user's system, each time at a new depot.
+func forEachWorkloadAtDepot(t *testing.T, test func(t *testing.T, d runningDepot, workload string)) {
+	short.Skip(t, "runs in real time take seconds")
+	depot := strangertest.DepotExecutable(t)
+	var all sync.WaitGroup // the runs mostly wait, so more go at once than t.Parallel allows
+	for part := range slices.Chunk(spec.OwnSystem().WorkloadNames(), 4) {
+		all.Go(func() {
+			for _, workload := range part {
+				t.Run(workload, func(t *testing.T) { test(t, depotAt(t, depot, ""), workload) })
+			}
+		})
+	}
+	all.Wait()
 }
 
 func TestAtRefusesOtherFlags(t *testing.T) {

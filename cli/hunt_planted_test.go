@@ -62,6 +62,7 @@ func (b plantedBug) unrelatedBug(t *testing.T, r *rand.Rand, finds []hunts.Group
 type findFigures struct {
 	finds               []int // of each bug
 	nextSeeds, passed   int   // with the bug's finds as known ones
+	vacuous             int   // of those that have passed, since they do not fail a hunt
 	unrelated, revealed int   // hunts of another bug with these known finds, and those that have failed
 }
 
@@ -79,7 +80,8 @@ func (f *findFigures) add(t *testing.T, r *rand.Rand, b plantedBug) {
 	next := b.hunt(t, "--keep-going", "--known", known, "--first", "30")
 	passed := next.Seeds - next.Invalid - next.Unknown - next.Failed
 	f.finds, f.nextSeeds, f.passed = append(f.finds, len(finds)), f.nextSeeds+next.Seeds, f.passed+passed
-	t.Logf("finds: %q; %d of the next %d seeds pass", lines, passed, next.Seeds)
+	f.vacuous += next.Vacuous
+	t.Logf("finds: %q; %d of the next %d seeds pass, and %d of these are vacuous", lines, passed, next.Seeds, next.Vacuous)
 
 	other, exists := b.unrelatedBug(t, r, finds)
 	if !exists {
@@ -124,6 +126,6 @@ func TestOneBugIsOneFind(t *testing.T) {
 	}
 	report(median == 1, "the median of finds is %d (want 1)", median)
 	report(10*atMostTwo >= 9*len(f.finds), "%d of %d bugs have at most two finds (want 90 %%)", atMostTwo, len(f.finds))
-	report(100*f.passed >= 95*f.nextSeeds, "%d of the next %d seeds pass (want 95 %%)", f.passed, f.nextSeeds)
+	report(100*f.passed >= 95*f.nextSeeds, "%d of the next %d seeds pass (want 95 %%), and %d of these are vacuous", f.passed, f.nextSeeds, f.vacuous)
 	report(f.unrelated > 0 && 10*f.revealed >= 9*f.unrelated, "%d of %d hunts of another bug fail (want 90 %%)", f.revealed, f.unrelated)
 }

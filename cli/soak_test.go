@@ -7,11 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/testaid/short"
@@ -34,17 +32,7 @@ func storedRuns(runs string) []string {
 // No workload meets the data of an earlier round.
 func TestSoakOfEveryWorkload(t *testing.T) {
 	t.Parallel()
-	short.Skip(t, "rounds take seconds")
-	depot := strangertest.DepotExecutable(t)
-	var all sync.WaitGroup // the rounds mostly wait, so more go at once than t.Parallel allows
-	for part := range slices.Chunk(spec.OwnSystem().WorkloadNames(), 4) {
-		all.Go(func() {
-			for _, workload := range part {
-				t.Run(workload, func(t *testing.T) { depotAt(t, depot, "").wantTwoValidRounds(t, workload) })
-			}
-		})
-	}
-	all.Wait()
+	forEachWorkloadAtDepot(t, func(t *testing.T, d runningDepot, workload string) { d.wantTwoValidRounds(t, workload) })
 }
 
 // wantTwoValidRounds soaks d with a workload. A busy machine may leave a short round vacuous, so such a soak is
