@@ -60,7 +60,7 @@ func inSetting(line string) []span {
 	for _, setting := range settings {
 		for _, at := range setting.FindAllStringSubmatchIndex(line, -1) {
 			if IsVariable(line[at[2]:at[3]], unquoted(line[at[4]:at[5]])) {
-				spans = append(spans, withoutReferences(line, []span{{at[2], at[4], at[5]}})...)
+				spans = append(spans, withoutReferences(line, []span{{at[2], at[4], at[5]}}, reference)...)
 			}
 		}
 	}

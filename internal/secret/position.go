@@ -41,10 +41,12 @@ var (
 		regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|password) +'([^']+)'`),
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
 	}
-	// shortUser matches the text up to the password in -u NAME:PASSWORD. Some programs take an address after -u
-	// instead, whose rest matches addressEnd.
-	shortUser  = regexp.MustCompile(`(?:^|\s)-u +['"]?\d*[^\s:\d-][^\s:]*:`)
-	addressEnd = regexp.MustCompile(`^(?:[\w:]*//|\d{1,5}(?:$|[/,]))`)
+	// shortUser matches the text up to the password in -u NAME:PASSWORD, with the name.
+	shortUser = regexp.MustCompile(`(?:^|\s)-u(?:=| +)['"]?([A-Za-z_][\w.@-]*|\$\w+|\$\{\w+\}):`)
+	// noLogin matches the other values of -u that have a colon: a URL, a socket, a host with its port, and a user with the group nogroup.
+	noLogin = regexp.MustCompile(`^(?:jdbc:|[^:]*:(?:/|\d{1,5}(?:$|[/,])|nogroup$))`)
+	// changesUser matches the end of a command whose program takes USER:GROUP after -u.
+	changesUser = regexp.MustCompile(`\b(?:docker|podman|chpst)\s[^;&|\n]*$`)
 )
 
 // options match the text up to a password.
@@ -74,7 +76,7 @@ func inURLs(text string) []span {
 	if !strings.Contains(text, "@") {
 		return nil
 	}
-	return withoutReferences(text, matchesOf(urlPassword, text))
+	return withoutReferences(text, matchesOf(urlPassword, text), reference)
 }
 
 // inCommand returns the secrets of a shell command. It leaves out references such as $PASSWORD, which the shell replaces.
@@ -97,7 +99,7 @@ func inCommand(text string) []span {
 	for _, phrase := range phrases {
 		spans = append(spans, matchesOf(phrase, text)...)
 	}
-	return slices.DeleteFunc(slices.Concat(inURLs(text), withoutReferences(text, spans)), func(s span) bool {
+	return slices.DeleteFunc(slices.Concat(inURLs(text), withoutReferences(text, spans, shellReference)), func(s span) bool {
 		value := text[s.from:s.to]
 		return strings.HasPrefix(value, Mask) || isHarmless(unquoted(value))
 	})
@@ -105,8 +107,11 @@ func inCommand(text string) []span {
 
 // afterShortUser returns the passwords in the options -u NAME:PASSWORD of any program.
 func (c command) afterShortUser() (spans []span) {
-	for _, at := range shortUser.FindAllStringIndex(c.text, -1) {
-		if s := c.secretAt(at[0], at[1]); !addressEnd.MatchString(c.text[s.from:s.to]) {
+	for _, at := range shortUser.FindAllStringSubmatchIndex(c.text, -1) {
+		s := c.secretAt(at[0], at[1])
+		name, rest := c.text[at[2]:at[3]], c.text[s.from:s.to]
+		isGroup := rest == name || changesUser.MatchString(c.text[:at[2]])
+		if !isGroup && !noLogin.MatchString(name+":"+rest) {
 			spans = append(spans, s)
 		}
 	}

@@ -8,9 +8,16 @@ import (
 // This file tells secrets from the other values that stand in their positions.
 
 var (
-	// reference matches a variable or a command that a shell replaces. A password may begin with $ too, so a name without
-	// braces must follow the convention for variables. A lone $ is the part of $(command) that shellWord matches.
-	reference = regexp.MustCompile(`^\$\$?(?:[A-Z]*|\d|[A-Z\d]*_[A-Z\d_]+|\{\w+(?:\}|:?[-=?+].*)|\(.*\))$`)
+	// reference matches a variable or a command that a shell or a template replaces. A password may begin with $ too, so a
+	// name without braces may have only capitals and underscores.
+	reference = regexp.MustCompile(`^\$(?:[A-Z_]+|\{.*\}|\(.*\))$`)
+	// shellReference also matches the forms that are usual in commands. In a URL or a setting, they are more likely passwords.
+	shellReference = regexp.MustCompile(reference.String() + `|^\$\$?(?:` + strings.Join([]string{
+		`[A-Z]*|\d|[A-Z\d]*_[A-Z\d_]+|PASSWORD\d`,                  // $$PW, $1, $S3_SECRET, and the $ of $(command)
+		`(?:[a-z\d]+_)*(?:pass(?:word|wd)?|pwd?|token|secret|key)`, // $db_password
+		`(?:[A-Z_]+|\{\w+\})/[\w./-]+`,                             // $HOME/server.key
+		`\{\w+(?:\}|:?[-=?+].*)|\(.*`,                              // $${PW}, and the first word of ${PW:?set it} or $(cat file)
+	}, "|") + `)$`)
 	// withDefault matches a reference to a variable, with its name and its default.
 	withDefault = regexp.MustCompile(`\$\{(\w+):?[-=]([^${}]+)\}`)
 
@@ -40,13 +47,13 @@ func Defaults(text string) (secrets []string) {
 	return secrets
 }
 
-// withoutReferences returns the spans of text that are no references. In place of a reference, it returns its default.
+// withoutReferences returns the spans of text that do not match references. In place of a reference, it returns its default.
 // A shell replaces nothing within the single quotes of curl -u 'user:$X', so such a span stays.
-func withoutReferences(text string, spans []span) (kept []span) {
+func withoutReferences(text string, spans []span, references *regexp.Regexp) (kept []span) {
 	for _, s := range spans {
 		value := text[s.from:s.to]
 		inSingleQuotes := strings.Count(text[s.context:s.from], "'")%2 == 1
-		if inSingleQuotes || !reference.MatchString(strings.Trim(value, `"`)) {
+		if inSingleQuotes || !references.MatchString(strings.Trim(value, `"`)) {
 			kept = append(kept, s)
 		} else {
 			kept = append(kept, shifted(matchesOf(withDefault, value), s.from)...)
