@@ -46,7 +46,7 @@ func (g measurement) detectable() bool {
 	case nemesis.Loss, nemesis.Duplicate:
 		without, with := g.shares()
 		// Three standard deviations of the share that is measured without the fault.
-		return 0.4*(with-without) >= 3*math.Sqrt(without*(1-without)/float64(g.probe("").Count))
+		return 0.4*(with-without) >= 3*math.Sqrt(without*(1-without)/float64(g.probe("", true).Count))
 	case nemesis.Delay:
 		jitter := time.Duration(0)
 		for _, h := range g.without.holds {
@@ -60,8 +60,8 @@ func (g measurement) detectable() bool {
 }
 
 // probe returns the number, size and interval of the packets to send to the node named
-// to.
-func (g measurement) probe(to string) agent.Probe {
+// to. inForce is false after the fault's cure.
+func (g measurement) probe(to string, inForce bool) agent.Probe {
 	p := agent.Probe{To: []string{to}, Count: probesMin, Every: 500 * time.Microsecond, Size: 64, Wait: g.with.answerTimeout()}
 	f := g.fault.Params
 	switch g.fault.Kind {
@@ -69,13 +69,19 @@ func (g measurement) probe(to string) agent.Probe {
 		without, with := g.shares()
 		d := max(with-without, 1e-6)
 		wanted := max(eventsWanted/d, 60*without*(1-without)/(d*d))
-		p.Count = int(min(max(math.Ceil(wanted), probesMin), probesMax))
+		wanted = max(math.Ceil(wanted), probesMin)
+		if !inForce {
+			// Any one of several attempts verifies a cure, so chance could more easily hide a fault that has stayed.
+			wanted *= 2
+		}
+		p.Count = int(min(wanted, probesMax))
 		p.Burst, p.Every = burstMax, 125*time.Microsecond
 		if f.Delay > 0 { // packets of one burst must not wait for each other as long as f holds them
 			p.Burst = min(max(int(time.Duration(f.Delay)/(4*p.Every)), 2), burstMax)
 		}
 	case nemesis.Delay:
-		// A reorder fault would move the median if it held half of the packets. That must lie 3.5 standard deviations away.
+		// A reorder fault moves the median if it happens to hold half of the packets. With this many packets, half is
+		// 3.5 standard deviations above the expected share.
 		held := min(g.without.heldRate(), heldMax)
 		p.Count = max(int(math.Ceil(held*(1-held)*math.Pow(3.5/(0.5-held), 2))), probesMin)
 	case nemesis.Bandwidth:
@@ -84,17 +90,6 @@ func (g measurement) probe(to string) agent.Probe {
 		p.Size = int(min(max(f.Rate/50, 40), packetMax))
 		p.Count = int(min(max(f.Rate/3/int64(p.Size), 5), 1500))
 		p.Wait += time.Duration(float64(p.Size*p.Count) / float64(f.Rate) * 1.5e9)
-	}
-	return p
-}
-
-// cureProbe is like probe for a fault that should be over. A single measurement without the fault's effect verifies
-// the cure, so chance would hide a remaining fault in one of several attempts. Twice the packets make that rare.
-func (g measurement) cureProbe(to string) agent.Probe {
-	p := g.probe(to)
-	switch g.fault.Kind {
-	case nemesis.Loss, nemesis.Duplicate, nemesis.Reorder:
-		p.Count = min(2*p.Count, probesMax)
 	}
 	return p
 }

@@ -76,10 +76,7 @@ func simulateProbe(r *rand.Rand, y way, p agent.Probe) agent.Link {
 
 // simulate reports whether the attempts of a check find the fault on a link with the faults y.
 func (g measurement) simulate(r *rand.Rand, y way, inForce bool) (found bool) {
-	p := g.probe("n2")
-	if !inForce {
-		p = g.cureProbe("n2")
-	}
+	p := g.probe("n2", inForce)
 	for range cluster.Attempts {
 		if _, seen := g.judge(simulateProbe(r, y, p), inForce); seen == inForce {
 			return inForce
@@ -103,6 +100,23 @@ func TestFailedCuresShow(t *testing.T) {
 		if hidden > 0 {
 			t.Errorf("%s: %d of %d failed cures count as verified", k, hidden, rounds)
 		}
+	}
+}
+
+// The packets that a reorder fault holds are not taken for the effect of a delay.
+func TestReorderIsNoDelay(t *testing.T) {
+	const rounds = 1000
+	r := rand.New(rand.NewPCG(7, 8))
+	reorder := fault("r", nemesis.Reorder, nemesis.Params{Probability: heldMax, Delay: 50 * ms}, "n2")
+	g := newMeasurement(fault("d", nemesis.Delay, nemesis.Params{Delay: 10 * ms}, "n2"), leases{reorder}, "n1", "n2")
+	invented := 0
+	for range rounds {
+		if g.simulate(r, g.without, true) {
+			invented++
+		}
+	}
+	if 100*invented > rounds {
+		t.Errorf("%d of %d checks see a delay that is not there", invented, rounds)
 	}
 }
 

@@ -209,10 +209,7 @@ func (nf *networkFaults) checkTraffic(ctx context.Context, ls leases, f nemesis.
 		}
 		g := newMeasurement(f, ls, from.Name, to.Name)
 		return []nemesis.Check{nf.checkRoutes(from, to, func(address string) (check nemesis.Check) {
-			p := g.probe(to.Name)
-			if !inForce {
-				p = g.cureProbe(to.Name)
-			}
+			p := g.probe(to.Name, inForce)
 			p.At = address
 			for range cluster.Attempts {
 				l, err := probeLink(ctx, from, p)
