@@ -261,12 +261,15 @@ func TestShareLinks(t *testing.T) {
 		t.Error("the copy of nothing has left a folder")
 	}
 	do(t, "run", "raft", "--world", "sim", "--store", elsewhere).want(t, exitValid)
-	for name, to := range map[string]string{"linked": onlyRun(t, elsewhere), "cycle": runs, "broken": "absent"} {
+	for name, to := range map[string]string{"linked": onlyRun(t, elsewhere), "cycle": runs, ".broken": "absent"} {
 		if err := os.Symlink(to, filepath.Join(runs, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	do(t, "share", runs, upload).want(t, exitValid, "1 run", "cycle is left out", "broken is left out")
+	if err := os.Symlink("absent", filepath.Join(onlyRun(t, elsewhere), "inner")); err != nil {
+		t.Fatal(err)
+	}
+	do(t, "share", runs, upload).want(t, exitValid, "1 run", "cycle is left out", "broken is left out", "inner is left out")
 	do(t, "check", onlyRun(t, upload)).want(t, exitValid)
 }
 

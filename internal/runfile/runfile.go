@@ -18,9 +18,9 @@ const (
 	Goroutines   = "goroutines.txt" // of a run that hung
 )
 
-// IsUnmaskable reports whether a file has the declaration of a system, one of its files, or one of its disks.
-// name is a path within a run's directory, with slashes.
-func IsUnmaskable(name string) bool {
+// IsOfSystem reports whether a file has the declaration of a system, a file of its containers or programs, or a disk.
+// Such a file cannot be masked. name is a path within a run's directory, with slashes.
+func IsOfSystem(name string) bool {
 	folder, _, inFolder := strings.Cut(name, "/")
 	return name == System || inFolder && (folder == Mounted || folder == Client || path.Base(name) == Disk)
 }

@@ -19,6 +19,17 @@ func eachFile(dir store.Dir, do func(name string) error) error {
 	})
 }
 
+// linksIn returns the names of the symbolic links in dir and below it.
+func linksIn(dir store.Dir) (names []string) {
+	_ = fs.WalkDir(os.DirFS(string(dir)), ".", func(name string, e fs.DirEntry, err error) error { // eachFile reports the errors
+		if err == nil && e.Type() == fs.ModeSymlink {
+			names = append(names, name)
+		}
+		return nil
+	})
+	return names
+}
+
 func readFile(dir store.Dir, name string) ([]byte, error) {
 	f, err := dir.Open(name)
 	if err != nil {

@@ -71,18 +71,18 @@ func copyOps(from io.Reader, to store.Dir, name string, secrets *secret.Set) err
 
 // maskOp masks a line of a history or a schedule as secret.Set.Op does.
 func maskOp(line []byte, secrets *secret.Set) []byte {
-	ifManifest := maskManifests(line, secrets)
-	if bytes.Equal(ifManifest, line) && secrets.Text(string(line)) == string(line) {
+	masked := maskManifests(line, secrets)
+	if bytes.Equal(masked, line) && secrets.Text(string(line)) == string(line) {
 		return line
 	}
 	var op histories.Op
 	if json.Unmarshal(line, &op) != nil { // the head of a schedule, or a torn line
-		return secrets.JSON(ifManifest)
+		return secrets.JSON(masked)
 	}
 	if op.Process.Client() { // its value may only look like a manifest
 		return maskMember(line, "error", secrets)
 	}
-	return maskMember(maskMember(ifManifest, "error", secrets), "value", secrets)
+	return maskMember(maskMember(masked, "error", secrets), "value", secrets)
 }
 
 // maskMember masks a member of the object on a line.

@@ -65,7 +65,7 @@ type copier struct {
 }
 
 // Copy copies from, which is a run or a store, to a folder that CheckTarget has accepted. A run that cannot be read is
-// left out, and gets an error. The other runs are still copied. If there is nothing to copy, Copy leaves no new folder.
+// left out, and gets an error. The other runs are still copied. If there is nothing to copy, Copy leaves no empty copy.
 func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (_ Result, err error) {
 	c := &copier{Result: Result{Dir: to}, conductor: conductor, from: store.Dir(from), to: store.Dir(filepath.Clean(to)), records: map[string][]string{}}
 	if _, err := os.Lstat(string(c.to)); err != nil {
@@ -103,13 +103,12 @@ func (c *copier) visit(name string, e fs.DirEntry) error {
 		if isTemporary || c.isTarget(name) || c.addIfRun(name) {
 			return fs.SkipDir
 		}
-	case isTemporary:
 	case e.Type() == fs.ModeSymlink:
 		// The command list shows a linked run too. Any other link may lead to a cycle, or to files that are not ours.
 		if !c.isTarget(name) && !c.addIfRun(name) {
-			c.warn("%s is left out, since it is a symbolic link that does not lead to a run", c.from.Path(name))
+			c.warnOfLink(c.from.Path(name))
 		}
-	case !e.Type().IsRegular():
+	case isTemporary, !e.Type().IsRegular():
 	case strings.HasPrefix(name, store.AnomaliesName+"/"):
 		c.minimal = append(c.minimal, name)
 	case hunts.IsRecord(e.Name()):
@@ -130,6 +129,10 @@ func (c *copier) warn(format string, args ...any) {
 	}
 }
 
+func (c *copier) warnOfLink(path string) {
+	c.warn("%s is left out, since it is a symbolic link that does not lead to a run", path)
+}
+
 // addIfRun copies an entry of the store if it has a manifest, and reports whether it has one.
 func (c *copier) addIfRun(name string) bool {
 	original, copied := store.Dir(c.from.Path(name)), store.Dir(c.to.Path(name))
@@ -138,6 +141,10 @@ func (c *copier) addIfRun(name string) bool {
 	}
 	if err := c.addRun(original, copied); err != nil {
 		c.leftOut = append(c.leftOut, fmt.Errorf("%s is left out: %w", original, errors.Join(err, os.RemoveAll(string(copied)))))
+		return true
+	}
+	for _, link := range linksIn(original) {
+		c.warnOfLink(original.Path(link))
 	}
 	return true
 }

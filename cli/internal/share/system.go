@@ -107,7 +107,7 @@ func (s *systemCopy) add(name string) error {
 	return nil
 }
 
-// rewrite copies a file in masked form. Any user can read the copy, unlike a program's log that package store creates.
+// rewrite copies a file in masked form. It does not use SaveFile, which would make the log of a program private.
 func (s *systemCopy) rewrite(name string, mask func([]byte) []byte) error {
 	text, err := readFile(s.from, name)
 	if err != nil {

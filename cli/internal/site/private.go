@@ -19,7 +19,7 @@ import (
 // a mounted file, a disk, or a run in a temporary folder. It ignores case, as some file systems do.
 func isPrivate(name string) bool {
 	_, inRun, _ := strings.Cut(strings.ToLower(name), "/")
-	return runfile.IsUnmaskable(inRun) || strings.Contains("/"+inRun, "/.")
+	return runfile.IsOfSystem(inRun) || strings.Contains("/"+inRun, "/.")
 }
 
 // maskedLog returns the content of the file f of the store without secrets. ok is false unless f is a log of a real system.
