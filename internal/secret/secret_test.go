@@ -75,6 +75,7 @@ func TestCommands(t *testing.T) {
 
 func TestQuotedSecrets(t *testing.T) {
 	for command, want := range map[string]string{
+		`PW=$'two words; more' x`:       "PW=*** x",
 		`PW='two words; more' ./client`: "PW=*** ./client", `./client --password "two words; more" -v`: "./client --password *** -v", `PW=two\ words\;\ more x`: "PW=*** x",
 		`curl -u 'a:two words; more' x`: "curl -u 'a:***' x", `x "--password" "two words; more"`: `x "--password" ***`, `x --user 'a:two words; more'`: "x --user 'a:***'",
 	} {
