@@ -45,8 +45,9 @@ var (
 	shortUser = regexp.MustCompile(`(?:^|\s)-u(?:=| +)['"]?([A-Za-z_][\w.@-]*|\$\w+|\$\{\w+\}):`)
 	// noLogin matches the other values of -u that have a colon: a URL, a socket, a host with its port, and a user with the group nogroup.
 	noLogin = regexp.MustCompile(`^(?:jdbc:|[^:]*:(?:/|\d{1,5}(?:$|[/,])|nogroup$))`)
-	// changesUser matches the end of a command whose program takes USER:GROUP after -u.
-	changesUser = regexp.MustCompile(`\b(?:docker|podman|chpst)\s[^;&|\n]*$`)
+	// changesUser matches the text before an option -u that takes USER:GROUP. After any word but an option, the -u
+	// may belong to another program.
+	changesUser = regexp.MustCompile(`\b(?:(?:docker|podman) +(?:run|exec|create)|chpst)(?: +-\S+)* *$`)
 )
 
 // options match the text up to a password.
@@ -110,7 +111,7 @@ func (c command) afterShortUser() (spans []span) {
 	for _, at := range shortUser.FindAllStringSubmatchIndex(c.text, -1) {
 		s := c.secretAt(at[0], at[1])
 		name, rest := c.text[at[2]:at[3]], c.text[s.from:s.to]
-		isGroup := rest == name || changesUser.MatchString(c.text[:at[2]])
+		isGroup := rest == name || changesUser.MatchString(c.text[:at[0]])
 		if !isGroup && !noLogin.MatchString(name+":"+rest) {
 			spans = append(spans, s)
 		}

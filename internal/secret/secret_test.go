@@ -48,6 +48,7 @@ func TestCommands(t *testing.T) {
 		"./client --dsn 'host=db password=@@' --table 'orders'", "etcdctl --user root:@@; exit", `echo 'user app on >@@ +@all'`, `echo 'required user_alice="@@";'`,
 		"mysql -u root \\\n -p@@", "x --password \\\n @@", `curl -u "admin:@@" -H "Accept: x"`, `sh -c "mysql -p@@" "b"`, "x smtp://me@example.test:@@@mail",
 		`curl -H "Authorization: @@" n1`, "x --password=${PW:-@@}", "x --password ${P:-@@}", "x db://app:${P:-@@}@db", "./client -u bob:@@ -v", `./client -u 'bob:@@' -v`, "x -u=$ME:@@",
+		"docker exec n1 ./client -u bob:@@",
 	} {
 		byValues := map[string]bool{"Made-up7": true, "pw": false, "postgres": false}
 		if !strings.Contains(form, ":-@@") { // a shell replaces a variable in a default
@@ -92,7 +93,7 @@ func TestQuotedReference(t *testing.T) {
 	wantMasked(t, "curl -u 'bob:$MADE_UP' x", "curl -u 'bob:***' x", "$MADE_UP")
 }
 
-// No shell reads a setting, and none need read a URL.
+// In a URL or a setting, fewer forms count as references.
 func TestReferencesOutsideOfCommands(t *testing.T) {
 	for value, isSecret := range map[string]bool{"$MADE_UP2": true, "$$MADEUP": true, "$madeup": true, "$DB_PASSWORD": false, "${db.password}": false} {
 		for _, line := range []string{"url: db://app:" + value + "@db", `password: "` + value + `"`, "requirepass " + value} {
@@ -117,7 +118,7 @@ func TestCommandsWithoutSecrets(t *testing.T) {
 		"mysql -P3306 --port 1", "./client http://db:5432/a@b http://[::1]:80/a@b http://db:$PORT/a@b", "mkdir -p data", "mysqld; mkdir -pv data", "git clone git@host:a/b", "./client --key user:1",
 		"./client --skip-auth client.py --user 1000:1000 db://app:${PW}@db", "etcd --initial-cluster-token etcd-cluster",
 		"run --env 'PW=***' -- '--password=***'", `sh -c 'PW=$S3_SECRET x --password "$PW" --token $1'`, "PW=$(cat pw) x --token $$TOKEN", `x --password "${PW:?set it}"`,
-		"curl -H 'Accept: x' -u bob:$PW n1", "redis-cli -u redis://cache", "x -u db:5432 -u jdbc:postgresql://db/x", "docker run -u 1000:1000 x", "python3 -u -m a:b",
+		"curl -H 'Accept: x' -u bob:$PW n1", "redis-cli -u redis://cache", "x -u db:5432 -u jdbc:postgresql://db/x", "x -u 1000:1000", "docker run --rm -u app:staff x", "python3 -u -m a:b",
 		"AUTH=http://auth:8080 ./client --auth=true", "chpst -u memcache:caches memcached", "x -u www-data:www-data -u nobody:nogroup", "date -u +%H:%M:%SZ",
 		"mysql -u ${DB_USER:-appuser}", "x -u [::1]:5432 -u unix:/run/x.sock -u jdbc:sqlite:x.db", `x --password "$password" --token $db_token --secret $PASSWORD1`,
 		`x --password "${A}${B}" --tls-key $HOME/server.key`, `curl -H "Authorization: Bearer $(cat /t)"`,

@@ -57,7 +57,7 @@ func unquoted(word string) string {
 		switch c := word[i]; {
 		case c == quote:
 			quote = 0
-		case quote == 0 && strings.HasPrefix(word[i:], "$'"): // a string of Bash
+		case quote == 0 && strings.HasPrefix(word[i:], "$'"): // drops the $ of Bash's $'…', whose escapes are not decoded
 		case quote == 0 && (c == '\'' || c == '"'):
 			quote = c
 		case c == '\\' && quote != '\'' && i+1 < len(word):

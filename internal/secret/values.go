@@ -11,7 +11,8 @@ var (
 	// reference matches a variable or a command that a shell or a template replaces. A password may begin with $ too, so a
 	// name without braces may have only capitals and underscores.
 	reference = regexp.MustCompile(`^\$(?:[A-Z_]+|\{.*\}|\(.*\))$`)
-	// shellReference also matches the forms that are usual in commands. In a URL or a setting, they are more likely passwords.
+	// shellReference also matches the forms that are usual in commands. In a URL or a setting, these forms are more
+	// likely passwords.
 	shellReference = regexp.MustCompile(reference.String() + `|^\$\$?(?:` + strings.Join([]string{
 		`[A-Z]*|\d|[A-Z\d]*_[A-Z\d_]+|PASSWORD\d`,                  // $$PW, $1, $S3_SECRET, and the $ of $(command)
 		`(?:[a-z\d]+_)*(?:pass(?:word|wd)?|pwd?|token|secret|key)`, // $db_password
@@ -47,13 +48,13 @@ func Defaults(text string) (secrets []string) {
 	return secrets
 }
 
-// withoutReferences returns the spans of text that do not match references. In place of a reference, it returns its default.
+// withoutReferences returns the spans of text that pattern does not match. In place of a reference, it returns its default.
 // A shell replaces nothing within the single quotes of curl -u 'user:$X', so such a span stays.
-func withoutReferences(text string, spans []span, references *regexp.Regexp) (kept []span) {
+func withoutReferences(text string, spans []span, pattern *regexp.Regexp) (kept []span) {
 	for _, s := range spans {
 		value := text[s.from:s.to]
 		inSingleQuotes := strings.Count(text[s.context:s.from], "'")%2 == 1
-		if inSingleQuotes || !references.MatchString(strings.Trim(value, `"`)) {
+		if inSingleQuotes || !pattern.MatchString(strings.Trim(value, `"`)) {
 			kept = append(kept, s)
 		} else {
 			kept = append(kept, shifted(matchesOf(withDefault, value), s.from)...)

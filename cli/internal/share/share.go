@@ -65,7 +65,8 @@ type copier struct {
 }
 
 // Copy copies from, which is a run or a store, to a folder that CheckTarget has accepted. A run that cannot be read is
-// left out, and gets an error. The other runs are still copied. If there is nothing to copy, Copy leaves no empty copy.
+// left out, and gets an error. The other runs are still copied. If Copy has made the folder and copies nothing, it
+// removes the folder again.
 func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (_ Result, err error) {
 	c := &copier{Result: Result{Dir: to}, conductor: conductor, from: store.Dir(from), to: store.Dir(filepath.Clean(to)), records: map[string][]string{}}
 	if _, err := os.Lstat(string(c.to)); err != nil {
@@ -106,7 +107,7 @@ func (c *copier) visit(name string, e fs.DirEntry) error {
 	case e.Type() == fs.ModeSymlink:
 		// The command list shows a linked run too. Any other link may lead to a cycle, or to files that are not ours.
 		if !c.isTarget(name) && !c.addIfRun(name) {
-			c.warnOfLink(c.from.Path(name))
+			c.warn("%s is left out, since it is a symbolic link that does not lead to a run", c.from.Path(name))
 		}
 	case isTemporary, !e.Type().IsRegular():
 	case strings.HasPrefix(name, store.AnomaliesName+"/"):
@@ -129,10 +130,6 @@ func (c *copier) warn(format string, args ...any) {
 	}
 }
 
-func (c *copier) warnOfLink(path string) {
-	c.warn("%s is left out, since it is a symbolic link that does not lead to a run", path)
-}
-
 // addIfRun copies an entry of the store if it has a manifest, and reports whether it has one.
 func (c *copier) addIfRun(name string) bool {
 	original, copied := store.Dir(c.from.Path(name)), store.Dir(c.to.Path(name))
@@ -144,7 +141,7 @@ func (c *copier) addIfRun(name string) bool {
 		return true
 	}
 	for _, link := range linksIn(original) {
-		c.warnOfLink(original.Path(link))
+		c.warn("%s is left out, since it is a symbolic link within a run", original.Path(link))
 	}
 	return true
 }
