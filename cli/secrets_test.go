@@ -187,7 +187,8 @@ func TestSecretsOfPrograms(t *testing.T) {
 			case "soak":
 				folders, _ := filepath.Glob(j.path("ci/upload/.hunts/*"))
 				merged := do(t, append([]string{"merge"}, folders...)...)
-				if merged.want(t, exitInvalid, "torture run --at"); strings.Contains(merged.String(), " replay ") {
+				merged.want(t, exitInvalid, "torture run --at")
+				if strings.Contains(merged.String(), " replay ") {
 					t.Errorf("the merge of the copy advises a replay:\n%s", merged)
 				}
 				j.checkCopies(t)

@@ -22,7 +22,8 @@ func TestYieldNeverRaisesThePriority(t *testing.T) {
 		OwnGroup(cmd)
 		out, err := cmd.Output()
 		var got int
-		if _, _ = fmt.Sscan(string(out), &got); err != nil || got < least {
+		_, _ = fmt.Sscan(string(out), &got) // any other output leaves 0
+		if err != nil || got < least {
 			t.Errorf("nice -n %s: %v, %q; want a niceness of %d or more", increment, err, out, least)
 		}
 	}

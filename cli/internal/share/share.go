@@ -168,7 +168,8 @@ func (c *copier) addRun(from, to store.Dir) error {
 			return err
 		}
 	}
-	c.Runs, c.names = c.Runs+1, append(c.names, filepath.Base(string(from)))
+	c.Runs++
+	c.names = append(c.names, filepath.Base(string(from)))
 	return nil
 }
 
@@ -202,23 +203,20 @@ func (c *copier) addMinimal(name string, secrets *secret.Set) error {
 	return copyOps(f, c.to, name, secrets)
 }
 
-// addHunt copies the records in a folder, and the hunt's page if the folder has one.
+// addHunt copies the records in a folder, and the hunt's page if the folder has one. A record that cannot be read gets
+// an error. The other records are still copied.
 //
 // A hunt of an earlier revision may have secrets in these files. Its records are then masked. Its page is left out,
 // because the page repeats the records in forms that cannot be masked reliably.
 func (c *copier) addHunt(folder string, secrets *secret.Set) error {
+	var errs []error
 	hasSecret := false
 	for _, name := range c.records[folder] {
-		record, err := readFile(c.from, name)
-		if err != nil {
-			return err
-		}
-		masked := maskRecord(record, secrets)
-		if err := c.to.SaveFile(name, masked); err != nil {
-			return err
-		}
-		hasSecret = hasSecret || !bytes.Equal(masked, record)
-		c.Hunts++
+		changed, err := c.addRecord(name, secrets)
+		errs, hasSecret = append(errs, err), hasSecret || changed
+	}
+	if err := errors.Join(errs...); err != nil { // the page may have the secrets of an unread record
+		return err
 	}
 	pageName := path.Join(folder, site.HuntPageName)
 	page, err := readFile(c.from, pageName)
@@ -232,4 +230,18 @@ func (c *copier) addHunt(folder string, secrets *secret.Set) error {
 		return nil
 	}
 	return c.to.SaveFile(pageName, page)
+}
+
+// addRecord copies a record in masked form, and reports whether masking has changed it.
+func (c *copier) addRecord(name string, secrets *secret.Set) (changed bool, err error) {
+	record, err := readFile(c.from, name)
+	if err != nil {
+		return false, err
+	}
+	masked := maskRecord(record, secrets)
+	if err := c.to.SaveFile(name, masked); err != nil {
+		return false, err
+	}
+	c.Hunts++
+	return !bytes.Equal(masked, record), nil
 }
