@@ -42,10 +42,7 @@ func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canarie
 		return []gen.Generator{main}
 	}
 	m := tr.Manifest
-	l := canary.Load{Rate: m.Rate, Shape: tr.rationed}
-	if len(m.Load) > 0 { // the baseline may have had no more
-		l.Rate = min(m.Rate, m.Load[0].Rate)
-	}
+	l := canary.Load{Shape: tr.rationed}
 	l.Begins = func(main gen.Generator, now histories.Time) bool {
 		if paced, ok := main.(interface{ Expired(histories.Time) bool }); ok {
 			return paced.Expired(now)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/recovery"
 )
 
 // roundTripMin is the time of a message and its answer within one rack.
@@ -64,7 +64,7 @@ func (tr *Trial) ifWaited(c checker.Checker) checker.Checker {
 		if r.Verdict != checker.Invalid || !h.Completeness().Incomplete() {
 			return r
 		}
-		from := max(h.Time(checker.EndingOf(h).From), canary.RecoveryEnd(h))
+		from := max(h.Time(checker.EndingOf(h).From), recovery.End(h))
 		waited := max(0, h.Time(h.Len()-1)-from).Duration()
 		if waited >= tr.finalPatience() {
 			return r

@@ -87,10 +87,7 @@ func (s realSystem) serving() []string { return s.tr.System.Serving() }
 
 // health leaves out the checkers of replies and messages, since the nodes record neither.
 func (s realSystem) health() []checker.Checker {
-	if s.tr.Manifest.Application { // the first anomaly heads the report, and that of the checker service compares the rates
-		return []checker.Checker{health.Panics(), s.service(), s.tr.recovery()}
-	}
-	return []checker.Checker{health.Panics(), s.tr.recovery(), s.service()}
+	return []checker.Checker{health.Panics(), s.tr.recovery()}
 }
 
 func (s realSystem) enough(o health.StatsOptions) health.StatsOptions {

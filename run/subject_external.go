@@ -16,10 +16,10 @@ type externalSystem struct{ realSystem }
 func (s externalSystem) health() []checker.Checker {
 	answers := func(ctx context.Context, h histories.History) checker.Result {
 		r := withoutBlame(s.tr.recovery()).Check(ctx, h)
-		r.Checked, r.Unchecked = nil, []string{"faults, crashes and logs of nodes that torture did not start"}
+		r.Unchecked = []string{"faults, crashes and logs of nodes that torture did not start"}
 		return r
 	}
-	return []checker.Checker{checker.Func(answers), withoutBlame(s.service())}
+	return []checker.Checker{checker.Func(answers)}
 }
 
 // withoutBlame returns c with no verdict in place of the anomaly no-recovery. Its cause may be the

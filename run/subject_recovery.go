@@ -3,10 +3,10 @@ package run
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -25,23 +25,26 @@ func (s realSystem) finalFrom(began histories.Time, g gen.Generator) gen.Generat
 	return &givingUp{final: &untilServed{final: g, round: g}, failed: m.Recovery + m.Timeout, silent: s.tr.finalPatience(), began: began}
 }
 
+// canaries sends no more requests than the first phase of the load, since the baseline may have had no more.
 func (s realSystem) canaries() *canary.Phase {
-	return canary.New(s.canaryOptions(), s.tr.Manifest.Rate)
-}
-
-func (s realSystem) canaryOptions() canary.Options {
-	o := canary.Options{Patience: s.tr.finalPatience(), Answers: slices.Clone(s.tr.Target.Answers), Undeclared: s.tr.ownWorkload()}
-	o.UnderLoad, o.MinOps = s.tr.underLoad(), s.tr.minOps()
-	for _, r := range s.tr.Workload.Requests {
-		for _, refusal := range r.Refusals {
-			o.Answers = append(o.Answers, string(refusal))
-		}
+	m := s.tr.Manifest
+	if len(m.Load) > 0 {
+		m.Rate = min(m.Rate, m.Load[0].Rate)
 	}
-	o.Answers = slices.DeleteFunc(append(o.Answers, string(system.Mismatch)), func(answer string) bool { return answer == string(system.NotLeader) })
-	return o
+	return canary.New(s.tr.recoveryOptions(), m.Rate)
 }
 
-// service returns the checker of whether the system as a whole serves again.
-func (s realSystem) service() checker.Checker {
-	return s.tr.ifWaited(s.tr.ifPatient(canary.Checker(s.canaryOptions())))
+// recoveryOptions returns the settings of the test of recovery.
+func (tr *Trial) recoveryOptions() recovery.Options {
+	o := recovery.Options{Nodes: tr.Nodes, Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)}
+	if tr.System == nil {
+		return o
+	}
+	o.Patience, o.UnderLoad, o.MinOps = tr.finalPatience(), tr.underLoad(), tr.minOps()
+	o.ReadOnly, o.Undeclared = gen.ReadOnly, tr.ownWorkload()
+	o.Declares = func(f, err string) bool {
+		declares := func(r system.Request) bool { return r.F == f && slices.Contains(r.Refusals, system.NoEffect(err)) }
+		return slices.ContainsFunc(tr.Workload.Requests, declares) || slices.Contains(tr.Target.Answers, err) || o.Undeclared && err == string(system.Mismatch)
+	}
+	return o
 }

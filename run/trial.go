@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/sim"
@@ -296,8 +297,7 @@ func (tr *Trial) Stats() checker.Checker {
 
 // recovery returns the checker of whether every node answers after the last fault.
 func (tr *Trial) recovery() checker.Checker {
-	o := health.RecoveryOptions{Nodes: tr.Nodes, Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)}
-	return tr.ifWaited(tr.ifPatient(health.Recovery(o)))
+	return tr.ifWaited(tr.ifPatient(recovery.Checker(tr.recoveryOptions())))
 }
 
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.

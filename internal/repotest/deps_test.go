@@ -57,7 +57,7 @@ var layers = [][]selector{
 	{leaf, "internal/runfile"},
 	{"histories", "node/."},
 	{"internal"},
-	{"generators", "checker", "system/.", "host", "node"},
+	{"generators", "checker internal/recovery", "system/.", "host", "node"},
 	{"nemesis/.", "internal/registers"},
 	{"nemesis"},
 	{"sim", "targets", "internal/workload"},
@@ -91,7 +91,7 @@ var bans = []struct {
 }{
 	{"histories checker targets generators/synth nemesis/ledger host", "histories/store", "histories/store", "it works on histories, wherever they are stored"},
 	{"checker", "checker/all checker/pattern/. checker/internal/keyvalue", subjects, "checkers know nothing of each other, and share code through checker/internal"},
-	{"system/. internal/trace internal/corruption internal/registers internal/workload internal/real/canary", "", "histories/store", "it works on histories, wherever they are stored"},
+	{"system/. internal/trace internal/corruption internal/registers internal/workload internal/recovery internal/real/canary", "", "histories/store", "it works on histories, wherever they are stored"},
 	{"checker/internal/keyvalue", "", selector(strings.Replace(string(subjects), "checker/linear", "", 1)), "it needs only linear, since a linearizable history is sequentially consistent"},
 	{"generators/synth", "", "generators/. node internal", "its histories test the checkers, so it shares no code with them"},
 	{"checker", "", "internal/record", "a checker has its own reader of records, so that it shares no mistake with the nodes"},

@@ -18,10 +18,11 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	checkers "github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/recovery"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	systems "github.com/torture-harness/torture/systems/all"
@@ -160,7 +161,7 @@ func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) 
 		return r, []checker.Anomaly{a}
 	}
 	if d.Cmd == "service" { // only runs have this checker
-		return r, canary.Checker(canary.Options{Patience: time.Second}).Check(t.Context(), r.History).Anomalies
+		return r, recovery.Checker(recovery.Options{Recovery: time.Hour, Patience: time.Second, ReadOnly: generators.ReadOnly}).Check(t.Context(), r.History).Anomalies
 	}
 	if d.HasArg("rough") {
 		r.Simulated, r.Conditions = true, store.Conditions{Mean: time.Millisecond, Loss: 0.01, Skew: time.Second}

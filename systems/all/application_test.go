@@ -151,7 +151,7 @@ func TestApplicationThatDoesNotRecoverUnderLoad(t *testing.T) {
 			"one of two breakers stays open":   {failingShare(0.5), stuck},
 			"both breakers stay open":          {failingShare(1), "succeeded before, and 0 of "},
 			"some connections are dead":        {failingShare(0.15), "requests a second succeeded before"},
-			"writes fail":                      {writes, " requests failed (503), against 0 of "},
+			"writes fail":                      {writes, "no node served any of "},
 			"a storm of retries":               {queueing(3, 2*time.Second), storm},
 			"a storm that outlasts --recovery": {queueing(3, 15*time.Second), storm},
 		} {

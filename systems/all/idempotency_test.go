@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
-	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
@@ -212,7 +212,7 @@ func TestKeysThatStayInUseAreNoOutage(t *testing.T) {
 		t.Fatal(o)
 	}
 	for _, op := range o.history.All() {
-		if canary.Is(op) && op.Error != "" {
+		if recovery.IsCanary(op) && op.Error != "" {
 			t.Fatalf("the canary %d has no fresh key: %s", op.Index, op.Error)
 		}
 	}

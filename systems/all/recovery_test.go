@@ -2,6 +2,7 @@ package all
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -87,12 +88,66 @@ func TestSlowRecoveryGetsTheWholeTime(t *testing.T) {
 	})
 }
 
-func TestConflictsAreNoFailures(t *testing.T) {
+// Clients report conflicts in their own words, so only their rate before the faults tells them from a loss of service.
+func TestConflictsAreComparedWithThePast(t *testing.T) {
 	contended := ailment{outcome: histories.Fail, err: "could not serialize access", strikes: func(op histories.Op, r *rand.Rand) bool {
 		return !op.Final && everyWrite(op, r) && r.IntN(4) > 0
 	}}
 	eachSubject(t, func(t *testing.T, s subject) {
-		if o := s.suffer(t, contended, time.Hour); o.Verdict != checker.Valid {
+		if o := s.suffer(t, contended, time.Hour); !o.has("no-recovery") {
+			t.Errorf("only after the faults: %v", o)
+		}
+		s.Rate *= 4
+		r := rand.New(rand.NewPCG(s.Seed, 4))
+		always := func(op histories.Op) bool { return contended.strikes(op, r) }
+		o := s.run(t, behaviour{answer: answering(contended.outcome, contended.err, always)})
+		// A failed release keeps a lock for its whole lease, so that few operations succeed.
+		if o.Verdict != checker.Valid && (s.Workload != "lock" || o.Verdict != checker.Vacuous) {
+			t.Errorf("throughout: %v", o)
+		}
+	})
+}
+
+// TestWordingOfErrorsDecidesNothing gives each undeclared error a text of its own, from the words of real systems.
+func TestWordingOfErrorsDecidesNothing(t *testing.T) {
+	words := []string{"database is locked", "deadlock", "aborted by user", "HTTP 503", "read-only replica", "timed out", "sold out", "not the leader"}
+	eachSubject(t, func(t *testing.T, s subject) {
+		for i, a := range []ailment{
+			{"most writes fail", histories.Fail, "busy", func(op histories.Op, r *rand.Rand) bool { return everyWrite(op, r) && r.IntN(4) > 0 }},
+			{"few requests fail", histories.Fail, "busy", func(_ histories.Op, r *rand.Rand) bool { return r.IntN(50) == 0 }},
+			{"one node fails", histories.Info, "busy", func(op histories.Op, _ *rand.Rand) bool { return op.Node == "n1" }},
+		} {
+			o := s.suffer(t, a, time.Hour)
+			for _, rename := range []func(op int) string{
+				func(int) string { return words[i] },
+				func(op int) string { return fmt.Sprintf("%s (request %d)", words[op%len(words)], op) },
+			} {
+				var b histories.Builder
+				for _, op := range o.history.All() {
+					if op.Error == a.err {
+						op.Error = rename(op.Index)
+					}
+					if err := b.Add(op); err != nil {
+						t.Fatal(err)
+					}
+				}
+				got := o.trial.Checker().Check(t.Context(), b.History())
+				same := func(a, b checker.Anomaly) bool { return a.Kind == b.Kind && slices.Equal(a.Ops, b.Ops) }
+				if got.Verdict != o.Verdict || !slices.EqualFunc(got.Anomalies, o.Anomalies, same) || !slices.Equal(got.Checked, o.Checked) {
+					t.Errorf("%s: %v, but with the error %q %v", a.name, o, rename(0), outcome{got, o.trial, o.history})
+				}
+			}
+		}
+	})
+}
+
+// The requests to a starved node time out, so most of them end only after the first fault has begun.
+func TestFaultsAreNotBlamedForEarlierFailures(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		s.Rate, s.Timeout = 150, time.Second
+		starved := func(op histories.Op) bool { return op.Node == "n3" && !op.Final }
+		o := s.run(t, behaviour{answer: answering(histories.Info, "timeout", starved)})
+		if o.has("no-recovery") {
 			t.Error(o)
 		}
 	})

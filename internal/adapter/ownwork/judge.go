@@ -18,8 +18,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/real/child"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -94,7 +94,7 @@ func (p *program) feed(h histories.History) error {
 	defer p.Stdin.Close()
 	w := bufio.NewWriter(p.Stdin)
 	for _, op := range h.All() {
-		if canary.Is(op) { // no operation follows, and a judge need not know these records
+		if recovery.IsCanary(op) { // no operation follows, and a judge need not know these records
 			break
 		}
 		if _, err := w.Write(append(histories.AppendJSON(w.AvailableBuffer(), op), '\n')); err != nil {

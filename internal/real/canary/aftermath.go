@@ -1,174 +1,124 @@
 package canary
 
 import (
-	"math"
-	"slices"
 	"time"
 
+	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 )
 
-// A storm of retries is a metastable failure: it lives only while load is offered (Bronson et al.,
-// "Metastable Failures in Distributed Systems", HotOS 2021). It would die down unseen in the pause before
-// the final operations. So an application must first recover under its load.
-
 const (
-	// loadWindowMin and loadWindowMax limit the number of the latest requests that must do as well as the baseline.
-	loadWindowMin, loadWindowMax = 40, 100
-	// loadWindows limits the growth of that number with each failure. Dead connections fail in bursts.
-	loadWindows = 3
-	// loadMin is the least time for which an application is watched after the last cure.
-	loadMin = time.Second
-	// noise is the excess share of failures that passes after steadyWindows windows.
-	noise = 0.03
-	// lasting is the least excess share of failures that can be an anomaly.
-	lasting = 0.05
-	// trendParts is the number of equal parts of an aftermath, of which the last two show its trend.
-	trendParts = 6
+	// healWait is the time after the last attempt at a cure within which a world records the heal.
+	healWait = 2 * time.Second
+	// afterCollapse limits the canaries, and the wait for a final operation, once no-recovery is proven.
+	afterCollapse = 5 * time.Second
+	// stormEnd is the pause of all requests after no-recovery is proven. Most retries end within it, so the
+	// requests after it tell a storm from a failure that lasts by itself.
+	stormEnd = 15 * time.Second
 )
 
-// An aftermath has the requests of the workload that began after the latest heal.
-type aftermath struct {
-	baseline *baseline
-	healed   histories.Time
-	due      histories.Time // time by which the application must serve
-
-	// calls are in the order of their invocations. A call is added only when all earlier ones have ended,
-	// so that quick successes cannot hide the requests that hang.
-	calls        []call
-	failedBefore []int // by index of calls, and for their end: the number of earlier failures
-	waiting      []int // invocations of the calls that are not added yet
-	ended        map[int]call
-
-	oks, lastOK int   // number of successes, and number of the calls up to the latest one
-	late        ratio // of the calls that began after due
+// Load describes how the workload goes on after the main phase.
+type Load struct {
+	// Begins reports whether the clients of the main phase have stopped, given the rest of that phase.
+	Begins func(main gen.Generator, now histories.Time) bool
+	// Shape returns the workload with the restrictions that it has in the main phase, besides its rate.
+	Shape func(work gen.Generator) gen.Generator
 }
 
-func (a *account) newAftermath(healed histories.Time) *aftermath {
-	return &aftermath{
-		baseline: a.newBaseline(true),
-		healed:   healed, due: healed.Add(a.UnderLoad), failedBefore: []int{0}, ended: map[int]call{},
+// Prolong returns the main phase, followed by the workload until the application has recovered under it or
+// has had its time. The load also covers the last cures. Its requests are ordinary operations, which
+// the workload's checkers judge. The workload is that of Follow or Use.
+func (p *Phase) Prolong(main gen.Generator, l Load) gen.Generator {
+	return &prolonged{phase: p, load: &l, main: main}
+}
+
+type prolonged struct {
+	phase *Phase
+	load  *Load
+
+	main      gen.Generator // nil: it has ended
+	mainEnded histories.Time
+
+	probe *probing // nil: it has not begun
+}
+
+func (g *prolonged) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	next, p := *g, g.phase
+	op, main, wake := gen.Ask(g.main, ctx)
+	next.main = main
+	if main == nil && g.main != nil {
+		next.mainEnded = ctx.Time
 	}
-}
-
-// complete accounts for the call c, whose invocation has that index.
-func (m *aftermath) complete(invocation int, c call) {
-	if !slices.Contains(m.waiting, invocation) { // it began before the heal
-		return
-	}
-	c.sense = m.baseline.senseOf(c)
-	m.ended[invocation] = c
-	for len(m.waiting) > 0 {
-		first, ended := m.ended[m.waiting[0]]
-		if !ended {
-			return
-		}
-		delete(m.ended, m.waiting[0])
-		m.waiting = m.waiting[1:]
-		m.add(first)
-	}
-}
-
-func (m *aftermath) add(c call) {
-	failures := m.failedBefore[len(m.calls)]
-	if c.sense == failed {
-		failures++
-	}
-	m.calls, m.failedBefore = append(m.calls, c), append(m.failedBefore, failures)
-	if c.outcome == histories.OK {
-		m.oks, m.lastOK = m.oks+1, len(m.calls)
-	}
-	if c.began >= m.due {
-		m.late = m.late.with(c)
-	}
-}
-
-// between returns the ratio of the calls from one index up to another.
-func (m *aftermath) between(from, to int) ratio {
-	return ratio{m.failedBefore[to] - m.failedBefore[from], to - from}
-}
-
-// servesLoad reports whether the application serves its load as it did before the faults.
-func (a *account) servesLoad() bool {
-	m := a.aftermath
-	n, usual := len(m.calls), m.baseline.of(scope{}).upperShare()
-	least := min(max(a.calls/4, loadWindowMin), loadWindowMax)
-	window := min(max(m.failedBefore[n], least), loadWindows*least)
-	if n < window || m.oks < a.MinOps || m.lastOK <= n-window || m.calls[n-1].began < m.healed.Add(loadMin) {
-		return false
-	}
-	asUsual := m.between(n-window, n).failed <= int(math.Round(float64(window)*usual))
-	return asUsual || n >= steadyWindows*least && m.between(n/2, n).share() <= usual+noise
-}
-
-// upperShare returns the share of failures plus two standard errors. The baseline of a flaky system may have
-// had few failures by luck, and no later window would then match it.
-func (r ratio) upperShare() float64 {
-	share := r.share()
-	return share + 2*math.Sqrt(share*(1-share)/float64(max(r.all, 1)))
-}
-
-// improves reports whether the share of failures is still falling, as it does while a backlog drains.
-func (m *aftermath) improves() bool {
-	n := len(m.calls)
-	part := n / trendParts
-	earlier, latest := m.between(n-2*part, n-part), m.between(n-part, n)
-	return latest.share() < earlier.share() && latest.differsFrom(earlier)
-}
-
-// lastChance returns the time until which an application may take if it improves, or if chance may explain its failures.
-func (m *aftermath) lastChance() histories.Time { return m.due + (m.due - m.healed) }
-
-// failsWhenDue reports whether requests still fail although the application has had its whole time.
-func (m *aftermath) failsWhenDue() bool {
-	if m.late.failed < attemptsMin {
-		return false
-	}
-	usual := m.baseline.of(scope{})
-	clearlyWorse := m.late.share() > usual.share() && m.late.differsFrom(usual)
-	return clearlyWorse && !m.improves() || m.calls[len(m.calls)-1].began >= m.lastChance()
-}
-
-// overdue reports whether the application has had its whole time under load, and has not recovered.
-func (a *account) overdue() bool {
-	return a.aftermath != nil && a.aftermath.failsWhenDue() && !a.servesLoad()
-}
-
-// laterHalf returns the calls of s in the later half of the aftermath.
-func (m *aftermath) laterHalf(s scope) []call {
-	return slices.DeleteFunc(slices.Clone(m.calls[len(m.calls)/2:]), func(c call) bool {
-		scopes := c.scopes()
-		return !slices.Contains(scopes[:], s)
-	})
-}
-
-// collapsed reports whether it is proven that the application has not recovered under load.
-func (a *account) collapsed() bool {
-	_, found := a.collapse()
-	return found
-}
-
-// collapse returns the scope whose requests prove that the application has not recovered under load.
-// Of several, it returns the widest, unless a narrower one fails far more often still.
-func (a *account) collapse() (worst scope, found bool) {
-	if !a.overdue() {
-		return scope{}, false
-	}
-	m := a.aftermath
-	var scopes []scope
-	for width := range scopeWidths {
-		for _, c := range m.calls {
-			if s := c.scopes()[width]; !slices.Contains(scopes, s) {
-				scopes = append(scopes, s)
-			}
+	switch {
+	case op != nil && op.Process.Client() && g.probe != nil: // the workload has moved on, so op might repeat a unique value
+		return nil, &next, ctx.Time.Add(time.Millisecond)
+	case op != nil, main != nil && g.probe == nil && !g.load.Begins(main, ctx.Time):
+		return op, &next, wake
+	case g.probe == nil:
+		next.probe = &probing{phase: p, rate: p.rate, next: ctx.Time}
+		if work := p.Follow(p.work); work != nil {
+			next.probe.work = g.load.Shape(work)
 		}
 	}
-	threshold := lasting
-	for _, s := range scopes {
-		before, after := m.baseline.of(s), ratioOf(m.laterHalf(s))
-		if excess := after.share() - before.share(); excess >= threshold && after.differsFrom(before) {
-			worst, found, threshold = s, true, excess+farAbove
+	if main == nil { // the last heal is recorded soon, or never
+		wake = next.mainEnded.Add(healWait)
+		switch {
+		case !p.account.Faulted(), p.account.Aftermath == nil && ctx.Time >= wake:
+			return nil, nil, 0
+		case p.account.Aftermath != nil:
+			return next.probe.Op(ctx)
 		}
 	}
-	return worst, found
+	op, probe, at := next.probe.request(ctx)
+	next.probe = probe
+	return op, &next, gen.Sooner(wake, at)
+}
+
+// Update tells the probe last, so that the phase keeps its state and not that of the main phase.
+func (g *prolonged) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	next := *g
+	next.main = gen.Tell(g.main, ctx, ev)
+	if g.probe != nil {
+		next.probe = g.probe.Update(ctx, ev).(*probing)
+	}
+	return &next
+}
+
+// Pause returns the phase between the load and the recovery. It lasts for stormEnd if the application has
+// not recovered under load, and else ends at once.
+func (p *Phase) Pause() gen.Generator { return pause{p} }
+
+type pause struct{ phase *Phase }
+
+func (p pause) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	if !p.phase.account.Aftermath.Collapsed() {
+		return nil, nil, 0
+	}
+	return gen.Sleep(stormEnd).Op(ctx)
+}
+
+func (p pause) Update(gen.Context, gen.Op) gen.Generator { return p }
+
+// Hurry returns g, which ends early if the application has not recovered under load and does not serve
+// its final operations either. More attempts would only delay the verdict.
+func (p *Phase) Hurry(g gen.Generator) gen.Generator { return &hurried{p, g} }
+
+type hurried struct {
+	phase *Phase
+	g     gen.Generator
+}
+
+func (h *hurried) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	if a := h.phase.account; a.FinalsFailFor() >= afterCollapse && a.Aftermath.Collapsed() {
+		return nil, nil, 0
+	}
+	op, rest, at := gen.Ask(h.g, ctx)
+	if rest == nil {
+		return op, nil, at
+	}
+	return op, &hurried{h.phase, rest}, at
+}
+
+func (h *hurried) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	return &hurried{h.phase, gen.Tell(h.g, ctx, ev)}
 }

@@ -1,13 +1,12 @@
 package canary
 
 import (
-	"encoding/json"
-	"maps"
 	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -16,12 +15,15 @@ const (
 	rateMax = 100
 	// reconnectEvery is the least time between two new clients of a process. Each may start a program.
 	reconnectEvery = time.Second
+	// arrearsMax is the longest delay that a probe makes up for. A longer burst would be more than the
+	// load that the system has borne before the faults.
+	arrearsMax = 250 * time.Millisecond
 )
 
-// Phase is the last phase of one run. The run's loop passes every event to Note, and calls Begin when
+// Phase sends the probes of one run. The run's loop passes every event to Note, and calls Begin when
 // all other phases have ended.
 type Phase struct {
-	account *account
+	account *recovery.Account
 	rate    float64
 	work    gen.Generator // the workload, where the main phase has left it; nil: it has ended
 	told    int           // index of the latest event that work knows
@@ -30,13 +32,12 @@ type Phase struct {
 	inFlight    map[histories.Process]histories.Op
 	refused     map[histories.Process]bool // the client of the process may have lost its connection
 	reconnected map[histories.Process]histories.Time
-	done        bool // the completed canaries decide the verdict
 }
 
 // New returns the phase for a run whose clients send rate requests per second.
-func New(o Options, rate float64) *Phase {
+func New(o recovery.Options, rate float64) *Phase {
 	return &Phase{
-		account: newAccount(o), rate: min(rate, rateMax), inFlight: map[histories.Process]histories.Op{},
+		account: recovery.NewAccount(o), rate: rate, inFlight: map[histories.Process]histories.Op{},
 		refused: map[histories.Process]bool{}, reconnected: map[histories.Process]histories.Time{},
 	}
 }
@@ -83,86 +84,102 @@ func (f *followed) String() string { return gen.Describe(f.work) }
 // Note takes the next event of the run, after the run's generator has got it. It returns the op that
 // the history gets for it. For the invocation of a canary or a recovery read there is none, and recorded is false.
 func (p *Phase) Note(ctx gen.Context, ev histories.Op) (op histories.Op, recorded bool) {
+	invoked, hidden := p.inFlight[ev.Process]
 	switch {
 	case !ev.Process.Client() || ev.Final:
-	case p.isRead(ev):
-		return p.noteRead(ev)
-	case !p.begun:
-		if ev.Index > p.told { // the operation has outlasted the main phase
-			p.work = gen.Tell(p.work, ctx, ev)
-		}
-	case ev.Type == histories.Invoke:
+	case ev.Type == histories.Invoke && (p.begun || ev.Ext[untilField] != nil):
 		p.inFlight[ev.Process] = ev
-		if Reconnects(ev) {
+		if p.begun && Reconnects(ev) {
 			p.refused[ev.Process], p.reconnected[ev.Process] = false, ev.Time
 		}
 		return op, false
-	default:
-		fromNode := ev.Error == string(system.NotLeader) || slices.Contains(p.account.Answers, ev.Error)
-		if ev.Type == histories.Fail && !fromNode {
+	case hidden:
+		delete(p.inFlight, ev.Process)
+		fromNode := ev.Error == string(system.NotLeader) || p.account.Declares(ev.F, ev.Error)
+		if p.begun && ev.Type == histories.Fail && !fromNode {
 			p.refused[ev.Process] = true
 		}
-		op = recordOf(p.inFlight[ev.Process], ev)
-		delete(p.inFlight, ev.Process)
-		p.account.add(op)
-		p.done = p.account.recovered() || p.account.expired()
-		return op, true
+		ev = recordOf(invoked, ev)
+	case ev.Index > p.told: // the operation has outlasted the main phase
+		p.work = gen.Tell(p.work, ctx, ev)
 	}
-	p.account.add(ev)
+	p.account.Add(ev)
 	return ev, true
 }
 
 // Healed reports whether all faults have ended, and no node has failed or has damaged data.
 func (p *Phase) Healed(ctx gen.Context) bool {
 	impaired := func(node histories.Player) bool { return node.Failed || node.Damaged }
-	return !p.account.faulty && !slices.ContainsFunc(ctx.Roles(), impaired)
+	return !p.account.Faulty() && !slices.ContainsFunc(ctx.Roles(), impaired)
 }
 
 // Begin returns the generator of the canaries. It returns nil if they have been sent already, or if
 // they could prove nothing: a fault has not ended, a node has failed or has damaged data, or a final
 // operation was refused for the whole time.
 func (p *Phase) Begin(ctx gen.Context) gen.Generator {
-	pointless := !p.Healed(ctx) || slices.ContainsFunc(p.account.finals, p.account.refusedByAll)
-	if p.begun || p.work == nil || pointless {
+	if p.begun || p.work == nil || !p.Healed(ctx) || p.account.FinalUnserved() {
 		return nil
 	}
 	p.begun = true
-	gap := time.Duration(float64(time.Second) / p.rate)
-	limit := p.account.Patience * 5 / 4 // see account.expired
-	limit += max(0, p.account.recoveryEnd-ctx.Time).Duration()
-	if p.account.collapsed() { // the canaries only show whether the pause has helped
+	limit := p.account.Recovery + 2*p.account.Patience // for a workload that has no request; see recovery.Probe.Until
+	if p.account.Aftermath.Collapsed() {               // the canaries only show whether the pause has helped
 		limit = afterCollapse
 	}
-	return gen.TimeLimit(limit, &sending{p, gen.Delay(gap, p.work)})
+	return gen.TimeLimit(limit, &probing{phase: p, work: p.work, rate: min(p.rate, rateMax), next: ctx.Time})
 }
 
-// sending is the generator of the canaries.
-type sending struct {
+// probing is the generator of a probe: of the canaries once the phase has begun, and before that of the aftermath.
+type probing struct {
 	phase *Phase
-	work  gen.Generator
+	work  gen.Generator  // nil: it has no more operations
+	rate  float64        // requests per second
+	next  histories.Time // of the next request
 }
 
-func (s *sending) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	p := s.phase
+func (g *probing) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	probe, end := g.phase.account.Aftermath, histories.Time(0)
+	if g.phase.begun {
+		probe = g.phase.account.Canaries
+	}
+	if probe != nil {
+		end = probe.Until()
+	}
+	nodeFailed := slices.ContainsFunc(ctx.Roles(), func(n histories.Player) bool { return n.Failed && !n.Damaged })
 	switch {
-	case p.done && len(p.inFlight) == 0:
+	case g.work == nil, nodeFailed, probe != nil && ctx.Time >= end, probe.Decided() && ctx.AllFree():
 		return nil, nil, 0
-	case p.done: // a canary in flight may yet fail
-		return nil, s, 0
+	case probe.Decided(): // a request in flight may yet change that
+		return nil, g, 0
 	}
-	op, rest, at := gen.Ask(s.work, ctx)
-	if op != nil && p.refused[op.Process] && ctx.Time >= p.reconnected[op.Process].Add(reconnectEvery) {
-		marked := *op
-		marked.Ext = map[string]json.RawMessage{reconnectField: json.RawMessage("true")}
-		maps.Copy(marked.Ext, op.Ext)
-		op = &marked
+	op, next, at := g.request(ctx)
+	if op == nil && next.work == nil {
+		return nil, nil, 0
 	}
-	if rest == nil {
-		return op, nil, 0
-	}
-	return op, &sending{p, rest}, at
+	return op, next, gen.Sooner(at, end)
 }
 
-func (s *sending) Update(ctx gen.Context, ev gen.Op) gen.Generator {
-	return &sending{s.phase, gen.Tell(s.work, ctx, ev)}
+// request returns the request that is due, or else the time to ask again.
+func (g *probing) request(ctx gen.Context) (*gen.Op, *probing, histories.Time) {
+	if ctx.Time < g.next {
+		return nil, g, g.next
+	}
+	next, p := *g, g.phase
+	op, rest, at := gen.Ask(g.work, ctx)
+	if next.work = rest; op == nil {
+		return nil, &next, at
+	}
+	next.next = max(g.next, ctx.Time.Add(-arrearsMax)).Add(time.Duration(float64(time.Second) / g.rate))
+	switch {
+	case !p.begun:
+		op = marked(*op, histories.Aftermath)
+	case p.refused[op.Process] && ctx.Time >= p.reconnected[op.Process].Add(reconnectEvery):
+		op = marked(*op, reconnectField)
+	}
+	return op, &next, 0
+}
+
+func (g *probing) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	next := *g
+	next.work = gen.Tell(g.work, ctx, ev)
+	return &next
 }

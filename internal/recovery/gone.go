@@ -1,9 +1,8 @@
-package health
+package recovery
 
 import (
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -40,19 +39,19 @@ type fate struct {
 // lostObjects reports the objects that existed, that no node serves in the final phase, and that nodes
 // call gone for at least the recovery time. A shorter time proves nothing, since a node may still be
 // loading its data. It returns whether there are any. The answers of exempt nodes do not count.
-func (r *recovery) lostObjects(exempt func(node string) bool) (found bool) {
+func (j judge) lostObjects() (found bool) {
 	anyGone := false
-	for i := r.h.Len() - 1; i >= 0 && !anyGone; i-- {
-		anyGone = saysGone(r.h.Error(i))
+	for i := j.h.Len() - 1; i >= 0 && !anyGone; i-- {
+		anyGone = saysGone(j.h.Error(i))
 	}
 	if !anyGone {
 		return false
 	}
 	fates := map[string]*fate{}
 	var keys []string
-	for c := range r.h.Spans() {
-		gone := c.End != histories.Never && r.h.Final(c.Begin) && saysGone(r.h.Error(c.End)) && !exempt(r.h.Node(c.Begin))
-		for _, key := range objectsOf(r.h, c.Begin) {
+	for c := range j.h.Spans() {
+		gone := c.End != histories.Never && j.h.Final(c.Begin) && saysGone(j.h.Error(c.End)) && !j.exempt(j.h.Node(c.Begin))
+		for _, key := range objectsOf(j.h, c.Begin) {
 			switch f := fates[key]; {
 			case c.Outcome == histories.OK && f == nil:
 				fates[key], keys = &fate{served: c.End}, append(keys, key)
@@ -68,18 +67,18 @@ func (r *recovery) lostObjects(exempt func(node string) bool) (found bool) {
 	reported := map[int]bool{} // a transaction does not say which of its objects is gone
 	for _, key := range keys {
 		f := fates[key]
-		if f.first == 0 || r.h.Final(f.served) || reported[f.first] || r.h.Time(f.last) < r.h.Time(f.first).Add(r.o.Recovery) {
+		if f.first == 0 || j.h.Final(f.served) || reported[f.first] || j.h.Time(f.last) < j.h.Time(f.first).Add(j.Recovery) {
 			continue
 		}
 		object := "its object"
-		if len(objectsOf(r.h, r.h.Pair(f.last))) > 1 {
+		if len(objectsOf(j.h, j.h.Pair(f.last))) > 1 {
 			object = "one of its objects"
 		} else if key != "" {
-			object = "key " + display.Name(key)
+			object = "key " + strings.Trim(key, `"`)
 		}
 		found, reported[f.first] = true, true
-		r.Addf("lost-object", []int{f.served, f.first, f.last}, "op %d to op %d: %s answers a final %s that %s is gone. No node has served it since op %d",
-			f.first, f.last, r.h.Node(f.last), r.h.F(f.last), object, f.served)
+		j.Addf("lost-object", []int{f.served, f.first, f.last}, "op %d to op %d: %s answers a final %s that %s is gone. No node has served it since op %d",
+			f.first, f.last, j.h.Node(f.last), j.h.F(f.last), object, f.served)
 	}
 	return found
 }

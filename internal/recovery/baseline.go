@@ -1,0 +1,152 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+const (
+	// attemptsMin is the least number of requests from which a rule concludes anything.
+	attemptsMin = 5
+	// baselineMin is the least number of calls before the first fault that shows how the system usually serves.
+	baselineMin = 30
+	// baselineCalm is the number of calls in the baseline of a run without faults.
+	baselineCalm = 100
+	// usualShare is the least share of its class at which an undeclared error can be a right answer.
+	usualShare = 0.05
+)
+
+// A sample has the ratio of each cell, which is usually a class of requests at one node.
+type sample struct {
+	cells  []scope // in the order of their first calls
+	ratios map[scope]ratio
+}
+
+// sampleOf returns the sample of calls, of which those count as failures for which failed is true.
+func sampleOf(calls []call, failed func(call) bool) (s sample) {
+	for _, c := range calls {
+		s.add(c.cell(), failed(c))
+	}
+	return s
+}
+
+// add counts a call.
+func (s *sample) add(cell scope, failed bool) {
+	if s.ratios == nil {
+		s.ratios = map[scope]ratio{}
+	}
+	r, known := s.ratios[cell]
+	if !known {
+		s.cells = append(s.cells, cell)
+	}
+	if r.all++; failed {
+		r.failed++
+	}
+	s.ratios[cell] = r
+}
+
+// of returns the ratio of all calls in a scope.
+func (s sample) of(in scope) (sum ratio) {
+	for _, cell := range s.cells {
+		if in.contains(cell) {
+			sum = sum.plus(s.ratios[cell])
+		}
+	}
+	return sum
+}
+
+// scopes returns the scopes that are compared with a baseline, the widest first: all calls, each class, each cell.
+func (s sample) scopes() []scope {
+	all := []scope{{}}
+	for _, cell := range s.cells {
+		if !slices.Contains(all, scope{class: cell.class}) {
+			all = append(all, scope{class: cell.class})
+		}
+	}
+	return append(all, s.cells...)
+}
+
+// A baseline describes how the system served while it was healthy.
+type baseline struct {
+	sample
+	pooled map[scope]ratio // cached results of usual
+}
+
+// baselineOf returns the baseline of calls. It leaves out the redirected ones, which do not show how their
+// node would serve as the leader.
+func baselineOf(calls []call, failed func(call) bool) baseline {
+	return baseline{sampleOf(slices.DeleteFunc(slices.Clone(calls), call.redirected), failed), map[scope]ratio{}}
+}
+
+// usual returns the past of a cell. One node has few calls, so the nodes that did about as well add theirs. The
+// share of failures is never below that of the node itself.
+func (b baseline) usual(cell scope) ratio {
+	if r, known := b.pooled[cell]; known {
+		return r
+	}
+	own, pool := b.ratios[cell], ratio{}
+	for _, other := range b.cells {
+		if r := b.ratios[other]; other.class == cell.class && !r.differs(own, likely) {
+			pool = pool.plus(r)
+		}
+	}
+	share := max(own.share(), pool.share())
+	if own.all < attemptsMin { // the node's other requests say more about it
+		share = max(share, b.of(scope{node: cell.node}).share())
+	}
+	b.pooled[cell] = ratio{share * pool.all, pool.all}
+	return b.pooled[cell]
+}
+
+// moved returns the share of a cell's requests that other nodes may have taken over, since they serve clearly more of
+// that class than they did. After a failover, the former leader refuses in its own words what another node now accepts.
+func (b baseline) moved(cell scope, now sample) (share float64) {
+	for _, other := range now.cells {
+		past, present := b.ratios[other], now.ratios[other]
+		if other.class == cell.class && other != cell && present.share() < past.share() && present.differs(past, likely) {
+			share += past.share() - present.share()
+		}
+	}
+	return share
+}
+
+// expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell
+// by the cell's calls in now, so a different mix of nodes and classes is no change. Its number of calls is the
+// greatest that the baseline has in that mix.
+func (b baseline) expected(in scope, now sample) ratio {
+	total, share, size := now.of(in).all, 0.0, b.of(scope{class: in.class}).all
+	for _, cell := range now.cells {
+		if !in.contains(cell) {
+			continue
+		}
+		weight, usual, moved := now.ratios[cell].all/total, b.usual(cell), b.moved(cell, now)
+		share, size = share+weight*min(usual.share()+moved, 1), min(size, usual.all/weight)
+	}
+	return ratio{share * size, size}
+}
+
+// A refusal is an error of one class of requests.
+type refusal struct {
+	class
+	err string
+}
+
+// usualRefusals returns the errors with which a healthy system regularly failed requests between its successes,
+// such as "seat taken". In a workload that cannot declare its refusals, these count as right answers.
+func usualRefusals(calm []call) map[refusal]bool {
+	servesLater, requests, counts := map[scope]bool{}, map[class]float64{}, map[refusal]float64{}
+	for _, c := range slices.Backward(calm) {
+		requests[c.class]++
+		if c.outcome == histories.OK {
+			servesLater[c.cell()] = true
+		} else if c.outcome == histories.Fail && !c.redirected() && servesLater[c.cell()] {
+			counts[refusal{c.class, c.err}]++
+		}
+	}
+	usual := map[refusal]bool{}
+	for r, n := range counts { // the order makes no difference
+		usual[r] = n >= usualShare*requests[r.class]
+	}
+	return usual
+}

@@ -1,0 +1,215 @@
+package recovery
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+)
+
+var seeds = flag.Uint64("seeds", 5, "number of runs of each course")
+
+// A request is a write of one of five keys at one of five nodes.
+type request struct {
+	node, key string
+	*rand.Rand
+}
+
+// A service returns the error of a request, or "" for a success. An error that begins with "?" has an unknown outcome.
+type service func(request) string
+
+// failing returns a service at which a share of the writes fail: at one node, or with "" at all.
+func failing(at string, share float64, err string) service {
+	return func(r request) string {
+		if cmp.Or(at, r.node) == r.node && r.Float64() < share {
+			return err
+		}
+		return ""
+	}
+}
+
+var healthy = failing("", 0, "")
+
+// ledBy returns a service whose leader is s, and whose other nodes answer with an error.
+func ledBy(leader, err string, s service) service {
+	return func(r request) string {
+		if r.node != leader {
+			return err
+		}
+		return s(r)
+	}
+}
+
+// sharded returns a service in which the nth key has the nth of the owners, and the other nodes answer with an error.
+func sharded(err string, owners ...string) service {
+	return func(r request) string { return ledBy(owners[r.key[1]-'0'], err, healthy)(r) }
+}
+
+// A course has the service before, during and after a fault.
+type course struct {
+	calm                  int // number of writes before the fault
+	before, during, after service
+}
+
+// verdict returns the result of a run whose probe ends when its Account says so. The system serves as before
+// between the heal and the probe, unless the probe is the aftermath.
+func (c course) verdict(t *testing.T, o Options, seed uint64) checker.Result {
+	o.Patience, o.ReadOnly = 8*time.Second, gen.ReadOnly
+	o.Declares = func(_, err string) bool { return err == "held" }
+	a, r := NewAccount(o), rand.New(rand.NewPCG(seed, 0))
+	var b histories.Builder
+	var now histories.Time
+	n := 0
+	add := func(op histories.Op) {
+		now = now.Add(5 * time.Millisecond)
+		op.Index, op.Time, n = n, now, n+1
+		if a.Add(op); b.Add(op) != nil {
+			t.Fatalf("op %v", op)
+		}
+	}
+	answer := func(op histories.Op, s service) histories.Op {
+		q := request{fmt.Sprint("n", 1+r.IntN(5)), fmt.Sprint("k", r.IntN(5)), r}
+		op.Type, op.Node, op.Key, op.Error = histories.OK, q.node, histories.Encode(q.key), s(q)
+		if strings.HasPrefix(op.Error, "?") {
+			op.Type = histories.Info
+		} else if op.Error != "" {
+			op.Type = histories.Fail
+		}
+		return op
+	}
+	process := histories.Process(0)
+	perform := func(count int, op histories.Op, s service) {
+		for range count {
+			if !op.Process.Nemesis() {
+				op.Process, process = process, process+1
+			}
+			done := answer(op, s)
+			add(histories.Op{Process: op.Process, Type: histories.Invoke, F: op.F, Node: done.Node, Key: done.Key, Final: op.Final})
+			add(done)
+		}
+	}
+	write := histories.Op{F: "write"}
+	perform(c.calm, write, c.before)
+	perform(1, histories.Op{Process: histories.Named("nemesis/kill"), F: histories.Inject}, healthy)
+	perform(100, write, c.during)
+	add(histories.Op{Process: histories.World, Type: histories.Info, F: histories.HealRecord})
+	goesOn := func(p *Probe) bool { return p == nil || !p.Decided() && now < p.Until() }
+	for o.UnderLoad > 0 && goesOn(a.Aftermath) {
+		perform(1, write, c.after)
+	}
+	if o.UnderLoad == 0 {
+		perform(100, write, c.before)
+	}
+	perform(1, histories.Op{F: "read", Final: true}, healthy)
+	for goesOn(a.Canaries) {
+		done := answer(write, c.after)
+		now = now.Add(5 * time.Millisecond)
+		add(histories.Op{
+			Process: histories.World, Type: histories.Info, F: CanaryRecord, Node: done.Node, Key: done.Key, Error: done.Error,
+			Value: histories.Encode(Request{F: done.F, Began: now, Outcome: done.Type.String()}),
+		})
+	}
+	return Checker(o).Check(t.Context(), b.History())
+}
+
+// TestVerdicts judges each course with canaries, and as the aftermath of an application.
+func TestVerdicts(t *testing.T) {
+	flaky, taken, contended := failing("", 0.3, "busy"), failing("", 0.3, "HTTP 409"), failing("", 0.7, "deadlock")
+	starved := func(leader string) service {
+		return func(r request) string {
+			if r.node == leader || r.IntN(10) == 0 {
+				return ""
+			}
+			return "?timed out"
+		}
+	}
+	for name, c := range map[string]struct {
+		course
+		undeclared bool
+		want       checker.Verdict
+	}{
+		"as flaky as before":        {course{200, flaky, flaky, flaky}, false, checker.Valid},
+		"a few failures":            {course{200, healthy, healthy, failing("", 0.04, "busy")}, false, checker.Valid},
+		"a quarter fails":           {course{200, healthy, healthy, failing("", 0.25, "busy")}, false, checker.Invalid},
+		"none served after ten":     {course{10, flaky, flaky, failing("", 1, "busy")}, false, checker.Invalid},
+		"far flakier":               {course{200, flaky, flaky, failing("", 0.8, "busy")}, false, checker.Invalid},
+		"half fail at one node":     {course{200, healthy, healthy, failing("n2", 0.5, "busy")}, false, checker.Invalid},
+		"the client program hangs":  {course{200, healthy, healthy, failing("", 0.5, histories.ClientSilent)}, false, checker.Unknown},
+		"as contended as before":    {course{200, contended, contended, contended}, false, checker.Valid},
+		"new conflicts":             {course{200, healthy, healthy, contended}, false, checker.Invalid},
+		"a declared refusal rises":  {course{200, failing("", 0.3, "held"), healthy, failing("", 0.9, "held")}, false, checker.Valid},
+		"only a declared refusal":   {course{200, failing("", 0.3, "held"), healthy, failing("", 1, "held")}, false, checker.Unknown},
+		"a usual refusal prevails":  {course{200, taken, taken, failing("", 1, "HTTP 409")}, true, checker.Valid},
+		"another refusal follows":   {course{200, taken, taken, failing("", 0.5, "HTTP 503")}, true, checker.Unknown},
+		"timeouts follow a refusal": {course{200, taken, taken, failing("", 0.5, "?timeout")}, true, checker.Invalid},
+		"a rare error prevails":     {course{200, failing("", 0.01, "unavailable"), healthy, failing("", 0.5, "unavailable")}, true, checker.Unknown},
+		"a new refusal":             {course{200, healthy, healthy, failing("", 1, "sold out")}, true, checker.Unknown},
+
+		"followers were starved":        {course{35, starved("n1"), flaky, starved("n1")}, false, checker.Valid},
+		"a starved node leads":          {course{200, starved("n1"), flaky, starved("n3")}, false, checker.Valid},
+		"the leader starves too":        {course{400, starved("n1"), flaky, starved("")}, false, checker.Invalid},
+		"a replica takes over":          {course{200, ledBy("n1", "read-only", healthy), flaky, ledBy("n2", "read-only", healthy)}, false, checker.Valid},
+		"a new leader is as contended":  {course{400, ledBy("n1", notLeader, contended), flaky, ledBy("n2", notLeader, contended)}, false, checker.Valid},
+		"a new leader fails":            {course{400, ledBy("n1", notLeader, healthy), flaky, ledBy("n2", notLeader, contended)}, false, checker.Invalid},
+		"the leader of replicas fails":  {course{400, ledBy("n1", "read-only", healthy), flaky, ledBy("n1", "read-only", contended)}, false, checker.Invalid},
+		"one node takes all the shards": {course{200, sharded("moved", "n1", "n2", "n3", "n4", "n5"), flaky, sharded("moved", "n1", "n1", "n1", "n1", "n1")}, false, checker.Valid},
+		"no node takes a shard":         {course{1000, sharded(notLeader, "n1", "n2", "n3", "n4", "n5"), flaky, sharded(notLeader, "n1", "n2", "", "n4", "n5")}, false, checker.Invalid},
+	} {
+		for _, underLoad := range []time.Duration{0, 10 * time.Second} {
+			wrong := uint64(0)
+			var example checker.Result
+			for seed := range *seeds {
+				if r := c.verdict(t, Options{Undeclared: c.undeclared, UnderLoad: underLoad}, seed); r.Verdict != c.want {
+					wrong++
+					if example = r; r.Verdict == checker.Invalid {
+						t.Errorf("%s, seed %d: a false alarm: %v", name, seed, r.Anomalies)
+					}
+				}
+			}
+			if wrong > 0 {
+				t.Errorf("%s, under load for %v: %d of %d runs are not %v: %v %s", name, underLoad, wrong, *seeds, c.want, example.Verdict, example.Why)
+			}
+		}
+	}
+}
+
+// The calls between faults may prove a loss of service, but they may also have the damage of the first fault.
+func TestShortBaseline(t *testing.T) {
+	down := failing("n2", 1, "no quorum")
+	for seed := range *seeds {
+		if r := (course{0, healthy, down, down}).verdict(t, Options{}, seed); r.Verdict != checker.Invalid {
+			t.Errorf("seed %d, a node served after the fault, and then stopped: %v %s", seed, r.Verdict, r.Why)
+		}
+		if r := (course{0, down, down, down}).verdict(t, Options{}, seed); r.Verdict != checker.Vacuous {
+			t.Errorf("seed %d, a node never served: %v %v", seed, r.Verdict, r.Anomalies)
+		}
+	}
+}
+
+func TestDifferenceOfRatios(t *testing.T) {
+	for _, c := range []struct {
+		a, b ratio
+		odds float64
+	}{
+		{ratio{60, 200}, ratio{3, 10}, 0},
+		{ratio{3, 6}, ratio{60, 200}, 0},
+		{ratio{2, 3}, ratio{0, 30}, likely},
+		{ratio{55, 250}, ratio{0, 30}, likely},
+		{ratio{5, 5}, ratio{0, 30}, proven},
+		{ratio{50, 500}, ratio{0, 150}, proven},
+		{ratio{50, 50}, ratio{}, 0},
+	} {
+		for _, odds := range []float64{likely, proven} {
+			if got := c.a.differs(c.b, odds); got != (c.odds >= odds) || got != c.b.differs(c.a, odds) {
+				t.Errorf("%v and %v differ by %v to 1: %v", c.a, c.b, odds, got)
+			}
+		}
+	}
+}
