@@ -9,7 +9,7 @@ TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
-.PHONY: help build run test quick lint lint-python lint-page selftest containers containers-docker containers-cli platforms recall release release-check
+.PHONY: help build run test quick lint lint-python lint-page selftest containers containers-docker containers-cli platforms compare recall release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -77,6 +77,10 @@ containers-cli:
 
 platforms: build ## test on Debian 13's Docker and Podman, rootful and rootless; ENGINES=podman selects one, KEEP=1 keeps it up
 	internal/testaid/platforms/run $(if $(KEEP),-k) -c '$(CASES)' ./torture $(ENGINES)
+
+compare: ## compare the results of the working tree with those of BASE=REV; COMPARE='-seeds 5' does less
+	$(if $(BASE),,$(error name a revision or an executable, as in: make compare BASE=main))
+	go run ./internal/testaid/baseline $(COMPARE) '$(BASE)'
 
 recall: build ## hunt published bugs of real systems, for hours; RECALL='-only etcd-3.5.0 -for 5m' does less
 	go run ./internal/testaid/recall $(RECALL)

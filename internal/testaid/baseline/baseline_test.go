@@ -99,7 +99,6 @@ func newFixture(t *testing.T) *fixture {
 	f.write("repo/histories/golden/late.jsonl", `{"checker":"answers","opts":{"nodes":["n1"]}}`+"\n{}\n")
 	f.write("repo/cli/testdata/old/run.json", "released")
 	f.write("repo/cli/testdata/old/result.json", "original")
-	f.write("repo/runs/mine/run.json", "no test data")
 	f.write("repo/systems/etcd/testdata/stale.jsonl.zst", "finding")
 	f.write("repo/systems/etcd/testdata/stale-control.jsonl.zst", "control")
 	f.write("kept/a/b/run.json", "kept")
@@ -153,7 +152,7 @@ func TestPlantedDifferences(t *testing.T) {
 	}{
 		{"none", "", true, []string{"8 cases: 8 the same\n"}},
 		{"wording", "why=good", true, []string{"0 the same, 8 differ in wording"}},
-		{"golden", `case $* in *'answers --option nodes=["n1"]'` + invalid, false, []string{"VERDICT: golden/late", "- verdict: valid", "+ verdict: invalid", "7 the same"}},
+		{"golden", `case $* in *'--compact --checker answers --option nodes=["n1"]'` + invalid, false, []string{"VERDICT: golden/late", "- verdict: valid", "+ verdict: invalid", "7 the same"}},
 		{"released", "case $input in *released" + invalid, false, []string{"VERDICT: stored/repo/cli/testdata/old", "7 the same"}},
 		{"kept", "case $input in kept" + invalid, false, []string{"VERDICT: stored/kept/a/b", "7 the same"}},
 		{"control", "case $input in control*reads:leader*" + invalid, false, []string{"VERDICT: finding/etcd/stale-control", "7 the same"}},

@@ -86,8 +86,8 @@ func allCases(ctx context.Context, o options, base build) ([]testCase, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, store := range append([]string{o.root}, o.stores...) {
-		stored, err := storedCases(store, store == o.root)
+	for _, store := range append([]string{filepath.Join(o.root, "cli", "testdata")}, o.stores...) {
+		stored, err := storedCases(store)
 		if err != nil {
 			return nil, err
 		}
@@ -121,7 +121,7 @@ func goldenCases(root string) (cases []testCase, err error) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		name := filepath.Base(path)
-		args := []string{"check", name, "--json", "--checker", head.Checker}
+		args := []string{"check", name, "--json", "--compact", "--checker", head.Checker}
 		for _, option := range slices.Sorted(maps.Keys(head.Opts)) {
 			args = append(args, "--option", option+"="+string(head.Opts[option]))
 		}
@@ -130,8 +130,8 @@ func goldenCases(root string) (cases []testCase, err error) {
 	return cases, nil
 }
 
-// storedCases returns a case for each run below store, or only for those in folders named testdata.
-func storedCases(store string, onlyTestdata bool) (cases []testCase, err error) {
+// storedCases returns a case for each run below store.
+func storedCases(store string) (cases []testCase, err error) {
 	abs, err := filepath.Abs(store)
 	if err == nil {
 		abs, err = filepath.EvalSymlinks(abs)
@@ -140,7 +140,7 @@ func storedCases(store string, onlyTestdata bool) (cases []testCase, err error) 
 		return nil, err
 	}
 	err = fs.WalkDir(os.DirFS(abs), ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.Name() != "run.json" || onlyTestdata && !strings.Contains("/"+path, "/testdata/") {
+		if err != nil || entry.Name() != "run.json" {
 			return err
 		}
 		dir := filepath.Dir(path)
