@@ -6,6 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,6 +28,8 @@ var releasedProgram = flag.String("released", "", "path of a released torture, w
 //
 //	fields FILE    requires that the JSON on stdout has each field in FILE, such as manifest.seed
 //
+// $TESTDATA is the folder testdata. $ADDRESS is a port on loopback that accepts connections, for --at.
+//
 // A failure shows the fields that are there. To verify a new script, run it with its own revision:
 //
 //	go test ./cli -run TestReleasedCommands/REVISION -released /path/to/torture
@@ -35,6 +39,18 @@ func TestReleasedCommands(t *testing.T) {
 	params := scriptParams(t, cmp.Or(*releasedProgram, self(t)))
 	params.Dir = filepath.Join("testdata", "released")
 	params.Cmds["fields"] = fields
+	testdata, err := filepath.Abs("testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(node.Close)
+	setup := params.Setup
+	params.Setup = func(env *testscript.Env) error {
+		env.Setenv("TESTDATA", testdata)
+		env.Setenv("ADDRESS", node.Listener.Addr().String())
+		return setup(env)
+	}
 	testscript.Run(t, params)
 }
 

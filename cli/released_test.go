@@ -21,7 +21,7 @@ import (
 // released maps revisions to the version of the run directories that they wrote.
 // testdata has a folder of runs for each: whole and shrunk runs, without and with
 // planted bugs, from the simulator, from containers and from systems that already ran.
-var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4, "d8e3c38": 4}
+var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4, "d8e3c38": 4, "602fde86": 4}
 
 // releasedRuns copies the runs of a revision into a temporary store.
 func releasedRuns(t *testing.T, revision string) (folder string) {

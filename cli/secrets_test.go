@@ -278,9 +278,8 @@ func TestShareLinks(t *testing.T) {
 func TestShareReleasedRuns(t *testing.T) {
 	t.Parallel()
 	manifests, _ := filepath.Glob("testdata/*/*/" + store.ManifestName)
-	more, _ := filepath.Glob("testdata/unreleased/*/" + store.ManifestName)
 	shared := 0
-	for _, manifest := range append(manifests, more...) {
+	for _, manifest := range manifests {
 		original, copied := filepath.Dir(manifest), filepath.Join(t.TempDir(), "copy")
 		if !exists(filepath.Join(original, store.SystemName)) || strings.Contains(read(t, original, store.SystemName), `"judge"`) {
 			continue

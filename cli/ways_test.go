@@ -73,6 +73,9 @@ func TestOneAnswerOfARun(t *testing.T) {
 // directory, as a copy, converted and classified. No prefix of a valid one is invalid.
 func TestOneAnswerOfEachWorkload(t *testing.T) {
 	folder := releasedRuns(t, "d8e3c38")
+	if err := os.CopyFS(folder, os.DirFS("testdata/602fde86")); err != nil {
+		t.Fatal(err)
+	}
 	// These runs exist only while some workload is newer than the last release.
 	if err := os.CopyFS(folder, os.DirFS("testdata/unreleased")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
