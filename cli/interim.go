@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"runtime/debug"
 	"strings"
@@ -148,11 +147,6 @@ func (k *interimChecks) execute(ctx context.Context, result any) (time.Duration,
 		cmd.Env = append(cmd.Env, fmt.Sprint("GOGC=", garbagePercent))
 	}
 	proc.CancelWithChildren(cmd)
-	lifeline, err := cmd.StdinPipe()
-	if err != nil {
-		return 0, err
-	}
-	defer lifeline.Close()
 	if _, err = proc.Decode(cmd, result); cmd.ProcessState == nil {
 		return 0, err
 	}
@@ -162,15 +156,12 @@ func (k *interimChecks) execute(ctx context.Context, result any) (time.Duration,
 func newInterimCommand(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:    interimCommand + " DIR",
-		Short:  "Print a violation of safety in a run that goes on, or null; give up when stdin ends",
+		Short:  "Print a violation of safety in a run that goes on, or null",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			proc.Yield()
-			go func() {
-				_, _ = io.Copy(io.Discard, os.Stdin)
-				os.Exit(exitFailed) // the run has died
-			}()
+			proc.AfterParent(func() { os.Exit(exitFailed) })
 			violation, err := a.conductor().JudgeSoFar(cmd.Context(), args[0])
 			if err == nil {
 				printJSON(a.stdout, violation)

@@ -73,7 +73,7 @@ func TestInterimCheckEndsWithItsInput(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, self(t), interimCommand, t.TempDir())
-	cmd.Stdout, cmd.Stderr = full, full
+	cmd.Stdout, cmd.Stderr, cmd.Env = full, full, append(os.Environ(), "TORTURE_LIFELINE=1")
 	if err := cmd.Run(); cmd.ProcessState.ExitCode() != exitFailed {
 		t.Error(err)
 	}

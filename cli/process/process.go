@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/proc"
 )
 
 // Exit codes of a process that does not reach the end of its work.
@@ -85,10 +86,11 @@ func do(work func(*Process) int, fail func(error), line *lifeline) int {
 			p.orphan()
 		}()
 	}
+	proc.AfterParent(p.orphan)
 	return p.result(work(p))
 }
 
-// orphan interrupts the process because its parent has died. A process that
+// orphan interrupts the process because its parent has died, or the torture that has started that. A process that
 // already cleans up continues, since no impatient user is left.
 func (p *Process) orphan() {
 	p.mu.Lock()

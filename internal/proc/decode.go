@@ -19,7 +19,11 @@ const highestVerdict = 3
 // Decode runs cmd, a command of torture with --json, and reports whether it has decoded the output into result.
 // Without a result there is an error, and a Failure may come with a result. The error quotes torture's own
 // message, unless cmd.Stderr has received that. Without cmd.Stderr, the watchers get a copy of stderr.
+// If this process ends first, the command stops as after an interrupt. cmd.Stdin must be nil.
 func Decode(cmd *exec.Cmd, result any, watchers ...io.Writer) (decoded bool, err error) {
+	if err := tie(cmd); err != nil {
+		return false, err
+	}
 	var stderr bytes.Buffer
 	quotes := cmd.Stderr == nil
 	if quotes {
