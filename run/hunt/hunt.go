@@ -40,7 +40,8 @@ type Hunt struct {
 	// concurrently
 	Wanted func(Seed) bool
 	// Known reports whether an invalid seed shows only known defects. Such a seed is not found, and
-	// does not make the hunt invalid. Known is called concurrently, and may be nil.
+	// does not make the hunt invalid. If it has the verdict Seed.Otherwise, it counts with that one.
+	// Known is called concurrently, and may be nil.
 	Known func(Seed) bool
 	// Judged is called for each seed that the tally counts, one at a time. It may be nil.
 	Judged func(Seed)
@@ -213,6 +214,9 @@ func (h *Hunt) request(m store.Manifest) Request { return Request{Manifest: m, C
 func (h *Hunt) add(res Seed, again bool) {
 	res.Known = res.Error == "" && res.Verdict == checker.Invalid && h.Known != nil && h.Known(res)
 	found := res.Error == "" && !res.Known && h.wanted(res)
+	if res.Known && res.Otherwise != nil {
+		res.Known, res.Verdict, res.Why = false, *res.Otherwise, "apart from its known finds, "+res.Why
+	}
 	if h.Again != nil && res.Repeat == "" && (res.Error != "" || res.Verdict != checker.Valid || len(res.Unproven) > 0) {
 		res.Repeat = h.Again(res.Seed)
 	}

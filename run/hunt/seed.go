@@ -58,16 +58,20 @@ type Seed struct {
 	// describe the second try.
 	FailedStart string `json:"failed-start,omitempty"`
 	// Symptoms tell the anomalies of an invalid seed apart.
-	Symptoms []Symptom     `json:"symptoms,omitempty"`
-	Known    bool          `json:"known,omitempty"` // the seed is invalid, but passes; see Hunt.Known
-	Why      string        `json:"why,omitempty"`
-	Ops      int           `json:"ops"`            // events in the history
-	Steps    uint64        `json:"steps"`          // events handled by nodes
-	Virtual  time.Duration `json:"virtual"`        // virtual time, ns
-	Hash     string        `json:"hash,omitempty"` // SHA-256 of the history, if requested or not valid
-	Error    string        `json:"error,omitempty"`
-	Run      string        `json:"run,omitempty"`    // the run's directory, if it was kept
-	Repeat   string        `json:"repeat,omitempty"` // the command that repeats the seed; see Hunt.Again
+	Symptoms []Symptom `json:"symptoms,omitempty"`
+	// Otherwise is the verdict that an invalid seed would have without its anomalies, and nil if that is Valid.
+	// Why then has the reason.
+	Otherwise *checker.Verdict `json:"otherwise,omitempty"`
+
+	Known   bool          `json:"known,omitempty"` // the seed is invalid, but passes; see Hunt.Known
+	Why     string        `json:"why,omitempty"`
+	Ops     int           `json:"ops"`            // events in the history
+	Steps   uint64        `json:"steps"`          // events handled by nodes
+	Virtual time.Duration `json:"virtual"`        // virtual time, ns
+	Hash    string        `json:"hash,omitempty"` // SHA-256 of the history, if requested or not valid
+	Error   string        `json:"error,omitempty"`
+	Run     string        `json:"run,omitempty"`    // the run's directory, if it was kept
+	Repeat  string        `json:"repeat,omitempty"` // the command that repeats the seed; see Hunt.Again
 	// a node's handler did not return; the worker is no longer usable
 	Stuck bool      `json:"stuck,omitempty"`
 	Gaps  []sim.Gap `json:"gaps,omitempty"` // crash points, if the run had kills or power losses
@@ -169,7 +173,10 @@ func (res *Seed) judged(tr *run.Trial, columns []targets.Column, h histories.His
 func (res *Seed) SetResult(h histories.History, r checker.Result) {
 	res.Verdict, res.Kinds, res.Why = r.Verdict, run.Kinds(r), r.Why
 	res.Symptoms, res.Excused = Symptoms(h, r), r.ExcusedKinds
-	res.Permits, res.Unproven = nil, nil
+	res.Permits, res.Unproven, res.Otherwise = nil, nil, nil
+	if r.Verdict == checker.Invalid {
+		res.setOtherwise(r)
+	}
 	for _, a := range r.Permitted {
 		if !slices.Contains(res.Permits, a.Kind) {
 			res.Permits = append(res.Permits, a.Kind)

@@ -116,7 +116,7 @@ func (r *Recorder) save() error {
 func (r *Recorder) Judged(s hunt.Seed) {
 	letter := letterOf(s)
 	r.mark(s.Seed, letter)
-	if s.Verdict == checker.Valid || s.Verdict == checker.Invalid { // only these seeds could show a find
+	if s.Verdict == checker.Valid || len(s.Symptoms) > 0 { // only these seeds could show a find
 		r.record.Faults.count(s.Manifest.Nemesis)
 	}
 	firstUndecided := (letter == letterFailed || letter == letterUnknown) && r.record.undecided() == 0

@@ -1,0 +1,35 @@
+package hunt
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/kinds"
+)
+
+// outages are the kinds of anomalies by which nodes stop serving.
+var outages = slices.Concat(kinds.Names("panics"), kinds.Names("logs"), kinds.Names("recovery"), kinds.Names("availability"),
+	[]string{"livelock", "no-progress", "stalled"})
+
+// setOtherwise sets Otherwise and Why of an invalid seed with the result r. An outage explains why too little
+// happened in the run. No anomaly explains why a checker could not decide.
+func (res *Seed) setOtherwise(r checker.Result) {
+	hadOutage := slices.ContainsFunc(res.Kinds, func(kind string) bool { return slices.Contains(outages, kind) })
+	if reasons := reasonsFor(checker.Unknown, r); reasons != nil {
+		res.Otherwise, res.Why = new(checker.Unknown), strings.Join(reasons, "; ")
+	} else if reasons := reasonsFor(checker.Vacuous, r); reasons != nil && !hadOutage {
+		res.Otherwise, res.Why = new(checker.Vacuous), strings.Join(reasons, "; ")
+	}
+}
+
+// reasonsFor returns the reason of each single checker in r that has the verdict v.
+func reasonsFor(v checker.Verdict, r checker.Result) (reasons []string) {
+	if len(r.Parts) == 0 && r.Verdict == v {
+		return []string{r.Checker + ": " + r.Why}
+	}
+	for _, part := range r.Parts {
+		reasons = append(reasons, reasonsFor(v, part)...)
+	}
+	return reasons
+}
