@@ -70,7 +70,7 @@ var witnesses = map[Defect][]witness{
 		{"cas", "n1=leader +cut write:n2:x read:n1:x!not-leader"},
 	},
 	CutOffWrites:  {{"set", "n1=leader +cut add:n1:x? read:n2:x"}, {"lock", "+cut acquire:n1:x? acquire:n2:x"}},
-	CutOffAnswers: {{"set", "+cut add:n1:x? read:n2:x"}, {"set", "+cut add:n2:x read:n1:x?"}},
+	CutOffAnswers: {{"set", "+cut add:n1:x? read:n2:x"}, {"set", "+cut add:n2:x read:n1:x?"}, {"register", "+cut write:n1:x? read:n1:x? -cut read:n1:x"}},
 	NoReconnect:   {{"eventual-set", "+cut -cut read:n1:x"}, {"own", "+cut pay:n1:x? -cut pay:n1:x"}},
 	NoRestart:     {{"own", "pay:n1:x +kill -kill"}},
 	MemoryOnly: {
@@ -166,6 +166,13 @@ func TestNearMisses(t *testing.T) {
 		{CutOffReads, "register", "+bridge write:n2:x read:n1:x?", false},
 		{CutOffReads, "eventual-set", "+cut add:n2:x read:n1:x?", false},
 		{CutOffWrites, "lock", "+cut acquire:n1:x? release:n2:x", false},
+
+		// A fixed master.
+		{CutOffAnswers, "register", "write:n2:x!not-leader +cut write:n1:x? read:n1:x read:n2:x!not-leader -cut read:n1:x", true},
+		{CutOffAnswers, "register", "write:n2:y +cut write:n1:x? read:n1:x? -cut read:n1:x", false},
+		{CutOffAnswers, "register", "+cut write:n1:x!not-leader read:n1:x!not-leader -cut read:n2:x", false},
+		{CutOffAnswers, "register", "+cut read:n1:x write:n1:x? -cut read:n1:x", false},
+		{CutOffAnswers, "eventual-set", "+cut add:n1:x? read:n1:x -cut read:n1:x", false},
 
 		// Redirections and shards.
 		{CutOffReads, "register", "+cut write:n2:x read:n1:x", false},

@@ -116,6 +116,28 @@ func cutOff(some symptoms) rule {
 	}
 }
 
+// cutOffAnswers is the rule for all wrong answers of a cut-off node. The rules for stale reads and lone writes need the
+// other side to serve, which it never does if the master is fixed. Such a master can still give a dirty read.
+func (e *evidence) cutOffAnswers() (bool, string) {
+	exposed, advice := cutOff(staleReads | loneWrites)(e)
+	return exposed || e.traits.forbidden()&staleReads != 0 && slices.ContainsFunc(e.cuts(), e.riskedDirtyRead), advice
+}
+
+// riskedDirtyRead reports whether the node of c is the only one that ever took a write, and was asked during c for a
+// key that it had been asked to write. A later read must show whether that write has lasted.
+func (e *evidence) riskedDirtyRead(c cut) bool {
+	h, written, read := e.h, keySet{}, keySet{}
+	for i := range e.ops(c.from, c.to, histories.Invoke) {
+		if a := e.accessAt(i); h.Node(i) == c.node && e.tested(i) {
+			read.add(slices.DeleteFunc(a.reads, func(key string) bool { return !written[key] }))
+			written.add(a.writes)
+		}
+	}
+	writesElsewhere := func(i int) bool { return h.Node(i) != c.node && len(e.accessAt(i).writes) > 0 }
+	readsAgain := func(i int) bool { return h.Pair(i) >= c.to && read.hasAny(e.accessAt(i).reads) }
+	return !e.anyOp(0, h.Len(), histories.OK, writesElsewhere) && e.anyOp(c.to, h.Len(), histories.OK, readsAgain)
+}
+
 // cutAdvice returns the reason why the cuts of the run fell short, or flags if none met the right node.
 func (e *evidence) cutAdvice(flags string) string {
 	for _, c := range e.cuts() {

@@ -120,7 +120,7 @@ var general = []row{
 		atLeader: "stale reads at a cut-off leader"},
 	{id: CutOffWrites, name: "writes acknowledged by a cut-off node", rule: cutOff(loneWrites),
 		atLeader: "writes acknowledged by a cut-off leader"},
-	{id: CutOffAnswers, name: "answers of a cut-off node", rule: cutOff(staleReads | loneWrites), summary: true},
+	{id: CutOffAnswers, name: "answers of a cut-off node", rule: (*evidence).cutOffAnswers, summary: true},
 	{id: NoReconnect, name: "nodes that never reconnect", rule: (*evidence).noReconnect},
 	{id: NoRestart, name: "nodes that cannot restart after a crash", rule: (*evidence).noRestart},
 	{id: MemoryOnly, name: "state kept only in memory", rule: (*evidence).memoryOnly},
