@@ -115,7 +115,7 @@ func TestSoak(t *testing.T) {
 		t.Parallel()
 		runs := t.TempDir()
 		junit, summary := filepath.Join(runs, "junit.xml"), filepath.Join(runs, "summary.md")
-		const why = "operations of seed 1 succeeded, although some did in an earlier round"
+		const why = "the system stood still in seed 1: "
 		got := depotAt(t, depot, "fills-up").soak(t, runs, "--workload", "set", "--variants", "none", "--seeds", "2", "--shard", "1/1", "--junit", junit, "--summary", summary)
 		got.want(t, exitUnknown, "1 valid, 0 invalid, 1 vacuous", why)
 		moved := filepath.Join(t.TempDir(), "moved")

@@ -36,8 +36,8 @@ func PlanSoak(env Env, t targets.Target, s spec.Spec) (*Campaign, error) {
 		note = `note: the generator must number its keys from the "first-key" of its hello, or a round meets the data of earlier ones`
 	}
 	c := newCampaign(env, s, tr, note)
-	soak := clusters.NewSoak(c.poolConfig(env))
-	c.Source, c.Executor = newRounds(clusters.NewQueue(plan, s.Search.Share()), soak.Release), soak
+	soak := clusters.NewSoak(c.poolConfig(env), clusters.NewQueue(plan, s.Search.Share()))
+	c.Source, c.Executor = soak, soak
 	return c, nil
 }
 

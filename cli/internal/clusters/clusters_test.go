@@ -88,6 +88,21 @@ func TestGivenSettingsStay(t *testing.T) {
 	}
 }
 
+func TestDefectThatMayBeFoundIsNotUntried(t *testing.T) {
+	p, _ := planOf(t, store.Manifest{})
+	for _, l := range p.leads {
+		for _, d := range l.defects() {
+			q := NewQueue(p, hunts.Share{})
+			before := q.Coverage()
+			q.Done(hunt.Seed{Verdict: checker.Invalid, Symptoms: []hunt.Symptom{{Anomaly: "lost", Faults: []string{string(l.needs)}}}}, nil)
+			after := q.Coverage()
+			if !slices.Contains(before.Lacked, d.Name()) || slices.Contains(after.Lacked, d.Name()) || after.Had != nil || after.Lacked == nil {
+				t.Errorf("%s: %+v before a find, and %+v after it", d, before, after)
+			}
+		}
+	}
+}
+
 func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
 	p, _ := planOf(t, store.Manifest{})
 	share := hunts.Share{First: 1000, Stride: 3, Seeds: 60}

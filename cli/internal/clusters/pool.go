@@ -15,12 +15,14 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/proc"
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/pinned"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -48,6 +50,7 @@ type Pool struct {
 
 	mu       sync.Mutex
 	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
+	first    *conduct.Outcome            // of the lowest seed with a find, without its history
 	pace     *pacer
 	peak     int  // greatest number of runs at once so far
 	verdicts bool // some run has reached its end
@@ -86,14 +89,18 @@ func (p *Pool) Judged(s hunt.Seed) (o *conduct.Outcome, abort bool) {
 	defer p.mu.Unlock()
 	o = p.outcomes[s.Seed]
 	delete(p.outcomes, s.Seed)
-	found := s.Error != "" || s.Verdict == checker.Invalid && !s.Known
-	return o, found && !p.cfg.KeepGoing || p.hopeless
+	found := s.Verdict == checker.Invalid && !s.Known
+	if found && o != nil && (p.first == nil || s.Seed < p.first.Manifest.Seed) {
+		p.first = new(*o)
+		p.first.History = histories.History{}
+	}
+	return o, (found || s.Error != "") && !p.cfg.KeepGoing || p.hopeless
 }
 
 // Finish adds the run of the first find to t.
 func (p *Pool) Finish(_ context.Context, t *hunt.Tally, _ *hunts.Recorder) {
-	if len(t.Found) > 0 {
-		t.Run, _ = hunts.OpenRun(t.Found[0].Run, p.cfg.Program, p.cfg.Limits) // the tally names the seed in any case
+	if p.first != nil && p.complete(p.first) == nil { // the tally names the seed in any case
+		t.Run = p.first
 	}
 }
 
@@ -106,7 +113,7 @@ func (worker) Close() {}
 func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
 	w.begin(r.Manifest.Seed)
 	res, o := w.try(ctx, r.Manifest)
-	excused := res.Verdict == checker.Unknown && slices.ContainsFunc(res.Excused, isViolation) && res.Error == ""
+	excused := w.counted(res) == checker.Unknown && slices.ContainsFunc(res.Excused, isViolation) && res.Error == ""
 	if excused && w.awaitAlone(ctx, res) {
 		res, o = w.repeat(ctx, res, o)
 	}
@@ -141,6 +148,14 @@ func (w worker) try(ctx context.Context, m store.Manifest) (hunt.Seed, *conduct.
 	}
 	res.Manifest, res.FailedStart = m, failedStart
 	return res, o
+}
+
+// counted returns the verdict with which a seed counts in the hunt. Known finds do not affect it.
+func (p *Pool) counted(s hunt.Seed) checker.Verdict {
+	if s.Verdict != checker.Invalid || !p.cfg.Known(s) {
+		return s.Verdict
+	}
+	return *cmp.Or(s.Otherwise, new(checker.Valid))
 }
 
 func provenValid(s hunt.Seed) bool { return s.Verdict == checker.Valid && len(s.Unproven) == 0 }
@@ -258,6 +273,9 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 		return res
 	}
 	res.SetResult(o.History, o.Result)
+	if cut := o.Cut(); cut != "" && res.Verdict == checker.Invalid {
+		res.Otherwise, res.Why = new(checker.Unknown), cut
+	}
 	res.Ops, res.Why = o.Ops, nodename.Services(o.Manifest.Services).Annotate(res.Why)
 	for _, fault := range o.History.Intervals() {
 		if fault.Verified {
@@ -268,6 +286,22 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 		res.Run, res.Repeat = o.Run, o.Repeat
 	}
 	return res
+}
+
+// complete adds to the outcome that a run has printed what only its directory has. Without the history, the
+// anomalies keep their kinds and sentences, but lose their ops.
+func (p *Pool) complete(o *conduct.Outcome) error {
+	_, missing := os.Stat(store.Dir(o.Run).Path(store.ReportName))
+	o.Repeat, o.Unsaved = realsystem.RepeatCommand(p.cfg.Program, o.Run), missing != nil
+	opened, err := p.cfg.Limits.Open(o.Run)
+	if err != nil {
+		for i := range o.Result.Anomalies {
+			o.Result.Anomalies[i].Ops = nil
+		}
+		return err
+	}
+	o.History = opened.History
+	return nil
 }
 
 // runLine precedes the directory of a failed run at the end of its error.
@@ -293,18 +327,12 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	// A run that the hunt has interrupted would take the terminal's signal as its second interrupt, and would
 	// exit without removing its cluster.
 	proc.OwnGroup(cmd)
-	var printed struct {
-		Run          string
-		RemovalError string `json:"removal-error"` // the stored result lacks it
-	}
-	decoded, err := proc.Decode(cmd, &printed, p.receiver(seed))
-	var o *conduct.Outcome
-	var unread error
-	if decoded {
-		o, unread = hunts.OpenRun(printed.Run, p.cfg.Program, p.cfg.Limits)
-	}
-	if o != nil {
-		o.RemovalError = printed.RemovalError
+	o, unread := new(conduct.Outcome), error(nil)
+	decoded, err := proc.Decode(cmd, o, p.receiver(seed)) // a run that cannot store its result still prints it
+	if !decoded {
+		o = nil
+	} else if unread = p.complete(o); unread != nil && o.Verdict != checker.Invalid {
+		o = nil
 	}
 	switch failed := errors.As(err, new(proc.Failure)); {
 	case failed && o != nil:

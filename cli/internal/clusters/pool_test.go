@@ -58,6 +58,14 @@ func TestRunProcess(t *testing.T) {
 	case "no-recovery", "stale-read":
 		o.State, o.Verdict, o.Result.Verdict, code = store.Complete, checker.Invalid, checker.Invalid, 1
 		o.Result.Anomalies = []checker.Anomaly{{Kind: end}}
+	case "full-disk", "lost-history": // the run has a violation, and cannot store its result
+		o.State, o.Verdict, o.Result.Verdict = store.Complete, checker.Invalid, checker.Invalid
+		o.Result.Anomalies = []checker.Anomaly{{Kind: "stale-read", Ops: []int{0}}}
+		if _ = r.CloseAs(o.State); end == "lost-history" {
+			_ = os.RemoveAll(dir)
+		}
+		fmt.Printf("%s\n", histories.Encode(o))
+		os.Exit(code)
 	}
 	if err := errors.Join(err, r.CloseAs(o.State), r.Dir.Save(store.ResultName, o)); err != nil {
 		t.Fatal(err)

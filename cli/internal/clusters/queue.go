@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/reach"
 	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -29,6 +30,7 @@ type Queue struct {
 
 	exposed map[workload.Defect]bool // by any run so far
 	reached reach.Counts             // by all runs so far
+	harmful map[nemesis.Kind]bool    // kinds of faults that have preceded an anomaly
 
 	variantsLacking []string // of all runs so far
 }
@@ -40,7 +42,7 @@ type leadState struct {
 
 // NewQueue returns the source of seeds for one hunt.
 func NewQueue(p *Plan, share hunts.Share) *Queue {
-	return &Queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads)), exposed: map[workload.Defect]bool{}}
+	return &Queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads)), exposed: map[workload.Defect]bool{}, harmful: map[nemesis.Kind]bool{}}
 }
 
 // Next returns the next seed. The caller must not take more seeds than the share has.
@@ -84,6 +86,11 @@ func (q *Queue) Done(s hunt.Seed, o *conduct.Outcome) {
 	for _, id := range exposed {
 		q.exposed[workload.Defect(id)] = true
 	}
+	for _, symptom := range s.Symptoms {
+		for _, kind := range symptom.Faults {
+			q.harmful[nemesis.Kind(kind)] = true
+		}
+	}
 	if l := q.plan.leadOf(s.Seed); l >= 0 {
 		q.leads[l].running--
 		followed := q.plan.leads[l]
@@ -91,7 +98,8 @@ func (q *Queue) Done(s hunt.Seed, o *conduct.Outcome) {
 	}
 }
 
-// Coverage divides the defects of the leads into those that some run has exposed, and the others.
+// Coverage divides the defects of the leads into those that some run has exposed, and the others. A defect
+// that no run has exposed is in neither list if an anomaly has followed its kind of fault: that find may be the defect.
 func (q *Queue) Coverage() (c hunts.Coverage) {
 	c.Reached.Add(q.reached)
 	c.VariantsLacking = slices.Compact(slices.Sorted(slices.Values(q.variantsLacking)))
@@ -100,6 +108,8 @@ func (q *Queue) Coverage() (c hunts.Coverage) {
 			list := &c.Lacked
 			if q.exposed[d] {
 				list = &c.Had
+			} else if q.harmful[l.needs] {
+				continue
 			}
 			if !slices.Contains(*list, d.Name()) {
 				*list = append(*list, d.Name())

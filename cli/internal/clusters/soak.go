@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/hunted"
+	"github.com/torture-harness/torture/internal/real/stall"
 	"github.com/torture-harness/torture/internal/steer"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
@@ -29,25 +31,27 @@ const (
 // the system misbehaves, the Soak keeps only a few runs, and slows down while its rounds fail.
 type Soak struct {
 	*Pool
+	*Queue
 	// Pool.mu guards these.
-	kept    map[result]int    // number of stored runs
-	surplus map[uint64]string // by seed: the directories of vacuous rounds that Release deletes
+	kept     map[result]int // number of stored runs
+	baseline stall.Baseline
+	passed   bool      // some round was valid, or had only known finds
+	stalled  hunt.Seed // the first round in which the system stood still; its Run is "" if there is none
 }
 
 // A result is an aspect in which rounds are alike.
 type result struct {
 	workload string
-	verdict  checker.Verdict
+	verdict  checker.Verdict // apart from known finds
 	failed   bool
-	worked   bool // a client has begun an operation
-	known    bool
+	worked   bool      // a client has begun an operation
 	symptom  [3]string // an anomaly, its cause, and the first anomaly of the round
 }
 
 // NewSoak returns the Soak for one hunt. With cfg.Clusters 0, it performs one round at a time.
-func NewSoak(cfg Config) *Soak {
+func NewSoak(cfg Config, seeds *Queue) *Soak {
 	cfg.Clusters = cmp.Or(cfg.Clusters, 1)
-	s := &Soak{Pool: NewPool(cfg), kept: map[result]int{}, surplus: map[uint64]string{}}
+	s := &Soak{Pool: NewPool(cfg), Queue: seeds, kept: map[result]int{}, baseline: stall.Baseline{}}
 	s.keys = hunted.NewKeys()
 	return s
 }
@@ -87,7 +91,37 @@ func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error
 	w.began = time.Now()
 	res, err := worker{w.soak.Pool}.Simulate(ctx, r)
 	w.spacing = spacingAfter(res, w.spacing)
+	w.soak.compare(res)
 	return w.soak.thin(res), err
+}
+
+// compare compares a round with the earlier ones, and notes a stall. Only the first round that passes clears one, since
+// a system may need time to start. A later one may have a workload that the stall does not affect.
+func (s *Soak) compare(res hunt.Seed) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	o := s.outcomes[res.Seed]
+	if o == nil || res.Error != "" {
+		return
+	}
+	switch verdict := s.counted(res); {
+	case verdict == checker.Valid && !s.passed:
+		s.passed, s.stalled = true, hunt.Seed{}
+	case verdict == checker.Vacuous && s.stalled.Run == "" && s.baseline.StoodStill(o.Result):
+		s.stalled = res
+	}
+	s.baseline.Add(o.Result)
+}
+
+// Coverage adds the stall to the coverage of the seeds. A shard reports it even if none of its own rounds has passed.
+func (s *Soak) Coverage() hunts.Coverage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.Queue.Coverage()
+	if r := s.stalled; r.Run != "" {
+		c.Stalled, c.StalledRun, c.StalledRepeat = fmt.Sprintf("the system stood still in seed %d: %s", r.Seed, r.Why), r.Run, r.Repeat
+	}
+	return c
 }
 
 // spacingAfter returns the time from the start of the round res to that of the next. last is the previous such time.
@@ -99,7 +133,7 @@ func spacingAfter(res hunt.Seed, last time.Duration) time.Duration {
 }
 
 // thin deletes the run of a round if the store has enough examples of all its results. It returns res, without the
-// mention of such a run. A vacuous round may be the evidence of a stall, so its run stays until Release.
+// mention of such a run. The round that shows a stall always stays.
 func (s *Soak) thin(res hunt.Seed) hunt.Seed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -110,7 +144,7 @@ func (s *Soak) thin(res hunt.Seed) hunt.Seed {
 	if dir == "" {
 		return res
 	}
-	needed := false
+	needed := dir == s.stalled.Run
 	for _, r := range s.resultsOf(res, worked) {
 		needed = needed || s.kept[r] < examplesMax
 		s.kept[r]++
@@ -118,29 +152,11 @@ func (s *Soak) thin(res hunt.Seed) hunt.Seed {
 	if needed {
 		return res
 	}
-	if res.Verdict == checker.Vacuous {
-		s.surplus[res.Seed] = dir
-	} else {
-		s.remove(res.Seed, dir)
+	if err := os.RemoveAll(dir); err != nil {
+		s.cfg.Say(fmt.Sprintf("seed %d: %v", res.Seed, err))
 	}
 	res.Run, res.Repeat, res.Error = "", "", strings.TrimSuffix(res.Error, runLine+dir)
 	return res
-}
-
-// Release deletes the run of a vacuous round, unless the store needs it as an example.
-func (s *Soak) Release(seed uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if dir, isSurplus := s.surplus[seed]; isSurplus {
-		delete(s.surplus, seed)
-		s.remove(seed, dir)
-	}
-}
-
-func (s *Soak) remove(seed uint64, dir string) {
-	if err := os.RemoveAll(dir); err != nil {
-		s.cfg.Say(fmt.Sprintf("seed %d: %v", seed, err))
-	}
 }
 
 // runOf returns the directory of a round, or "", and reports whether its load has begun. A process that was killed
@@ -160,11 +176,10 @@ func (s *Soak) runOf(seed uint64) (dir string, worked bool) {
 
 // resultsOf returns a result for each symptom of a round, or a single one if it has none.
 func (s *Soak) resultsOf(res hunt.Seed, worked bool) (all []result) {
-	r := result{workload: res.Manifest.Workload, verdict: res.Verdict, failed: res.Error != "", worked: worked}
+	r := result{workload: res.Manifest.Workload, verdict: s.counted(res), failed: res.Error != "", worked: worked}
 	if len(res.Symptoms) == 0 {
 		return []result{r}
 	}
-	r.known = s.cfg.Known(res)
 	for _, symptom := range res.Symptoms {
 		r.symptom = [3]string{symptom.Anomaly, symptom.Cause, cmp.Or(symptom.Follows, &symptom).Anomaly}
 		all = append(all, r)

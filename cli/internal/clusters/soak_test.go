@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -21,7 +22,7 @@ func TestSoakKeepsFewRunsOfEachResult(t *testing.T) {
 	runs, end := t.TempDir(), ""
 	s := NewSoak(Config{Store: runs, Say: func(string) {}, Known: func(hunt.Seed) bool { return false }, Args: func(seed uint64) []string {
 		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint(end, "-", seed)), end}
-	}})
+	}}, nil)
 	s.verdicts = true
 	seed := uint64(0)
 	for _, end = range []string{"stale-read", "no-recovery", "no-start", "broken-judge", "unproven"} {
@@ -38,16 +39,58 @@ func TestSoakKeepsFewRunsOfEachResult(t *testing.T) {
 	}
 }
 
-func TestVacuousRoundStaysUntilItsRelease(t *testing.T) {
-	s := soakOf(t.TempDir(), "", nil)
-	for seed := range uint64(examplesMax + 1) {
-		dir := t.TempDir()
-		s.outcomes[seed] = &conduct.Outcome{Run: dir}
-		s.thin(hunt.Seed{Seed: seed, Verdict: checker.Vacuous})
-		_, before := os.Stat(dir)
-		s.Release(seed)
-		if _, after := os.Stat(dir); before != nil || (after == nil) != (seed < examplesMax) {
-			t.Errorf("round %d: %v before its release, and %v after it", seed, before, after)
+func TestSoakComparesItsRounds(t *testing.T) {
+	frozen := func(v checker.Verdict, attempts int) checker.Result {
+		counts := map[string]any{"operations": map[string]any{"write": map[string]int{"ok": attempts}}}
+		return checker.Result{Verdict: v, Parts: []checker.Result{{Checker: "model", Verdict: checker.Vacuous}, {Checker: "stats", Verdict: checker.Valid, Stats: counts}}}
+	}
+	results := map[rune]checker.Result{
+		'v': {Verdict: checker.Valid}, 'k': {Verdict: checker.Invalid},
+		'l': frozen(checker.Vacuous, 3), 's': frozen(checker.Vacuous, 100), 'S': frozen(checker.Invalid, 100),
+	}
+	// The rounds are valid, known, light, or stand still. In S, a known find comes with the standstill.
+	for rounds, want := range map[string]int{"vlvl": -1, "ssv": -1, "vs": 1, "ksv": 1, "vSv": 1, "svss": 2, "ss": 0, "vllllllsv": 7} {
+		plan, _ := planOf(t, store.Manifest{})
+		s := NewSoak(Config{Known: func(hunt.Seed) bool { return true }}, NewQueue(plan, hunts.Share{}))
+		wantRun := ""
+		for i, letter := range rounds {
+			o := &conduct.Outcome{Run: t.TempDir(), State: store.Complete, Result: results[letter]}
+			if s.outcomes[uint64(i)] = o; i == want {
+				wantRun = o.Run
+			}
+			res := seedOf(uint64(i), o)
+			s.compare(res)
+			s.thin(res)
+		}
+		got := s.Coverage()
+		if _, missing := os.Stat(got.StalledRun); got.StalledRun != wantRun || (got.Stalled != "") != (want >= 0) || want >= 0 && missing != nil {
+			t.Errorf("%s: got %+v, want the round %d; its run: %v", rounds, got, want, missing)
+		}
+	}
+}
+
+func TestViolationOutlastsAFailure(t *testing.T) {
+	for _, end := range []string{"full-disk", "lost-history"} {
+		runs := t.TempDir()
+		s := soakOf(runs, end, func(string) {})
+		s.cfg.Known = func(hunt.Seed) bool { return false }
+		res := performRound(t.Context(), t, s, 0)
+		if res.Verdict != checker.Invalid || res.Error != "" || len(res.Symptoms) != 1 || res.Symptoms[0].Anomaly != "stale-read" {
+			t.Errorf("%s: %+v", end, res)
+		}
+		var tally hunt.Tally
+		s.Judged(res)
+		if s.Finish(t.Context(), &tally, nil); end == "full-disk" && (tally.Run == nil || !tally.Run.Unsaved || tally.Run.History.Len() == 0) {
+			t.Errorf("the run of the find is %+v", tally.Run)
+		}
+	}
+}
+
+func TestKnownFindOfAnIncompleteRunIsUnknown(t *testing.T) {
+	p := NewPool(Config{Known: func(hunt.Seed) bool { return true }})
+	for state, want := range map[store.State]checker.Verdict{store.Complete: checker.Valid, store.Disturbed: checker.Unknown} {
+		if got := p.counted(seedOf(0, &conduct.Outcome{State: state, Result: checker.Result{Verdict: checker.Invalid}})); got != want {
+			t.Errorf("a run that is %v counts as %v", state, got)
 		}
 	}
 }
@@ -56,7 +99,7 @@ func TestVacuousRoundStaysUntilItsRelease(t *testing.T) {
 func soakOf(runs, end string, say func(string)) *Soak {
 	return NewSoak(Config{Store: runs, Say: say, Args: func(seed uint64) []string {
 		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint("round-", seed)), end}
-	}})
+	}}, nil)
 }
 
 func performRound(ctx context.Context, t *testing.T, s *Soak, seed uint64) hunt.Seed {

@@ -264,20 +264,22 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 	res := Result{Tally: &hunt.Tally{SecondTries: len(lost), WhySecondTry: lost}, Shards: m.model.Shard.Of, Problems: m.problems, Settings: m.model.Settings}
 	var tallies []*hunt.Tally
 	var faults faultCounts
-	for _, r := range m.counted {
+	for i, r := range m.counted {
 		faults.add(r.Faults)
 		tallies = append(tallies, r.Tally)
 		for _, s := range r.Sightings {
 			m.seen.add(s)
 		}
-		res.Had, res.Lacked = union(res.Had, r.Had), union(res.Lacked, r.Lacked)
+		if i == 0 {
+			res.Lacked = r.Lacked
+		}
+		res.Had, res.Lacked = union(res.Had, r.Had), common(res.Lacked, r.Lacked)
 		res.Reached.Add(r.Reached)
 		res.VariantsLacking = union(res.VariantsLacking, r.VariantsLacking)
 		if res.Stalled == "" {
 			res.Stalled, res.StalledRun, res.StalledRepeat = r.Stalled, r.StalledRun, r.StalledRepeat
 		}
 	}
-	res.Lacked = slices.DeleteFunc(res.Lacked, func(defect string) bool { return slices.Contains(res.Had, defect) })
 	res.Found = m.otherFinds()
 	res.Add(tallies...)
 	if len(m.problems) > 0 && res.Verdict != checker.Invalid {

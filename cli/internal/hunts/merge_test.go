@@ -272,6 +272,16 @@ func TestMergeOfAKilledSoak(t *testing.T) {
 	}
 }
 
+func TestDefectIsUntriedOnlyIfEveryShardSaysSo(t *testing.T) {
+	m := merger{model: &record{}, seen: sightings{}}
+	for _, c := range []Coverage{{Lacked: []string{"a", "b", "c"}}, {Had: []string{"a"}, Lacked: []string{"c"}}} {
+		m.counted = append(m.counted, &record{Tally: &hunt.Tally{}, Coverage: c})
+	}
+	if r := m.result(nil); !slices.Equal(r.Had, []string{"a"}) || !slices.Equal(r.Lacked, []string{"c"}) {
+		t.Errorf("got %+v", r.Coverage)
+	}
+}
+
 func TestStallOfASoak(t *testing.T) {
 	for _, c := range []struct {
 		tally hunt.Tally

@@ -34,7 +34,7 @@ type Result struct {
 // Coverage has the common defects that a hunt in containers aims at, and the situations that its runs reached.
 type Coverage struct {
 	Had    []string `json:"had-chance,omitempty"` // those that had a chance to show
-	Lacked []string `json:"no-chance,omitempty"`  // the others
+	Lacked []string `json:"no-chance,omitempty"`  // the others, unless a find may be one of them
 
 	Reached reach.Counts `json:"reached,omitzero"`
 

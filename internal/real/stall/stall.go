@@ -1,0 +1,80 @@
+// Package stall tells two kinds of vacuous rounds of a soak apart: those in which the system stood still, and those
+// that were too light for a verdict. It reads only the rounds' results. Whether the system serves at the end of a
+// round is decided by the round's own checkers.
+package stall
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+)
+
+// The least numbers of attempts that explain no vacuous verdict. With fewer, it may be bad luck.
+const (
+	ofOneKindMin  = 5   // for a kind of operation that never succeeds
+	writesMin     = 20  // for a checker that sees too little; it needs as many to tell a frozen store from a lagging one
+	operationsMin = 100 // for a round that needs 20 successes, or 20 committed transactions with writes
+)
+
+// A Baseline has the kinds of operations that have succeeded in earlier rounds.
+type Baseline map[string]bool
+
+// Add adds the result of a round.
+func (b Baseline) Add(r checker.Result) {
+	for f, n := range operations(r) {
+		b[f] = b[f] || n.OK > 0
+	}
+}
+
+// StoodStill reports whether the result of a vacuous round shows that the system stood still. Each reason for that
+// verdict does, with two exceptions: too few attempts, and a kind of operation that the system has never served.
+func (b Baseline) StoodStill(r checker.Result) bool {
+	all, writes, transactions := 0, 0, 0
+	for f, n := range operations(r) {
+		attempts := n.OK + n.Fail + n.Info
+		all += attempts
+		switch {
+		case b[f] && n.OK == 0 && attempts >= ofOneKindMin:
+			return true
+		case f == "txn":
+			transactions = attempts
+		case !gen.ReadOnly(gen.Op{F: f}):
+			writes += attempts
+		}
+	}
+	if all >= operationsMin && slices.ContainsFunc(r.Anomalies, tooFewSuccesses) {
+		return true
+	}
+	return (writes >= writesMin || transactions >= operationsMin) && sawTooLittle(r)
+}
+
+func tooFewSuccesses(a checker.Anomaly) bool {
+	return a.Kind == "few-operations" || strings.HasPrefix(a.Kind, "final-never-ok:")
+}
+
+// sawTooLittle reports whether a single checker in r is vacuous, other than statsPart.
+func sawTooLittle(r checker.Result) bool {
+	if len(r.Parts) == 0 {
+		return r.Verdict == checker.Vacuous && r.Checker != statsPart
+	}
+	return slices.ContainsFunc(r.Parts, sawTooLittle)
+}
+
+// statsPart is the checker that counts the operations of a run.
+const statsPart = "stats"
+
+type outcomes struct{ OK, Fail, Info int }
+
+// operations returns the counts of statsPart in r, by the kind of operation.
+func operations(r checker.Result) (byKind map[string]outcomes) {
+	for _, part := range r.Parts {
+		if part.Checker == statsPart {
+			_ = json.Unmarshal(histories.Encode(part.Stats["operations"]), &byKind) // a run without operations has none
+		}
+	}
+	return byKind
+}

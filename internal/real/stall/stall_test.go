@@ -1,0 +1,45 @@
+package stall
+
+import (
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
+)
+
+// round returns the result of a round with successful reads, and with calls of f. Only stats has judged it.
+func round(t *testing.T, reads int, f string, succeeded, failed int) checker.Result {
+	var b histories.Builder
+	call := func(f string, times int, outcome histories.Type) {
+		for range times {
+			b.Add(histories.Op{Type: histories.Invoke, F: f})
+			b.Add(histories.Op{Type: outcome, F: f})
+		}
+	}
+	call("read", reads, histories.OK)
+	call(f, succeeded, histories.OK)
+	call(f, failed, histories.Fail)
+	return checker.All("round", health.Stats(health.StatsOptions{MinOps: 20})).Check(t.Context(), b.History())
+}
+
+func TestRoundIsComparedWithEarlierOnes(t *testing.T) {
+	b := Baseline{}
+	b.Add(round(t, 50, "write", 50, 0))
+	b.Add(round(t, 50, "compact", 0, 50))
+	for name, c := range map[string]struct {
+		result checker.Result
+		want   bool
+	}{
+		"idle":           {round(t, 0, "write", 0, 0), false},
+		"light":          {round(t, 10, "write", 5, 20), false},
+		"unlucky":        {round(t, 200, "write", 0, ofOneKindMin-1), false},
+		"never served":   {round(t, 200, "compact", 0, 200), false},
+		"refused":        {round(t, 200, "write", 0, ofOneKindMin), true},
+		"nearly refused": {round(t, 5, "write", 5, 200), true},
+	} {
+		if got := b.StoodStill(c.result); got != c.want || c.result.Verdict != checker.Vacuous {
+			t.Errorf("%s: got %t for a round that is %v", name, got, c.result.Verdict)
+		}
+	}
+}
