@@ -57,3 +57,19 @@ func TestOnlyAKnownOutageExplainsAVacuousPart(t *testing.T) {
 		}
 	}
 }
+
+func TestKnownFindHadEnoughOperations(t *testing.T) {
+	for lack, want := range map[string]checker.Verdict{
+		"few-operations": checker.Valid, "few-operations:kill": checker.Valid,
+		"never-ok:write": checker.Vacuous, "fault-not-verified:kill": checker.Vacuous,
+	} {
+		var s Seed
+		s.SetResult(histories.History{}, checker.Result{
+			Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "lost", Part: "set"}, {Kind: lack, Part: "stats"}},
+			Parts: []checker.Result{{Checker: "set", Verdict: checker.Invalid}, {Checker: "stats", Verdict: checker.Vacuous}},
+		})
+		if got := huntKnown(t, s).Verdict; got != want {
+			t.Errorf("%s: the hunt is %v, want %v", lack, got, want)
+		}
+	}
+}

@@ -105,10 +105,14 @@ func (s *Soak) compare(res hunt.Seed) {
 		return
 	}
 	switch verdict := s.counted(res); {
+	case verdict != checker.Valid && verdict != checker.Vacuous:
+	case res.Verdict != checker.Valid && s.baseline.StoodStill(o.Result): // a known find excuses no stall
+		if s.stalled.Run == "" {
+			s.stalled = res
+			s.stalled.Why = cmp.Or(res.Why, "too little succeeded beside its known finds")
+		}
 	case verdict == checker.Valid && !s.passed:
 		s.passed, s.stalled = true, hunt.Seed{}
-	case verdict == checker.Vacuous && s.stalled.Run == "" && s.baseline.StoodStill(o.Result):
-		s.stalled = res
 	}
 	s.baseline.Add(o.Result)
 }
