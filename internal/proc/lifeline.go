@@ -7,7 +7,7 @@ import (
 )
 
 // envLifeline is set for a child whose stdin is a pipe that only its parent holds open. The operating system
-// closes the pipe however the parent ends, and whatever process group the child has.
+// closes the pipe when the parent ends, even by SIGKILL. The child may have its own process group.
 const envLifeline = "TORTURE_LIFELINE"
 
 // tie lets the process of cmd notice the end of this one; see AfterParent. cmd.Wait closes the pipe.

@@ -123,8 +123,8 @@ func (e *evidence) cutOffAnswers() (bool, string) {
 	return exposed || e.traits.forbidden()&staleReads != 0 && slices.ContainsFunc(e.cuts(), e.riskedDirtyRead), advice
 }
 
-// riskedDirtyRead reports whether the node of c is the only one that ever took a write, and was asked during c for a
-// key that it had been asked to write. A later read must show whether that write has lasted.
+// riskedDirtyRead reports whether the node of c got a write and then a read of one key during c. No other node may
+// ever have taken a write, and a later read must show whether that write has lasted.
 func (e *evidence) riskedDirtyRead(c cut) bool {
 	h, written, read := e.h, keySet{}, keySet{}
 	for i := range e.ops(c.from, c.to, histories.Invoke) {
