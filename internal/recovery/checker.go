@@ -84,7 +84,7 @@ func (j judge) judgeService() {
 	case a.Canaries == nil:
 		j.Skipped(atTheEnd + ": no request followed the final operations")
 	default:
-		j.Stats["canaries"], j.Stats["failed"] = len(a.Canaries.calls), a.Canaries.failures
+		j.Stats["canaries"], j.Stats["failed"], j.Stats[byClassStat] = len(a.Canaries.calls), a.Canaries.failures, a.Canaries.byClass()
 		j.judgeProbe(a.Canaries, atTheEnd)
 	}
 	if a.Aftermath != nil {

@@ -12,6 +12,8 @@
 // An [Account] follows a history op by op, so that a run can end each probe as soon as it has a result.
 // [Checker] judges the recorded history with the same Account.
 //
+// [Rounds] applies the second rule to the rounds of a soak.
+//
 // The text of an error has a meaning only if the client protocol or the workload declares it.
 package recovery
 

@@ -1,6 +1,7 @@
 package all
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/real/stall"
+	"github.com/torture-harness/torture/internal/recovery"
 )
 
 // afterValidRound returns the baseline of a soak whose first round has met a correct store.
@@ -59,4 +61,30 @@ func TestLightRoundIsNoStall(t *testing.T) {
 	if vacuous == 0 {
 		t.Error("no round was too light for a verdict")
 	}
+}
+
+// A round compares its canaries with its own start. So it is valid at a store that has failed most writes since an earlier round.
+func TestSoakComparesRounds(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		s.Rate = 400
+		failing := func(share float64) behaviour {
+			r := rand.New(rand.NewPCG(s.Seed, 5))
+			return behaviour{answer: answering(histories.Fail, "busy", func(op histories.Op) bool { return !op.Final && r.Float64() < share })}
+		}
+		healthy, ill := s.run(t, behaviour{}), s.run(t, failing(0.75))
+		if ill.Verdict != checker.Valid {
+			return // it fails the soak by itself
+		}
+		load, heavier := recovery.Load{Rate: 100}, recovery.Load{Rate: 200}
+		for name, c := range map[string]struct {
+			first outcome
+			next  recovery.Load
+			stall bool
+		}{"after a healthy round": {healthy, load, true}, "from the first round on": {ill, load, false}, "under a heavier load": {healthy, heavier, false}} {
+			var rounds recovery.Rounds
+			if loss := rounds.Compare(load, c.first.Result) + rounds.Compare(c.next, ill.Result); (loss != "") != c.stall {
+				t.Errorf("%s: %q", name, loss)
+			}
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,7 +14,9 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/stall"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/internal/steer"
+	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -35,8 +38,9 @@ type Soak struct {
 	// Pool.mu guards these.
 	kept     map[result]int // number of stored runs
 	baseline stall.Baseline
+	rounds   recovery.Rounds
 	passed   bool      // some round was valid, or had only known finds
-	stalled  hunt.Seed // the first round in which the system stood still; its Run is "" if there is none
+	stalled  hunt.Seed // the first round in which the system stood still; its Why is "" if there is none
 }
 
 // A result is an aspect in which rounds are alike.
@@ -104,17 +108,30 @@ func (s *Soak) compare(res hunt.Seed) {
 	if o == nil || res.Error != "" {
 		return
 	}
-	switch verdict := s.counted(res); {
+	verdict, why := s.counted(res), ""
+	switch {
 	case verdict != checker.Valid && verdict != checker.Vacuous:
 	case res.Verdict != checker.Valid && s.baseline.StoodStill(o.Result): // a known find excuses no stall
-		if s.stalled.Run == "" {
-			s.stalled = res
-			s.stalled.Why = cmp.Or(res.Why, "too little succeeded beside its known finds")
+		why = cmp.Or(res.Why, "too little succeeded beside its known finds")
+	case verdict == checker.Valid:
+		if !s.passed {
+			s.passed, s.stalled = true, hunt.Seed{}
 		}
-	case verdict == checker.Valid && !s.passed:
-		s.passed, s.stalled = true, hunt.Seed{}
+		why = s.rounds.Compare(loadOf(o.Manifest), o.Result)
+	}
+	if why != "" && s.stalled.Why == "" {
+		s.stalled, s.stalled.Why = res, why
 	}
 	s.baseline.Add(o.Result)
+}
+
+// loadOf returns the load of the round m. Requests conflict more often on fewer keys, and large values may be refused.
+func loadOf(m store.Manifest) recovery.Load {
+	kind := m.Workload + " " + m.Keys
+	if slices.Contains(m.Variants, variant.LargeValues) {
+		kind += " " + variant.LargeValues
+	}
+	return recovery.Load{Kind: kind, Rate: m.Rate, Clients: m.Clients}
 }
 
 // Coverage adds the stall to the coverage of the seeds. A shard reports it even if none of its own rounds has passed.
@@ -122,7 +139,7 @@ func (s *Soak) Coverage() hunts.Coverage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.Queue.Coverage()
-	if r := s.stalled; r.Run != "" {
+	if r := s.stalled; r.Why != "" {
 		c.Stalled, c.StalledRun, c.StalledRepeat = fmt.Sprintf("the system stood still in seed %d: %s", r.Seed, r.Why), r.Run, r.Repeat
 	}
 	return c

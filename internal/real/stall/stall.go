@@ -56,10 +56,10 @@ func tooFewSuccesses(a checker.Anomaly) bool {
 	return a.Kind == "few-operations" || strings.HasPrefix(a.Kind, "final-never-ok:")
 }
 
-// sawTooLittle reports whether a single checker in r is vacuous, other than statsPart and servicePart.
+// sawTooLittle reports whether a single checker in r is vacuous, other than statsPart and recoveryPart.
 func sawTooLittle(r checker.Result) bool {
 	if len(r.Parts) == 0 {
-		return r.Verdict == checker.Vacuous && r.Checker != statsPart && r.Checker != servicePart
+		return r.Verdict == checker.Vacuous && r.Checker != statsPart && r.Checker != recoveryPart
 	}
 	return slices.ContainsFunc(r.Parts, sawTooLittle)
 }
@@ -67,8 +67,8 @@ func sawTooLittle(r checker.Result) bool {
 // statsPart is the checker that counts the operations of a run.
 const statsPart = "stats"
 
-// servicePart is the test of recovery. It is vacuous only for lack of requests, and unknown if the system has stopped serving.
-const servicePart = "service"
+// recoveryPart is the test of recovery. It is vacuous only for lack of requests, and unknown if the system has stopped serving.
+const recoveryPart = "recovery"
 
 type outcomes struct{ OK, Fail, Info int }
 

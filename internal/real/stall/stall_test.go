@@ -45,7 +45,7 @@ func TestRoundIsComparedWithEarlierOnes(t *testing.T) {
 }
 
 func TestTooFewRequestsForTheTestOfRecoveryAreNoStall(t *testing.T) {
-	for name, want := range map[string]bool{"service": false, "register": true} {
+	for name, want := range map[string]bool{"recovery": false, "register": true} {
 		r := round(t, 100, "write", 100, 0)
 		r.Parts = append(r.Parts, checker.Result{Checker: name, Verdict: checker.Vacuous})
 		if got := (Baseline{}).StoodStill(r); got != want {
