@@ -110,16 +110,22 @@ func (r replicas) judge(hindrance string) {
 
 // describeDigests lists the nodes whose digests were compared, and the others.
 func (r replicas) describeDigests() {
-	var compared, others []string
+	var compared, constant, others []string
 	for _, n := range r.account.Nodes {
-		if n.Compared {
+		switch {
+		case n.ConstantDigest():
+			constant = append(constant, n.Name)
+		case n.Compared:
 			compared = append(compared, n.Name)
-		} else if n.Digests {
+		case n.Digests:
 			others = append(others, n.Name)
 		}
 	}
 	if compared != nil {
 		r.claim(fmt.Sprintf("digests of %s (%s)", strings.Join(compared, ", "), plural.Count(r.account.Comparisons, "comparison")))
+	}
+	if constant != nil {
+		r.Skipped("digests of " + strings.Join(constant, ", ") + ": they never changed, although the positions did")
 	}
 	if others != nil {
 		r.Skipped("digests of " + strings.Join(others, ", ") + ": no other node had a digest to confirm them")

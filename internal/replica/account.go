@@ -27,11 +27,26 @@ type Node struct {
 	Digests  bool   // some answer had a digest
 	Error    string // of the latest final sample
 
+	firstDigests      map[string]State // by stream
+	advanced, changed bool             // a later state with a digest had another position, or another digest
+
 	group      string
 	asked      bool                 // it has a final sample
 	askedAt    histories.Time       // the start of the latest one
 	hasFinal   bool                 // a final probe has succeeded; if the system rewinds, the latest one
 	progresses map[string]*progress // by stream, for those in the latest final answer
+}
+
+// ConstantDigest reports whether the node had digests at several positions, and none ever changed.
+// Such a digest does not depend on the data.
+func (n *Node) ConstantDigest() bool { return n.advanced && !n.changed }
+
+func (n *Node) addDigest(s State) {
+	first, seen := n.firstDigests[s.Stream]
+	if !seen {
+		first, n.firstDigests[s.Stream] = s, s
+	}
+	n.Digests, n.advanced, n.changed = true, n.advanced || s.Position != first.Position, n.changed || s.Digest != first.Digest
 }
 
 // An Account has all that the rules need of a history. It grows op by op.
@@ -70,7 +85,7 @@ func NewAccount(nodes []string, patience time.Duration) *Account {
 func (a *Account) node(name string) *Node {
 	i := slices.IndexFunc(a.Nodes, func(n *Node) bool { return n.Name == name })
 	if i < 0 {
-		i, a.Nodes = len(a.Nodes), append(a.Nodes, &Node{Name: name})
+		i, a.Nodes = len(a.Nodes), append(a.Nodes, &Node{Name: name, firstDigests: map[string]State{}})
 	}
 	return a.Nodes[i]
 }
@@ -99,9 +114,11 @@ func (a *Account) Add(op histories.Op, damaged bool) {
 			a.origins[in] = state.Position
 		}
 		a.Moved = a.Moved || state.Position != a.origins[in]
-		n.Digests = n.Digests || state.Digest != ""
-		binding := !s.Rewinds || s.Final
-		if state.Digest != "" && binding && !damaged {
+		if state.Digest == "" {
+			continue
+		}
+		n.addDigest(state)
+		if binding := !s.Rewinds || s.Final; binding && !damaged {
 			a.compare(in, Reading{state, n.Name, op.Index}, s.Rewinds)
 		}
 	}

@@ -188,6 +188,14 @@ func TestBrokenReplicasAndProbesDoNotPass(t *testing.T) {
 	if !slices.Contains(constant.Unchecked, "catch-up of n1, n2, n3: no position ever changed") {
 		t.Errorf("a constant answer has checked %q", constant.Checked)
 	}
+	constant = runProbed(t, func(_ string, _ time.Duration, s *probe.Sample) error {
+		s.States[0].Digest = "0"
+		return nil
+	})
+	ofDigests := func(what string) bool { return strings.HasPrefix(what, "digests of n1, n2, n3") }
+	if slices.ContainsFunc(constant.Checked, ofDigests) || !slices.ContainsFunc(constant.Unchecked, ofDigests) {
+		t.Errorf("a constant digest has checked %q, and skipped %q", constant.Checked, constant.Unchecked)
+	}
 }
 
 func TestExcusesOfReplicas(t *testing.T) {
