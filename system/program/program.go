@@ -32,12 +32,13 @@ const (
 //
 // A client's Close returns an error that wraps system.ErrBroken if a surplus line is left.
 func Connect(p system.Program, requests []system.Request, stderr func(node string) (io.WriteCloser, error)) system.Connect {
+	padded := new(padding.Ledger)
 	return func(ctx context.Context, e system.Endpoint) (system.Client, error) {
 		to, err := destinationOf(e)
 		if err != nil {
 			return nil, err
 		}
-		c := &client{command: p.Command, requests: requests, to: to}
+		c := &client{command: p.Command, requests: requests, to: to, padded: padded}
 		if stderr != nil {
 			if c.log.File, err = stderr(e.Node); err != nil {
 				return nil, fmt.Errorf("opening the log of the client at %s: %w", e.Node, err)
@@ -58,6 +59,7 @@ type client struct {
 	command  string
 	requests []system.Request
 	to       destination
+	padded   *padding.Ledger // shared with the other clients
 	process  *child.Process
 	log      child.Log
 	last     []byte   // the latest request
@@ -99,7 +101,7 @@ func (c *client) Do(ctx context.Context, op histories.Op) (any, error) {
 	}
 	value := op.Value
 	if padding.InEffect(c.requests, c.supports) {
-		value = padding.Pad(op)
+		value = c.padded.Pad(op)
 	}
 	return c.perform(ctx, request{op.F, op.Key, value, int(op.Process), c.to, secondsLeft(ctx), op.Final}, op, r)
 }
@@ -114,7 +116,7 @@ func (c *client) perform(ctx context.Context, message any, op histories.Op, r sy
 		return nil, err
 	}
 	if padding.InEffect(c.requests, c.supports) {
-		line, r = unpadded(line, r)
+		line, r = c.unpadded(line, op, r)
 	}
 	a, err := parse(line, op, r)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/padding"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
@@ -25,14 +24,14 @@ func supportedVariants(declared json.RawMessage, hasSetup bool) (names []string)
 // Supports implements system.VariantClient.
 func (c *client) Supports() []string { return c.supports }
 
-// unpadded returns an answer to r without the padding of its values, and the request by which to
+// unpadded returns an answer to op without the padding of its values, and the request by which to
 // validate it. A damaged value may have any type, since it is not the program's mistake.
-func unpadded(line []byte, r system.Request) ([]byte, system.Request) {
+func (c *client) unpadded(line []byte, op histories.Op, r system.Request) ([]byte, system.Request) {
 	members, err := object(line)
 	if err != nil || members["value"] == nil || len(r.Results) == 0 {
 		return line, r
 	}
-	value, damaged := padding.Unpad(members["value"])
+	value, damaged := c.padded.Unpad(op, members["value"])
 	if damaged {
 		r.Results = append(slices.Clip(r.Results), value)
 	}

@@ -1,6 +1,7 @@
 package all
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"time"
@@ -94,6 +95,11 @@ func (tx *transaction) put(key, value raw) int64 {
 	}
 	if sector := 512; tx.tears && len(value) > sector {
 		value = slices.Concat(value[:sector-1], value[sector:])
+	}
+	if name, _, isPadded := bytes.Cut(value, []byte(":")); tx.strips && isPadded {
+		if value = name[1:]; !json.Valid(value) {
+			value = histories.Encode(string(value))
+		}
 	}
 	tx.writes = append(tx.writes, version{string(key), tx.revision, value})
 	return tx.revision

@@ -35,6 +35,7 @@ type behaviour struct {
 	lag         time.Duration // until a write reaches the other replicas
 	invents     bool          // the store keeps other values than those that clients wrote
 	tears       bool          // a value loses a byte at the end of its first sector
+	strips      bool          // a padded value loses all its padding
 	forgets     bool          // the first final operation finds all data gone
 	stuck       string        // a key that drops all writes
 	misreads    bool          // final reads return a value that no client wrote
@@ -58,6 +59,7 @@ type world struct {
 	down     []string
 	replicas map[string]replica
 	revision int64
+	padded   padding.Ledger
 
 	idleSince histories.Time // the start of the final samples; 0: not yet
 }
@@ -89,7 +91,7 @@ func (w *world) Wait(_ context.Context, until histories.Time) (op histories.Op, 
 }
 
 func (w *world) Invoke(op histories.Op) {
-	op.Value, op.Ext = padding.Pad(op), nil
+	op.Value, op.Ext = w.padded.Pad(op), nil
 	if op.Process.Client() {
 		w.after(w.delay(), func() { w.receive(op) })
 	} else {
@@ -126,7 +128,7 @@ func (w *world) receive(op histories.Op) {
 			w.after(time.Duration(fate)*2*w.timeout, func() { w.perform(op) })
 		}
 	}
-	done.Value, _ = padding.Unpad(done.Value)
+	done.Value, _ = w.padded.Unpad(op, done.Value)
 	w.after(wait, func() { w.ready = append(w.ready, done) })
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/real/padding"
 	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/system"
 )
@@ -65,6 +66,7 @@ type Group struct {
 	reserve  reserve
 	patience patience
 	supports []string // see Supports
+	padded   padding.Ledger
 }
 
 // New returns a Group without clients.

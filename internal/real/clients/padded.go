@@ -15,12 +15,12 @@ func (g *Group) do(ctx context.Context, c system.Client, op histories.Op) (any, 
 	if g.cfg.System.Client != nil || !padding.InEffect(g.cfg.Requests, g.supports) {
 		return c.Do(ctx, op)
 	}
-	op.Value = padding.Pad(op)
+	op.Value = g.padded.Pad(op)
 	result, err := c.Do(ctx, op)
 	text, malformed := json.Marshal(result)
 	if err != nil || malformed != nil { // system.Complete reports either
 		return result, err
 	}
-	plain, _ := padding.Unpad(text)
+	plain, _ := g.padded.Unpad(op, text)
 	return plain, nil
 }

@@ -39,7 +39,7 @@ func InEffect(requests []system.Request, supports []string) bool {
 }
 
 // Pad returns the argument of op, with its values padded to the sizes that Sized has chosen.
-func Pad(op histories.Op) json.RawMessage {
+func (l *Ledger) Pad(op histories.Op) json.RawMessage {
 	var sizes []int
 	if json.Unmarshal(op.Ext[sizesField], &sizes) != nil {
 		return op.Value
@@ -49,7 +49,9 @@ func Pad(op histories.Op) json.RawMessage {
 		if i++; i >= len(sizes) || !possible(sizes[i]) {
 			return value
 		}
-		return padded(bytes.Trim(value, `"`), sizes[i])
+		name := bytes.Trim(value, `"`)
+		l.sizes.Store(entry{string(op.Key), string(name)}, sizes[i])
+		return padded(name, sizes[i])
 	})
 }
 
@@ -93,10 +95,12 @@ func source(seed uint64, text []byte) *rand.PCG {
 	return rand.NewPCG(seed, h.Sum64())
 }
 
-// Unpad returns a result, which must be valid JSON, with the original values in place of padded ones.
-// Any other string is a damaged value, unless it is a short name. It becomes a description, which
-// checkers report as a value that no client wrote.
-func Unpad(result []byte) (plain json.RawMessage, damaged bool) {
+// Unpad returns the result of op, which must be valid JSON, with the original values in place of padded
+// ones. Any other string is a damaged value, unless it is a short name. So is a value that was written
+// with another size. A damaged value becomes a description, which checkers report as a value that no
+// client wrote.
+func (l *Ledger) Unpad(op histories.Op, result []byte) (plain json.RawMessage, damaged bool) {
+	result = mapReturned(op, result, l.resized)
 	for {
 		begin := bytes.IndexByte(result, '"')
 		if begin < 0 {
@@ -119,16 +123,26 @@ func original(quoted []byte) (value []byte, intact bool) {
 	if shortName.Match(quoted) {
 		return quoted, true
 	}
+	if bytes.HasPrefix(quoted[1:], []byte(damagedPrefix)) {
+		return quoted, false
+	}
 	name, rest, _ := bytes.Cut(quoted[1:], []byte(":"))
 	digits, _, _ := bytes.Cut(rest, []byte(":"))
 	size, _ := strconv.Atoi(string(digits))
 	if !possible(size) || !bytes.Equal(quoted, padded(name, size)) {
-		var text string
-		_ = json.Unmarshal(quoted, &text) // it is a valid string
-		return histories.Encode(fmt.Sprintf("damaged value of %d bytes: %.20s…", len(text), text)), false
+		return describe(quoted), false
 	}
 	if _, isNumber := jsontext.Integer(name); isNumber {
 		return name, true
 	}
 	return histories.Encode(string(name)), true
+}
+
+const damagedPrefix = "damaged value of "
+
+// describe returns the JSON string that stands for a damaged value.
+func describe(value []byte) []byte {
+	text := string(value)
+	_ = json.Unmarshal(value, &text) // any other type than a string keeps its JSON text
+	return histories.Encode(fmt.Sprintf("%s%d bytes: %.20s…", damagedPrefix, len(text), text))
 }

@@ -119,6 +119,7 @@ func Serve(stdin io.Reader, stdout, stderr io.Writer) error {
 type server struct {
 	dir      string
 	sessions sync.Map // *session by Call.Client
+	programs sync.Map // system.Connect by command and requests; its clients share the sizes of padded values
 
 	logging sync.Mutex
 	log     *json.Encoder
@@ -136,7 +137,9 @@ func (s *server) Connect(c Call, r *Reply) error {
 	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
 	defer cancel()
 	openLog := func(node string) (io.WriteCloser, error) { return nodeLog{s, node}, nil }
-	client, err := program.Connect(system.Program{Command: c.Command, Dir: s.dir}, c.Requests, openLog)(ctx, c.Endpoint)
+	name := c.Command + string(histories.Encode(c.Requests))
+	connect, _ := s.programs.LoadOrStore(name, program.Connect(system.Program{Command: c.Command, Dir: s.dir}, c.Requests, openLog))
+	client, err := connect.(system.Connect)(ctx, c.Endpoint)
 	if r.setError(err); err == nil {
 		n := &session{client: client.(system.SetupClient)}
 		n.ctx, n.cancel = context.WithCancel(context.Background())
