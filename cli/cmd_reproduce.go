@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/conduct"
@@ -139,7 +140,7 @@ func (a *app) attempt(ctx context.Context, f finding, title string, m store.Mani
 	if ctx.Err() != nil {
 		return attempt{}, commandError(conduct.ErrInterrupted)
 	}
-	seen := slices.ContainsFunc(o.Result.Anomalies, func(x checker.Anomaly) bool { return slices.Contains(f.Anomalies, x.Kind) })
+	seen := slices.ContainsFunc(o.Result.Anomalies, func(x checker.Anomaly) bool { return kinds.Listed(f.Anomalies, x.Kind, x.Facts) })
 	return attempt{o.Run, o.Verdict, seen}, nil
 }
 

@@ -206,7 +206,7 @@ func TestJobFilesOfCheck(t *testing.T) {
 	t.Chdir(dir) // the store is there
 	do(t, "check", history, "--checker", "linearizable", "--junit", file, "--summary", summary).want(t, exitInvalid)
 	f, got := junit(t, file)
-	if want := []string{"check/linearizable failure nonlinearizable", "check/verdict"}; !slices.Equal(got, want) {
+	if want := []string{"check/linearizable failure unexpected", "check/verdict"}; !slices.Equal(got, want) {
 		t.Fatalf("got %q, want %q", got, want)
 	}
 	if want := "repeat: torture check " + history + " --checker linearizable\n"; !strings.Contains(f.Suite.Cases[0].Failure.Text, want) {

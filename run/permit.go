@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
@@ -31,8 +32,10 @@ func (tr *Trial) permitted(c checker.Checker) checker.Checker {
 			}
 		}
 		return checker.Permit(c, func(a checker.Anomaly) bool {
-			from, ok := since[a.Kind]
-			return ok && len(a.Ops) > 0 && slices.Max(a.Ops) >= from
+			return slices.ContainsFunc([]string{a.Kind, kinds.Former(a.Kind, a.Facts)}, func(kind string) bool {
+				from, ok := since[kind]
+				return ok && len(a.Ops) > 0 && slices.Max(a.Ops) >= from
+			})
 		}).Check(ctx, h)
 	})
 }

@@ -45,7 +45,7 @@ var corrections = map[string]func(*example){
 
 // refinements are kinds of torture that are special cases of a kind of the examples.
 var refinements = map[string]string{
-	"linearizable stale-read": "nonlinearizable", "versioned-register id-reused": "version-conflict",
+	"linearizable stale-read": "nonlinearizable", "linearizable unexpected": "nonlinearizable", "versioned-register id-reused": "version-conflict",
 	"session read-your-writes": "RYW-violation", "session monotonic-reads": "MR-violation",
 	"session monotonic-writes": "MW-violation", "session writes-follow-reads": "WFR-violation",
 }

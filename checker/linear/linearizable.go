@@ -43,7 +43,8 @@ func (o Options) budget(n int) int {
 //
 // A violation is a stale-read if the history is linearizable once reads may return older
 // values, and nonlinearizable otherwise. Reads of the final phase must return the
-// current value even then. Otherwise a lost write would pass as a stale read.
+// current value even then. Otherwise a lost write would pass as a stale read. A value of a
+// register that no call wrote or tried to write is unexpected instead.
 //
 // A violation is also applied-twice if one write of a register explains it: the history is
 // linearizable once that write may take effect twice. Its value was read, then another
@@ -68,9 +69,14 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			return f.Unknown(err)
 		}
 		all := judgeAll(ctx, m, parts, o.Budget)
+		failed := m.failedWrites(h, keys, all)
+		for i, j := range all {
+			if j.found != nil && j.found.missing != "" {
+				j.found.invented = failed[i] == nil && m.values != nil && m.values.ofRegisters
+			}
+		}
 		shown, truncated := firstViolations(all)
 		inParallel(len(shown), func(i int) { m.explain(ctx, &all[shown[i]]) })
-		failed := m.failedWrites(h, keys, all, shown)
 		tried := map[string]string{}
 		for _, i := range shown {
 			if j := &all[i]; o.noInit && failed[i] == nil { // a failed write is the likelier cause

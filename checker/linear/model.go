@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // Model is a sequential specification of an object: the results that its operations may
@@ -129,6 +130,8 @@ type values[C any] struct {
 	plain func(c C) (_ C, f, argument string)
 	// inFast means that Model.fast itself reports the values that nobody wrote.
 	inFast bool
+	// ofRegisters means that a value which nobody wrote is an anomaly of its own kind.
+	ofRegisters bool
 }
 
 // decision is the answer of an algorithm for the calls on one object: a linearization, or
@@ -186,15 +189,20 @@ type witness struct {
 
 	// missing is the value that one of spans found although nobody wrote it, or "".
 	missing string
+	// invented means that missing is the value of a register, and that not even a failed call tried to write it.
+	invented bool
 	// support has further calls that the proof needs in order to stand alone, and plain those of
 	// them that stand for a plain write of their value.
 	support, plain []int
 }
 
-// kind returns the kind of anomaly: stale-read or nonlinearizable.
+// kind returns the kind of anomaly: stale-read, unexpected or nonlinearizable.
 func (w *witness) kind() string {
-	if w.stale {
+	switch {
+	case w.stale:
 		return "stale-read"
+	case w.invented:
+		return kinds.Unwritten
 	}
-	return "nonlinearizable"
+	return kinds.Nonlinearizable
 }

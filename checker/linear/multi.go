@@ -73,7 +73,8 @@ func multiRegister(init initial.Values, part func(histories.Op) string) Model[st
 		guessInit: guessMulti,
 		evident:   multiCells(first).replaced,
 		values: &values[MultiCall]{
-			found: func(v string) string { return strings.Replace(v, " to ", " in ", 1) },
+			ofRegisters: true,
+			found:       func(v string) string { return strings.Replace(v, " to ", " in ", 1) },
 			finds: func(to []string, c MultiCall) []string {
 				for _, m := range c.mops {
 					if !m.write && m.value != first(m.key) {

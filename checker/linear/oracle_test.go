@@ -75,6 +75,9 @@ func enginesAgree[S comparable, C any](t *testing.T, m Model[S, C], h histories.
 	}
 	r := standAlone(t, Linearizable(m, Options{}), h)
 	got := slices.DeleteFunc(checkertest.Kinds(r), func(kind string) bool { return kind == "applied-twice" })
+	if slices.Equal(got, []string{"unexpected"}) && m.values.ofRegisters {
+		got[0] = "nonlinearizable" // the definition does not tell them apart
+	}
 	if r.Verdict == checker.Valid || r.Verdict == checker.Vacuous {
 		got = append(got, "valid")
 	}

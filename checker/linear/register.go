@@ -102,7 +102,8 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 			plain: func(c RegisterCall) (RegisterCall, string, string) {
 				return RegisterCall{kind: registerWrite, val: c.val}, "write", c.val
 			},
-			inFast: true,
+			inFast:      true,
+			ofRegisters: true,
 		},
 	}
 	m.quick = newQuickDecoder(m.Decode, o.decodeFields)

@@ -52,12 +52,12 @@ func (m Model[S, C]) unwritten(part []span[C]) *witness {
 }
 
 // failedWrites finds failed calls that tried to write a value which was found although nobody
-// else wrote it. It looks at the judgements with the indices shown, and returns a call for each
-// that has one: the last that began before the value was found.
-func (m Model[S, C]) failedWrites(h histories.History, keys []string, all []judgement[C], shown []int) map[int]*histories.Span {
+// else wrote it. It returns a call for the index of each judgement that has
+// one: the last that began before the value was found.
+func (m Model[S, C]) failedWrites(h histories.History, keys []string, all []judgement[C]) map[int]*histories.Span {
 	wanted := map[string][]int{} // judgements by key
-	for _, i := range shown {
-		if all[i].found.missing != "" {
+	for i := range all {
+		if all[i].found != nil && all[i].found.missing != "" {
 			wanted[keys[i]] = append(wanted[keys[i]], i)
 		}
 	}

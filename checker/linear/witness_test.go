@@ -33,7 +33,11 @@ func TestValuesThatNobodyWrote(t *testing.T) {
 		{multi, `1 txn! [["w","x",7]]; 0 txn [["r","x",7]]`, []int{0, 1}, `but nobody wrote 7 to "x": op 0 (process 1) tried to, but failed`},
 	} {
 		r := standAlone(t, test.c, checkertest.Compactly(t, test.calls))
-		if len(r.Anomalies) != 1 || r.Anomalies[0].Kind != "nonlinearizable" || !slices.Equal(r.Anomalies[0].Ops, test.ops) || !strings.HasSuffix(r.Anomalies[0].Why, test.why) {
+		kind := "unexpected"
+		if strings.HasSuffix(test.why, "but failed") {
+			kind = "nonlinearizable"
+		}
+		if len(r.Anomalies) != 1 || r.Anomalies[0].Kind != kind || !slices.Equal(r.Anomalies[0].Ops, test.ops) || !strings.HasSuffix(r.Anomalies[0].Why, test.why) {
 			t.Errorf("%s: %v %s %+v, want %v %s", test.calls, r.Verdict, r.Why, r.Anomalies, test.ops, test.why)
 		}
 	}
@@ -45,7 +49,7 @@ func TestValuesThatNobodyWrote(t *testing.T) {
 
 func TestPlantedAnomalies(t *testing.T) {
 	for anomaly, want := range map[string]string{
-		"stale-read": "stale-read", "lost-write": "stale-read", "garbage": "nonlinearizable", "aborted-read": "nonlinearizable", "future-read": "nonlinearizable",
+		"stale-read": "stale-read", "lost-write": "stale-read", "garbage": "unexpected", "aborted-read": "nonlinearizable", "future-read": "nonlinearizable",
 	} {
 		for _, values := range []int{0, 5} {
 			h := generated(t, synth.Options{Kind: "cas-register", Calls: 300, Values: values, Info: 0.05, Anomaly: anomaly, At: 1})

@@ -71,6 +71,9 @@ func reported(o synth.Options) []string {
 		if strings.HasSuffix(o.Kind, "register") && o.Anomaly == "stale-read" {
 			return []string{"stale-read"}
 		}
+		if strings.HasSuffix(o.Kind, "register") && o.Anomaly == "garbage" {
+			return []string{"unexpected"}
+		}
 		return []string{"nonlinearizable", "stale-read"}
 	case "list-append", "rw-register":
 		return []string{strings.NewReplacer("G-single", "G-single-item", "G-nonadjacent", "G-nonadjacent-item").Replace(o.Anomaly)}

@@ -2,6 +2,7 @@ package kinds
 
 var linearizable = []Kind{
 	appliedTwice.note("Reported in addition to another anomaly, if the history is linearizable once one write of a register may take effect twice."),
+	unexpected.reword("a register may only hold its initial value, or a value that a client wrote").note("No operation wrote the value, or tried to. A permit or a line of `--known` for `nonlinearizable` covers it too."),
 	kind("nonlinearizable", "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers").note("The violation is not a `stale-read`, or the search budget was too small to decide that."),
 	staleRead.note("The history is linearizable once reads before the final phase may return older values."),
 }

@@ -175,7 +175,7 @@ func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) 
 	if len(result.Anomalies) == 0 {
 		t.Fatalf("%s: no anomaly to explain: %s %s", d.Pos, result.Verdict, result.Why)
 	}
-	if d.Cmd == "key-value" || d.Cmd == "idempotency" { // they share kinds of anomalies with other checkers
+	if d.Cmd == "key-value" || d.Cmd == "idempotency" || d.Cmd == "linearizable" { // they share kinds of anomalies with other checkers
 		r.Checker = d.Cmd
 	}
 	return r, result.Anomalies

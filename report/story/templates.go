@@ -16,6 +16,7 @@ type template func(*scene) []string
 var templates = map[string]template{
 	"stale-read":             sequence,
 	"nonlinearizable":        sequence,
+	"unexpected":             sequence,
 	"applied-twice":          reappeared,
 	"lost":                   missing,
 	"stale":                  missing,

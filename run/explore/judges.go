@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/kinds"
 )
 
 // A job asks for the verdict on the history of a state.
@@ -166,9 +167,9 @@ func (j *judges) lasts(by *judge, one *job) bool {
 	return result.Verdict == checker.Invalid || result.Verdict == checker.Unknown
 }
 
-// wants reports whether r has an anomaly of one of the kinds. Without kinds, any counts.
-func wants(kinds []string, r checker.Result) bool {
-	return len(kinds) == 0 || slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) })
+// wants reports whether r has an anomaly of one of the named kinds. Without names, any counts.
+func wants(names []string, r checker.Result) bool {
+	return len(names) == 0 || slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return kinds.Listed(names, a.Kind, a.Facts) })
 }
 
 // note stores f in a field of j, unless that has an earlier finding.

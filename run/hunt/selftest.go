@@ -133,7 +133,9 @@ func plant(ctx context.Context, t targets.Target, b targets.Bug, first uint64, w
 		for _, k := range s.Kinds {
 			others[k] = true
 		}
-		return s.Verdict == checker.Invalid && (clients || slices.ContainsFunc(s.Kinds, func(k string) bool { return slices.Contains(b.Anomalies, k) }))
+		declared := func(k string) bool { return slices.Contains(b.Anomalies, k) }
+		formerly := func(s Symptom) bool { return declared(s.Former) }
+		return s.Verdict == checker.Invalid && (clients || slices.ContainsFunc(s.Kinds, declared) || slices.ContainsFunc(s.Symptoms, formerly))
 	}}
 	tally, err := h.Run(ctx)
 	if err != nil {

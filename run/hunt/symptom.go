@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/report/story"
 	"github.com/torture-harness/torture/run"
@@ -18,6 +19,8 @@ import (
 // Anomaly and Cause.
 type Symptom struct {
 	Anomaly string `json:"anomaly"` // its kind
+	// Former is the kind that earlier revisions gave the anomaly, if that was another one.
+	Former string `json:"former,omitempty"`
 	// Cause is the message of a panic, a crash or a fatal log line, with N in place of each number.
 	// It is "" for other anomalies.
 	Cause  string   `json:"cause,omitempty"`
@@ -35,11 +38,11 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	if r.Verdict != checker.Invalid {
 		return nil
 	}
-	kinds, faults := run.Kinds(r), h.Intervals()
-	anomalies := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(kinds, a.Kind) })
+	violated, faults := run.Kinds(r), h.Intervals()
+	anomalies := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(violated, a.Kind) })
 	var first *Symptom
 	for _, a := range story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, anomalies) {
-		s := Symptom{Anomaly: a.Kind, Cause: generalized(message(a)), Faults: faultsBefore(a, faults)}
+		s := Symptom{Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Cause: generalized(message(a)), Faults: faultsBefore(a, faults)}
 		if first == nil {
 			first = new(s)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/targets"
 )
 
 func TestLaggingStoreIsValidUnderWeakModels(t *testing.T) {
@@ -95,5 +96,16 @@ func TestOneKeyThatDropsWritesIsVacuous(t *testing.T) {
 func TestInventedFinalReadOfAWatchedKey(t *testing.T) {
 	if o := subjectOf(anySystem(), "watch", "", 1).run(t, behaviour{misreads: true}); o.Verdict != checker.Invalid || o.Anomalies[0].Kind != "unexpected" {
 		t.Error(o)
+	}
+}
+
+func TestPermitOfNonlinearizableCoversUnwrittenValues(t *testing.T) {
+	s := subjectOf(anySystem(), "register", "", 1)
+	if o := s.run(t, behaviour{misreads: true}); !o.has("unexpected") || o.has("nonlinearizable") {
+		t.Errorf("without a permit: %v", o)
+	}
+	s.target.Permits = []targets.Permit{{Anomaly: "nonlinearizable"}}
+	if o := s.run(t, behaviour{misreads: true}); o.Verdict != checker.Valid || len(o.Permitted) == 0 {
+		t.Errorf("with a permit: %v", o)
 	}
 }

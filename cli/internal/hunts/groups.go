@@ -163,11 +163,14 @@ func exampleOf(some []sighting) sighting {
 func newEntry(g Group, members []sighting, known Known) Entry {
 	i := extendedEntry(members, known)
 	if i < 0 {
-		return Entry{Anomaly: g.Anomaly, Under: g.Under, With: g.With, Text: g.Cause}
+		return Entry{Anomaly: g.Anomaly, Under: g.Under, With: g.With, Text: g.Cause}.exact()
 	}
 	extended := known[i]
 	extended.With = sortedSet(slices.Concat(extended.With, g.With, []string{g.Anomaly}))
-	return extended
+	if known[i].exact().Without != known[i].Without { // the user's line covers a former kind, and must go on doing so
+		return extended
+	}
+	return extended.exact()
 }
 
 // extendedEntry returns the index of the entry whose anomaly all members follow, or -1. It returns -1 for members

@@ -18,18 +18,21 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/torture-harness/torture/internal/ansi"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
 // An Entry describes a known defect. Its line in a file has the form
 //
-//	ANOMALY [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT]
+//	ANOMALY [under KIND,KIND…] [with ANOMALY,ANOMALY…] [without unexpected][: TEXT]
 type Entry struct {
 	Anomaly string   `json:"anomaly"`
 	Under   []string `json:"under,omitempty"` // sorted kinds of faults that must all have preceded the anomaly
 	With    []string `json:"with,omitempty"`  // sorted kinds of anomalies that pass too, in a run that has a matching one
 	Text    string   `json:"text,omitempty"`  // part of the symptom's cause
+	// Without is a kind that the entry does not cover, although it names the former kind of these anomalies.
+	Without string `json:"without,omitempty"`
 }
 
 // String returns the line of e in a file.
@@ -49,6 +52,9 @@ func (e Entry) String() string {
 		line += separator + kind
 		separator = ","
 	}
+	if e.Without != "" {
+		line += " without " + e.Without
+	}
 	if e.Text != "" {
 		line += ": " + e.Text
 	}
@@ -56,12 +62,31 @@ func (e Entry) String() string {
 }
 
 func (e Entry) matches(s hunt.Symptom) bool {
-	return e.Anomaly == s.Anomaly && strings.Contains(s.Cause, e.Text) && len(common(e.Under, s.Faults)) == len(e.Under)
+	return e.names(e.Anomaly, s) && strings.Contains(s.Cause, e.Text) && len(common(e.Under, s.Faults)) == len(e.Under)
+}
+
+// names reports whether a kind in the line of e stands for the anomaly of s.
+func (e Entry) names(kind string, s hunt.Symptom) bool {
+	return kind == s.Anomaly || s.Former != "" && kind == s.Former && e.Without != s.Anomaly
+}
+
+// lists reports whether e has the anomaly of s as a consequence.
+func (e Entry) lists(s hunt.Symptom) bool {
+	return slices.ContainsFunc(e.With, func(kind string) bool { return e.names(kind, s) })
+}
+
+// exact returns e so that it covers only the kinds that it names.
+func (e Entry) exact() Entry {
+	named := append([]string{e.Anomaly}, e.With...)
+	if e.Without = ""; slices.Contains(named, kinds.Nonlinearizable) && !slices.Contains(named, kinds.Unwritten) {
+		e.Without = kinds.Unwritten
+	}
+	return e
 }
 
 // expects reports whether s follows a symptom that e matches, and e lists its anomaly as a consequence.
 func (e Entry) expects(s hunt.Symptom) bool {
-	return s.Follows != nil && e.matches(*s.Follows) && slices.Contains(e.With, s.Anomaly)
+	return s.Follows != nil && e.matches(*s.Follows) && e.lists(s)
 }
 
 // common returns the elements of a that b has too.
@@ -96,14 +121,14 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 	var newFirst *hunt.Symptom
 	for i, s := range symptoms {
 		lists := func(other hunt.Symptom) bool {
-			return slices.ContainsFunc(k, func(e Entry) bool { return e.matches(other) && slices.Contains(e.With, s.Anomaly) })
+			return slices.ContainsFunc(k, func(e Entry) bool { return e.matches(other) && e.lists(s) })
 		}
 		j := slices.IndexFunc(symptoms, lists)
 		if j < 0 || k.entry(s) != "" {
 			continue
 		}
 		all[j].Follows = nil
-		all[i].Follows = &hunt.Symptom{Anomaly: all[j].Anomaly, Cause: all[j].Cause, Faults: all[j].Faults}
+		all[i].Follows = &hunt.Symptom{Anomaly: all[j].Anomaly, Former: all[j].Former, Cause: all[j].Cause, Faults: all[j].Faults}
 		if s.Follows == nil {
 			newFirst = all[i].Follows
 		}
@@ -172,6 +197,9 @@ func parseEntry(line string) (e Entry, err error) {
 	}
 	words, text := splitCondition(rest)
 	e.Text = strings.Join(strings.Fields(text), " ")
+	if n := len(words) - 2; n >= 0 && words[n] == "without" && words[n+1] == kinds.Unwritten {
+		words, e.Without = words[:n], kinds.Unwritten
+	}
 	under, with := words, []string(nil)
 	if i := slices.Index(words, "with"); i >= 0 {
 		under, with = words[:i], words[i:]

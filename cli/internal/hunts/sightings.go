@@ -29,11 +29,11 @@ type Example struct {
 // sightings has the sightings of a hunt, by their symptoms. Its size does not grow with the number of seeds.
 type sightings map[symptomKey]sighting
 
-// A symptomKey has the anomaly, the cause and the faults of a symptom, and those of the one that it follows.
-type symptomKey struct{ own, first [3]string }
+// A symptomKey has the anomaly, the cause, the faults and the former kind of a symptom, and those of the one that it follows.
+type symptomKey struct{ own, first [4]string }
 
 func keyOf(s hunt.Symptom) symptomKey {
-	key := symptomKey{own: [3]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ",")}}
+	key := symptomKey{own: [4]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ","), s.Former}}
 	if s.Follows != nil {
 		key.first = keyOf(*s.Follows).own
 	}
@@ -62,7 +62,7 @@ func (all sightings) sorted() []sighting {
 	return slices.SortedFunc(maps.Values(all), func(a, b sighting) int {
 		firstOfA, firstOfB := keyOf(a.Symptom).first, keyOf(b.Symptom).first
 		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), cmp.Compare(firstOfA[0], firstOfB[0]),
-			len(a.Faults)-len(b.Faults), b.Seeds-a.Seeds, slices.Compare(a.Faults, b.Faults), slices.Compare(firstOfA[:], firstOfB[:]))
+			len(a.Faults)-len(b.Faults), b.Seeds-a.Seeds, slices.Compare(a.Faults, b.Faults), slices.Compare(firstOfA[:], firstOfB[:]), cmp.Compare(a.Former, b.Former))
 	})
 }
 

@@ -166,7 +166,9 @@ func (r *Run) replay(ctx context.Context, s Schedule) (*Failure, error) {
 // shows reports whether o has an anomaly of the original run, and returns the time of the earliest one.
 func (r *Run) shows(o *conduct.Outcome) (at time.Duration, ok bool) {
 	for _, s := range hunt.Symptoms(o.History, o.Result) {
-		if !slices.ContainsFunc(r.symptoms, func(t hunt.Symptom) bool { return t.Anomaly == s.Anomaly && t.Cause == s.Cause }) {
+		if !slices.ContainsFunc(r.symptoms, func(t hunt.Symptom) bool {
+			return (t.Anomaly == s.Anomaly || t.Anomaly == s.Former) && t.Cause == s.Cause
+		}) {
 			continue
 		}
 		for _, a := range o.Result.Anomalies {
