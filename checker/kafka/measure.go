@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/refusal"
 )
 
 // measure sets the Stats. The verdict is Vacuous if no message got from a producer to a consumer.
@@ -26,6 +27,7 @@ func (a *analysis) measure() {
 		}
 	}
 	a.Stats["keys"], a.Stats["sent"], a.Stats["acknowledged"], a.Stats["polled"] = len(a.keys), sent, acknowledged, polled
+	a.Undecided(refusal.Aborted(a.h))
 	a.Vacuous(a.stalled())
 	if polled == 0 {
 		a.Vacuous("no successful poll returned a message that was sent")

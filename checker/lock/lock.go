@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/refusal"
 )
 
 // Declarations returns the declarations of this package's checkers.
@@ -209,6 +210,7 @@ func (s *sweep) conclude() {
 			s.Skipped("the tokens that the resource accepted: no write succeeded")
 		}
 	}
+	s.Undecided(refusal.Lock(s.h, s.LeaseTime))
 	s.Vacuous(spread.StuckLock(s.h))
 	if !contended {
 		s.Vacuous("no lock has more successful acquires than permits, so no holds could conflict")

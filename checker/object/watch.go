@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/refusal"
 )
 
 // Watch returns a checker of the changes of registers, one for each key. Its operations are
@@ -49,6 +50,7 @@ func Watch() checker.Checker {
 			feed.judge(&total)
 		}
 		total.conclude(f)
+		f.Undecided(cmp.Or(refusal.Absent(h), refusal.Judge(h, compacted, "no compaction can have discarded their changes", total.retained)))
 		return f.Result()
 	})
 }
@@ -73,6 +75,8 @@ type watchTotals struct {
 	discarded          bool     // a client compacted the last change of a key, which no watch had returned
 	sawDelete          bool     // a watch returned a delete
 	shared             bool     // the revisions of several keys were compared
+
+	retained []histories.Span // see feed.retained
 }
 
 // conclude sets the statistics of f, and says what the verdict covers.
@@ -145,6 +149,7 @@ func (d *feed) judge(total *watchTotals) {
 		}
 		total.addReach(k)
 	}
+	total.retained = append(total.retained, d.retained()...)
 	total.shared = total.shared || len(d.keys) > 1
 }
 

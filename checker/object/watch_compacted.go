@@ -41,8 +41,52 @@ func (d *feed) mayHaveDiscarded(revision int64, op int) bool {
 	return n > 0 && revision < d.compactions[n-1].before
 }
 
-// A refusal is a watch that failed with compacted.
-type refusal struct {
+// A watchCall is a watch with any outcome.
+type watchCall struct {
+	histories.Span
+	after, reach int64
+	hasChange    bool
+}
+
+// retained returns the watches for which no compaction explains a refusal. Once clients compact, only their
+// compactions count, since they leave little for the system to discard.
+//
+// Otherwise the system may compact on its own, but cannot undo that. So a node still had the changes of a
+// watch if it later served one from the same or an earlier revision. That watch must go back behind what
+// its process had seen, since a stream that stays open may outlive a compaction.
+func (d *feed) retained() (calls []histories.Span) {
+	type stream struct {
+		node string
+		key  int
+	}
+	type cursor struct {
+		stream
+		process histories.Process
+	}
+	streamOf := func(w watchCall) stream { return stream{d.h.Node(w.Begin), d.h.KeyID(w.Begin)} }
+	seen, goesBack := map[cursor]int64{}, make([]bool, len(d.watches))
+	for i, w := range d.watches {
+		if c := (cursor{streamOf(w), d.h.Process(w.Begin)}); w.hasChange {
+			goesBack[i], seen[c] = w.after < seen[c], max(seen[c], w.reach)
+		}
+	}
+	oldest := map[stream]watchCall{} // of the later watches that go back
+	for i, w := range slices.Backward(d.watches) {
+		later, served := oldest[streamOf(w)]
+		served = served && later.after <= w.after
+		clientsCompact := len(d.compactions) > 0 && d.compactions[0].op < w.Begin
+		if (clientsCompact || served && w.End < later.Begin) && !d.mayHaveDiscarded(w.after+1, w.End) {
+			calls = append(calls, w.Span)
+		}
+		if goesBack[i] && !served {
+			oldest[streamOf(w)] = w
+		}
+	}
+	return calls
+}
+
+// A refusedWatch is a watch that failed with compacted.
+type refusedWatch struct {
 	op    int // the completion
 	after int64
 }
@@ -51,8 +95,8 @@ type refusal struct {
 func (k *watchedKey) noteCompaction(c histories.Span, a feedAnswer) {
 	switch node := k.feed.h.Node(c.Begin); {
 	case c.Outcome == histories.Fail && k.feed.h.Error(c.End) == compacted:
-		k.refusals[node] = append(k.refusals[node], refusal{c.End, a.after})
-	case slices.ContainsFunc(a.events, func(e event) bool { return !e.progress }):
+		k.refusals[node] = append(k.refusals[node], refusedWatch{c.End, a.after})
+	case a.hasChange():
 		delete(k.refusals, node)
 	}
 }

@@ -59,6 +59,7 @@ type feed struct {
 	keys        []*watchedKey
 	sharedBy    int          // the op which implies that all keys share the sequence; -1: there is none
 	answers     []feedAnswer // successful writes, deletes and watches, in the order of their ends
+	watches     []watchCall  // in the order of their invocations
 	compactions []compaction
 	sighted     map[change]bool
 }
@@ -73,7 +74,7 @@ type watchedKey struct {
 	writes      map[string]histories.Span // by value; deletes by deleteID
 	reads       []histories.Span          // successful final reads
 	finals      map[string]finalWatch     // by node
-	refusals    map[string][]refusal      // by node: those since its last watch that returned a change
+	refusals    map[string][]refusedWatch // by node: those since its last watch that returned a change
 
 	acknowledged        int                 // number of successful writes and deletes
 	last                sighting            // the one of these with the greatest revision
@@ -86,7 +87,7 @@ type watchedKey struct {
 func (d *feed) addKey(text []byte) *watchedKey {
 	k := &watchedKey{
 		feed: d, text: string(text), firstUpdate: -1, deletes: deletes{deletedAt: map[int64]histories.Span{}},
-		writes: map[string]histories.Span{}, finals: map[string]finalWatch{}, refusals: map[string][]refusal{},
+		writes: map[string]histories.Span{}, finals: map[string]finalWatch{}, refusals: map[string][]refusedWatch{},
 		byValue: map[string]sighting{}, revived: map[string]bool{}, unexpected: map[string]bool{}, watched: map[string]bool{},
 	}
 	d.keys = append(d.keys, k)

@@ -38,6 +38,11 @@ func (a feedAnswer) reach() int64 {
 	return reach
 }
 
+// hasChange reports whether a has an event other than progress.
+func (a feedAnswer) hasChange() bool {
+	return slices.ContainsFunc(a.events, func(e event) bool { return !e.progress })
+}
+
 // A finalWatch is the last final watch of a key at a node.
 type finalWatch struct {
 	op      int
@@ -196,6 +201,7 @@ func (d *feed) readWatch(c histories.Span, keys []*watchedKey) error {
 		}
 		d.answers = append(d.answers, a)
 	}
+	d.watches = append(d.watches, watchCall{c, after, a.reach(), a.hasChange()})
 	refused := c.Outcome == histories.Fail && slices.Contains(watchRefusals, d.h.Error(c.End))
 	for _, k := range keys {
 		k.noteCompaction(c, a)

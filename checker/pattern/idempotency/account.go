@@ -79,6 +79,20 @@ func tallyOf(a *idempotent.Account) *idempotent.Tally {
 	return t
 }
 
+// withUnusedKeys returns the first attempts of requests, except those that may rightly have found their
+// key in use. A concurrent attempt that was not refused explains that. So does an effect, which shows
+// that the service has repeated the attempt itself.
+func (a *account) withUnusedKeys() (calls []histories.Span) {
+	for _, r := range a.Requests {
+		first := r.Attempts[0]
+		competes := func(other idempotent.Attempt) bool { return other.Begin < first.End && !other.Refused }
+		if !first.Refused || a.ofKey[r.Key] == nil && !slices.ContainsFunc(r.Attempts, competes) {
+			calls = append(calls, first.Span)
+		}
+	}
+	return calls
+}
+
 // attemptsMax is the number of attempts that an anomaly cites as the context of its proof.
 const attemptsMax = 6
 

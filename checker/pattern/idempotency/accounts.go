@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/refusal"
 )
 
 // The files account*.go judge the workload of real systems, whose effects are read by account.
@@ -29,6 +30,7 @@ func checkAccounts(ctx context.Context, h histories.History, o Options) checker.
 		return f.Unknown(err)
 	}
 	var undecided, unread string
+	var unused []histories.Span
 	for _, account := range log.Accounts {
 		if err := ctx.Err(); err != nil {
 			return f.Unknown(err)
@@ -36,6 +38,7 @@ func checkAccounts(ctx context.Context, h histories.History, o Options) checker.
 		a := newAccount(f, h, log.Due, account)
 		a.judgeEffects()
 		a.judgeDeliveries()
+		unused = append(unused, a.withUnusedKeys()...)
 		if undecided == "" {
 			undecided = a.awaited()
 		}
@@ -43,6 +46,7 @@ func checkAccounts(ctx context.Context, h histories.History, o Options) checker.
 			unread = a.unread(log.AsksDownstream)
 		}
 	}
+	f.Undecided(refusal.Judge(h, idempotent.KeyInUse, "their idempotency keys were new, and the refused requests have no effect", unused))
 	f.Undecided(undecided)
 	f.Vacuous(unread)
 	describe(f, h, log)
