@@ -103,7 +103,7 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 				return RegisterCall{kind: registerWrite, val: c.val}, "write", c.val
 			},
 			inFast:      true,
-			ofRegisters: true,
+			ofRegisters: !o.Siblings, // several siblings are no single written value either
 		},
 	}
 	m.quick = newQuickDecoder(m.Decode, o.decodeFields)
