@@ -35,6 +35,9 @@ func (t *table) likelySources() []int32 {
 			written[at], lastWrite[o.key] = i, i
 			continue
 		}
+		if t.h.Final(int(o.begin)) && slices.ContainsFunc(writers[o.value], func(w int32) bool { return t.ops[w].unsure }) {
+			continue // a write of unknown outcome may have taken effect last
+		}
 		latest := t.latestOf(writers[o.value], o.end)
 		before, hasRead := held[at]
 		if !hasRead {

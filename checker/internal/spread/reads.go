@@ -81,7 +81,7 @@ func hasOneProcess(h histories.History) bool {
 	return true
 }
 
-// AddKey adds the acknowledged writes of one key, which it sorts, and the key's reads. The caller
+// AddKey adds the acknowledged writes of one key, and the key's reads. It changes both slices. The caller
 // leaves out the reads that returned a write of their own transaction.
 func (t *Tracker) AddKey(writes []Call, reads []Read) {
 	slices.SortFunc(writes, func(a, b Call) int { return cmp.Compare(a.End, b.End) })
@@ -90,6 +90,7 @@ func (t *Tracker) AddKey(writes []Call, reads []Read) {
 		writes = writes[:len(writes)-1]
 	}
 	t.addLosses(writes, reads)
+	t.prolongUnknown(reads)
 	for _, r := range reads {
 		if t.Settled(int(r.Begin)) {
 			t.nodeOf(r.Call).settled = true
@@ -102,6 +103,23 @@ func (t *Tracker) AddKey(writes []Call, reads []Read) {
 			next := sort.Search(n, func(i int) bool { return writes[i].End > r.Source.End })
 			t.addMiss(miss{writes[n-1], r.Call, writes[next].End})
 			t.poolMisses(writes[:n], r)
+		}
+	}
+}
+
+// prolongUnknown moves the end of each source of unknown outcome to the first read that returned it. Such a write
+// may take effect at any time after its timeout, but that read shows that it has. So a store that stands still
+// at its value misses all later writes.
+func (t *Tracker) prolongUnknown(reads []Read) {
+	firstRead := map[Call]int32{}
+	for _, r := range reads {
+		if first, known := firstRead[r.Source]; r.Source != Initial && !t.acknowledged(r.Source) && (!known || r.End < first) {
+			firstRead[r.Source] = r.End
+		}
+	}
+	for i, r := range reads {
+		if first, unknown := firstRead[r.Source]; unknown {
+			reads[i].Source.End = max(r.Source.End, first)
 		}
 	}
 }

@@ -148,3 +148,42 @@ func TestFinalReadOfUnknownWrite(t *testing.T) {
 		t.Errorf("got %q", Registers(h).Stalled(h))
 	}
 }
+
+// Five registers get a write that times out, then one that succeeds, and return the former in the end.
+func TestTimedOutWriteTakesEffectAtAnyLaterTime(t *testing.T) {
+	for _, standsStill := range []bool{false, true} {
+		s := script{t: t}
+		write, read := histories.Op{F: "write", Node: "n1"}, histories.Op{Process: 1, F: "read", Node: "n2"}
+		var writes [5][]Call
+		var reads [5][]Read
+		var timedOut [5]Call
+		for range Enough {
+			for k := range writes {
+				writes[k] = append(writes[k], s.call(write))
+				reads[k] = append(reads[k], Read{s.call(read), writes[k][len(writes[k])-1]})
+			}
+		}
+		for k := range writes {
+			timedOut[k] = s.add(histories.Op{Process: histories.Process(10 + k), F: "write", Node: "n1"}, histories.Invoke, histories.Info)
+		}
+		for k := range writes {
+			if standsStill { // the read shows that the write has taken effect before the next one
+				reads[k] = append(reads[k], Read{s.call(read), timedOut[k]})
+			}
+		}
+		for k := range writes {
+			writes[k] = append(writes[k], s.call(write))
+		}
+		read.Final = true
+		for k := range writes {
+			reads[k] = append(reads[k], Read{s.call(read), timedOut[k]})
+		}
+		tracker := Track(s.History())
+		for k := range writes {
+			tracker.AddKey(writes[k], reads[k])
+		}
+		if why := tracker.Stalled(); (why != "") != standsStill {
+			t.Errorf("stands still: %v, but the reason for a vacuous verdict is %q", standsStill, why)
+		}
+	}
+}

@@ -110,7 +110,12 @@ func (l *linker) source(o *object, value []byte, read Call) (write Call, known b
 	value = jsontext.NotNull(value)
 	writers := l.writers[objectValue{o, string(value)}]
 	if n := sort.Search(len(writers), func(i int) bool { return writers[i].Begin > read.End }); n > 0 {
-		return writers[n-1], true
+		write = writers[n-1]
+		// An earlier write of the value with an unknown outcome may have taken effect last.
+		if l.h.Final(int(read.Begin)) && slices.ContainsFunc(writers[:n], func(c Call) bool { return c.End == math.MaxInt32 }) {
+			write.End = math.MaxInt32
+		}
+		return write, true
 	}
 	if !o.hasInitial || value == nil {
 		l.writers[objectValue{o, string(value)}] = slices.Insert(writers, 0, Initial)
