@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/real/clients"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run"
@@ -39,6 +40,7 @@ type world struct {
 	close   func() error
 
 	silentSince sync.Map // by node: the time of its first final operation in a row without an answer
+	answered    sync.Map // by node: it has answered a final operation
 }
 
 func launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error) {
@@ -121,6 +123,7 @@ func (w *world) perform(ctx context.Context, op histories.Op) (histories.Op, err
 	word, _, _ := strings.Cut(done.Error, ":")
 	if op.Final && (w.answers(done) || word == string(system.Gone)) {
 		w.silentSince.Delete(op.Node)
+		w.answered.Store(op.Node, true)
 	} else if op.Final {
 		since, _ := w.silentSince.LoadOrStore(op.Node, time.Now())
 		if time.Since(since.(time.Time)) > max(patience, w.tr.Manifest.Recovery) {
@@ -141,10 +144,23 @@ func (w *world) answers(done histories.Op) bool {
 	return refusal == system.NotLeader || slices.ContainsFunc(w.tr.Workload.Requests, declares)
 }
 
-// silent returns the error for a node that has answered no operation for a while. last is the latest.
+// silent returns the error for a node that has left an operation unanswered for a while. last is the latest attempt.
 func (w *world) silent(ctx context.Context, last histories.Op, advice string) error {
-	return fmt.Errorf("node %s at %s answers no %s (%s: %s). %s%s%s", last.Node, w.address(last.Node), last.F, last.Type, last.Error,
+	return fmt.Errorf("node %s at %s %s (%s: %s). %s%s%s", last.Node, w.address(last.Node), w.failsAt(last), last.Type, last.Error,
 		advice, w.unreachable(ctx, last.Node), w.clients.QuoteLog(last.Node))
+}
+
+// failsAt says what the node of op does not answer. If it has answered other final operations, a single key may
+// be unreadable, so the phrase names the key or the argument.
+func (w *world) failsAt(op histories.Op) string {
+	if _, served := w.answered.Load(op.Node); !served {
+		return "answers no " + op.F
+	}
+	object := fmt.Sprintf("%.200s", jsontext.NotNull(op.Value))
+	if op.Key != nil {
+		object = "of the key " + strings.Trim(string(op.Key), `"`)
+	}
+	return strings.TrimSpace("has answered other requests, but not the " + op.F + " " + object)
 }
 
 // unreachable returns a line for each of the nodes to which torture cannot connect. That only explains
