@@ -68,7 +68,7 @@ func adaptToRandomIDs(e *evidence) {
 		return seen[id-1] || seen[id+1]
 	})
 	if !counted && !e.refuted {
-		e.traits.allows, e.traits.stricter = allSymptoms, "--workload set"
+		e.traits.allows, e.traits.stricter = allSymptoms, guarantee{workload: "set"}
 	}
 }
 

@@ -29,7 +29,8 @@ type evidence struct {
 	reigns []reign // in the order of their beginning
 	// refuted means that an anomaly involves a successful operation. Without one, the checker has
 	// accepted every result.
-	refuted bool
+	refuted  bool
+	violated map[guarantee]bool // the results of violates so far
 
 	// These are computed at their first use.
 	cuts     func() []cut
@@ -53,7 +54,7 @@ type reign struct {
 
 func newEvidence(r Run) *evidence {
 	h := r.History
-	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: reignsIn(h, r.Leader)}
+	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: reignsIn(h, r.Leader), violated: map[guarantee]bool{}}
 	succeeded := func(i int) bool {
 		return i >= 0 && i < h.Len() && h.Process(i).Client() && h.Type(max(i, h.Pair(i))) == histories.OK
 	}
@@ -166,7 +167,7 @@ func (e *evidence) bySymptom(some symptoms, advice string, occurred func() bool)
 	case e.traits.shows&some == 0:
 		return false, ""
 	case e.traits.forbidden()&some == 0:
-		return false, advice + " " + e.traits.stricter
+		return false, e.advise(advice+" ", e.traits.stricter)
 	}
 	return occurred(), advice
 }

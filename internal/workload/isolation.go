@@ -20,6 +20,9 @@ func isolation(kind, model string, needed overlap) rule {
 	return func(e *evidence) (bool, string) {
 		var flags []string
 		if e.Model != "" && !e.forbids(kind) {
+			if e.violates(guarantee{model: model}) {
+				return false, notKept
+			}
 			flags = append(flags, "--model "+model)
 		}
 		if !needed.occursIn(e.h, e.traits.footprint) {

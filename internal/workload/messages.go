@@ -52,13 +52,13 @@ func countQueue(h histories.History) (c queueCounts) {
 func adaptToMissingElements(e *evidence) {
 	blamed := slices.ContainsFunc(e.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "lost" })
 	if e.queue().missing > 0 && !blamed {
-		e.traits.allows, e.traits.stricter = allSymptoms, "--model at-least-once"
+		e.traits.allows, e.traits.stricter = allSymptoms, guarantee{model: "at-least-once"}
 	}
 }
 
 func (e *evidence) lostElements() (bool, string) {
 	if e.traits.forbidden()&lostWrites == 0 {
-		return false, "dequeues of unknown outcome excuse the missing ones: " + e.traits.stricter
+		return false, e.advise("dequeues of unknown outcome excuse the missing ones: ", e.traits.stricter)
 	}
 	return e.queue().acknowledged > 0, longer
 }
@@ -68,7 +68,7 @@ func (e *evidence) lostElements() (bool, string) {
 func deliveries(models ...string) rule {
 	return func(e *evidence) (bool, string) {
 		if !slices.Contains(models, e.Model) {
-			return false, "--model " + models[0]
+			return false, e.advise("", guarantee{model: models[0]})
 		}
 		return e.queue().delivered > 1, longer
 	}

@@ -12,7 +12,7 @@ import (
 func adaptToSessions(e *evidence) {
 	if registers.OfSessions(e.Model) {
 		e.traits.defects = []Defect{missedOwnWrites, earlyEffects}
-		e.traits.allows, e.traits.stricter = allSymptoms, "--model "+registers.Linearizable
+		e.traits.allows, e.traits.stricter = allSymptoms, guarantee{model: registers.Linearizable}
 	}
 }
 
@@ -38,7 +38,7 @@ func (e *evidence) earlyEffects() (bool, string) {
 func (e *evidence) whileLagging(forbidden bool, probes int) (bool, string) {
 	switch lagged := e.sessions().Stale >= registers.Enough; {
 	case !forbidden:
-		return false, "--model causal"
+		return false, e.advise("", guarantee{model: "causal"})
 	case !lagged && !e.External:
 		return false, "few reads met a lagging replica: --nemesis delay,partition"
 	case !lagged:

@@ -24,7 +24,7 @@ type Traits struct {
 	shows    symptoms   // those that its operations can reveal
 	access   accessFunc // needed if shows is not 0
 	allows   symptoms   // those of shows that its checker lets pass
-	stricter string     // the flags that forbid these
+	stricter guarantee  // one that forbids these
 
 	converges bool // final reads must be up to date, although it allows stale reads
 	oneKey    bool // it tests one shard of a sharded system
@@ -51,9 +51,8 @@ var workloads = map[string]Traits{
 	"cas":      {Checker: "linearizable model=cas-register", Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess},
 	"set":      {Checker: "set-full linearizable=true", Immediate: true, shows: allSymptoms, access: objectAccess, oneKey: true},
 	"eventual-set": {Checker: "set-full settles=true", shows: allSymptoms, access: objectAccess, oneKey: true,
-		allows: staleReads | loneWrites, stricter: "--workload set", converges: true},
-	"append": {Checker: "list-append each-list=true", Immediate: true, shows: allSymptoms, access: txnAccess,
-		beyond: "read skew, write skew and long forks (--workload list-append)"},
+		allows: staleReads | loneWrites, stricter: guarantee{workload: "set"}, converges: true},
+	"append": {Checker: "list-append each-list=true", Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToEachList},
 
 	// Transactions over several keys.
 	"list-append": {Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToLists,

@@ -24,10 +24,15 @@ func adaptToIsolation(e *evidence) {
 	switch {
 	case e.forbids(staleRead):
 	case e.forbids("G2-item"):
-		e.traits.allows, e.traits.stricter = allSymptoms, "--model strict-serializable"
+		e.traits.allows, e.traits.stricter = allSymptoms, guarantee{model: "strict-serializable"}
 	default:
-		e.traits.allows, e.traits.stricter = allSymptoms, "--model strong-snapshot-isolation"
+		e.traits.allows, e.traits.stricter = allSymptoms, guarantee{model: "strong-snapshot-isolation"}
 	}
+}
+
+// adaptToEachList names the defects that span several lists.
+func adaptToEachList(e *evidence) {
+	e.traits.beyond = "read skew, write skew and long forks (" + e.advise("", guarantee{workload: "list-append"}) + ")"
 }
 
 // adaptToLists is adaptToIsolation for list-append. If the model allows stale reads, a lost append
