@@ -2,8 +2,14 @@ package run
 
 import (
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/rounds"
+	"github.com/torture-harness/torture/targets"
 )
+
+// jobsPatience multiplies the time limit of the rereads of eventual-set, whose elements may be background jobs. A
+// broker may hold those of a killed worker for minutes: Celery on Redis looks for them every 100 s.
+const jobsPatience = 3
 
 // withCatchUp returns g, followed by the operations of the workload's CatchUp, if it has one.
 func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
@@ -16,24 +22,21 @@ func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
 	}
 	p := tr.params
 	p.CatchUpLimit = tr.extendedPatience()
-	catchUp := gen.Map(markFinal, tr.Workload.CatchUp(p))
-	return &followed{g, gen.Clients(gen.TimeLimit(p.CatchUpLimit, catchUp))}
-}
-
-// followed runs first, and then next. Unlike in gen.Phases, next learns of all events from the start.
-type followed struct {
-	first gen.Generator // nil: it has ended
-	next  gen.Generator
-}
-
-func (f *followed) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	op, rest, at := gen.Ask(f.first, ctx)
-	if op != nil || rest != nil || !ctx.AllFree() {
-		return op, &followed{rest, f.next}, at
+	if tr.Workload.Name == targets.EventualSet && tr.Manifest.DefaultRecovery {
+		p.CatchUpLimit *= jobsPatience
 	}
-	return gen.Ask(f.next, ctx)
+	catchUp := tr.Workload.CatchUp(p)
+	if catchUp == nil {
+		return g
+	}
+	return rounds.After(g, gen.Clients(gen.TimeLimit(p.CatchUpLimit, gen.Map(markFinal, catchUp))))
 }
 
-func (f *followed) Update(ctx gen.Context, ev gen.Op) gen.Generator {
-	return &followed{gen.Tell(f.first, ctx, ev), gen.Tell(f.next, ctx, ev)}
+// provisional returns the final operations with the mark of reads that may lag, if the workload's CatchUp can
+// repeat them. A recovery time that the user has chosen is a deadline, so the reads then stay without the mark.
+func (tr *Trial) provisional(final gen.Generator) gen.Generator {
+	if !tr.Manifest.DefaultRecovery || tr.Workload.CatchUp == nil || tr.ownWorkload() || !tr.allowsLag() {
+		return final
+	}
+	return gen.Map(func(op gen.Op) gen.Op { return catchup.With(op, catchup.Overdue, false) }, final)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/canary"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -69,7 +70,7 @@ func (tr *Trial) finalPhases(canaries *canary.Phase) []gen.Generator {
 	if reads := tr.recoveryReads(); reads != nil {
 		return []gen.Generator{&earlyRecovery{system: realSystem{tr}, canaries: canaries, reads: reads, final: final}}
 	}
-	final = tr.subject().final(final)
+	final = tr.subject().final(tr.provisional(final))
 	return []gen.Generator{gen.Sleep(m.Recovery), gen.Clients(gen.TimeLimit(tr.finalPatience(), final))}
 }
 
@@ -91,7 +92,7 @@ func (tr *Trial) phases(start histories.Time, canaries *canary.Phase) gen.Genera
 	load := tr.withAftermath(start, tr.mainPhase(start, canaries), canaries)
 	g := gen.Phases(append(load, tr.finalPhases(canaries)...)...)
 	if reads := tr.finalReads(); reads != nil {
-		g = &readingBack{readBackPlan: tr.readBackPlan(reads), g: g}
+		g = rounds.After(g, tr.readBack(reads))
 	}
 	if tr.underLoad() > 0 {
 		return canaries.Hurry(tr.withCatchUp(g))

@@ -13,9 +13,9 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/linked"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -28,6 +28,9 @@ const txnKeysMax = 5
 
 // keysPerReader is the least number of keys for each of several readers at one node.
 const keysPerReader = 40
+
+// skipsMin is the number of refused keys that a reader goes past in the second round.
+const skipsMin = 8
 
 // finalReads returns, for each node that has one, the first final operation that reads a key. The
 // read-back repeats it with other keys.
@@ -131,95 +134,102 @@ func readBackChecker(f string) checker.Checker {
 	})
 }
 
-// readingBack runs a generator, and then reads the written keys that its final reads have left
-// out. Each node that has answered a final read gets all of these keys.
-type readingBack struct {
-	*readBackPlan
-	g       gen.Generator       // nil: it has ended
-	written keySet              // keys that clients have tried to write
-	events  linked.List[gen.Op] // all events of final operations
-	unread  int                 // number of keys with which the latest round began; 0: there was none
-}
-
+// A readBackPlan reads the written keys that the final reads have left out. Each node that has answered a final
+// read gets all of these keys.
 type readBackPlan struct {
 	reads    []targets.FinalOp // see Trial.finalReads
 	patience time.Duration     // time for which one read is repeated
-	pause    time.Duration     // time between two rounds
+	pause    time.Duration     // time between two passes
 	clients  int               // number of clients that may share many keys; 0: each node has one reader
+	real     bool              // the nodes are those of a real system
 }
 
-func (tr *Trial) readBackPlan(reads []targets.FinalOp) *readBackPlan {
+// readBackState is the progress of a readBackPlan.
+type readBackState struct {
+	written keySet // keys that clients have tried to write
+	unread  int    // number of keys with which the latest pass began; 0: there was none
+	asked   int    // number of keys in the latest round
+	skips   int    // number of refused keys that a reader of the latest round went past
+}
+
+func (tr *Trial) readBack(reads []targets.FinalOp) gen.Generator {
 	p := &readBackPlan{reads: reads, patience: tr.extendedPatience(), pause: tr.Manifest.Recovery}
 	if tr.System != nil {
-		p.clients = tr.Manifest.Clients
+		p.clients, p.real = tr.Manifest.Clients, true
 	}
-	return p
+	return rounds.Plan[readBackState]{Summarize: p.summarize, Next: p.next, SameDraws: true}.Generator()
 }
 
-func (r *readingBack) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	op, rest, at := gen.Ask(r.g, ctx)
-	next := *r
-	if next.g = rest; op != nil || rest != nil || !ctx.AllFree() {
-		return op, &next, at
-	}
-	if next.g, next.unread = r.round(); next.g == nil {
-		return nil, nil, 0
-	}
-	return next.Op(ctx)
-}
-
-func (r *readingBack) Update(ctx gen.Context, ev gen.Op) gen.Generator {
-	next := *r
-	next.g = gen.Tell(r.g, ctx, ev)
-	switch {
-	case !ev.Process.Client():
-	case ev.Final:
-		next.events = r.events.With(ev)
-	case ev.Type == histories.Invoke && !gen.ReadOnly(ev):
-		for _, key := range keysWritten(ev, r.reads[0].F) {
-			next.written = next.written.with(key)
+func (p *readBackPlan) summarize(s readBackState, events []gen.Op) readBackState {
+	for _, ev := range events {
+		if ev.Type == histories.Invoke && !gen.ReadOnly(ev) {
+			for _, key := range keysWritten(ev, p.reads[0].F) {
+				s.written = s.written.with(key)
+			}
 		}
 	}
-	return &next
+	return s
 }
 
-// round returns the reads of the keys that are still unread, and the number of these keys. If the
-// leader changes, all nodes may refuse some keys. So rounds follow while each one reads a key.
-func (r *readingBack) round() (gen.Generator, int) {
-	events := r.events.Items()
-	a := newKeyAccount(r.reads[0].F)
-	a.written = r.written.keys
-	for _, ev := range events {
+// next returns the reads of the keys that are still unread.
+//
+// At first a reader ends at a refusal, since a follower would refuse all keys, and each refusal takes time. While
+// keys stay unread, the readers of a real system go past more and more refusals. These rounds form one pass. If the
+// leader changes, all nodes may refuse some keys. So passes follow after a pause, while each one reads a key.
+func (p *readBackPlan) next(s readBackState, past rounds.Past) (gen.Generator, readBackState) {
+	a := newKeyAccount(p.reads[0].F)
+	a.written = s.written.keys
+	for _, ev := range past.Finals {
 		a.add(ev)
 	}
 	unread := a.unread()
-	if len(unread) == 0 || len(unread) == r.unread {
-		return nil, 0
+	var pause gen.Generator
+	switch {
+	case len(unread) > 0 && s.skips < s.asked && p.mayBeSharded(past):
+		s.skips = 2*s.skips + skipsMin
+	case len(unread) == 0 || len(unread) == s.unread:
+		return nil, s
+	case past.Rounds > 0:
+		pause = gen.Sleep(p.pause)
+		fallthrough
+	default:
+		s.unread = len(unread)
 	}
+	s.asked = len(unread)
+	events := slices.Clone(past.Finals)
 	slices.Reverse(events) // the latest first
 	var answered []targets.FinalOp
 	serves := map[string]bool{} // by node
-	for _, read := range r.reads {
-		latest := slices.IndexFunc(events, func(ev gen.Op) bool { return ev.Final && ev.Node == read.Node && ev.F == read.F })
+	for _, read := range p.reads {
+		latest := slices.IndexFunc(events, func(ev gen.Op) bool { return ev.Node == read.Node && ev.F == read.F })
 		if latest >= 0 && read.AnsweredBy(events[latest]) {
 			answered = append(answered, read)
-			serves[read.Node] = events[latest].Type == histories.OK
+			serves[read.Node] = events[latest].Type == histories.OK || s.skips > 0
 		}
 	}
-	g := gen.Clients(r.readers(answered, serves, unread))
-	if r.unread > 0 && g != nil {
-		g = gen.Seq(gen.Sleep(r.pause), g)
+	g := gen.Clients(p.readers(answered, serves, unread, s.skips))
+	if pause != nil && g != nil {
+		g = gen.Seq(pause, g)
 	}
-	return g, len(unread)
+	return g, s
+}
+
+// mayBeSharded reports whether a real system has refused a read in the latest round, and has served one lately.
+func (p *readBackPlan) mayBeSharded(past rounds.Past) bool {
+	refused := func(ev gen.Op) bool {
+		return ev.Type == histories.Fail && slices.ContainsFunc(p.reads, func(f targets.FinalOp) bool { return f.AnsweredBy(ev) })
+	}
+	servedLately := func(ev gen.Op) bool { return ev.Type == histories.OK && past.Now < ev.Time.Add(p.patience) }
+	return p.real && slices.ContainsFunc(past.Latest, refused) && slices.ContainsFunc(past.Finals, servedLately)
 }
 
 // readers returns the reads of all keys at each node of reads. If the keys are many, several clients
 // share them at each node that has served its latest read.
-func (p *readBackPlan) readers(reads []targets.FinalOp, serves map[string]bool, keys []string) gen.Generator {
+func (p *readBackPlan) readers(reads []targets.FinalOp, serves map[string]bool, keys []string, skips int) gen.Generator {
 	var single []gen.Generator
 	serving := 0
 	for _, read := range reads {
-		single = append(single, p.reader(read, keys))
+		single = append(single, p.reader(read, keys, skips))
 		if serves[read.Node] {
 			serving++
 		}
@@ -234,7 +244,7 @@ func (p *readBackPlan) readers(reads []targets.FinalOp, serves map[string]bool, 
 		for i, read := range reads {
 			if serves[read.Node] {
 				share := keys[part*len(keys)/perNode : (part+1)*len(keys)/perNode]
-				clients = append(clients, gen.Share{Threads: 1, Generator: p.reader(read, share)})
+				clients = append(clients, gen.Share{Threads: 1, Generator: p.reader(read, share, skips)})
 			} else if part == 0 {
 				clients = append(clients, gen.Share{Threads: 1, Generator: single[i]})
 			}
@@ -244,8 +254,8 @@ func (p *readBackPlan) readers(reads []targets.FinalOp, serves map[string]bool, 
 }
 
 // reader returns the operations like read that read the keys one after the other. They end early
-// if the node refuses one, or has not answered it within p.patience.
-func (p *readBackPlan) reader(read targets.FinalOp, keys []string) gen.Generator {
+// if the node refuses more than skips of them, or has not answered one within p.patience.
+func (p *readBackPlan) reader(read targets.FinalOp, keys []string, skips int) gen.Generator {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -262,7 +272,9 @@ func (p *readBackPlan) reader(read targets.FinalOp, keys []string) gen.Generator
 		return gen.Then(op, func(done gen.Op) gen.Generator {
 			switch {
 			case done.Type == histories.OK:
-				return p.reader(read, keys[n:])
+				return p.reader(read, keys[n:], skips)
+			case read.AnsweredBy(done) && skips > 0:
+				return p.reader(read, keys[n:], skips-1)
 			case read.AnsweredBy(done), done.Error == corruption.StaysDown, first > 0 && done.Time >= first.Add(p.patience):
 				return nil
 			}

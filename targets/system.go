@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
 	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
@@ -101,13 +102,14 @@ func objectOffers(readers int) []offer {
 	const perKey, reads = 100, 0.1
 	eventual := Set(reads).judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Settles: true}) })
 	eventual.Name, eventual.Doc = EventualSet, "like set, but reads may be stale until the cluster has recovered"
+	eventual.CatchUp = rereads{converges: true}.catchUp
 	appends := Appends(gen.Uniform(objects), perKey)
 	eachList := appends.Checker(Params{})
 	appends = appends.judged(func() checker.Checker { return filledIn(pointingToLists(eachList)) })
 	appends.Doc += "; each list is judged by itself, unlike in list-append"
 	all := []offer{
 		// Each value of a register is written once, so a long history of it is cheap to judge.
-		{Registers(0).withReaders(readers), "linearizable per key"},
+		{Registers(0).withReaders(readers).lagging(rereads{}, registers.OfSessions), "linearizable per key"},
 		{CAS(perKey).withReaders(readers), "linearizable per key"},
 		{Set(reads), "every read has all acknowledged elements"},
 		{eventual, "no acknowledged element is lost"},

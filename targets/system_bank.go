@@ -50,8 +50,8 @@ func bank() Workload {
 			return gen.MixWeighted(gen.Weighted{Weight: 2, Generator: transfer}, gen.Weighted{Weight: 1, Generator: gen.Repeat(gen.Of(read(p)))})
 		},
 		Final:   func(p Params, _ string) []FinalOp { return []FinalOp{{Op: read(p)}} },
-		Checker: judge, Clients: judge,
-	}.contended()
+		Checker: judge,
+	}.lagging(rereads{compares: true}, func(string) bool { return true }).contended()
 }
 
 // qualifyBank adds to a bank's result what the total cannot show. A bank that ignores all transfers

@@ -15,6 +15,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -37,9 +38,6 @@ func (p Params) nthKey(i int) json.RawMessage { return histories.Encode(fmt.Spri
 func (p Params) oneClientPerNode(serving int) int {
 	return min(cmp.Or(serving, len(p.Nodes)), p.Clients)
 }
-
-// catchUpPause is the least time between two final operations that wait for the same thing.
-const catchUpPause = 100 * time.Millisecond
 
 // readsOfKeys returns a final read of each of the first n keys.
 func (p Params) readsOfKeys(n int) (reads []FinalOp) {
@@ -100,9 +98,9 @@ func leasedLocks(serving int) Workload {
 		},
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: gen.Op{F: "locked", Key: p.nthKey(0)}}} },
 		CatchUp: func(p Params) gen.Generator {
-			return &rounds[struct{}]{plan: func(_ struct{}, finals []gen.Op) gen.Generator {
-				return lastAcquires(p, p.oneClientPerNode(serving), leaseValue, finals)
-			}}
+			return inRounds(nil, func(_ struct{}, past rounds.Past) gen.Generator {
+				return lastAcquires(p, p.oneClientPerNode(serving), leaseValue, past.Completions())
+			})
 		},
 	}.judged(func() checker.Checker { return lock.New(lock.Options{Fenced: true, LeaseTime: lease - leaseMargin}) })
 }

@@ -62,7 +62,7 @@ func idempotentRequests() Workload {
 		Final: func(p Params, _ string) []FinalOp {
 			return []FinalOp{{Op: gen.Op{F: idempotent.Effects, Key: p.nthKey(0)}}}
 		},
-		CatchUp: func(p Params) gen.Generator { return &audit{p: &p} },
+		CatchUp: auditOf,
 		// A correct service may refuse the key of an interrupted request for a long time.
 		Canaries: func(p Params) gen.Generator {
 			return gen.Map(func(op gen.Op) gen.Op {

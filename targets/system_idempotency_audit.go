@@ -2,38 +2,35 @@ package targets
 
 import (
 	"encoding/json"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
-	"github.com/torture-harness/torture/internal/linked"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
 )
 
-// audit generates the final operations of the workload idempotency, in rounds. The first round repeats
-// some requests. The others read the accounts, until no effect and no delivery is missing.
-//
-// Near the end of the time limit, the reads of what is still missing are marked as overdue. Before
-// that, all reads must have succeeded for the recovery time, and shown nothing new. So a system that
-// works off a backlog gets no overdue read.
+// An audit is the state of the final operations of the workload idempotency. Its first rounds are the steps
+// below. The others read the accounts, until no effect and no delivery is missing.
 type audit struct {
-	p *Params
 	progress
-	news  auditEvents   // the events that books lacks
-	load  batches       // of the completed attempts before the final operations
-	books books         // as of the start of the round, or of a batch of the load
-	round gen.Generator // nil: it has ended
-	n     uint64        // number of rounds so far
-
-	began   histories.Time // start of the first round
-	overdue bool           // the reads are overdue
-	polled  bool           // a read was repeated since the last time that all accounts were read
+	books   books
+	trailed int  // the number of the first account with a trailer
+	overdue bool // the reads are overdue
+	polled  bool // a read has lacked something since the last time that all accounts were read
 }
+
+// The first rounds of an audit. A second effect of a repeat may lag like any other, but the audit cannot
+// expect one. So new requests, the trailers, follow the repeats. Their effects must arrive before the last reads.
+const (
+	sendRepeats = iota
+	sendTrailers
+	readTrailers
+	readOthers
+)
 
 // An auditEvent is a client's completion.
 type auditEvent struct {
@@ -41,134 +38,128 @@ type auditEvent struct {
 	key string // the idempotency key of an attempt
 }
 
-type auditEvents = linked.List[auditEvent]
-
-func (a *audit) Update(ctx gen.Context, ev gen.Op) gen.Generator {
-	if !ev.Process.Client() {
-		return a
-	}
-	next := *a
-	next.round = gen.Tell(a.round, ctx.At(a.n), ev)
-	if ev.F == idempotent.Submit {
-		next.progress = a.after(ev)
-	}
-	if ev.Type != histories.Invoke && (ev.Final || ev.F == idempotent.Submit) {
-		next.news = a.news.With(auditEvent{ev, a.keyOf(ev.Process)})
-	}
-	ofLoad := ev.Type != histories.Invoke && !ev.Final && ev.F == idempotent.Submit
-	if ofLoad && next.load.count() { // the books take less memory than the events
-		next.books, next.news = a.books.with(a.p, next.news), auditEvents{}
-	}
-	return &next
+// auditOf is the Workload.CatchUp of idempotency.
+func auditOf(p Params) gen.Generator {
+	return rounds.Plan[audit]{
+		Summarize: func(a audit, events []gen.Op) audit { return a.with(p, events) },
+		Next: func(a audit, past rounds.Past) (gen.Generator, audit) {
+			a = a.with(p, past.Latest)
+			round := a.next(p, past)
+			if round == nil && past.Rounds < readOthers { // a step without operations
+				round = gen.Sleep(0)
+			}
+			return round, a
+		},
+	}.Generator()
 }
 
-func (a *audit) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	next := *a
-	op, rest, at := gen.Ask(a.round, ctx.At(a.n))
-	next.round = rest
-	if op != nil || rest != nil || !ctx.AllFree() {
-		return op, &next, at
-	}
-	next.books, next.news, next.n = a.books.with(a.p, a.news), auditEvents{}, a.n+1
-	switch {
-	case len(next.books.tallies) == 0 || len(next.books.nodes(a.p)) == 0:
-		return nil, nil, 0
-	case a.n == 0:
-		next.began, next.round = ctx.Time, gen.TimeLimit(a.p.Recovery/2, next.spread(next.lastRepeats()))
-	case a.n == 1:
-		next.round = next.spread(next.reads())
-	default:
-		if next.round = next.rereads(ctx.Time); next.round == nil {
-			return nil, nil, 0
+// with returns a after more events of clients.
+func (a audit) with(p Params, events []gen.Op) audit {
+	var news []auditEvent
+	for _, ev := range events {
+		if ev.Type != histories.Invoke && (ev.Final || ev.F == idempotent.Submit) {
+			news = append(news, auditEvent{ev, a.keyOf(ev.Process)})
+		}
+		if ev.F == idempotent.Submit {
+			a.progress = a.after(ev)
 		}
 	}
-	return next.Op(ctx)
+	a.books = a.books.with(p, news)
+	return a
 }
 
-// lastRepeats returns attempts of the requests that the last faults have interrupted, of the latest
-// ones, and of some from the whole run.
-func (a *audit) lastRepeats() (ops []gen.Op) {
+// next returns the next round, or nil in the end.
+func (a *audit) next(p Params, past rounds.Past) gen.Generator {
+	if len(a.books.tallies) == 0 || len(a.books.nodes(p)) == 0 {
+		return nil
+	}
+	switch past.Rounds {
+	case sendRepeats:
+		return a.attempts(p, past, a.lastRepeats())
+	case sendTrailers:
+		const trailersMin = 3 // some may fail
+		var trailers []int
+		for i := range max(trailersMin, len(a.books.nodes(p))) {
+			trailers = append(trailers, a.books.lastRequest+1+i)
+		}
+		a.trailed = trailers[0] / requestsPerAccount
+		return a.attempts(p, past, trailers)
+	case readTrailers:
+		return p.spread(past, a.reads(p, a.trailed))
+	case readOthers:
+		if reads := a.reads(p, 0); reads != nil {
+			a.polled = a.reads(p, a.trailed) != nil
+			return p.spread(past, reads)
+		}
+	}
+	return a.rereads(p, past)
+}
+
+// lastRepeats returns the requests that the last faults have interrupted, the latest ones, and some from the
+// whole run.
+func (a *audit) lastRepeats() (requests []int) {
 	const latest, samples = 8, 16
-	var requests []int
+	add := func(n int) {
+		if repeatable(n) && !slices.Contains(requests, n) {
+			requests = append(requests, n)
+		}
+	}
 	for _, r := range a.waiting {
-		requests = append(requests, r.request)
+		add(r.request)
 	}
 	for i := range latest {
-		requests = append(requests, max(0, a.books.lastRequest-i))
+		add(max(0, a.books.lastRequest-i))
 	}
 	for i := range samples {
-		requests = append(requests, a.books.lastRequest*i/samples)
+		add(a.books.lastRequest * i / samples)
 	}
-	nodes := a.books.nodes(a.p)
+	return requests
+}
+
+// attempts returns a round with one attempt of each request, at the nodes in turn. They need not succeed.
+func (a *audit) attempts(p Params, past rounds.Past, requests []int) gen.Generator {
+	var ops []gen.Op
+	nodes := a.books.nodes(p)
 	for i, n := range requests {
-		if repeatable(n) && !slices.Contains(requests[:i], n) {
-			op := a.p.attemptOf(n)
-			op.Node = nodes[i%len(nodes)]
-			op.Ext = map[string]json.RawMessage{idempotent.LastRepeat: json.RawMessage("true")}
-			ops = append(ops, op)
-		}
+		op := p.attemptOf(n)
+		op.Node, op.Ext = nodes[i%len(nodes)], map[string]json.RawMessage{idempotent.LastRepeat: json.RawMessage("true")}
+		ops = append(ops, op)
 	}
-	return ops
+	return gen.TimeLimit(p.Recovery/2, p.spread(past, ops))
 }
 
 // rereads returns the next round after all accounts were read once, or nil in the end.
-func (a *audit) rereads(now histories.Time) gen.Generator {
-	const pauseMax = 2 * time.Second
-	reads, waited := a.reads(), (now - a.began).Duration()
+func (a *audit) rereads(p Params, past rounds.Past) gen.Generator {
+	reads := a.reads(p, 0)
 	switch {
 	case len(reads) == 0 && a.polled: // a duplicate may have arrived with the backlog, in an account that was complete
 		a.books, a.polled = a.books.outdated(), false
-		return a.spread(a.reads())
+		return p.spread(past, a.reads(p, 0))
 	case len(reads) == 0, a.overdue && !a.books.unanswered:
 		return nil
 	}
-	standsStill := (now - a.books.unsettled).Duration() >= a.p.Recovery
-	nearLimit := waited >= a.p.CatchUpLimit*4/5
-	a.overdue = a.overdue || standsStill && nearLimit
+	a.overdue = a.overdue || p.overdue(past, a.books.unsettled)
 	a.polled = a.polled || !a.books.closing
-	if a.overdue {
-		for i := range reads {
-			reads[i].Ext = map[string]json.RawMessage{idempotent.Overdue: json.RawMessage("true")}
-		}
-	}
-	pause := max(catchUpPause, min(waited/8, a.p.CatchUpLimit/20, pauseMax))
-	return gen.Seq(gen.Sleep(pause), a.spread(reads))
+	return gen.Seq(gen.Sleep(p.pause(past)), p.marked(past, a.overdue, p.spread(past, reads)))
 }
 
-// reads returns the reads that have not succeeded yet, or whose latest result lacks something.
-func (a *audit) reads() (ops []gen.Op) {
-	nodes := a.books.nodes(a.p)
-	for i, t := range a.books.tallies {
+// reads returns the reads that have not succeeded yet, or whose latest result lacks something. It leaves out the
+// accounts before first.
+func (a *audit) reads(p Params, first int) (ops []gen.Op) {
+	nodes := a.books.nodes(p)
+	for i := first; i < len(a.books.tallies); i++ {
+		t := a.books.tallies[i]
 		hasStrays := t.Strays() != nil
 		for _, node := range nodes {
 			if missing, read := t.Unlisted(node); !read || missing != nil || hasStrays {
-				ops = append(ops, gen.Op{F: idempotent.Effects, Key: a.p.nthKey(i), Node: node})
+				ops = append(ops, gen.Op{F: idempotent.Effects, Key: p.nthKey(i), Node: node})
 			}
 		}
-		if missing, read := t.Undelivered(); a.p.has(variant.Downstream) && (!read || missing != nil) {
-			ops = append(ops, gen.Op{F: idempotent.Downstream, Key: a.p.nthKey(i), Node: nodes[i%len(nodes)]})
+		if missing, read := t.Undelivered(); p.has(variant.Downstream) && (!read || missing != nil) {
+			ops = append(ops, gen.Op{F: idempotent.Downstream, Key: p.nthKey(i), Node: nodes[i%len(nodes)]})
 		}
 	}
 	return ops
-}
-
-// spread returns a generator in which a few clients of each node share its operations. Each client
-// stays at its own node, since it would need another process for any other.
-func (a *audit) spread(ops []gen.Op) gen.Generator {
-	const perNodeMax = 4
-	serving := slices.DeleteFunc(slices.Clone(a.p.Nodes), func(node string) bool { return a.books.service[node] == unasked })
-	perNode := max(1, min(perNodeMax, a.p.Clients/len(serving)))
-	parts, given := make([][]gen.Generator, min(a.p.Clients, perNode*len(serving))), map[string]int{}
-	for _, op := range ops {
-		client := (slices.Index(serving, op.Node) + given[op.Node]%perNode*len(serving)) % len(parts)
-		parts[client] = append(parts[client], gen.Of(op))
-		given[op.Node]++
-	}
-	var clients []gen.Share
-	for _, part := range parts {
-		clients = append(clients, gen.Share{Threads: 1, Generator: gen.Seq(part...)})
-	}
-	return gen.Reserve(nil, clients...)
 }
 
 // books is the state of the accounts and the nodes, as the completions so far show it. It is never modified.
@@ -185,14 +176,13 @@ type books struct {
 type nodeService int
 
 const (
-	unasked   nodeService = iota // it takes no clients
-	silent                       // it has answered none
+	silent    nodeService = iota // it has answered none
 	redirects                    // its latest answer was not-leader
 	serves
 )
 
 // nodes returns the nodes to read from. During an election these are all that have answered.
-func (b books) nodes(p *Params) (nodes []string) {
+func (b books) nodes(p Params) (nodes []string) {
 	for _, want := range []nodeService{serves, redirects} {
 		if nodes = slices.DeleteFunc(slices.Clone(p.Nodes), func(node string) bool { return b.service[node] != want }); len(nodes) > 0 {
 			break
@@ -212,12 +202,10 @@ func (b books) outdated() books {
 }
 
 // with returns b after more events.
-func (b books) with(p *Params, news auditEvents) books {
-	service := map[string]nodeService{}
-	maps.Copy(service, b.service)
-	b.tallies, b.service, b.unanswered = slices.Clone(b.tallies), service, false
+func (b books) with(p Params, news []auditEvent) books {
+	b.tallies, b.service, b.unanswered = slices.Clone(b.tallies), copyOf(b.service), false
 	copied := map[int]bool{}
-	for _, ev := range news.Items() {
+	for _, ev := range news {
 		number, _ := strconv.Atoi(strings.Trim(string(ev.Key), `"k`))
 		i := number - p.FirstKey
 		for len(b.tallies) <= i {
@@ -249,7 +237,6 @@ func (b *books) addAttempt(t *idempotent.Tally, done auditEvent) {
 func (b *books) addRead(t *idempotent.Tally, done gen.Op) {
 	if done.Type != histories.OK {
 		b.unanswered, b.unsettled = true, done.Time
-		b.service[done.Node] = max(silent, b.service[done.Node])
 		if refused(done) {
 			b.service[done.Node] = redirects
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/kafka"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
@@ -59,12 +60,9 @@ func logsOf(name, doc string, write system.Request) Workload {
 		},
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: pollOp(p.FirstKey, 0)}} },
 		CatchUp: func(p Params) gen.Generator {
-			return &rounds[logLoad]{
-				summarize: logLoad.after,
-				plan:      func(load logLoad, finals []gen.Op) gen.Generator { return sweepRound(p, write.F, load, finals) },
-			}
+			return inRounds(logLoad.after, func(load logLoad, past rounds.Past) gen.Generator { return sweepRound(p, write.F, load, past) })
 		},
-	}.judged(func() checker.Checker { return kafka.New(kafka.Options{}) })
+	}.judged(func() checker.Checker { return unlessArriving(kafka.New(kafka.Options{})) })
 }
 
 func pollOp(key int, offset int64) gen.Op {

@@ -7,12 +7,14 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/rounds"
 )
 
 // sweepRound returns the next round of final operations, or nil in the end. First each log gets one
 // more message. Then each node polls each log from its start to that message. A log that has lost
 // its end thus reuses an offset or skips a message, which proves the loss. Empty polls would not.
-func sweepRound(p Params, write string, load logLoad, finals []gen.Op) gen.Generator {
+func sweepRound(p Params, write string, load logLoad, past rounds.Past) gen.Generator {
+	finals := past.Completions()
 	s := sweepIn(load, finals)
 	stalled := len(finals) > 0 && (finals[len(finals)-1].Time-s.advanced).Duration() >= stallLimit(p)
 	if stalled && !awaitsService(finals) {
@@ -45,7 +47,7 @@ func sweepRound(p Params, write string, load logLoad, finals []gen.Op) gen.Gener
 		}
 		all = append(all, gen.Seq(polls...))
 	}
-	return gen.Any(all...)
+	return p.marked(past, past.Now >= s.advanced.Add(p.Recovery), gen.Any(all...))
 }
 
 // pollsUpTo returns polls of a key at a node from one offset to another. They end early with one that

@@ -6,7 +6,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/linked"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -19,85 +19,15 @@ func messageOffers() []offer {
 	}
 }
 
-// roundPause is the time between two rounds of final operations.
-const roundPause = 100 * time.Millisecond
-
-// batches counts the events of the load that a generator collects before it copies its summary of them. A
-// summary may grow with the run, so the batches grow too.
-type batches struct{ events, due int }
-
-// count counts one more event, and reports whether that completes a batch.
-func (b *batches) count() bool {
-	const least, share = 256, 4096
-	if b.events++; b.events < max(least, b.due) {
-		return false
-	}
-	b.due = b.events + max(least, b.events/share)
-	return true
-}
-
-// rounds is a generator for Workload.CatchUp that plans one round of operations after the other. Of the
-// load it keeps only a summary S, so that its memory does not grow with the run.
-type rounds[S any] struct {
-	// plan returns the next round, or nil in the end. It gets the summary of the load, and the completions
-	// of the final operations so far.
-	plan func(load S, finals []gen.Op) gen.Generator
-	// summarize returns the summary after more events of clients. It must not change its argument. If it
-	// is nil, the plan needs no summary.
-	summarize func(load S, events []gen.Op) S
-
-	load    S
-	news    linked.List[gen.Op] // the events of the load that load lacks
-	batches batches
-	finals  linked.List[gen.Op]
-	started bool          // some operation has completed
-	round   gen.Generator // nil: it has ended
-	n       uint64        // number of the round; each chooses its clients anew
-}
-
-func (r *rounds[S]) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	next := *r
-	op, rest, at := gen.Ask(r.round, ctx.At(r.n))
-	if next.round = rest; op != nil || rest != nil || !ctx.AllFree() {
-		return op, &next, at
-	}
-	if !r.started {
-		return nil, nil, 0
-	}
-	next.digestNews()
-	round := r.plan(next.load, r.finals.Items())
-	if round == nil {
-		return nil, nil, 0
-	}
-	next.round, next.n = gen.Seq(gen.Sleep(roundPause), round), r.n+1
-	return next.Op(ctx)
-}
-
-func (r *rounds[S]) Update(ctx gen.Context, ev gen.Op) gen.Generator {
-	next := *r
-	next.round = gen.Tell(r.round, ctx.At(r.n), ev)
-	if !ev.Process.Client() {
-		return &next
-	}
-	completes := ev.Type != histories.Invoke
-	next.started = r.started || completes
-	switch {
-	case ev.Final && completes:
-		next.finals = r.finals.With(ev)
-	case !ev.Final && r.summarize != nil:
-		next.news = r.news.With(ev)
-		if next.batches.count() {
-			next.digestNews()
+// inRounds returns the generator of a plan that needs only the summary of the load and the past. Each round
+// follows a short pause.
+func inRounds[S any](summarize func(S, []gen.Op) S, next func(S, rounds.Past) gen.Generator) gen.Generator {
+	return rounds.Plan[S]{Summarize: summarize, Next: func(load S, past rounds.Past) (gen.Generator, S) {
+		if round := next(load, past); round != nil {
+			return gen.Seq(gen.Sleep(catchUpPause), round), load
 		}
-	}
-	return &next
-}
-
-// digestNews moves r.news into r.load.
-func (r *rounds[S]) digestNews() {
-	if !r.news.Empty() {
-		r.load, r.news = r.summarize(r.load, r.news.Items()), linked.List[gen.Op]{}
-	}
+		return nil, load
+	}}.Generator()
 }
 
 // stallLimit returns for how long rounds go on without progress at nodes that serve them.

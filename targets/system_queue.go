@@ -15,7 +15,9 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
@@ -44,10 +46,7 @@ func queueWorkload() Workload {
 		Ops:   func(p Params) gen.Generator { return &queueOps{key: busyQueue(p)} },
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: gen.Op{F: "dequeue", Key: idleQueue(p)}}} },
 		CatchUp: func(p Params) gen.Generator {
-			return &rounds[queued]{
-				summarize: queued.after,
-				plan:      func(load queued, finals []gen.Op) gen.Generator { return drainRound(p, load, finals) },
-			}
+			return inRounds(queued.after, func(load queued, past rounds.Past) gen.Generator { return drainRound(p, load, past) })
 		},
 		Variants: map[string][]system.Request{variant.LargeValues: largeValues(queueRequests[0], largeValue)},
 		Checker:  queueChecker, Clients: queueChecker,
@@ -124,16 +123,18 @@ func (g *queueOps) Update(_ gen.Context, ev gen.Op) gen.Generator {
 // drainRound returns the next round of the final drain, or nil if the drain is over. Every client
 // takes part, since each may hold elements that its library has fetched ahead. Single dequeues keep
 // the doubt small: one of unknown outcome removes at most one element.
-func drainRound(p Params, load queued, finals []gen.Op) gen.Generator {
+func drainRound(p Params, load queued, past rounds.Past) gen.Generator {
+	finals := past.Completions()
 	d := drainIn(load, finals, busyQueue(p))
 	// A broker may need time until it delivers the elements of a dead consumer again.
-	complete := d.empty && (d.missing == 0 || d.quiet >= p.Recovery)
-	if complete || d.quiet >= stallLimit(p) && !awaitsService(finals) {
+	overdue := d.quiet >= p.Recovery
+	wasOverdue := overdue && slices.ContainsFunc(past.Latest, func(ev gen.Op) bool { return string(ev.Ext[catchup.Overdue]) == "true" })
+	if stalled := d.quiet >= stallLimit(p) && !awaitsService(finals); d.empty && d.missing == 0 || wasOverdue && (d.empty || stalled) {
 		return nil
 	}
 	noElement := func(done gen.Op) bool { return done.Type != histories.OK || jsontext.Null(done.Value) }
 	dequeues := gen.Until(noElement, gen.Repeat(gen.Of(gen.Op{F: "dequeue", Key: busyQueue(p)})))
-	return gen.TimeLimit(time.Second, gen.EachThread(dequeues))
+	return p.marked(past, overdue, gen.TimeLimit(time.Second, gen.EachThread(dequeues)))
 }
 
 // A drain is the progress of the final dequeues.

@@ -47,7 +47,7 @@ func listAppend() Workload {
 		Name: "list-append", Doc: "transactions that append to lists and read them, judged over all lists",
 		Requests: []system.Request{txnRequest},
 		Ops:      func(p Params) gen.Generator { return &revisiting{g: hotAppends(p), firstKey: p.FirstKey} },
-	}.isolated(txn.ListAppend, "strict-serializable")
+	}.isolated(txn.ListAppend, "strict-serializable", rereads{})
 }
 
 func hotAppends(p Params) gen.Generator {
@@ -59,7 +59,7 @@ func rwRegister() Workload {
 		Name: "rw-register", Doc: "transactions that write and read registers; each value is written once",
 		Requests: []system.Request{registerTxnRequest},
 		Ops:      func(p Params) gen.Generator { return gen.Map(onRegisters, hotAppends(p)) },
-	}.isolated(txn.RWRegister, "strict-serializable")
+	}.isolated(txn.RWRegister, "strict-serializable", rereads{})
 }
 
 // onRegisters returns a transaction on lists as one on registers. Three of four writes follow a
@@ -99,7 +99,7 @@ func longFork() Workload {
 		Name: "long-fork", Doc: "transactions that write one new register, or read the latest ones",
 		Requests: []system.Request{registerTxnRequest},
 		Ops:      func(Params) gen.Generator { return gen.Map(nth, gen.Count("txn", 0)) },
-	}.isolated(txn.RWRegister, "prefix")
+	}.isolated(txn.RWRegister, "prefix", rereads{compares: true}) // a record of each write would grow with the run
 }
 
 // readsOf returns a transaction that reads n keys, beginning with first.
@@ -112,15 +112,20 @@ func readsOf(first, n int) json.RawMessage {
 }
 
 // isolated completes a workload of transactions whose keys begin at 0. judge returns its checker,
-// and model is the default of Params.Model.
-func (w Workload) isolated(judge func(txn.Options) checker.Checker, model string) Workload {
+// model is the default of Params.Model, and r applies under the models that allow stale reads.
+func (w Workload) isolated(judge func(txn.Options) checker.Checker, model string, r rereads) Workload {
 	w.Model = func(Params) string { return model }
 	w.Final = Asked(gen.Op{F: "txn", Value: readsOf(0, objects)})
 	w.Checker = func(p Params) checker.Checker {
 		return enoughCommits(filledIn(pointingToLists(judge(txn.Options{Model: p.Model}))))
 	}
-	w.Clients = w.Checker
-	return w.fromFirstKey().contended()
+	return w.lagging(r, allowsStaleReads).fromFirstKey().contended()
+}
+
+// allowsStaleReads reports whether a transaction may miss an acknowledged write under a model.
+func allowsStaleReads(model string) bool {
+	kinds, _ := txn.Prohibited(model) // the trial has validated its model
+	return model != "" && !slices.Contains(kinds, "G-single-item-realtime")
 }
 
 // contended returns w with the load of transactions. One client for each node only reads, if as
@@ -144,11 +149,15 @@ func amend(c checker.Checker, change func(*checker.Result, histories.History)) c
 	})
 }
 
-// pointingToLists returns c with a remedy for the cycles that it skips and list-append finds.
+// pointingToLists returns c with a remedy for the cycles that it skips and list-append finds. A history of lists
+// that has such a cycle gets none, since the system need not promise more than c demands.
 func pointingToLists(c checker.Checker) checker.Checker {
-	return amend(c, func(r *checker.Result, _ histories.History) {
+	return amend(c, func(r *checker.Result, h histories.History) {
+		acyclic := func() bool {
+			return txn.ListAppend(txn.Options{}).Check(context.Background(), h).Verdict != checker.Invalid
+		}
 		for i, what := range r.Unchecked {
-			if what == "cycles over several lists" || what == "cycles that depend on an order of writes which the history leaves open" {
+			if what == "cycles over several lists" && acyclic() || what == "cycles that depend on an order of writes which the history leaves open" {
 				r.Unchecked[i] += tryLists
 			}
 		}

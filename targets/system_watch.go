@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
@@ -56,8 +57,11 @@ func watches(serving int) Workload {
 			}
 			return &watchLoad{watchState: start(p)}
 		},
-		Final:   func(p Params, _ string) []FinalOp { return p.readsOfKeys(watchedKeys) },
-		CatchUp: func(p Params) gen.Generator { return &watchCatchUp{start(p)} },
+		Final: func(p Params, _ string) []FinalOp { return p.readsOfKeys(watchedKeys) },
+		CatchUp: func(p Params) gen.Generator {
+			// The reads come first, since the watches of a lost write last until the time limit.
+			return rounds.After(rereads{converges: true, revisions: true}.catchUp(p), &watchCatchUp{start(p)})
+		},
 	}.judged(object.Watch)
 }
 

@@ -204,7 +204,7 @@ type Workload struct {
 	Final func(p Params, node string) []FinalOp
 	// CatchUp returns final operations that depend on the results of the run, such as watches up to
 	// the last write. Its generator learns of all events of clients from the start. It is asked for
-	// operations only after those of Final, and for a limited time. nil: there are none.
+	// operations only after those of Final, and for a limited time. nil, or a nil result: there are none.
 	CatchUp func(Params) gen.Generator
 	// Canaries returns the requests that test whether a real system serves again after the final
 	// operations. nil: the generator of Ops goes on.

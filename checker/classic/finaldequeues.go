@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 // readFinalDequeues treats the dequeues that are marked as final as one drain of q. The drain has
@@ -14,7 +15,7 @@ import (
 // A node that leaves the queue to another one is exempt.
 //
 // A drain that was cut short has not succeeded. A broker may answer that the queue is empty, and
-// deliver the elements of a dead consumer a moment later.
+// deliver the elements of a dead consumer a moment later. The same holds if the last dequeue is provisional.
 func (c *check) readFinalDequeues(q *queue, calls []histories.Span) {
 	lastNew := none
 	for _, e := range q.elements {
@@ -24,12 +25,13 @@ func (c *check) readFinalDequeues(q *queue, calls []histories.Span) {
 	}
 	var empty histories.Span
 	cutShort := c.h.Completeness().Incomplete() && !finalsEnded(c.h)
+	provisional := false
 	foundEmpty, refused := map[string]bool{}, map[string]bool{} // by node
 	for _, s := range calls {
 		if c.h.F(s.Begin) != "dequeue" || !c.h.Final(s.Begin) {
 			continue
 		}
-		cutShort = cutShort || s.End == never
+		cutShort, provisional = cutShort || s.End == never, catchup.Provisional(c.h, s.Begin)
 		node := c.h.Node(s.Begin)
 		refused[node] = s.Outcome == histories.Fail && c.h.Error(s.End) == records.NotLeader
 		if s.Outcome == histories.OK && c.h.Value(s.End) == nil && s.End > lastNew {
@@ -38,6 +40,10 @@ func (c *check) readFinalDequeues(q *queue, calls []histories.Span) {
 	}
 	if len(refused) == 0 {
 		q.undrained = "the history has no drain and no final dequeues"
+		return
+	}
+	if provisional && !cutShort {
+		q.undrained = "elements still arrived at the time limit of the final dequeues (raise --recovery or lower --rate)"
 		return
 	}
 	for _, node := range slices.Sorted(maps.Keys(refused)) {

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -242,7 +243,7 @@ type setAdd struct {
 
 type setRead struct {
 	begin, end int
-	final      bool // the read belongs to the final phase
+	final      bool // the read belongs to the final phase, and is not provisional
 	ids        []int32
 }
 
@@ -335,7 +336,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, ini
 			s.add(id, setAdd{begin, end, c.Outcome})
 			s.calls = append(s.calls, addCall{id, witness.Op(c)})
 		case c.Outcome == histories.OK:
-			r := setRead{begin: begin, end: end, final: h.Final(begin)}
+			r := setRead{begin: begin, end: end, final: h.Final(begin) && !catchup.Provisional(h, begin)}
 			if raw := h.Value(end); !jsontext.Null(raw) && !jsontext.Elements(raw, func(e []byte) { r.ids = append(r.ids, s.id(e)) }) {
 				err = fmt.Errorf("op %d (read): value %.80s: want a list of elements", end, raw)
 			}

@@ -3,6 +3,7 @@ package object
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/bits"
 	"slices"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -44,6 +46,9 @@ type SetFullOptions struct {
 //
 // Without the option Linearizable, stale elements do not affect the verdict. The verdict
 // is Vacuous if no element was in all reads of its set from some time on.
+//
+// A final read whose invocation has "overdue":false is provisional. If the last read that lacks an
+// element is such a read, the verdict is Unknown.
 //
 // This is Jepsen's checker set-full with two differences. Jepsen's accepts revived
 // elements and, because of a bug, never reports duplicates.
@@ -76,10 +81,14 @@ func setFullFrom(o setFullFlags) checker.Checker {
 			}
 			t.unfinished = s.unfinished && !o.Linearizable
 			t.content()
+			if !o.Linearizable {
+				t.endAtDeadline()
+			}
 			t.last()
 			t.judge()
-			f.Vacuous(t.diverged(times))
+			t.judgeDivergence(times)
 		}
+		sum.reportLate()
 		sum.report(f.Stats)
 		if !o.Linearizable {
 			f.Vacuous(spread.Collections(h, "add", "read").From(o.Init).Stalled(h))
@@ -93,11 +102,12 @@ func setFullFrom(o setFullFlags) checker.Checker {
 
 func declareSetFull() checker.Declaration {
 	return checker.Declaration{
-		Name:  "set-full",
-		Doc:   "every element added is in all reads from some time on: add v, read → [v, …]; one set for each key",
-		Kinds: kinds.Names("set-full"),
-		Looks: "every read of each set, against all adds",
-		New:   checker.Bind(setFullFrom),
+		Name:   "set-full",
+		Doc:    "every element added is in all reads from some time on: add v, read → [v, …]; one set for each key",
+		Kinds:  kinds.Names("set-full"),
+		Looks:  "every read of each set, against all adds",
+		New:    checker.Bind(setFullFrom),
+		Fields: []string{catchup.Overdue},
 		Options: map[string]string{
 			"init":         initialElements,
 			"linearizable": "true if every read after an add must return its element",
@@ -115,6 +125,7 @@ type outcomes struct {
 	elements, readsAll                    int
 	stable, stale, lost, unread, flickers int
 	stableLatency, lostLatency            []int64
+	late                                  []func() // each reports an element that missed the deadline, but is not known to be gone
 }
 
 // report writes the counts to Result.Stats.
@@ -139,11 +150,12 @@ type timelines struct {
 	h       histories.History
 	settles bool
 	*outcomes
-	place   []int32 // for each id: position of the element in setHistory.order; -1 if it was not added
-	known   []int   // for each element: first op that proves that it was added; Never if there is none
-	present []int   // for each element: last read that returned it, as an index in reads
-	absent  []int   // for each element: last read that lacked it although its add had begun
-	flicker []int   // for each element: how often a read lacked it after an earlier one had returned it
+	later   []setRead // the reads after the deadline, which reads then lacks
+	place   []int32   // for each id: position of the element in setHistory.order; -1 if it was not added
+	known   []int     // for each element: first op that proves that it was added; Never if there is none
+	present []int     // for each element: last read that returned it, as an index in reads
+	absent  []int     // for each element: last read that lacked it although its add had begun
+	flicker []int     // for each element: how often a read lacked it after an earlier one had returned it
 }
 
 // content reports duplicates and elements that were not added. It also finds out when
@@ -278,14 +290,14 @@ func (t *timelines) judge() {
 			}
 			t.stale++
 			t.reportStale(i, lastReads)
+		case missing && catchup.Provisional(t.h, gone):
+			t.unread++
+			t.Undecided(fmt.Sprintf("%sop %d lacks %s%s", display.Object(t.key), t.reads[t.absent[i]].end, name, catchup.Advice))
 		case missing && t.unfinished:
 			t.unread++
 			t.Undecided(t.possiblyLost(id, t.reads[t.absent[i]].end))
 		case missing:
-			t.lost++
-			t.lostLatency = append(t.lostLatency, t.latency(there, known))
-			t.Reportf("lost", []int{known, t.reads[t.absent[i]].end}, t.Only(name, t.adds[id].begin).With(fact.Missing.Is(fact.Text(name))),
-				"op %d and all later reads lack %s, known to be present since %s", t.reads[t.absent[i]].end, name, since(known))
+			t.reportLost(i, t.latency(there, known))
 		default:
 			t.unread++
 		}

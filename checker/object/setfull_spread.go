@@ -5,12 +5,13 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/spread"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
-// diverged returns the reason for a vacuous verdict if the last final read of a node lacks an element
-// that another node returned later, and else "". Such an element counts as stale, but no read shows that
-// it ever reaches the node.
-func (t *timelines) diverged(times spread.Timeline) string {
+// judgeDivergence makes the verdict Vacuous if the last final read of a node lacks an element that another
+// node returned later. Such an element counts as stale, but no read shows that it ever reaches the node. If
+// that read is provisional, the verdict is Unknown.
+func (t *timelines) judgeDivergence(times spread.Timeline) {
 	last := t.lastReads()
 	for i, id := range t.order {
 		if t.absent[i] == noRead || t.present[i] == noRead {
@@ -20,9 +21,14 @@ func (t *timelines) diverged(times spread.Timeline) string {
 		node := t.h.Node(lacking.begin)
 		hadTime := known < lacking.begin && (known < 0 || !t.h.Final(known)) && times.Settled(lacking.begin)
 		if hadTime && last[node] == lacking.begin && lacking.begin < having.begin {
-			return fmt.Sprintf("%sthe final read%s (op %d) lacks %s, which op %d returned%s. Either the node no longer replicates, or it needs a longer --recovery",
+			why := fmt.Sprintf("%sthe final read%s (op %d) lacks %s, which op %d returned%s",
 				display.Object(t.key), spread.At(node), lacking.end, t.ids.Texts[id], having.end, spread.At(t.h.Node(having.begin)))
+			if catchup.Provisional(t.h, lacking.begin) {
+				t.Undecided(why + catchup.Advice)
+			} else {
+				t.Vacuous(why + ". Either the node no longer replicates, or it needs a longer --recovery")
+			}
+			return
 		}
 	}
-	return ""
 }

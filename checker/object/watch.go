@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -55,11 +56,12 @@ func Watch() checker.Checker {
 
 func declareWatch() checker.Declaration {
 	return checker.Declaration{
-		Name:  "watch",
-		Doc:   `watches return all changes once and in order: write v → revision, watch {"after":revision} → [event, …]`,
-		Kinds: kinds.Names("watch"),
-		Looks: "the changes of each watch against the writes and all other watches: order, gaps and duplicates",
-		New:   checker.Plain(Watch),
+		Name:   "watch",
+		Doc:    `watches return all changes once and in order: write v → revision, watch {"after":revision} → [event, …]`,
+		Kinds:  kinds.Names("watch"),
+		Looks:  "the changes of each watch against the writes and all other watches: order, gaps and duplicates",
+		New:    checker.Plain(Watch),
+		Fields: []string{catchup.Overdue},
 	}
 }
 
@@ -149,27 +151,49 @@ func (d *feed) judge(total *watchTotals) {
 }
 
 // judgeRead reports a final read that returned an older value than a change which was known before,
-// or a value that no write explains.
+// or a value that no write explains. Of a node's reads with the marks of package catchup, only the last must be up to date.
 func (d *feed) judgeRead(k *watchedKey, read histories.Span) {
 	known, ok := k.greatestBefore(read.Begin)
 	if !ok {
 		return
 	}
 	value := jsontext.Text(d.h.Value(read.End))
-	s, sighted := k.byValue[value]
-	_, written := k.writes[value]
-	switch {
-	case !written && value != "null":
+	if _, written := k.writes[value]; !written && value != "null" {
 		d.report("unexpected", []int{known.op, read.End}, about(known.change),
 			"op %d read the value %.80s, which no client had written, after op %d had got revision %d for %s", read.End, value, known.op, known.revision, known.what())
-	case value == "null" && k.mayBeDeletedSince(known.revision):
-	case sighted && s.revision < known.revision:
-		d.report("lost-write", []int{s.op, known.op, read.End}, about(known.change, s.revision),
-			"op %d read the value %s of revision %d, although op %d had got revision %d for %s", read.End, value, s.revision, known.op, known.revision, known.what())
-	case !sighted && value == "null":
-		d.report("lost-write", []int{known.op, read.End}, about(known.change),
-			"op %d read no value, although op %d had got revision %d for the value %s", read.End, known.op, known.revision, known.value)
+		return
 	}
+	if !k.predates(value, known) {
+		return
+	}
+	isLast, late := true, ""
+	for _, later := range k.reads {
+		if later.Begin > read.Begin && d.h.Node(later.Begin) == d.h.Node(read.Begin) && catchup.Marked(d.h, later.Begin) {
+			if isLast = false; late == "" && !k.predates(jsontext.Text(d.h.Value(later.End)), known) {
+				late = cameLate(d.h, read.End, later.End)
+			}
+		}
+	}
+	switch s, sighted := k.byValue[value]; {
+	case catchup.Marked(d.h, read.Begin) && !isLast:
+	case catchup.Provisional(d.h, read.Begin):
+		d.Undecided(fmt.Sprintf("%sop %d read an older value than that of revision %d%s", display.Object(k.name()), read.End, known.revision, catchup.Advice))
+	case sighted:
+		d.report("lost-write", []int{s.op, known.op, read.End}, about(known.change, s.revision),
+			"op %d read the value %s of revision %d, although op %d had got revision %d for %s%s", read.End, value, s.revision, known.op, known.revision, known.what(), late)
+	default:
+		d.report("lost-write", []int{known.op, read.End}, about(known.change),
+			"op %d read no value, although op %d had got revision %d for the value %s%s", read.End, known.op, known.revision, known.value, late)
+	}
+}
+
+// predates reports whether the key had a value only before the change known.
+func (k *watchedKey) predates(value string, known sighting) bool {
+	s, sighted := k.byValue[value]
+	if value == "null" && k.mayBeDeletedSince(known.revision) {
+		return false
+	}
+	return sighted && s.revision < known.revision || !sighted && value == "null"
 }
 
 // sight compares a change with the writes, and with the changes that earlier answers have shown.

@@ -51,6 +51,10 @@ type Manifest struct {
 	// once a real system serves, if its guarantee allows no lag.
 	EarlyRecovery bool `json:"early-recovery,omitempty"`
 
+	// DefaultRecovery is true if the user has chosen no Recovery for a real system. It is then no
+	// deadline for data that may lag.
+	DefaultRecovery bool `json:"default-recovery,omitempty"`
+
 	// ReadsBack is true if the final reads had to cover every written key. Those of earlier
 	// revisions did not.
 	ReadsBack bool `json:"reads-back,omitempty"`

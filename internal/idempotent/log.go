@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -78,7 +79,7 @@ func LogOf(h histories.History) (Log, error) {
 			err = a.addAttempt(h, call)
 		case Effects, Downstream:
 			l.AsksDownstream = l.AsksDownstream || f == Downstream
-			if isOverdue(h, call) {
+			if catchup.IsOverdue(h, call.Begin) {
 				l.Due = min(l.Due, call.Begin)
 			}
 			err = a.addRead(h, call)
@@ -90,10 +91,6 @@ func LogOf(h histories.History) (Log, error) {
 		}
 	}
 	return l, nil
-}
-
-func isOverdue(h histories.History, read histories.Span) bool {
-	return string(h.Ext(read.Begin, Overdue)) == "true"
 }
 
 func wrongValue(h histories.History, i int, err error) error {
@@ -130,7 +127,7 @@ func (a *Account) addRead(h histories.History, call histories.Span) (err error) 
 	if call.Outcome != histories.OK {
 		return nil
 	}
-	r := Read{Span: call, Node: h.Node(call.Begin), Overdue: isOverdue(h, call)}
+	r := Read{Span: call, Node: h.Node(call.Begin), Overdue: catchup.IsOverdue(h, call.Begin)}
 	if h.F(call.Begin) == Effects {
 		r.Effects, err = ParseEffects(h.Value(call.End))
 		a.Listings = append(a.Listings, r)

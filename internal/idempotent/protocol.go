@@ -25,9 +25,6 @@ const (
 const (
 	// KeyInUse is the error of an attempt that the service refuses because it knows the idempotency key.
 	KeyInUse = "key-in-use"
-	// Overdue is the field that marks the invocation of a read for which the time to catch up is over.
-	// Only such a read can prove that something is missing.
-	Overdue = "overdue"
 	// LastRepeat is the field that marks an attempt among the final operations. It is sent only once, and
 	// its key may still be in use, so it need not succeed.
 	LastRepeat = "last-repeat"

@@ -58,7 +58,7 @@ var layers = [][]selector{
 	{"histories", "node/."},
 	{"internal"},
 	{"generators", "checker", "system/.", "host", "node"},
-	{"nemesis/.", "internal/registers"},
+	{"nemesis/.", "internal/registers", "internal/rounds"},
 	{"nemesis"},
 	{"sim", "targets", "internal/workload"},
 	{"system internal/real"},

@@ -61,13 +61,17 @@ func (w *world) perform(op histories.Op) histories.Op {
 		op.Value = raw("-7")
 	}
 	tx.writes = slices.DeleteFunc(tx.writes, func(v version) bool { return w.stuck != "" && v.key == w.stuck })
+	lag := w.lag
+	if w.arrives != nil {
+		lag = (w.arrives(w.now) - w.now).Duration()
+	}
 	for _, to := range w.nodes {
 		switch {
 		case w.loses != nil && w.loses(from, to, w.now):
-		case to == from || w.lag == 0:
+		case to == from || lag == 0:
 			w.replicas[to].apply(tx.writes)
 		default:
-			w.after(w.lag, func() { w.replicas[to].apply(tx.writes) })
+			w.after(lag, func() { w.replicas[to].apply(tx.writes) })
 		}
 	}
 	op.Type = histories.OK

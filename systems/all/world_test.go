@@ -22,6 +22,8 @@ type behaviour struct {
 	replica func(op histories.Op) string
 	// loses reports whether a write at the replica from never reaches the replica to, which may be the same.
 	loses func(from, to string, now histories.Time) bool
+	// arrives returns when a write reaches the other replicas. It takes the place of lag.
+	arrives func(written histories.Time) histories.Time
 	// resurrects reports whether a read of a deleted register returns its last value.
 	resurrects func(read histories.Op) bool
 	// service replaces the workload's entry in services.

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/idempotent"
 )
@@ -120,19 +121,17 @@ func requestNamed(key string) string {
 // awaited returns why the account has no verdict if its reads still lack something, or "". Unless such
 // a read is overdue, the system may only lag.
 func (a *account) awaited() string {
-	const advice = "; the reads ended before it was overdue. If the system was still catching up, raise --recovery or lower --rate. " +
-		"If the last reads failed, see their errors in the history"
 	for _, node := range a.tally.Readers() {
 		if keys, _ := a.tally.Unlisted(node); keys != nil {
-			return fmt.Sprintf("the last read of the account %s lacks the effect of %s%s", a.Name, requestNamed(keys[0]), advice)
+			return fmt.Sprintf("the last read of the account %s lacks the effect of %s%s", a.Name, requestNamed(keys[0]), catchup.Advice)
 		}
 	}
 	if ids, read := a.tally.Undelivered(); read && ids != nil {
 		last := a.Deliveries[len(a.Deliveries)-1]
-		return fmt.Sprintf("the effect %s of the account %s has not arrived downstream in op %d%s", display.Clip(ids[0]), a.Name, last.End, advice)
+		return fmt.Sprintf("the effect %s of the account %s has not arrived downstream in op %d%s", display.Clip(ids[0]), a.Name, last.End, catchup.Advice)
 	}
 	if ids := a.tally.Strays(); ids != nil && a.tally.Readers() != nil {
-		return fmt.Sprintf("the account %s lacks the effect %s, which has arrived downstream%s", a.Name, display.Clip(ids[0]), advice)
+		return fmt.Sprintf("the account %s lacks the effect %s, which has arrived downstream%s", a.Name, display.Clip(ids[0]), catchup.Advice)
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -138,7 +139,7 @@ func declare() checker.Declaration {
 		Kinds:   kinds.Names("idempotency"),
 		Looks:   "effects of requests with the same key, and the replies to them",
 		Records: true,
-		Fields:  []string{"reply", "entries", idempotent.Overdue},
+		Fields:  []string{"reply", "entries", catchup.Overdue},
 		Timely:  []string{"undelivered-effect"},
 		New:     checker.Bind(Check),
 		Options: map[string]string{

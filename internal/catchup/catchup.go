@@ -1,0 +1,42 @@
+// Package catchup has the fields with which a run marks its final reads while the system may lag. They are in the
+// history, so that a file of it gets the verdict of the run. A final read without them has the meaning that its
+// checker gives to any final read.
+package catchup
+
+import (
+	"encoding/json"
+	"maps"
+	"strconv"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+const (
+	// Overdue is the field of an invocation that is true once the time to catch up is over. If it is false, the
+	// read is provisional: what it lacks may still arrive.
+	Overdue = "overdue"
+	// Arriving is the field of a provisional read near the time limit.
+	Arriving = "arriving"
+)
+
+// Advice ends the reason of the verdict Unknown if the last read that lacks something is provisional.
+const Advice = "; the reads ended before it was overdue. If the system was still catching up, raise --recovery or lower --rate. " +
+	"If the last reads failed, see their errors in the history"
+
+// With returns op with a value for the field Overdue or Arriving.
+func With(op histories.Op, field string, value bool) histories.Op {
+	ext := map[string]json.RawMessage{}
+	maps.Copy(ext, op.Ext)
+	ext[field] = strconv.AppendBool(nil, value)
+	op.Ext = ext
+	return op
+}
+
+// Marked reports whether op i of h invokes a read that is provisional or overdue.
+func Marked(h histories.History, i int) bool { return Provisional(h, i) || IsOverdue(h, i) }
+
+// Provisional reports whether op i of h invokes a provisional read.
+func Provisional(h histories.History, i int) bool { return string(h.Ext(i, Overdue)) == "false" }
+
+// IsOverdue reports whether op i of h invokes a read whose time to catch up is over.
+func IsOverdue(h histories.History, i int) bool { return string(h.Ext(i, Overdue)) == "true" }

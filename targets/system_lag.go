@@ -1,0 +1,94 @@
+package targets
+
+import (
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/rounds"
+)
+
+// This file has the rules for all workloads that wait for data to arrive after the recovery.
+
+// catchUpPause is the least time between two final operations that wait for the same thing.
+const catchUpPause = 100 * time.Millisecond
+
+// pause returns the time before the next round of reads. It grows, since each read may return much.
+func (p Params) pause(past rounds.Past) time.Duration {
+	const pauseMax = 2 * time.Second
+	return max(catchUpPause, min(past.Waited/8, p.CatchUpLimit/20, pauseMax))
+}
+
+// nearLimit reports whether the last fifth of the time for the rounds has begun.
+func (p Params) nearLimit(past rounds.Past) bool { return past.Waited >= p.CatchUpLimit*4/5 }
+
+// overdue reports whether missing data counts as lost, given the time of the latest arrival. A system that works
+// off a backlog is never overdue, and one that pauses has most of the time limit to go on.
+func (p Params) overdue(past rounds.Past, arrived histories.Time) bool {
+	return p.nearLimit(past) && past.Now >= arrived.Add(p.Recovery)
+}
+
+// marked returns the round with the marks of package catchup on its operations.
+func (p Params) marked(past rounds.Past, overdue bool, round gen.Generator) gen.Generator {
+	arriving := !overdue && p.nearLimit(past)
+	return gen.Map(func(op gen.Op) gen.Op {
+		if arriving {
+			op = catchup.With(op, catchup.Arriving, true)
+		}
+		return catchup.With(op, catchup.Overdue, overdue)
+	}, round)
+}
+
+// unlessArriving returns c, but without a verdict if data still arrived at the time limit. It is for checkers
+// whose model allows any lag, and which therefore ignore the marks.
+func unlessArriving(c checker.Checker) checker.Checker {
+	return amend(c, func(r *checker.Result, h histories.History) {
+		last := h.Len() - 1
+		for last >= 0 && !(h.Final(last) && h.Type(last) == histories.Invoke) {
+			last--
+		}
+		if (r.Verdict == checker.Valid || r.Verdict == checker.Vacuous) && last >= 0 && h.Ext(last, catchup.Arriving) != nil {
+			*r = checker.Result{Checker: r.Checker, Stats: r.Stats, Unchecked: append(r.Unchecked, r.Checked...),
+				Why: "acknowledged writes were still arriving at the time limit of the final reads: raise --recovery or lower --rate"}
+		}
+	})
+}
+
+// spread returns a generator in which a few clients of each node share its operations. Each client
+// stays at its own node, since it would need another process for any other.
+func (p Params) spread(past rounds.Past, ops []gen.Op) gen.Generator {
+	const perNodeMax = 4
+	serving := slices.DeleteFunc(slices.Clone(p.Nodes), func(node string) bool {
+		return !slices.ContainsFunc(past.Finals, func(ev gen.Op) bool { return ev.Node == node })
+	})
+	perNode := max(1, min(perNodeMax, p.Clients/len(serving)))
+	parts, given := make([][]gen.Generator, min(p.Clients, perNode*len(serving))), map[string]int{}
+	for _, op := range ops {
+		client := (slices.Index(serving, op.Node) + given[op.Node]%perNode*len(serving)) % len(parts)
+		parts[client] = append(parts[client], gen.Of(op))
+		given[op.Node]++
+	}
+	var clients []gen.Share
+	for _, part := range parts {
+		clients = append(clients, gen.Share{Threads: 1, Generator: gen.Seq(part...)})
+	}
+	return gen.Reserve(nil, clients...)
+}
+
+// lagging returns w with rereads under the models for which mayLag is true. Their checkers accept stale final
+// reads, but would take a backlog for a store that stands still.
+func (w Workload) lagging(r rereads, mayLag func(model string) bool) Workload {
+	judge := w.Checker
+	w.CatchUp = func(p Params) gen.Generator {
+		if !mayLag(p.Model) {
+			return nil
+		}
+		return r.catchUp(p)
+	}
+	w.Checker = func(p Params) checker.Checker { return unlessArriving(judge(p)) }
+	w.Clients = w.Checker
+	return w
+}
