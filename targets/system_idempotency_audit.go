@@ -70,7 +70,7 @@ func (a audit) with(p Params, events []gen.Op) audit {
 
 // next returns the next round, or nil in the end.
 func (a *audit) next(p Params, past rounds.Past) gen.Generator {
-	if len(a.books.tallies) == 0 || len(a.books.nodes(p)) == 0 {
+	if len(a.books.served) == 0 {
 		return nil
 	}
 	switch past.Rounds {
@@ -79,7 +79,7 @@ func (a *audit) next(p Params, past rounds.Past) gen.Generator {
 	case sendTrailers:
 		const trailersMin = 3 // some may fail
 		var trailers []int
-		for i := range max(trailersMin, len(a.books.nodes(p))) {
+		for i := range max(trailersMin, len(a.books.served)) {
 			trailers = append(trailers, a.books.lastRequest+1+i)
 		}
 		a.trailed = trailers[0] / requestsPerAccount
@@ -119,9 +119,8 @@ func (a *audit) lastRepeats() (requests []int) {
 // attempts returns a round with one attempt of each request, at the nodes in turn. They need not succeed.
 func (a *audit) attempts(p Params, past rounds.Past, requests []int) gen.Generator {
 	var ops []gen.Op
-	nodes := a.books.nodes(p)
 	for i, n := range requests {
-		op := p.attemptOf(n)
+		op, nodes := p.attemptOf(n), a.books.nodes(p, n/requestsPerAccount)
 		op.Node, op.Ext = nodes[i%len(nodes)], map[string]json.RawMessage{idempotent.LastRepeat: json.RawMessage("true")}
 		ops = append(ops, op)
 	}
@@ -146,9 +145,8 @@ func (a *audit) rereads(p Params, past rounds.Past) gen.Generator {
 // reads returns the reads that have not succeeded yet, or whose latest result lacks something. It leaves out the
 // accounts before first.
 func (a *audit) reads(p Params, first int) (ops []gen.Op) {
-	nodes := a.books.nodes(p)
 	for i := first; i < len(a.books.tallies); i++ {
-		t := a.books.tallies[i]
+		t, nodes := a.books.tallies[i], a.books.nodes(p, i)
 		hasStrays := t.Strays() != nil
 		for _, node := range nodes {
 			if missing, read := t.Unlisted(node); !read || missing != nil || hasStrays {
@@ -165,30 +163,37 @@ func (a *audit) reads(p Params, first int) (ops []gen.Op) {
 // books is the state of the accounts and the nodes, as the completions so far show it. It is never modified.
 type books struct {
 	tallies     []*idempotent.Tally // by the number of the account
-	service     map[string]nodeService
-	lastRequest int            // the greatest number of a request
-	unsettled   histories.Time // when a read last failed, or showed something new
-	unanswered  bool           // a read of the latest round has not succeeded
-	closing     bool           // all accounts are being read for the last time
+	served      map[string]bool     // by node that has answered a final read: one has succeeded
+	refused     map[accountAt]bool  // the latest answer was not-leader
+	lastRequest int                 // the greatest number of a request
+	unsettled   histories.Time      // when a read last failed, or showed something new
+	unanswered  bool                // a read of the latest round has not succeeded
+	closing     bool                // all accounts are being read for the last time
 }
 
-// A nodeService says how a node has responded to final reads.
-type nodeService int
+// An accountAt is an account, by its number, at a node.
+type accountAt struct {
+	account int
+	node    string
+}
 
-const (
-	silent    nodeService = iota // it has answered none
-	redirects                    // its latest answer was not-leader
-	serves
-)
-
-// nodes returns the nodes to read from. During an election these are all that have answered.
-func (b books) nodes(p Params) (nodes []string) {
-	for _, want := range []nodeService{serves, redirects} {
-		if nodes = slices.DeleteFunc(slices.Clone(p.Nodes), func(node string) bool { return b.service[node] != want }); len(nodes) > 0 {
-			break
+// nodes returns the nodes to read an account from: those that have served a read, unless they leave this account
+// to another node. If none remains, as during an election or for another shard, it returns all that have answered.
+func (b books) nodes(p Params, account int) []string {
+	var answering, serving []string
+	for _, node := range p.Nodes {
+		served, answered := b.served[node]
+		if answered {
+			answering = append(answering, node)
+		}
+		if served && !b.refused[accountAt{account, node}] {
+			serving = append(serving, node)
 		}
 	}
-	return nodes
+	if serving == nil {
+		return answering
+	}
+	return serving
 }
 
 // outdated returns b such that all accounts need new reads.
@@ -203,7 +208,7 @@ func (b books) outdated() books {
 
 // with returns b after more events.
 func (b books) with(p Params, news []auditEvent) books {
-	b.tallies, b.service, b.unanswered = slices.Clone(b.tallies), copyOf(b.service), false
+	b.tallies, b.served, b.refused, b.unanswered = slices.Clone(b.tallies), copyOf(b.served), copyOf(b.refused), false
 	copied := map[int]bool{}
 	for _, ev := range news {
 		number, _ := strconv.Atoi(strings.Trim(string(ev.Key), `"k`))
@@ -217,7 +222,7 @@ func (b books) with(p Params, news []auditEvent) books {
 		if ev.F == idempotent.Submit {
 			b.addAttempt(b.tallies[i], ev)
 		} else {
-			b.addRead(b.tallies[i], ev.Op)
+			b.addRead(i, ev.Op)
 		}
 	}
 	return b
@@ -234,15 +239,15 @@ func (b *books) addAttempt(t *idempotent.Tally, done auditEvent) {
 }
 
 // addRead adds a final read. It ignores a result of the wrong shape, which the checker reports.
-func (b *books) addRead(t *idempotent.Tally, done gen.Op) {
-	if done.Type != histories.OK {
+func (b *books) addRead(account int, done gen.Op) {
+	t, succeeded := b.tallies[account], done.Type == histories.OK
+	if succeeded || refused(done) {
+		b.served[done.Node], b.refused[accountAt{account, done.Node}] = b.served[done.Node] || succeeded, !succeeded
+	}
+	if !succeeded {
 		b.unanswered, b.unsettled = true, done.Time
-		if refused(done) {
-			b.service[done.Node] = redirects
-		}
 		return
 	}
-	b.service[done.Node] = serves
 	grew := false
 	if done.F == idempotent.Effects {
 		effects, _ := idempotent.ParseEffects(done.Value)

@@ -200,3 +200,20 @@ func TestShardsAreReadBackWithoutPauses(t *testing.T) {
 		}
 	}
 }
+
+func TestAccountsOfShardsAreRead(t *testing.T) {
+	for _, first := range []int{0, 2} { // the killed node must not own the first account, or the run is vacuous
+		elsewhere := func(op histories.Op) bool {
+			account := 0
+			fmt.Sscanf(string(op.Key), `"k%d"`, &account)
+			return op.Node != fmt.Sprint("n", 1+account%3)
+		}
+		for _, rate := range []float64{50, 150} {
+			s := applicationSubject(1)
+			s.FirstKey, s.Rate = first, rate
+			if o := s.run(t, behaviour{answer: answering(histories.Fail, string(system.NotLeader), elsewhere)}); o.Verdict != checker.Valid {
+				t.Errorf("from the account %d on, at the rate %v: %v", first, rate, o)
+			}
+		}
+	}
+}
