@@ -1,6 +1,9 @@
 package checker
 
-import "github.com/torture-harness/torture/histories"
+import (
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
+)
 
 // Ending describes the end of a history. Guarantees such as convergence can be judged
 // only if all faults had ended, and clients then read the final state.
@@ -13,28 +16,24 @@ type Ending struct {
 	// final state. If there is no such phase, From is the history's length. Updates that
 	// begin during the final phase need not reach all nodes before the history ends.
 	From int
-	// Healed is the index of the last op named heal, or -1 if there is none. The harness
-	// adds this op to the history when no fault is in force any more.
+	// Healed is the index of the op by which all faults had ended, or -1 if there was no
+	// fault. That is usually the last op named heal, which the harness adds to the history
+	// when no fault is in force any more. If a fault has not ended, Healed is the index of
+	// the last such op, or -1.
 	Healed int
 }
 
 // EndingOf returns the Ending of h.
 func EndingOf(h histories.History) Ending {
-	e := Ending{From: h.Len(), Healed: -1}
-	clients, faults := false, -1
-	for i := range h.Len() {
-		switch p := h.Process(i); {
-		case p.Client():
-			clients = true
-			if h.Final(i) && e.From == h.Len() {
-				e.From = i
+	e, clients := Ending{}, false
+	for ; e.From < h.Len(); e.From++ {
+		if h.Process(e.From).Client() {
+			if clients = true; h.Final(e.From) {
+				break
 			}
-		case p == histories.World && h.F(i) == histories.HealRecord:
-			e.Healed = i
-		case h.Type(i) == histories.Invoke && h.F(i) == histories.Inject:
-			faults = i
 		}
 	}
-	e.Judged = !clients || e.From < h.Len() && faults < e.From && (faults < 0 || faults < e.Healed && e.Healed < e.From)
+	healed, ok := timeline.Of(h).Healed()
+	e.Healed, e.Judged = healed, !clients || e.From < h.Len() && ok && healed < e.From
 	return e
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/internal/trace"
 )
 
@@ -46,14 +46,11 @@ func messageType(e trace.Event) string {
 // burstsOf groups the events of a trace.
 func (s subject) burstsOf(events []trace.Event) (all []*burst) {
 	ofMessage, unsynced := map[int]*burst{}, map[string][]*burst{}
-	op := 0
+	crashes := timeline.Of(s.h).Crashes
 	for i, e := range events {
-		for ; op < min(e.Ops, s.h.Len()); op++ {
-			if s.h.F(op) != histories.CrashRecord {
-				continue
-			}
-			if crash, _ := histories.Decode[histories.Crash](s.h.At(op)); crash.Kind == "power" { // no later sync covers these writes
-				delete(unsynced, s.node(op))
+		for ; len(crashes) > 0 && crashes[0].From < e.Ops; crashes = crashes[1:] {
+			if crashes[0].Kind == "power" { // no later sync covers these writes
+				delete(unsynced, crashes[0].Node)
 			}
 		}
 		if e.Kind == trace.Sync && unsynced[e.Node] != nil {

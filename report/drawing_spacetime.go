@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/internal/trace"
 	"github.com/torture-harness/torture/report/internal/cast"
 )
@@ -63,10 +64,10 @@ func (s subject) opMoments(last int) []moment {
 			byOp[i], leaders = moment{op: i, text: Plain(s.node(i), 60) + " becomes " + strings.Replace(strings.TrimSpace(label), " ", " of term ", 1)}, leaders+1
 		}
 	}
-	intervals := h.Intervals()
+	faults := timeline.Of(h).Faults
 	for _, f := range s.Faults {
 		class := fmt.Sprint("fault k", kindColour(f.Kind))
-		verified, curing := s.toldTimes(f, intervals)
+		verified, curing := s.toldTimes(f, faults)
 		byOp[f.From] = moment{op: f.From, text: s.faultName(f.From, verified) + plain(f.Effect), class: class}
 		if h.F(f.From) != histories.CrashRecord && f.To <= last && f.To != f.From && f.Kind != "maintenance" {
 			byOp[f.To] = moment{op: f.To, text: s.faultName(f.From, "") + "the fault is over" + curing, class: "soft"}
@@ -98,8 +99,8 @@ func (s subject) opMoments(last int) []moment {
 
 // toldTimes returns remarks on the times that the explanation gives for f, where they differ from those of its rows.
 // The rows include the time to inject and to cure the fault, since it may act then.
-func (s subject) toldTimes(f cast.Fault, all []histories.Interval) (verified, curing string) {
-	i := slices.IndexFunc(all, func(iv histories.Interval) bool { return iv.Inject == f.From })
+func (s subject) toldTimes(f cast.Fault, all timeline.Faults) (verified, curing string) {
+	i := slices.IndexFunc(all, func(iv timeline.Fault) bool { return iv.Inject == f.From })
 	if i < 0 || !all[i].Verified || f.Kind == "maintenance" {
 		return "", ""
 	}
@@ -115,9 +116,9 @@ func (s subject) toldTimes(f cast.Fault, all []histories.Interval) (verified, cu
 // resumes returns the op at which a victim of f runs again, or histories.Never. Nodes that crash together may
 // restart apart.
 func (s subject) resumes(node string, f cast.Fault) int {
-	for i := f.From; i < min(f.To, s.h.Len()) && s.h.F(f.From) == histories.CrashRecord; i++ {
-		if s.h.F(i) == histories.RestartRecord && s.node(i) == node {
-			return i
+	for _, c := range timeline.Of(s.h).Crashes {
+		if s.h.F(f.From) == histories.CrashRecord && c.Node == node && c.From >= f.From {
+			return min(c.To, f.To)
 		}
 	}
 	return f.To

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // faultWords returns a text for each op that injects or cures a fault. The explorer shows it in place of the op's JSON.
 func faultWords(h histories.History) map[int]string {
 	words := map[int]string{}
-	for _, iv := range h.Intervals() {
+	for _, iv := range timeline.Of(h).Faults {
 		words[iv.Inject] = iv.ID + faultSettings(iv.Value)
 		if end := h.Pair(iv.Inject); end >= 0 && iv.Verified {
 			words[end] = iv.ID + " was verified"

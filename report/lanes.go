@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 const (
@@ -143,36 +144,36 @@ func (x *explorer) addFaults(c clock, fs []fault) {
 
 // addStates adds the roles and the outages of the nodes.
 func (x *explorer) addStates(c clock, rows rowMap) {
-	h := c.h
+	h, line := c.h, timeline.Of(c.h)
 	x.Spans = []stateSpan{}
 	open := map[int]int{} // index of the span of each node that has not ended
 	for i := range h.Len() {
 		if len(x.Spans) == spansMax {
 			for _, last := range open {
-				x.Spans[last].To = max(c.at(i), x.Spans[last].From)
+				x.Spans[last].To = max(min(c.at(i), x.Spans[last].To), x.Spans[last].From)
 			}
 			x.lanesCut = true
 			return
 		}
 		f := h.F(i)
-		changes := f == histories.CrashRecord || f == histories.RestartRecord || f == histories.RoleRecord || f == histories.SeenRoleRecord
+		changes := f == histories.CrashRecord || f == histories.RoleRecord || f == histories.SeenRoleRecord
 		if !changes || h.Process(i).Client() || h.Type(i) != histories.Info && h.Type(i) != histories.OK {
 			continue
 		}
 		next := stateSpan{Node: slices.Index(rows.nodes, h.Process(i).String()), From: c.at(i), To: x.End, Colour: -1}
-		last, isOpen := open[next.Node]
-		isDown := isOpen && x.Spans[last].Colour < 0
-		if next.Node < 0 || f == histories.SeenRoleRecord && isDown || f == histories.RestartRecord && !isDown {
+		crash, down := line.CrashAt(h.Process(i).String(), i)
+		if next.Node < 0 || f == histories.SeenRoleRecord && down {
 			continue
 		}
-		if delete(open, next.Node); isOpen {
-			x.Spans[last].To = max(next.From, x.Spans[last].From)
+		if last, isOpen := open[next.Node]; isOpen {
+			x.Spans[last].To = max(min(next.From, x.Spans[last].To), x.Spans[last].From)
+			delete(open, next.Node)
 		}
 		if f == histories.CrashRecord {
-			var crash histories.Crash
-			_ = json.Unmarshal(h.Value(i), &crash) // a malformed crash has no kind
-			next.Text = "down " + Plain(crash.Kind, 40)
-		} else if f != histories.RestartRecord {
+			if next.Text = "down " + Plain(crash.Kind, 40); crash.To != histories.Never {
+				next.To = max(c.at(crash.To), next.From)
+			}
+		} else {
 			name, label := roleLabel(f, h.Value(i))
 			next.Text, next.Colour = label, roleColour(name)
 		}

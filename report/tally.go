@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -107,32 +108,26 @@ const evidenceMax = 40
 // interval begins with its invocation.
 func faults(h histories.History) []fault {
 	var all []fault
-	for _, iv := range h.Intervals() {
-		f := fault{ID: plain(clip(iv.ID, 60)), Kind: plain(clip(iv.Kind, 60)), Verified: iv.Verified, Cured: iv.CuredWell, Effective: true}
+	for _, iv := range timeline.Of(h).Faults {
+		f := fault{ID: plain(clip(iv.ID, 60)), Kind: plain(clip(iv.Kind, 60)), Verified: iv.Verified, Cured: iv.CuredWell, Effective: !iv.Failed}
 		var v struct {
 			Params json.RawMessage `json:"params"`
 		}
 		_ = json.Unmarshal(iv.Value, &v) // a malformed fault has no parameters
 		f.value, f.Victims = iv.Value, victims(iv.Value, nil)
 		f.Params = value(v.Params, 600)
-		f.Op, f.fromOp, f.toOp = iv.Inject, iv.Inject, h.Len()-1
-		end := h.Pair(iv.Inject)
-		switch {
-		case iv.InForce >= 0:
-			f.fromOp = iv.InForce
-		case end >= 0 && h.Type(end) == histories.Fail:
-			f.Effective, f.toOp = false, end
+		f.Op, f.fromOp = iv.Inject, max(iv.Inject, iv.InForce)
+		f.Open, f.toOp = iv.Cure < 0 && iv.Possibly.To == histories.Never, min(iv.Possibly.To, h.Len()-1)
+		if iv.Cure >= 0 {
+			f.toOp = max(f.fromOp, iv.Cure)
 		}
-		if end >= 0 {
+		if end := h.Pair(iv.Inject); end >= 0 {
 			var e nemesis.Evidence
 			if json.Unmarshal(h.Value(end), &e) == nil {
 				f.Checks = e.Checks[:min(len(e.Checks), evidenceMax)]
 				f.Hidden = !f.Verified && len(e.Checks) == 0 && len(e.Holders) > 0
 			}
 			f.Error = plain(clip(h.Error(end), 300))
-		}
-		if f.Open = iv.Cure < 0 && f.Effective; iv.Cure >= 0 {
-			f.toOp = max(f.fromOp, iv.Cure)
 		}
 		f.From, f.To = h.Time(f.fromOp), h.Time(f.toOp)
 		f.Colour = kindColour(f.Kind)

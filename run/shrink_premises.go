@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // premises are the properties of a whole run on which checkers may rely. A part of the schedule
@@ -87,8 +88,8 @@ func (p premises) holdIn(h histories.History) bool {
 	if !end.Judged || !p.clients {
 		return true
 	}
-	inForce := slices.ContainsFunc(h.Intervals(), func(v histories.Interval) bool { return v.Over < 0 })
-	return !inForce && observedPause(h) >= p.recovery
+	_, healed := timeline.Of(h).Healed()
+	return healed && observedPause(h) >= p.recovery
 }
 
 func hasAll(script []histories.Op, wanted []request) bool {

@@ -11,6 +11,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Calls iterates over the operations named f that began in the measured interval, which
@@ -122,8 +123,8 @@ func Outage(f string) Column { return LongOutage(f, 0) }
 func LongOutage(f string, least time.Duration) Column {
 	return Column{"without " + f + ", ms", func(s Sample) float64 {
 		var gaps []float64
-		for _, v := range s.Intervals() {
-			if v.InForce < 0 || !s.Counts(v.InForce) || v.Over >= 0 && (s.Time(v.Over)-s.Time(v.InForce)).Duration() < least {
+		for _, v := range timeline.Of(s.History).Faults {
+			if v.InForce < 0 || !s.Counts(v.InForce) || v.Possibly.To != histories.Never && (s.Time(v.Possibly.To)-s.Time(v.InForce)).Duration() < least {
 				continue
 			}
 			struck, back := s.Time(v.InForce), histories.Time(math.MaxInt64)

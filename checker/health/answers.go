@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // AnswersOptions is the promise of a service to answer or refuse each request in time.
@@ -48,12 +48,14 @@ const (
 //   - those that a client program has left unanswered.
 func Answers(o AnswersOptions) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		a := answers{Findings: checker.Find(declareAnswers()), o: o, h: h, faults: h.Intervals()}
+		line := timeline.Of(h)
+		a := answers{Findings: checker.Find(declareAnswers()), o: o, h: h, faults: line.Faults, overloads: line.Late(h.Time)}
 		if len(o.Nodes) == 0 || o.Within <= 0 {
 			a.Vacuous("there is no promise to check: set the options nodes and within")
 			return a.Result()
 		}
-		a.readExcuses()
+		hits := line.Faults.Where(func(f timeline.Fault) bool { return outage.Decode(f.Value).Hits(o.Nodes) })
+		a.struck = line.Times(timeline.Union(hits.Possibly(), line.Down(o.Nodes...)), settling)
 		a.readRequests()
 		a.judge()
 		return a.Result()
@@ -80,59 +82,13 @@ type answers struct {
 	*checker.Findings
 	o      AnswersOptions
 	h      histories.History
-	faults []histories.Interval
+	faults timeline.Faults
 
-	struck, overloads periods
+	struck, overloads timeline.Periods[histories.Time] // in which the service is not to blame
 
 	judged, underFault int              // numbers of requests
 	late               []histories.Span // those of the judged requests that broke the promise
 	excused, silent    int              // late requests that an overload or the client program may explain
-}
-
-// periods are pairs of a begin and an end.
-type periods [][2]histories.Time
-
-func (p periods) overlap(from, to histories.Time) bool {
-	return slices.ContainsFunc(p, func(period [2]histories.Time) bool { return period[0] <= to && from <= period[1] })
-}
-
-// readExcuses collects the periods in which the service is not to blame.
-func (a *answers) readExcuses() {
-	h, end := a.h, histories.Time(0)
-	if h.Len() > 0 {
-		end = h.Time(h.Len() - 1)
-	}
-	for _, v := range a.faults {
-		if !outage.Decode(v.Value).Hits(a.o.Nodes) {
-			continue
-		}
-		over := end
-		switch injected := h.Pair(v.Inject); {
-		case v.CuredWell:
-			over = h.Time(v.Over)
-		case injected >= 0 && injected < h.Len() && h.Type(injected) == histories.Fail:
-			over = h.Time(injected)
-		}
-		a.struck = append(a.struck, [2]histories.Time{h.Time(v.Inject), over.Add(settling)})
-	}
-	down := map[string]int{} // by node: index of its period in a.struck
-	for i := range h.Len() {
-		if d := contact.Late(h, i); d > 0 {
-			a.overloads = append(a.overloads, [2]histories.Time{h.Time(i).Add(-d), h.Time(i)})
-		}
-		if f := h.F(i); f != histories.CrashRecord && f != histories.RestartRecord {
-			continue
-		}
-		node := h.Process(i).String()
-		k, isDown := down[node]
-		switch crashes := h.F(i) == histories.CrashRecord; {
-		case crashes && !isDown && slices.Contains(a.o.Nodes, node):
-			down[node], a.struck = len(a.struck), append(a.struck, [2]histories.Time{h.Time(i), end})
-		case !crashes && isDown:
-			a.struck[k][1] = h.Time(i).Add(settling)
-			delete(down, node)
-		}
-	}
 }
 
 // readRequests counts the requests that the promise covers, and collects the late ones.
@@ -140,11 +96,11 @@ func (a *answers) readRequests() {
 	h := a.h
 	for c := range h.Spans() {
 		covered := slices.Contains(a.o.Nodes, h.Node(c.Begin)) && !h.Final(c.Begin) && c.End != histories.Never
-		if !covered || len(a.faults) == 0 || c.End < a.faults[0].Inject || a.struck.overlap(h.Time(c.Begin), h.Time(c.End)) {
+		if !covered || len(a.faults) == 0 || c.End < a.faults[0].Inject || a.struck.Overlaps(h.Time(c.Begin), h.Time(c.End)) {
 			continue
 		}
 		switch late := a.took(c) > a.o.Within+outage.Tolerance(a.o.Within); {
-		case late && a.overloads.overlap(h.Time(c.Begin), h.Time(c.End)):
+		case late && a.overloads.Overlaps(h.Time(c.Begin), h.Time(c.End)):
 			a.excused++
 			continue
 		case late && h.Error(c.End) == histories.ClientSilent:
@@ -169,10 +125,8 @@ func (a *answers) took(c histories.Span) (d time.Duration) {
 }
 
 // faultDuring returns the first verified fault that was in force during the request c.
-func (a *answers) faultDuring(c histories.Span) (v histories.Interval, found bool) {
-	i := slices.IndexFunc(a.faults, func(v histories.Interval) bool {
-		return v.Verified && v.InForce < c.End && (v.Cure < 0 || c.Begin < v.Cure)
-	})
+func (a *answers) faultDuring(c histories.Span) (v timeline.Fault, found bool) {
+	i := slices.IndexFunc(a.faults, func(f timeline.Fault) bool { return f.Certainly.Overlaps(c.Begin, c.End) })
 	if i < 0 {
 		return v, false
 	}

@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Service declares requests that nodes must serve, and the other nodes that they need for
@@ -165,12 +166,12 @@ func Availability(o AvailabilityOptions) checker.Checker {
 			}
 		}
 		nodes := slices.Sorted(maps.Keys(o.Nodes))
-		a := availability{Findings: f, o: o, h: h, nodes: nodes, contact: contact.Of(h, nodes), pools: map[pool]*refusals{}, silence: silence{by: map[station]*silent{}}}
+		a := availability{Findings: f, o: o, h: h, nodes: nodes, contact: timeline.Of(h).Contact(nodes), pools: map[pool]*refusals{}, silence: silence{by: map[station]*silent{}}}
 		a.gaveUp, a.elections = gaveUp(h), elections.Of(h, len(nodes))
 		for i, s := range o.Services {
 			a.read(i, s)
 		}
-		if contact.Quick(h) {
+		if progress.Quick(h) {
 			a.judge()
 		} else {
 			a.Skipped("availability during faults: the cluster needs long for most requests")
@@ -202,7 +203,7 @@ type availability struct {
 	o       AvailabilityOptions
 	h       histories.History
 	nodes   []string
-	contact *contact.Contact
+	contact *timeline.Contact
 	pools   map[pool]*refusals
 	order   []pool // the keys of pools, in the order of their first requests
 	silence silence
@@ -265,7 +266,7 @@ func (a *availability) read(i int, s Service) {
 	for _, s := range d.served {
 		slices.SortFunc(s, func(a, b success) int { return cmp.Compare(a.at, b.at) })
 	}
-	connections := connectionsOf(a.h, a.nodes, d.needs)
+	connections := connectionsOf(a.h, a.contact.Restarts, a.nodes, d.needs)
 	for _, r := range all {
 		if !d.settled(r.duty, a.h.F(r.Begin), a.h.Time(r.Begin)) {
 			continue
@@ -354,7 +355,7 @@ func (a *availability) judge() {
 	}
 	a.silence.judge(a, reported)
 	if requests > 0 {
-		if slices.ContainsFunc(a.h.Intervals(), func(v histories.Interval) bool { return v.Verified }) {
+		if slices.ContainsFunc(a.contact.Faults, func(v timeline.Fault) bool { return v.Verified }) {
 			a.Looked("availability during faults")
 		} else {
 			a.Looked("availability without faults")

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // The checker agrees with the definition: which requests must be served, and which were
@@ -31,7 +31,7 @@ func TestAvailabilityAgreesWithDefinition(t *testing.T) {
 		h := checkertest.History(t, outages(r))
 		o := AvailabilityOptions{Nodes: roles, Services: services, Answers: []string{"mismatch"}}
 		nodes := slices.Sorted(maps.Keys(roles))
-		a := availability{o: o, h: h, nodes: nodes, contact: contact.Of(h, nodes), pools: map[pool]*refusals{}, silence: silence{by: map[station]*silent{}}}
+		a := availability{o: o, h: h, nodes: nodes, contact: timeline.Of(h).Contact(nodes), pools: map[pool]*refusals{}, silence: silence{by: map[station]*silent{}}}
 		known := map[int]at{}
 		for i, s := range services {
 			a.read(i, s)

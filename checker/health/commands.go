@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // administrator is nemesis.Administrator.
@@ -18,8 +19,8 @@ func (s *stats) commands(h histories.History) {
 	if len(s.o.Serving) == 0 {
 		return
 	}
-	faults := map[string]histories.Interval{}
-	for _, v := range h.Intervals() {
+	faults := map[string]timeline.Fault{}
+	for _, v := range s.line.Faults {
 		faults[v.ID] = v
 	}
 	type outcome struct {

@@ -16,7 +16,7 @@ import (
 // hardly any, so they are only skipped if another kind has met the system's traffic.
 func (s *stats) connections(h histories.History) {
 	faults, broken := map[string]int{}, map[string]int{}
-	for _, v := range h.Intervals() {
+	for _, v := range s.line.Faults {
 		var e struct{ Broken []struct{ Count int } }
 		if !v.Verified || v.Over < 0 || json.Unmarshal(h.Value(v.Over), &e) != nil || e.Broken == nil {
 			continue
@@ -50,9 +50,9 @@ func (s *stats) connections(h histories.History) {
 // one and all missed it, the run has not tested what was asked for.
 func (s *stats) sends(h histories.History) {
 	var crashes, struck int
-	for _, v := range h.Intervals() {
+	for _, v := range s.line.Faults {
 		var e struct{ Sent *struct{ Node string } }
-		if !v.Verified || v.InForce < 0 || json.Unmarshal(h.Value(v.InForce), &e) != nil || e.Sent == nil {
+		if !v.Verified || json.Unmarshal(h.Value(v.InForce), &e) != nil || e.Sent == nil {
 			continue
 		}
 		crashes++

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // duties says when nodes must serve the requests of one service.
@@ -19,7 +19,7 @@ type duties struct {
 	roles     map[string]string    // declared role of each node
 	holders   map[string][]holding // for a service with a Holder: the answers that name one, by key
 	announced [][]announcement     // for a service with Plays: by node
-	contact   *contact.Contact
+	contact   *timeline.Contact
 	starts    map[duty]int            // cached results of start
 	deadlines map[duty]histories.Time // cached results of deadline
 	elections elections.List

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // lateMargin is how long before an anomaly's first op late nodes can still be its cause. They may
@@ -25,32 +25,33 @@ var passing = []string{"unavailable", "late-answer", "delay-too-long", "AC4-need
 // one under which no operation succeeded at all.
 func LateFor(h histories.History, a checker.Anomaly) bool {
 	family, kind, _ := strings.Cut(a.Kind, ":")
-	faults := slices.DeleteFunc(h.Intervals(), func(v histories.Interval) bool { return v.Kind != kind })
-	verified := func(v histories.Interval) bool { return v.Verified }
+	line := timeline.Of(h)
+	faults := line.Faults.OfKind(kind)
+	verified := func(v timeline.Fault) bool { return v.Verified }
 	switch {
 	case family == "no-operations":
 		return false
 	case family == "fault-not-verified":
 		// With verified faults, the anomaly means that partitions dropped no packets. Load cannot cause that.
-		return !slices.ContainsFunc(faults, verified) && slices.ContainsFunc(faults, func(v histories.Interval) bool {
-			return !refused(h, h.Pair(v.Inject)) && lateBetween(h, v.Inject, v.Cure, 0)
+		return !slices.ContainsFunc(faults, verified) && slices.ContainsFunc(faults, func(v timeline.Fault) bool {
+			return !refused(h, h.Pair(v.Inject)) && line.LateBetween(v.Inject, v.Cure, 0)
 		})
 	case family == "fault-not-cured":
-		return !slices.ContainsFunc(faults, func(v histories.Interval) bool {
-			return v.Over >= 0 && !v.CuredWell && (refused(h, v.Over) || !lateBetween(h, v.Cure, v.Over, 0))
+		return !slices.ContainsFunc(faults, func(v timeline.Fault) bool {
+			return v.Over >= 0 && !v.CuredWell && (refused(h, v.Over) || !line.LateBetween(v.Cure, v.Over, 0))
 		})
 	case family == "few-operations" && kind != "":
-		return slices.ContainsFunc(faults, func(v histories.Interval) bool {
-			return v.Verified && succeededBetween(h, v.InForce, v.Cure) && lateBetween(h, v.InForce, v.Cure, 0)
+		return slices.ContainsFunc(faults, func(v timeline.Fault) bool {
+			return v.Verified && succeededBetween(h, v.InForce, v.Cure) && line.LateBetween(v.InForce, v.Cure, 0)
 		})
 	case family == "final-never-ok":
-		return lateBetween(h, checker.EndingOf(h).From, -1, lateMargin)
+		return line.LateBetween(checker.EndingOf(h).From, -1, lateMargin)
 	case family == "undelivered-effect": // its last op is the end of a long wait, in which nothing arrived
-		return lateBetween(h, slices.Max(a.Ops), slices.Max(a.Ops), 2*lateMargin)
+		return line.LateBetween(slices.Max(a.Ops), slices.Max(a.Ops), 2*lateMargin)
 	case len(a.Ops) > 0 && slices.Contains(passing, family):
-		return lateBetween(h, slices.Min(a.Ops), slices.Max(a.Ops), lateMargin)
+		return line.LateBetween(slices.Min(a.Ops), slices.Max(a.Ops), lateMargin)
 	case len(a.Ops) > 0:
-		return lateBetween(h, slices.Min(a.Ops), -1, lateMargin)
+		return line.LateBetween(slices.Min(a.Ops), -1, lateMargin)
 	}
 	return true
 }
@@ -66,7 +67,7 @@ func refused(h histories.History, i int) bool {
 }
 
 // quoteRefusal returns the error of the first refused injection among faults, after a colon, or "".
-func quoteRefusal(h histories.History, faults []histories.Interval) string {
+func quoteRefusal(h histories.History, faults timeline.Faults) string {
 	for _, v := range faults {
 		if done := h.Pair(v.Inject); refused(h, done) {
 			first, _, _ := strings.Cut(h.Error(done), "\n") // each victim has a line
@@ -74,24 +75,6 @@ func quoteRefusal(h histories.History, faults []histories.Interval) string {
 		}
 	}
 	return ""
-}
-
-// lateBetween reports whether nodes were late at some time between the ops from and to, or within
-// margin before. A negative to stands for the last op.
-func lateBetween(h histories.History, from, to int, margin time.Duration) bool {
-	if to < 0 {
-		to = h.Len() - 1
-	}
-	begin, end := h.Time(from).Add(-margin), h.Time(to)
-	for i := from; i > 0 && h.Time(i-1) >= begin; i-- {
-		from = i - 1
-	}
-	for i := from; i < h.Len(); i++ { // a record covers the time before it
-		if d := contact.Late(h, i); d > 0 && h.Time(i).Add(-d) <= end {
-			return true
-		}
-	}
-	return false
 }
 
 // succeededBetween reports whether a client's operation succeeded between the ops from and to. A

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // An outageTally describes the faults of one kind that took a whole service away from an application.
@@ -19,7 +20,7 @@ type outageTally struct {
 
 // outages returns the tally of the faults, which have one kind. A fault counts only if it was verified
 // and cured, and if it met a request.
-func (s *stats) outages(h histories.History, faults []histories.Interval) (t outageTally) {
+func (s *stats) outages(h histories.History, faults timeline.Faults) (t outageTally) {
 	app := outage.Application{Entry: s.o.Serving, Dependencies: s.o.Dependencies}
 	met, lastCure := map[int]bool{}, -1 // met has invocations
 	for _, v := range faults {
@@ -44,9 +45,9 @@ func (s *stats) outages(h histories.History, faults []histories.Interval) (t out
 }
 
 // requestsDuring returns the invocations of the requests that were in progress while v was in force.
-func requestsDuring(h histories.History, v histories.Interval) (invocations []int) {
+func requestsDuring(h histories.History, v timeline.Fault) (invocations []int) {
 	for c := range h.Spans() {
-		if c.Begin < v.Cure && c.End > v.InForce {
+		if v.Certainly.Overlaps(c.Begin, c.End) {
 			invocations = append(invocations, c.Begin)
 		}
 	}

@@ -10,11 +10,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -37,50 +36,43 @@ func Panics() checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		f := checker.Find(declarePanics())
 		f.Looked("panics and unplanned crashes")
-		reported := map[histories.Process]bool{} // of a node, that this life's panic was reported
-		crashes, foreign, damaged := 0, "", corruption.Read(h)
+		line := timeline.Of(h)
+		panicked := map[string]int{} // by node: 1 + the index of its latest panic record
+		crashes, foreign, damaged := line.Crashes, "", line.Damage
 		gaveUp, removed := map[string]bool{}, map[string]bool{}
 		for i := range h.Len() {
-			if h.Process(i).Client() {
-				continue
-			}
-			switch op := h.At(i); op.F {
-			case histories.PanicRecord:
-				reported[op.Process] = true
-				text := panicText(op)
-				f.With(fact.Panic.Is(text)).Addf("node-panic", []int{i}, "op %d: %s panicked: %s", i, op.Process, text)
-			case histories.RestartRecord:
-				delete(reported, op.Process)
-			case histories.CrashRecord:
-				crashes++
-				kind := ""
-				if raw := jsontext.Field(op.Value, "kind"); raw != nil {
-					kind = strings.Trim(string(raw), `"`)
-				}
+			switch p := h.Process(i); {
+			case !p.Client() && h.F(i) == histories.PanicRecord:
+				panicked[p.String()] = i + 1
+				text := panicText(h.At(i))
+				f.With(fact.Panic.Is(text)).Addf("node-panic", []int{i}, "op %d: %s panicked: %s", i, p, text)
+			case len(crashes) > 0 && crashes[0].From == i:
+				node, kind := crashes[0].Node, crashes[0].Kind
+				crashes = crashes[1:]
 				switch kind {
 				case "", "kill", "power", "stop", histories.CrashSupervised, diskfault.Repair:
 				case histories.CrashRemoved:
-					removed[op.Process.String()] = true
+					removed[node] = true
 				case diskfault.Exit:
-					gaveUp[op.Process.String()] = true
+					gaveUp[node] = true
 				case histories.CrashPanic:
-					if !reported[op.Process] {
-						f.Addf("node-panic", []int{i}, "op %d: %s panicked", i, op.Process)
+					if panicked[node] <= line.Started(node, i) {
+						f.Addf("node-panic", []int{i}, "op %d: %s panicked", i, node)
 					}
 				case histories.CrashExternal, histories.CrashOOM:
 					if foreign == "" {
-						foreign = fmt.Sprintf("op %d: %s was killed by neither a fault nor itself: %s", i, op.Process, kind)
+						foreign = fmt.Sprintf("op %d: %s was killed by neither a fault nor itself: %s", i, node, kind)
 					}
 				default:
-					if damaged.Damaged(op.Process.String(), i) {
+					if damaged.Damaged(node, i) {
 						break
 					}
-					f.Addf("unplanned-crash", []int{i}, "op %d: %s crashed without a fault: %s", i, op.Process, kind)
+					f.Addf("unplanned-crash", []int{i}, "op %d: %s crashed without a fault: %s", i, node, kind)
 				}
 			}
 		}
-		if crashes > 0 {
-			crashLoops(f, h, damaged)
+		if len(line.Crashes) > 0 {
+			crashLoops(f, h, line)
 		}
 		if len(removed) > 0 {
 			f.Skipped("exits and fatal log lines of " + strings.Join(slices.Sorted(maps.Keys(removed)), ", ") + " while out of the group: a removed member may end")
@@ -88,7 +80,7 @@ func Panics() checker.Checker {
 		if len(gaveUp) > 0 {
 			f.Skipped("exits of " + strings.Join(slices.Sorted(maps.Keys(gaveUp)), ", ") + " under a failing disk: a node may give up on it")
 		}
-		f.Stats["crashes"] = crashes
+		f.Stats["crashes"] = len(line.Crashes)
 		f.Undecided(foreign)
 		return f.Result()
 	})
@@ -99,14 +91,17 @@ const loopMin = 3
 
 // crashLoops reports the supervised nodes that keep ending in the final phase, and serve no
 // operation afterwards.
-func crashLoops(f *checker.Findings, h histories.History, damaged corruption.Accounts) {
+func crashLoops(f *checker.Findings, h histories.History, line *timeline.Timeline) {
+	final, served := checker.EndingOf(h).From, map[string]int{} // by node: its last success
+	for i := final; i < h.Len(); i++ {
+		if h.Process(i).Client() && h.Type(i) == histories.OK {
+			served[h.Node(i)] = i
+		}
+	}
 	ends := map[string][]int{}
-	for i := checker.EndingOf(h).From; i < h.Len(); i++ {
-		switch p := h.Process(i); {
-		case p.Client() && h.Type(i) == histories.OK:
-			delete(ends, h.Node(i))
-		case !p.Client() && supervised(h, i) && !damaged.Damaged(p.String(), i):
-			ends[p.String()] = append(ends[p.String()], i)
+	for _, c := range line.Crashes {
+		if c.Kind == histories.CrashSupervised && c.From >= max(final, served[c.Node]) && !line.Damage.Damaged(c.Node, c.From) {
+			ends[c.Node] = append(ends[c.Node], c.From)
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(ends)) {
@@ -114,11 +109,6 @@ func crashLoops(f *checker.Findings, h histories.History, damaged corruption.Acc
 			f.Addf("unplanned-crash", ops[:loopMin], "op %d: %s crashed without a fault: %d times in a row in the final phase", ops[0], node, len(ops))
 		}
 	}
-}
-
-// supervised reports whether op i is a crash after which the node is restarted by its own policy.
-func supervised(h histories.History, i int) bool {
-	return h.F(i) == histories.CrashRecord && string(jsontext.Field(h.Value(i), "kind")) == `"`+histories.CrashSupervised+`"`
 }
 
 func declarePanics() checker.Declaration {

@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // A partition is partial for a node if some nodes of its group do not hear each other. One-way cuts
@@ -21,7 +21,7 @@ func (d *duties) partial(k duty) bool {
 }
 
 // survives reports whether a node must serve requests in the partial partition s.
-func (d *duties) survives(s *contact.State, node int) bool {
+func (d *duties) survives(s *timeline.State, node int) bool {
 	if slices.Contains(s.Drifts, true) { // timeouts end such a disturbance, and a slow clock stretches them
 		return false
 	}
@@ -55,7 +55,7 @@ func (d *duties) survives(s *contact.State, node int) bool {
 }
 
 // neighbours returns the nodes in contact with node i in both directions, with i itself if it runs.
-func neighbours(s *contact.State, i int) (nodes []int) {
+func neighbours(s *timeline.State, i int) (nodes []int) {
 	for j := range s.Out {
 		if s.Hear(i, j) {
 			nodes = append(nodes, j)
@@ -65,14 +65,14 @@ func neighbours(s *contact.State, i int) (nodes []int) {
 }
 
 // complete reports whether all the nodes hear each other.
-func complete(s *contact.State, nodes []int) bool {
+func complete(s *timeline.State, nodes []int) bool {
 	return !slices.ContainsFunc(nodes, func(i int) bool {
 		return slices.ContainsFunc(nodes, func(j int) bool { return !s.Hear(i, j) })
 	})
 }
 
 // disturbed reports whether one of the nodes hears a further node that is not deaf to all others.
-func disturbed(s *contact.State, nodes []int) bool {
+func disturbed(s *timeline.State, nodes []int) bool {
 	n := len(s.Out)
 	hears := func(i, j int) bool { return i != j && !s.Out[i] && !s.Out[j] && !s.Cut[i*n+j] }
 	for further := range n {

@@ -14,7 +14,7 @@ func (s *stats) points(h histories.History) {
 	type point struct{ Call, File, Side string }
 	struck := map[point]bool{}
 	var seen, crashes, missed int
-	for _, v := range h.Intervals() {
+	for _, v := range s.line.Faults {
 		var e struct {
 			Point *struct {
 				point
@@ -22,7 +22,7 @@ func (s *stats) points(h histories.History) {
 				Seen int
 			}
 		}
-		if !v.Verified || v.InForce < 0 || json.Unmarshal(h.Value(v.InForce), &e) != nil || e.Point == nil {
+		if !v.Verified || json.Unmarshal(h.Value(v.InForce), &e) != nil || e.Point == nil {
 			continue
 		}
 		seen, crashes = max(seen, e.Point.Seen), crashes+1

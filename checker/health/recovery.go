@@ -143,7 +143,8 @@ func (r *recovery) read() {
 				}
 			}
 		case f == histories.CrashRecord:
-			r.down[p.String()] = !supervised(r.h, i)
+			crash, _ := histories.Decode[histories.Crash](r.h.At(i))
+			r.down[p.String()] = crash.Kind != histories.CrashSupervised
 		case f == histories.RestartRecord:
 			delete(r.down, p.String())
 		}

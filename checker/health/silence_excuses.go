@@ -55,21 +55,15 @@ type staleConnection struct {
 }
 
 // connectionsOf returns the connections to those nodes that are needed.
-func connectionsOf(h histories.History, nodes []string, needed func(node string) bool) connections {
+func connectionsOf(h histories.History, restarts map[string][]int, nodes []string, needed func(node string) bool) connections {
 	c := make(connections, len(nodes))
 	for n := range c {
 		c[n] = make([][]staleConnection, len(nodes))
-	}
-	for i := range h.Len() {
-		if h.F(i) != histories.RestartRecord {
-			continue
-		}
-		peer := slices.Index(nodes, h.Process(i).String())
-		if peer < 0 || !needed(nodes[peer]) {
-			continue
-		}
-		for n := range nodes {
-			if n != peer {
+		for peer, name := range nodes {
+			if n == peer || !needed(name) {
+				continue
+			}
+			for _, i := range restarts[name] {
 				c[n][peer] = append(c[n][peer], staleConnection{from: i, to: h.Len()})
 			}
 		}

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -12,11 +11,10 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // StatsOptions says how much must have happened in a run for a verdict.
@@ -60,7 +58,7 @@ type StatsOptions struct {
 // The operations crash and debug-topic-partitions of Jepsen's Kafka workload are always exempt.
 func Stats(o StatsOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		s := stats{Findings: checker.Find(declareStats()), o: o, byF: tally.By{}, final: tally.By{}, served: map[string]bool{}}
+		s := stats{Findings: checker.Find(declareStats()), o: o, line: timeline.Of(h), byF: tally.By{}, final: tally.By{}, served: map[string]bool{}}
 		s.read(h)
 		s.operations(h)
 		s.faults(h)
@@ -100,27 +98,18 @@ func declareStats() checker.Declaration {
 type stats struct {
 	*checker.Findings
 	o          StatsOptions
+	line       *timeline.Timeline
 	byF, final tally.By         // counts of operations by name: of the whole run, and of the final phase
 	total      tally.Sum        // operations of all names, without their latencies
 	served     map[string]bool  // nodes at which an operation succeeded before the final phase; only with o.Serving
 	oks        []int            // indices of the successful completions, ascending
 	times      []histories.Time // times of the successful completions
 	first      histories.Time   // time of the first invocation
-	last       histories.Time   // time of the last op
-	lastCure   int              // index of the completion of the last cure, or -1
-	cureTime   histories.Time   // time at which the last cure was completed
 }
 
 // read counts the operations by name and outcome, and collects the times at which
 // operations succeeded.
 func (s *stats) read(h histories.History) {
-	s.lastCure = -1
-	for i := range h.Len() {
-		s.last = h.Time(i)
-		if h.Type(i) != histories.Invoke && h.F(i) == histories.Cure && h.Process(i).Nemesis() {
-			s.lastCure, s.cureTime = i, h.Time(i)
-		}
-	}
 	for c := range h.Spans() {
 		if len(s.byF) == 0 {
 			s.first = h.Time(c.Begin)
@@ -215,27 +204,20 @@ func (s *stats) neverOK(h histories.History, f string, n int) {
 	}
 }
 
-// faults counts the faults of each kind, and the operations that succeeded during them. A
-// fault is in force from the completion of its injection until the harness begins to undo
-// it.
+// faults counts the faults of each kind, and the operations that succeeded while one was certainly
+// in force.
 func (s *stats) faults(h histories.History) {
-	byKind := map[string][]histories.Interval{}
-	for _, v := range h.Intervals() {
-		byKind[v.Kind] = append(byKind[v.Kind], v)
+	kinds := slices.Clone(s.o.Faults)
+	for _, v := range s.line.Faults {
+		kinds = append(kinds, v.Kind)
 	}
-	kinds := map[string]bool{}
-	for _, kind := range s.o.Faults {
-		kinds[kind] = true
-	}
-	for kind := range byKind {
-		kinds[kind] = true
-	}
-	table, damaged := map[string]any{}, corruption.Read(h)
-	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+	slices.Sort(kinds)
+	table := map[string]any{}
+	for _, kind := range slices.Compact(kinds) {
+		faults := s.line.Faults.OfKind(kind)
 		verified, cured, uncured, during := 0, 0, 0, 0
-		until := -1 // faults of a kind may overlap
-		slices.SortStableFunc(byKind[kind], func(a, b histories.Interval) int { return cmp.Compare(a.InForce, b.InForce) })
-		for _, v := range byKind[kind] {
+		var tested []timeline.Period[int]
+		for _, v := range faults {
 			switch {
 			case v.CuredWell:
 				cured++
@@ -246,17 +228,19 @@ func (s *stats) faults(h histories.History) {
 				continue
 			}
 			verified++
-			begin, end := v.InForce, v.Cure
-			if end < 0 || s.blackout(v) || faultkind.Of(kind).Damages { // damage outlasts its cure
-				end = h.Len()
+			p := v.Certainly
+			if s.blackout(v) || v.Traits().Damages { // damage outlasts its cure
+				p.To = histories.Never
 			}
 			if kind == "maintenance" && len(s.o.Serving) > 0 { // a real system's command is confirmed only when it has ended
-				begin, end = v.Inject, max(end, v.InForce)
+				p.From, p.To = v.Inject, max(p.To, v.InForce)
 			}
-			during += s.between(max(begin, until), end)
-			until = max(until, end)
+			tested = append(tested, p)
 		}
-		injected, outages := len(byKind[kind]), s.outages(h, byKind[kind])
+		for _, p := range timeline.Union(tested) {
+			during += s.between(p.From, p.To)
+		}
+		injected, outages := len(faults), s.outages(h, faults)
 		cameBack := outages.requests > 0 && outages.successes >= max(1, s.o.MinOps)
 		if cameBack {
 			s.Looked(outages.describe(kind))
@@ -267,11 +251,11 @@ func (s *stats) faults(h histories.History) {
 		}
 		table[kind] = map[string]int{"injected": injected, "verified": verified, "cured": cured, "operations": during}
 		switch {
-		case (injected == 0 || verified > 0 && during < s.o.MinOps) && s.excusedKind(kind, damaged):
+		case (injected == 0 || verified > 0 && during < s.o.MinOps) && s.excusedKind(kind, s.line.Damage):
 		case injected == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
 		case verified == 0:
-			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force%s", injected, kind, quoteRefusal(h, byKind[kind]))
+			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force%s", injected, kind, quoteRefusal(h, faults))
 		case during < s.o.MinOps && outages.requests > 0:
 			s.Emptyf("few-operations:"+kind, "%s: want %d or more successes", outages.describe(kind), s.o.MinOps)
 		case during < s.o.MinOps:
@@ -303,10 +287,12 @@ func (s *stats) gaps() {
 	for _, t := range s.times {
 		longest, before = max(longest, t-before), t
 	}
-	s.Stats["longest-gap-ns"] = int64(max(longest, s.last-before))
-	if s.lastCure >= 0 {
-		if i, _ := slices.BinarySearch(s.oks, s.lastCure); i < len(s.times) {
-			s.Stats["recovery-ns"] = int64(max(s.times[i]-s.cureTime, 0))
-		}
+	s.Stats["longest-gap-ns"] = int64(max(longest, s.line.Time(histories.Never)-before))
+	lastCure := -1
+	for _, f := range s.line.Faults {
+		lastCure = max(lastCure, f.Over)
+	}
+	if i, _ := slices.BinarySearch(s.oks, lastCure); lastCure >= 0 && i < len(s.times) {
+		s.Stats["recovery-ns"] = int64(max(s.times[i]-s.line.Time(lastCure), 0))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // A firing counts the events of one trigger, and the verified faults that fell on one.
@@ -24,7 +25,7 @@ type firing struct {
 func (s *stats) triggers(h histories.History) {
 	all := map[string]firing{}
 	for _, trigger := range s.o.Triggers {
-		f := firingOf(h, trigger)
+		f := firingOf(h, s.line.Faults, trigger)
 		all[trigger] = f
 		on, _, _ := strings.Cut(trigger, ":")
 		events := plural.Count(f.Events, "event") + " of the trigger " + trigger
@@ -46,7 +47,7 @@ func (s *stats) triggers(h histories.History) {
 
 // firingOf counts the events of a trigger in h. A fault has fallen on one only if h has the event at
 // the node and the time that the fault names.
-func firingOf(h histories.History, trigger string) (f firing) {
+func firingOf(h histories.History, faults timeline.Faults, trigger string) (f firing) {
 	type event struct {
 		node string
 		at   histories.Time
@@ -62,7 +63,7 @@ func firingOf(h histories.History, trigger string) (f firing) {
 		}
 	}
 	var latencies []time.Duration
-	for _, v := range h.Intervals() {
+	for _, v := range faults {
 		var fault struct {
 			Params struct {
 				Trigger struct {

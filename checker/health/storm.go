@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // StormOptions limits the number of messages that nodes send to each other in any ten
@@ -46,7 +47,7 @@ func Storm(o StormOptions) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		s := storm{Findings: checker.Find(declareStorm()), o: o, h: h}
 		s.read()
-		s.readHolds()
+		s.holding = timeline.Of(h).Faults.Where(s.holds)
 		s.judge()
 		return s.Result()
 	})
@@ -72,10 +73,10 @@ type storm struct {
 	*checker.Findings
 	o            StormOptions
 	h            histories.History
-	sent         []sentRecord // records of sent messages, sorted by time
-	begins, ends []int64      // times at which operations began and ended, each sorted
-	holds        []hold
-	ended        bool // the world ended the run because of a storm
+	sent         []sentRecord    // records of sent messages, sorted by time
+	begins, ends []int64         // times at which operations began and ended, each sorted
+	holding      timeline.Faults // those that keep messages
+	ended        bool            // the world ended the run because of a storm
 }
 
 // sentRecord is an op by which a node reports how many messages it sent since its
@@ -169,18 +170,10 @@ type window struct {
 	period      time.Duration // ten seconds, and the time before in which that backlog grew
 }
 
-// A hold is a fault that keeps messages until its cure, with its times in nanoseconds.
-type hold struct{ inject, cure, over int64 }
-
-// readHolds collects the pauses, and the partitions that hold messages. In containers, TCP does
-// so in any partition.
-func (s *storm) readHolds() {
-	for _, v := range s.h.Intervals() {
-		held := s.h.Lamport(v.Inject) > 0 || string(jsontext.Field(jsontext.Field(v.Value, "params"), "held")) == "true"
-		if v.Over >= 0 && (v.Kind == "pause" || v.Kind == "partition" && held) {
-			s.holds = append(s.holds, hold{int64(s.h.Clock(v.Inject)), int64(s.h.Clock(v.Cure)), int64(s.h.Clock(v.Over))})
-		}
-	}
+// holds reports whether f keeps messages until it heals: it is a pause, or a partition that holds
+// messages. In containers, TCP does so in any partition.
+func (s *storm) holds(f timeline.Fault) bool {
+	return f.Kind == "pause" || f.Kind == "partition" && (s.h.Lamport(f.Inject) > 0 || string(f.Param("held")) == "true")
 }
 
 // backlog returns the time since which nodes have sent the messages that are answered in a period.
@@ -188,9 +181,10 @@ func (s *storm) readHolds() {
 // report their answers up to a second later.
 func (s *storm) backlog(from, to int64) int64 {
 	since := from
-	for _, h := range s.holds {
-		if h.cure <= to && h.over+int64(time.Second) > from {
-			since = min(since, h.inject)
+	clock := func(op int) int64 { return int64(s.h.Clock(min(op, s.h.Len()-1))) }
+	for _, f := range s.holding {
+		if f.Cure >= 0 && clock(f.Cure) <= to && clock(f.Possibly.To)+int64(time.Second) > from {
+			since = min(since, clock(f.Inject))
 		}
 	}
 	return since

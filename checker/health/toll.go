@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // tollEvidence is the part of a fault's evidence that only a foreign system has.
@@ -38,7 +39,7 @@ func (s *stats) toll(h histories.History) {
 	var dropped, lost, affected int64
 	var latest tollEvidence // of the power loss that counted the written bytes last
 	latestAt := -1
-	for _, v := range h.Intervals() {
+	for _, v := range s.line.Faults {
 		var e tollEvidence
 		for _, i := range []int{v.InForce, v.Over} {
 			if v.Verified && i >= 0 {
@@ -109,7 +110,7 @@ func (s *stats) wroteBefore(h histories.History, index int) bool {
 
 // blackout reports whether the fault v halts all nodes in s.o.Serving that have served an operation before
 // the final phase, or breaks their connections. In a system without failover, that is the primary.
-func (s *stats) blackout(v histories.Interval) bool {
+func (s *stats) blackout(v timeline.Fault) bool {
 	traits := faultkind.Of(v.Kind)
 	silentUntilCure := traits.Silences() && !traits.Damages
 	if len(s.o.Serving) == 0 || len(s.served) == 0 || !silentUntilCure && !traits.Connections {

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // answer is a read or write whose version is known.
@@ -73,24 +74,16 @@ func (s *sessions) read(perNode bool) error {
 	type place struct {
 		client histories.Process
 		node   string
-		life   int
+		life   int // the op with which the node's incarnation began
 	}
 	var (
 		number = map[place]int{}
-		lives  = map[string]int{}            // of a node
-		began  = map[histories.Process]int{} // the life in which a client's call did
-		silent = map[string]bool{}           // operations without a version
+		silent = map[string]bool{} // operations without a version
 	)
 	s.writers = map[keyVersion]int32{}
+	line := timeline.Of(s.h)
 	for i := range s.h.Len() {
 		client := s.h.Process(i)
-		switch {
-		case !perNode:
-		case !client.Client() && s.h.F(i) == histories.RestartRecord:
-			lives[client.String()]++
-		case client.Client() && s.h.Type(i) == histories.Invoke:
-			began[client] = lives[s.h.Node(i)]
-		}
 		if !client.Client() || s.h.Type(i) != histories.OK {
 			continue
 		}
@@ -109,10 +102,10 @@ func (s *sessions) read(perNode bool) error {
 		at := place{client: client}
 		if perNode {
 			at.node = s.h.Node(a.begin)
-			at.life = lives[at.node]
+			at.life = line.Started(at.node, i)
 		}
 		n, known := number[at]
-		if across := perNode && a.begin < i && began[client] != at.life; across || !known {
+		if across := at.life > a.begin; across || !known {
 			n = len(s.all)
 			s.all = append(s.all, session{})
 			if !across {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 var (
@@ -49,13 +50,13 @@ func (s *staleness) summarize() {
 		return
 	}
 	nodes, phases := map[string][]distance{}, map[string][]distance{}
-	faulty := s.faulty()
+	faulty := timeline.Of(s.h).Faulty()
 	for _, d := range s.measured {
 		if node := s.h.Node(d.begin); node != "" {
 			nodes[node] = append(nodes[node], d)
 		}
 		phase := "healthy"
-		if faulty(d.begin) {
+		if faulty.Contains(d.begin) {
 			phase = "faulty"
 		}
 		phases[phase] = append(phases[phase], d)
@@ -76,22 +77,6 @@ func (s *staleness) summarize() {
 		}
 		s.Stats[by.name] = sums
 	}
-}
-
-// faulty returns a function that reports whether a fault may have been in force at an
-// op.
-func (s *staleness) faulty() func(op int) bool {
-	changes := make([]int, s.h.Len()+1)
-	for _, f := range s.h.Intervals() {
-		changes[f.Inject]++
-		if f.Over >= 0 {
-			changes[f.Over]--
-		}
-	}
-	for i := 1; i < len(changes); i++ {
-		changes[i] += changes[i-1]
-	}
-	return func(op int) bool { return changes[op] > 0 }
 }
 
 // lags returns the staleness of some reads as two sorted lists. k is 1 if a read returned

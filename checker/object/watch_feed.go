@@ -21,14 +21,14 @@ type sighting struct {
 	op int
 }
 
-// A timeline has the sightings of all changes that a call explains.
-type timeline struct {
+// A trail has the sightings of all changes that a call explains.
+type trail struct {
 	ops        []int      // of the sightings, ascending
 	greatest   []sighting // for each of ops, the sighting with the greatest revision so far
 	byRevision map[int64]sighting
 }
 
-func (t *timeline) add(s sighting) {
+func (t *trail) add(s sighting) {
 	if t.byRevision == nil {
 		t.byRevision = map[int64]sighting{}
 	}
@@ -43,7 +43,7 @@ func (t *timeline) add(s sighting) {
 }
 
 // greatestBefore returns the change with the greatest revision among those sighted before an op.
-func (t *timeline) greatestBefore(op int) (s sighting, ok bool) {
+func (t *trail) greatestBefore(op int) (s sighting, ok bool) {
 	n := sort.SearchInts(t.ops, op+1)
 	if n == 0 {
 		return s, false
@@ -54,7 +54,7 @@ func (t *timeline) greatestBefore(op int) (s sighting, ok bool) {
 // A feed has the calls on the keys that share a sequence of revisions: one key, or all of them.
 type feed struct {
 	*witness.Findings
-	timeline
+	trail
 	h           histories.History
 	keys        []*watchedKey
 	sharedBy    int          // the op which implies that all keys share the sequence; -1: there is none
@@ -65,7 +65,7 @@ type feed struct {
 
 // A watchedKey has the calls on one key.
 type watchedKey struct {
-	timeline
+	trail
 	deletes
 	feed        *feed
 	text        string                    // JSON

@@ -58,7 +58,7 @@ type stream struct{ group, name string }
 // the first final sample on. Other nodes join the account with their first sample.
 func NewAccount(nodes []string, patience time.Duration) *Account {
 	a := &Account{
-		patience: patience, faults: newFaults(), origins: map[stream]uint64{},
+		patience: patience, origins: map[stream]uint64{},
 		readings: map[place][]Reading{}, agreed: map[pair]int{}, diverged: map[pair]bool{},
 	}
 	for _, name := range nodes {

@@ -55,11 +55,6 @@ func (a *Account) addFinal(n *Node, op histories.Op, s Sample) {
 	}
 }
 
-// Members returns the nodes that must catch up. It leaves out those that may have left their group.
-func (a *Account) Members() []*Node {
-	return slices.DeleteFunc(slices.Clone(a.Nodes), func(n *Node) bool { return a.faults.doubted[n.Name] })
-}
-
 // Silent returns the members that have answered no final probe. If the system rewinds, only the latest
 // probe counts.
 func (a *Account) Silent() []*Node {

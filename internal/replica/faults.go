@@ -1,64 +1,54 @@
 package replica
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
-// faults has the effects of faults that may keep a correct replica from catching up.
+// faults has the ops that are neither samples nor those of clients. A run asks its account before
+// it has a history.
 type faults struct {
-	active   bool // some fault has not ended
-	down     map[string]bool
-	removals map[string][]string // the victims of each membership fault, by its ID
-	doubted  map[string]bool     // nodes whose latest removal was not confirmed, and may still take effect
-}
-
-func newFaults() faults {
-	return faults{down: map[string]bool{}, removals: map[string][]string{}, doubted: map[string]bool{}}
+	ops  histories.Builder
+	line *timeline.Timeline // of ops; nil: it is out of date
 }
 
 func (f *faults) add(op histories.Op) {
-	switch {
-	case op.Process.Client():
-	case op.Process == histories.World && op.F == histories.HealRecord:
-		f.active = false
-	case op.Process.Nemesis() && op.F == histories.Inject:
-		f.addInjection(op)
-	case op.F == histories.CrashRecord:
-		f.down[op.Process.String()] = true
-	case op.F == histories.RestartRecord:
-		delete(f.down, op.Process.String())
+	if !op.Process.Client() {
+		_ = f.ops.Add(op) // the run fails on an op that its history refuses
+		f.line = nil
 	}
 }
 
-func (f *faults) addInjection(op histories.Op) {
-	fault, _ := histories.Decode[struct { // a fault of another tool has none of these fields
-		histories.FaultHead
-		Targets  []string
-		Verified bool
-	}](op)
-	if op.Type == histories.Invoke {
-		f.active = true
-		delete(f.removals, fault.ID)
-		if fault.Kind == "membership" {
-			f.removals[fault.ID] = fault.Targets
-		}
+func (f *faults) timeline() *timeline.Timeline {
+	if f.line == nil {
+		f.line = timeline.Of(f.ops.History())
 	}
-	for _, node := range f.removals[fault.ID] {
-		f.doubted[node] = !fault.Verified
-	}
+	return f.line
+}
+
+// Members returns the nodes that must catch up. It leaves out those whose latest removal from the group
+// was not verified, since it may still take effect.
+func (a *Account) Members() []*Node {
+	removals := a.faults.timeline().Faults.OfKind("membership").Where(func(f timeline.Fault) bool { return !f.Failed })
+	return slices.DeleteFunc(slices.Clone(a.Nodes), func(n *Node) bool {
+		own := removals.On(n.Name)
+		return len(own) > 0 && !own[len(own)-1].Verified
+	})
 }
 
 // Hindrance returns the reason why no replica needs to catch up, or "". Any replica may depend on a node
 // that is down, for example on its primary.
 func (a *Account) Hindrance() string {
-	switch {
-	case a.faults.active:
+	line := a.faults.timeline()
+	if _, healed := line.Healed(); !healed {
 		return "a fault has not ended"
-	case len(a.faults.down) > 0:
-		return slices.Sorted(maps.Keys(a.faults.down))[0] + " is down"
+	}
+	for _, c := range line.Crashes {
+		if c.To == histories.Never {
+			return c.Node + " is down"
+		}
 	}
 	return ""
 }

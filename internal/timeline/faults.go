@@ -27,6 +27,9 @@ func (f Fault) Param(name string) []byte {
 	return jsontext.Field(jsontext.Field(f.Value, "params"), name)
 }
 
+// Drifts reports whether the fault makes the clocks of its victims run too fast or too slowly.
+func (f Fault) Drifts() bool { return f.Traits().Skews && text(f.Param("shape")) == "drift" }
+
 // readFaults reads the faults, given the indices of all ops of nemeses.
 func (t *Timeline) readFaults(nemesis []int) {
 	named := t.h.Intervals()

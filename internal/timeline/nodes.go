@@ -17,9 +17,26 @@ type Crash struct {
 
 // readCrash reads op i, which is the record of a crash.
 func (t *Timeline) readCrash(i int) {
-	kind := text(jsontext.Field(t.h.Value(i), "kind"))
-	t.Crashes = append(t.Crashes, Crash{Period[int]{From: i}, t.h.Process(i).String(), kind})
+	c := Crash{Period[int]{From: i}, t.h.Process(i).String(), text(jsontext.Field(t.h.Value(i), "kind"))}
+	t.Crashes, t.Lives[c.Node] = append(t.Crashes, c), append(t.Lives[c.Node], i)
 }
+
+// Lives has the indices of each node's crashes, by the node's name. They divide its time into
+// incarnations, each of which may begin without the node's earlier state.
+type Lives map[string][]int
+
+// Of returns the number of the node's crashes before the op begin. It returns -1 if the node
+// crashed between the ops begin and end.
+func (l Lives) Of(node string, begin, end int) int {
+	life, _ := slices.BinarySearch(l[node], begin)
+	if until, _ := slices.BinarySearch(l[node], end); until != life {
+		return -1
+	}
+	return life
+}
+
+// Next returns the index of the node's first crash after op i, or histories.Never.
+func (l Lives) Next(node string, i int) int { return next(l[node], i) }
 
 // CrashAt reports whether the node is down at op i, and returns its latest crash until then. The length
 // of the history stands for its end.
@@ -32,7 +49,16 @@ func (t *Timeline) CrashAt(node string, i int) (c Crash, down bool) {
 	return Crash{}, false
 }
 
+// Started returns the index of the node's latest restart before op i, or 0 if there is none.
+func (t *Timeline) Started(node string, i int) int {
+	if k, _ := slices.BinarySearch(t.Restarts[node], i); k > 0 {
+		return t.Restarts[node][k-1]
+	}
+	return 0
+}
+
 // Down returns the ops at which some of the nodes was down. Without nodes, any node counts.
+// A restart always belongs to them, even if the history lacks the crash before it.
 func (t *Timeline) Down(nodes ...string) Periods[int] {
 	var all []Period[int]
 	for _, c := range t.Crashes {
@@ -40,8 +66,18 @@ func (t *Timeline) Down(nodes ...string) Periods[int] {
 			all = append(all, c.Period)
 		}
 	}
+	for node, restarts := range t.Restarts { // Union sorts them
+		for _, i := range restarts {
+			if len(nodes) == 0 || slices.Contains(nodes, node) {
+				all = append(all, Period[int]{i, i})
+			}
+		}
+	}
 	return Union(all)
 }
+
+// Disturbed returns the ops at which any fault may have been in force, or any node was down.
+func (t *Timeline) Disturbed() Periods[int] { return Union(t.Faulty(), t.Down()) }
 
 // Removed returns the ops at which a fault may have removed the node from its group.
 func (t *Timeline) Removed(node string) Periods[int] {

@@ -41,6 +41,14 @@ func Union[M Moment](lists ...[]Period[M]) (union Periods[M]) {
 	return union
 }
 
+// Last returns the last moment of the periods that is not after m, or else 0.
+func (all Periods[M]) Last(m M) M {
+	if k := sort.Search(len(all), func(k int) bool { return all[k].From > m }); k > 0 {
+		return min(m, all[k-1].To)
+	}
+	return 0
+}
+
 // since returns the periods that have not ended before m.
 func (all Periods[M]) since(m M) Periods[M] {
 	return all[sort.Search(len(all), func(k int) bool { return all[k].To >= m }):]

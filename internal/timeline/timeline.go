@@ -25,6 +25,7 @@ import (
 type Timeline struct {
 	Faults   Faults              // in the order of their injection
 	Crashes  []Crash             // in the order of the history
+	Lives    Lives               // the same crashes, by node
 	Restarts map[string][]int    // by node: indices of the records of its restarts, ascending
 	Damage   corruption.Accounts // of the nodes whose files a fault has corrupted
 
@@ -38,7 +39,7 @@ type Timeline struct {
 // Of returns the timeline of h. It takes time in proportion to the length of h, so a caller with
 // many questions should keep the result.
 func Of(h histories.History) *Timeline {
-	t := &Timeline{h: h, Restarts: map[string][]int{}}
+	t := &Timeline{h: h, Lives: Lives{}, Restarts: map[string][]int{}}
 	var nemesis []int
 	var isNemesis []int8 // by negated process: 1 or -1 if known. Process.Nemesis takes a lock
 	damaged := false
@@ -133,9 +134,9 @@ func (t *Timeline) LateBetween(from, to int, margin time.Duration) bool {
 }
 
 // Time returns the time of op i. An index after the last op, such as histories.Never, has the time of
-// the last op.
+// the last op. A negative index has the time 0.
 func (t *Timeline) Time(i int) histories.Time {
-	if t.h.Len() == 0 {
+	if i < 0 || t.h.Len() == 0 {
 		return 0
 	}
 	return t.h.Time(min(i, t.h.Len()-1))

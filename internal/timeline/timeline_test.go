@@ -110,6 +110,10 @@ func of(t *testing.T, ops ...histories.Op) *Timeline {
 	return Of(h)
 }
 
+func recordOf(node, f string) func(histories.Op) bool {
+	return func(op histories.Op) bool { return op.F == f && op.Process.String() == node }
+}
+
 // TestAgreesWithModel asks about each op of a client, since the op that ends a period still belongs to it.
 func TestAgreesWithModel(t *testing.T) {
 	for seed := range uint64(500) {
@@ -119,6 +123,7 @@ func TestAgreesWithModel(t *testing.T) {
 		}
 		m.put(histories.Process(len(m.ops)), histories.Invoke, "read", nil)
 		line := of(t, m.ops...)
+		contact := line.Contact(nodes)
 		for i, s := range m.after {
 			want := func(what string, got, want bool) {
 				if got != want {
@@ -151,6 +156,12 @@ func TestAgreesWithModel(t *testing.T) {
 				want(node+" crashed", down, s.down[n])
 				want(node+" down", line.Down(node).Contains(i), s.down[n])
 				want(node+" removed", line.Removed(node).Contains(i), some(func(f modelFault) bool { return f.possibly && f.kind == "membership" && f.node == node }))
+				out := some(func(f modelFault) bool { return f.possibly && f.kind != "partition" && f.node == node })
+				want(node+" out of service", contact.States[contact.During(i)].Out[n], out || s.down[n])
+				since := m.ops[line.Started(node, i)+1 : i+1]
+				want(node+" restarted since its start", slices.ContainsFunc(since, recordOf(node, histories.RestartRecord)), false)
+				want(node+" crashed before", line.Lives.Of(node, i, i) > 0, slices.ContainsFunc(m.ops[:i], recordOf(node, histories.CrashRecord)))
+				want(node+" crashes later", line.Lives.Next(node, i) != histories.Never, slices.ContainsFunc(m.ops[i:], recordOf(node, histories.CrashRecord)))
 				ends := func(f modelFault) bool { return f.node == node && (f.kind == "kill" || f.kind == "stop") }
 				ended := some(func(f modelFault) bool { return f.certain && ends(f) })
 				paused := some(func(f modelFault) bool { return f.certain && f.node == node && f.kind == "pause" })
@@ -180,6 +191,15 @@ func TestPeriodsAgreeWithSets(t *testing.T) {
 			if in[2*m+1] {
 				length++
 			}
+		}
+		last := 0
+		for m := range to + 1 {
+			if in[2*m] {
+				last = m
+			}
+		}
+		if all.Last(to) != last {
+			t.Fatalf("%v: the last moment up to %d is %d, want %d", list, to, all.Last(to), last)
 		}
 		asked := in[2*from : 2*to+1]
 		if all.Overlaps(from, to) != slices.Contains(asked, true) || all.Covers(from, to) == slices.Contains(asked, false) || all.Within(from, to) != length {

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -25,6 +26,7 @@ type evidence struct {
 	Run
 	h      histories.History
 	traits Traits
+	line   *timeline.Timeline
 	faults []fault // in the order of their injection
 	reigns []reign // in the order of their beginning
 	// refuted means that an anomaly involves a successful operation. Without one, the checker has
@@ -38,9 +40,10 @@ type evidence struct {
 	requests func() idempotent.Log
 }
 
-// A fault has its place in the history. Cure and Over are the length of the history if it has no such op.
+// A fault has its place in the history. Cure and Over are the ends of the periods in which it was certainly
+// and possibly in force, and at most the length of the history.
 type fault struct {
-	histories.Interval
+	timeline.Fault
 	spec nemesis.Fault
 	seen nemesis.Evidence // of its injection and its cure together
 }
@@ -52,8 +55,8 @@ type reign struct {
 }
 
 func newEvidence(r Run) *evidence {
-	h := r.History
-	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: reignsIn(h, r.Leader)}
+	h, line := r.History, timeline.Of(r.History)
+	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), line: line, faults: faultsIn(h, line), reigns: reignsIn(h, r.Leader)}
 	succeeded := func(i int) bool {
 		return i >= 0 && i < h.Len() && h.Process(i).Client() && h.Type(max(i, h.Pair(i))) == histories.OK
 	}
@@ -81,9 +84,9 @@ func undecided(r checker.Result) bool {
 	return r.Verdict == checker.Unknown || slices.ContainsFunc(r.Parts, undecided)
 }
 
-func faultsIn(h histories.History) (all []fault) {
-	for _, v := range h.Intervals() {
-		f := fault{Interval: v}
+func faultsIn(h histories.History, line *timeline.Timeline) (all []fault) {
+	for _, v := range line.Faults {
+		f := fault{Fault: v}
 		if json.Unmarshal(v.Value, &f.spec) != nil {
 			continue
 		}
@@ -92,12 +95,7 @@ func faultsIn(h histories.History) (all []fault) {
 				_ = json.Unmarshal(h.Value(i), &f.seen) // unreadable evidence supports no claim
 			}
 		}
-		if v.Cure < 0 {
-			f.Cure = h.Len()
-		}
-		if v.Over < 0 {
-			f.Over = h.Len()
-		}
+		f.Cure, f.Over = min(v.Certainly.To, h.Len()), min(v.Possibly.To, h.Len())
 		all = append(all, f)
 	}
 	return all

@@ -9,12 +9,14 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // cluster is what one pass over a history tells about its nodes.
 type cluster struct {
 	Run
 	h        histories.History
+	line     *timeline.Timeline
 	known    map[string]bool   // names of the nodes
 	roles    []role            // in the order of the history
 	outages  []outage          // in the order of the history
@@ -43,8 +45,11 @@ type outage struct {
 
 func newCluster(r Run) *cluster {
 	h := r.History
-	c := &cluster{Run: r, h: h, known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]string{}}
-	down := map[string]int{}
+	c := &cluster{Run: r, h: h, line: timeline.Of(h), known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]string{}}
+	for _, crash := range c.line.Crashes {
+		c.outages = append(c.outages, outage{decode[histories.Crash](h.Value(crash.From)), crash.Node, crash.From, crash.To, false})
+		c.roles = append(c.roles, role{node: crash.Node, op: crash.From})
+	}
 	for i := range h.Len() {
 		if h.Process(i).Nemesis() {
 			c.nemesis = append(c.nemesis, i)
@@ -62,19 +67,11 @@ func newCluster(r Run) *cluster {
 		case n == "":
 		case f == histories.RoleRecord || f == histories.SeenRoleRecord:
 			c.roles = append(c.roles, role{decode[histories.Role](h.Value(i)), n, i, f == histories.SeenRoleRecord})
-		case f == histories.CrashRecord:
-			down[n] = len(c.outages)
-			c.outages = append(c.outages, outage{decode[histories.Crash](h.Value(i)), n, i, histories.Never, false})
-			c.roles = append(c.roles, role{node: n, op: i})
-		case f == histories.RestartRecord:
-			if o, ok := down[n]; ok {
-				c.outages[o].restart = i
-				delete(down, n)
-			}
 		default:
 			c.recorded[f] = true
 		}
 	}
+	slices.SortFunc(c.roles, func(a, b role) int { return a.op - b.op })
 	return c
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -46,7 +47,7 @@ const lingering = 200 * time.Millisecond
 
 // broken returns a clause about the connections that a fault has broken, or "". It prefers those that broke
 // during the anomaly's operations, and otherwise counts them.
-func (s *scene) broken(iv histories.Interval) string {
+func (s *scene) broken(iv timeline.Fault) string {
 	if iv.Over < 0 {
 		return ""
 	}

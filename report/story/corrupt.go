@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // damagesMax is the number of corruptions that an explanation describes.
@@ -48,9 +48,9 @@ func (s *scene) damages() string {
 }
 
 // toldAsDamage reports whether the records of its crash and its damage tell the fault iv.
-func toldAsDamage(iv histories.Interval) bool { return iv.Kind == "corrupt" && iv.Verified }
+func toldAsDamage(iv timeline.Fault) bool { return iv.Kind == "corrupt" && iv.Verified }
 
 // exitedDamaged reports whether o began with the exit of a node that had a damaged file.
 func (s *scene) exitedDamaged(o outage) bool {
-	return strings.HasPrefix(o.Kind, "exit ") && s.recorded[corruption.DamageRecord] && corruption.Read(s.h).Damaged(o.node, o.crash)
+	return strings.HasPrefix(o.Kind, "exit ") && s.line.Damage.Damaged(o.node, o.crash)
 }

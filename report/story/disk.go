@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -43,8 +43,8 @@ func (s *scene) diskEffect(f nemesis.Fault, i int) string {
 // lostName returns a clause about a name that the power loss of a group of nodes has undone, or "".
 // It prefers the nodes of the anomaly.
 func (s *scene) lostName(group []outage) string {
-	for _, iv := range s.h.Intervals() {
-		if iv.Kind != string(nemesis.Power) || iv.InForce < 0 {
+	for _, iv := range s.line.Faults.OfKind(string(nemesis.Power)) {
+		if iv.InForce < 0 {
 			continue
 		}
 		e := decode[nemesis.Evidence](s.h.Value(iv.InForce))
@@ -70,8 +70,8 @@ func (s *scene) lostName(group []outage) string {
 func (s *scene) lostInOutage(group []outage) string {
 	var files []nemesis.LostFile
 	total := 0
-	for _, iv := range s.h.Intervals() {
-		if iv.Kind != string(nemesis.Power) || iv.InForce < 0 {
+	for _, iv := range s.line.Faults.OfKind(string(nemesis.Power)) {
+		if iv.InForce < 0 {
 			continue
 		}
 		e := decode[nemesis.Evidence](s.h.Value(iv.InForce))
@@ -86,7 +86,7 @@ func (s *scene) lostInOutage(group []outage) string {
 }
 
 // lostAfterFailedSync returns a clause about the files that lost data in a fault of the kind disk, or "".
-func (s *scene) lostAfterFailedSync(iv histories.Interval) string {
+func (s *scene) lostAfterFailedSync(iv timeline.Fault) string {
 	if iv.Kind != string(nemesis.Disk) || iv.Over < 0 {
 		return ""
 	}

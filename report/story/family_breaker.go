@@ -28,7 +28,7 @@ func breakerViolation(s *scene) string {
 
 // breakerTrace follows the breaker of one node.
 type breakerTrace struct {
-	timeline
+	chronicle
 	state   string
 	probes  map[string]int  // the number of each trial call since the last change of state
 	ended   map[string]bool // for each call, whether a result of it would be late
@@ -38,7 +38,7 @@ type breakerTrace struct {
 
 func breakerLeadUp(s *scene) []Sentence {
 	var b breakerTrace
-	start := func() { b = breakerTrace{timeline: timeline{scene: s}, state: "CLOSED", ended: map[string]bool{}} }
+	start := func() { b = breakerTrace{chronicle: chronicle{scene: s}, state: "CLOSED", ended: map[string]bool{}} }
 	start()
 	for i, r := range s.records(s.last, record.BreakerState{}, record.BreakerCall{}, record.BreakerResult{}, restartRecord{}) {
 		if s.node(i) != s.node(s.last) {

@@ -116,7 +116,7 @@ func (s *scene) outOfTurn(odd, other int) string {
 }
 
 func broadcastLeadUp(s *scene) []Sentence {
-	t, ids, skipped := timeline{scene: s}, s.ids("id"), ""
+	t, ids, skipped := chronicle{scene: s}, s.ids("id"), ""
 	if _, due, ok := s.overtaken(); ok {
 		skipped = s.field(due, "id")
 		ids = append(ids, skipped)

@@ -46,7 +46,7 @@ func (s *scene) broadcastWrites() (all []broadcastWrite) {
 // at another node before a call there. It points out a delivery that has overtaken one of its
 // causes, which are the writes that its sender had delivered before it sent the message.
 func broadcastWritesLeadUp(s *scene) []Sentence {
-	t, writes := timeline{scene: s}, s.broadcastWrites()
+	t, writes := chronicle{scene: s}, s.broadcastWrites()
 	for _, w := range writes {
 		for _, node := range slices.Sorted(maps.Keys(w.delivered)) {
 			at := w.delivered[node]

@@ -59,7 +59,7 @@ func (s *scene) storedTwice() string {
 }
 
 func chainLeadUp(s *scene) []Sentence {
-	t, positions := timeline{scene: s}, s.positions()
+	t, positions := chronicle{scene: s}, s.positions()
 	early, stored := s.field(s.last, "op"), map[string]bool{}
 	for i, e := range records[record.ChainAppend](s, s.h.Len()-1) {
 		switch {

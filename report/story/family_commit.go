@@ -85,7 +85,7 @@ func (s *scene) reversal(i, j int) string {
 
 // movedLock returns a remark if the events have a node that released a shard between its lock on
 // the anomaly's key and its change of that key.
-func (t *timeline) movedLock() string {
+func (t *chronicle) movedLock() string {
 	for _, e := range t.events {
 		if !t.is(e.op, record.ShardRelease{}) {
 			continue
@@ -122,7 +122,7 @@ func (s *scene) olderWaits(txs []string) string {
 }
 
 func commitLeadUp(s *scene) []Sentence {
-	t, txs := timeline{scene: s}, s.ids("tx")
+	t, txs := chronicle{scene: s}, s.ids("tx")
 	for _, i := range s.ops { // a refusal does not name its transaction
 		if next := s.begin(i) + 1; len(txs) == 0 && next < i && s.is(next, record.CommitBegin{}) && s.node(next) == s.node(i) {
 			txs = append(txs, s.field(next, "tx"))

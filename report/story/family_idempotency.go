@@ -84,7 +84,7 @@ func idempotencyLeadUp(s *scene) []Sentence {
 	if idempotent.Occurs(s.h) {
 		return attemptsLeadUp(s)
 	}
-	t, key := timeline{scene: s}, s.idempotencyKey()
+	t, key := chronicle{scene: s}, s.idempotencyKey()
 	if key == "" {
 		return nil
 	}
@@ -117,7 +117,7 @@ func idempotencyLeadUp(s *scene) []Sentence {
 }
 
 // betweenEffects returns a remark about what separates the two effects of one request.
-func (t *timeline) betweenEffects() string {
+func (t *chronicle) betweenEffects() string {
 	first := t.ops[0]
 	find := func(f string, kind histories.Type, from, to int) (ops []int) {
 		for _, e := range t.events {
@@ -153,7 +153,7 @@ func (t *timeline) betweenEffects() string {
 }
 
 // addRequests notes the requests with a key, their retries and their outcomes. It returns their number.
-func (t *timeline) addRequests(key string) (n int) {
+func (t *chronicle) addRequests(key string) (n int) {
 	var calls []string
 	previous := ""
 	for c := range t.h.Spans() {

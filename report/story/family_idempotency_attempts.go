@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // This file explains the anomalies of the workload idempotency of real systems. Their nodes record
@@ -100,7 +101,7 @@ func attemptsLeadUp(s *scene) []Sentence {
 	if !ok {
 		return nil
 	}
-	t, faults := timeline{scene: s}, s.h.Intervals()
+	t := chronicle{scene: s}
 	attempts := slices.DeleteFunc(slices.Clone(r.Attempts), func(a idempotent.Attempt) bool { return a.Begin > s.last })
 	shown := 0
 	for i, a := range attempts {
@@ -108,7 +109,7 @@ func attemptsLeadUp(s *scene) []Sentence {
 			continue
 		}
 		shown++
-		sent := fmt.Sprintf("was sent attempt %d%s", i+1, during(faults, a))
+		sent := fmt.Sprintf("was sent attempt %d%s", i+1, during(s.line.Faults, a))
 		overlaps := func(b idempotent.Attempt) bool { return b.Begin != a.Begin && b.Begin < a.End && a.Begin < b.End }
 		switch {
 		case a.End == histories.Never:
@@ -140,10 +141,10 @@ func (r submitted) outcome(a idempotent.Attempt, name string) string {
 }
 
 // during returns a phrase with the kinds of the faults that were in force during an attempt, or "".
-func during(faults []histories.Interval, a idempotent.Attempt) string {
+func during(faults timeline.Faults, a idempotent.Attempt) string {
 	var kinds []string
 	for _, f := range faults {
-		if f.Inject < a.End && (f.Over < 0 || f.Over > a.Begin) {
+		if f.Possibly.Overlaps(a.Begin, a.End) {
 			kinds = append(kinds, clip(f.Kind, 20))
 		}
 	}
@@ -157,7 +158,7 @@ func during(faults []histories.Interval, a idempotent.Attempt) string {
 }
 
 // addReads notes what the anomaly's reads have of the request.
-func (r submitted) addReads(t *timeline) {
+func (r submitted) addReads(t *chronicle) {
 	var effects []string
 	for _, read := range r.account.Listings {
 		ids := r.idsIn(read)

@@ -192,7 +192,7 @@ func (s *scene) promotedWithout(ack int) string {
 }
 
 func logLeadUp(s *scene) []Sentence {
-	t := timeline{scene: s}
+	t := chronicle{scene: s}
 	if s.is(s.last, record.RaftLeader{}, record.RaftLease{}, record.RaftVote{}, record.RaftVoted{}) {
 		t.addElection()
 	} else {
@@ -219,7 +219,7 @@ func (s *scene) unapplied() []string {
 }
 
 // addElection notes the votes in the anomaly's terms, or the leases if it is about one.
-func (t *timeline) addElection() {
+func (t *chronicle) addElection() {
 	if slices.ContainsFunc(t.ops, func(i int) bool { return t.is(i, record.RaftLease{}) }) {
 		previous := -1
 		for i := range records[record.RaftLease](t.scene, t.first-1) {
@@ -251,7 +251,7 @@ func (t *timeline) addElection() {
 }
 
 // addLeases notes those of the ops that are leases.
-func (t *timeline) addLeases(ops []int) {
+func (t *chronicle) addLeases(ops []int) {
 	for _, i := range ops {
 		if i < 0 || !t.is(i, record.RaftLease{}) {
 			continue
@@ -281,7 +281,7 @@ func (s *scene) positions() (all []int) {
 
 // addEntries notes what the first node and those of the anomaly did at its places in the log. It notes every
 // node that logged an entry there, since a part of them would look like a broken quorum.
-func (t *timeline) addEntries() {
+func (t *chronicle) addEntries() {
 	positions, told, has := t.positions(), map[string]bool{}, map[string]int{}
 	for i, r := range t.records(t.last, logAppend, logApply, record.PrimaryHeld{}, logTruncate, record.RaftSnapshot{}) {
 		e, n := entryOf(r), t.node(i)

@@ -135,7 +135,7 @@ func mergeViolation(s *scene) string {
 
 // mergeTrace follows the updates of one key.
 type mergeTrace struct {
-	timeline
+	chronicle
 	updates  map[string]string // names by dots
 	stamps   map[string]string // the name of the last update with each timestamp
 	previous version
@@ -143,7 +143,7 @@ type mergeTrace struct {
 }
 
 func mergeLeadUp(s *scene) []Sentence {
-	t := mergeTrace{timeline: timeline{scene: s}, updates: s.versionNames(), stamps: map[string]string{}}
+	t := mergeTrace{chronicle: chronicle{scene: s}, updates: s.versionNames(), stamps: map[string]string{}}
 	if s.Kind == "dot-reused" {
 		for _, i := range s.ops {
 			t.addBy(bare(s.update(i).Dot[0]), i, fmt.Sprintf("accepted %s as its update %s", s.update(i), bare(s.update(i).Dot[1])))

@@ -92,7 +92,7 @@ func retryViolation(s *scene) string {
 }
 
 func retryLeadUp(s *scene) []Sentence {
-	t, calls := timeline{scene: s}, s.ids("call")
+	t, calls := chronicle{scene: s}, s.ids("call")
 	if s.Kind == "over-budget" {
 		return sentences(budgetLeadUp(s))
 	}

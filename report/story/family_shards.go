@@ -167,7 +167,7 @@ func (s *scene) twoOwners(i, j int) string {
 }
 
 func shardLeadUp(s *scene) []Sentence {
-	t := timeline{scene: s}
+	t := chronicle{scene: s}
 	keyed := s.last
 	if s.field(keyed, "at") == "" { // such as a scan, which misses the key of an earlier op
 		keyed = s.ops[0]
@@ -205,7 +205,7 @@ func shardLeadUp(s *scene) []Sentence {
 }
 
 // addOwners notes what the maps say about some shards, and each change of their owners.
-func (t *timeline) addOwners(wanted func(m shardMap, shard string) bool) {
+func (t *chronicle) addOwners(wanted func(m shardMap, shard string) bool) {
 	epochs := map[uint64]shardMap{}
 	for i, m := range records[shardMap](t.scene, t.h.Len()-1) {
 		if _, again := epochs[m.Epoch]; again {

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -172,21 +173,17 @@ func (s *scene) distance(d disturbance) time.Duration {
 
 // injected returns the faults, except those that failed and those that crash records tell better.
 func (s *scene) injected() (all []disturbance) {
-	for _, iv := range s.h.Intervals() {
-		if done := s.h.Pair(iv.Inject); !s.matters(iv.Inject) || done >= 0 && s.h.Type(done) == histories.Fail {
+	for _, iv := range s.line.Faults {
+		if !s.matters(iv.Inject) || iv.Failed {
 			continue
 		}
-		type lenient nemesis.Fault // without its strict UnmarshalJSON
-		f := nemesis.Fault(decode[lenient](iv.Value))
-		d := disturbance{from: iv.Inject, to: histories.Never, nodes: victims(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) + s.broken(iv) }}
+		f := specOf(iv)
+		d := disturbance{from: iv.Possibly.From, to: iv.Possibly.To, nodes: victims(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) + s.broken(iv) }}
 		d.kind, d.effect = iv.Kind, func() string {
 			if !iv.Verified {
 				return fmt.Sprintf("a %s fault was requested, but not verified", clip(iv.Kind, 30))
 			}
 			return s.effect(f, iv.Inject)
-		}
-		if iv.CuredWell && iv.Over >= 0 {
-			d.to = iv.Over
 		}
 		next, _ := slices.BinarySearchFunc(s.outages, d.from, func(o outage, i int) int { return cmp.Compare(o.crash, i) })
 		if crashVerbs[iv.Kind] != "" && (iv.Verified && len(s.outages) > 0 || next < len(s.outages) &&
@@ -211,8 +208,14 @@ func (s *scene) injected() (all []disturbance) {
 	return all
 }
 
+// specOf returns as much of the description of f as is well-formed.
+func specOf(f timeline.Fault) nemesis.Fault {
+	type lenient nemesis.Fault // without its strict UnmarshalJSON
+	return nemesis.Fault(decode[lenient](f.Value))
+}
+
 // fault returns a clause about f. Its times are those in which f is known to have been in force.
-func (s *scene) fault(f nemesis.Fault, iv histories.Interval) string {
+func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 	if !iv.Verified {
 		on := ""
 		if v := victims(f); len(v) > 0 {

@@ -53,7 +53,7 @@ func ended(s *scene) []string {
 	for i := s.last - 1; i >= 0; i-- {
 		switch {
 		case s.node(i) != n:
-		case s.h.F(i) == histories.RestartRecord:
+		case slices.Contains(s.line.Restarts[n], i):
 			return slices.Concat(told, []string{"It had restarted " + s.at(i)}, lastWords)
 		case s.h.Process(i).Client() && s.h.Type(i) == histories.Invoke:
 			if lastWords == nil { // the log says more than a request that may be unrelated

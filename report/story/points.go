@@ -8,7 +8,7 @@ import (
 
 // point returns a phrase about the crash point at which the nodes of group crashed, or "".
 func (s *scene) point(group []outage) string {
-	for _, iv := range s.h.Intervals() {
+	for _, iv := range s.line.Faults {
 		during := func(o outage) bool { return o.Kind == iv.Kind && iv.Inject < o.crash && o.crash < iv.InForce }
 		if !iv.Verified || !slices.ContainsFunc(group, during) {
 			continue

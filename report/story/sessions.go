@@ -28,7 +28,7 @@ func (s *scene) chainOfCalls() []Sentence {
 		steps = s.family.leadUp(s)
 	}
 	if steps == nil {
-		t := timeline{scene: s}
+		t := chronicle{scene: s}
 		t.addAnswers()
 		t.addLeaders()
 		steps = t.sentence("")

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -22,13 +21,9 @@ func occasion(f nemesis.Fault) string {
 
 // occasionOf returns the occasion of the fault that caused the outage o.
 func (s *scene) occasionOf(o outage) string {
-	for _, i := range slices.Backward(s.nemesis) {
-		if i > o.crash || s.h.F(i) != histories.Inject || s.h.Type(i) != histories.Invoke {
-			continue
-		}
-		type lenient nemesis.Fault // without its strict UnmarshalJSON
-		if f := nemesis.Fault(decode[lenient](s.h.Value(i))); string(f.Kind) == o.Kind && slices.Contains(f.Targets, o.node) {
-			return occasion(f)
+	for _, f := range slices.Backward(s.line.Faults.OfKind(o.Kind).On(o.node)) {
+		if f.Inject < o.crash {
+			return occasion(specOf(f))
 		}
 	}
 	return ""

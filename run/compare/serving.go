@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -9,6 +8,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -47,24 +48,18 @@ type split struct {
 
 // splits returns the partitions of h that last long enough to be judged.
 func splits(h histories.History, o Options) (all []split) {
-	for _, v := range h.Intervals() {
-		var f struct {
-			Params struct {
-				Drop map[string][]string `json:"drop"`
-			} `json:"params"`
-		}
-		if v.Kind != "partition" || v.InForce < 0 || json.Unmarshal(v.Value, &f) != nil {
+	line := timeline.Of(h)
+	for _, v := range line.Faults.OfKind("partition") {
+		if v.Certainly.Empty() {
 			continue
 		}
-		s := split{from: h.Time(v.InForce).Add(o.Settle), to: h.Time(h.Len() - 1), majority: map[string]bool{}}
-		if v.Cure >= 0 {
-			s.to = h.Time(v.Cure)
-		}
-		s.to -= histories.Time(o.Timeout) // so that the answer falls into the partition
+		drop := outage.Decode(v.Value).Params.Drop
+		// The answer must fall into the partition, too.
+		s := split{from: line.Time(v.Certainly.From).Add(o.Settle), to: line.Time(v.Certainly.To).Add(-o.Timeout), majority: map[string]bool{}}
 		for _, n := range o.Nodes {
 			hears := 0
 			for _, m := range o.Nodes {
-				if !slices.Contains(f.Params.Drop[n], m) && !slices.Contains(f.Params.Drop[m], n) {
+				if !slices.Contains(drop[n], m) && !slices.Contains(drop[m], n) {
 					hears++
 				}
 			}
@@ -133,7 +128,7 @@ func (r *requests) available(usual float64) Holds {
 
 // sides counts the requests on both sides of the partitions, and answers which side is available.
 func (r *Result) sides(h histories.History, o Options) {
-	all, faulty := splits(h, o), underFault(h)
+	all, faulty := splits(h, o), timeline.Of(h).Faulty()
 	kinds := []string{"reads", "writes"}
 	var usual [2]served    // by kind
 	var of [2][2]*requests // by side, with the majority first, and by kind
@@ -150,7 +145,7 @@ func (r *Result) sides(h histories.History, o Options) {
 		if readOnly(h, c.Begin) {
 			kind = 0
 		}
-		if !faulty(c.Begin) {
+		if !faulty.Contains(c.Begin) {
 			usual[kind].add(c)
 		}
 		i := slices.IndexFunc(all, func(s split) bool { return s.from <= h.Time(c.Begin) && h.Time(c.Begin) < s.to })
@@ -189,31 +184,16 @@ func available(usual [2]served, kinds ...*requests) Answer {
 	return a
 }
 
-// underFault returns a function that reports whether a fault may have been in force at an op.
-func underFault(h histories.History) func(op int) bool {
-	changes := make([]int, h.Len()+1)
-	for _, f := range h.Intervals() {
-		changes[f.Inject]++
-		if f.Over >= 0 {
-			changes[f.Over]--
-		}
-	}
-	for i := 1; i < len(changes); i++ {
-		changes[i] += changes[i-1]
-	}
-	return func(op int) bool { return changes[op] > 0 }
-}
-
 // phases measures the requests while a fault is in force, and while none is.
 func (r *Result) phases(h histories.History) {
-	faulty := underFault(h)
+	faulty := timeline.Of(h).Faulty()
 	var sums [2]tally.Sum
 	for c := range h.Spans() {
 		if h.Final(c.Begin) {
 			continue
 		}
 		phase, took := &sums[0], time.Duration(0)
-		if faulty(c.Begin) {
+		if faulty.Contains(c.Begin) {
 			phase = &sums[1]
 		}
 		if c.End != histories.Never {
@@ -240,23 +220,15 @@ func recovery(h histories.History) (all []time.Duration) {
 			served = append(served, c)
 		}
 	}
-	faults := h.Intervals()
-	for _, f := range faults {
-		if f.Over < 0 || !f.CuredWell {
-			continue
-		}
+	faulty := timeline.Of(h).Faults.Possibly()
+	for k, f := range faulty {
 		next := h.Len()
-		for _, other := range faults {
-			if other.Inject > f.Over {
-				next = min(next, other.Inject)
-			}
-			if other.Inject < f.Over && (other.Over < 0 || other.Over > f.Over) {
-				next = 0 // another fault is still in force
-			}
+		if k+1 < len(faulty) {
+			next = faulty[k+1].From
 		}
 		back := map[string]histories.Time{}
 		for _, c := range served {
-			if c.Begin > f.Over && c.Begin < next {
+			if c.Begin > f.To && c.Begin < next {
 				at, seen := back[h.Node(c.Begin)]
 				if !seen || h.Time(c.End) < at {
 					back[h.Node(c.Begin)] = h.Time(c.End)
@@ -270,7 +242,7 @@ func recovery(h histories.History) (all []time.Duration) {
 		for _, at := range back { // the order makes no difference
 			last = max(last, at)
 		}
-		all = append(all, (last - h.Time(f.Over)).Duration())
+		all = append(all, (last - h.Time(f.To)).Duration())
 	}
 	return all
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -24,10 +25,7 @@ func quoteLogs(dir string, h histories.History, anomalies []checker.Anomaly) {
 			continue
 		}
 		node, keepsCrashing := h.Process(a.Ops[0]), len(a.Ops) > 1
-		restarted := false
-		for j := a.Ops[0]; j < h.Len(); j++ {
-			restarted = restarted || h.Process(j) == node && h.F(j) == histories.RestartRecord
-		}
+		restarted := timeline.Of(h).Started(node.String(), h.Len()) > a.Ops[0]
 		if keepsCrashing || !restarted {
 			anomalies[i].Log = runlog.Tail(store.Dir(dir), node.String(), store.NodeLogName)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -103,16 +104,14 @@ func known(h histories.History, nodes []string) histories.History {
 // knownLength returns the length of known(h, nodes).
 func knownLength(h histories.History, nodes []string) int {
 	last := map[histories.Process]uint64{}
-	ended := map[histories.Process]bool{}
 	for i := range h.Len() {
 		p := h.Process(i)
 		last[p] = max(last[p], h.Lamport(i))
-		ended[p] = h.F(i) == histories.CrashRecord
 	}
-	n := h.Len()
+	n, line := h.Len(), timeline.Of(h)
 	for _, node := range nodes {
 		p := histories.Named(node)
-		if ended[p] {
+		if _, ended := line.CrashAt(node, h.Len()); ended {
 			continue
 		}
 		for i := range n {

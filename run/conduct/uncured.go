@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 )
@@ -19,7 +20,7 @@ const noFinalPhase = "there is no final phase after the last cure"
 // true reason for the checks that were skipped for lack of them.
 func explainUncured(r *checker.Result, h histories.History) {
 	last := ""
-	for _, v := range h.Intervals() {
+	for _, v := range timeline.Of(h).Faults {
 		if v.CuredWell || v.Over < 0 {
 			continue
 		}

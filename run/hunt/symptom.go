@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/report/story"
 	"github.com/torture-harness/torture/run"
@@ -35,7 +36,7 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	if r.Verdict != checker.Invalid {
 		return nil
 	}
-	kinds, faults := run.Kinds(r), h.Intervals()
+	kinds, faults := run.Kinds(r), timeline.Of(h).Faults
 	anomalies := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(kinds, a.Kind) })
 	var first *Symptom
 	for _, a := range story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, anomalies) {
@@ -69,7 +70,7 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 const sentenceMax = 300
 
 // faultsBefore returns the sorted kinds of the faults that began before the last operation of a.
-func faultsBefore(a checker.Anomaly, faults []histories.Interval) (kinds []string) {
+func faultsBefore(a checker.Anomaly, faults timeline.Faults) (kinds []string) {
 	for _, f := range faults {
 		if len(a.Ops) == 0 || f.Inject <= slices.Max(a.Ops) {
 			kinds = append(kinds, f.Kind)

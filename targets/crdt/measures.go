@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
@@ -287,8 +288,8 @@ var apart = targets.Column{Name: "updates alone", Of: func(s targets.Sample) flo
 // counts in rounds: a round is the interval at which a replica contacts a peer.
 var reunion = targets.Column{Name: "merged, rounds", Of: func(s targets.Sample) float64 {
 	k := observe(s)
-	cut := s.Intervals()[0]
-	cured, rounds := s.Time(cut.Over), 0.0
+	cut := timeline.Of(s.History).Faults[0]
+	cured, rounds := s.Time(cut.Possibly.To), 0.0
 	for _, u := range k.updates {
 		if u.at < cured {
 			rounds = max(rounds, k.roundsAfter(cured, u))
@@ -300,9 +301,9 @@ var reunion = targets.Column{Name: "merged, rounds", Of: func(s targets.Sample) 
 // alone returns the updates that the last replica accepted while a partition isolated it.
 // The argument k has all updates of the run.
 func alone(s targets.Sample, k observations) (all []update) {
-	cut := s.Intervals()[0]
+	cut := timeline.Of(s.History).Faults[0]
 	for _, u := range k.updates {
-		if u.replica == s.Nodes[len(s.Nodes)-1] && s.Time(cut.InForce) <= u.at && u.at < s.Time(cut.Cure) {
+		if u.replica == s.Nodes[len(s.Nodes)-1] && s.Time(cut.Certainly.From) <= u.at && u.at < s.Time(cut.Certainly.To) {
 			all = append(all, u)
 		}
 	}

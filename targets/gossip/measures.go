@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
@@ -288,7 +289,7 @@ func everywhere(q float64) targets.Column {
 // healed is a table column: the time from the end of a partition until all replicas know
 // everything written before that end, in gossip rounds.
 var healed = targets.Column{Name: "the same everywhere, rounds", Of: func(s targets.Sample) float64 {
-	over, rounds := s.Clock(s.Intervals()[0].Over), 0.0
+	over, rounds := s.Clock(timeline.Of(s.History).Faults[0].Possibly.To), 0.0
 	for _, u := range spreads(s) {
 		if u.from < over {
 			rounds = max(rounds, u.roundsAfter(s, over))

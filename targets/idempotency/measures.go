@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -114,11 +115,11 @@ var everyone = []string{"n1", "n2", "n3", "n4", "n5", "n6"}
 func served(when string, counts func(at, from, to histories.Time) bool) targets.Column {
 	return targets.Column{Name: "answered " + when + ", %", Of: func(s targets.Sample) float64 {
 		all, ok := 0., 0.
-		faults := s.Intervals()
-		if len(faults) == 0 || faults[0].Over < 0 {
+		faults := timeline.Of(s.History).Faults
+		if len(faults) == 0 || faults[0].Possibly.To == histories.Never {
 			return math.NaN()
 		}
-		from, to := s.Clock(faults[0].Inject), s.Clock(faults[0].Over)
+		from, to := s.Clock(faults[0].Inject), s.Clock(faults[0].Possibly.To)
 		for c := range s.Calls("transfer") {
 			if counts(s.Clock(c.Begin), from, to) {
 				if all++; c.Outcome == histories.OK {

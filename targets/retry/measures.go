@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -41,7 +42,7 @@ const moment = 10 * time.Millisecond
 // back.
 var peak = targets.Column{Name: "most attempts in 10 ms", Of: func(s targets.Sample) float64 {
 	most, count := math.NaN(), map[histories.Time]float64{}
-	for _, v := range s.Intervals() {
+	for _, v := range timeline.Of(s.History).Faults {
 		for i := v.Cure; 0 <= i && i < s.Len(); i++ {
 			if s.F(i) == "attempt" && s.Counts(i) {
 				at := s.Clock(i) / histories.Time(moment)
@@ -58,7 +59,7 @@ var peak = targets.Column{Name: "most attempts in 10 ms", Of: func(s targets.Sam
 // have succeeded.
 var recovered = targets.Column{Name: "delayed calls served after, ms (95 %)", Of: func(s targets.Sample) float64 {
 	var back histories.Time
-	for _, v := range s.Intervals() {
+	for _, v := range timeline.Of(s.History).Faults {
 		if v.Cure >= 0 {
 			back = max(back, s.Clock(v.Cure))
 		}

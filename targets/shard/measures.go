@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/pattern/partition"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
@@ -322,7 +323,7 @@ var (
 // aroundJoin returns each owner's share of the operations, before and after another one joins.
 func aroundJoin(s targets.Sample) (before, after map[string]float64) {
 	before, after = map[string]float64{}, map[string]float64{}
-	joined, n, m := s.Intervals()[0].Over, 0.0, 0.0
+	joined, n, m := timeline.Of(s.History).Faults[0].Possibly.To, 0.0, 0.0
 	for c := range s.Calls("") {
 		by, ok, _ := histories.DecodeExt[string](s.At(c.End), "by")
 		switch {

@@ -3,13 +3,13 @@
 package leases
 
 import (
-	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Leases has the latest lease of each node. A lease belongs to an epoch, for example a
@@ -87,10 +87,7 @@ func (l *Leases) Forgotten(i int, n int32, span time.Duration) (restart int, aft
 		return restart, 0, false
 	}
 	after = (l.h.Time(i) - l.h.Time(restart)).Duration()
-	drifts := func(v histories.Interval) bool {
-		return v.Kind == "clock" && v.Inject < i && (v.Over < 0 || v.Over > restart)
-	}
-	return restart, after, startTime <= after && after < span && !slices.ContainsFunc(l.h.Intervals(), drifts)
+	return restart, after, startTime <= after && after < span && !timeline.Of(l.h).Faults.OfKind("clock").Possibly().Overlaps(restart, i)
 }
 
 // Replace notes that node n must have no lease of this epoch or an earlier one since op i.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // margins are the parts of a period of contact that do not count.
@@ -32,13 +32,13 @@ var explored = histories.Named("nemesis/asynchrony")
 // positions in the list that Of got, and moments by the indices of ops.
 type Timeline struct {
 	margins
-	h       histories.History
-	contact *contact.Contact
-	late    []period            // the machine was overloaded, or the harness stood still
-	periods map[string][]period // of contact, by the nodes
+	h        histories.History
+	contact  *timeline.Contact
+	late     timeline.Periods[histories.Time] // the machine was overloaded, or the harness stood still
+	together map[string][]period              // of contact, by the nodes
 }
 
-type period struct{ from, to histories.Time }
+type period = timeline.Period[histories.Time]
 
 // Of returns the timeline of the nodes, and adds what the caller judges to the properties of f.
 // The limit is the time that the caller allows for a step.
@@ -49,20 +49,20 @@ func Of(f *checker.Findings, what string, h histories.History, nodes []string, l
 	if limit == 0 {
 		return nil
 	}
-	return In(f, what, h, contact.Of(h, nodes), limit)
+	return In(f, what, h, timeline.Of(h).Contact(nodes), limit)
 }
 
 // In is like Of, for a caller that has worked out the contact between the nodes.
-func In(f *checker.Findings, what string, h histories.History, c *contact.Contact, limit time.Duration) *Timeline {
+func In(f *checker.Findings, what string, h histories.History, c *timeline.Contact, limit time.Duration) *Timeline {
 	last := h.Len() - 1
 	if limit == 0 || last < 0 || h.Clock(last) < h.Clock(0).Add(limit) || h.Process(0) == explored {
 		return nil
 	}
-	t := &Timeline{margins: simulated, h: h, contact: c, periods: map[string][]period{}}
+	t := &Timeline{margins: simulated, h: h, contact: c, late: c.Late(h.Clock), together: map[string][]period{}}
 	if !slices.ContainsFunc(t.contact.States, calm) {
 		return nil
 	}
-	if !contact.Quick(h) {
+	if !Quick(h) {
 		f.Skipped(what + ": the cluster needs long for most requests")
 		return nil
 	}
@@ -70,51 +70,53 @@ func In(f *checker.Findings, what string, h histories.History, c *contact.Contac
 	if h.Lamport(last) > 0 {
 		t.margins = containers
 	}
-	for i := range h.Len() {
-		if d := contact.Late(h, i); d > 0 {
-			t.late = append(t.late, period{h.Clock(i).Add(-d), h.Clock(i)})
-		}
-	}
 	return t
 }
 
+// quick is the time in which a healthy cluster answers most requests.
+const quick = 100 * time.Millisecond
+
+// Quick reports whether the cluster answers at least half of the successful requests quickly. In
+// a slower one, messages arrive after nodes have repeated them or given up. Requests are then
+// refused although no node is at fault.
+func Quick(h histories.History) bool {
+	all, soon := 0, 0
+	for c := range h.Spans() {
+		if c.Outcome == histories.OK && h.Process(c.Begin).Client() {
+			if all++; h.Time(c.End) <= h.Time(c.Begin).Add(quick) {
+				soon++
+			}
+		}
+	}
+	return 2*soon >= all
+}
+
 // calm reports whether links are as good as without faults, unless they are cut.
-func calm(s contact.State) bool { return !s.Rough && !s.Lossy && !s.Narrow }
+func calm(s timeline.State) bool { return !s.Rough && !s.Lossy && !s.Narrow }
 
 // Together returns for how long the nodes could work together between two ops. They ran, heard
 // each other over calm links, and their clocks kept time. The margins of each such period do not
 // count, nor does the time in which an exchange could not have ended before op to.
 func (t *Timeline) Together(from, to int, nodes ...int) time.Duration {
-	asked := period{t.h.Clock(from), t.h.Clock(to).Add(-t.transit)}
-	if asked.to <= asked.from {
-		return 0
-	}
-	var sum time.Duration
+	begin, end := t.h.Clock(from), t.h.Clock(to)
+	sum := -t.late.Within(begin, end)
 	for _, p := range t.periodsOf(nodes) {
-		sum += asked.overlap(period{p.from.Add(t.settling), p.to.Add(-t.transit)})
+		sum += max(0, min(end, p.To).Add(-t.transit)-max(begin, p.From.Add(t.settling)))
 	}
-	for _, p := range t.late {
-		sum -= p.overlap(period{asked.from, t.h.Clock(to)})
-	}
-	return max(sum, 0)
+	return max(sum, 0).Duration()
 }
 
 // Throughout reports whether the nodes could work together for all of the time d before op i.
 func (t *Timeline) Throughout(i int, d time.Duration, nodes ...int) bool {
-	asked := period{t.h.Clock(i).Add(-d - t.settling), t.h.Clock(i)}
-	covers := func(p period) bool { return p.from <= asked.from && asked.to <= p.to }
-	overlaps := func(p period) bool { return p.overlap(asked) > 0 }
-	return slices.ContainsFunc(t.periodsOf(nodes), covers) && !slices.ContainsFunc(t.late, overlaps)
-}
-
-func (p period) overlap(o period) time.Duration {
-	return max(0, min(p.to, o.to)-max(p.from, o.from)).Duration()
+	begin, end := t.h.Clock(i).Add(-d-t.settling), t.h.Clock(i)
+	covers := func(p period) bool { return p.From <= begin && end <= p.To }
+	return slices.ContainsFunc(t.periodsOf(nodes), covers) && t.late.Within(begin, end) == 0
 }
 
 // periodsOf returns the periods in which the nodes could work together, with their margins.
 func (t *Timeline) periodsOf(nodes []int) []period {
 	key := fmt.Sprint(nodes)
-	all, known := t.periods[key]
+	all, known := t.together[key]
 	if known {
 		return all
 	}
@@ -124,13 +126,13 @@ func (t *Timeline) periodsOf(nodes []int) []period {
 			return s.Drifts[i] || slices.ContainsFunc(nodes, func(j int) bool { return !s.Hear(i, j) })
 		})
 		if now && !before {
-			all = append(all, period{from: t.h.Clock(s.From)})
+			all = append(all, period{From: t.h.Clock(s.From)})
 		}
 		if before = now; now {
-			all[len(all)-1].to = t.h.Clock(t.end(k))
+			all[len(all)-1].To = t.h.Clock(t.end(k))
 		}
 	}
-	t.periods[key] = all
+	t.together[key] = all
 	return all
 }
 

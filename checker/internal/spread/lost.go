@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sort"
 
 	"github.com/torture-harness/torture/histories"
 )
@@ -54,8 +53,7 @@ func (t *Tracker) acknowledged(write Call) bool {
 // hadTime reports whether an eighth of the load followed a write without a fault.
 func (t *Tracker) hadTime(write Call) bool {
 	until := int(write.End) + t.load/8
-	next := sort.Search(len(t.faults), func(k int) bool { return t.faults[k].to >= int(write.Begin) })
-	return until < t.load && (next == len(t.faults) || until < t.faults[next].from)
+	return until < t.load && !t.faults.Overlaps(int(write.Begin), until)
 }
 
 // lostWrites returns the reason for a vacuous verdict if the final reads of a node lack many old writes,

@@ -213,7 +213,7 @@ func (t *Tracker) stallOf(r *route) stall {
 // proven reports whether neither lag nor a failover explains a stall.
 func (t *Tracker) proven(r *route, s stall) bool {
 	// A failover may roll back the last writes of the former primary. The store then goes on without them.
-	beforeLastCure := len(t.faults) > 0 && s.from < t.faults[len(t.faults)-1].to
+	beforeLastCure := s.from < t.faults.Last(t.h.Len())
 	rolledBack := beforeLastCure && s.calm < Enough && r.from.kept <= r.seen && int(r.to.seen) > s.from
 	// A replica may stay some commits behind until further ones arrive, and so even in the final phase.
 	trails := s.last-s.from <= 2*s.lag && !t.Lasts(s.from, s.last)

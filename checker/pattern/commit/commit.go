@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Declarations returns the description of the checker atomic-commit: its name, options and
@@ -114,6 +115,7 @@ type check struct {
 	*checker.Findings
 	Options
 	h      histories.History
+	line   *timeline.Timeline
 	nodes  number.Nodes
 	txns   []*transaction // in the order of their first records
 	byName map[string]*transaction
@@ -151,7 +153,6 @@ type member struct {
 
 // site is the state of a node while the history is read.
 type site struct {
-	down     bool
 	prepared []*transaction // those for which the node has voted yes, and knows no decision yet
 	waiting  []*member      // parts of transactions that wait for a lock
 }

@@ -7,11 +7,13 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // judge reports the anomalies of all transactions.
 func (c *check) judge() {
-	f := failuresOf(c.h)
+	c.line = timeline.Of(c.h)
+	disturbed := c.line.Disturbed()
 	decided := 0
 	for _, t := range c.txns {
 		if t.commit < 0 && t.abort < 0 {
@@ -21,14 +23,14 @@ func (c *check) judge() {
 		c.checkAgreement(t)
 		c.checkUnanimity(t)
 		c.checkLogged(t)
-		c.checkNeedless(t, f)
+		c.checkNeedless(t, disturbed)
 	}
 	if decided == 0 {
 		c.Vacuous("no node recorded a decision")
 		return
 	}
 	c.Looked("agreement of votes, decisions and answers")
-	settled := c.settled(f)
+	settled := c.settled()
 	if settled == nil {
 		c.Skipped("transactions without a decision at the end: a fault was in force")
 	} else {
@@ -41,7 +43,7 @@ func (c *check) judge() {
 			c.checkDecided(t, settled)
 		}
 	}
-	c.checkFinals(f)
+	c.checkFinals(settled)
 	c.checkUnserved()
 	c.checkProgress()
 	c.checkExpired()
@@ -104,8 +106,8 @@ func (c *check) checkLogged(t *transaction) {
 
 // checkNeedless reports an abort although all participants had voted yes, nothing had failed,
 // and no answer was late.
-func (c *check) checkNeedless(t *transaction, f failures) {
-	if t.begin < 0 || t.abort < t.begin || f.during(t.begin, t.abort) || c.Patience > 0 && c.h.Time(t.abort)-c.h.Time(t.begin) >= histories.Time(c.Patience) {
+func (c *check) checkNeedless(t *transaction, disturbed timeline.Periods[int]) {
+	if t.begin < 0 || t.abort < t.begin || disturbed.Overlaps(t.begin, t.abort) || c.Patience > 0 && c.h.Time(t.abort)-c.h.Time(t.begin) >= histories.Time(c.Patience) {
 		return
 	}
 	for _, m := range t.members {
@@ -140,12 +142,12 @@ func (c *check) checkAnswer(t *transaction) {
 
 // checkEffects reports participants that made the changes of a transaction too early or
 // never.
-func (c *check) checkEffects(t *transaction, settled func(int) bool) {
+func (c *check) checkEffects(t *transaction, settled func(since, until int) bool) {
 	for _, m := range t.members {
 		switch name := c.nodes.Names[m.node]; {
 		case m.applied >= 0 && (t.commit < 0 || t.commit > m.applied):
 			c.Addf("applied-uncommitted", []int{m.applied}, "%s made the changes of %s in op %d, but no node had decided to commit it", name, t.name, m.applied)
-		case c.applies && m.vote == "yes" && m.commits && m.applied < 0 && settled != nil && settled(m.decided):
+		case c.applies && m.vote == "yes" && m.commits && m.applied < 0 && settled != nil && settled(m.decided, histories.Never):
 			c.With(fact.AtEnd.Holds()).
 				Addf("partial-commit", []int{m.decided}, "%s committed %s in op %d, but never made its changes", name, t.name, m.decided)
 		case m.unchanged != "":
@@ -155,9 +157,9 @@ func (c *check) checkEffects(t *transaction, settled func(int) bool) {
 }
 
 // checkDecided reports participants that voted yes, and do not know the decision at the end.
-func (c *check) checkDecided(t *transaction, settled func(int) bool) {
+func (c *check) checkDecided(t *transaction, settled func(since, until int) bool) {
 	for _, m := range t.members {
-		if m.vote == "yes" && m.decided < 0 && !c.sites[m.node].down && (t.coordinator < 0 || !c.site(t.coordinator).down) && settled(m.voted) {
+		if m.vote == "yes" && m.decided < 0 && !c.down(m.node) && (t.coordinator < 0 || !c.down(t.coordinator)) && settled(m.voted, histories.Never) {
 			c.With(fact.AtEnd.Holds()).
 				Addf("AC5-undecided", []int{m.voted}, "%s voted yes on %s in op %d, and has no decision at the end", c.nodes.Names[m.node], t.name, m.voted)
 		}
@@ -166,11 +168,11 @@ func (c *check) checkDecided(t *transaction, settled func(int) bool) {
 
 // checkFinals reports nodes that still have an old transaction when clients ask them at the
 // end. It may hold locks for ever.
-func (c *check) checkFinals(f failures) {
+func (c *check) checkFinals(settled func(since, until int) bool) {
 	for _, a := range c.finals {
 		jsontext.Elements(c.h.Value(a.op), func(name []byte) {
 			t := c.byName[string(name)]
-			if t == nil || t.begin < 0 || f.open || c.h.Time(a.begin)-c.h.Time(max(t.begin, f.last)) < histories.Time(c.Bound) || t.begin > a.begin {
+			if t == nil || t.begin < 0 || settled == nil || !settled(t.begin, a.begin) || t.begin > a.begin {
 				return
 			}
 			c.Addf("AC5-undecided", []int{t.begin, a.op}, "%s still had %s unfinished in op %d, although that began in op %d", c.h.Node(a.op), t.name, a.op, t.begin)
@@ -178,55 +180,26 @@ func (c *check) checkFinals(f failures) {
 	}
 }
 
-// failures are the times in which something was out of order: faults and crashes.
-type failures struct {
-	all  []span
-	last int  // op by which the last one ended, or 0
-	open bool // a fault is in force at the end
-}
-
-// span has the first and the last op of a failure; the last is histories.Never if it does not
-// end.
-type span struct{ from, to int }
-
-func failuresOf(h histories.History) (f failures) {
-	for _, v := range h.Intervals() {
-		s := span{v.Inject, v.Over}
-		if v.Over < 0 || !v.CuredWell {
-			s.to, f.open = histories.Never, true
-		} else {
-			f.last = max(f.last, v.Over)
-		}
-		f.all = append(f.all, s)
-	}
-	down := map[histories.Process]int{} // by node that is down: index in f.all of its crash
-	for i := range h.Len() {
-		p := h.Process(i)
-		switch k, is := down[p]; {
-		case h.F(i) == histories.CrashRecord && !is:
-			down[p] = len(f.all)
-			f.all = append(f.all, span{i, histories.Never})
-		case h.F(i) == histories.RestartRecord && is:
-			delete(down, p)
-			f.all[k].to, f.last = i, max(f.last, i)
-		}
-	}
-	return f
-}
-
-// during reports whether there was a failure between two ops.
-func (f failures) during(from, to int) bool {
-	return slices.ContainsFunc(f.all, func(s span) bool { return s.from <= to && from <= s.to })
-}
-
-// settled returns a function that reports whether nodes had enough time after an op to finish
-// what it began. It returns nil if a fault is in force at the end.
-func (c *check) settled(f failures) func(since int) bool {
-	if f.open {
+// settled returns a function that reports whether nodes had enough time between two ops to finish what
+// the first began. That time begins after the last fault and the last restart. settled returns nil if a
+// fault is in force at the end.
+func (c *check) settled() func(since, until int) bool {
+	if _, healed := c.line.Healed(); !healed {
 		return nil
 	}
-	end := c.h.Time(c.h.Len() - 1)
-	return func(since int) bool { return end-c.h.Time(max(since, f.last)) >= histories.Time(c.Bound) }
+	last := c.line.Faults.Possibly().Last(histories.Never)
+	for _, node := range c.nodes.Names {
+		last = max(last, c.line.Started(node, histories.Never))
+	}
+	return func(since, until int) bool {
+		return c.line.Time(until)-c.h.Time(max(since, last)) >= histories.Time(c.Bound)
+	}
+}
+
+// down reports whether node n is down at the end of the history.
+func (c *check) down(n int32) bool {
+	_, down := c.line.CrashAt(c.nodes.Names[n], c.h.Len())
+	return down
 }
 
 // blockedMin is the time after which a participant that does not know a decision counts as

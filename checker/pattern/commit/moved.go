@@ -6,8 +6,8 @@ import (
 	"sort"
 	"strconv"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // A placement is a map that assigns ranges of keys to participants.
@@ -61,7 +61,7 @@ func placementsOf(h histories.History, nodes []string, keys map[string]int) (all
 // placed returns the participants that a transaction needs after objects have moved. The result
 // known is false unless they own their shards of the newest map, and the node that is asked has
 // had the time to learn that map.
-func placed(h histories.History, state *contact.Contact, all []placement, call histories.Span, asked int) (needed []int, known bool) {
+func placed(h histories.History, state *timeline.Contact, all []placement, call histories.Span, asked int) (needed []int, known bool) {
 	k := sort.Search(len(all), func(k int) bool { return all[k].op > call.End }) - 1
 	if k < 0 || all[k].keeper < 0 {
 		return nil, false
@@ -71,5 +71,5 @@ func placed(h histories.History, state *contact.Contact, all []placement, call h
 	recent := func(n int) bool {
 		return p.since[n] > call.Begin || h.Clock(call.Begin) < h.Clock(max(p.op, p.since[n])).Add(settling)
 	}
-	return needed, known && !slices.ContainsFunc(needed, recent) && state.Steady(h, call, settling, asked, p.keeper)
+	return needed, known && !slices.ContainsFunc(needed, recent) && state.Steady(call, settling, asked, p.keeper)
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // A transaction needs the new owner of its object from a second after that has got it.
@@ -30,7 +30,7 @@ func TestFindsParticipantsOfMovedObjects(t *testing.T) {
 	nodes := []string{"n1", "n2", "n3", "n4"}
 	var got []int
 	for call := range h.Spans() {
-		if needed, known := placed(h, contact.Of(h, nodes), placementsOf(h, nodes, map[string]int{"7": -1}), call, 0); known {
+		if needed, known := placed(h, timeline.Of(h).Contact(nodes), placementsOf(h, nodes, map[string]int{"7": -1}), call, 0); known {
 			got = append(append(got, call.Begin), needed...)
 		}
 	}

@@ -1,12 +1,10 @@
 package commit
 
 import (
-	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/progress"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -38,13 +36,11 @@ func (c *check) checkProgress() {
 
 	// A late message or a restart can bring back a finished transaction. So the time for which a
 	// transaction has blocked others counts from its latest record, and from the latest crash.
-	latest, crashes := map[part]int{}, make([][]int, len(c.nodes.Names))
+	latest := map[part]int{}
 	for i := range c.h.Len() {
 		n := c.nodes.Of(c.h.Process(i))
 		switch f := c.h.F(i); {
 		case n == number.NotNode:
-		case f == histories.CrashRecord:
-			crashes[n] = append(crashes[n], i)
 		case f == "wait" || f == "locked" || f == "vote":
 			latest[part{c.txn(jsontext.Field(c.h.Value(i), "tx")), n}] = i
 			if f != "wait" {
@@ -52,10 +48,8 @@ func (c *check) checkProgress() {
 			}
 			blocker := part{c.txn(jsontext.Field(c.h.Value(i), "for")), n}
 			if since, known := latest[blocker]; known {
-				if k := len(crashes[n]); k > 0 {
-					since = max(since, crashes[n][k-1])
-				}
-				judge(blocker, since, i, "kept the locks of")
+				crash, _ := c.line.CrashAt(c.nodes.Names[n], i)
+				judge(blocker, max(since, crash.From), i, "kept the locks of")
 			}
 		}
 	}
@@ -80,10 +74,7 @@ func (c *check) checkProgress() {
 		if t.begin < 0 || !writes { // a transaction that only reads needs no decision
 			continue
 		}
-		until := orEnd(decided)
-		if k, _ := slices.BinarySearch(crashes[t.coordinator], t.begin); k < len(crashes[t.coordinator]) {
-			until = min(until, crashes[t.coordinator][k]) // the abort is presumed then
-		}
+		until := min(orEnd(decided), c.line.Lives.Next(c.nodes.Names[t.coordinator], t.begin)) // a crash is a presumed abort
 		if waited := line.Together(t.begin, until, int(t.coordinator)); waited > c.Progress {
 			c.With(fact.Nodes.Are(c.nodes.Names[t.coordinator])).
 				Addf("stalled", []int{t.begin}, "%s began %s in op %d, and ran for %v without a decision", c.nodes.Names[t.coordinator], t.name, t.begin, waited.Round(time.Millisecond))

@@ -31,7 +31,6 @@ func (c *check) read(ctx context.Context) error {
 		s := c.site(n)
 		switch f := c.h.F(i); f {
 		case histories.CrashRecord, histories.RestartRecord:
-			s.down = f == histories.CrashRecord
 			for _, m := range s.waiting {
 				m.waits = nil
 			}

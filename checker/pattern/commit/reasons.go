@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // checkExpired reports transactions that fail with the error Options.Expired before the time
@@ -15,7 +15,7 @@ func (c *check) checkExpired() {
 	if c.Expired == "" {
 		return
 	}
-	var state *contact.Contact
+	var state *timeline.Contact
 	for call := range c.h.Spans() {
 		if call.Outcome != histories.Fail || c.h.Error(call.End) != c.Expired {
 			continue
@@ -25,10 +25,10 @@ func (c *check) checkExpired() {
 			continue
 		}
 		if state == nil {
-			state = contact.Of(c.h, c.nodes.Names)
+			state = c.line.Contact(c.nodes.Names)
 		}
 		// An explored run has no real times, and counts as rough.
-		untimed := func(s contact.State) bool { return s.Drifts[asked] || s.Rough }
+		untimed := func(s timeline.State) bool { return s.Drifts[asked] || s.Rough }
 		if !slices.ContainsFunc(state.States[state.During(call.Begin):state.During(call.End)+1], untimed) {
 			c.Addf("misclassified", []int{call.End}, "%s gave up a transaction in op %d with the error %q after %v, but must wait for %v",
 				c.nodes.Names[asked], call.End, c.Expired, took.Round(time.Microsecond), c.Patience)

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 const (
@@ -33,7 +33,7 @@ func (c *check) checkUnserved() {
 			nodes = append(nodes, n)
 		}
 	}
-	state, placements := contact.Of(c.h, nodes), placementsOf(c.h, nodes, owners)
+	state, placements := c.line.Contact(nodes), placementsOf(c.h, nodes, owners)
 	type refusals struct {
 		all    int
 		ends   []int // completions of the refused ones
@@ -51,7 +51,7 @@ func (c *check) checkUnserved() {
 		if now.Moved {
 			needed, known = placed(c.h, state, placements, call, asked)
 		}
-		if !known || !apart(now, asked) || !state.Steady(c.h, call, settling, asked, needed...) {
+		if !known || !apart(now, asked) || !state.Steady(call, settling, asked, needed...) {
 			continue
 		}
 		r := &by[asked]
@@ -111,7 +111,7 @@ func participants(owners map[string]int, txn []byte) (needed []int, known bool) 
 }
 
 // apart reports whether node i is out of contact with any other.
-func apart(s contact.State, i int) bool {
+func apart(s timeline.State, i int) bool {
 	for j := range s.Out {
 		if !s.Hear(i, j) {
 			return true

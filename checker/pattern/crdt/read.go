@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // An object is one replicated object, with all operations on it.
@@ -162,7 +163,10 @@ func newDatatype(kind string) datatype {
 // readObjects returns the objects of a history, in the order of their first operations. It
 // returns an error if a value or a field is malformed.
 func readObjects(f *checker.Findings, h histories.History, o Options, end checker.Ending) ([]*object, error) {
-	lives := records.LivesOf(h, o.Durable)
+	var lives timeline.Lives // durable nodes keep their state in a crash
+	if !o.Durable {
+		lives = timeline.Of(h).Lives
+	}
 	byKey := map[int]*object{}
 	var all []*object
 	others := map[string]bool{}
@@ -207,7 +211,7 @@ func readObjects(f *checker.Findings, h histories.History, o Options, end checke
 
 // addUpdate adds the update whose invocation and completion are given by c. Its outcome
 // may be unknown. The argument lives has the crashes of each node.
-func (x *object) addUpdate(h histories.History, c histories.Span, lives records.Lives) error {
+func (x *object) addUpdate(h histories.History, c histories.Span, lives timeline.Lives) error {
 	u := &update{begin: c.Begin, end: c.End, ok: c.Outcome == histories.OK, f: h.F(c.Begin), node: records.NodeOf(h, c.Begin)}
 	u.life = lives.Of(u.node, c.Begin, c.End)
 	if u.ok {
@@ -226,7 +230,7 @@ func (x *object) addUpdate(h histories.History, c histories.Span, lives records.
 // addRead adds the successful read whose invocation and completion are given by c. The
 // argument lives has the crashes of each node, since a node may forget updates in a
 // crash.
-func (x *object) addRead(h histories.History, c histories.Span, lives records.Lives) error {
+func (x *object) addRead(h histories.History, c histories.Span, lives timeline.Lives) error {
 	r := &read{begin: c.Begin, end: c.End, node: records.NodeOf(h, c.Begin), final: x.end.Judged && h.Final(c.Begin), raw: h.Value(c.End)}
 	r.life = lives.Of(r.node, c.Begin, c.End)
 	var ok bool

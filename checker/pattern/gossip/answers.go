@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // An answer is an update that a replica acknowledged, or a read that succeeded.
@@ -30,7 +31,10 @@ func (a *answer) Span() (begin, end int) { return a.begin, a.op }
 
 // readAnswers reads the answers to clients, and groups them by key.
 func (g *gossip) readAnswers(ctx context.Context) error {
-	lives := records.LivesOf(g.h, g.Durable)
+	var lives timeline.Lives // durable replicas keep their state in a crash
+	if !g.Durable {
+		lives = g.crashes
+	}
 	for c := range g.h.Spans() {
 		node := records.NodeOf(g.h, c.Begin)
 		coordinator := g.replicas.Of([]byte(node))

@@ -22,6 +22,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Declarations returns the description of the checker gossip: its name, options and kinds
@@ -140,14 +141,9 @@ func Check(o Options) checker.Checker {
 			g.Permit("lost-to-seen")
 		}
 		g.stalled, _ = histories.Stalls(h)
-		g.crashes = records.LivesOf(h, false)
-		for i := range h.Len() {
-			if h.Process(i) == histories.World && h.F(i) == histories.HealRecord {
-				g.healed, g.uncured = h.Time(i), false
-			} else if h.Type(i) == histories.Invoke && h.F(i) == histories.Inject {
-				g.uncured = true
-			}
-		}
+		line := timeline.Of(h)
+		healed, ok := line.Healed()
+		g.crashes, g.healed, g.uncured = line.Lives, line.Time(healed), !ok
 		for _, step := range []func(context.Context) error{g.readUpdates, g.readRecords, g.readAnswers} {
 			if err := step(ctx); err != nil {
 				return g.Unknown(err)
@@ -208,7 +204,7 @@ type gossip struct {
 	healed  histories.Time // time when the last fault was cured, or 0
 	uncured bool           // some fault was never cured
 	stalled time.Duration  // total time for which the harness stood still
-	crashes records.Lives  // crashes of all nodes
+	crashes timeline.Lives // crashes of all nodes
 
 	replicas       causal.Replicas
 	keys           number.Dictionary

@@ -22,12 +22,7 @@ func (c *history) unclaimed(k *key, r request) bool {
 			Addf("false-progress", []int{k.done[d], r.End}, "%s: the request was refused in op %d, as if another one with the key were in progress, but that had finished in op %d", name, r.End, k.done[d])
 		return true
 	}
-	since := claim
-	for _, v := range c.outagesOf(c.h.Process(claim)) {
-		if v.Inject < r.End {
-			since = max(since, v.Over)
-		}
-	}
+	since := max(claim, c.outagesOf(c.h.Process(claim)).Last(r.End))
 	age := (c.h.Time(r.Begin) - c.h.Time(since)).Duration()
 	if c.o.Takeover == 0 || since > r.Begin || age <= c.o.Takeover+c.o.Takeover/10 { // a record comes a moment after its write
 		return false

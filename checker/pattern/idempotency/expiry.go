@@ -8,8 +8,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // expire reads op i, by which the service forgets a key.
@@ -81,48 +81,20 @@ func (c *history) clocked() bool {
 // drifted reports whether the clock of the node that recorded op to ran too fast or too slowly at
 // some time since op from.
 func (c *history) drifted(from, to int) bool {
-	return slices.ContainsFunc(c.outagesOf(c.h.Process(to)), func(v histories.Interval) bool {
-		return v.Kind == "clock" && v.Inject < to && v.Over > from
-	})
+	return c.line.Faults.On(c.h.Process(to).String()).Where(timeline.Fault.Drifts).Possibly().Overlaps(from, to)
 }
 
-// outagesOf returns the times at which a node was not running, or its clock drifted, in the order
-// of their beginnings. Faults of the network are none.
-func (c *history) outagesOf(node histories.Process) []histories.Interval {
-	if all, known := c.outages[node]; known {
-		return all
+// outagesOf returns the ops at which a node may not have been running, or its clock may have drifted.
+// Faults of the network and of the time of day do not count.
+func (c *history) outagesOf(node histories.Process) timeline.Periods[int] {
+	if _, known := c.outages[node]; !known {
+		faults := c.line.Faults.On(node.String()).Where(func(f timeline.Fault) bool {
+			t := f.Traits()
+			return !t.Links && !t.Clients && (!t.Skews || f.Drifts())
+		})
+		c.outages[node] = timeline.Union(faults.Possibly(), c.line.Down(node.String()))
 	}
-	all := []histories.Interval{}
-	for _, v := range c.h.Intervals() {
-		switch traits := faultkind.Of(v.Kind); {
-		case traits.Links, traits.Clients:
-			continue
-		case v.Kind == "clock": // the time of day does not matter
-			if display.Name(string(jsontext.Field(jsontext.Field(v.Value, "params"), "shape"))) != "drift" {
-				continue
-			}
-		}
-		hit := false
-		jsontext.Elements(jsontext.Field(v.Value, "targets"), func(name []byte) { hit = hit || display.Name(string(name)) == node.String() })
-		if !hit {
-			continue
-		}
-		if v.Over < 0 || !v.CuredWell {
-			v.Over = c.h.Len() - 1
-		}
-		all = append(all, v)
-	}
-	for i := range c.h.Len() {
-		if f := c.h.F(i); (f == histories.CrashRecord || f == histories.RestartRecord) && c.h.Process(i) == node {
-			all = append(all, histories.Interval{Inject: i, Over: i})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b histories.Interval) int { return a.Inject - b.Inject })
-	if c.outages == nil {
-		c.outages = map[histories.Process][]histories.Interval{}
-	}
-	c.outages[node] = all
-	return all
+	return c.outages[node]
 }
 
 // kept reports a key that the service still has after it has run for long enough without a
@@ -157,13 +129,13 @@ func (c *history) longest(node histories.Process, from, to int) (since int, most
 		}
 	}
 	for _, v := range c.outagesOf(node) {
-		if v.Inject >= to {
+		if v.From >= to {
 			break
 		}
-		if v.Inject > begin {
-			add(v.Inject)
+		if v.From > begin {
+			add(v.From)
 		}
-		begin = max(begin, v.Over)
+		begin = max(begin, v.To)
 	}
 	if begin < to {
 		add(to)

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Declarations returns the description of the checker idempotency: its name, options and kinds
@@ -97,7 +98,8 @@ func Check(given Options) checker.Checker {
 		}
 		f := checker.Find(declare())
 		f.Permit("duplicate-after-retention")
-		c := &history{Findings: f, o: o, h: h, keys: map[string]*key{}}
+		line := timeline.Of(h)
+		c := &history{Findings: f, o: o, h: h, keys: map[string]*key{}, line: line, disturbed: line.Disturbed(), outages: map[histories.Process]timeline.Periods[int]{}}
 		if err := c.read(ctx); err != nil {
 			return f.Unknown(err)
 		}

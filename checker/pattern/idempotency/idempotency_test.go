@@ -190,6 +190,8 @@ func (s *service) history() []histories.Op {
 			s.read()
 		case s.records && s.IntN(20) == 0:
 			s.add(histories.Op{Process: histories.Named("s"), Type: histories.Info, F: histories.CrashRecord})
+			s.now += s.IntN(200)
+			s.add(histories.Op{Process: histories.Named("s"), Type: histories.Info, F: histories.RestartRecord})
 		case s.open[client] == "":
 			s.begin(client)
 		default:

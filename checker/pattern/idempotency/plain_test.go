@@ -125,7 +125,7 @@ func (p plain) timed() bool { return p.time(len(p.ops)-1) > time.Duration(len(p.
 // have run without a crash for so long, from some op until another one.
 func (p plain) kept(key string, i int) bool {
 	for from := i; from < len(p.ops); from++ {
-		if f := p.ops[from].F; from > i && f != "crash" && f != "restart" {
+		if from > i && p.ops[from].F != "restart" {
 			continue
 		}
 		for to := from + 1; to < len(p.ops); to++ {

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // history has what clients and nodes told, sorted by key.
@@ -23,10 +24,11 @@ type history struct {
 	money []histories.Span // answered reads of all balances
 
 	requests int
-	recorded bool                 // the service records effects, or that it forgets keys
-	rough    []histories.Interval // faults and crashes
+	recorded bool // the service records effects, or that it forgets keys
 
-	outages map[histories.Process][]histories.Interval
+	line      *timeline.Timeline
+	disturbed timeline.Periods[int]                       // by faults and crashes
+	outages   map[histories.Process]timeline.Periods[int] // results of outagesOf
 }
 
 // A key has the requests with one idempotency key. All slices are in the order of the history.

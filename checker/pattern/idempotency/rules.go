@@ -163,30 +163,11 @@ func (c *history) stuck(k *key, i int) {
 	if n, _ := slices.BinarySearch(k.executed, r.Begin); n > 0 {
 		last = max(last, k.executed[n-1])
 	}
-	if last < 0 || c.o.Takeover == 0 || c.h.Time(r.Begin) < c.h.Time(last).Add(3*c.o.Takeover) || !c.calm(last, r.Begin) {
+	if last < 0 || c.o.Takeover == 0 || c.h.Time(r.Begin) < c.h.Time(last).Add(3*c.o.Takeover) || c.disturbed.Overlaps(last, r.Begin) {
 		return
 	}
 	c.With(keyIs(k.name)).
 		Addf("stuck-in-progress", []int{last, r.End}, "%s: the request was refused in op %d, as if another one were in progress, but nothing has happened to the key since op %d", display.Name(k.name), r.End, last)
-}
-
-// calm reports whether there was no fault between two ops, and no node crashed.
-func (c *history) calm(from, to int) bool {
-	if c.rough == nil {
-		c.rough = []histories.Interval{}
-		for _, v := range c.h.Intervals() {
-			if v.Over < 0 || !v.CuredWell {
-				v.Over = c.h.Len()
-			}
-			c.rough = append(c.rough, v)
-		}
-		for i := range c.h.Len() {
-			if f := c.h.F(i); f == histories.CrashRecord || f == histories.RestartRecord {
-				c.rough = append(c.rough, histories.Interval{Inject: i, Over: i})
-			}
-		}
-	}
-	return !slices.ContainsFunc(c.rough, func(v histories.Interval) bool { return v.Inject < to && v.Over > from })
 }
 
 // keyIs returns the fact that an anomaly is about the idempotency key with this JSON text.

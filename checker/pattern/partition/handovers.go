@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 const (
@@ -147,12 +147,8 @@ func (c *cluster) checkReleases(k int) {
 
 // down reports whether a node had crashed before op from, and did not restart until a while after op to.
 func (c *cluster) down(node int32, from, to int) bool {
-	k, _ := slices.BinarySearch(c.crashes[node], from)
-	if k == 0 {
-		return false
-	}
-	next, _ := slices.BinarySearch(c.restarts[node], c.crashes[node][k-1])
-	return next == len(c.restarts[node]) || c.between(to, c.restarts[node][next]) > margin
+	crash, crashed := c.line.CrashAt(c.names[node], from-1)
+	return crashed && (crash.To == histories.Never || c.between(to, crash.To) > margin)
 }
 
 // cut reports whether one of two nodes did not hear the other between two ops, and around them.
@@ -162,7 +158,7 @@ func (c *cluster) cut(a, b int32, from, to int) bool {
 		first--
 	}
 	deaf := func(i, j int32) bool {
-		return !slices.ContainsFunc(c.contact.States[first:last+1], func(s contact.State) bool { return !s.Cut[int(i)*len(c.names)+int(j)] })
+		return !slices.ContainsFunc(c.contact.States[first:last+1], func(s timeline.State) bool { return !s.Cut[int(i)*len(c.names)+int(j)] })
 	}
 	return deaf(a, b) || deaf(b, a)
 }

@@ -15,9 +15,8 @@ import (
 // node that served each read and write. So they show whether a write disappeared when its
 // key got another owner, or when the owner restarted.
 type registers struct {
-	byKey   map[int]*register
-	crashes map[int32][]int // for each node: indices of its crash records
-	until   map[written]int // for each value: the end of its last write; histories.Never if it may still take effect
+	byKey map[int]*register
+	until map[written]int // for each value: the end of its last write; histories.Never if it may still take effect
 }
 
 // written is a value of a key, as JSON text.

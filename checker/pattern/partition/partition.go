@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -94,7 +95,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 // answers, the checker knows which do.
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		p := check{Findings: checker.Find(declare()), h: h, Options: o}
+		p := check{Findings: checker.Find(declare()), h: h, line: timeline.Of(h), Options: o}
 		if !o.Atomic {
 			p.Permit("scan-not-atomic")
 		}
@@ -132,7 +133,8 @@ func declare() checker.Declaration {
 type check struct {
 	*checker.Findings
 	Options
-	h histories.History
+	h    histories.History
+	line *timeline.Timeline
 	shardMaps
 	owners
 	registers
@@ -187,18 +189,11 @@ func (p *check) readOwnership(context.Context) error {
 	}
 	for i := range p.h.Len() {
 		f := p.h.F(i)
-		if f != "own" && f != "release" && f != "final-keys" && f != histories.CrashRecord {
+		if f != "own" && f != "release" && f != "final-keys" {
 			continue
 		}
 		n := p.nodes.Of(p.h.Process(i))
 		if n == number.NotNode {
-			continue
-		}
-		if f == histories.CrashRecord {
-			if p.crashes == nil {
-				p.crashes = map[int32][]int{}
-			}
-			p.crashes[n] = append(p.crashes[n], i)
 			continue
 		}
 		r, err := p.parseOwnerID(i, n, p.h.Value(i))

@@ -6,10 +6,10 @@ import (
 	"sort"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // cluster has what the rules of progress during faults share. Nodes have the numbers of
@@ -17,10 +17,9 @@ import (
 type cluster struct {
 	*check
 	*progress.Timeline
-	names    []string
-	contact  *contact.Contact
-	restarts map[int32][]int
-	held     map[uint64][]ownership // cached results of ownershipsOf
+	names   []string
+	contact *timeline.Contact
+	held    map[uint64][]ownership // cached results of ownershipsOf
 }
 
 // checkProgress judges requests and hand-overs while other nodes are down or cut off.
@@ -28,19 +27,13 @@ func (p *check) checkProgress() {
 	if p.Progress == 0 || len(p.all) == 0 || len(p.ownerships) == 0 || !p.successive() {
 		return
 	}
-	c := cluster{check: p, names: slices.Clone(p.nodes.Names), restarts: map[int32][]int{}, held: map[uint64][]ownership{}}
+	c := cluster{check: p, names: slices.Clone(p.nodes.Names), held: map[uint64][]ownership{}}
 	for i := range p.h.Len() {
 		if n := p.h.Node(i); n != "" && !slices.Contains(c.names, n) {
 			c.names = append(c.names, n)
 		}
 	}
-	for i := range p.h.Len() {
-		if p.h.F(i) == histories.RestartRecord {
-			n := int32(slices.Index(c.names, p.h.Process(i).String()))
-			c.restarts[n] = append(c.restarts[n], i)
-		}
-	}
-	c.contact = contact.WithLeavers(p.h, c.names)
+	c.contact = p.line.Contact(c.names, "membership") // nodes go on working after they have left the group
 	if c.Timeline = progress.In(p.Findings, "requests and hand-overs during faults", p.h, c.contact, p.Progress); c.Timeline != nil {
 		c.checkRequests()
 		c.checkHandovers()
@@ -106,10 +99,7 @@ func (c *cluster) reaches(router int, o ownership, position uint64, call histori
 	if !c.undisturbed(router, call) || !c.Throughout(call.End, took+settling, router) || !c.Throughout(call.End, took, router, int(o.node)) {
 		return false
 	}
-	started := 0 // a router forgets its map in a crash
-	if k, _ := slices.BinarySearch(c.restarts[int32(router)], call.End); k > 0 {
-		started = c.restarts[int32(router)][k-1]
-	}
+	started := c.line.Started(c.names[router], call.End) // a router forgets its map in a crash
 	newest := sort.Search(len(c.all), func(k int) bool { return c.all[k].by > call.End }) - 1
 	for k := newest; k >= 0; k-- {
 		first := c.assigned(k, position)

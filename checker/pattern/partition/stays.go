@@ -6,7 +6,6 @@ import (
 	"sort"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
@@ -39,7 +38,7 @@ func (p *check) staying() (all []staying) {
 			nodes = append(nodes, n) // a router has no records
 		}
 	}
-	state := contact.Of(p.h, nodes)
+	state := p.line.Contact(nodes)
 	for c := range p.h.Spans() {
 		position, known := at[string(p.h.Key(c.Begin))]
 		if !known || !kinds[p.h.F(c.Begin)] || c.End == histories.Never || p.h.Final(c.Begin) ||
@@ -60,7 +59,7 @@ func (p *check) staying() (all []staying) {
 			continue
 		}
 		owner, keeper, asked := int(stays[position][i].node), p.keeper(c.Begin), slices.Index(nodes, p.h.Node(c.Begin))
-		if keeper >= 0 && asked >= 0 && state.Steady(p.h, c, settling, asked, owner, keeper) && state.Steady(p.h, c, settling, owner, keeper) {
+		if keeper >= 0 && asked >= 0 && state.Steady(c, settling, asked, owner, keeper) && state.Steady(c, settling, owner, keeper) {
 			all = append(all, staying{c, nodes[owner]})
 		}
 	}

@@ -3,6 +3,8 @@ package partition
 import (
 	"math"
 	"slices"
+
+	"github.com/torture-harness/torture/checker/internal/number"
 )
 
 // takeovers reports nodes that started to own a whole shard before its former owner released
@@ -44,7 +46,5 @@ func (p *check) takeovers() {
 
 // crashed reports whether a node crashed between two ops.
 func (p *check) crashed(node int32, from, to int) bool {
-	all := p.crashes[node]
-	k, _ := slices.BinarySearch(all, from)
-	return k < len(all) && all[k] < to
+	return node != number.NotNode && p.line.Lives.Next(p.nodes.Names[node], from) < to
 }

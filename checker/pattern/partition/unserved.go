@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/contact"
+	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -28,7 +28,7 @@ const (
 // a few of these requests, where links are slow or lose messages, but hardly ever several in
 // a row.
 func (p *check) checkUnserved() {
-	if len(p.ownerships) == 0 || !contact.Quick(p.h) {
+	if len(p.ownerships) == 0 || !progress.Quick(p.h) {
 		return
 	}
 	all := p.staying()

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // moving returns the history of two owners, a router and a node that keeps the map. Two shards move between the owners,
@@ -158,7 +159,7 @@ func TestStayingKeysAgreeWithDefinition(t *testing.T) {
 	refused, moved := 0, 0
 	checkertest.Sample(t, 1000, func(t *testing.T, r *rand.Rand) {
 		h := checkertest.History(t, moving(r))
-		p := check{Findings: checker.Find(declare()), h: h}
+		p := check{Findings: checker.Find(declare()), h: h, line: timeline.Of(h)}
 		if err := p.readOwnership(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // progress reports a cluster that makes no progress after all faults have ended, although
@@ -63,13 +64,13 @@ func (r *check) reportStragglers(healed int, bound time.Duration) {
 	if endsTooSoon := r.h.Clock(r.h.Len()-1).Add(-bound) < r.h.Clock(healed); endsTooSoon {
 		return
 	}
-	committed, by, up := uint64(0), 0, map[int32]bool{}
+	committed, by, recorded, line := uint64(0), 0, map[int32]bool{}, timeline.Of(r.h)
 	for i := range r.h.Len() {
 		n := r.nodes.Of(r.h.Process(i))
 		if n < 0 {
 			continue
 		}
-		up[n] = r.h.F(i) != histories.CrashRecord
+		recorded[n] = true
 		if i >= healed || r.h.F(i) != "commit" {
 			continue
 		}
@@ -78,7 +79,7 @@ func (r *check) reportStragglers(healed int, bound time.Duration) {
 		}
 	}
 	for _, n := range r.groups[len(r.groups)-1].members {
-		if int(n) >= len(r.members) || !up[n] {
+		if int(n) >= len(r.members) || !recorded[n] || line.Down(r.name(n)).Contains(r.h.Len()) {
 			continue
 		}
 		if m := r.members[n]; m.maxApplied < committed {

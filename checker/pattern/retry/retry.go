@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/contact"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // Declarations returns the description of the checker retry: its name, options and kinds
@@ -153,7 +153,7 @@ type retries struct {
 	o       Options
 	h       histories.History
 	nodes   number.Nodes
-	contact *contact.Contact
+	contact *timeline.Contact
 	callers []*caller // by number of the node
 	spread  spread
 
@@ -180,7 +180,7 @@ func (r *retries) read(ctx context.Context) error {
 	for i := range r.h.Len() {
 		r.nodes.Of(r.h.Process(i))
 	}
-	r.contact = contact.Of(r.h, r.nodes.Names)
+	r.contact = timeline.Of(r.h).Contact(r.nodes.Names)
 	for range r.nodes.Names {
 		r.callers = append(r.callers, newCaller())
 	}

@@ -11,8 +11,8 @@ import (
 
 const eventsMax = 24 // events in a lead-up
 
-// timeline collects the events that led to an anomaly.
-type timeline struct {
+// chronicle collects the events that led to an anomaly.
+type chronicle struct {
 	*scene
 	events []event
 }
@@ -26,16 +26,16 @@ type event struct {
 }
 
 // add notes what the node of op i did.
-func (t *timeline) add(i int, format string, args ...any) {
+func (t *chronicle) add(i int, format string, args ...any) {
 	t.addBy(t.node(i), i, fmt.Sprintf(format, args...))
 }
 
-func (t *timeline) addBy(node string, i int, what string) {
+func (t *chronicle) addBy(node string, i int, what string) {
 	t.events = append(t.events, event{i, i, []string{cmp.Or(node, "the system")}, clip(what, 200), t.proves(i)})
 }
 
 // addAnswers notes the clients' ops of the anomaly.
-func (t *timeline) addAnswers() {
+func (t *chronicle) addAnswers() {
 	answer := t.answer
 	if t.bySessions() {
 		answer = t.sessionAnswer
@@ -67,7 +67,7 @@ func (c *cluster) answer(i int) string {
 }
 
 // start returns the op of the first event, or the anomaly's first if that is earlier.
-func (t *timeline) start() int {
+func (t *chronicle) start() int {
 	first := t.first
 	for _, e := range t.events {
 		first = min(first, e.op)
@@ -76,7 +76,7 @@ func (t *timeline) start() int {
 }
 
 // addLeaders notes the nodes that led at the first event, and all that took the lead since.
-func (t *timeline) addLeaders() {
+func (t *chronicle) addLeaders() {
 	var leaders []role
 	start, term := t.start(), role{}.Term
 	for _, r := range t.roles {
@@ -95,7 +95,7 @@ func (t *timeline) addLeaders() {
 
 // addOutages notes the crashes and restarts since the first event, of the nodes that act or take
 // part in the anomaly. Of a node's outages before the anomaly's first op, it notes the last.
-func (t *timeline) addOutages() {
+func (t *chronicle) addOutages() {
 	start, nodes := t.start(), slices.Clone(t.nodes)
 	for _, e := range t.events {
 		nodes = append(nodes, e.who...)
@@ -120,12 +120,10 @@ func (c *cluster) crash(o outage) string {
 }
 
 // crashed reports whether a node crashed between the ops i and j.
-func (c *cluster) crashed(node string, i, j int) bool {
-	return slices.ContainsFunc(c.outages, func(o outage) bool { return o.node == node && i < o.crash && o.crash < j })
-}
+func (c *cluster) crashed(node string, i, j int) bool { return c.line.Lives.Next(node, i) < j }
 
 // merged returns the events, with one for each series of equal ones.
-func (t *timeline) merged() (all []event) {
+func (t *chronicle) merged() (all []event) {
 	for _, e := range t.events {
 		if n := len(all) - 1; n >= 0 && all[n].what == e.what && !e.vital && !all[n].vital && t.roleAt(e.who[0], e.op) == t.roleAt(e.who[0], all[n].op) {
 			all[n].who, all[n].until = append(all[n].who, e.who...), e.until
@@ -161,7 +159,7 @@ func excerpt(all []event) []event {
 
 // sentence returns one sentence with the events in the order of time, followed by the remarks that
 // are not empty. It returns nil for fewer than two events.
-func (t *timeline) sentence(about string, remarks ...string) []Sentence {
+func (t *chronicle) sentence(about string, remarks ...string) []Sentence {
 	if len(t.events) == 0 {
 		return nil
 	}
@@ -186,7 +184,7 @@ func (t *timeline) sentence(about string, remarks ...string) []Sentence {
 	return []Sentence{{strings.TrimSpace("Step by step "+strings.TrimSpace(about)) + ":", steps}}
 }
 
-func (t *timeline) who(e event) string {
+func (t *chronicle) who(e event) string {
 	if role, ok := strings.CutPrefix(e.what, "became "); ok {
 		t.named[e.who[0]] = role
 		return list(sorted(e.who))
@@ -197,7 +195,7 @@ func (t *timeline) who(e event) string {
 	return t.names(sorted(e.who), e.op)
 }
 
-func (t *timeline) what(e event) string {
+func (t *chronicle) what(e event) string {
 	what, nodes := e.what, len(sorted(e.who))
 	if rest, ok := strings.CutPrefix(what, "was "); ok && nodes > 1 {
 		what = "were " + rest
