@@ -47,7 +47,9 @@ func Storm(o StormOptions) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		s := storm{Findings: checker.Find(declareStorm()), o: o, h: h}
 		s.read()
-		s.holding = timeline.Of(h).Faults.Where(s.holds)
+		if len(s.sent) > 0 {
+			s.holding = timeline.Of(h).Faults.Where(s.holds)
+		}
 		s.judge()
 		return s.Result()
 	})

@@ -44,7 +44,8 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 	var turns []int // crashes and restarts
 	changes := []int{0}
 	for _, f := range t.Faults {
-		if e := (effect{fault: f}); !slices.Contains(except, f.Kind) && json.Unmarshal(f.Value, &e) == nil {
+		e := effect{fault: f}
+		if !slices.Contains(except, f.Kind) && (!f.Traits().Links || json.Unmarshal(f.Value, &e) == nil) {
 			effects, changes = append(effects, e), append(changes, f.Possibly.From, f.Possibly.To)
 		}
 	}

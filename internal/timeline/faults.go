@@ -151,8 +151,8 @@ const asynchrony = "asynchrony"
 
 var asynchronous = []string{"partition", "loss", "delay", "reorder", "duplicate"}
 
-// First returns the index of the op from which a fault of one of these kinds may have been in force, or
-// the length of the history if there is none. Without kinds, any fault counts.
+// First returns the index of the op from which a fault of one of these kinds may have been in force.
+// That is the length of the history if there is none. Without kinds, any fault counts.
 //
 // A crash of such a kind counts too, since a crash of a series or of an explored run has no injection
 // of its own. An explored run may have faults of the network from its first op on.

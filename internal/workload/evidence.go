@@ -26,7 +26,6 @@ type evidence struct {
 	Run
 	h      histories.History
 	traits Traits
-	line   *timeline.Timeline
 	faults []fault // in the order of their injection
 	reigns []reign // in the order of their beginning
 	// refuted means that an anomaly involves a successful operation. Without one, the checker has
@@ -55,8 +54,8 @@ type reign struct {
 }
 
 func newEvidence(r Run) *evidence {
-	h, line := r.History, timeline.Of(r.History)
-	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), line: line, faults: faultsIn(h, line), reigns: reignsIn(h, r.Leader)}
+	h := r.History
+	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: reignsIn(h, r.Leader)}
 	succeeded := func(i int) bool {
 		return i >= 0 && i < h.Len() && h.Process(i).Client() && h.Type(max(i, h.Pair(i))) == histories.OK
 	}
@@ -84,8 +83,8 @@ func undecided(r checker.Result) bool {
 	return r.Verdict == checker.Unknown || slices.ContainsFunc(r.Parts, undecided)
 }
 
-func faultsIn(h histories.History, line *timeline.Timeline) (all []fault) {
-	for _, v := range line.Faults {
+func faultsIn(h histories.History) (all []fault) {
+	for _, v := range timeline.Of(h).Faults {
 		f := fault{Fault: v}
 		if json.Unmarshal(v.Value, &f.spec) != nil {
 			continue

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -118,7 +119,7 @@ func (e *evidence) ignoredDiskError() (bool, string) {
 	exposes := func(f fault) bool {
 		failedCalls := diskfault.Fails(f.spec.Params.Shape) && f.seen.Affected != nil && *f.seen.Affected > 0
 		return failedCalls && slices.ContainsFunc(f.spec.Targets, func(node string) bool {
-			crash := e.line.Lives.Next(node, f.InForce)
+			crash := timeline.Of(e.h).Lives.Next(node, f.InForce)
 			end := min(f.Cure, crash)
 			return crash < e.h.Len() && e.readBack(e.written(f.InForce, end, histories.Invoke), end, crash, []string{node})
 		})

@@ -220,7 +220,7 @@ func recovery(h histories.History) (all []time.Duration) {
 			served = append(served, c)
 		}
 	}
-	faulty := timeline.Of(h).Faults.Possibly()
+	faulty := timeline.Of(h).Faults.Where(func(f timeline.Fault) bool { return !f.Failed }).Possibly()
 	for k, f := range faulty {
 		next := h.Len()
 		if k+1 < len(faulty) {

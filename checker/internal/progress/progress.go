@@ -46,7 +46,7 @@ type period = timeline.Period[histories.Time]
 // The result is nil if nothing can be judged: the limit is 0, the history is shorter or explored,
 // or the cluster is so slow that no limit holds.
 func Of(f *checker.Findings, what string, h histories.History, nodes []string, limit time.Duration) *Timeline {
-	if limit == 0 {
+	if !measurable(h, limit) {
 		return nil
 	}
 	return In(f, what, h, timeline.Of(h).Contact(nodes), limit)
@@ -54,8 +54,7 @@ func Of(f *checker.Findings, what string, h histories.History, nodes []string, l
 
 // In is like Of, for a caller that has worked out the contact between the nodes.
 func In(f *checker.Findings, what string, h histories.History, c *timeline.Contact, limit time.Duration) *Timeline {
-	last := h.Len() - 1
-	if limit == 0 || last < 0 || h.Clock(last) < h.Clock(0).Add(limit) || h.Process(0) == explored {
+	if !measurable(h, limit) {
 		return nil
 	}
 	t := &Timeline{margins: simulated, h: h, contact: c, late: c.Late(h.Clock), together: map[string][]period{}}
@@ -67,10 +66,15 @@ func In(f *checker.Findings, what string, h histories.History, c *timeline.Conta
 		return nil
 	}
 	f.Looked(what)
-	if h.Lamport(last) > 0 {
+	if h.Lamport(h.Len()-1) > 0 {
 		t.margins = containers
 	}
 	return t
+}
+
+// measurable reports whether a step can exceed the limit in h.
+func measurable(h histories.History, limit time.Duration) bool {
+	return limit != 0 && h.Len() > 0 && h.Clock(h.Len()-1) >= h.Clock(0).Add(limit) && h.Process(0) != explored
 }
 
 // quick is the time in which a healthy cluster answers most requests.
