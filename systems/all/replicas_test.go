@@ -208,9 +208,9 @@ func TestExcusesOfReplicas(t *testing.T) {
 	first := func(added ...histories.Op) func([]histories.Op) []histories.Op {
 		return func(ops []histories.Op) []histories.Op { return slices.Concat(added, ops) }
 	}
-	without := func(f string) func([]histories.Op) []histories.Op {
+	without := func(names ...string) func([]histories.Op) []histories.Op {
 		return func(ops []histories.Op) []histories.Op {
-			return slices.DeleteFunc(ops, func(op histories.Op) bool { return op.F == f })
+			return slices.DeleteFunc(ops, func(op histories.Op) bool { return slices.Contains(names, op.F) })
 		}
 	}
 	for name, c := range map[string]struct {
@@ -218,7 +218,7 @@ func TestExcusesOfReplicas(t *testing.T) {
 		stuck, diverged bool
 	}{
 		"a node stays down":      {without(histories.RestartRecord), false, true},
-		"a fault stays":          {without(histories.HealRecord), false, true},
+		"a fault stays":          {without(histories.Cure, histories.HealRecord), false, true},
 		"a cut run":              {func(ops []histories.Op) []histories.Op { return ops[:len(ops)-1] }, false, true},
 		"an unconfirmed removal": {first(removal(false)...), false, true},
 		"a removal and a return": {first(removal(true)...), true, true},
