@@ -43,32 +43,42 @@ func Verified(evidence json.RawMessage) bool {
 func (h History) Intervals() []Interval {
 	var all []Interval
 	byID := map[string]int{}
-	for _, c := range h.NemesisCalls() {
-		var v FaultHead
-		if decode(c.Invoke.Value, &v) != nil || v.ID == "" {
+	for i := range h.Len() {
+		if h.Type(i) != Invoke || h.F(i) != Inject && h.F(i) != Cure || !h.Process(i).Nemesis() {
 			continue
 		}
-		verified := Verified(c.Complete.Value)
-		over := c.Complete.Index
-		if over >= h.Len() {
-			over = -1
-		}
-		i, known := byID[v.ID]
-		switch {
-		case c.Invoke.F == Inject:
+		v, done := faultHead(h.Value(i)), h.Pair(i)
+		succeeded := done >= 0 && h.Type(done) == OK
+		verified := succeeded && Verified(h.Value(done))
+		switch k, known := byID[v.ID]; {
+		case v.ID == "":
+		case h.F(i) == Inject:
 			byID[v.ID] = len(all)
-			iv := Interval{ID: v.ID, Kind: v.Kind, Inject: c.Invoke.Index, InForce: -1, Cure: -1, Over: -1, Value: c.Invoke.Value}
-			if c.Complete.Type == OK && over >= 0 {
-				iv.InForce, iv.Verified = over, verified
+			iv := Interval{ID: v.ID, Kind: v.Kind, Inject: i, InForce: -1, Cure: -1, Over: -1, Verified: verified, Value: h.Value(i)}
+			if succeeded {
+				iv.InForce = done
 			}
 			all = append(all, iv)
-		case c.Invoke.F == Cure && known:
-			if all[i].Cure < 0 {
-				all[i].Cure = c.Invoke.Index
+		case known:
+			if all[k].Cure < 0 {
+				all[k].Cure = i
 			}
-			all[i].Over = over
-			all[i].CuredWell = c.Complete.Type == OK && verified
+			all[k].Over, all[k].CuredWell = done, verified
 		}
 	}
 	return all
+}
+
+// faultHead returns the head of an encoded fault, or the zero FaultHead if that is malformed. It
+// avoids package json for the usual form, since many checkers read the faults of each history.
+func faultHead(fault json.RawMessage) FaultHead {
+	id, kind := jsontext.Field(fault, "id"), jsontext.Field(fault, "kind")
+	if len(id) > 0 && id[0] == '"' && len(kind) > 0 && kind[0] == '"' {
+		return FaultHead{ID: string(jsontext.Unquote(id)), Kind: string(jsontext.Unquote(kind))}
+	}
+	var v FaultHead
+	if decode(fault, &v) != nil {
+		return FaultHead{}
+	}
+	return v
 }
