@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -39,9 +40,10 @@ type evidence struct {
 	requests func() idempotent.Log
 }
 
-// A fault has its place in the history. Cure and Over are the length of the history if it has no such op.
+// A fault has its place in the history. Cure and Over are the ends of the periods in which it was certainly
+// and possibly in force, and at most the length of the history.
 type fault struct {
-	histories.Interval
+	timeline.Fault
 	spec nemesis.Fault
 	seen nemesis.Evidence // of its injection and its cure together
 }
@@ -83,8 +85,8 @@ func undecided(r checker.Result) bool {
 }
 
 func faultsIn(h histories.History) (all []fault) {
-	for _, v := range h.Intervals() {
-		f := fault{Interval: v}
+	for _, v := range timeline.Of(h).Faults {
+		f := fault{Fault: v}
 		if json.Unmarshal(v.Value, &f.spec) != nil {
 			continue
 		}
@@ -93,12 +95,7 @@ func faultsIn(h histories.History) (all []fault) {
 				_ = json.Unmarshal(h.Value(i), &f.seen) // unreadable evidence supports no claim
 			}
 		}
-		if v.Cure < 0 {
-			f.Cure = h.Len()
-		}
-		if v.Over < 0 {
-			f.Over = h.Len()
-		}
+		f.Cure, f.Over = min(v.Certainly.To, h.Len()), min(v.Possibly.To, h.Len())
 		all = append(all, f)
 	}
 	return all
