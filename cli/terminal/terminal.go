@@ -25,12 +25,14 @@ type screen struct {
 	mu      sync.Mutex
 	w       io.Writer
 	partial []byte // the start of a character or colour that the last Write did not complete
-	drawn   bool   // the last line is from Redraw, and the next Write replaces it
+	line    commandGuard
+	drawn   bool // the last line is from Redraw, and the next Write replaces it
 }
 
 // New returns a writer that escapes control characters as JSON does, such as
 // \u001b, and writes the result to w. JSON therefore keeps its meaning.
 // Line breaks and tabs pass. So do the colours of a report if w is a terminal.
+// No line that it writes is a command to a CI runner, such as ::error::.
 // The writer may be used concurrently.
 func New(w io.Writer) io.Writer { return &screen{w: w} }
 
@@ -56,7 +58,7 @@ func (s *screen) Write(b []byte) (int, error) {
 		s.partial = nil
 	}
 	if printable(text) {
-		if _, err := s.w.Write(text); err != nil {
+		if _, err := s.w.Write(s.line.defuse(text)); err != nil {
 			return 0, err
 		}
 		return len(b), nil
@@ -87,7 +89,7 @@ func (s *screen) Write(b []byte) (int, error) {
 		}
 		i += n
 	}
-	if _, err := s.w.Write(safe); err != nil {
+	if _, err := s.w.Write(s.line.defuse(safe)); err != nil {
 		return 0, err
 	}
 	return len(b), nil
