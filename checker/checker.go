@@ -12,6 +12,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // Verdict is the conclusion of a checker. The zero value is Unknown, so a checker that
@@ -94,6 +95,9 @@ type Result struct {
 	Permitted []Anomaly      `json:"permitted,omitempty"`
 	Why       string         `json:"why,omitempty"`   // reason of an Unknown or Vacuous verdict
 	Stats     map[string]any `json:"stats,omitempty"` // numbers that the checker counted, by name
+	// Reasons has the sentences of Why one by one, each with a code for programs. It is empty if Why
+	// is a single sentence of a checker. A checker need not set it.
+	Reasons []reason.Reason `json:"reasons,omitempty"`
 	// Unproven is the reason why a Valid verdict is no proof, with the remedy: the checker
 	// found no anomaly, but its search was incomplete. It is empty if the verdict is exact.
 	Unproven string `json:"unproven,omitempty"`
@@ -119,14 +123,21 @@ type Result struct {
 
 	// otherwise is the verdict that the history would have without its anomalies.
 	otherwise    Verdict
-	whyOtherwise string   // reason of the verdict otherwise
-	judged       []string // copy of Checked in an Invalid part, because All moves Checked to the composed Result
-	settled      bool     // Findings has removed from Checked what a Vacuous verdict does not support
-	timely       []string // kinds of anomalies that report slow nodes: Declaration.Timely of the checker
+	whyOtherwise []reason.Reason  // reasons of the verdict otherwise
+	judged       []string         // copy of Checked in an Invalid part, because All moves Checked to the composed Result
+	settled      bool             // Findings has removed from Checked what a Vacuous verdict does not support
+	timely       []string         // kinds of anomalies that report slow nodes: Declaration.Timely of the checker
+	unlisted     map[source]*pile // the anomalies that Truncated counts, except permitted ones
 }
 
+// reasons returns the reasons of an Unknown or Vacuous verdict.
+func (r *Result) reasons() []reason.Reason { return reason.Of(r.Why, r.Reasons) }
+
+// because sets the reasons of the verdict.
+func (r *Result) because(reasons ...reason.Reason) { r.Why, r.Reasons = reason.Fields(reasons...) }
+
 // CasesMax is the maximum number of anomalies of one kind in a Result. If a checker finds
-// more, it keeps those whose last op comes first in the history.
+// more, it lists those whose last op comes first in the history.
 const CasesMax = 16
 
 // Checker judges a complete history. It is deterministic, does no I/O and does not

@@ -30,18 +30,23 @@ func All(name string, parts ...Checker) Checker {
 		for i := range all.Parts {
 			all.merge(&all.Parts[i])
 		}
-		if all.Verdict == Vacuous { // another part has found too little for a verdict
-			all.Checked = slices.DeleteFunc(all.Checked, func(what string) bool { return what == display.Enough })
-		}
+		all.dropEnough()
 		return all
 	})
+}
+
+// dropEnough removes the claim that enough has happened from a combined Result, if a part has found too little.
+func (r *Result) dropEnough() {
+	if r.Verdict == Vacuous && len(r.Parts) > 0 {
+		r.Checked = slices.DeleteFunc(r.Checked, func(what string) bool { return what == display.Enough })
+	}
 }
 
 // conclude sets the verdict of a composed Result to the most severe one of its parts. If
 // that is Unknown or Vacuous, r.Why gets the reasons of the parts with this verdict. If
 // it is Valid, r.Unproven gets those of the parts.
 func (r *Result) conclude() {
-	r.Verdict, r.Why, r.Unproven = Valid, "", ""
+	r.Verdict, r.Why, r.Reasons, r.Unproven = Valid, "", nil, ""
 	if len(r.Parts) == 0 {
 		r.Verdict, r.Why = Vacuous, "there is nothing to check"
 	}
@@ -58,13 +63,15 @@ func (r *Result) conclude() {
 	if r.Verdict != Unknown && r.Verdict != Vacuous {
 		return
 	}
-	reasons := nonEmpty(r.Why)
+	reasons := r.reasons()
 	for _, part := range r.Parts {
 		if part.Verdict == r.Verdict && part.Why != "" {
-			reasons = append(reasons, part.Checker+": "+part.Why)
+			own := slices.Clone(part.reasons())
+			own[0].Why = part.Checker + ": " + own[0].Why
+			reasons = append(reasons, own...)
 		}
 	}
-	r.Why = strings.Join(reasons, "; ")
+	r.because(reasons...)
 }
 
 // nonEmpty returns a list of s, or nil if s is empty.
@@ -91,13 +98,14 @@ func (r *Result) merge(part *Result) {
 		r.Files[free] = part.Files[name]
 		renamed[name] = free
 	}
+	path := func(inPart string) string { return strings.TrimSuffix(part.Checker+"/"+inPart, "/") }
 	from := func(all []Anomaly) []Anomaly {
 		all = slices.Clone(all)
 		for i, a := range all {
 			if to, ok := renamed[a.File]; ok {
 				all[i].File = to
 			}
-			all[i].Part = strings.TrimSuffix(part.Checker+"/"+a.Part, "/")
+			all[i].Part = path(a.Part)
 		}
 		return all
 	}
@@ -109,6 +117,17 @@ func (r *Result) merge(part *Result) {
 		}
 		r.Truncated[kind] += n
 	}
+	for from, p := range part.piles() {
+		from.part = path(from.part)
+		if same := r.unlisted[from]; same != nil { // two parts have the same name
+			p = same.joined(p, from)
+		}
+		if r.unlisted == nil {
+			r.unlisted = map[source]*pile{}
+		}
+		r.unlisted[from] = p
+	}
+	part.because(part.reasons()...)
 	if part.claimsTooMuch() {
 		part.withdraw()
 	}
@@ -118,7 +137,7 @@ func (r *Result) merge(part *Result) {
 	if part.Verdict == Invalid {
 		part.judged = part.Checked
 	}
-	part.Anomalies, part.Permitted, part.Truncated, part.Files, part.Checked, part.Unchecked = nil, nil, nil, nil, nil, nil
+	part.Anomalies, part.Permitted, part.Truncated, part.Files, part.Checked, part.Unchecked, part.unlisted = nil, nil, nil, nil, nil, nil, nil
 }
 
 // claimsTooMuch reports whether r is Unknown or Vacuous, and its Checked properties do not

@@ -3,19 +3,18 @@ package checker
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // Findings collects what a checker finds in one history, and creates the Result.
 //
 // Anomalies are sorted by kind, in the order of Declaration.Kinds, and then by the index
-// of their first op. At most CasesMax of a kind are kept: those whose last op comes first
-// in the history. The others are only counted.
+// of their first op. At most CasesMax of a kind are listed: those whose last op comes first
+// in the history. Permits and excuses also see the others, whose sentences and facts are encoded
+// only then. So the arguments of Addf and With must not change after the call.
 type Findings struct {
 	// Stats and Table become the fields of the same names in the Result.
 	Stats map[string]any
@@ -24,29 +23,22 @@ type Findings struct {
 	// refer. Their sentences begin with it. It is empty if there is only one object.
 	Key string
 
-	by        Declaration          // declaration of the checker that has these findings
-	cases     map[string][]Anomaly // kept anomalies by kind, sorted by compareEnds
-	count     map[string]int       // number of anomalies by kind, kept or not
-	permits   []string             // kinds of anomalies that the guarantees allow
-	invalid   bool                 // an anomaly was reported that is not permitted
-	emptied   bool                 // Emptyf was called, so that the verdict is at best Vacuous
-	undecided string               // argument of Undecided: the reason of an Unknown verdict
-	vacuous   string               // argument of Vacuous: the reason of a Vacuous verdict
-	stated    []statedFact         // arguments of With, for the next anomaly
+	by        Declaration      // declaration of the checker that has these findings
+	cases     map[string]*pile // anomalies by kind
+	permits   []string         // kinds of anomalies that the guarantees allow
+	invalid   bool             // an anomaly was reported that is not permitted
+	emptied   bool             // Emptyf was called, so that the verdict is at best Vacuous
+	undecided string           // argument of Undecided: the reason of an Unknown verdict
+	vacuous   string           // argument of Vacuous: the reason of a Vacuous verdict
+	stated    []statedFact     // arguments of With, for the next anomaly
 
 	checked, unchecked []string
-}
-
-// statedFact is a fact that is not encoded yet.
-type statedFact struct {
-	name  string
-	value any
 }
 
 // Find returns empty Findings for the checker that d declares. Adding an anomaly panics
 // if its kind is not in d.Kinds.
 func Find(d Declaration) *Findings {
-	return &Findings{by: d, cases: map[string][]Anomaly{}, count: map[string]int{}, Stats: map[string]any{}, checked: nonEmpty(d.Looks)}
+	return &Findings{by: d, cases: map[string]*pile{}, Stats: map[string]any{}, checked: nonEmpty(d.Looks)}
 }
 
 // Looked adds a phrase to Result.Checked, which lists the properties judged. If the
@@ -66,7 +58,7 @@ func (f *Findings) Permit(kinds ...string) { f.permits = append(f.permits, kinds
 //	f.With("nodes", []string{leader}).Addf("stale-read", ops, …)
 //
 // The value goes to Anomaly.Facts as encoding/json encodes it, and is left out if it is nil or
-// cannot be encoded. Only the facts of anomalies that the Result may keep are encoded. A fact
+// cannot be encoded. Only the facts of anomalies that the Result may list are encoded. A fact
 // waits for the next anomaly, however late that comes, so call With only where one follows.
 func (f *Findings) With(name string, value any) *Findings {
 	f.stated = append(f.stated, statedFact{name, value})
@@ -76,26 +68,27 @@ func (f *Findings) With(name string, value any) *Findings {
 // Add adds an anomaly. The verdict is then Invalid, unless the kind is permitted.
 func (f *Findings) Add(a Anomaly) {
 	f.invalid = f.invalid || !slices.Contains(f.permits, a.Kind)
-	f.note(a)
+	f.note(draft{Anomaly: a})
 }
 
 // Addf adds an anomaly of a kind, with the indices of the ops that prove it and a
 // sentence that names them. The verdict is then Invalid, unless the kind is permitted.
 func (f *Findings) Addf(kind string, ops []int, format string, args ...any) {
 	f.invalid = f.invalid || !slices.Contains(f.permits, kind)
-	f.notef(kind, ops, format, args...)
+	f.note(draft{Anomaly: Anomaly{Kind: kind, Ops: ops, Key: f.Key}, format: format, args: args})
 }
 
 // Omit counts n more anomalies of a kind that was added, for a checker that picks the
-// CasesMax earliest ones itself.
-func (f *Findings) Omit(kind string, n int) { f.count[kind] += n }
+// CasesMax earliest ones itself. The functions Permit and ExcuseSome cannot see these anomalies,
+// and so never cover them.
+func (f *Findings) Omit(kind string, n int) { f.pile(kind).unlisted += n }
 
 // Emptyf adds an anomaly that means that too little happened, such as no successful
 // read. If there are no other anomalies, the verdict is Vacuous. Result.Checked then
 // lacks Declaration.Looks, but keeps the phrases of Looked.
 func (f *Findings) Emptyf(kind string, format string, args ...any) {
 	f.emptied = true
-	f.notef(kind, nil, format, args...)
+	f.note(draft{Anomaly: Anomaly{Kind: kind, Key: f.Key}, format: format, args: args})
 }
 
 // Undecided sets the reason why a part of the history could not be judged. If there are
@@ -121,33 +114,37 @@ func (f *Findings) Result() Result {
 		r.Stats = f.Stats
 	}
 	var kinds []string
-	for kind := range f.cases {
-		kinds = append(kinds, kind)
+	for kind, p := range f.cases {
+		if len(p.listed) > 0 {
+			kinds = append(kinds, kind)
+		}
 	}
 	slices.SortFunc(kinds, func(a, b string) int {
 		return cmp.Or(cmp.Compare(f.severity(a), f.severity(b)), cmp.Compare(a, b))
 	})
-	var reasons []string
+	var gaps []reason.Reason
 	for _, kind := range kinds {
-		cases := slices.SortedStableFunc(slices.Values(f.cases[kind]), compareCases)
+		p := *f.cases[kind]
+		cases := slices.SortedStableFunc(slices.Values(p.listed), compareCases)
 		if slices.Contains(f.permits, kind) {
 			r.Permitted = append(r.Permitted, cases...)
 		} else {
 			r.Anomalies = append(r.Anomalies, cases...)
 		}
-		if cut := f.count[kind] - len(cases); cut > 0 {
+		if p.unlisted > 0 {
 			if r.Truncated == nil {
-				r.Truncated = map[string]int{}
+				r.Truncated, r.unlisted = map[string]int{}, map[source]*pile{}
 			}
-			r.Truncated[kind] = cut
+			r.Truncated[kind], r.unlisted[source{"", kind}] = p.unlisted, &p
 		}
 		for _, a := range cases {
-			reasons = append(reasons, a.Why)
+			gaps = append(gaps, reason.Reason{Code: kind, Why: a.Why})
 		}
 	}
 	switch {
 	case f.emptied:
-		r.Verdict, r.Why = Vacuous, strings.Join(reasons, "; ")
+		r.Verdict = Vacuous
+		r.because(gaps...)
 	case f.undecided != "":
 		r.Verdict, r.Why = Unknown, f.undecided
 	case f.vacuous != "":
@@ -155,9 +152,9 @@ func (f *Findings) Result() Result {
 	default:
 		r.Verdict = Valid
 	}
-	r.otherwise, r.whyOtherwise = r.Verdict, r.Why
+	r.otherwise, r.whyOtherwise = r.Verdict, r.reasons()
 	if f.invalid {
-		r.Verdict, r.Why = Invalid, ""
+		r.Verdict, r.Why, r.Reasons = Invalid, "", nil
 	}
 	switch {
 	case r.Verdict == Vacuous && f.emptied:
@@ -169,50 +166,23 @@ func (f *Findings) Result() Result {
 	return r
 }
 
-// notef adds an anomaly for Addf and Emptyf. The Result has at most CasesMax anomalies of
-// a kind. For those that it will not have, notef saves the time to format a sentence.
-func (f *Findings) notef(kind string, ops []int, format string, args ...any) {
-	a := Anomaly{Kind: kind, Ops: ops, Key: f.Key}
-	if !f.keeps(a) {
-		f.count[kind]++
-		f.stated = f.stated[:0]
-		return
+// note adds an anomaly to the pile of its kind, with the facts that With has stated.
+func (f *Findings) note(d draft) {
+	if f.severity(d.Kind) < 0 {
+		panic(fmt.Sprintf("checker %s reports %s, which is not on its list of kinds", f.by.Name, d.Kind))
 	}
-	a.Why = display.Object(f.Key) + fmt.Sprintf(format, args...)
-	f.note(a)
+	d.stated, f.stated = f.stated, f.stated[:0]
+	f.pile(d.Kind).add(d)
 }
 
-// note counts an anomaly, and keeps it if it may belong in the Result. Of each kind, the
-// Result has only the CasesMax anomalies whose last op comes first in the history.
-func (f *Findings) note(a Anomaly) {
-	if f.severity(a.Kind) < 0 {
-		panic(fmt.Sprintf("checker %s reports %s, which is not on its list of kinds", f.by.Name, a.Kind))
+// pile returns the pile of a kind.
+func (f *Findings) pile(kind string) *pile {
+	p := f.cases[kind]
+	if p == nil {
+		p = &pile{room: CasesMax, closed: slices.Contains(f.permits, kind)}
+		f.cases[kind] = p
 	}
-	f.count[a.Kind]++
-	stated := f.stated
-	f.stated = stated[:0]
-	if !f.keeps(a) {
-		return
-	}
-	facts := fact.Builder{Map: maps.Clone(a.Facts)}
-	for _, s := range stated {
-		facts.Add(s.name, s.value)
-	}
-	a.Facts = facts.Map
-	cases := append(f.cases[a.Kind], a)
-	slices.SortStableFunc(cases, compareEnds)
-	f.cases[a.Kind] = cases[:min(len(cases), CasesMax)]
-}
-
-// keeps reports whether the anomaly a may belong in the Result. Of each kind, the Result
-// has only the CasesMax anomalies whose last op comes first in the history.
-func (f *Findings) keeps(a Anomaly) bool {
-	cases := f.cases[a.Kind]
-	if len(cases) < CasesMax {
-		return true
-	}
-	last := cases[len(cases)-1].Ops
-	return cmp.Or(cmp.Compare(latest(a.Ops), latest(last)), compareOps(a.Ops, last)) <= 0
+	return p
 }
 
 // severity returns the position of a kind in Declaration.Kinds, from 0 for the most

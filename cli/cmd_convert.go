@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/report"
 )
 
@@ -52,7 +53,7 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 			if err != nil {
 				return err
 			}
-			if why := filecheck.Incompleteness(h.Completeness()); why != "" {
+			if why := verdict.Incompleteness(h.Completeness()); why != "" {
 				a.warn("%s: %s. No check of %s will be valid", in, why, out)
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context()) // an interrupt must not leave half a file

@@ -59,8 +59,7 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 		c.Sentence = "The hunt is incomplete: " + r.Problems[0]
 	case len(r.WhyUnknown) > 0:
 		seed := r.WhyUnknown[0]
-		reason, _, _ := strings.Cut(seed.Why, "; ")
-		c.Sentence, c.Next = fmt.Sprintf("Seed %d has no verdict: %s", seed.Seed, reason), seed.Repeat
+		c.Sentence, c.Next = fmt.Sprintf("Seed %d has no verdict: %s", seed.Seed, seed.Why), seed.Repeat
 	case r.Stalled != "":
 		c.Sentence, c.Next = "The soak has stalled: "+r.Stalled, r.StalledRepeat
 	case r.State == store.Interrupted:

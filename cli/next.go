@@ -88,10 +88,9 @@ func (con console) afterRun(s spec.Spec, o *conduct.Outcome) string {
 			s = s.Giving("world")
 		}
 		return con.commandOf(s, withoutSeed(s.Args()))
-	case o.Verdict == checker.Vacuous && len(o.Advice) > 0:
-		if advised, ok := following(s, o.Advice[0], o.Manifest); ok {
-			return con.commandOf(advised, advised.Args())
-		}
+	case o.Verdict == checker.Vacuous && len(o.Change) > 0:
+		advised := following(s, o.Change)
+		return con.commandOf(advised, advised.Args())
 	}
 	return con.afterOutcome(o)
 }
@@ -112,22 +111,22 @@ func withoutSeed(args []string) (rest []string) {
 	return rest
 }
 
-// following returns the settings s of the run m with the change that advice names. It returns false
-// if the user must choose the change.
-func following(s spec.Spec, advice string, m store.Manifest) (spec.Spec, bool) {
-	const longEnough = 30 * time.Second // for each kind of fault to have its turn
-	switch {
-	case strings.HasPrefix(advice, "--aim one"):
-		s.Base.Aim = "one"
-		return s.Giving("aim"), true
-	case strings.HasPrefix(advice, "a smaller --budget"):
-		s.Base.Budget = "minority"
-		return s.Giving("budget"), true
-	case strings.HasPrefix(advice, "a longer --time-limit"):
-		s.Base.TimeLimit = max(2*m.TimeLimit, 2*m.TimeLimitMax, longEnough)
-		return s.Giving("time-limit"), true
+// following returns the settings s with the change that a run advises: see conduct.Outcome.Change.
+func following(s spec.Spec, change map[string]string) spec.Spec {
+	for flag, value := range change {
+		switch flag {
+		case "aim":
+			s.Base.Aim = value
+		case "budget":
+			s.Base.Budget = value
+		case "nemesis":
+			s.Nemesis = value
+		case "time-limit":
+			s.Base.TimeLimit, _ = time.ParseDuration(value) // this process has formatted it
+		}
+		s = s.Giving(flag)
 	}
-	return s, false
+	return s
 }
 
 // afterReplay returns the next command for the outcome of a replay, whose command line is args.

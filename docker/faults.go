@@ -63,6 +63,7 @@ func (w *World) nemesis(op histories.Op) {
 			w.points.addStrike(ctx, struck, &e)
 			err = w.countToll(ctx, f, inject, &e)
 		}
+		e.TimedOut = err != nil && (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded))
 		err = errors.Join(unstruck, err)
 		w.mu.Lock()
 		defer w.mu.Unlock()

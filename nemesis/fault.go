@@ -190,6 +190,8 @@ type Evidence struct {
 	// prolong that of a cured one. For example, a node continues after the cure of a
 	// pause only if no other fault pauses it.
 	Holders []string `json:"holders,omitempty"`
+	// TimedOut means that the injection or the cure has failed for lack of time, and was not refused.
+	TimedOut bool `json:"timed-out,omitempty"`
 	// Dropped is the number of a foreign system's own packets that a partition has dropped. Only
 	// its cure has it.
 	Dropped *int64 `json:"dropped,omitempty"`

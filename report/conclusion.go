@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/verdict"
 )
 
 // sentenceMax is the maximum size of a checker's words in a conclusion, in bytes.
@@ -56,11 +57,11 @@ func invalidSentence(in Input) string {
 
 // firstReason returns the first of the reasons for the verdict.
 func firstReason(in Input) string {
-	reason, _, _ := strings.Cut(in.Result.Why, "; ")
-	if reason == "" {
+	reasons := verdict.Reasons(in.Result)
+	if len(reasons) == 0 {
 		return "the checker names no reason"
 	}
-	return oneLine(in.services().Annotate(reason))
+	return oneLine(in.services().Annotate(reasons[0].Why))
 }
 
 // oneLine returns a checker's sentence as a part of one line.

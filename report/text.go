@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/verdict"
 )
 
 const (
@@ -195,17 +196,18 @@ func (t text) reasons() {
 			fmt.Fprintf(t, "  … and %s\n", plural(len(reasons)-i, "more reason"))
 			break
 		}
-		fmt.Fprintf(t, "  %s\n", plain(clip(why, 300)))
+		fmt.Fprintf(t, "  %s\n", plain(clip(why, 1500)))
 	}
 }
 
-// otherReasons returns the reasons in r.Why that do not repeat an anomaly.
-func otherReasons(r checker.Result) []string {
-	return slices.DeleteFunc(strings.Split(r.Why, "; "), func(why string) bool {
-		return why == "" || slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
-			return why == a.Why || strings.HasSuffix(why, ": "+a.Why)
-		})
-	})
+// otherReasons returns the reasons for the verdict that do not repeat an anomaly.
+func otherReasons(r checker.Result) (sentences []string) {
+	for _, why := range verdict.Reasons(r) {
+		if !slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Kind == why.Code }) {
+			sentences = append(sentences, why.Why)
+		}
+	}
+	return sentences
 }
 
 // oneOfEachKindFirst returns the anomalies in another order: first one of each kind, then

@@ -2,6 +2,8 @@ package report
 
 import (
 	"bytes"
+	"context"
+	"encoding/json"
 	"flag"
 	"os"
 	"path/filepath"
@@ -12,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	grounds "github.com/torture-harness/torture/internal/reason"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the transcripts anew")
@@ -22,12 +25,16 @@ func TestText(t *testing.T) {
 	invalid.Dir = "runs/20260102T030405-raft-sim-42"
 	invalid.Manifest.Bug = "lease-ignores-clock"
 	vacuous.Result = checker.Result{
-		Verdict: checker.Vacuous, Why: "register: stats: no fault of kind pause was injected; 3 operations succeeded during partition: want 100; no log: nothing was read",
+		Verdict: checker.Vacuous,
 		Anomalies: []checker.Anomaly{
 			{Kind: "fault-not-verified:pause", Why: "no fault of kind pause was injected"},
 			{Kind: "few-operations:partition", Why: "3 operations succeeded during partition: want 100"},
 		},
 	}
+	vacuous.Result.Why, vacuous.Result.Reasons = grounds.Fields(
+		grounds.Reason{Code: "fault-not-verified:pause", Why: "register: stats: no fault of kind pause was injected"},
+		grounds.Reason{Code: "few-operations:partition", Why: "3 operations succeeded during partition: want 100"},
+		grounds.Reason{Why: "no log: nothing was read"})
 	failed.Result, failed.Error = checker.Result{}, "wait for n3: the container is gone\nwait for n4: the container is gone"
 	file.Manifest, file.Command, file.Result.Parts = store.Manifest{}, "", nil
 	file.Colour = true
@@ -195,5 +202,20 @@ func TestShrunkRunNamesItsOriginalSeed(t *testing.T) {
 		if got := seedOf(store.Manifest{ID: id, Seed: 2}); got != want {
 			t.Errorf("%s has the seed %q, want %q", id, got, want)
 		}
+	}
+}
+
+func TestReasonsAreNotSplitAtSemicolons(t *testing.T) {
+	const why = "20 writes failed (Lock wait timeout exceeded; try restarting transaction)"
+	part := checker.Func(func(context.Context, histories.History) checker.Result {
+		return checker.Result{Checker: "part", Why: why}
+	})
+	var stored checker.Result
+	if err := json.Unmarshal(histories.Encode(checker.All("all", part, part).Check(t.Context(), histories.History{})), &stored); err != nil {
+		t.Fatal(err)
+	}
+	var b bytes.Buffer
+	if err := Text(&b, Input{Result: stored}); err != nil || strings.Count(b.String(), "  part: "+why+"\n") != 2 {
+		t.Errorf("%v\n%s", err, &b)
 	}
 }

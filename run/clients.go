@@ -21,7 +21,7 @@ func (tr *Trial) ClientsChecker() checker.Checker {
 		if err != nil {
 			return checker.Result{Why: err.Error()}
 		}
-		return checker.All(tr.Target.Name+"/"+tr.Workload.Name, tr.permitted(operations), tr.recovery()).Check(ctx, seen)
+		return tr.judge(checker.All(tr.Target.Name+"/"+tr.Workload.Name, operations, tr.recovery()), true).Check(ctx, seen)
 	})
 }
 

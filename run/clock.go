@@ -26,19 +26,19 @@ type clock interface {
 	final(gen.Generator, store.Manifest) gen.Generator
 	// checkers returns the checkers of the world's own punctuality.
 	checkers() []checker.Checker
-	// excuse returns c without the anomalies that the world's lateness explains.
-	excuse(c checker.Checker, m store.Manifest) checker.Checker
+	// mayBeLate reports whether an overloaded machine can slow the nodes down.
+	mayBeLate() bool
 }
 
 // virtualTime is the clock of a world that is never late. A hunt makes up for a run that tests
 // little, so faults do not wait for the cluster.
 type virtualTime struct{}
 
-func (virtualTime) minOps(n targets.MinOps) int                                { return n.Sim }
-func (virtualTime) pace(p nemesis.Plan, _ store.Manifest) nemesis.Plan         { return p }
-func (virtualTime) final(g gen.Generator, _ store.Manifest) gen.Generator      { return g }
-func (virtualTime) checkers() []checker.Checker                                { return nil }
-func (virtualTime) excuse(c checker.Checker, _ store.Manifest) checker.Checker { return c }
+func (virtualTime) minOps(n targets.MinOps) int                           { return n.Sim }
+func (virtualTime) pace(p nemesis.Plan, _ store.Manifest) nemesis.Plan    { return p }
+func (virtualTime) final(g gen.Generator, _ store.Manifest) gen.Generator { return g }
+func (virtualTime) checkers() []checker.Checker                           { return nil }
+func (virtualTime) mayBeLate() bool                                       { return false }
 
 // timeLimitMax grants overtime to swarm runs, whose seed may draw too light a load for its faults.
 // A run with a planted bug gets none, so that the seeds that show the bug stay the same.

@@ -7,22 +7,21 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/nemesis"
 )
-
-// asynchronous are the faults of the network for which nemesis.Asynchrony stands.
-var asynchronous = []nemesis.Kind{nemesis.Partition, nemesis.Loss, nemesis.Delay, nemesis.Reorder, nemesis.Duplicate}
 
 // exploredChecker returns the checker of an explored run. It leaves out the checkers of rates and
 // amounts, such as availability and stats, which mean nothing for a few operations.
 func (tr *Trial) exploredChecker() checker.Checker {
-	return checker.All(tr.Target.Name+"/"+tr.Workload.Name, tr.Guarantees(), health.Panics(), health.Contract(), tr.recovery())
+	return tr.judge(checker.All(tr.Target.Name+"/"+tr.Workload.Name, tr.guarantees(), health.Panics(), health.Contract(), tr.recovery()), true)
 }
 
 // Guarantees returns the part of an explored run's checker that judges the workload's guarantees,
 // less the target's permits.
-func (tr *Trial) Guarantees() checker.Checker {
-	c := tr.permitted(tr.Workload.Checker(tr.params))
+func (tr *Trial) Guarantees() checker.Checker { return tr.judge(tr.guarantees(), false) }
+
+// guarantees returns the checker of an explored run's workload.
+func (tr *Trial) guarantees() checker.Checker {
+	c := tr.Workload.Checker(tr.params)
 	if e := tr.Manifest.Explored; e != nil && len(e.Forbidden) > 0 {
 		return forbidding(c, e.Forbidden)
 	}
@@ -41,10 +40,4 @@ func forbidding(c checker.Checker, kinds []string) checker.Checker {
 		})
 		return r
 	})
-}
-
-// beginsExplored reports whether op i of an explored history begins a fault of the network of kind
-// k. Such a history has no injection of its own for a lost message.
-func beginsExplored(h histories.History, i int, k nemesis.Kind) bool {
-	return i == 0 && h.Process(0) == nemesis.Asynchrony.Process() && slices.Contains(asynchronous, k)
 }

@@ -28,6 +28,7 @@ const enoughShare, enoughRate = 4, 100
 
 func (realTime) timeLimitMax(m store.Manifest) time.Duration { return extensionMax * m.TimeLimit }
 func (realTime) minOps(n targets.MinOps) int                 { return n.Containers }
+func (realTime) mayBeLate() bool                             { return true }
 func (realTime) checkers() []checker.Checker                 { return []checker.Checker{health.Stalls()} }
 
 func (realTime) pace(p nemesis.Plan, m store.Manifest) nemesis.Plan {
@@ -39,26 +40,6 @@ func (realTime) pace(p nemesis.Plan, m store.Manifest) nemesis.Plan {
 
 func (realTime) replay(tr *Trial) gen.Generator {
 	return newRecast(tr.Script, tr.Manifest, tr.Target.Primary)
-}
-
-func (realTime) excuse(c checker.Checker, m store.Manifest) checker.Checker {
-	return checker.ExcuseSome(c, health.Late, func(h histories.History, a checker.Anomaly) bool {
-		if a.Kind == "no-recovery" && a.Part == "recovery" {
-			// After an overload, the node gets its time to recover once more, and must then fail for as long.
-			a.Ops = lastPart(h, a.Ops, max(silentMin, 2*m.Recovery))
-		}
-		return health.LateFor(h, a)
-	})
-}
-
-// lastPart returns the first and the last op of the period of length d that ends with the last of ops. The
-// period begins no earlier than the first of ops, which must not be empty.
-func lastPart(h histories.History, ops []int, d time.Duration) []int {
-	first, last := slices.Min(ops), slices.Max(ops)
-	for first < last && h.Time(first+1).Add(d) <= h.Time(last) {
-		first++
-	}
-	return []int{first, last}
 }
 
 func (realTime) final(g gen.Generator, m store.Manifest) gen.Generator {

@@ -3,7 +3,6 @@ package run
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -15,29 +14,11 @@ type externalSystem struct{ realSystem }
 // health leaves out the checker of crashes, since torture cannot see any.
 func (s externalSystem) health() []checker.Checker {
 	answers := func(ctx context.Context, h histories.History) checker.Result {
-		r := withoutBlame(s.tr.recovery()).Check(ctx, h)
+		r := s.tr.recovery().Check(ctx, h)
 		r.Checked, r.Unchecked = nil, []string{"faults, crashes and logs of nodes that torture did not start"}
 		return r
 	}
-	return []checker.Checker{checker.Func(answers), withoutBlame(s.service())}
-}
-
-// withoutBlame returns c with no verdict in place of the anomaly no-recovery. Its cause may be the
-// network, or a fault that the user has injected. Neither explains an object that is gone.
-func withoutBlame(c checker.Checker) checker.Checker {
-	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		r := c.Check(ctx, h)
-		if r.Verdict != checker.Invalid {
-			return r
-		}
-		why := r.Anomalies[0].Why + "; torture cannot see the cause"
-		r.Anomalies = slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "no-recovery" })
-		delete(r.Truncated, "no-recovery")
-		if len(r.Anomalies) == 0 {
-			return checker.Result{Checker: r.Checker, Why: why}
-		}
-		return r
-	})
+	return []checker.Checker{checker.Func(answers), s.service()}
 }
 
 // checkAddresses returns an error unless the nodes have addresses exactly if the world starts none.

@@ -43,5 +43,5 @@ func (s realSystem) canaryOptions() canary.Options {
 
 // service returns the checker of whether the system as a whole serves again.
 func (s realSystem) service() checker.Checker {
-	return s.tr.ifWaited(s.tr.ifPatient(canary.Checker(s.canaryOptions())))
+	return canary.Checker(s.canaryOptions())
 }

@@ -261,7 +261,7 @@ func (tr *Trial) Replays() bool {
 // Checker returns the checker of the trial's history. It judges the guarantees of the
 // workload, less the target's permits; the health of every node; and whether enough
 // happened for the verdict to mean anything. further are parts that look at more than the
-// history.
+// history. The verdict follows the rules of docs/internals/verdicts.md, so an incomplete history is never valid.
 func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	if tr.Manifest.Explored != nil {
 		return tr.exploredChecker()
@@ -269,12 +269,12 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	promises := checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		params := tr.params
 		params.Options.Flags = tr.Manifest.Judged(h)
-		return tr.permitted(tr.Workload.Checker(params)).Check(ctx, h)
+		return tr.Workload.Checker(params).Check(ctx, h)
 	})
 	parts := append([]checker.Checker{promises}, tr.subject().health()...)
 	if services := tr.Target.Availability(tr.Cast); len(services.Services) > 0 {
 		services.Lossy = tr.Manifest.Conditions != nil && tr.Manifest.Conditions.Loss > 0
-		parts = append(parts, tr.ifPatient(health.Availability(services)))
+		parts = append(parts, health.Availability(services))
 	}
 	parts = append(parts, tr.answerCheckers()...)
 	parts = append(parts, tr.replicaCheckers()...)
@@ -285,7 +285,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 			parts = append(parts, readBackChecker(reads[0].F))
 		}
 	}
-	return tr.clock().excuse(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...), tr.Manifest)
+	return tr.judge(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...), true)
 }
 
 // Stats returns the part of the trial's checker that judges whether enough operations succeeded,
@@ -297,7 +297,7 @@ func (tr *Trial) Stats() checker.Checker {
 // recovery returns the checker of whether every node answers after the last fault.
 func (tr *Trial) recovery() checker.Checker {
 	o := health.RecoveryOptions{Nodes: tr.Nodes, Recovery: tr.Manifest.Recovery, Refusals: tr.Workload.Refusals(tr.params)}
-	return tr.ifWaited(tr.ifPatient(health.Recovery(o)))
+	return health.Recovery(o)
 }
 
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.

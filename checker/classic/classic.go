@@ -37,7 +37,7 @@ type check struct {
 }
 
 func begin(ctx context.Context, d checker.Declaration, h histories.History) *check {
-	return &check{Findings: witness.Find(d, h), ctx: ctx, h: h}
+	return &check{Findings: witness.Find(ctx, d, h), ctx: ctx, h: h}
 }
 
 // from sets the initial values of the objects, and returns c.

@@ -25,12 +25,14 @@ func TestLateFor(t *testing.T) {
 	}
 	read := call(histories.Op{F: "read"}, histories.OK)
 	inject, unseen, cure, uncured := fault(histories.Inject, true), fault(histories.Inject, false), fault(histories.Cure, true), fault(histories.Cure, false)
+	// The words of the errors mislead, since only the evidence counts.
+	const refusal, slowness = "node n1: pause: no freezer within 1 cgroup", "node n1: pause: the engine took its time"
 	failing := func(f, err string) []histories.Op {
 		ops := fault(f, false)
 		ops[1].Type, ops[1].Error = histories.Info, err
+		ops[1].Value = json.RawMessage(fmt.Sprintf(`{"id":"f","kind":"pause","timed-out":%v}`, err == slowness))
 		return slices.Concat(ops[:1], overload, ops[1:])
 	}
-	const refusal, slowness = "node n1: pause: Error response from daemon: no freezer", "node n1: pause: context deadline exceeded"
 	for err, want := range map[string]bool{refusal: true, slowness: false} {
 		r := Stats(StatsOptions{}).Check(t.Context(), inTurn(t, slices.Concat(failing(histories.Inject, err), read, cure)...))
 		if strings.Contains(r.Why, "in force: "+err) != want {
@@ -56,6 +58,9 @@ func TestLateFor(t *testing.T) {
 		"few operations under load":      {[][]histories.Op{inject, read, overload, cure}, "few-operations:pause", nil, true},
 		"few operations at another time": {[][]histories.Op{overload, inject, read, cure}, "few-operations:pause", nil, false},
 		"no operation at all":            {[][]histories.Op{read, inject, overload, cure, read}, "few-operations:pause", nil, false},
+		"every call was refused":         {[][]histories.Op{overload, call(histories.Op{F: "cas"}, histories.Fail)}, "never-ok:cas", nil, false},
+		"every call timed out":           {[][]histories.Op{overload, call(histories.Op{F: "cas"}, histories.Info)}, "never-ok:cas", nil, true},
+		"an event never occurred":        {[][]histories.Op{overload, read}, "trigger-not-fired:log", nil, false},
 		"a backlog of the overload":      {[][]histories.Op{overload, pause}, "no-recovery", []int{5, 20}, true},
 		"still missing under load":       {[][]histories.Op{pause, overload}, "no-progress", []int{2}, true},
 		"over before the overload":       {[][]histories.Op{pause, overload}, "unavailable", []int{2, 4}, false},

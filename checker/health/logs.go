@@ -99,14 +99,8 @@ func Logs(read, nodes int, found []checker.Anomaly, truncated int) checker.Check
 			f.Add(a)
 		}
 		f.Stats["lines"] = len(found) + truncated
-		r := f.Result()
-		if truncated > 0 {
-			if r.Truncated == nil {
-				r.Truncated = map[string]int{}
-			}
-			r.Truncated["log-pattern"] += truncated
-		}
-		return r
+		f.Omit("log-pattern", truncated)
+		return f.Result()
 	})
 }
 

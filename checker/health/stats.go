@@ -271,7 +271,7 @@ func (s *stats) faults(h histories.History) {
 		case injected == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
 		case verified == 0:
-			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force%s", injected, kind, quoteRefusal(h, byKind[kind]))
+			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force%s", injected, kind, quoteRefusal(h, kind))
 		case during < s.o.MinOps && outages.requests > 0:
 			s.Emptyf("few-operations:"+kind, "%s: want %d or more successes", outages.describe(kind), s.o.MinOps)
 		case during < s.o.MinOps:

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -72,7 +73,7 @@ func (o Options) validate() error {
 // must be unique. Offsets may have gaps. docs/reference/classics.md#kafka has the details.
 func New(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		a := &analysis{Findings: checker.Find(declareKafka()), Options: o, h: h, cases: map[string]*cases{}}
+		a := &analysis{Findings: checker.Find(declareKafka()), Options: o, h: h, most: explain.Max(ctx), cases: map[string]*cases{}}
 		if err := o.validate(); err != nil {
 			return a.Unknown(err)
 		}
@@ -98,7 +99,8 @@ const none = -1
 type analysis struct {
 	*checker.Findings
 	Options
-	h histories.History
+	h    histories.History
+	most int // number of anomalies of one kind to explain
 
 	calls    []call // in the order of their invocations
 	items    []item // in the order of calls, and of the micro-operations in each

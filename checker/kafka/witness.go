@@ -91,14 +91,13 @@ func (a *analysis) note(kind string, w witness, describe func() checker.Anomaly)
 	}
 	c.count++
 	at, _ := slices.BinarySearchFunc(c.kept, f.end+1, func(f found, end int32) int { return cmp.Compare(f.end, end) })
-	if at < checker.CasesMax {
-		c.kept = slices.Insert(c.kept[:min(len(c.kept), checker.CasesMax-1)], at, f)
+	if at < a.most {
+		c.kept = slices.Insert(c.kept[:min(len(c.kept), a.most-1)], at, f)
 	}
 }
 
 // result returns the verdict with the anomalies that were reported.
 func (a *analysis) result() checker.Result {
-	truncated := map[string]int{}
 	for _, kind := range slices.Sorted(maps.Keys(a.cases)) {
 		c := a.cases[kind]
 		for _, f := range c.kept {
@@ -106,15 +105,9 @@ func (a *analysis) result() checker.Result {
 			anomaly.Kind = kind
 			a.Add(a.proven(anomaly, a.withPolls(f.witness)))
 		}
-		if c.count > len(c.kept) {
-			truncated[kind] = c.count - len(c.kept)
-		}
+		a.Omit(kind, c.count-len(c.kept))
 	}
-	r := a.Result()
-	if len(truncated) > 0 {
-		r.Truncated = truncated
-	}
-	return r
+	return a.Result()
 }
 
 // withPolls returns the witness with a successful poll of each of its messages that has one.

@@ -9,9 +9,11 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // Options limits the search for an order of an object's calls. The limit is an amount of
@@ -68,7 +70,8 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			return f.Unknown(err)
 		}
 		all := judgeAll(ctx, m, parts, o.Budget)
-		shown, truncated := firstViolations(all)
+		drawn, _ := firstViolations(all, checker.CasesMax)
+		shown, truncated := firstViolations(all, explain.Max(ctx))
 		inParallel(len(shown), func(i int) { m.explain(ctx, &all[shown[i]]) })
 		failed := m.failedWrites(h, keys, all, shown)
 		tried := map[string]string{}
@@ -82,7 +85,11 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		}
 		files := map[string][]byte{}
 		pages := make([][]byte, len(shown))
-		inParallel(len(shown), func(n int) { pages[n] = draw(ctx, m, picture(parts[shown[n]], all[shown[n]].found), drawingSteps) })
+		inParallel(len(shown), func(n int) {
+			if slices.Contains(drawn, shown[n]) {
+				pages[n] = draw(ctx, m, picture(parts[shown[n]], all[shown[n]].found), drawingSteps)
+			}
+		})
 		for n, i := range shown {
 			j, file := all[i], ""
 			if pages[n] != nil {
@@ -105,12 +112,18 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		if m.isLock {
 			f.Vacuous(spread.StuckLock(h))
 		}
-		summarize(f, o, keys, all)
+		for kind, n := range truncated {
+			f.Omit(kind, n)
+		}
+		why, reasons := reason.Fields(summarize(f, o, keys, all)...)
+		f.Undecided(why)
 		r := f.Result()
+		if r.Verdict == checker.Unknown {
+			r.Reasons = reasons
+		}
 		if len(files) > 0 {
 			r.Files = files
 		}
-		r.Truncated = truncated
 		return r
 	})
 }
@@ -124,9 +137,9 @@ func (m Model[S, C]) bind(ctx context.Context) Model[S, C] {
 }
 
 // firstViolations chooses the anomalies of the Result, since an explanation costs more than a
-// verdict. Of each kind they are those that end first. shown has the indices of their
+// verdict. Of each kind they are those that end first, up to most. shown has the indices of their
 // judgements, and truncated counts the others.
-func firstViolations[C any](all []judgement[C]) (shown []int, truncated map[string]int) {
+func firstViolations[C any](all []judgement[C], most int) (shown []int, truncated map[string]int) {
 	var invalid []int
 	for i := range all {
 		if all[i].found != nil {
@@ -136,7 +149,7 @@ func firstViolations[C any](all []judgement[C]) (shown []int, truncated map[stri
 	slices.SortFunc(invalid, func(a, b int) int { return cmp.Or(cmp.Compare(all[a].last, all[b].last), cmp.Compare(a, b)) })
 	count := map[string]int{}
 	list := func(kind string) bool {
-		if count[kind]++; count[kind] <= checker.CasesMax {
+		if count[kind]++; count[kind] <= most {
 			return true
 		}
 		if truncated == nil {
@@ -156,9 +169,8 @@ func firstViolations[C any](all []judgement[C]) (shown []int, truncated map[stri
 	return shown, truncated
 }
 
-// summarize adds to f the statistics, and the reasons why objects have no verdict.
-func summarize[C any](f *checker.Findings, o Options, keys []string, all []judgement[C]) {
-	var undecided []string
+// summarize adds to f the statistics, and returns the reasons why objects have no verdict.
+func summarize[C any](f *checker.Findings, o Options, keys []string, all []judgement[C]) (undecided []reason.Reason) {
 	calls, fast, visited, more, succeeded := 0, 0, 0, 0, false
 	for i := range all {
 		j := &all[i]
@@ -171,18 +183,18 @@ func summarize[C any](f *checker.Findings, o Options, keys []string, all []judge
 		case len(undecided) == checker.CasesMax:
 			more++
 		default:
-			undecided = append(undecided, fmt.Sprintf("%snot decided: the search of %d calls exceeded its budget of %d configurations%s",
-				display.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(len(j.part))))
+			undecided = append(undecided, reason.Reason{Why: fmt.Sprintf("%snot decided: the search of %d calls exceeded its budget of %d configurations%s",
+				display.Object(keys[i]), len(j.part), o.budget(len(j.part)), o.advice(len(j.part)))})
 		}
 	}
 	if more > 0 {
-		undecided = append(undecided, fmt.Sprintf("and %d more", more))
+		undecided = append(undecided, reason.Reason{Why: fmt.Sprintf("and %d more", more)})
 	}
 	f.Stats["objects"], f.Stats["calls"], f.Stats["objects-by-shape"], f.Stats["configurations"] = len(all), calls, fast, visited
-	f.Undecided(strings.Join(undecided, "; "))
 	if !succeeded {
 		f.Vacuous("no call succeeded")
 	}
+	return undecided
 }
 
 func declareLinearizable() checker.Declaration {

@@ -133,7 +133,7 @@ func TestFirstViolations(t *testing.T) {
 		all[i] = judgement[int]{found: &witness{}, last: 100 - i}
 	}
 	all[0].twice, all[n+2] = &witness{}, judgement[int]{found: &witness{stale: true}, last: 200}
-	shown, truncated := firstViolations(all)
+	shown, truncated := firstViolations(all, n)
 	if !slices.Equal(shown, without(indices(n+3), []int{1})) || !maps.Equal(truncated, map[string]int{"nonlinearizable": 2}) || all[0].listed || !all[0].twiceListed {
 		t.Errorf("shown %v, truncated %v, the first: %+v", shown, truncated, all[0])
 	}

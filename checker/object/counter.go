@@ -70,7 +70,7 @@ func counterByName(o namedCounterOptions) (checker.Checker, error) {
 // counterFrom is Counter with initial values for single keys, by their names.
 func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		f := witness.Find(declareCounter(), h)
+		f := witness.Find(ctx, declareCounter(), h)
 		if o.Init != 0 && o.Initial != 0 && o.Init != o.Initial {
 			return f.Unknown(fmt.Errorf("init %d and initial %d: want one of them", o.Init, o.Initial))
 		}

@@ -42,7 +42,7 @@ func Set() checker.Checker { return setFrom(initial.Option{}) }
 // setFrom returns the checker Set for sets with initial elements.
 func setFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		f := witness.Find(declareSet(), h)
+		f := witness.Find(ctx, declareSet(), h)
 		sets, err := readSets(ctx, f, h, o.Init)
 		if err != nil {
 			return f.Unknown(err)

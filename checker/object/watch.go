@@ -36,7 +36,7 @@ import (
 // docs/reference/generated/checkers.md#watch lists the anomalies.
 func Watch() checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
-		f := witness.Find(declareWatch(), h)
+		f := witness.Find(ctx, declareWatch(), h)
 		feeds, err := readFeeds(ctx, h, f)
 		if err != nil {
 			return f.Unknown(err)

@@ -2,13 +2,12 @@ package txn
 
 import (
 	"slices"
-
-	"github.com/torture-harness/torture/checker"
 )
 
 // cases collects anomalies. It keeps the earliest of each kind and counts the others, and
 // puts off their explanation: a broken database may have millions.
 type cases struct {
+	most   int      // number of anomalies of one kind to keep
 	kinds  []string // in the order in which they were found
 	byKind map[string]*kindCases
 }
@@ -38,8 +37,8 @@ func (c *cases) add(kind string, last int32, tell func(*proof)) {
 	for i > 0 && k.kept[i-1].last > last {
 		i--
 	}
-	if i < checker.CasesMax {
-		k.kept = slices.Insert(k.kept[:min(len(k.kept), checker.CasesMax-1)], i, pending{last, tell})
+	if i < c.most {
+		k.kept = slices.Insert(k.kept[:min(len(k.kept), c.most-1)], i, pending{last, tell})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/cycles"
+	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -39,7 +40,7 @@ const budgetDefault = 256
 
 func newCheck(ctx context.Context, d checker.Declaration, o Options, g goal) *check {
 	o.Budget = cmp.Or(o.Budget, budgetDefault)
-	return &check{ctx: ctx, d: d, o: o, goal: g}
+	return &check{ctx: ctx, d: d, o: o, goal: g, cases: cases{most: explain.Max(ctx)}}
 }
 
 // judge returns the result for h, whose objects are lists or else registers.

@@ -34,7 +34,7 @@ func (c *check) analyseKeys() error {
 	for round := 1; ; round++ {
 		found, errs := make([]cases, len(bounds)-1), make([]error, len(bounds)-1)
 		parallel.Each(len(found), func(k *keyScan, i int) {
-			k.table, k.cases = c.table, &found[i]
+			k.table, k.cases, found[i].most = c.table, &found[i], c.cases.most
 			for key := bounds[i]; key < bounds[i+1] && errs[i] == nil; key++ {
 				errs[i] = k.analyse(key)
 			}

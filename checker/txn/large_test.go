@@ -39,7 +39,7 @@ func simulated(t testing.TB, kind, model string, txns int, change func(*synth.Op
 func causalByClosure(t *testing.T, h histories.History, sessions bool) bool {
 	table, err := load(h, false, Options{})
 	if err == nil {
-		err = (&check{table: table}).analyseKeys()
+		err = (&check{table: table, cases: cases{most: checker.CasesMax}}).analyseKeys()
 	}
 	if err != nil {
 		t.Fatal(err)

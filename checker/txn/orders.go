@@ -41,7 +41,7 @@ func (c *check) orderValues() error {
 	c.orderStart = make([]int32, len(c.keys)+1)
 	parallel.Each(len(results), func(o *orderer, i int) {
 		r := &results[i]
-		o.table, o.txnOrder, o.cases = c.table, c.o.TxnOrder, &r.cases
+		o.table, o.txnOrder, o.cases, r.cases.most = c.table, c.o.TxnOrder, &r.cases, c.cases.most
 		for key := bounds[i]; key < bounds[i+1] && r.err == nil; key++ {
 			r.err = o.orderKey(key, sources)
 			r.orders, r.unordered = append(r.orders, o.orders...), r.unordered || !o.total()

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/histories"
 )
@@ -30,6 +31,15 @@ func oldResultState(killed bool, err string) State {
 		return Failed
 	}
 	return Complete
+}
+
+// oldCulprit returns the culprit of a failed run whose result.json lacks that field. err is the value of
+// its field error. All versions without the field had the same words for a broken client.
+func oldCulprit(err string) string {
+	if strings.Contains(err, "the client is broken") {
+		return "client"
+	}
+	return "torture"
 }
 
 // singleRecordsVersion is the first version of the manifest for which nodes report each

@@ -31,6 +31,7 @@ type ResultHead struct {
 	State   State
 	Error   string // reason for the states Failed and Disturbed
 	Ops     int    // length of the history when it was judged; 0: unknown
+	Culprit string // for the state Failed: "client" if the client was broken, else "torture"
 }
 
 // ReadResult reads the fields of a ResultHead from result.json in d. If there is no such
@@ -79,6 +80,7 @@ func (d Dir) readResult(name string, l Limits) (ResultHead, error) {
 		State   State  `json:"state"`
 		Error   string `json:"error"`
 		Ops     int    `json:"ops"`
+		Culprit string `json:"culprit"`
 		Killed  bool   `json:"killed"` // only in results without a version
 	}
 	if err := json.Unmarshal(b, &r); err != nil {
@@ -90,5 +92,8 @@ func (d Dir) readResult(name string, l Limits) (ResultHead, error) {
 	if r.State == "" {
 		r.State = oldResultState(r.Killed, r.Error)
 	}
-	return ResultHead{r.Version, r.Verdict, r.State, r.Error, r.Ops}, nil
+	if r.State == Failed && r.Culprit == "" {
+		r.Culprit = oldCulprit(r.Error)
+	}
+	return ResultHead{r.Version, r.Verdict, r.State, r.Error, r.Ops, r.Culprit}, nil
 }

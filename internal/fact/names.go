@@ -74,6 +74,8 @@ const (
 	Healed Flag = "healed"
 	// WholeSystem means that the anomaly is about the service of all nodes together.
 	WholeSystem Flag = "whole-system"
+	// PartlyServed means that some of the requests that keep failing still succeeded.
+	PartlyServed Flag = "partly-served"
 	// Panic is the error of a node's panic, with the innermost functions of its stack.
 	Panic Value[string] = "panic"
 	// Logged is the line of a node's log that shows a defect.
@@ -92,6 +94,8 @@ const (
 	Points Value[int] = "points"
 	// NoLeader means that faults were aimed at the leader, but no node passed the probe for it.
 	NoLeader Flag = "no-leader"
+	// Obstacles are the kinds of torture's own faults that stood in the way of an unverified injection or heal.
+	Obstacles Names = "obstacles"
 )
 
 // LogLine is a line of a node's log.

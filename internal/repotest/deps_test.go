@@ -62,6 +62,7 @@ var layers = [][]selector{
 	{"nemesis"},
 	{"sim", "targets", "internal/workload"},
 	{"system internal/real"},
+	{"internal/verdict"},
 	{"run", "docker", "systems"},
 	{"report", "run/explore", "internal/adapter"},
 	{"run/conduct"},

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -78,7 +77,7 @@ func (c *Claims) add(e *evidence, d row) {
 		c.Exposed = append(c.Exposed, string(d.id))
 	}
 	relevant := d.under == nil || len(e.verified(d.under...)) > 0
-	feasible := advice != "" && !(e.External && strings.Contains(advice, "--nemesis"))
+	feasible := advice != "" && !(e.External && d.needsFault)
 	switch {
 	case d.summary:
 	case exposed:

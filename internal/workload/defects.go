@@ -77,9 +77,10 @@ type row struct {
 	name string
 	rule rule
 
-	atLeader string         // the name in the result of a run with a leader, if it differs
-	under    []nemesis.Kind // only a run with such a fault lists it as untried; nil: every run
-	summary  bool           // it sums up other rows, so only hunts name it
+	atLeader   string         // the name in the result of a run with a leader, if it differs
+	under      []nemesis.Kind // only a run with such a fault lists it as untried; nil: every run
+	needsFault bool           // a row of particular that no run without faults can expose
+	summary    bool           // it sums up other rows, so only hunts name it
 }
 
 // particular has the defects that apply only to the workloads whose traits name them.
@@ -102,16 +103,16 @@ var particular = []row{
 
 	{id: doubleGrants, name: "grants of a lock that is held", rule: (*evidence).doubleGrants},
 	{id: foreignReleases, name: "releases that do not check the holder", rule: (*evidence).foreignReleases},
-	{id: lossyResumption, name: "changes lost when a broken watch resumes", rule: (*evidence).lossyResumption},
+	{id: lossyResumption, name: "changes lost when a broken watch resumes", rule: (*evidence).lossyResumption, needsFault: true},
 	{id: earlyProgress, name: "progress reported before its changes", rule: (*evidence).earlyProgress},
 
 	{id: IgnoredKeys, name: "repeats that take effect again", rule: repeated(idempotent.AfterSuccess, longer)},
 	{id: RacingKeys, name: "concurrent repeats that both find their key unused", rule: repeated(idempotent.Concurrent, "more --clients")},
 	{id: LocalKeys, name: "idempotency keys that only one node knows", rule: (*evidence).localKeys},
-	{id: VolatileKeys, name: "idempotency keys that a restart forgets", rule: (*evidence).volatileKeys},
-	{id: KeyApart, name: "idempotency keys that are stored apart from their effects", rule: (*evidence).keyApart},
-	{id: DualWrite, name: "effects that are sent downstream apart from their commit", rule: (*evidence).dualWrite},
-	{id: BlindRedelivery, name: "deliveries that take effect again after a lost reply", rule: (*evidence).blindRedelivery},
+	{id: VolatileKeys, name: "idempotency keys that a restart forgets", rule: (*evidence).volatileKeys, needsFault: true},
+	{id: KeyApart, name: "idempotency keys that are stored apart from their effects", rule: (*evidence).keyApart, needsFault: true},
+	{id: DualWrite, name: "effects that are sent downstream apart from their commit", rule: (*evidence).dualWrite, needsFault: true},
+	{id: BlindRedelivery, name: "deliveries that take effect again after a lost reply", rule: (*evidence).blindRedelivery, needsFault: true},
 }
 
 // general has the defects that need a fault. They apply to every workload.

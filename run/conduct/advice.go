@@ -5,32 +5,78 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/run"
 )
 
+// A tip is one piece of advice.
+type tip struct {
+	text string
+	// flag and value are the change that follows the advice. They are empty if the user must choose it.
+	flag, value string
+}
+
+// tips is a list of advice without repetitions, the most promising first.
+type tips []tip
+
+// add appends tips that the list lacks.
+func (all *tips) add(more ...tip) {
+	for _, t := range more {
+		if !slices.Contains(*all, t) {
+			*all = append(*all, t)
+		}
+	}
+}
+
+// say appends tips without a definite change.
+func (all *tips) say(texts ...string) {
+	for _, text := range texts {
+		all.add(tip{text: text})
+	}
+}
+
+// advise fills in Advice and Change.
+func (o *Outcome) advise(all tips) {
+	for _, t := range all {
+		o.Advice = append(o.Advice, t.text)
+	}
+	if len(all) > 0 && all[0].flag != "" {
+		o.Change = map[string]string{all[0].flag: all[0].value}
+	}
+}
+
+// longEnough is a time limit that gives each kind of fault its turn.
+const longEnough = 30 * time.Second
+
 // advice returns changes to the flags of a run that got no verdict because too little
-// happened, or because its machine was overloaded. It follows from the kinds and facts of the
-// anomalies of health.Stats. keepsUp is false if clients issued fewer requests than the flag
+// happened, or because its machine was overloaded. It follows from the codes of the reasons, and from
+// the kinds and facts of the anomalies of health.Stats. keepsUp is false if clients issued fewer requests than the flag
 // rate asks for, so that a higher one would change nothing. extended is true if the run went
 // on after its time limit.
-func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
+func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips) {
 	m := tr.Manifest
-	var more, unseen []string
+	var unseen []string
+	for _, why := range r.Reasons {
+		if why.Code == verdict.RateLimit {
+			more.say(fmt.Sprintf("a lower --rate (now %g/s)", m.Rate))
+		}
+	}
 	overloaded := r.Excused() && r.Verdict != checker.Invalid
 	if overloaded {
-		more = []string{"a machine with less other work"}
+		more.say("a machine with less other work")
 		if m.Nodes > 1 && takesNodesFlag(m) {
-			more = append(more, fmt.Sprintf("fewer --nodes (now %d)", m.Nodes))
+			more.say(fmt.Sprintf("fewer --nodes (now %d)", m.Nodes))
 		}
-		more = append(more, fmt.Sprintf("a lower --rate (now %g/s)", m.Rate))
+		more.say(fmt.Sprintf("a lower --rate (now %g/s)", m.Rate))
 	}
 	if r.Verdict != checker.Vacuous {
 		return more
@@ -41,9 +87,9 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 			return name == family
 		})
 	}
-	longer := fmt.Sprintf("a longer --time-limit (now %v)", m.TimeLimit)
+	longer := tip{fmt.Sprintf("a longer --time-limit (now %v)", m.TimeLimit), "time-limit", max(2*m.TimeLimit, 2*m.TimeLimitMax, longEnough).String()}
 	if extended {
-		longer = fmt.Sprintf("a longer --time-limit (now up to %v)", m.TimeLimitMax)
+		longer.text = fmt.Sprintf("a longer --time-limit (now up to %v)", m.TimeLimitMax)
 	}
 	fewerKinds := fmt.Sprintf("fewer kinds of faults in --nemesis (now %d)", len(m.Nemesis))
 	if slices.ContainsFunc(r.Anomalies, neverInjected) {
@@ -55,13 +101,13 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		})
 		lostMajority := m.Services == nil && aimsAtMajority(m.Aim) && exceedsMinority(m)
 		if none || lostMajority {
-			more = append(more, keepServing(m, overloaded)...)
+			more.add(keepServing(m, overloaded)...)
 		}
-		if more = append(more, longer); keepsUp && !overloaded {
-			more = append(more, fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+		if more.add(longer); keepsUp && !overloaded {
+			more.say(fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
 		}
 		if len(m.Nemesis) > 1 && !m.Schedule {
-			more = append(more, fewerKinds)
+			more.say(fewerKinds)
 		}
 	}
 	doctor := ""
@@ -70,50 +116,63 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) []string {
 		points, pointless := fact.Points.In(a.Facts)
 		switch {
 		case fact.NoLeader.In(a.Facts):
-			more = append(more, "another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
+			more.say("another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
+		case fact.Obstacles.In(a.Facts) != nil && m.Schedule:
+			more.say(fmt.Sprintf("a schedule in which %s does not overlap with %s", kind, strings.Join(fact.Obstacles.In(a.Facts), ", ")))
+		case fact.Obstacles.In(a.Facts) != nil:
+			more.add(apart(m, kind, fact.Obstacles.In(a.Facts)), longer)
 		case family == "trigger-not-fired" && kind != nemesis.OnDisk:
-			more = append(append(more, triggerAdvice(m, kind, a)...), longer)
+			more.say(triggerAdvice(m, kind, a)...)
+			more.add(longer)
 		case family == "fault-not-cured" && tr.System != nil && ledger.TakesDown(nemesis.Kind(kind)):
-			more = append(more, "the nodes' logs, which may show why a node did not answer after its restart", "a longer boot time, if it restarts slowly")
+			more.say("the nodes' logs, which may show why a node did not answer after its restart", "a longer boot time, if it restarts slowly")
 		case neverInjected(a) && has("trigger-not-fired"): // the kind has waited for its event
 		case neverInjected(a) && !m.Schedule:
-			more = append(more, longer, fmt.Sprintf("a shorter --interval (now %v)", m.Interval))
+			more.add(longer)
+			more.say(fmt.Sprintf("a shorter --interval (now %v)", m.Interval))
 			if len(m.Nemesis) > 1 {
-				more = append(more, fewerKinds)
+				more.say(fewerKinds)
 			}
 		case a.Kind == "fault-not-verified:power" && noneSucceeded(a):
-			more = append(more, "report.html, which shows why no write succeeded before the power loss", longer)
+			more.say("report.html, which shows why no write succeeded before the power loss")
+			more.add(longer)
 		case pointless && points > 0:
-			more = append(more, "report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+			more.say("report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
 		case pointless, fact.NoWrites.In(a.Facts):
-			more = append(more, "a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
+			more.say("a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
 		case fact.NoTraffic.In(a.Facts) && faultkind.Of(kind).Connections:
-			more = append(more, "an --aim at services that call each other, over lasting connections for blackhole", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate), longer)
+			more.say("an --aim at services that call each other, over lasting connections for blackhole", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+			more.add(longer)
 		case fact.NoTraffic.In(a.Facts):
-			more = append(more, "the nodes' logs, which may show why they do not talk to each other")
+			more.say("the nodes' logs, which may show why they do not talk to each other")
 		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
-			more = append(more, "init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
+			more.say("init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
 		case family == "fault-not-verified" && !tr.Place.InProcess():
 			unseen = append(unseen, kind)
 			doctor = "torture doctor, which tells what can be done here, and "
 		case family == "fault-not-verified":
 			unseen = append(unseen, kind)
 		case family == "never-ok":
-			more = append(more, fmt.Sprintf("report.html, which shows why no %s operation succeeded", kind), longer)
+			more.say(fmt.Sprintf("report.html, which shows why no %s operation succeeded", kind))
+			more.add(longer)
 		case family == "final-never-ok":
-			more = append(more, fmt.Sprintf("a longer --recovery (now %v)", m.Recovery), fmt.Sprintf("a longer --timeout (now %v)", m.Timeout))
+			more.say(fmt.Sprintf("a longer --recovery (now %v)", m.Recovery), fmt.Sprintf("a longer --timeout (now %v)", m.Timeout))
 		}
 	}
 	if len(unseen) > 0 {
-		more = append(more, doctor+"report.html, which shows what the victims saw in place of "+strings.Join(unseen, ", "))
+		more.say(doctor + "report.html, which shows what the victims saw in place of " + strings.Join(unseen, ", "))
 	}
-	var unique []string
-	for _, s := range more {
-		if !slices.Contains(unique, s) {
-			unique = append(unique, s)
-		}
+	return more
+}
+
+// apart returns advice for a run in which faults of the kinds in obstacles were in the way of those of another kind.
+func apart(m store.Manifest, kind string, obstacles []string) tip {
+	rest := slices.DeleteFunc(slices.Clone(m.Nemesis), func(k string) bool { return k != kind && slices.Contains(obstacles, k) })
+	if len(rest) == len(m.Nemesis) {
+		return tip{text: fmt.Sprintf("a longer --interval (now %v), so that %s faults do not overlap", m.Interval, kind)}
 	}
-	return unique
+	kinds := strings.Join(rest, ",")
+	return tip{fmt.Sprintf("--nemesis %s, so that no other fault is in the way of %s", kinds, kind), "nemesis", kinds}
 }
 
 // takesNodesFlag reports whether --nodes sets the size of the run's cluster. A compose file sets its own.
@@ -179,9 +238,8 @@ func exceedsMinority(m store.Manifest) bool {
 }
 
 // keepServing returns advice for a run whose faults have left too few nodes to answer. It names no
-// flags that the run has already, and never both a smaller and a larger budget. Package cli recognizes
-// the beginnings "--aim one" and "a smaller --budget", to suggest the next command.
-func keepServing(m store.Manifest, overloaded bool) []string {
+// flags that the run has already, and never both a smaller and a larger budget.
+func keepServing(m store.Manifest, overloaded bool) []tip {
 	const spare = "--aim at nodes that the system can do without"
 	smaller := fmt.Sprintf("a smaller --budget (now %s)", m.Budget)
 	ownSystem := m.Services != nil
@@ -191,21 +249,21 @@ func keepServing(m store.Manifest, overloaded bool) []string {
 	case len(m.Nemesis) == 0:
 		return nil
 	case m.Schedule:
-		return []string{"faults with fewer victims in the schedule"}
+		return []tip{{text: "faults with fewer victims in the schedule"}}
 	case aimsAtMajority(m.Aim) && ownSystem: // a smaller budget would forbid this aim
-		return []string{fmt.Sprintf("%s (now %s)", spare, m.Aim)}
+		return []tip{{text: fmt.Sprintf("%s (now %s)", spare, m.Aim)}}
 	case !ownSystem && mayNeedBudget && m.Nodes > 2:
-		return []string{fmt.Sprintf("--aim one (now %s), so that enough nodes are left to answer", m.Aim)}
+		return []tip{{fmt.Sprintf("--aim one (now %s), so that enough nodes are left to answer", m.Aim), "aim", "one"}}
 	case exceedsMinority(m) && ownSystem:
-		return []string{spare, smaller}
+		return []tip{{text: spare}, {text: smaller}}
 	case ownSystem:
-		return []string{spare + ", or --aim all --budget all: then operations after a restart count"}
+		return []tip{{text: spare + ", or --aim all --budget all: then operations after a restart count"}}
 	case exceedsMinority(m) && m.Aim != "one" && m.Nodes > 2:
-		return []string{smaller + ", so that enough nodes are left to answer"}
+		return []tip{{smaller + ", so that enough nodes are left to answer", "budget", "minority"}}
 	case m.Aim == "" && m.Nodes > 2 && injectsAny(m, nemesis.Kill, nemesis.Power, nemesis.Stop): // a brief restart is outside of the budget
-		return []string{"--aim one, so that no fault strikes several nodes at once"}
+		return []tip{{"--aim one, so that no fault strikes several nodes at once", "aim", "one"}}
 	case overloaded: // the advice is fewer nodes
 		return nil
 	}
-	return []string{fmt.Sprintf("more --nodes (now %d), so that enough are left to answer", m.Nodes)}
+	return []tip{{text: fmt.Sprintf("more --nodes (now %d), so that enough are left to answer", m.Nodes)}}
 }

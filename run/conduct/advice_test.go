@@ -2,15 +2,19 @@ package conduct
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
+	reasons "github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets/total"
@@ -35,6 +39,42 @@ func partitioned(t *testing.T, dropped string, reads int) histories.History {
 		t.Fatal(err)
 	}
 	return h
+}
+
+// sentences returns the texts of all tips.
+func sentences(all tips) string {
+	var o Outcome
+	o.advise(all)
+	return strings.Join(o.Advice, "; ")
+}
+
+func TestLawChangeDoesNotDependOnWords(t *testing.T) {
+	gap := func(kind, name string, value any) checker.Result {
+		var facts fact.Builder
+		facts.Add(name, value)
+		return checker.Result{Verdict: checker.Vacuous, Anomalies: []checker.Anomaly{{Kind: kind, Facts: facts.Map}}}
+	}
+	for _, c := range []struct {
+		aim, budget string
+		r           checker.Result
+		want        map[string]string
+	}{
+		{"", "1", gap("few-operations", "", nil), map[string]string{"time-limit": "30s"}},
+		{"all", "all", gap("few-operations", "", nil), map[string]string{"aim": "one"}},
+		{"", "all", gap("few-operations:kill", string(fact.Succeeded), 0), map[string]string{"budget": "minority"}},
+		{"", "1", gap("fault-not-verified:membership", string(fact.Obstacles), []string{"partition"}), map[string]string{"nemesis": "kill,membership"}},
+		{"", "1", checker.Result{Reasons: []reasons.Reason{{Code: verdict.RateLimit}}}, nil},
+	} {
+		m := store.Manifest{Nemesis: []string{"kill", "partition", "membership"}, Nodes: 5, Aim: c.aim, Budget: c.budget, TimeLimit: time.Second}
+		all := advice(&run.Trial{Manifest: m}, c.r, true, false)
+		for i := range all {
+			all[i].text = "--aim one, a smaller --budget, a longer --time-limit"
+		}
+		var o Outcome
+		if o.advise(all); len(all) == 0 || !maps.Equal(o.Change, c.want) {
+			t.Errorf("%+v: %d tips with the change %v, want %v", c.r, len(all), o.Change, c.want)
+		}
+	}
 }
 
 // The advice follows from what the checker stats found, in whichever words.
@@ -70,9 +110,9 @@ func TestAdviceFollowsFromFacts(t *testing.T) {
 			r.Anomalies[i].Why = "other words"
 		}
 		if test.aim != "" {
-			blameProbe(&r, test.aim)
+			r = verdict.Decide(r, histories.History{}, verdict.Circumstances{LeaderProbe: true, Manifest: store.Manifest{Aim: test.aim}})
 		}
-		all := strings.Join(advice(tr, r, true, false), "; ")
+		all := sentences(advice(tr, r, true, false))
 		for _, piece := range []string{moreNodes, moreOften, nodeLogs, otherProbe, otherMachine} {
 			if given := strings.Contains(all, piece); given != (piece == test.want) {
 				t.Errorf("%s: the advice %q has %q: %v", test.name, all, piece, given)
@@ -106,7 +146,7 @@ func TestAdviceAgreesWithItself(t *testing.T) {
 		}
 		stats := health.Stats(health.StatsOptions{Faults: tr.Manifest.Nemesis, MinOps: 2})
 		r := checker.Excuse(stats, func(histories.History) string { return c.late }).Check(t.Context(), partitioned(t, "5", 0))
-		got := strings.Join(advice(tr, r, true, false), "; ")
+		got := sentences(advice(tr, r, true, false))
 		for piece, n := range c.want {
 			if strings.Count(got, piece) != n {
 				t.Errorf("%+v: want %q %d times in %q", c, piece, n, got)
@@ -136,7 +176,7 @@ func TestAdviceNamesWhatLeftTooFewNodes(t *testing.T) {
 		{store.Manifest{Nodes: 5, Budget: "all"}, ""},
 	} {
 		got := keepServing(c.m, false)
-		if len(got) != min(len(c.want), 1) || !strings.HasPrefix(strings.Join(got, ""), c.want) {
+		if len(got) != min(len(c.want), 1) || !strings.HasPrefix(sentences(got), c.want) {
 			t.Errorf("--aim %q --budget %q of %d nodes: %q, want %q", c.m.Aim, c.m.Budget, c.m.Nodes, got, c.want)
 		}
 	}

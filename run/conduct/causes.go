@@ -3,7 +3,6 @@ package conduct
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/system"
 )
 
 // quoteLogs adds the end of a node's log to each anomaly that reports the node's last crash. The
@@ -32,47 +30,6 @@ func quoteLogs(dir string, h histories.History, anomalies []checker.Anomaly) {
 			anomalies[i].Log = runlog.Tail(store.Dir(dir), node.String(), store.NodeLogName)
 		}
 	}
-}
-
-// noLeader is the finding that the probe for the leader never succeeded.
-const noLeader = "no node ever passed the probe leader"
-
-// leaderless reports whether the trial's system has a probe for the leader that no node passed in h.
-func leaderless(tr *run.Trial, h histories.History) bool {
-	if tr.System == nil || !slices.ContainsFunc(tr.System.Nodes, func(n system.Node) bool { return n.Leader != nil }) {
-		return false
-	}
-	for i := range h.Len() {
-		if h.F(i) == histories.SeenRoleRecord && !h.Process(i).Client() { // a node's first record says that it leads
-			return false
-		}
-	}
-	return true
-}
-
-// blameProbe adds to r that no node ever passed the probe for the leader. If aim needs a leader,
-// that is the reason for each kind of fault that was never injected.
-func blameProbe(r *checker.Result, aim string) {
-	r.Unchecked = append(r.Unchecked, "faults at the leader: "+noLeader)
-	if !strings.Contains(aim, "leader") && !strings.Contains(aim, "primaries") {
-		return
-	}
-	for i, a := range r.Anomalies {
-		if neverInjected(a) {
-			facts := fact.Builder{Map: a.Facts}
-			facts.Add(fact.NoLeader.Holds())
-			r.Anomalies[i].Facts = facts.Map
-			appendClause(r, i, ", since "+noLeader)
-		}
-	}
-}
-
-// appendClause appends a clause to the sentence of the anomaly i, and to the copy of that
-// sentence among the reasons of r.
-func appendClause(r *checker.Result, i int, clause string) {
-	a := &r.Anomalies[i]
-	r.Why = strings.Replace(r.Why, a.Why, a.Why+clause, 1)
-	a.Why += clause
 }
 
 // neverInjected reports whether a says that no fault of some kind was injected.

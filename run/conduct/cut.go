@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
 )
 
 // ErrInterrupted is the error of a run that the user interrupted.
@@ -22,7 +23,8 @@ func recorded(dir string, cut error) error {
 		Version int         `json:"version"`
 		State   store.State `json:"state"`
 		Error   string      `json:"error,omitempty"`
-	}{Version: store.ResultVersion, State: stateOf(cut), Error: reason(cut)}
+		Culprit string      `json:"culprit,omitempty"`
+	}{store.ResultVersion, stateOf(cut), reason(cut), culprit(cut)}
 	return store.Dir(dir).Save(store.ResultName, head)
 }
 
@@ -43,7 +45,7 @@ func (c *Conductor) CutShort(dir string, ops int) error {
 	case store.Disturbed:
 		return disturbed(before.Error)
 	case store.Failed:
-		return errors.New(before.Error)
+		return failed{before.Error, before.Culprit == clientCulprit}
 	}
 	return errNoEnd
 }
@@ -74,6 +76,29 @@ func reason(cut error) string {
 	}
 	return ""
 }
+
+// clientCulprit is the value of Outcome.Culprit for a broken client.
+const clientCulprit = "client"
+
+// culprit returns the value of Outcome.Culprit for a run that ended with the error cut.
+func culprit(cut error) string {
+	switch {
+	case stateOf(cut) != store.Failed:
+		return ""
+	case errors.Is(cut, system.ErrBroken):
+		return clientCulprit
+	}
+	return "torture"
+}
+
+// failed is a failure that was read from result.json.
+type failed struct {
+	text     string
+	byClient bool
+}
+
+func (f failed) Error() string        { return f.text }
+func (f failed) Is(target error) bool { return f.byClient && target == system.ErrBroken }
 
 // disturbance returns the run.Disturbance in err, or nil.
 func disturbance(err error) run.Disturbance {

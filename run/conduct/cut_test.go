@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/sim"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -138,6 +139,30 @@ func TestKnown(t *testing.T) {
 		for i := range cut.Len() {
 			if got, want := histories.Encode(cut.At(i)), histories.Encode(h.At(i)); string(got) != string(want) {
 				t.Errorf("%s: op %d is %s, want %s", test.name, i, got, want)
+			}
+		}
+	}
+}
+
+// Only results of earlier versions are recognized by the words of their error.
+func TestCulpritSurvivesInTheResult(t *testing.T) {
+	for stored, want := range map[string]bool{
+		`{"state":"failed","error":"other words","culprit":"client"}`:                       true,
+		`{"state":"failed","error":"a log says: the client is broken","culprit":"torture"}`: false,
+		`{"state":"failed","error":"op 3: the client is broken: no JSON"}`:                  true,
+		`{"state":"failed","error":"the disk is full"}`:                                     false,
+	} {
+		dir, c := t.TempDir(), &Conductor{}
+		if err := store.Dir(dir).SaveFile(store.ResultName, []byte(stored)); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			cut := c.CutShort(dir, 0)
+			if errors.Is(cut, system.ErrBroken) != want {
+				t.Errorf("%s: want a broken client: %v", stored, want)
+			}
+			if err := recorded(dir, cut); err != nil {
+				t.Fatal(err)
 			}
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -14,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -25,7 +25,8 @@ type Outcome struct {
 	Run      string          `json:"run"`     // the run's directory
 	Verdict  checker.Verdict `json:"verdict"`
 	State    store.State     `json:"state"`
-	Error    string          `json:"error,omitempty"` // torture's own failure, or the disturbance
+	Error    string          `json:"error,omitempty"`   // torture's own failure, or the disturbance
+	Culprit  string          `json:"culprit,omitempty"` // for the state failed: see store.ResultHead
 	Manifest store.Manifest  `json:"manifest"`
 	Result   checker.Result  `json:"result"`
 	Ops      int             `json:"ops"` // events in the history
@@ -34,6 +35,8 @@ type Outcome struct {
 	Repeat  string      `json:"repeat"`
 	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another
 	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
+	// the first piece of Advice as the new value of a flag, by the flag's name; empty if the user must choose the value
+	Change map[string]string `json:"change,omitempty"`
 	// for a run that went on after its time limit: a sentence that says for how long, and why
 	Extended string `json:"extended,omitempty"`
 	// for a named real system: the faults of the run under which it guarantees nothing
@@ -81,7 +84,7 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 // only the same command can make the run valid.
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: realsystem.RepeatCommand("torture", dir)}
-	o.Error, o.spelled = reason(cut), tr.Target.Spelled(tr.Manifest.Flags)
+	o.Error, o.Culprit, o.spelled = reason(cut), culprit(cut), tr.Target.Spelled(tr.Manifest.Flags)
 	if tr.System != nil { // the judge may be another than the run's own
 		o.secrets = realsystem.Secrets(tr.System, c.Args)
 		o.Manifest.Args = o.secrets.Args(o.Manifest.Args)
@@ -121,35 +124,18 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	}
 	// Checkers ask whether the history was cut short. Open takes a run without a result for killed.
 	h = h.WithCompleteness(histories.Completeness(o.State))
-	o.Result = tr.Checker(nodeLogs(o.Run, tr, h)).Check(ctx, h)
+	judge := tr.Checker(nodeLogs(o.Run, tr, h)).(verdict.Judge)
+	judge.Cut, judge.BrokenClient = o.Cut(), o.Culprit == clientCulprit
+	o.Result = judge.Check(ctx, h)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	quoteLogs(o.Run, h, o.Result.Anomalies)
-	suspectMuteServices(&o.Result, h, tr.Nodes, tr.Manifest.Services)
-	if o.State == store.Complete && leaderless(tr, h) {
-		blameProbe(&o.Result, o.Manifest.Aim)
-	}
-	if !tr.Place.InProcess() {
-		explainUncured(&o.Result, h)
-		explainFixedKeys(&o.Result, tr.Manifest, h)
-	}
 	o.Extended = extension(ctx, tr, h)
-	if o.State == store.Failed && strings.Contains(o.Error, system.ErrBroken.Error()) {
-		o.Result = checker.Result{Checker: o.Result.Checker, Why: "the answers of a broken client prove nothing about the system"}
-	}
-	if why := strayClient(tr, h); why != "" {
-		o.Result = checker.Result{Checker: o.Result.Checker, Verdict: checker.Unknown, Why: why}
-	}
-	// What was not done to the end may have had an anomaly there, and nobody
-	// has looked: it is never valid.
-	if o.State != store.Complete && o.Result.Verdict != checker.Invalid {
-		o.Result.Verdict = checker.Unknown
-		o.Result.Why = strings.TrimSuffix(o.Cut()+"; "+o.Result.Why, "; ")
-	}
 	o.Result, o.Error = maskedResult(o.Result, o.secrets), o.secrets.Text(o.Error)
 	_, slow := report.Slow(o.Manifest, h)
-	o.Verdict, o.Advice = o.Result.Verdict, advice(tr, o.Result, !slow, o.Extended != "")
+	o.Verdict = o.Result.Verdict
+	o.advise(advice(tr, o.Result, !slow, o.Extended != ""))
 	o.Unpromised = tr.Unpromised()
 	o.Explanation = report.Explanation(o.Input())
 	o.noteClaims(tr, h)

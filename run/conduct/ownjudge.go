@@ -38,6 +38,9 @@ func (o *Outcome) withJudge(tr *run.Trial, judge *system.Program) *run.Trial {
 			if !o.upheld {
 				return r
 			}
+			if undecided(earlier) {
+				earlier.Stats = map[string]any{upheldMark: true}
+			}
 			for i, a := range earlier.Anomalies { // the history may have lost its end since then
 				earlier.Anomalies[i].Ops = slices.DeleteFunc(a.Ops, func(op int) bool { return op < 0 || op >= h.Len() })
 			}
@@ -67,13 +70,17 @@ func (o *Outcome) ask(ctx context.Context, judge system.Program, h histories.His
 // one. Anomalies always stand. A vacuous or unknown verdict of the run's own judge stands against a substitute.
 func (o *Outcome) earlierJudgement(substitute bool) (r checker.Result, stands bool) {
 	r = checker.Result{Checker: kinds.Judge, Truncated: map[string]int{}}
-	var stored struct{ Result checker.Result }
+	var stored struct {
+		Result checker.Result
+		Error  string // of a complete run: the failure of the latest judge program
+	}
 	usersSystem := o.Manifest.Services != nil // no other run can have a judge
 	if !usersSystem || store.Dir(o.Run).Load(store.ResultName, &stored) != nil {
 		return r, false
 	}
 	if part := judgePart(stored.Result); part != nil && undecided(*part) {
-		return *part, substitute && o.State == store.Complete && part.Stats[substituteMark] == nil
+		answered := stored.Error == "" || part.Stats[upheldMark] != nil
+		return *part, answered && substitute && o.State == store.Complete && part.Stats[substituteMark] == nil
 	}
 	for _, a := range stored.Result.Anomalies {
 		if path.Base(a.Part) != kinds.Judge {
@@ -88,12 +95,15 @@ func (o *Outcome) earlierJudgement(substitute bool) (r checker.Result, stands bo
 	return r, len(r.Anomalies) > 0
 }
 
-// substituteMark, among the Stats of a judge, means that its command was not the run's own.
-const substituteMark = "substitute"
+// Marks among the Stats of a judge.
+const (
+	substituteMark = "substitute" // its command was not the run's own
+	upheldMark     = "upheld"     // its verdict has stood against a later judge
+)
 
-// undecided reports whether a judge program has answered vacuous or unknown.
+// undecided reports whether the verdict of a judge program is vacuous or unknown.
 func undecided(r checker.Result) bool {
-	return r.Verdict == checker.Vacuous || r.Verdict == checker.Unknown && r.Why != ownwork.WhyFailed
+	return r.Verdict == checker.Vacuous || r.Verdict == checker.Unknown
 }
 
 // judgePart returns the result of the judge program within r, or nil.

@@ -30,6 +30,10 @@ func maskedResult(r checker.Result, secrets *secret.Set) checker.Result {
 	if secrets == nil {
 		return r
 	}
+	r.Reasons = slices.Clone(r.Reasons)
+	for i := range r.Reasons {
+		r.Reasons[i].Why = secrets.Text(r.Reasons[i].Why)
+	}
 	r.Why, r.Checked, r.Unchecked = secrets.Text(r.Why), secrets.Texts(r.Checked), secrets.Texts(r.Unchecked)
 	r.Anomalies, r.Permitted, r.Parts = slices.Clone(r.Anomalies), slices.Clone(r.Permitted), slices.Clone(r.Parts)
 	for _, anomalies := range [][]checker.Anomaly{r.Anomalies, r.Permitted} {

@@ -35,9 +35,6 @@ func (c *Conductor) JudgeSoFar(ctx context.Context, dir string) (*checker.Anomal
 	if !tr.Manifest.System {
 		h = prefix(h, min(knownLength(h, tr.Nodes), settledLength(h)))
 	}
-	if strayClient(tr, h) != "" {
-		return nil, nil
-	}
 	return interim.Violation(ctx, tr, h), ctx.Err()
 }
 

@@ -3,7 +3,7 @@ package keyvalue
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/explain"
 )
 
 // cases has the anomalies of one kind. A proof can take as long as a pass over the history, so
@@ -11,7 +11,7 @@ import (
 type cases struct {
 	kind  string
 	count int
-	first []draft // at most checker.CasesMax, sorted by last
+	first []draft // at most explain.Max, sorted by last
 }
 
 // draft is an anomaly without its proof.
@@ -35,8 +35,8 @@ func (c *check) found(kind string, last int32, tell func(*proof), rulesOut ...st
 	for at > 0 && last < k.first[at-1].last {
 		at--
 	}
-	if at < checker.CasesMax {
-		k.first = slices.Insert(k.first[:min(len(k.first), checker.CasesMax-1)], at, draft{last, tell})
+	if most := explain.Max(c.ctx); at < most {
+		k.first = slices.Insert(k.first[:min(len(k.first), most-1)], at, draft{last, tell})
 	}
 }
 

@@ -5,12 +5,14 @@ package witness
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -21,6 +23,7 @@ import (
 type Findings struct {
 	*checker.Findings
 	h     histories.History
+	most  int // number of anomalies of one kind to explain
 	kinds map[string]*kind
 }
 
@@ -42,7 +45,7 @@ func (d Detail) With(name string, value any) Detail {
 // kind has the anomalies of one kind.
 type kind struct {
 	count int
-	first []draft // at most checker.CasesMax, in the order of compare
+	first []draft // at most Findings.most, in the order of compare
 }
 
 // draft is an anomaly whose sentence is not formatted yet.
@@ -59,8 +62,8 @@ func compare(a, b draft) int {
 }
 
 // Find returns empty Findings for the checker that d declares, about the history h.
-func Find(d checker.Declaration, h histories.History) *Findings {
-	return &Findings{Findings: checker.Find(d), h: h, kinds: map[string]*kind{}}
+func Find(ctx context.Context, d checker.Declaration, h histories.History) *Findings {
+	return &Findings{Findings: checker.Find(d), h: h, most: explain.Max(ctx), kinds: map[string]*kind{}}
 }
 
 // Reportf adds an anomaly like Addf. It leaves initial.Op out of ops, which must have another op.
@@ -77,8 +80,8 @@ func (f *Findings) Reportf(name string, ops []int, detail Detail, format string,
 	for at > 0 && compare(d, k.first[at-1]) < 0 {
 		at--
 	}
-	if at < checker.CasesMax {
-		k.first = slices.Insert(k.first[:min(len(k.first), checker.CasesMax-1)], at, d)
+	if at < f.most {
+		k.first = slices.Insert(k.first[:min(len(k.first), f.most-1)], at, d)
 	}
 }
 
@@ -94,17 +97,9 @@ func (f *Findings) Result() checker.Result {
 			}
 			f.Add(a)
 		}
+		f.Omit(name, f.kinds[name].count-len(f.kinds[name].first))
 	}
-	r := f.Findings.Result()
-	for name, k := range f.kinds {
-		if cut := k.count - len(k.first); cut > 0 {
-			if r.Truncated == nil {
-				r.Truncated = map[string]int{}
-			}
-			r.Truncated[name] += cut
-		}
-	}
-	return r
+	return f.Findings.Result()
 }
 
 // Keep returns a Detail that sets the excerpt to the calls of the anomaly's ops and of

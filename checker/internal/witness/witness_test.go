@@ -1,6 +1,7 @@
 package witness
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -15,7 +16,7 @@ import (
 func TestReportfAgreesWithAddf(t *testing.T) {
 	d := checker.Declaration{Name: "test", Kinds: []string{"a", "b"}}
 	checkertest.Sample(t, 2000, func(t *testing.T, r *rand.Rand) {
-		lazy, plain := Find(d, histories.History{}), checker.Find(d)
+		lazy, plain := Find(t.Context(), d, histories.History{}), checker.Find(d)
 		details := 0
 		for range r.IntN(60) {
 			kind, ops := d.Kinds[r.IntN(2)], []int{r.IntN(9), r.IntN(9), r.IntN(9)}
@@ -24,7 +25,7 @@ func TestReportfAgreesWithAddf(t *testing.T) {
 			lazy.Reportf(kind, ops, func(*checker.Anomaly) { details++ }, "op %d", ops[0])
 			plain.Addf(kind, ops, "op %d", ops[0])
 		}
-		if got, want := lazy.Result(), plain.Result(); !reflect.DeepEqual(got, want) || details != len(want.Anomalies) {
+		if got, want := lazy.Result(), plain.Result(); !bytes.Equal(histories.Encode(got), histories.Encode(want)) || details != len(want.Anomalies) {
 			t.Errorf("%+v with %d details, want %+v", got, details, want)
 		}
 	})
@@ -39,7 +40,7 @@ func TestKeepHasWholeCallsAndCountsPositions(t *testing.T) {
 		{"process":0,"type":"ok","f":"read","value":[1,2,3,4]}
 		{"process":1,"type":"fail","f":"write","value":1}`)
 	a := checker.Anomaly{Ops: []int{4, 1}}
-	Find(checker.Declaration{}, h).Keep(func(at int, _ []byte) bool { return at%2 == 1 }, 2)(&a)
+	Find(t.Context(), checker.Declaration{}, h).Keep(func(at int, _ []byte) bool { return at%2 == 1 }, 2)(&a)
 	got := fmt.Sprint(a.Ops)
 	for _, op := range a.Excerpt {
 		got += fmt.Sprintf(" %d:%s", op.Index, op.Value)
@@ -59,7 +60,7 @@ func TestKeepHasWholeCallsAndCountsPositions(t *testing.T) {
 func TestOnlyEditsTheListsThatWereRead(t *testing.T) {
 	h := checkertest.Compactly(t, "0 add [1,2]; 0 read [1,2,1]; 1 drain [2]; 1 strong-read [3,1]; 2 read 2; 2 read? [2]; 3 read [1]")
 	a := checker.Anomaly{Ops: []int{3, 1, 0, 1}}
-	Find(checker.Declaration{}, h).Only("1", 2, 4, 5)(&a)
+	Find(t.Context(), checker.Declaration{}, h).Only("1", 2, 4, 5)(&a)
 	var got []string
 	for _, op := range a.Excerpt {
 		got = append(got, string(op.Value))

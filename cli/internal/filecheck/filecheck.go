@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/system"
 )
@@ -135,10 +136,14 @@ func (j *job) sort(path, order string) (err error) {
 
 // verdict returns the result of j's checker. It allows for a doubtful order and for missing ops.
 func (judge *Judge) verdict(ctx context.Context, path string, j job, order string) checker.Result {
+	var r checker.Result
 	if order == OrderBoth && j.info.Backwards.Ops > 0 {
-		return judge.allowForMissingOps(j, judge.checkBothOrders(ctx, path, j.checker, j.history, j.info.Backwards))
+		r = judge.checkBothOrders(ctx, path, j.checker, j.history, j.info.Backwards)
+	} else {
+		r = j.checker.Check(ctx, j.history)
 	}
-	return judge.allowForMissingOps(j, j.checker.Check(ctx, j.history))
+	c := verdict.Circumstances{File: true, ReadsRecords: judge.Checkers.LooksAtRecords(j.choice.Checker), Program: judge.Program}
+	return verdict.Decide(r, j.history.WithCompleteness(j.info.Completeness), c)
 }
 
 // unseen returns the parts of the file that the checker does not see.

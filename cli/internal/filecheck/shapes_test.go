@@ -153,6 +153,8 @@ func TestShapesAndHints(t *testing.T) {
 		{"--checker session", `read null 2 >version=2; 1 zap null; read null`, "unknown invalid", `"zap"`},
 		{"--checker versioned-register", `inc null [1,1]; inc null [2,2]; read null [2,2]; read null [1,1]`, "invalid", "stale-read"},
 		{set, `add 1; insert 2; read null [2]`, "invalid", "lost"},
+		{set, `add 1; add 2; add 3; add 4; add 5; add 6; add 7; add 8; add 9; add 10; add 11; add 12; add 13; add 14; add 15; add 16; ` +
+			`remove 1; add 17; read null []`, "invalid", "lost"},
 		{set, `add 1; remove 1; read null [7]`, "invalid", "unexpected"},
 		{set, `clear null; add 1; read null []`, "invalid", "lost"},
 		{set, `5 clear? null; add 1; read null []`, "unknown invalid", `"clear"`},

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // Guard is a checker that calls another one, and returns its verdict only if it has understood
@@ -130,15 +131,18 @@ func decides(r checker.Result) bool {
 // withdrawn returns the result with the verdict Unknown. It keeps the checker's own reason for that
 // verdict, or names the anomaly that is in doubt.
 func (j *judgement) withdrawn(why string) checker.Result {
-	r := j.result
+	r, reasons := j.result, []reason.Reason{{Why: why}}
 	switch r.Verdict {
 	case checker.Unknown:
-		r.Why += "; " + why
-		return r
+		reasons = append(reason.Of(r.Why, r.Reasons), reasons...)
 	case checker.Invalid:
-		why += "; taken as they are, the ops show " + r.Anomalies[0].Kind
+		reasons = append(reasons, reason.Reason{Why: "taken as they are, the ops show " + r.Anomalies[0].Kind})
+		fallthrough
+	default:
+		r = checker.Result{Checker: r.Checker, Unchecked: slices.Concat(r.Unchecked, r.Checked)}
 	}
-	return checker.Result{Checker: r.Checker, Why: why, Unchecked: slices.Concat(r.Unchecked, r.Checked)}
+	r.Why, r.Reasons = reason.Fields(reasons...)
+	return r
 }
 
 // otherWorkload returns the advice to use the checker that the operations suggest, or "" if

@@ -17,9 +17,16 @@ func (j *judgement) keepUnexplained(unknownOps []*calls) bool {
 	for _, c := range unknownOps {
 		skipped[c.name] = []histories.Span{}
 	}
-	r := j.result
+	r, h := j.result, j.h
+	c, err := j.Make(j.Choice)
+	if err != nil {
+		return false
+	}
 	if r.Verdict == checker.Unknown && j.otherWorkload() == "" { // some checkers refuse an operation that they lack
-		r = j.without(skipped)
+		if h, err = j.without(skipped); err != nil {
+			return false
+		}
+		r = c.Check(j.ctx, h)
 	}
 	if r.Verdict != checker.Invalid {
 		return false
@@ -29,11 +36,15 @@ func (j *judgement) keepUnexplained(unknownOps []*calls) bool {
 			skipped[f] = append(skipped[f], call)
 		}
 	}
-	standing := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return j.mayExplain(skipped, a) })
+	explained := func(a checker.Anomaly) bool { return j.mayExplain(skipped, a) }
+	standing := slices.DeleteFunc(slices.Clone(r.Anomalies), explained)
+	if len(standing) == 0 && len(r.Truncated) > 0 { // an unlisted anomaly may stand
+		standing = checker.Permit(c, explained).Check(j.ctx, h).Anomalies
+	}
 	if len(standing) == 0 {
 		return false
 	}
-	if len(standing) < len(r.Anomalies) {
+	if slices.ContainsFunc(r.Anomalies, explained) {
 		maps.DeleteFunc(r.Truncated, func(kind string, _ int) bool {
 			return !slices.ContainsFunc(standing, func(a checker.Anomaly) bool { return a.Kind == kind })
 		})
@@ -43,19 +54,15 @@ func (j *judgement) keepUnexplained(unknownOps []*calls) bool {
 	return true
 }
 
-// without returns the result for the history without some operations.
-func (j *judgement) without(skipped map[string][]histories.Span) checker.Result {
+// without returns the history without some operations.
+func (j *judgement) without(skipped map[string][]histories.Span) (histories.History, error) {
 	h, _, err := rewrite(j.h, false, func(op *histories.Op) error {
 		if op.Process.Client() && skipped[op.F] != nil {
 			hide(op)
 		}
 		return nil
 	})
-	c, unmade := j.Make(j.Choice)
-	if err != nil || unmade != nil {
-		return checker.Result{}
-	}
-	return c.Check(j.ctx, h)
+	return h, err
 }
 
 // mayExplain reports whether an anomaly may be the effect of one of the skipped calls, which are

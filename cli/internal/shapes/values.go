@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/shell"
 )
 
@@ -222,12 +222,12 @@ func (j *judgement) suggestInit() {
 		g := j.Guard
 		g.Brief, g.Choice.Options = true, append(slices.Clone(g.Choice.Options), "init="+string(init))
 		r := g.check(j.ctx, j.original)
-		advice := "; with the initial value " + abridged(init) + " the history is " + r.Verdict.String() + ": if that is right, pass --option " + shell.Word("init="+string(init))
+		advice := "with the initial value " + abridged(init) + " the history is " + r.Verdict.String() + ": if that is right, pass --option " + shell.Word("init="+string(init))
 		switch {
 		case j.result.Verdict != checker.Invalid && decides(r):
-			j.result.Why += advice
+			j.result.Why, j.result.Reasons = reason.Fields(append(reason.Of(j.result.Why, j.result.Reasons), reason.Reason{Why: advice})...)
 		case r.Verdict == checker.Valid:
-			j.result.Anomalies[0].Why += advice
+			j.result.Anomalies[0].Why += "; " + advice
 		default:
 			continue
 		}
@@ -266,5 +266,5 @@ func (j *judgement) likelyInits() (inits [][]byte) {
 	default:
 		inits = append(inits, unwritten[0])
 	}
-	return slices.DeleteFunc(inits, func(init []byte) bool { return len(init) > initMax || strings.Contains(string(init), "; ") })
+	return slices.DeleteFunc(inits, func(init []byte) bool { return len(init) > initMax })
 }

@@ -153,7 +153,7 @@ func (m *Member) Healthy(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return m.Errorf("no answer: %w", err)
+			return m.Errorf("no answer: %w (%w)", err, ctx.Err())
 		case <-m.cl.failed:
 			return m.cl.failedErr
 		case <-time.After(pause):

@@ -8,26 +8,20 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/run"
 )
 
 // Violation returns the first violation of safety in h, or nil. h is a prefix of the history of tr, and has
 // the cause of each of its events.
-//
-// An anomaly that reports slow nodes does not count as a violation, since an overload later in the run may excuse it.
 func Violation(ctx context.Context, tr *run.Trial, h histories.History) *checker.Anomaly {
-	safety := checker.Excuse(tr.Checker(), func(histories.History) string { return "the run goes on" })
+	safety := tr.Checker().(verdict.Judge)
+	safety.Ongoing = true
 	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
 	kinds := run.Kinds(r) // without those that only make a run vacuous
-	i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) && !awaitsFinalReads(tr, a) })
+	i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) })
 	if i < 0 {
 		return nil
 	}
 	return &r.Anomalies[i]
-}
-
-// awaitsFinalReads reports whether a rests on the ids of a real system's effects. Only the final reads show
-// whether the client reports these correctly.
-func awaitsFinalReads(tr *run.Trial, a checker.Anomaly) bool {
-	return tr.Manifest.System && a.Part == "idempotency"
 }

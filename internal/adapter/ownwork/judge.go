@@ -38,10 +38,6 @@ const (
 	exampleVerdict = `{"verdict":"valid","checked":["no order is lost"]}`
 )
 
-// WhyFailed is the reason in the result of a judge that has failed. Stored results are recognised by it, so it
-// must not change.
-const WhyFailed = "the program has failed"
-
 // VerifyJudge returns an error if the command of the judge p is sure to fail, so that a run need not begin.
 // It does not execute the command: a judge may have side effects, or fail on an empty history.
 func VerifyJudge(p system.Program) error {
@@ -56,7 +52,7 @@ func VerifyJudge(p system.Program) error {
 func Judge(ctx context.Context, p system.Program, h histories.History, dir store.Dir) (checker.Result, error) {
 	r, err := judgeWithin(ctx, judgePatience+time.Duration(h.Len())*judgePatiencePerOp, p, h, dir)
 	if err != nil {
-		r = checker.Result{Checker: kinds.Judge, Why: WhyFailed}
+		r = checker.Result{Checker: kinds.Judge, Why: "the program has failed"}
 	}
 	return r, err
 }

@@ -1,10 +1,12 @@
-package conduct
+package verdict
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -62,8 +64,9 @@ func TestSuccessWhileAllNodesAreHalted(t *testing.T) {
 		"+pause:n1 +kill:n2 ( -kill:n2 +power:n2 )":      false,
 		"+pause:n1 +kill:n2 -kill:n2 ( ) +pause:n2 ( ! ": false,
 	} {
-		if why := talksElsewhere(halting(t, words), []string{"n1", "n2"}); (why != "") != want {
-			t.Errorf("%s: %q, want a proof: %v", words, why, want)
+		c := Circumstances{Manifest: store.Manifest{System: true}, Nodes: []string{"n1", "n2"}}
+		if r := Decide(checker.Result{Verdict: checker.Valid}, halting(t, words), c); (r.Verdict == checker.Unknown) != want {
+			t.Errorf("%s: %q, want a proof: %v", words, r.Why, want)
 		}
 	}
 }
