@@ -41,7 +41,8 @@ func (j *judgement) doubtNullBalances() string {
 	if j.try(lenient, nil).Verdict != checker.Valid {
 		return ""
 	}
-	return "the totals are right if a balance of null is 0. If the bank deletes empty accounts, add --option all-accounts=false; otherwise add --option all-accounts=true"
+	return j.offer("the totals are right if a balance of null is 0. If the bank deletes empty accounts, add --option all-accounts=false",
+		"otherwise add --option all-accounts=true")
 }
 
 // otherAccounts finds reads of a bank that do not return its accounts, or only those that they name.

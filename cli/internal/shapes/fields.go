@@ -26,7 +26,7 @@ func (j *judgement) tryFields(names []string, role string) string {
 		}
 		why := fmt.Sprintf("the checker skips the field %.40s. If that is the %s, the history is %s: then add %s", name, roleInWords(role), r.Verdict, rs)
 		if decides(j.result) && j.valueless() == "" {
-			why += "; otherwise add " + rs.leftOut().String()
+			j.offer(why, "otherwise add "+rs.leftOut().String())
 		}
 		return why
 	}

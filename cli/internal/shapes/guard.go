@@ -40,6 +40,16 @@ type judgement struct {
 	original histories.History
 	adapted
 	result checker.Result
+	// remedies follow the reason of a doubt. Each is a reason of its own, so that its flags end a line.
+	remedies []reason.Reason
+}
+
+// offer returns why, the reason of a doubt, and notes the remedies among which the user must choose.
+func (j *judgement) offer(why string, remedies ...string) string {
+	for _, remedy := range remedies {
+		j.remedies = append(j.remedies, reason.Reason{Why: remedy})
+	}
+	return why
 }
 
 // Check implements checker.Checker.
@@ -58,7 +68,7 @@ func (g Guard) check(ctx context.Context, h histories.History) checker.Result {
 	} {
 		why := doubt()
 		if err := ctx.Err(); err != nil { // a trial may have ended early
-			why = err.Error()
+			why, j.remedies = err.Error(), nil
 		}
 		if why != "" {
 			return j.withdrawn(why)
@@ -131,7 +141,7 @@ func decides(r checker.Result) bool {
 // withdrawn returns the result with the verdict Unknown. It keeps the checker's own reason for that
 // verdict, or names the anomaly that is in doubt.
 func (j *judgement) withdrawn(why string) checker.Result {
-	r, reasons := j.result, []reason.Reason{{Why: why}}
+	r, reasons := j.result, append([]reason.Reason{{Why: why}}, j.remedies...)
 	switch r.Verdict {
 	case checker.Unknown:
 		reasons = append(reason.Of(r.Why, r.Reasons), reasons...)

@@ -29,7 +29,8 @@ func (j *judgement) doubtTuples() string {
 	if !likeKeys || j.tryOn(j.Choice, nil, true).Verdict != checker.Valid {
 		return ""
 	}
-	return fmt.Sprintf("%s may have a key and a value. If it does, the history is valid: then add --independent; otherwise add --independent=false", j.show(writes.sample[0].Begin))
+	return j.offer(j.show(writes.sample[0].Begin)+" may have a key and a value. If it does, the history is valid: then add --independent",
+		"otherwise add --independent=false")
 }
 
 // initOfKeys finds an initial value with a member for each key, which linearizable takes for the

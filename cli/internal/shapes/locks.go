@@ -242,8 +242,8 @@ func (j *judgement) doubtTokens() string {
 		}
 		r := j.try(fenced, rs)
 		if i := slices.IndexFunc(r.Anomalies, aboutTokens); i >= 0 {
-			return fmt.Sprintf("the checker skips the field %s. As a fencing token it shows %s; to judge it, use %s; if it is no token, add %s",
-				name, r.Anomalies[i].Kind, strings.TrimSpace(j.Flags(fenced)+" "+rs.String()), Renames{{Old: name}})
+			return j.offer(fmt.Sprintf("the checker skips the field %s. As a fencing token it shows %s; to judge it, use %s",
+				name, r.Anomalies[i].Kind, strings.TrimSpace(j.Flags(fenced)+" "+rs.String())), "if it is no token, add "+Renames{{Old: name}}.String())
 		}
 	}
 	return ""

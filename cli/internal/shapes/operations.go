@@ -79,12 +79,12 @@ func (j *judgement) doubtOperations() string {
 		return why + advice
 	}
 	if decides(included) {
-		why += "; to judge these calls too, add " + including.String()
+		j.offer(why, "to judge these calls too, add "+including.String())
 	}
 	if unknownOps[0].name == "" {
-		return why + "; if another field names the operation, --rename can move it to f"
+		return j.offer(why, "if another field names the operation, --rename can move it to f")
 	}
-	return why + "; if they neither read nor change the data, add " + skipping.String()
+	return j.offer(why, "if they neither read nor change the data, add "+skipping.String())
 }
 
 // doubtAdministration returns why an administrative call may explain the anomalies, or "". The call

@@ -106,8 +106,8 @@ func (j *judgement) doubtPairs() string {
 	if !decides(r) || r.Verdict == j.result.Verdict && reads.keyless < 0 {
 		return ""
 	}
-	return fmt.Sprintf("the values are pairs, but the invocation of op %d (read) names no key; if they are the values of one register, the history is %s: then add --independent=false; if they are [key value], add --independent",
-		reads.latest.End, r.Verdict)
+	return j.offer(fmt.Sprintf("the values are pairs, but the invocation of op %d (read) names no key; if they are the values of one register, the history is %s: then add --independent=false",
+		reads.latest.End, r.Verdict), "if they are [key value], add --independent")
 }
 
 // initialRead returns a read that shows another initial value than null, or -1. Such a read returns
@@ -155,8 +155,8 @@ func (j *judgement) doubtInit() string {
 	if op < 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s precedes every write of that value, and no read returns null; if the keys begin with it, add --option %s; otherwise add --option init=null",
-		j.show(op), shell.Word("init="+string(j.h.Value(op))))
+	return j.offer(j.show(op)+" precedes every write of that value, and no read returns null",
+		"if the keys begin with it, add --option "+shell.Word("init="+string(j.h.Value(op))), "otherwise add --option init=null")
 }
 
 // doubtSessions returns how the verdict changes if the sessions are others than the checker has
