@@ -41,7 +41,7 @@ func (tr *Trial) recoveryOptions() recovery.Options {
 		return o
 	}
 	o.Patience, o.UnderLoad, o.MinOps = tr.finalPatience(), tr.underLoad(), tr.minOps()
-	o.ReadOnly, o.Undeclared = gen.ReadOnly, tr.ownWorkload()
+	o.ReadOnly, o.Undeclared, o.External = gen.ReadOnly, tr.ownWorkload(), tr.Place.External
 	o.Declares = func(f, err string) bool {
 		declares := func(r system.Request) bool { return r.F == f && slices.Contains(r.Refusals, system.NoEffect(err)) }
 		return slices.ContainsFunc(tr.Workload.Requests, declares) || slices.Contains(tr.Target.Answers, err) || o.Undeclared && err == string(system.Mismatch)

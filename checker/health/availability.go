@@ -14,10 +14,10 @@ import (
 	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/progress"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -394,7 +394,7 @@ func (a *availability) report(p pool) {
 		while = p.away + " was out of contact"
 	}
 	errors := strings.Join(slices.Sorted(maps.Keys(r.errors)), ", ")
-	involved := records.Blamed(a.nodes, errors)
+	involved := nodename.Mentioned(a.nodes, errors)
 	if p.away != others && p.away != bridged {
 		involved = append(involved, strings.Split(p.away, ", ")...)
 	}

@@ -37,6 +37,9 @@ func Declaration() checker.Declaration {
 func Checker(o Options) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		j := judge{Findings: checker.Find(Declaration()), Options: o, h: h, line: timeline.Of(h)}
+		if o.External {
+			j.Skipped("faults, crashes and logs of nodes that torture did not start")
+		}
 		// The other nodes must also answer without those that a fault has removed from their group.
 		healed, ok := j.line.Healed("membership")
 		if final := checker.EndingOf(h).From; !ok || final == h.Len() || healed > final {
@@ -74,7 +77,7 @@ func (j judge) judgeService() {
 	leaderless := slices.IndexFunc(a.finals, func(f *finalOp) bool { return f.last.redirected() && a.unserved(f) })
 	switch {
 	case a.faulty:
-		j.Skipped(atTheEnd + ": there is no final phase after the last cure")
+		j.Skipped(atTheEnd + ": a change of membership was not undone")
 	case slices.ContainsFunc(j.Nodes, j.damaged):
 		j.Skipped(atTheEnd + ": a node has a damaged file")
 	case a.Aftermath != nil && j.judgeProbe(a.Aftermath, underLoad):
@@ -183,6 +186,9 @@ func (j judge) report(p *Probe, l loss) {
 	case j.Undeclared && most(func(c call) bool { return c.outcome == histories.Fail && !c.redirected() }):
 		j.Undecided(what + ". Either the system has not recovered, or that error is a right answer: then make the client answer ok with a value")
 	default:
+		if !l.starved {
+			j.With(fact.PartlyServed.Holds())
+		}
 		j.blame(evidence[0], evidence[len(evidence)-1], what)
 	}
 }

@@ -78,6 +78,10 @@ func (j judge) judgeNodes() {
 			j.unrecovered(q, a)
 		}
 	}
+	j.Stats["judged"] = len(judged)
+	if j.External {
+		return
+	}
 	var unasked []string
 	for _, n := range j.Nodes {
 		if j.damaged(n) {
@@ -91,7 +95,6 @@ func (j judge) judgeNodes() {
 	if len(unasked) > 0 {
 		j.Skipped("recovery of " + strings.Join(unasked, ", ") + ": no final operation went there")
 	}
-	j.Stats["judged"] = len(judged)
 	switch {
 	case !served:
 	case slices.ContainsFunc(j.Nodes, func(n string) bool { return !judged[n] }):

@@ -41,6 +41,8 @@ type Options struct {
 	Declares func(f, err string) bool
 	// Undeclared means that the workload may have further such errors, which only its author knows.
 	Undeclared bool
+	// External means that torture did not start the system. It knows no faults then, and claims no recovery of nodes.
+	External bool
 	// UnderLoad is the time after the last heal within which an application must serve its load. It is 0 for
 	// any other system.
 	UnderLoad time.Duration

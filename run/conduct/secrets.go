@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	reasons "github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/run"
 )
@@ -29,6 +30,14 @@ func secretsOf(tr *run.Trial) *secret.Set {
 func maskedResult(r checker.Result, secrets *secret.Set) checker.Result {
 	if secrets == nil {
 		return r
+	}
+	r.Reasons = slices.Clone(r.Reasons)
+	for i := range r.Reasons {
+		r.Reasons[i].Why = secrets.Text(r.Reasons[i].Why)
+	}
+	if why, ok := r.Stats[reasons.UndecidedStat].(string); ok {
+		r.Stats = maps.Clone(r.Stats)
+		r.Stats[reasons.UndecidedStat] = secrets.Text(why)
 	}
 	r.Why, r.Checked, r.Unchecked = secrets.Text(r.Why), secrets.Texts(r.Checked), secrets.Texts(r.Unchecked)
 	r.Anomalies, r.Permitted, r.Parts = slices.Clone(r.Anomalies), slices.Clone(r.Permitted), slices.Clone(r.Parts)

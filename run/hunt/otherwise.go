@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // outages are the kinds of anomalies by which nodes stop serving.
@@ -28,10 +29,14 @@ func (res *Seed) setOtherwise(r checker.Result) {
 	}
 }
 
-// reasonsFor returns the reason of each single checker in r that has the verdict v.
+// reasonsFor returns the reason of each single checker in r that has the verdict v. A checker with anomalies
+// may also have been unable to decide.
 func reasonsFor(v checker.Verdict, r checker.Result) (reasons []string) {
 	if len(r.Parts) == 0 && r.Verdict == v {
 		return []string{r.Checker + ": " + r.Why}
+	}
+	if why, ok := r.Stats[reason.UndecidedStat].(string); ok && v == checker.Unknown && r.Verdict == checker.Invalid {
+		return []string{r.Checker + ": " + why}
 	}
 	for _, part := range r.Parts {
 		reasons = append(reasons, reasonsFor(v, part)...)

@@ -44,6 +44,17 @@ func TestKnownFindHidesNoUnknown(t *testing.T) {
 	}
 }
 
+func TestKnownFindHidesNoDoubtOfItsOwnChecker(t *testing.T) {
+	f := checker.Find(checker.Declaration{Name: "model", Kinds: []string{"stale-read"}})
+	f.Addf("stale-read", nil, "a known find")
+	f.Undecided("another key was not decided")
+	var s Seed
+	s.SetResult(histories.History{}, throughJSON(t, f.Result()))
+	if tally := huntKnown(t, s); tally.Verdict != checker.Unknown || !strings.Contains(tally.String(), "another key") {
+		t.Errorf("the hunt is %v: %v", tally.Verdict, tally)
+	}
+}
+
 func TestOnlyAKnownOutageExplainsAVacuousPart(t *testing.T) {
 	for kind, want := range map[string]checker.Verdict{
 		"stale-read": checker.Vacuous, "lost": checker.Vacuous,

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -68,7 +68,7 @@ func (c *check) checkUnserved() {
 		if judged += r.all; len(r.ends) >= refusedMin && float64(len(r.ends)) >= refusedShare*float64(r.all) {
 			first, last := slices.Min(r.ends), slices.Max(r.ends)
 			errors := strings.Join(slices.Sorted(maps.Keys(r.errors)), ", ")
-			c.With(fact.Nodes.Are(records.Blamed(nodes, errors)...)).
+			c.With(fact.Nodes.Are(nodename.Mentioned(nodes, errors)...)).
 				Addf("unavailable", []int{first, last}, "op %d to op %d: %s refused %d of %d transactions (%s), although it was in contact with all participants that they need",
 					first, last, nodes[n], len(r.ends), r.all, errors)
 		}

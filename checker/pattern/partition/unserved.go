@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/progress"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/nodename"
 )
 
 const (
@@ -43,7 +43,7 @@ func (p *check) checkUnserved() {
 	}
 	for _, r := range rows {
 		errors := p.errors(r.ends)
-		p.With(fact.Nodes.Are(append(records.Blamed(p.nodes.Names, errors), r.node)...)).
+		p.With(fact.Nodes.Are(append(nodename.Mentioned(p.nodes.Names, errors), r.node)...)).
 			Addf("unavailable", []int{r.ends[0], r.ends[len(r.ends)-1]}, "op %d to op %d: %d %s operations in a row were refused (%s), although "+text+", and no fault kept the nodes apart",
 				r.ends[0], r.ends[len(r.ends)-1], len(r.ends), r.f, errors, r.node)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // Guard is a checker that calls another one, and returns its verdict only if it has understood
@@ -39,6 +40,16 @@ type judgement struct {
 	original histories.History
 	adapted
 	result checker.Result
+	// remedies follow the reason of a doubt. Each is a reason of its own, so that its flags end a line.
+	remedies []reason.Reason
+}
+
+// offer returns why, the reason of a doubt, and notes the remedies among which the user must choose.
+func (j *judgement) offer(why string, remedies ...string) string {
+	for _, remedy := range remedies {
+		j.remedies = append(j.remedies, reason.Reason{Why: remedy})
+	}
+	return why
 }
 
 // Check implements checker.Checker.
@@ -57,7 +68,7 @@ func (g Guard) check(ctx context.Context, h histories.History) checker.Result {
 	} {
 		why := doubt()
 		if err := ctx.Err(); err != nil { // a trial may have ended early
-			why = err.Error()
+			why, j.remedies = err.Error(), nil
 		}
 		if why != "" {
 			return j.withdrawn(why)
@@ -130,15 +141,18 @@ func decides(r checker.Result) bool {
 // withdrawn returns the result with the verdict Unknown. It keeps the checker's own reason for that
 // verdict, or names the anomaly that is in doubt.
 func (j *judgement) withdrawn(why string) checker.Result {
-	r := j.result
+	r, reasons := j.result, append([]reason.Reason{{Why: why}}, j.remedies...)
 	switch r.Verdict {
 	case checker.Unknown:
-		r.Why += "; " + why
-		return r
+		reasons = append(reason.Of(r.Why, r.Reasons), reasons...)
 	case checker.Invalid:
-		why += "; taken as they are, the ops show " + r.Anomalies[0].Kind
+		reasons = append(reasons, reason.Reason{Why: "taken as they are, the ops show " + r.Anomalies[0].Kind})
+		fallthrough
+	default:
+		r = checker.Result{Checker: r.Checker, Unchecked: slices.Concat(r.Unchecked, r.Checked)}
 	}
-	return checker.Result{Checker: r.Checker, Why: why, Unchecked: slices.Concat(r.Unchecked, r.Checked)}
+	r.Why, r.Reasons = reason.Fields(reasons...)
+	return r
 }
 
 // otherWorkload returns the advice to use the checker that the operations suggest, or "" if
