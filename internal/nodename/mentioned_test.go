@@ -1,13 +1,13 @@
-package records
+package nodename
 
 import (
 	"slices"
 	"testing"
 )
 
-func TestBlamed(t *testing.T) {
+func TestMentioned(t *testing.T) {
 	nodes := []string{"n1", "n2", "n3", "n10", "db-1"}
-	got := Blamed(nodes, "n10 does not answer, request n1.2.7 waits at db-1, for n3.")
+	got := Mentioned(nodes, "n10 does not answer, request n1.2.7 waits at db-1, for n3.")
 	if want := []string{"n3", "n10", "db-1"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
