@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -48,6 +49,8 @@ type Pool struct {
 	cfg  Config
 	keys *hunted.Keys // nil unless the runs are the rounds of a soak
 
+	whole context.Context // of the hunt, without its time limit
+
 	mu       sync.Mutex
 	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
 	first    *conduct.Outcome            // of the lowest seed with a find, without its history
@@ -64,7 +67,8 @@ func NewPool(cfg Config) *Pool {
 }
 
 // Equip gives h a worker for each cluster that the pool may reach.
-func (p *Pool) Equip(_ context.Context, h *hunt.Hunt) {
+func (p *Pool) Equip(ctx context.Context, h *hunt.Hunt) {
+	p.whole = ctx
 	h.Workers = hunt.Workers{Count: cmp.Or(p.cfg.Clusters, Most), Start: func() (hunt.Worker, error) { return worker{p}, nil }}
 	h.SeedLimit = math.MaxInt64 // Config.Limit holds for each try of a seed
 }
@@ -195,8 +199,12 @@ func (p *Pool) begin(seed uint64) {
 }
 
 // receiver returns the reader of the reports of a seed's run.
-func (p *Pool) receiver(seed uint64) *hunted.Receiver {
+func (p *Pool) receiver(seed uint64, awaiting *atomic.Bool) *hunted.Receiver {
 	return &hunted.Receiver{Handle: func(r hunted.Report) {
+		if r.Awaiting {
+			awaiting.Store(true)
+			return
+		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.pace.note(seed, r)
@@ -310,10 +318,20 @@ const runLine = "\nrun: "
 // perform runs a seed in another process, since a run that hangs ends its process. If ctx ends, that
 // process removes its cluster. There may be an outcome beside an error.
 func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, error) {
-	limited := ctx
+	// The hunt's time limit spares a run that awaits late data. It would abort exactly those runs that have lost some.
+	var awaiting atomic.Bool
+	limited, abort := context.WithCancel(context.WithoutCancel(ctx))
+	defer abort()
+	defer context.AfterFunc(ctx, func() {
+		if awaiting.Load() && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			context.AfterFunc(p.whole, abort)
+		} else {
+			abort()
+		}
+	})()
 	if p.cfg.Limit > 0 {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, p.cfg.Limit)
+		limited, cancel = context.WithTimeout(limited, p.cfg.Limit)
 		defer cancel()
 	}
 	cmd, err := proc.Self(limited, p.cfg.Args(seed)...)
@@ -328,7 +346,7 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	// exit without removing its cluster.
 	proc.OwnGroup(cmd)
 	o, unread := new(conduct.Outcome), error(nil)
-	decoded, err := proc.Decode(cmd, o, p.receiver(seed)) // a run that cannot store its result still prints it
+	decoded, err := proc.Decode(cmd, o, p.receiver(seed, &awaiting)) // a run that cannot store its result still prints it
 	if !decoded {
 		o = nil
 	} else if unread = p.complete(o); unread != nil && o.Verdict != checker.Invalid {

@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -33,6 +34,14 @@ func TestRunProcess(t *testing.T) {
 	if end == "deaf" { // it has no handler of interrupts yet
 		_ = os.WriteFile(dir, nil, 0o666)
 		time.Sleep(time.Minute)
+	}
+	if end == "awaiting" { // it ends once the test has removed the file
+		hunted.Send(hunted.Report{Awaiting: true})
+		hunted.Send(hunted.Report{Load: histories.Load{Processors: 4, For: time.Second}})
+		for _, err := os.Stat(dir); err == nil; _, err = os.Stat(dir) {
+			time.Sleep(10 * time.Millisecond)
+		}
+		end = "valid"
 	}
 	r, err := store.Create(dir, store.Manifest{Version: store.ManifestVersion, Target: "store", World: "docker", FirstKey: hunted.FirstKey()})
 	if err != nil {
@@ -107,6 +116,45 @@ func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
 		failure, _, _ := strings.Cut(s.Error, "\n")
 		if kept := len(p.storedRuns(s.Seed)); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
 			t.Errorf("%s: %+v, %v, with %d runs kept", c.ends, s, err, kept)
+		}
+	}
+}
+
+// expired is a context whose cancellation looks like the end of a hunt's time limit.
+type expired struct{ context.Context }
+
+func (e expired) Err() error { return context.Cause(e.Context) }
+
+func TestTimeLimitSparesARunThatAwaitsLateData(t *testing.T) {
+	for _, interrupted := range []bool{false, true} {
+		runs := t.TempDir()
+		dir := filepath.Join(runs, "run-0")
+		if err := os.WriteFile(dir, nil, 0o666); err != nil {
+			t.Fatal(err)
+		}
+		p := NewPool(Config{Store: runs, Args: func(uint64) []string { return []string{"-test.run=^TestRunProcess$", dir, "awaiting"} }})
+		whole, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		p.Equip(whole, new(hunt.Hunt))
+		p.begin(0)
+		limited, expire := context.WithCancelCause(whole)
+		go func() {
+			for reported := false; !reported; time.Sleep(time.Millisecond) {
+				p.mu.Lock()
+				reported = p.pace.processors == 4
+				p.mu.Unlock()
+			}
+			expire(context.DeadlineExceeded)
+			time.Sleep(100 * time.Millisecond) // a run that is not spared ends meanwhile
+			if interrupted {
+				interrupt()
+			} else {
+				_ = os.Remove(dir)
+			}
+		}()
+		o, err := p.perform(expired{limited}, 0)
+		if finished := o != nil && o.Verdict == checker.Valid; finished == interrupted {
+			t.Errorf("interrupted: %t; the outcome is %+v, %v", interrupted, o, err)
 		}
 	}
 }

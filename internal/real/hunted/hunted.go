@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 // Variable is set in the environment of a hunt's run. The hunt has tried the faults on the engine, reads
@@ -31,6 +32,8 @@ type Report struct {
 	// if there is no such cure.
 	Recovering time.Duration `json:"recovering,omitempty"`
 	Over       bool          `json:"over,omitempty"` // the last operation has ended
+	// Awaiting means that the final reads have begun, and go on while data may still arrive.
+	Awaiting bool `json:"awaiting,omitempty"`
 }
 
 // Send passes r to the hunt, if there is one.
@@ -40,18 +43,22 @@ func Send(r Report) {
 	}
 }
 
-// A Reporter derives the reports of the machine's load from the ops of a run. The zero value is ready to use.
+// A Reporter derives the reports from the ops of a run. The zero value is ready to use.
 type Reporter struct {
-	cured histories.Time // the first cure after the latest injection; 0: there is none
+	cured    histories.Time // the first cure after the latest injection; 0: there is none
+	awaiting bool
 }
 
-// Note takes the run's next op. If that is a record of the load, Note returns the report for it, and true.
+// Note takes the run's next op. If the hunt must learn of it, Note returns the report, and true.
 func (r *Reporter) Note(op histories.Op) (Report, bool) {
 	switch begins := op.Process.Nemesis() && op.Type == histories.Invoke; {
 	case begins && op.F == histories.Inject:
 		r.cured = 0
 	case begins && op.F == histories.Cure:
 		r.cured = cmp.Or(r.cured, op.Time)
+	case op.Ext[catchup.Overdue] != nil && !r.awaiting:
+		r.awaiting = true
+		return Report{Awaiting: true}, true
 	case op.Process == histories.World && op.F == histories.LoadRecord:
 		load, err := histories.Decode[histories.Load](op)
 		return Report{Load: load, Recovering: (op.Time - cmp.Or(r.cured, op.Time)).Duration()}, err == nil

@@ -1,11 +1,13 @@
 package hunted
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 func TestRecoveryCountsFromTheFirstCureAfterAnInjection(t *testing.T) {
@@ -24,6 +26,22 @@ func TestRecoveryCountsFromTheFirstCureAfterAnInjection(t *testing.T) {
 		}
 	}
 	if want := []time.Duration{0, 0, time.Second, 4 * time.Second, 0}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFirstRereadIsReported(t *testing.T) {
+	read := histories.Op{Type: histories.Invoke, F: "read"}
+	reread := read
+	reread.Ext = map[string]json.RawMessage{catchup.Overdue: histories.Encode(false)}
+
+	var r Reporter
+	var got []bool
+	for _, op := range []histories.Op{read, reread, reread} {
+		report, ok := r.Note(op)
+		got = append(got, ok && report.Awaiting)
+	}
+	if want := []bool{false, true, false}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
