@@ -81,7 +81,7 @@ type Account struct {
 
 	open   map[histories.Process]call // requests in flight
 	faults int                        // number of injections
-	faulty bool                       // some fault has not healed
+	active int                        // number of injections since the latest heal record, except those that had no effect
 
 	early     []call
 	calls     int           // number of calls before the final operations
@@ -100,11 +100,12 @@ func NewAccount(o Options) *Account {
 	return &Account{Options: o, open: map[histories.Process]call{}, successes: map[scope]int{}, served: map[class]bool{}, finalsByKey: map[scope]*finalOp{}}
 }
 
-// Add accounts for the next op of the history.
+// Add accounts for the next op of the history. A run cannot ask package timeline while its history grows, so
+// Add follows the faults itself.
 func (a *Account) Add(op histories.Op) {
-	switch {
+	switch injects := op.F == histories.Inject && op.Process.Nemesis(); {
 	case op.Process.Client() && op.Type == histories.Invoke:
-		a.open[op.Process] = call{scope: scope{class{op.F, a.ReadOnly(op)}, op.Node, string(op.Key)}, began: op.Time, faults: a.faults, calm: !a.faulty, final: op.Final}
+		a.open[op.Process] = call{scope: scope{class{op.F, a.ReadOnly(op)}, op.Node, string(op.Key)}, began: op.Time, faults: a.faults, calm: a.active == 0, final: op.Final}
 	case op.Process.Client():
 		c := a.open[op.Process]
 		delete(a.open, op.Process)
@@ -119,10 +120,12 @@ func (a *Account) Add(op histories.Op) {
 		a.addCanary(op)
 	case op.Process == histories.World && op.F == ReadRecord:
 		a.recoveryEnd = untilOf(op)
-	case op.Process.Nemesis() && op.F == histories.Inject && op.Type == histories.Invoke:
-		a.faults, a.faulty, a.Aftermath = a.faults+1, true, nil
-	case op.Process == histories.World && op.F == histories.HealRecord:
-		a.faulty = false
+	case injects && op.Type == histories.Invoke:
+		a.faults, a.active, a.Aftermath = a.faults+1, a.active+1, nil
+	case injects && op.Type == histories.Fail && a.active > 1:
+		a.active--
+	case injects && op.Type == histories.Fail, op.Process == histories.World && op.F == histories.HealRecord:
+		a.active = 0
 		if a.UnderLoad > 0 && a.faults > 0 && len(a.finals) == 0 {
 			a.Aftermath = a.newProbe(op.Time, a.UnderLoad)
 			a.Aftermath.leastOKs, a.Aftermath.leastEnd = a.MinOps, op.Time.Add(aftermathMin)
@@ -182,7 +185,7 @@ func (a *Account) addCanary(op histories.Op) {
 func (a *Account) Faulted() bool { return a.faults > 0 }
 
 // Faulty reports whether some fault has not healed yet.
-func (a *Account) Faulty() bool { return a.faulty }
+func (a *Account) Faulty() bool { return a.active > 0 }
 
 // FinalsFailFor returns the time for which no attempt at a final operation has succeeded.
 func (a *Account) FinalsFailFor() time.Duration { return (a.finalsTried - a.finalsServed).Duration() }

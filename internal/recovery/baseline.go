@@ -70,13 +70,20 @@ func (s sample) scopes() []scope {
 // A baseline describes how the system served while it was healthy.
 type baseline struct {
 	sample
-	pooled map[scope]ratio // cached results of usual
+	// answered leaves out the redirected calls, and the cells that only redirected and failed. These do not show how
+	// their node would serve as the leader.
+	answered sample
+	pooled   map[scope]ratio // cached results of usual
 }
 
-// baselineOf returns the baseline of calls. It leaves out the redirected ones, which do not show how their
-// node would serve as the leader.
+// baselineOf returns the baseline of calls.
 func baselineOf(calls []call, failed func(call) bool) baseline {
-	return baseline{sampleOf(slices.DeleteFunc(slices.Clone(calls), call.redirected), failed), map[scope]ratio{}}
+	all, redirects := sampleOf(calls, failed), sampleOf(calls, call.redirected)
+	answered := slices.DeleteFunc(slices.Clone(calls), func(c call) bool {
+		r, redirected := all.ratios[c.cell()], redirects.ratios[c.cell()].failed
+		return c.redirected() || redirected > 0 && r.failed+redirected == r.all
+	})
+	return baseline{all, sampleOf(answered, failed), map[scope]ratio{}}
 }
 
 // usual returns the past of a cell. One node has few calls, so the nodes that did about as well add theirs. The
@@ -85,43 +92,60 @@ func (b baseline) usual(cell scope) ratio {
 	if r, known := b.pooled[cell]; known {
 		return r
 	}
-	own, pool := b.ratios[cell], ratio{}
-	for _, other := range b.cells {
-		if r := b.ratios[other]; other.class == cell.class && !r.differs(own, likely) {
+	own, pool := b.answered.ratios[cell], ratio{}
+	for _, other := range b.answered.cells {
+		if r := b.answered.ratios[other]; other.class == cell.class && !r.differs(own, likely) {
 			pool = pool.plus(r)
 		}
 	}
-	share := max(own.share(), pool.share())
-	if own.all < attemptsMin { // the node's other requests say more about it
+	share := max(own.share(), pool.share(), b.ratios[cell].share())
+	if b.ratios[cell].all < attemptsMin { // the node's other requests say more about it
 		share = max(share, b.of(scope{node: cell.node}).share())
 	}
 	b.pooled[cell] = ratio{share * pool.all, pool.all}
 	return b.pooled[cell]
 }
 
-// moved returns the share of a cell's requests that other nodes may have taken over, since they serve clearly more of
-// that class than they did. After a failover, the former leader refuses in its own words what another node now accepts.
-func (b baseline) moved(cell scope, now sample) (share float64) {
-	for _, other := range now.cells {
-		past, present := b.ratios[other], now.ratios[other]
-		if other.class == cell.class && other != cell && present.share() < past.share() && present.differs(past, likely) {
-			share += past.share() - present.share()
+// moved returns the fraction of the new failures of a class that its new successes at other nodes make up for. After
+// a failover, the former leader refuses in its own words what another node now accepts. That is no loss of service.
+func (b baseline) moved(c class, now sample) float64 {
+	worst, gained, lost := 0.0, 0.0, 0.0
+	for _, cell := range b.cells {
+		if cell.class == c {
+			worst = max(worst, b.ratios[cell].share())
 		}
 	}
-	return share
+	for _, cell := range now.cells {
+		past, present := b.ratios[cell], now.ratios[cell]
+		if past.all == 0 { // the node may have been one of those that refused
+			past = ratio{worst * attemptsMin, attemptsMin}
+		}
+		switch {
+		case cell.class != c:
+		case present.share() > past.share():
+			lost += max(0, present.share()-b.usual(cell).share())
+		case present.differs(past, likely):
+			gained += past.share() - present.share()
+		}
+	}
+	if gained == 0 {
+		return 0
+	}
+	return gained / max(gained, lost)
 }
 
 // expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell
 // by the cell's calls in now, so a different mix of nodes and classes is no change. Its number of calls is the
 // greatest that the baseline has in that mix.
 func (b baseline) expected(in scope, now sample) ratio {
-	total, share, size := now.of(in).all, 0.0, b.of(scope{class: in.class}).all
+	total, share, size := now.of(in).all, 0.0, b.answered.of(scope{class: in.class}).all
 	for _, cell := range now.cells {
 		if !in.contains(cell) {
 			continue
 		}
-		weight, usual, moved := now.ratios[cell].all/total, b.usual(cell), b.moved(cell, now)
-		share, size = share+weight*min(usual.share()+moved, 1), min(size, usual.all/weight)
+		weight, usual := now.ratios[cell].all/total, b.usual(cell)
+		madeUp := max(0, now.ratios[cell].share()-usual.share()) * b.moved(cell.class, now)
+		share, size = share+weight*(usual.share()+madeUp), min(size, usual.all/weight)
 	}
 	return ratio{share * size, size}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -76,7 +77,7 @@ func (j judge) judgeService() {
 	}
 	leaderless := slices.IndexFunc(a.finals, func(f *finalOp) bool { return f.last.redirected() && a.unserved(f) })
 	switch {
-	case a.faulty:
+	case a.Faulty():
 		j.Skipped(atTheEnd + ": a change of membership was not undone")
 	case slices.ContainsFunc(j.Nodes, j.damaged):
 		j.Skipped(atTheEnd + ": a node has a damaged file")
@@ -102,7 +103,7 @@ func (j judge) judgeProbe(p *Probe, property string) (collapsed bool) {
 		return false
 	}
 	if p.improving = p.improves(); !p.overdue() {
-		if p == p.account.Canaries && max(p.starved(p.calls).odds, p.degraded(p.latest(p.window), nil).odds) == proven {
+		if p == p.account.Canaries && p.degraded(p.latest(p.window), nil).odds == proven {
 			j.Undecided("requests kept failing after the final operations, but ended before the system had had its time to recover")
 		}
 		j.Skipped(fmt.Sprintf("%s: %d requests, of which %d succeeded, ended too soon", property, len(p.calls), p.oks))
@@ -148,7 +149,7 @@ func (p *Probe) describe(l loss) (what string, evidence []call) {
 	calls = slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !l.contains(c.scope) })
 	evidence = slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !p.failed(c) })
 	if l.starved {
-		if 2*len(evidence) < len(calls) && slices.ContainsFunc(calls, p.refused) || len(evidence) == 0 { // else a failure says more than a redirect
+		if evidence = slices.DeleteFunc(slices.Clone(calls), call.redirected); len(evidence) == 0 {
 			evidence = calls
 		}
 		return fmt.Sprintf("no node served any of %d %s (%.200s)", len(calls), l.scope, evidence[len(evidence)-1].err), evidence
@@ -180,11 +181,11 @@ func (j judge) report(p *Probe, l loss) {
 	}
 	switch {
 	case most(func(c call) bool { return c.err == histories.ClientSilent }):
-		j.Undecided(what + `. Either the system or the client program hangs: make the program give up after the request's "timeout", and answer info`)
+		j.Undecided(reason.Independent(j.Stats, what+`. Either the system or the client program hangs: make the program give up after the request's "timeout", and answer info`))
 	case most(p.refused):
-		j.Undecided(what + ". The workload declares that error as a right answer, but such requests have succeeded earlier")
+		j.Undecided(reason.Independent(j.Stats, what+". The workload declares that error as a right answer, but such requests have succeeded earlier"))
 	case j.Undeclared && most(func(c call) bool { return c.outcome == histories.Fail && !c.redirected() }):
-		j.Undecided(what + ". Either the system has not recovered, or that error is a right answer: then make the client answer ok with a value")
+		j.Undecided(reason.Independent(j.Stats, what+". Either the system has not recovered, or that error is a right answer: then make the client answer ok with a value"))
 	default:
 		if !l.starved {
 			j.With(fact.PartlyServed.Holds())

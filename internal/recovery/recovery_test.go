@@ -47,6 +47,11 @@ func ledBy(leader, err string, s service) service {
 	}
 }
 
+// rarely returns s, except that a node fails one request in fifty with an error.
+func (s service) rarely(node, err string) service {
+	return func(r request) string { return cmp.Or(failing(node, 0.02, err)(r), s(r)) }
+}
+
 // sharded returns a service in which the nth key has the nth of the owners, and the other nodes answer with an error.
 func sharded(err string, owners ...string) service {
 	return func(r request) string { return ledBy(owners[r.key[1]-'0'], err, healthy)(r) }
@@ -159,6 +164,9 @@ func TestVerdicts(t *testing.T) {
 		"a new leader is as contended":  {course{400, ledBy("n1", notLeader, contended), flaky, ledBy("n2", notLeader, contended)}, false, checker.Valid},
 		"a new leader fails":            {course{400, ledBy("n1", notLeader, healthy), flaky, ledBy("n2", notLeader, contended)}, false, checker.Invalid},
 		"the leader of replicas fails":  {course{400, ledBy("n1", "read-only", healthy), flaky, ledBy("n1", "read-only", contended)}, false, checker.Invalid},
+		"a follower failed once":        {course{400, ledBy("n1", notLeader, healthy).rarely("n2", "?timeout"), flaky, ledBy("n1", notLeader, contended)}, false, checker.Invalid},
+		"one node joins, and four fail": {course{200, failing("n5", 1, "loading"), flaky, ledBy("n5", "read-only", healthy)}, false, checker.Invalid},
+		"a leader only refuses":         {course{400, ledBy("n1", notLeader, healthy), flaky, ledBy("n1", notLeader, failing("", 1, "held"))}, false, checker.Unknown},
 		"one node takes all the shards": {course{200, sharded("moved", "n1", "n2", "n3", "n4", "n5"), flaky, sharded("moved", "n1", "n1", "n1", "n1", "n1")}, false, checker.Valid},
 		"no node takes a shard":         {course{1000, sharded(notLeader, "n1", "n2", "n3", "n4", "n5"), flaky, sharded(notLeader, "n1", "n2", "", "n4", "n5")}, false, checker.Invalid},
 	} {
@@ -190,6 +198,27 @@ func TestShortBaseline(t *testing.T) {
 		if r := (course{0, down, down, down}).verdict(t, Options{}, seed); r.Verdict != checker.Vacuous {
 			t.Errorf("seed %d, a node never served: %v %v", seed, r.Verdict, r.Anomalies)
 		}
+	}
+}
+
+// No request reached the new leader before the fault, so the baseline does not show that it refused them.
+func TestFailoverToANodeWithoutAPast(t *testing.T) {
+	var before, after []call
+	for _, node := range []string{"n1", "n2", "n3"} {
+		for i := range 100 {
+			c := call{scope: scope{class: class{f: "write"}, node: node}, outcome: histories.OK}
+			refused := c
+			refused.outcome = histories.Fail
+			if i < 20 && node != "n2" {
+				before = append(before, map[bool]call{true: c, false: refused}[node == "n1"])
+			}
+			after = append(after, map[bool]call{true: c, false: refused}[node == "n2"])
+		}
+	}
+	failed := func(c call) bool { return c.outcome != histories.OK }
+	former := scope{class: class{f: "write"}, node: "n1"}
+	if got := baselineOf(before, failed).expected(former, sampleOf(after, failed)).share(); got < 0.9 {
+		t.Errorf("the former leader may refuse %.2f of its writes, want all", got)
 	}
 }
 

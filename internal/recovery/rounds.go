@@ -35,14 +35,14 @@ type Load struct {
 // service that began in an earlier round. The zero value has no rounds.
 type Rounds struct{ past map[[2]string]roundsPast }
 
-// roundsPast has the worst ratio and the heaviest load that a class has had in a kind of round.
+// roundsPast has the worst ratio and the heaviest loads that a class has had in a kind of round.
 type roundsPast struct {
 	worst ratio
-	Load
+	loads []Load
 }
 
-// Compare adds the result of a valid round. If most canaries of some class have failed, it is proven that more did than in
-// any earlier round, and the load was no heavier, Compare returns a sentence about that loss instead.
+// Compare adds the result of a valid round, or returns a sentence about a loss of service in it. That is a class of
+// which most canaries failed, and provably more than in any earlier round, although the load was no heavier.
 func (s *Rounds) Compare(l Load, r checker.Result) (loss string) {
 	if s.past == nil {
 		s.past = map[[2]string]roundsPast{}
@@ -55,7 +55,8 @@ func (s *Rounds) Compare(l Load, r checker.Result) (loss string) {
 	}
 	for _, class := range slices.Sorted(maps.Keys(counts)) {
 		now, past := ratio{counts[class][0], counts[class][1]}, s.past[[2]string{l.Kind, class}]
-		if l.Rate <= past.Rate && l.Clients <= past.Clients && now.share() > max(0.5, past.worst.tolerated()) && now.differs(past.worst, proven) {
+		borne := slices.ContainsFunc(past.loads, func(earlier Load) bool { return l.Rate <= earlier.Rate && l.Clients <= earlier.Clients })
+		if borne && now.share() > max(0.5, past.worst.tolerated()) && now.differs(past.worst, proven) {
 			return fmt.Sprintf("%.0f of its last %.0f %s failed, against %.0f of %.0f in the worst earlier rounds", now.failed, now.all, class, past.worst.failed, past.worst.all)
 		}
 		if !now.differs(past.worst, likely) {
@@ -63,7 +64,9 @@ func (s *Rounds) Compare(l Load, r checker.Result) (loss string) {
 		} else if now.share() > past.worst.share() {
 			past.worst = now
 		}
-		past.Rate, past.Clients = max(past.Rate, l.Rate), max(past.Clients, l.Clients)
+		if !borne {
+			past.loads = append(past.loads, l)
+		}
 		s.past[[2]string{l.Kind, class}] = past
 	}
 	return ""

@@ -17,10 +17,11 @@ const narrower = 0.15
 // worst returns the loss that the probe shows best. The system must have had its time.
 func (p *Probe) worst() loss {
 	starved, degraded := p.starved(p.late()), p.degraded(p.laterHalf(), p.late())
-	if !slices.ContainsFunc(p.calls, p.serves) {
-		starved.scope = scope{}
+	otherClass := func(c call) bool { return c.class != starved.class }
+	if slices.ContainsFunc(p.calls, otherClass) && !slices.ContainsFunc(p.calls, p.serves) {
+		starved.scope = scope{} // all classes are starved
 	}
-	if starved.odds >= degraded.odds {
+	if starved.odds == proven || degraded.odds == 0 {
 		return starved
 	}
 	return degraded
