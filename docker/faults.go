@@ -63,8 +63,8 @@ func (w *World) nemesis(op histories.Op) {
 			w.points.addStrike(ctx, struck, &e)
 			err = w.countToll(ctx, f, inject, &e)
 		}
-		e.TimedOut = err != nil && (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded))
 		err = errors.Join(unstruck, err)
+		e.TimedOut = err != nil && (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded))
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		done := w.faults.Complete(op, e, err)

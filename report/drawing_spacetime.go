@@ -116,8 +116,11 @@ func (s subject) toldTimes(f cast.Fault, all timeline.Faults) (verified, curing 
 // resumes returns the op at which a victim of f runs again, or histories.Never. Nodes that crash together may
 // restart apart.
 func (s subject) resumes(node string, f cast.Fault) int {
+	if s.h.F(f.From) != histories.CrashRecord {
+		return f.To
+	}
 	for _, c := range timeline.Of(s.h).Crashes {
-		if s.h.F(f.From) == histories.CrashRecord && c.Node == node && c.From >= f.From {
+		if c.Node == node && c.From >= f.From {
 			return min(c.To, f.To)
 		}
 	}

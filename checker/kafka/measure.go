@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/refusal"
 )
 
@@ -27,7 +28,7 @@ func (a *analysis) measure() {
 		}
 	}
 	a.Stats["keys"], a.Stats["sent"], a.Stats["acknowledged"], a.Stats["polled"] = len(a.keys), sent, acknowledged, polled
-	a.Undecided(refusal.Aborted(a.h))
+	a.Undecided(reason.Independent(a.Stats, refusal.Aborted(a.h)))
 	a.Vacuous(a.stalled())
 	if polled == 0 {
 		a.Vacuous("no successful poll returned a message that was sent")

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/refusal"
 )
 
@@ -210,7 +211,7 @@ func (s *sweep) conclude() {
 			s.Skipped("the tokens that the resource accepted: no write succeeded")
 		}
 	}
-	s.Undecided(refusal.Lock(s.h, s.LeaseTime))
+	s.Undecided(reason.Independent(s.Stats, refusal.Lock(s.h, s.LeaseTime)))
 	s.Vacuous(spread.StuckLock(s.h))
 	if !contended {
 		s.Vacuous("no lock has more successful acquires than permits, so no holds could conflict")

@@ -41,7 +41,7 @@ func (t *Timeline) readFaults(nemesis []int) {
 			t.unnamed = append(t.unnamed, t.fault(histories.Interval{Inject: i, InForce: -1, Cure: -1, Over: -1}))
 		}
 	}
-	if len(t.Faults)+len(t.unnamed) == 0 {
+	if len(t.Faults) == 0 {
 		t.foreign = foreignFaults(t.h, nemesis)
 	}
 }
@@ -143,7 +143,10 @@ func (all Faults) union(of func(Fault) Period[int]) Periods[int] {
 // Faulty returns the ops at which any fault may have been in force. Unlike Faults, it includes the faults
 // of other tools, whose periods it infers from the names that Jepsen's nemeses use.
 func (t *Timeline) Faulty() Periods[int] {
-	return Union(t.Faults.Possibly(), t.unnamed.Possibly(), t.foreign)
+	if len(t.Faults) == 0 && (t.unnamed == nil || t.heals == nil) { // another tool's injection has no id either, and its nemesis ends it
+		return t.foreign
+	}
+	return Union(t.Faults.Possibly(), t.unnamed.Possibly())
 }
 
 // asynchrony is nemesis.Asynchrony, the only fault of an explored run. It stands for the kinds in asynchronous.

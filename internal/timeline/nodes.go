@@ -79,9 +79,18 @@ func (t *Timeline) Down(nodes ...string) Periods[int] {
 // Disturbed returns the ops at which any fault may have been in force, or any node was down.
 func (t *Timeline) Disturbed() Periods[int] { return Union(t.Faulty(), t.Down()) }
 
-// Removed returns the ops at which a fault may have removed the node from its group.
+// Removed returns the ops at which a fault may have removed the node from its group. Only the heal of that fault
+// makes the node a member again, and no heal record does.
 func (t *Timeline) Removed(node string) Periods[int] {
-	return t.Faults.OfKind("membership").On(node).Possibly()
+	return t.Faults.OfKind("membership").On(node).union(func(f Fault) Period[int] {
+		switch {
+		case f.CuredWell:
+			f.Possibly.To = f.Over
+		case !f.Failed:
+			f.Possibly.To = histories.Never
+		}
+		return f.Possibly
+	})
 }
 
 // Halted returns the ops at which the node certainly executed nothing, because a fault had paused it

@@ -155,7 +155,7 @@ func TestAgreesWithModel(t *testing.T) {
 				_, down := line.CrashAt(node, i)
 				want(node+" crashed", down, s.down[n])
 				want(node+" down", line.Down(node).Contains(i), s.down[n])
-				want(node+" removed", line.Removed(node).Contains(i), some(func(f modelFault) bool { return f.possibly && f.kind == "membership" && f.node == node }))
+				want(node+" removed", line.Removed(node).Contains(i), some(func(f modelFault) bool { return !f.cured && f.kind == "membership" && f.node == node }))
 				out := some(func(f modelFault) bool { return f.possibly && f.kind != "partition" && f.node == node })
 				want(node+" out of service", contact.States[contact.During(i)].Out[n], out || s.down[n])
 				since := m.ops[line.Started(node, i)+1 : i+1]

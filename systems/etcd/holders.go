@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/refusal"
 )
 
@@ -51,7 +52,7 @@ func holders() checker.Checker {
 			}
 		}
 		l.Stats["grants"], l.Stats["writes"] = len(l.granted), l.writes
-		l.Undecided(refusal.Lock(h, ttl))
+		l.Undecided(reason.Independent(l.Stats, refusal.Lock(h, ttl)))
 		if l.writes == 0 || len(l.granted) == len(l.latest) {
 			l.Vacuous("no write succeeded, or no lock had a second holder")
 		}
