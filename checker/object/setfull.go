@@ -292,7 +292,7 @@ func (t *timelines) judge() {
 			t.reportStale(i, lastReads)
 		case missing && catchup.Provisional(t.h, gone):
 			t.unread++
-			t.Undecided(fmt.Sprintf("%sop %d lacks %s%s", display.Object(t.key), t.reads[t.absent[i]].end, name, catchup.Advice))
+			t.Undecided(fmt.Sprintf("%sop %d lacks %s%s", display.Object(t.key), t.reads[t.absent[i]].end, name, catchup.Advice("--timeout")))
 		case missing && t.unfinished:
 			t.unread++
 			t.Undecided(t.possiblyLost(id, t.reads[t.absent[i]].end))

@@ -24,7 +24,7 @@ func (t *timelines) judgeDivergence(times spread.Timeline) {
 			why := fmt.Sprintf("%sthe final read%s (op %d) lacks %s, which op %d returned%s",
 				display.Object(t.key), spread.At(node), lacking.end, t.ids.Texts[id], having.end, spread.At(t.h.Node(having.begin)))
 			if catchup.Provisional(t.h, lacking.begin) {
-				t.Undecided(why + catchup.Advice)
+				t.Undecided(why + catchup.Advice("--timeout"))
 			} else {
 				t.Vacuous(why + ". Either the node no longer replicates, or it needs a longer --recovery")
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/refusal"
 )
 
@@ -51,7 +52,7 @@ func Watch() checker.Checker {
 			feed.judge(&total)
 		}
 		total.conclude(f)
-		f.Undecided(cmp.Or(refusal.Absent(h), refusal.Judge(h, compacted, "no compaction can have discarded their changes", total.retained)))
+		f.Undecided(reason.Independent(f.Stats, cmp.Or(refusal.Absent(h), refusal.Judge(h, compacted, "no compaction can have discarded their changes", total.retained))))
 		return f.Result()
 	})
 }
@@ -182,7 +183,7 @@ func (d *feed) judgeRead(k *watchedKey, read histories.Span) {
 	switch s, sighted := k.byValue[value]; {
 	case catchup.Marked(d.h, read.Begin) && !isLast:
 	case catchup.Provisional(d.h, read.Begin):
-		d.Undecided(fmt.Sprintf("%sop %d read an older value than that of revision %d%s", display.Object(k.name()), read.End, known.revision, catchup.Advice))
+		d.Undecided(fmt.Sprintf("%sop %d read an older value than that of revision %d%s", display.Object(k.name()), read.End, known.revision, catchup.Advice("--timeout")))
 	case sighted:
 		d.report("lost-write", []int{s.op, known.op, read.End}, about(known.change, s.revision),
 			"op %d read the value %s of revision %d, although op %d had got revision %d for %s%s", read.End, value, s.revision, known.op, known.revision, known.what(), late)

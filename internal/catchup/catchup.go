@@ -19,9 +19,12 @@ const (
 	Arriving = "arriving"
 )
 
-// Advice ends the reason of the verdict Unknown if the last read that lacks something is provisional.
-const Advice = "; the reads ended before it was overdue. If the system was still catching up, raise --recovery or lower --rate. " +
-	"If the last reads failed, see their errors in the history"
+// Advice returns the end of the reason of the verdict Unknown if the last read that lacks something is provisional.
+// flag is the one that extends the time limit: --recovery, or --timeout where --recovery would set a deadline.
+func Advice(flag string) string {
+	return "; the reads ended before it was overdue. If the system was still catching up, raise " + flag + " or lower --rate. " +
+		"If the last reads failed, see their errors in the history"
+}
 
 // With returns op with a value for the field Overdue or Arriving.
 func With(op histories.Op, field string, value bool) histories.Op {

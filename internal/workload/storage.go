@@ -116,10 +116,11 @@ func (e *evidence) readBack(keys keySet, since, loss int, nodes []string) bool {
 // ignoredDiskError needs writes while calls of a disk failed, and their keys read at the victim
 // after its next crash. Until then its memory hides the loss.
 func (e *evidence) ignoredDiskError() (bool, string) {
+	lives := timeline.Of(e.h).Lives
 	exposes := func(f fault) bool {
 		failedCalls := diskfault.Fails(f.spec.Params.Shape) && f.seen.Affected != nil && *f.seen.Affected > 0
 		return failedCalls && slices.ContainsFunc(f.spec.Targets, func(node string) bool {
-			crash := timeline.Of(e.h).Lives.Next(node, f.InForce)
+			crash := lives.Next(node, f.InForce)
 			end := min(f.Cure, crash)
 			return crash < e.h.Len() && e.readBack(e.written(f.InForce, end, histories.Invoke), end, crash, []string{node})
 		})

@@ -87,7 +87,7 @@ func TestLateIsNotLost(t *testing.T) {
 
 func TestBacklogAtTheLimitIsUnknown(t *testing.T) {
 	eachLagging(t, 12, func(t *testing.T, s subject, b behaviour) {
-		if o := s.run(t, b); o.Verdict != checker.Unknown || !strings.Contains(o.Why, "raise --recovery") {
+		if o := s.run(t, b); o.Verdict != checker.Unknown || !strings.Contains(o.Why, " or lower --rate") {
 			t.Error(o)
 		}
 	})

@@ -137,15 +137,15 @@ func requestNamed(key string) string {
 func (a *account) awaited() string {
 	for _, node := range a.tally.Readers() {
 		if keys, _ := a.tally.Unlisted(node); keys != nil {
-			return fmt.Sprintf("the last read of the account %s lacks the effect of %s%s", a.Name, requestNamed(keys[0]), catchup.Advice)
+			return fmt.Sprintf("the last read of the account %s lacks the effect of %s%s", a.Name, requestNamed(keys[0]), catchup.Advice("--recovery"))
 		}
 	}
 	if ids, read := a.tally.Undelivered(); read && ids != nil {
 		last := a.Deliveries[len(a.Deliveries)-1]
-		return fmt.Sprintf("the effect %s of the account %s has not arrived downstream in op %d%s", display.Clip(ids[0]), a.Name, last.End, catchup.Advice)
+		return fmt.Sprintf("the effect %s of the account %s has not arrived downstream in op %d%s", display.Clip(ids[0]), a.Name, last.End, catchup.Advice("--recovery"))
 	}
 	if ids := a.tally.Strays(); ids != nil && a.tally.Readers() != nil {
-		return fmt.Sprintf("the account %s lacks the effect %s, which has arrived downstream%s", a.Name, display.Clip(ids[0]), catchup.Advice)
+		return fmt.Sprintf("the account %s lacks the effect %s, which has arrived downstream%s", a.Name, display.Clip(ids[0]), catchup.Advice("--recovery"))
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/refusal"
 )
 
@@ -46,7 +47,7 @@ func checkAccounts(ctx context.Context, h histories.History, o Options) checker.
 			unread = a.unread(log.AsksDownstream)
 		}
 	}
-	f.Undecided(refusal.Judge(h, idempotent.KeyInUse, "their idempotency keys were new, and the refused requests have no effect", unused))
+	f.Undecided(reason.Independent(f.Stats, refusal.Judge(h, idempotent.KeyInUse, "their idempotency keys were new, and the refused requests have no effect", unused)))
 	f.Undecided(undecided)
 	f.Vacuous(unread)
 	describe(f, h, log)
