@@ -155,9 +155,6 @@ func (f *Findings) Result() Result {
 	r.otherwise, r.whyOtherwise = r.Verdict, r.reasons()
 	if f.invalid {
 		r.Verdict, r.Why, r.Reasons = Invalid, "", nil
-		if f.undecided != "" {
-			f.Stats[reason.UndecidedStat], r.Stats = f.undecided, f.Stats
-		}
 	}
 	switch {
 	case r.Verdict == Vacuous && f.emptied:

@@ -20,7 +20,11 @@ func TestModelOfARun(t *testing.T) {
 	if !slices.ContainsFunc(o.Result.Permitted, func(a checker.Anomaly) bool { return a.Kind == "G-single-item-realtime" }) {
 		t.Errorf("no stale read is permitted: %s", run)
 	}
-	do(t, "check", o.Run).want(t, exitValid, "model snapshot-isolation", "write skew (--model serializable")
+	advice := "write skew (--model serializable"
+	if slices.ContainsFunc(o.Result.Permitted, func(a checker.Anomaly) bool { return a.Kind == "G2-item" }) {
+		advice = "write skew (only a stricter guarantee forbids this, and this history violates it)"
+	}
+	do(t, "check", o.Run).want(t, exitValid, "model snapshot-isolation", advice)
 	d.run(t, "--workload", "list-append").want(t, exitInvalid, "model strict-serializable")
 
 	d.run(t, "--workload", "bank", "--model", "serializable").want(t, exitUsage, "bank has a fixed guarantee", "list-append")

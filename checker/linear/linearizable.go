@@ -122,7 +122,7 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			f.Omit(kind, n)
 		}
 		why, reasons := reason.Fields(summarize(f, o, keys, all)...)
-		f.Undecided(why)
+		f.Undecided(reason.Independent(f.Stats, why))
 		r := f.Result()
 		if r.Verdict == checker.Unknown {
 			r.Reasons = reasons

@@ -14,9 +14,17 @@ type Reason struct {
 	Why  string `json:"why"` // the sentence
 }
 
-// UndecidedStat names an entry among the statistics of an invalid result. It has the reason why the checker could not
-// judge another part of the history, which matters to a hunt that knows the anomalies.
+// UndecidedStat names the entry of Independent among the statistics of a result.
 const UndecidedStat = "undecided"
+
+// Independent returns why, a reason for an unknown verdict that no anomaly of the same checker can cause. Unless it
+// is empty, it also goes into stats. An invalid result thus keeps it, for a hunt that knows the anomalies.
+func Independent(stats map[string]any, why string) string {
+	if why != "" {
+		stats[UndecidedStat] = why
+	}
+	return why
+}
 
 // Of returns the reasons of a result with these fields Why and Reasons. If a checker has set only Why,
 // or has changed it, then Why is the only reason.

@@ -24,8 +24,10 @@ var rules = []rule{
 		covers: (*evidence).permitted},
 
 	{code: "short-timeout", effect: vacuous, onward: true,
-		when:   func(e *evidence) bool { return min(e.Manifest.Timeout, e.NodeTimeout) < e.RoundTrips },
-		covers: ofKinds("no-recovery", "lost-object", "unavailable"),
+		when: func(e *evidence) bool { return min(e.Manifest.Timeout, e.NodeTimeout) < e.RoundTrips },
+		covers: func(e *evidence, a anomaly, _ bool) bool {
+			return ofKinds("no-recovery", "lost-object", "unavailable")(e, a, false)
+		},
 		says: func(e *evidence, _ anomaly) string {
 			if wait := e.Manifest.Timeout; wait < e.RoundTrips {
 				return fmt.Sprintf("clients wait for %v, which is less than two round trips between nodes (%v): raise --timeout", wait, e.RoundTrips)

@@ -122,8 +122,11 @@ func unquoted(explanation []Sentence, quotes bool) (all []string) {
 // TestTranscriptsCoverEveryFact requires for each fact a transcript whose explanation changes
 // without it. So a checker that stops stating a fact fails TestTranscripts.
 func TestTranscriptsCoverEveryFact(t *testing.T) {
-	// Advice reads the first six, and the excerpts of counters the last.
-	covered := map[string]bool{"injected": true, "succeeded": true, "events": true, "no-traffic": true, "no-writes": true, "no-leader": true, "points": true, "counter-min": true}
+	// No explanation reads these. The verdict and its advice read all but the last, which the excerpts of counters read.
+	covered := map[string]bool{
+		"injected": true, "succeeded": true, "events": true, "no-traffic": true, "no-writes": true, "no-leader": true, "points": true,
+		"obstacles": true, "partly-served": true, "counter-min": true,
+	}
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			r, anomalies := transcribed(t, d)

@@ -34,7 +34,7 @@ type Outcome struct {
 	Known   int         `json:"known,omitempty"`
 	Repeat  string      `json:"repeat"`
 	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another
-	Advice  []string    `json:"advice,omitempty"`  // for a vacuous run: flags to change
+	Advice  []string    `json:"advice,omitempty"`  // for a run without a verdict: flags to change
 	// the first piece of Advice as the new value of a flag, by the flag's name; empty if the user must choose the value
 	Change map[string]string `json:"change,omitempty"`
 	// for a run that went on after its time limit: a sentence that says for how long, and why

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // seedBeside returns a seed with an anomaly of a kind, whose other checker has a verdict.
@@ -47,7 +48,7 @@ func TestKnownFindHidesNoUnknown(t *testing.T) {
 func TestKnownFindHidesNoDoubtOfItsOwnChecker(t *testing.T) {
 	f := checker.Find(checker.Declaration{Name: "model", Kinds: []string{"stale-read"}})
 	f.Addf("stale-read", nil, "a known find")
-	f.Undecided("another key was not decided")
+	f.Undecided(reason.Independent(f.Stats, "another key was not decided"))
 	var s Seed
 	s.SetResult(histories.History{}, throughJSON(t, f.Result()))
 	if tally := huntKnown(t, s); tally.Verdict != checker.Unknown || !strings.Contains(tally.String(), "another key") {
