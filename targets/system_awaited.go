@@ -97,6 +97,7 @@ func (r rereads) summarize(a awaited, events []gen.Op) awaited {
 		if ev.Type == histories.OK && len(a.unsure) > 0 {
 			eachValue(ev, a.confirm)
 		}
+		a.addChanges(ev)
 	}
 	return a
 }
@@ -119,6 +120,35 @@ func (a *awaited) confirm(e keyValue) {
 	}
 }
 
+// addChanges counts the changes that a successful watch has returned as acknowledged writes. Their own outcome may be unknown.
+func (a *awaited) addChanges(done gen.Op) {
+	if done.F != "watch" || done.Type != histories.OK {
+		return
+	}
+	jsontext.Elements(done.Value, func(change []byte) {
+		revision, ok := jsontext.Integer(jsontext.Field(change, "revision"))
+		if !ok {
+			return
+		}
+		key, value := jsontext.Text(done.Key), jsontext.Text(jsontext.Field(change, "value"))
+		if own := jsontext.Field(change, "key"); own != nil {
+			key = jsontext.Text(own)
+		}
+		reg := a.registers[key]
+		reg.versions = slices.DeleteFunc(slices.Clone(reg.versions), func(v version) bool {
+			return v.value == value && value != "null" // only deletes repeat a value
+		})
+		reg.acknowledged, reg.began = true, max(reg.began, revision)
+		a.registers[key] = reg.with(version{value, revision})
+	})
+}
+
+// with returns reg with v, and without the versions that an acknowledged write has replaced.
+func (reg register) with(v version) register {
+	reg.versions = slices.DeleteFunc(append(slices.Clone(reg.versions), v), func(v version) bool { return v.ended < reg.began })
+	return reg
+}
+
 // afterWrite returns reg after an event of a write.
 func (r rereads) afterWrite(reg register, value string, asked, ev gen.Op) register {
 	began, ended := int64(asked.Time), int64(ev.Time)
@@ -135,8 +165,7 @@ func (r rereads) afterWrite(reg register, value string, asked, ev gen.Op) regist
 	default:
 		return reg
 	}
-	reg.versions = slices.DeleteFunc(append(slices.Clone(reg.versions), version{value, ended}), func(v version) bool { return v.ended < reg.began })
-	return reg
+	return reg.with(version{value, ended})
 }
 
 // lacks reports whether a successful read misses a write.
@@ -153,11 +182,12 @@ func (a awaited) lacks(done gen.Op) (lacks bool) {
 
 // afterFinals returns a after more events of final operations.
 func (a awaited) afterFinals(events []gen.Op) awaited {
-	a.elements, a.unsure, a.seen = copyOf(a.elements), copyOf(a.unsure), copyOf(a.seen)
+	a.elements, a.unsure, a.registers, a.seen = copyOf(a.elements), copyOf(a.unsure), copyOf(a.registers), copyOf(a.seen)
 	for _, ev := range events {
 		if ev.Type != histories.OK {
 			continue
 		}
+		a.addChanges(ev)
 		eachValue(ev, func(v keyValue) {
 			if a.confirm(v); !a.seen[sighting{ev.Node, v}] {
 				a.seen[sighting{ev.Node, v}], a.arrived = true, ev.Time

@@ -33,7 +33,7 @@ func (p Params) overdue(past rounds.Past, arrived histories.Time) bool {
 
 // marked returns the round with the marks of package catchup on its operations.
 func (p Params) marked(past rounds.Past, overdue bool, round gen.Generator) gen.Generator {
-	arriving := !overdue && past.Waited >= p.CatchUpLimit*9/10
+	arriving := !overdue && past.Waited+p.pause(past) >= p.CatchUpLimit*9/10
 	return gen.Map(func(op gen.Op) gen.Op {
 		if arriving {
 			op = catchup.With(op, catchup.Arriving, true)

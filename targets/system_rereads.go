@@ -36,28 +36,20 @@ func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awa
 	if a = a.afterFinals(past.Latest); past.Rounds == 0 {
 		a.arrived = past.Now // the first reads may all be empty
 	}
-	var again, all []gen.Op
+	var again []gen.Op
 	agree := true
 	for _, read := range finalReadsIn(past.Finals) {
 		served := slices.DeleteFunc(slices.Clone(read.answers), refused)
 		differ := slices.ContainsFunc(served, func(done gen.Op) bool { return jsontext.Text(done.Value) != jsontext.Text(served[0].Value) })
-		lags := differ && r.compares || slices.ContainsFunc(served, a.lacks)
 		if len(served) == 0 && read.succeeded { // an election is under way
-			served, lags = read.answers, true
+			served = read.answers
+		} else if !(differ && r.compares) && !slices.ContainsFunc(served, a.lacks) {
+			continue
 		}
-		first := len(all)
 		for _, done := range served {
-			all = append(all, gen.Op{F: read.asked.F, Key: read.asked.Key, Value: read.asked.Value, Node: done.Node})
+			again = append(again, gen.Op{F: read.asked.F, Key: read.asked.Key, Value: read.asked.Value, Node: done.Node})
 		}
-		if lags {
-			again, agree = append(again, all[first:]...), agree && !differ
-		}
-	}
-	// The checker of watches also knows the writes of unknown outcome that a watch has shown. Only an overdue read
-	// proves the loss of such a write.
-	if again == nil && r.revisions && !a.overdue && all != nil && past.Finals[0].Ext[catchup.Overdue] != nil {
-		a.overdue = true
-		return p.marked(past, true, p.spread(past, all)), a
+		agree = agree && !differ
 	}
 	if again == nil {
 		return nil, a
