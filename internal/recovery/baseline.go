@@ -70,8 +70,8 @@ func (s sample) scopes() []scope {
 // A baseline describes how the system served while it was healthy.
 type baseline struct {
 	sample
-	// answered leaves out the redirected calls, and the cells that only redirected and failed. These do not show how
-	// their node would serve as the leader.
+	// answered leaves out the redirected calls, and the cells that only redirected but for a few failures. These do not
+	// show how their node would serve as the leader.
 	answered sample
 	pooled   map[scope]ratio // cached results of usual
 }
@@ -81,7 +81,7 @@ func baselineOf(calls []call, failed func(call) bool) baseline {
 	all, redirects := sampleOf(calls, failed), sampleOf(calls, call.redirected)
 	answered := slices.DeleteFunc(slices.Clone(calls), func(c call) bool {
 		r, redirected := all.ratios[c.cell()], redirects.ratios[c.cell()].failed
-		return c.redirected() || redirected > 0 && r.failed+redirected == r.all
+		return c.redirected() || redirected > 0 && r.failed+redirected == r.all && r.failed < attemptsMin
 	})
 	return baseline{all, sampleOf(answered, failed), map[scope]ratio{}}
 }

@@ -103,7 +103,8 @@ func (j judge) judgeProbe(p *Probe, property string) (collapsed bool) {
 		return false
 	}
 	if p.improving = p.improves(); !p.overdue() {
-		if p == p.account.Canaries && p.degraded(p.latest(p.window), nil).odds == proven {
+		starved := len(p.calls) >= p.window && p.starved(p.calls).odds == proven
+		if p == p.account.Canaries && (starved || p.degraded(p.latest(p.window), nil).odds == proven) {
 			j.Undecided("requests kept failing after the final operations, but ended before the system had had its time to recover")
 		}
 		j.Skipped(fmt.Sprintf("%s: %d requests, of which %d succeeded, ended too soon", property, len(p.calls), p.oks))
@@ -149,7 +150,8 @@ func (p *Probe) describe(l loss) (what string, evidence []call) {
 	calls = slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !l.contains(c.scope) })
 	evidence = slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !p.failed(c) })
 	if l.starved {
-		if evidence = slices.DeleteFunc(slices.Clone(calls), call.redirected); len(evidence) == 0 {
+		// If some node keeps answering for itself, the redirects of the others say nothing.
+		if evidence = slices.DeleteFunc(slices.Clone(calls), call.redirected); len(evidence) < attemptsMin {
 			evidence = calls
 		}
 		return fmt.Sprintf("no node served any of %d %s (%.200s)", len(calls), l.scope, evidence[len(evidence)-1].err), evidence

@@ -48,6 +48,7 @@ type Probe struct {
 	reviewed           int // number of calls when Decided last read them
 	decided, improving bool
 	collapsed          bool
+	doubtful           bool // more failures than in the baseline are likely, but not proven
 }
 
 // newProbe returns a probe that begins at start. The system must serve within the allowed time.
@@ -109,11 +110,11 @@ func (p *Probe) Decided() bool {
 	}
 	if n := len(p.calls); n > p.reviewed && (p.decided || n >= p.reviewed+p.reviewed/reviewEvery) {
 		p.reviewed, p.improving = n, p.improves()
-		p.decided, p.collapsed = p.recovered(), false
+		p.decided, p.collapsed, p.doubtful = p.recovered(), false, false
 		if !p.decided && p.overdue() {
 			worst := p.worst()
-			p.collapsed = worst.odds == proven
-			p.decided = p.collapsed && worst.stillProven || len(p.late()) >= windowsMax*p.window
+			p.collapsed, p.doubtful = worst.odds == proven, worst.odds == likely && !worst.starved
+			p.decided = p.collapsed && worst.stillProven || !p.doubtful && len(p.late()) >= windowsMax*p.window
 		}
 	}
 	return p.decided
@@ -123,9 +124,10 @@ func (p *Probe) Decided() bool {
 func (p *Probe) Collapsed() bool { return p != nil && p.collapsed }
 
 // Until returns the time at which the probe ends even if it is not decided. A system that recovers at
-// the last moment needs some requests to show that. One that still improves gets twice its time.
+// the last moment needs some requests to show that. One that still improves gets twice its time, and so
+// does one whose failures may be bad luck.
 func (p *Probe) Until() histories.Time {
-	if p.improving {
+	if p.improving || p.doubtful {
 		return p.due.Add(p.allowed)
 	}
 	return p.due.Add(p.allowed / 4)
