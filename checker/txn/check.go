@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // check is the state of one judgement.
@@ -248,9 +249,9 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 	case c.ctx.Err() != nil:
 		f.Undecided(c.ctx.Err().Error())
 	case c.failure != nil:
-		f.Undecided(c.failure.Error())
+		f.Undecided(reason.Independent(f.Stats, c.failure.Error()))
 	case len(c.undecided) > 0:
-		f.Undecided("the search for " + plural.List(c.undecided, "and") + " " + c.exceeded())
+		f.Undecided(reason.Independent(f.Stats, "the search for "+plural.List(c.undecided, "and")+" "+c.exceeded()))
 	case c.reads == 0:
 		f.Vacuous("no " + strings.TrimSuffix(objects, "s") + " was read")
 	case c.writes == 0:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/polygraph"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // The methods that can decide sequential consistency, as the statistic decided-by names them.
@@ -60,7 +61,7 @@ func (c *check) decideSequential() string {
 		c.found("nonsequential", c.ops[slices.Max(orders.Core)].end, func(p *proof) { p.refuteWriteOrders(orders) }, sequential)
 		return byWriteOrders
 	case c.ambiguous == none:
-		c.Undecided(c.whyBeyondBudget("the writes", "record the field version"))
+		c.Undecided(reason.Independent(c.Stats, c.whyBeyondBudget("the writes", "record the field version")))
 		return ""
 	}
 	return c.judgeInterleavings(calls)

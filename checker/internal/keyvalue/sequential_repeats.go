@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/polygraph"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // judgeInterleavings decides a history in which values repeat. It returns the method, or "" if
@@ -17,7 +18,7 @@ func (c *check) judgeInterleavings(calls []access) string {
 	}
 	switch verdict {
 	case polygraph.Undecided:
-		c.Undecided(c.whyBeyondBudget("the calls", "write each value at most once to a key, or record the field version"))
+		c.Undecided(reason.Independent(c.Stats, c.whyBeyondBudget("the calls", "write each value at most once to a key, or record the field version")))
 		return ""
 	case polygraph.Refuted:
 		core := c.shrink(calls)
