@@ -102,7 +102,7 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 		First: share.First, Stride: share.Stride, Seeds: share.Seeds, Limit: search.For, KeepGoing: search.KeepGoing,
 		Known: c.settings.Known.Covers, Again: c.Repeat, Beat: progress.Interval,
 	}
-	c.Executor.Equip(ctx, h)
+	c.Executor.Equip(searching, h)
 	begun := 0
 	*steer.Of(h) = steer.Controls{Capacity: c.Executor.Capacity, Next: func() store.Manifest {
 		begun++
