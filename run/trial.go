@@ -279,6 +279,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	}
 	parts = append(parts, tr.answerCheckers()...)
 	parts = append(parts, tr.replicaCheckers()...)
+	parts = append(parts, tr.variantCheckers()...)
 	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {
 		parts = append(parts, tr.countingRounds(tr.Stats()))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/internal/real/padding"
 	"github.com/torture-harness/torture/internal/registers"
@@ -93,6 +94,14 @@ func (tr *Trial) FitClient(supports []string) error {
 	m.Variants, m.VariantsDrawn = slices.DeleteFunc(slices.Clone(m.Variants), lacks), false
 	tr.params.Variants = m.Variants
 	return nil
+}
+
+// variantCheckers returns the checkers that the trial's variants need besides that of the workload.
+func (tr *Trial) variantCheckers() []checker.Checker {
+	if !slices.Contains(tr.Manifest.Variants, variant.LargeValues) {
+		return nil
+	}
+	return []checker.Checker{padding.Readable()}
 }
 
 // sized returns work with the sizes of its values, if the trial has the variant large-values.
