@@ -11,7 +11,7 @@ const (
 	attemptsMin = 5
 	// baselineMin is the least number of calls before the first fault that shows how the system usually serves.
 	baselineMin = 30
-	// baselineCalm is the number of calls in the baseline of a run without faults.
+	// baselineCalm is the least number of calls in the baseline of a run without faults.
 	baselineCalm = 100
 	// usualShare is the least share of its class at which an undeclared error can be a right answer.
 	usualShare = 0.05
@@ -84,6 +84,21 @@ func baselineOf(calls []call, failed func(call) bool) baseline {
 		return c.redirected() || redirected > 0 && r.failed+redirected == r.all && r.failed < attemptsMin
 	})
 	return baseline{all, sampleOf(answered, failed), map[scope]ratio{}}
+}
+
+// steadyStart returns the calls of the baseline in a run without faults: the first baselineCalm. If failures are common
+// among these, as conflicts are, their share is uncertain. So further calls follow, as long as they do about as well.
+func steadyStart(calls []call, failed func(call) bool) []call {
+	n := min(len(calls), baselineCalm)
+	for n < len(calls) {
+		next := calls[n:min(len(calls), n+baselineCalm)]
+		start := sampleOf(calls[:n], failed).of(scope{})
+		if start.share() < (ratio{}).tolerated() || sampleOf(next, failed).of(scope{}).differs(start, likely) {
+			break
+		}
+		n += len(next)
+	}
+	return calls[:n]
 }
 
 // usual returns the past of a cell. One node has few calls, so the nodes that did about as well add theirs. The

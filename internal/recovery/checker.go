@@ -89,7 +89,9 @@ func (j judge) judgeService() {
 		j.Skipped(atTheEnd + ": no request followed the final operations")
 	default:
 		j.Stats["canaries"], j.Stats["failed"], j.Stats[byClassStat] = len(a.Canaries.calls), a.Canaries.failures, a.Canaries.byClass()
-		j.judgeProbe(a.Canaries, atTheEnd)
+		if !j.judgeProbe(a.Canaries, atTheEnd) && a.Canaries.Limited() {
+			j.Skipped(atTheEnd + " at the full rate: many requests failed at it. If the system limits its rate, lower --rate")
+		}
 	}
 	if a.Aftermath != nil {
 		j.Stats["under-load"] = len(a.Aftermath.calls)

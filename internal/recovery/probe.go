@@ -48,6 +48,7 @@ type Probe struct {
 	reviewed           int // number of calls when Decided last read them
 	decided, improving bool
 	collapsed          bool
+	limited            bool // the result of Limited
 	doubtful           bool // more failures than in the baseline are likely, but not proven
 }
 
@@ -60,7 +61,7 @@ func (a *Account) newProbe(start histories.Time, allowed time.Duration) *Probe {
 	}
 	p.start = slices.DeleteFunc(slices.Clone(calm), func(c call) bool { return c.faults > 0 })
 	if a.faults == 0 {
-		p.start = p.start[:min(len(p.start), baselineCalm)]
+		p.start = steadyStart(p.start, p.failed)
 	}
 	p.before, p.calm, p.earlier = baselineOf(p.start, p.failed), baselineOf(calm, p.failed), p.service(a.early)
 	return p
@@ -100,7 +101,15 @@ func (p *Probe) add(c call) {
 	} else if c.outcome == histories.OK {
 		p.oks++
 	}
+	if !p.limited && p.account.faults == 0 && p == p.account.Canaries && len(p.calls)%p.window == 0 {
+		l := p.degraded(p.laterHalf(), nil)
+		p.limited = l.odds == proven && slices.ContainsFunc(p.latest(p.window), func(c call) bool { return l.contains(c.scope) && p.serves(c) })
+	}
 }
+
+// Limited reports whether a rate limit may explain the failures of the canaries: no fault has occurred, and only a part
+// of them has failed. The further ones should then come more slowly, since a broken system fails at any rate.
+func (p *Probe) Limited() bool { return p != nil && p.limited }
 
 // Decided reports whether more requests would not change the result: the system has recovered, or has had its
 // whole time. The result may change with each request that is still in flight. A nil Probe is not decided.

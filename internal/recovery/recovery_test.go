@@ -242,3 +242,25 @@ func TestDifferenceOfRatios(t *testing.T) {
 		}
 	}
 }
+
+func TestBaselineGrowsOnlyWhileFailuresAreSteady(t *testing.T) {
+	for _, c := range []struct {
+		failures []int // in each hundred calls
+		want     int
+	}{
+		{[]int{15, 22, 19}, 300},
+		{[]int{15, 22, 75, 20}, 200},
+		{[]int{0, 3, 3}, 100},
+	} {
+		var calls []call
+		for i := range 100 * len(c.failures) {
+			calls = append(calls, call{outcome: histories.OK})
+			if i%100 < c.failures[i/100] {
+				calls[i].outcome = histories.Fail
+			}
+		}
+		if got := steadyStart(calls, func(c call) bool { return c.outcome != histories.OK }); len(got) != c.want {
+			t.Errorf("%v: the baseline has %d calls, want %d", c.failures, len(got), c.want)
+		}
+	}
+}

@@ -62,7 +62,8 @@ func (p *Probe) degraded(calls, late []call) (worst loss) {
 			continue
 		}
 		found := loss{scope: in, against: p.before}
-		if len(p.start) < baselineMin || expected.all < attemptsMin || r.differs(expected, likely) { // a short baseline cannot excuse failures
+		short := len(p.start) < baselineMin || expected.all < attemptsMin // such a baseline cannot excuse failures
+		if short || r.differs(expected, likely) && r.share()-r.noise() >= expected.tolerated()+expected.noise() {
 			found.odds = likely
 		}
 		for _, b := range []baseline{p.calm, p.before} {

@@ -2,6 +2,7 @@ package all
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,32 @@ func TestSlowStoreWithTimeoutsIsValid(t *testing.T) {
 		}
 		withholdEvidence(t, o)
 	})
+}
+
+// Both stores serve the first requests of a run, and then fail about half. Only one serves all at a lower rate.
+func TestRateLimitIsToldFromABrokenStore(t *testing.T) {
+	for seed := range uint64(5) {
+		s := subjectOf(anySystem(), "register", "", seed+1)
+		s.Rate, s.Recovery = 100, 100*time.Millisecond
+		tokens, filled := 150.0, histories.Time(0)
+		limited := func(op histories.Op) bool {
+			tokens, filled = min(150, tokens+40*(op.Time-filled).Duration().Seconds()), op.Time
+			if tokens < 1 {
+				return true
+			}
+			tokens--
+			return false
+		}
+		o := s.run(t, behaviour{faultless: true, answer: answering(histories.Fail, "busy", limited)})
+		if o.Verdict != checker.Valid || !strings.Contains(strings.Join(o.Unchecked, "; "), "at the full rate") {
+			t.Errorf("a rate limit: %v, without %q", o, o.Unchecked)
+		}
+		r := rand.New(rand.NewPCG(seed, 1))
+		broken := func(op histories.Op) bool { return op.Time > midway && r.IntN(2) == 0 }
+		if o := s.run(t, behaviour{faultless: true, answer: answering(histories.Fail, "busy", broken)}); o.Verdict == checker.Valid {
+			t.Errorf("a broken store: %v", o)
+		}
+	}
 }
 
 func TestRedirectingFollowersAreValid(t *testing.T) {

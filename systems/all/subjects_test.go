@@ -152,6 +152,9 @@ func (s subject) prepare(t *testing.T, b behaviour) (*run.Trial, *world) {
 		{Time: killed, Process: nemesis.Kill.Process(), Type: histories.Invoke, F: histories.Inject, Value: kill},
 		{Index: 1, Time: cured, Process: nemesis.Kill.Process(), Type: histories.Invoke, F: histories.Cure, Value: kill},
 	}
+	if b.faultless {
+		script = nil
+	}
 	place := run.Place{Name: "docker", Kinds: []nemesis.Kind{nemesis.Kill}, Timeout: time.Second, Interval: time.Second}
 	s.World = place.Name
 	tr, err := run.NewTrial(s.target, s.Manifest, script, place)

@@ -14,6 +14,8 @@ import (
 
 // A behaviour says how a store differs from a correct and fast one. Each field may be zero.
 type behaviour struct {
+	faultless bool // no node is killed
+
 	// answer decides the outcome of an operation that arrives at op.Node at op.Time. With OK, the
 	// store performs it. With Fail, the node refuses it with the error. With Info, the client times
 	// out, and the store performs it at once, later or never.

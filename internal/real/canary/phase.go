@@ -13,6 +13,8 @@ import (
 const (
 	// rateMax is the greatest number of canaries per second.
 	rateMax = 100
+	// rateLimited replaces it if the system may limit its rate.
+	rateLimited = 25
 	// reconnectEvery is the least time between two new clients of a process. Each may start a program.
 	reconnectEvery = time.Second
 	// arrearsMax is the longest delay that a probe makes up for. A longer burst would be more than the
@@ -168,7 +170,10 @@ func (g *probing) request(ctx gen.Context) (*gen.Op, *probing, histories.Time) {
 	if next.work = rest; op == nil {
 		return nil, &next, at
 	}
-	next.next = max(g.next, ctx.Time.Add(-arrearsMax)).Add(time.Duration(float64(time.Second) / g.rate))
+	if p.account.Canaries.Limited() {
+		next.rate = min(g.rate, rateLimited)
+	}
+	next.next = max(g.next, ctx.Time.Add(-arrearsMax)).Add(time.Duration(float64(time.Second) / next.rate))
 	switch {
 	case !p.begun:
 		op = marked(*op, histories.Aftermath)
