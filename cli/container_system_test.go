@@ -196,7 +196,7 @@ func TestContainerStranger(t *testing.T) {
     x-torture: {leader: {send: '{"do":"ping"}', want: Pong}}
 `, s.image))
 		d, dir := s.run(t, "--compose", file, "--nemesis", "partition", "--aim", "leader", "--time-limit", "3s")
-		d.want(t, exitVacuous, "no partition fault was injected, since no node ever passed the probe leader", "another probe leader")
+		d.want(t, exitVacuous, "no partition fault was injected; no node ever passed the probe leader", "another probe leader")
 		if strings.Contains(d.String(), "anomal") || strings.Contains(d.String(), "--interval (now") || !strings.Contains(read(t, dir, store.LogName), `lacks \"Pong\"`) {
 			t.Errorf("misleading advice, or the log lacks the answer: %s", d)
 		}
