@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/overload"
@@ -80,7 +81,8 @@ func (e *evidence) sawLeader() bool {
 // waitedForLeader reports whether a says that no fault of some kind was injected, and the aim needs a leader.
 func (e *evidence) waitedForLeader(a anomaly, _ bool) bool {
 	injected, counted := fact.Injected.In(a.Facts)
-	return counted && injected == 0 && (strings.Contains(e.Manifest.Aim, "leader") || strings.Contains(e.Manifest.Aim, "primaries"))
+	names := strings.FieldsFunc(e.Manifest.Aim, func(r rune) bool { return strings.ContainsRune(" ;=!,|", r) })
+	return counted && injected == 0 && (slices.Contains(names, "leader") || slices.Contains(names, "primaries"))
 }
 
 // obstacles returns the kinds of the faults that stood in the way of the injections or heals that a is about.
@@ -142,6 +144,21 @@ func (e *evidence) muteService(a anomaly) string {
 		return service
 	}
 	return ""
+}
+
+// missedByOverdueRead reports whether a calls data lost because it had not arrived when torture stopped waiting.
+// No wait proves that it never arrives.
+func (e *evidence) missedByOverdueRead(a anomaly, _ bool) bool {
+	if a.Kind != "lost" && a.Kind != "lost-write" || len(a.Ops) == 0 {
+		return false
+	}
+	read := e.h.Pair(slices.Max(a.Ops))
+	return read >= 0 && catchup.IsOverdue(e.h, read)
+}
+
+// finalReadsUntil returns the time from the first final operation to op i.
+func (e *evidence) finalReadsUntil(i int) time.Duration {
+	return (e.h.Time(i) - e.timeline().Time(checker.EndingOf(e.h).From)).Duration()
 }
 
 // lastFixedKey returns the number of the last of the five keys of the plain workload register.

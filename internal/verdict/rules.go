@@ -87,6 +87,13 @@ var rules = []rule{
 		says: func(e *evidence, a anomaly) string {
 			return fmt.Sprintf("%s answered nothing in the whole run: if it is no part of the cluster, pass --treat %[1]s=bystander", e.muteService(a))
 		}},
+	{code: "overdue", effect: note,
+		when:   func(e *evidence) bool { return e.Manifest.System },
+		covers: (*evidence).missedByOverdueRead,
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("the final reads waited %v for it. If the system may need longer, as to deliver a job again, give it that time with --recovery",
+				e.finalReadsUntil(slices.Max(a.Ops)).Round(time.Second))
+		}},
 	{code: "fixed-keys", effect: note,
 		when: func(e *evidence) bool { return e.RealTime && e.r.Verdict == checker.Invalid && e.onlyFixedKeys() },
 		covers: func(e *evidence, a anomaly, _ bool) bool {

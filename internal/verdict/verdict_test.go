@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
@@ -79,6 +80,9 @@ func examples() []example {
 	underKill := Circumstances{Permits: []targets.Permit{{Anomaly: "stale-read", Under: []nemesis.Kind{nemesis.Kill}}}}
 	killed := [][]histories.Op{read, step(histories.Inject, "kill", true, `,"checks":[{"node":"n1","ok":true}]`), reads}
 	removal := [][]histories.Op{step(histories.Inject, "membership", false, unseen), busy, step(histories.Cure, "membership", true, ""), read}
+	system := Circumstances{Nodes: []string{"n1"}, Manifest: store.Manifest{System: true}}
+	reread := histories.Op{F: "read", Node: "n1", Final: true}
+	rereads := [][]histories.Op{read, call(catchup.With(reread, catchup.Overdue, false), histories.OK, ""), call(catchup.With(reread, catchup.Overdue, true), histories.OK, "")}
 	var late []int
 	for op := 4; op < 80; op++ {
 		late = append(late, op)
@@ -111,6 +115,10 @@ func examples() []example {
 			health: stuck, want: checker.Invalid},
 		{name: "a follower", c: Circumstances{Nodes: []string{"n1", "n2"}, Manifest: store.Manifest{Services: []string{"db", "follower"}}},
 			ops: [][]histories.Op{call(final[0], histories.Fail, "not-leader"), read}, health: stuck, want: checker.Invalid},
+		{name: "still missing at the limit", c: system, ops: rereads,
+			workload: finds("work", "lost", "", 5), want: checker.Invalid, rule: "overdue", says: "the final reads waited 3s for it"},
+		{name: "missing before the limit", c: system, ops: rereads,
+			workload: finds("work", "lost", "", 3), want: checker.Invalid},
 		{name: "fixed keys", c: Circumstances{RealTime: true, Manifest: store.Manifest{Workload: "register", Variants: []string{variant.WriteOnce}}},
 			ops:    [][]histories.Op{call(histories.Op{F: "read", Key: histories.Encode("k4"), Value: histories.Encode(1)}, histories.OK, "")},
 			health: stuck, want: checker.Invalid, rule: "fixed-keys", says: "--variants none"},
