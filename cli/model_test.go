@@ -14,7 +14,9 @@ import (
 // The depot's defect old-snapshot is snapshot isolation, so the model decides the verdict.
 func TestModelOfARun(t *testing.T) {
 	d := depotAt(t, strangertest.DepotExecutable(t), "old-snapshot")
-	run := d.run(t, "--workload", "list-append", "--model", "snapshot-isolation", "--json")
+	// This store has fewer conflicts at a rate that keeps most clients busy, since a process then follows
+	// itself. So the load gets the rate of the canaries, which are compared with it.
+	run := d.run(t, "--workload", "list-append", "--model", "snapshot-isolation", "--json", "--rate", "100", "--time-limit", "3s")
 	run.want(t, exitValid)
 	o := decode[conduct.Outcome](t, run)
 	if !slices.ContainsFunc(o.Result.Permitted, func(a checker.Anomaly) bool { return a.Kind == "G-single-item-realtime" }) {

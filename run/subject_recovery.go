@@ -40,7 +40,7 @@ func (tr *Trial) recoveryOptions() recovery.Options {
 	if tr.System == nil {
 		return o
 	}
-	o.Patience, o.UnderLoad, o.MinOps = tr.finalPatience(), tr.underLoad(), tr.minOps()
+	o.Patience, o.UnderLoad, o.MinOps, o.Rate = tr.finalPatience(), tr.underLoad(), tr.minOps(), tr.Manifest.Rate
 	o.ReadOnly, o.Undeclared, o.External = gen.ReadOnly, tr.ownWorkload(), tr.Place.External
 	o.Declares = func(f, err string) bool {
 		declares := func(r system.Request) bool { return r.F == f && slices.Contains(r.Refusals, system.NoEffect(err)) }

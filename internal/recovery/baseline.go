@@ -70,7 +70,7 @@ func (s sample) scopes() []scope {
 // A baseline describes how the system served while it was healthy.
 type baseline struct {
 	sample
-	// answered leaves out the redirected calls, and the cells that only redirected but for a few failures. These do not
+	// answered leaves out the redirected calls, and the cells that never served and mostly redirected. These do not
 	// show how their node would serve as the leader.
 	answered sample
 	pooled   map[scope]ratio // cached results of usual
@@ -81,7 +81,7 @@ func baselineOf(calls []call, failed func(call) bool) baseline {
 	all, redirects := sampleOf(calls, failed), sampleOf(calls, call.redirected)
 	answered := slices.DeleteFunc(slices.Clone(calls), func(c call) bool {
 		r, redirected := all.ratios[c.cell()], redirects.ratios[c.cell()].failed
-		return c.redirected() || redirected > 0 && r.failed+redirected == r.all && r.failed < attemptsMin
+		return c.redirected() || redirected > 0 && r.failed+redirected == r.all && (r.failed < attemptsMin || r.failed < redirected)
 	})
 	return baseline{all, sampleOf(answered, failed), map[scope]ratio{}}
 }
@@ -92,8 +92,9 @@ func steadyStart(calls []call, failed func(call) bool) []call {
 	n := min(len(calls), baselineCalm)
 	for n < len(calls) {
 		next := calls[n:min(len(calls), n+baselineCalm)]
-		start := sampleOf(calls[:n], failed).of(scope{})
-		if start.share() < (ratio{}).tolerated() || sampleOf(next, failed).of(scope{}).differs(start, likely) {
+		start, then := sampleOf(calls[:n], failed), sampleOf(next, failed)
+		changed := func(in scope) bool { return then.of(in).differs(start.of(in), likely) }
+		if start.of(scope{}).share() < (ratio{}).tolerated() || slices.ContainsFunc(then.scopes(), changed) {
 			break
 		}
 		n += len(next)
@@ -101,15 +102,25 @@ func steadyStart(calls []call, failed func(call) bool) []call {
 	return calls[:n]
 }
 
-// usual returns the past of a cell. One node has few calls, so the nodes that did about as well add theirs. The
+// usual returns the past of a cell. One node has few calls, so the nodes that did about as well add theirs. If
+// these differ among themselves, the node may be like the worst of them, so the better ones are left out. The
 // share of failures is never below that of the node itself.
 func (b baseline) usual(cell scope) ratio {
 	if r, known := b.pooled[cell]; known {
 		return r
 	}
-	own, pool := b.answered.ratios[cell], ratio{}
+	own := b.answered.ratios[cell]
+	var alike []ratio
+	worst, pool := own, ratio{}
 	for _, other := range b.answered.cells {
 		if r := b.answered.ratios[other]; other.class == cell.class && !r.differs(own, likely) {
+			if alike = append(alike, r); r.all >= attemptsMin && r.share() > worst.share() {
+				worst = r
+			}
+		}
+	}
+	for _, r := range alike {
+		if !r.differs(worst, likely) {
 			pool = pool.plus(r)
 		}
 	}

@@ -101,7 +101,7 @@ func (p *Probe) add(c call) {
 	} else if c.outcome == histories.OK {
 		p.oks++
 	}
-	if !p.limited && p.account.faults == 0 && p == p.account.Canaries && len(p.calls)%p.window == 0 {
+	if !p.limited && p.account.faults == 0 && p.account.Rate > LimitedRate && p == p.account.Canaries && len(p.calls)%p.window == 0 {
 		l := p.degraded(p.laterHalf(), nil)
 		p.limited = l.odds == proven && slices.ContainsFunc(p.latest(p.window), func(c call) bool { return l.contains(c.scope) && p.serves(c) })
 	}

@@ -46,9 +46,14 @@ type Options struct {
 	// UnderLoad is the time after the last heal within which an application must serve its load. It is 0 for
 	// any other system.
 	UnderLoad time.Duration
+	// Rate is the number of requests per second that the user has asked for.
+	Rate float64
 	// MinOps is the least number of successes that shows such a recovery.
 	MinOps int
 }
+
+// LimitedRate is the number of canaries per second once Probe.Limited is true.
+const LimitedRate = 25
 
 // The names of the records of requests that the checkers of the workload must not see. Each record has
 // the node, the key and the error of the request, and its value is a Request.

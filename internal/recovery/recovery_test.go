@@ -165,6 +165,7 @@ func TestVerdicts(t *testing.T) {
 		"a new leader fails":            {course{400, ledBy("n1", notLeader, healthy), flaky, ledBy("n2", notLeader, contended)}, false, checker.Invalid},
 		"the leader of replicas fails":  {course{400, ledBy("n1", "read-only", healthy), flaky, ledBy("n1", "read-only", contended)}, false, checker.Invalid},
 		"a follower failed once":        {course{400, ledBy("n1", notLeader, healthy).rarely("n2", "?timeout"), flaky, ledBy("n1", notLeader, contended)}, false, checker.Invalid},
+		"that follower leads and fails": {course{2000, ledBy("n1", notLeader, healthy).rarely("n2", "?timeout"), flaky, ledBy("n2", notLeader, contended)}, false, checker.Invalid},
 		"one node joins, and four fail": {course{200, failing("n5", 1, "loading"), flaky, ledBy("n5", "read-only", healthy)}, false, checker.Invalid},
 		"a leader only refuses":         {course{400, ledBy("n1", notLeader, healthy), flaky, ledBy("n1", notLeader, failing("", 1, "held"))}, false, checker.Unknown},
 		"one node takes all the shards": {course{200, sharded("moved", "n1", "n2", "n3", "n4", "n5"), flaky, sharded("moved", "n1", "n1", "n1", "n1", "n1")}, false, checker.Valid},
@@ -198,6 +199,44 @@ func TestShortBaseline(t *testing.T) {
 		if r := (course{0, down, down, down}).verdict(t, Options{}, seed); r.Verdict != checker.Vacuous {
 			t.Errorf("seed %d, a node never served: %v %v", seed, r.Verdict, r.Anomalies)
 		}
+	}
+}
+
+// steadily returns a service at which each node fails a fixed number of its writes in every few.
+func steadily(failed, of int) service {
+	counts := map[string]int{}
+	return func(r request) string {
+		if counts[r.node]++; counts[r.node]%of < failed {
+			return "conflict"
+		}
+		return ""
+	}
+}
+
+// The baseline is too short for a quick proof, but that must not make the loss pass.
+func TestLossUnderContentionIsNotValid(t *testing.T) {
+	for seed := range *seeds {
+		if r := (course{100, steadily(1, 2), healthy, steadily(3, 4)}).verdict(t, Options{}, seed); r.Verdict == checker.Valid {
+			t.Errorf("seed %d: half of the writes failed before the fault, and three quarters after it: %v", seed, r.Checked)
+		}
+	}
+}
+
+// A starved follower may serve two of its first three requests by luck. It is no more like the leader for that.
+func TestLuckyNodeIsNotPooledWithTheBest(t *testing.T) {
+	var before []call
+	for node, r := range []ratio{{0, 8}, {1, 3}, {7, 8}, {7, 8}} {
+		for i := range int(r.all) {
+			c := call{scope: scope{class: class{f: "write"}, node: fmt.Sprint("n", node)}, outcome: histories.OK}
+			if i < int(r.failed) {
+				c.outcome = histories.Info
+			}
+			before = append(before, c)
+		}
+	}
+	failed := func(c call) bool { return c.outcome != histories.OK }
+	if got := baselineOf(before, failed).usual(scope{class: class{f: "write"}, node: "n1"}).share(); got < 0.75 {
+		t.Errorf("n1 may fail %.2f of its writes, want about as many as the other followers", got)
 	}
 }
 
@@ -262,5 +301,20 @@ func TestBaselineGrowsOnlyWhileFailuresAreSteady(t *testing.T) {
 		if got := steadyStart(calls, func(c call) bool { return c.outcome != histories.OK }); len(got) != c.want {
 			t.Errorf("%v: the baseline has %d calls, want %d", c.failures, len(got), c.want)
 		}
+	}
+}
+
+// A tenth of the calls hardly changes the share of all failures.
+func TestBaselineEndsWhenOneNodeBreaks(t *testing.T) {
+	var calls []call
+	for i := range 1000 {
+		c := call{scope: scope{class: class{f: "write"}, node: fmt.Sprint("n", i%10)}, outcome: histories.OK}
+		if i/10%5 == 0 || i >= 200 && c.node == "n3" {
+			c.outcome = histories.Fail
+		}
+		calls = append(calls, c)
+	}
+	if got := steadyStart(calls, func(c call) bool { return c.outcome != histories.OK }); len(got) != 200 {
+		t.Errorf("the baseline has %d calls, want the 200 before n3 broke", len(got))
 	}
 }

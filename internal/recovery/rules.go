@@ -63,7 +63,7 @@ func (p *Probe) degraded(calls, late []call) (worst loss) {
 		}
 		found := loss{scope: in, against: p.before}
 		short := len(p.start) < baselineMin || expected.all < attemptsMin // such a baseline cannot excuse failures
-		if short || r.differs(expected, likely) && r.share()-r.noise() >= expected.tolerated()+expected.noise() {
+		if short || r.differs(expected, likely) {
 			found.odds = likely
 		}
 		for _, b := range []baseline{p.calm, p.before} {

@@ -13,8 +13,6 @@ import (
 const (
 	// rateMax is the greatest number of canaries per second.
 	rateMax = 100
-	// rateLimited replaces it if the system may limit its rate.
-	rateLimited = 25
 	// reconnectEvery is the least time between two new clients of a process. Each may start a program.
 	reconnectEvery = time.Second
 	// arrearsMax is the longest delay that a probe makes up for. A longer burst would be more than the
@@ -171,7 +169,7 @@ func (g *probing) request(ctx gen.Context) (*gen.Op, *probing, histories.Time) {
 		return nil, &next, at
 	}
 	if p.account.Canaries.Limited() {
-		next.rate = min(g.rate, rateLimited)
+		next.rate = min(g.rate, recovery.LimitedRate)
 	}
 	next.next = max(g.next, ctx.Time.Add(-arrearsMax)).Add(time.Duration(float64(time.Second) / next.rate))
 	switch {
