@@ -138,6 +138,9 @@ func (a *awaited) addChanges(done gen.Op) {
 		reg.versions = slices.DeleteFunc(slices.Clone(reg.versions), func(v version) bool {
 			return v.value == value && value != "null" // only deletes repeat a value
 		})
+		maps.DeleteFunc(a.asked, func(_ histories.Process, w gen.Op) bool { // its completion would tell nothing more
+			return w.F == "write" && jsontext.Text(w.Key) == key && jsontext.Text(w.Value) == value
+		})
 		reg.acknowledged, reg.began = true, max(reg.began, revision)
 		a.registers[key] = reg.with(version{value, revision})
 	})
@@ -161,6 +164,9 @@ func (r rereads) afterWrite(reg register, value string, asked, ev gen.Op) regist
 	case histories.OK:
 		reg.acknowledged, reg.began = true, max(reg.began, began)
 	case histories.Info:
+		if r.revisions && asked.F == "delete" { // it would excuse a missing key for good, even after a watch has shown its effect
+			return reg
+		}
 		ended = math.MaxInt64
 	default:
 		return reg
@@ -182,12 +188,11 @@ func (a awaited) lacks(done gen.Op) (lacks bool) {
 
 // afterFinals returns a after more events of final operations.
 func (a awaited) afterFinals(events []gen.Op) awaited {
-	a.elements, a.unsure, a.registers, a.seen = copyOf(a.elements), copyOf(a.unsure), copyOf(a.registers), copyOf(a.seen)
+	a.elements, a.unsure, a.seen = copyOf(a.elements), copyOf(a.unsure), copyOf(a.seen)
 	for _, ev := range events {
 		if ev.Type != histories.OK {
 			continue
 		}
-		a.addChanges(ev)
 		eachValue(ev, func(v keyValue) {
 			if a.confirm(v); !a.seen[sighting{ev.Node, v}] {
 				a.seen[sighting{ev.Node, v}], a.arrived = true, ev.Time
