@@ -211,7 +211,7 @@ func (s *sweep) conclude() {
 			s.Skipped("the tokens that the resource accepted: no write succeeded")
 		}
 	}
-	s.Undecided(reason.Independent(s.Stats, refusal.Lock(s.h, s.LeaseTime)))
+	s.Undecided(reason.Independent(s.Stats, refusal.Lock(s.h, s.LeaseTime, s.Reentrant)))
 	s.Vacuous(spread.StuckLock(s.h))
 	if !contended {
 		s.Vacuous("no lock has more successful acquires than permits, so no holds could conflict")

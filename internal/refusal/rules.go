@@ -15,9 +15,10 @@ func Absent(h histories.History) string {
 }
 
 // Lock judges the refusals of locks whose leases last at least for lease. A possible holder explains held.
-// A release or an expired lease explains not-holder. If lease is 0, a hold may expire at any time.
-func Lock(h histories.History, lease time.Duration) string {
-	byHolder := func(acquire, release int) bool { return h.Process(acquire) == h.Process(release) }
+// A release or an expired lease explains not-holder. If lease is 0, a hold may expire at any time. The holder
+// of a reentrant lock may keep it after a release.
+func Lock(h histories.History, lease time.Duration, reentrant bool) string {
+	byHolder := func(acquire, release int) bool { return !reentrant && h.Process(acquire) == h.Process(release) }
 	return cmp.Or(
 		judgeAfterUndo(h, "acquire", "held", "release", byHolder, "the last holders had released their locks"),
 		Judge(h, "not-holder", "their processes had acquired the locks, and the leases had not expired", byHolders(h, lease)),
@@ -47,13 +48,24 @@ func byHolders(h histories.History, lease time.Duration) (calls []histories.Span
 }
 
 // Aborted judges the transactions on logs that failed with aborted. The step abort explains that, and
-// so does a conflict with a concurrent transaction.
+// so does a conflict with a concurrent transaction. One with an unknown outcome may have stayed open, so it
+// explains one later refusal.
 func Aborted(h histories.History) string {
 	var occasions []histories.Span
+	unknown, next := 0, 0 // transactions before the op next that have an unknown outcome, and explain no refusal yet
 	for _, c := range uncontended(h, "txn") {
+		for ; next < c.Begin; next++ {
+			if h.F(next) == "txn" && h.Type(next) == histories.Info {
+				unknown++
+			}
+		}
 		asks := false
 		jsontext.Elements(h.Value(c.Begin), func(step []byte) { asks = string(step) == `["abort"]` })
-		if !asks {
+		switch {
+		case asks:
+		case Is(h, c, "aborted") && unknown > 0:
+			unknown--
+		default:
 			occasions = append(occasions, c)
 		}
 	}

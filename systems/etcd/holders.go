@@ -52,7 +52,7 @@ func holders() checker.Checker {
 			}
 		}
 		l.Stats["grants"], l.Stats["writes"] = len(l.granted), l.writes
-		l.Undecided(reason.Independent(l.Stats, refusal.Lock(h, ttl)))
+		l.Undecided(reason.Independent(l.Stats, refusal.Lock(h, ttl, false)))
 		if l.writes == 0 || len(l.granted) == len(l.latest) {
 			l.Vacuous("no write succeeded, or no lock had a second holder")
 		}
