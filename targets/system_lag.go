@@ -8,6 +8,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/rounds"
 )
 
@@ -50,9 +51,14 @@ func unlessArriving(c checker.Checker) checker.Checker {
 		for last >= 0 && !(h.Final(last) && h.Type(last) == histories.Invoke) {
 			last--
 		}
-		if (r.Verdict == checker.Valid || r.Verdict == checker.Vacuous) && last >= 0 && h.Ext(last, catchup.Arriving) != nil {
-			*r = checker.Result{Checker: r.Checker, Stats: r.Stats, Unchecked: append(r.Unchecked, r.Checked...),
-				Why: "acknowledged writes were still arriving at the time limit of the final reads: raise --recovery or lower --rate"}
+		const why = "acknowledged writes were still arriving at the time limit of the final reads: raise --recovery or lower --rate"
+		switch {
+		case last < 0 || h.Ext(last, catchup.Arriving) == nil || r.Verdict == checker.Unknown:
+		case r.Verdict == checker.Invalid:
+			r.Stats = copyOf(r.Stats)
+			reason.Independent(r.Stats, why)
+		default:
+			*r = checker.Result{Checker: r.Checker, Stats: r.Stats, Unchecked: append(r.Unchecked, r.Checked...), Why: why}
 		}
 	})
 }

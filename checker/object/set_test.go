@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/checker/internal/witness/witnesstest"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // randomSet is a history of a set whose reads now and then miss an element, or
@@ -303,6 +304,22 @@ func TestFinalReadsThatDiffer(t *testing.T) {
 	const told = "reads before the last: op 5 lacked 2, which op 3 had added (--checker set-full judges every read)"
 	if r := Set().Check(t.Context(), checkertest.History(t, ops(false))); r.Verdict != checker.Valid || !slices.Contains(r.Unchecked, told) {
 		t.Errorf("other reads: %v %+v %q", r.Verdict, r.Anomalies, r.Unchecked)
+	}
+}
+
+// A hunt that knows the duplicates must still learn that the missing element was not judged.
+func TestProvisionalReadProvesNoLoss(t *testing.T) {
+	h := checkertest.ReadJSON(t, `{"time":0,"process":0,"type":"invoke","f":"add","value":1}
+{"time":1,"process":0,"type":"ok","f":"add","value":1}
+{"time":2,"process":0,"type":"invoke","f":"add","value":2}
+{"time":3,"process":0,"type":"ok","f":"add","value":2}
+{"time":4,"process":0,"type":"invoke","f":"read","final":true,"overdue":false}
+{"time":5,"process":0,"type":"ok","f":"read","value":[1,1]}
+`)
+	r := SetFull(SetFullOptions{}).Check(t.Context(), h)
+	lost := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "lost" })
+	if r.Verdict != checker.Invalid || lost || r.Stats[reason.UndecidedStat] == nil {
+		t.Errorf("%v, a loss: %t, %v", r.Verdict, lost, r.Stats)
 	}
 }
 

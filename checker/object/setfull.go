@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // SetFullOptions says when reads must return an element that was added.
@@ -292,7 +293,7 @@ func (t *timelines) judge() {
 			t.reportStale(i, lastReads)
 		case missing && catchup.Provisional(t.h, gone):
 			t.unread++
-			t.Undecided(fmt.Sprintf("%sop %d lacks %s%s", display.Object(t.key), t.reads[t.absent[i]].end, name, catchup.Advice("--timeout")))
+			t.Undecided(reason.Independent(t.Stats, fmt.Sprintf("%sop %d lacks %s%s", display.Object(t.key), t.reads[t.absent[i]].end, name, catchup.Advice("--timeout"))))
 		case missing && t.unfinished:
 			t.unread++
 			t.Undecided(t.possiblyLost(id, t.reads[t.absent[i]].end))

@@ -6,6 +6,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // judgeDivergence makes the verdict Vacuous if the last final read of a node lacks an element that another
@@ -24,7 +25,7 @@ func (t *timelines) judgeDivergence(times spread.Timeline) {
 			why := fmt.Sprintf("%sthe final read%s (op %d) lacks %s, which op %d returned%s",
 				display.Object(t.key), spread.At(node), lacking.end, t.ids.Texts[id], having.end, spread.At(t.h.Node(having.begin)))
 			if catchup.Provisional(t.h, lacking.begin) {
-				t.Undecided(why + catchup.Advice("--timeout"))
+				t.Undecided(reason.Independent(t.Stats, why+catchup.Advice("--timeout")))
 			} else {
 				t.Vacuous(why + ". Either the node no longer replicates, or it needs a longer --recovery")
 			}

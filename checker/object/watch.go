@@ -183,7 +183,8 @@ func (d *feed) judgeRead(k *watchedKey, read histories.Span) {
 	switch s, sighted := k.byValue[value]; {
 	case catchup.Marked(d.h, read.Begin) && !isLast:
 	case catchup.Provisional(d.h, read.Begin):
-		d.Undecided(fmt.Sprintf("%sop %d read an older value than that of revision %d%s", display.Object(k.name()), read.End, known.revision, catchup.Advice("--timeout")))
+		d.Undecided(reason.Independent(d.Stats,
+			fmt.Sprintf("%sop %d read an older value than that of revision %d%s", display.Object(k.name()), read.End, known.revision, catchup.Advice("--timeout"))))
 	case sighted:
 		d.report("lost-write", []int{s.op, known.op, read.End}, about(known.change, s.revision),
 			"op %d read the value %s of revision %d, although op %d had got revision %d for %s%s", read.End, value, s.revision, known.op, known.revision, known.what(), late)

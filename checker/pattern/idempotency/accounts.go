@@ -48,7 +48,7 @@ func checkAccounts(ctx context.Context, h histories.History, o Options) checker.
 		}
 	}
 	f.Undecided(reason.Independent(f.Stats, refusal.Judge(h, idempotent.KeyInUse, "their idempotency keys were new, and the refused requests have no effect", unused)))
-	f.Undecided(undecided)
+	f.Undecided(reason.Independent(f.Stats, undecided))
 	f.Vacuous(unread)
 	describe(f, h, log)
 	return f.Result()
