@@ -45,6 +45,8 @@ const (
 	TriggerRecord       = "trigger"        // an event on which faults may fall occurred at the node (Op.Value: Trigger)
 )
 
+// Checkers read the following errors, and stored histories have them, so their texts never change.
+
 // NotReceived is the beginning of Op.Error if it is certain that no node received the
 // request.
 const NotReceived = "connection refused"
@@ -173,5 +175,6 @@ func Stalls(h History) (total time.Duration, times int) {
 // after the main phase.
 const Aftermath = "aftermath"
 
-// ClientSilent is the error of an operation that a client program did not answer in time.
+// ClientSilent is the error of an operation that a client program did not answer in time. Checkers read
+// it, and stored histories have it, so its text never changes.
 const ClientSilent = "no answer from the client program"

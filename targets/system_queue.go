@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -17,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
@@ -74,7 +74,7 @@ func queueChecker(p Params) checker.Checker {
 		}
 		r := judge.Check(ctx, h)
 		if p.Model == fifo { // total-queue skips the order, but the other part has judged it
-			r.Unchecked = slices.DeleteFunc(r.Unchecked, func(what string) bool { return strings.Contains(what, "in which order") })
+			r.Unchecked = slices.DeleteFunc(r.Unchecked, func(what string) bool { return what == reason.QueueOrder })
 		}
 		return r
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -157,7 +158,7 @@ func pointingToLists(c checker.Checker) checker.Checker {
 			return txn.ListAppend(txn.Options{}).Check(context.Background(), h).Verdict != checker.Invalid
 		}
 		for i, what := range r.Unchecked {
-			if what == "cycles over several lists" && acyclic() || what == "cycles that depend on an order of writes which the history leaves open" {
+			if what == reason.CyclesOfLists && acyclic() || what == reason.CyclesOfWrites {
 				r.Unchecked[i] += tryLists
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // TotalQueueOptions says how often a queue may deliver an element.
@@ -64,7 +65,7 @@ func totalQueueFrom(o TotalQueueOptions, init initial.Option) checker.Checker {
 		s := t.Stats
 		s["attempts"], s["acknowledged"], s["dequeued"], s["recovered"] = t.attempts, t.acknowledged, t.dequeued, t.recovered
 		s["missing"], s["duplicated"], s["unexpected"] = t.missing, t.duplicated, t.unexpected
-		t.Skipped("when and in which order elements came out")
+		t.Skipped(reason.QueueOrder)
 		t.Undecided(t.doubt)
 		t.Vacuous(spread.SplitQueue(h))
 		if t.acknowledged+t.dequeued == 0 {

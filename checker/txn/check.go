@@ -194,7 +194,7 @@ func (c *check) skip(f *checker.Findings) {
 		f.Skipped(phenomenon)
 	}
 	if c.split {
-		f.Skipped("cycles over several lists")
+		f.Skipped(reason.CyclesOfLists)
 	}
 	if c.untimed && c.goal.prohibited["G0-realtime"] {
 		f.Skipped("real-time order of completions without an invocation (--option instant=true takes the order of the file)")
@@ -204,7 +204,7 @@ func (c *check) skip(f *checker.Findings) {
 	case c.lists:
 		f.Skipped("cycles that depend on the order of appends that no read returned")
 	default:
-		f.Skipped("cycles that depend on an order of writes which the history leaves open")
+		f.Skipped(reason.CyclesOfWrites)
 	}
 	if len(untested) > 0 && c.doubt == "" {
 		c.doubt = "the checker does not look for " + strings.Join(untested, ", or for ") + c.goal.remedy()

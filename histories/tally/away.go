@@ -27,7 +27,7 @@ func Aways(h histories.History) []Away {
 }
 
 // refusals are the errors by which a healthy node of a real system declines a request.
-var refusals = []string{"mismatch", "held", "not-holder", "compacted", "aborted", "serialization-failure", "deadlock"}
+var refusals = []string{"mismatch", "held", "not-holder", "compacted", "aborted", "absent", "key-in-use", "serialization-failure", "deadlock"}
 
 // SystemAways is like Aways, for a real system. Its clients report errors of the network in their
 // own words, so an error counts as an answer only if the workloads declare it, such as "mismatch".

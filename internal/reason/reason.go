@@ -14,6 +14,13 @@ type Reason struct {
 	Why  string `json:"why"` // the sentence
 }
 
+// These entries of Result.Unchecked are amended by workloads, which therefore share their words with the checkers.
+const (
+	QueueOrder     = "when and in which order elements came out"
+	CyclesOfLists  = "cycles over several lists"
+	CyclesOfWrites = "cycles that depend on an order of writes which the history leaves open"
+)
+
 // UndecidedStat names the entry of Independent among the statistics of a result.
 const UndecidedStat = "undecided"
 
