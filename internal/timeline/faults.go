@@ -127,11 +127,6 @@ func (all Faults) Possibly() Periods[int] {
 	return all.union(func(f Fault) Period[int] { return f.Possibly })
 }
 
-// Certainly returns the ops at which some of the faults was certainly in force.
-func (all Faults) Certainly() Periods[int] {
-	return all.union(func(f Fault) Period[int] { return f.Certainly })
-}
-
 func (all Faults) union(of func(Fault) Period[int]) Periods[int] {
 	periods := make([]Period[int], len(all))
 	for k, f := range all {

@@ -143,7 +143,7 @@ func TestAgreesWithModel(t *testing.T) {
 			}
 			faulty := some(func(f modelFault) bool { return f.possibly })
 			want("possibly in force", line.Faulty().Contains(i), faulty)
-			want("certainly in force", line.Faults.Certainly().Contains(i), some(func(f modelFault) bool { return f.certain }))
+			want("certainly in force", line.Faults.union(func(f Fault) Period[int] { return f.Certainly }).Contains(i), some(func(f modelFault) bool { return f.certain }))
 			healed, ok := line.Healed()
 			laterOps := slices.ContainsFunc(m.ops[i:], func(op histories.Op) bool { return op.F == histories.Inject || op.F == histories.HealRecord })
 			want("healed", ok && healed < i, !faulty && !laterOps)

@@ -152,6 +152,26 @@ func TestSourceSteersByResults(t *testing.T) {
 	}
 }
 
+// watching is an Executor that keeps the context of its runs.
+type watching struct {
+	scripted
+	ctx context.Context
+}
+
+func (e *watching) Equip(ctx context.Context, h *hunt.Hunt) {
+	e.ctx = ctx
+	e.scripted.Equip(ctx, h)
+}
+
+// A run that the time limit has spared watches only the context of Equip. A find ends the search, and must end that run.
+func TestContextOfTheExecutorEndsWithTheSearch(t *testing.T) {
+	e := &watching{scripted: always(checker.Valid)}
+	drive(t, inContainers(t, e, "--seeds 4"))
+	if e.ctx.Err() == nil {
+		t.Error("the context outlasts the search")
+	}
+}
+
 // growing is an Executor whose capacity rises after both of its workers have asked for it. Its two runs wait
 // for each other.
 type growing struct {
