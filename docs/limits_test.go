@@ -97,7 +97,7 @@ configurations that a linearizability search visits, plus {checker/linear/budget
 passes over the history by other searches (the default of '--option budget') | {checker/txn/check.go budgetDefault} | The verdict is UNKNOWN, or VALID without a proof.
 sum of all additions to a counter | 2⁶¹ | The verdict is UNKNOWN.
 results
-anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are only counted.
+anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are counted, and permits and excuses see them.
 size of one value in the facts of an anomaly | {internal/fact/fact.go textMax bytes} | The value is left out.
 events that an explanation lists | {report/story/chronicle.go eventsMax} | Other events are left out.
 events in a history for which explanations use the records of nodes | {report/story/family.go tracedMax} | The explanation lists no events.
