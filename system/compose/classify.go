@@ -37,26 +37,25 @@ func (r *reader) classify(services []*service) {
 		if s.stated = s.kind != ""; s.kind != treat.Off && r.excess == nil {
 			s.env, s.script = r.variables(s), r.readScript(s)
 			s.words, s.product = s.hostWords(), s.identify()
+			if s.isNamedAfterProduct() {
+				s.product = nil
+			}
 		}
 	}
 	if r.excess != nil {
 		return
-	}
-	r.guessFormerKinds(services)
-	for _, s := range filter(services, (*service).isNamedAfterProduct) {
-		s.product = nil
 	}
 	r.guessCluster(services)
 	r.spareAddOns(services)
 	r.assignParts(services)
 	r.application = r.isApplication(services) && r.arrangeApplication(services)
 	if !r.application {
-		r.followPorts(filter(services, func(s *service) bool { return s.kind.IsNode() }), (*service).mayShareRole)
+		r.followPorts(services)
 	}
 }
 
-// guessCluster sets the kinds that the services have if they are a cluster, and returns its members.
-func (r *reader) guessCluster(services []*service) (members []*service) {
+// guessCluster sets the kinds that the services have if they are a cluster.
+func (r *reader) guessCluster(services []*service) {
 	for _, s := range services {
 		kind, why := r.guess(s, services)
 		s.seemsHelper = kind != ""
@@ -68,9 +67,7 @@ func (r *reader) guessCluster(services []*service) (members []*service) {
 		}
 	}
 	keepClients(services)
-	members = filter(services, func(s *service) bool { return s.kind.IsNode() })
-	findTiers(members)
-	return members
+	findTiers(filter(services, func(s *service) bool { return s.kind.IsNode() }))
 }
 
 // guess returns the kind of s and the reason, if s seems to be no node. Otherwise the kind is "".
@@ -124,17 +121,11 @@ func findTiers(members []*service) {
 }
 
 // followPorts lets --port choose the tiers that take clients. If some tiers have such a port, a guessed
-// node that has only other ports becomes internal. sameTier says which members have their ports in common.
-func (r *reader) followPorts(members []*service, sameTier func(a, b *service) bool) {
-	asked := r.askedPorts()
-	if asked == nil {
-		return
-	}
-	having := filter(members, func(s *service) bool { return len(common(s.possiblePorts(), asked)) > 0 })
-	offers := func(s *service) bool {
-		return slices.ContainsFunc(having, func(peer *service) bool { return sameTier(s, peer) })
-	}
-	offering := filter(members, offers)
+// node that has only other ports becomes internal.
+func (r *reader) followPorts(services []*service) {
+	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
+	having := filter(members, r.hasAskedPort)
+	offering := filter(members, func(s *service) bool { return slices.ContainsFunc(having, s.mayShareRole) })
 	promote := !slices.ContainsFunc(offering, func(s *service) bool { return s.kind.Serves() })
 	if promote {
 		for _, s := range filter(offering, func(s *service) bool { return !s.stated }) {

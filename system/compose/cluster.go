@@ -53,7 +53,6 @@ func (r *reader) system(services []*service) (all system.System) {
 		return all
 	}
 	all.Name, all.Networks = r.project.Name, r.networks(running)
-	r.guessFormerPorts(slices.Concat(members, filter(services, func(s *service) bool { return !s.kind.IsNode() })))
 	r.choosePorts(members)
 	r.correctPorts(members, running)
 	shareBoot(members)

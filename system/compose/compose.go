@@ -151,9 +151,8 @@ type reader struct {
 	application bool   // see isApplication
 	entryDoubt  string // a line for the summary, if another service could be the application's entry
 
-	shares        map[string]bool // the storage that services really share; see reader.storage
-	private       map[string]bool // the storage that the user has made a data directory
-	guessedShares []use           // a node's use of each share that the user has not asked for
+	shares  map[string]bool // the storage that services really share; see reader.storage
+	private map[string]bool // the storage that the user has made a data directory
 
 	overrides      map[string]string        // see Project.With
 	drawn          map[string]drawnVariable // by name

@@ -73,23 +73,6 @@ func understand(t *testing.T) string {
 	return text
 }
 
-// checkRestoration verifies that the flags which a summary offers leave no guess that differs from the former one.
-func checkRestoration(t *testing.T, summary string) {
-	const offer = "To restore their guesses, add "
-	_, rest, offered := strings.Cut(summary, offer)
-	if !offered {
-		return
-	}
-	line, _, _ := strings.Cut(rest, "\n")
-	flags, _ := os.ReadFile("flags")
-	must(t, os.WriteFile("flags", append(flags, strings.ReplaceAll(line, " --", "\n--")...), 0o644))
-	// Earlier releases refused a file whose ports they could not decide.
-	p, err := load(t)
-	if err != nil && !strings.Contains(err.Error(), "the port for clients is unknown") || p.Summary == "" || strings.Contains(p.Summary, offer) {
-		t.Errorf("with %s, the error is %v, and the summary:\n%s", line, err, p.Summary)
-	}
-}
-
 // read returns the containers, networks and notes of the working directory's project, or its mistakes.
 func read(t *testing.T) string {
 	dir, err := os.Getwd()
@@ -134,7 +117,6 @@ func TestGolden(t *testing.T) {
 				enter(t, d.Input, nil)
 				if name := filepath.Base(path); name == "guesses" || name == "applications" {
 					got = understand(t)
-					checkRestoration(t, got)
 				} else if got = read(t); strings.HasPrefix(got, "system ") == (filepath.Base(path) == "bad") {
 					t.Errorf("%s: the result does not fit the name of the file:\n%s", d.Pos, got)
 				}

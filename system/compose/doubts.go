@@ -41,7 +41,7 @@ func (r *reader) entryAdvice(services []*service) string {
 	if slices.ContainsFunc(services, (*service).isStatedEntry) {
 		return ""
 	}
-	entry, _ := r.silent().bestEntry(filter(withPart(services, partServer, partWorker), func(s *service) bool { return s.kind.Serves() }), services)
+	entry, _ := r.bestEntry(filter(withPart(services, partServer, partWorker), func(s *service) bool { return s.kind.Serves() }), services)
 	if entry == nil {
 		return ""
 	}

@@ -34,7 +34,6 @@ type service struct {
 	seemsHelper bool // without its stated kind, it would be no member of a cluster
 	part        part
 	calls       map[string]uint16 // see reader.addresses
-	former      *service          // the same service with the guesses of earlier releases
 
 	// Results of system.
 	nodes []string    // the names of its replicas

@@ -36,12 +36,6 @@ func (r *reader) planShares(services []*service) {
 		if !asked && !r.needsShare(all, services) || r.private[storage] || !r.startsEmpty(all[0]) {
 			continue
 		}
-		if !asked {
-			// --data applies only to nodes, and must do so under the former kinds too.
-			if i := slices.IndexFunc(all, func(u use) bool { return u.by.former.kind.IsNode() }); i >= 0 {
-				r.guessedShares = append(r.guessedShares, all[i])
-			}
-		}
 		r.shares[storage] = true
 		r.noteShare(storage, all)
 	}
