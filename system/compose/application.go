@@ -24,8 +24,8 @@ func (r *reader) isApplication(services []*service) bool {
 	}
 	inUse := slices.ContainsFunc(own, func(s *service) bool { return s.usesAny(stores) })
 	reachable := slices.ContainsFunc(slices.Concat(own, withPart(services, partProxy)), func(s *service) bool { return s.published() != nil })
-	onlyServeStores := len(withPart(own, partSupport)) == len(own) && slices.ContainsFunc(stores, func(s *service) bool { return formOneCluster(filter(stores, s.sameTier)) })
-	isDemo := onlyServeStores || formOneCluster(stores) && containers(stores) > containers(own)
+	onlyServeStores := len(withPart(own, partSupport)) == len(own) && slices.ContainsFunc(stores, func(s *service) bool { return formOneCluster(filter(stores, s.sameTier), services) })
+	isDemo := onlyServeStores || formOneCluster(stores, services) && containers(stores) > containers(own)
 	return (inUse || reachable) && !isDemo
 }
 
@@ -72,21 +72,34 @@ func hasWorkersOrGateway(own []*service) bool {
 	})
 }
 
+// memberWords are the words that tell the members of one cluster apart.
+const memberWords = "node master primary leader replica standby slave secondary follower shard"
+
 // formOneCluster reports whether the stores are several members of one system, and the tiers that support them.
-// Two databases of the same product that do not know each other are no cluster.
-func formOneCluster(stores []*service) bool {
+func formOneCluster(stores, all []*service) bool {
 	members := filter(stores, func(s *service) bool { return s.kind.Serves() })
 	if len(members) == 0 || slices.ContainsFunc(members, func(s *service) bool { return !s.sameTier(members[0]) }) {
 		return false
 	}
-	const memberWords = "node master primary leader replica standby slave secondary follower shard"
-	hasPeer := func(s *service) bool {
-		knows := func(other *service) bool {
+	return havePeers(stores) || containers(members) > 2 && !seemSeparate(members, all)
+}
+
+// havePeers reports whether one of the stores has replicas, or knows another one of its product.
+func havePeers(stores []*service) bool {
+	return slices.ContainsFunc(stores, func(s *service) bool {
+		return s.GetScale() > 1 || slices.ContainsFunc(stores, func(other *service) bool {
 			return other != s && s.sameTier(other) && (s.sameStem(other) || s.uses(other) || hasWord(memberWords, s.Name) || s.sharesSupport(other, stores))
-		}
-		return s.GetScale() > 1 || slices.ContainsFunc(stores, knows)
+		})
+	})
+}
+
+// seemSeparate reports whether the stores have different purposes: each has a user that uses no other one, or
+// one has a name such as orders-db.
+func seemSeparate(stores, all []*service) bool {
+	hasOwnUser := func(s *service) bool {
+		return slices.ContainsFunc(all, func(user *service) bool { return slices.Equal(filter(stores, user.uses), []*service{s}) })
 	}
-	return slices.ContainsFunc(stores, hasPeer) || containers(members) > 2 && !slices.ContainsFunc(members, func(s *service) bool { return endsIn(storeNames, s.Name) })
+	return len(filter(stores, hasOwnUser)) == len(stores) || slices.ContainsFunc(stores, func(s *service) bool { return endsIn(storeNames, s.Name) })
 }
 
 // sharesSupport reports whether s and other use the same store, as two brokers use one ZooKeeper.

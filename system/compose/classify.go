@@ -120,11 +120,25 @@ func findTiers(members []*service) {
 	}
 }
 
+// askedBalancers returns the balancers that are guessed to be bystanders, and declare a port of --port.
+func (r *reader) askedBalancers(services []*service) []*service {
+	return filter(withPart(services, partProxy), func(s *service) bool { return s.kind == treat.Bystander && r.hasAskedPort(s) })
+}
+
+// mayHaveAskedPort reports whether the member s may listen at a port of --port without declaring it.
+func (r *reader) mayHaveAskedPort(s *service, all []*service) bool {
+	return s.stated || s.possiblePorts() == nil || len(common(s.calledPorts(all), r.askedPorts())) > 0
+}
+
 // followPorts lets --port choose the tiers that take clients. If some tiers have such a port, a guessed
-// node that has only other ports becomes internal.
+// node that has only other ports becomes internal. A balancer takes the clients if no member can have the port.
 func (r *reader) followPorts(services []*service) {
 	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
 	having := filter(members, r.hasAskedPort)
+	if len(having) == 0 && !slices.ContainsFunc(members, func(s *service) bool { return s.kind.Serves() && r.mayHaveAskedPort(s, services) }) {
+		having = r.askedBalancers(services)
+		members = append(members, having...)
+	}
 	offering := filter(members, func(s *service) bool { return slices.ContainsFunc(having, s.mayShareRole) })
 	promote := !slices.ContainsFunc(offering, func(s *service) bool { return s.kind.Serves() })
 	if promote {

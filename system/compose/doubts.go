@@ -4,48 +4,82 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/real/treat"
 )
 
 // doubts returns a line for each sign that a guess may be wrong, with the flag that corrects it.
 func (r *reader) doubts(services []*service) (lines []string) {
+	doubt := func(about []*service, text, kind string) {
+		if len(about) > 0 {
+			lines = append(lines, text+", pass --treat "+joinNames(about, "="+kind, ","))
+		}
+	}
 	serving := filter(services, func(s *service) bool { return s.kind.Serves() })
+	guessed := filter(serving, func(s *service) bool { return !s.stated })
+	lines = distinct([]string{r.tierDoubt(serving, services), r.entryDoubt})
+	if balancers := r.askedBalancers(services); len(balancers) > 0 && len(guessed) > 0 && !slices.ContainsFunc(serving, r.hasAskedPort) {
+		lines = append(lines, fmt.Sprintf("Only %s declares the port of --port. To send the clients there, pass --treat %[1]s=node,%s", balancers[0].Name, joinNames(guessed, "=internal", ",")))
+	}
+	doubt(filter(guessed, func(s *service) bool { return s.runsAfterMembers(services) }), "A service runs its own program after the members. If it only sets them up", "job")
+	if replicas := filter(guessed, (*service).seemsReplica); len(replicas) < len(serving) {
+		doubt(replicas, "Some services seem to be replicas. If they never take writes", "read-only")
+	}
+	doubt(filter(services, func(s *service) bool { return s.isBystanderByName(services) }), "A service that uses a store is a bystander only by its name. If it should get faults", "internal")
+	if i := slices.IndexFunc(serving, func(s *service) bool { return s.port.usual != 0 }); i >= 0 && r.settings.Port == nil {
+		s := serving[i]
+		lines = append(lines, fmt.Sprintf("Clients of %s usually use port %d. If %d is that of a web page, pass --port %[2]d", s.product.name, s.port.usual, s.port.port))
+	}
+	for _, s := range filter(services, func(s *service) bool { return r.application && s.kind == treat.Internal && s.port.usual != 0 }) {
+		if r.settings.Port.Named("", s.handles()...) == "" {
+			lines = append(lines, fmt.Sprintf("%s usually has port %d. If %d is that of a web page, pass --port %s=%[2]d", s.product.name, s.port.usual, s.port.port, s.Name))
+		}
+	}
+	return lines
+}
+
+// tierDoubt returns a line if the services that take clients run different programs, or "". It has a flag for
+// each of the first few tiers that may take the clients alone.
+func (r *reader) tierDoubt(serving, all []*service) string {
+	const few = 4
 	var tiers []*service
 	for _, s := range serving {
 		if !slices.ContainsFunc(tiers, s.mayShareRole) {
 			tiers = append(tiers, s)
 		}
 	}
-	if len(tiers) > 1 && slices.ContainsFunc(tiers, func(s *service) bool { return !s.stated }) {
-		lines = append(lines, fmt.Sprintf("These services seem to run different programs, but all take clients: %s. Check that each is a member.%s", joinNames(tiers, "", ", "), r.entryAdvice(services)))
+	if len(tiers) < 2 || !slices.ContainsFunc(tiers, func(s *service) bool { return !s.stated }) {
+		return ""
 	}
-	if r.application && r.entryDoubt != "" {
-		lines = append(lines, r.entryDoubt)
+	line := "These services seem to run different programs, but all take clients: " + joinNames(tiers, "", ", ")
+	tiers = prefer(tiers, func(s *service) bool { return slices.ContainsFunc(filter(serving, s.mayShareRole), (*service).isChosenEntry) })
+	tiers = prefer(tiers, func(s *service) bool { return s.possiblePorts() != nil || !s.usesAny(serving) })
+	for _, first := range tiers[:min(len(tiers), few)] {
+		tier := filter(serving, first.mayShareRole)
+		line += fmt.Sprintf(". For only %s, pass --treat %s", joinNames(tier, "", ", "), r.onlyTier(tier, all))
 	}
-	guessed := filter(serving, func(s *service) bool { return !s.stated })
-	if steps := filter(guessed, func(s *service) bool { return s.runsAfterMembers(services) }); len(steps) > 0 {
-		lines = append(lines, "A service runs its own program after the members. If it only sets them up, pass --treat "+joinNames(steps, "=job", ","))
-	}
-	if replicas := filter(guessed, (*service).seemsReplica); len(replicas) > 0 && len(replicas) < len(serving) {
-		lines = append(lines, "Some services seem to be replicas. If they never take writes, pass --treat "+joinNames(replicas, "=read-only", ","))
-	}
-	for _, s := range serving {
-		if s.port.usual != 0 && r.settings.Port == nil {
-			return append(lines, fmt.Sprintf("Clients of %s usually use port %d. If %d is that of a web page, pass --port %[2]d", s.product.name, s.port.usual, s.port.port))
-		}
-	}
-	return lines
+	return line
 }
 
-// entryAdvice returns a sentence with the flag that would give all clients to one service, or "" if none would.
-func (r *reader) entryAdvice(services []*service) string {
-	if slices.ContainsFunc(services, (*service).isStatedEntry) {
-		return ""
+// onlyTier returns the value for --treat that leaves the clients to one tier.
+func (r *reader) onlyTier(tier, all []*service) string {
+	first := tier[0]
+	if first.part != partStore && first.part != partProxy && !first.seemsHelper && r.askedPorts() == nil && !slices.ContainsFunc(all, (*service).isStatedEntry) {
+		return joinNames(tier, "=node", ",") // it becomes the entry of an application
 	}
-	entry, _ := r.bestEntry(filter(withPart(services, partServer, partWorker), func(s *service) bool { return s.kind.Serves() }), services)
-	if entry == nil {
-		return ""
+	others := filter(all, func(s *service) bool { return s.kind.Serves() && !slices.Contains(tier, s) })
+	if first.part == partStore && len(withPart(others, partStore)) == 0 {
+		return joinNames(others, "=bystander", ",") // programs beside a cluster are no part of it
 	}
-	return fmt.Sprintf(" If clients use only one, name it, as in --treat %s=node", entry.Name)
+	// A tier that supports one of the others would take the clients in its place.
+	supporting := filter(all, func(s *service) bool { return s.kind == treat.Internal && !s.stated })
+	return joinNames(slices.Concat(others, supporting), "=internal", ",")
+}
+
+// isBystanderByName reports whether only its name makes a bystander of s, which is built here and uses a store.
+func (s *service) isBystanderByName(all []*service) bool {
+	named := bystanderIn(s.Name) != "" && s.knownBystander() == "" && !s.isBalancer()
+	return s.kind == treat.Bystander && !s.stated && named && s.Build != nil && s.usesAny(withPart(all, partStore))
 }
 
 // seemsReplica reports whether the name or the command of s is that of a follower which refuses writes.
@@ -53,8 +87,7 @@ func (s *service) seemsReplica() bool {
 	if s.product == nil || !listedIn("PostgreSQL MySQL Redis", s.product.name) {
 		return false
 	}
-	named := slices.ContainsFunc(tokens(s.Name), func(word string) bool { return listedIn("replica standby slave secondary follower", word) })
-	return named || s.words["--replicaof"] || s.words["--slaveof"]
+	return hasWord("replica standby slave secondary follower", s.Name) || s.words["--replicaof"] || s.words["--slaveof"]
 }
 
 func joinNames(services []*service, suffix, separator string) string {

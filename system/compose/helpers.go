@@ -41,6 +41,23 @@ func bystanderIn(name string) string {
 	return ""
 }
 
+// knownBystander returns the reason why the command or the image of s is that of a bystander, or "". The name
+// of a program with a subcommand says little: bin/console runs workers and migrations.
+func (s *service) knownBystander() string {
+	if s.server() != nil {
+		return ""
+	}
+	if len(s.script.programs) == 1 {
+		if what := bystanderIn(s.script.programs[0]); what == balancer || what != "" && !s.script.hasSubcommand() {
+			return "its command starts " + what
+		}
+	}
+	if what := bystanderIn(s.imageName()); what != "" {
+		return "its image is " + what
+	}
+	return ""
+}
+
 // setupWord matches a word in the name of a job. It omits bootstrap and seed, which are also names of members.
 var setupWord = regexp.MustCompile(`(init|setup)$|^(init|setup)|^(create|creator|configure|configurator|configurer|migrate|migrations?|provision|provisioner)$`)
 
@@ -50,11 +67,8 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	if s.server() != nil {
 		return "", ""
 	}
-	if len(s.script.programs) == 1 && bystanderIn(s.script.programs[0]) != "" {
-		return treat.Bystander, "its command starts " + bystanderIn(s.script.programs[0])
-	}
-	if what := bystanderIn(s.imageName()); what != "" {
-		return treat.Bystander, "its image is " + what
+	if why := s.knownBystander(); why != "" {
+		return treat.Bystander, why
 	}
 	others := filter(all, func(other *service) bool { return other != s })
 	isPeer := slices.ContainsFunc(others, func(other *service) bool { return other.mentions(s) })
@@ -75,6 +89,8 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	switch {
 	case s.Deploy != nil && strings.HasSuffix(s.Deploy.Mode, "-job"):
 		return treat.Job, "deploy.mode"
+	case s.script.ends:
+		why = "its command starts no program"
 	case listens || isPeer || s.GetScale() > 1:
 		return "", ""
 	case s.script.stays && slices.ContainsFunc(others, s.sameStem): // the image's entrypoint may start a server
@@ -85,7 +101,7 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 		why = "its image is a tool"
 	case slices.ContainsFunc(tokens(s.Name), setupWord.MatchString) && !startsServer:
 		why = "its name suggests a set-up step"
-	case s.runsAfterMembers(all) && slices.ContainsFunc(tokens(s.Name), func(word string) bool { return listedIn("up join cluster form start starter", word) }):
+	case hasWord("up join cluster form start starter", s.Name) && s.product != nil && s.script.programs != nil && len(s.DependsOn) > 1 && s.runsAfterMembers(all):
 		why = "its name and its dependencies suggest a set-up step"
 	case s.script.stays && s.script.programs == nil && !ofProduct:
 		return treat.Bystander, "its command only waits"
@@ -119,15 +135,14 @@ func (s *service) sameStart(other *service) bool {
 	return s.Image == other.Image && reflect.DeepEqual(s.Build, other.Build) && slices.Equal(start(s), start(other))
 }
 
-// runsAfterMembers reports whether s looks like a script that forms a cluster. It has the product of several
-// members and depends on them, but it has another name, no port, and a command that starts no server.
+// runsAfterMembers reports whether s looks like a script that forms a cluster. It resembles several members
+// and waits for one, but it has no port, another name, and an image or a command of its own.
 func (s *service) runsAfterMembers(all []*service) bool {
-	members := filter(all, func(other *service) bool {
-		_, awaited := s.DependsOn[other.Name]
-		return awaited && other.sameTier(s) && !other.sameStem(s)
-	})
-	ownProgram := s.script.programs != nil && !strings.HasPrefix(s.script.programs[0], "-") && s.server() == nil
-	return s.product != nil && ownProgram && len(s.Ports)+len(s.Expose) == 0 && containers(members) > 1
+	members := filter(all, func(other *service) bool { return other.sameTier(s) && !other.sameStem(s) })
+	startsServer := s.server() != nil || len(s.script.programs) > 0 && strings.HasPrefix(s.script.programs[0], "-")
+	isTwin := func(other *service) bool { return s.Image == other.Image && s.sameTask(other) }
+	isOwn := !startsServer && !slices.ContainsFunc(members, isTwin)
+	return isOwn && s.declaredPorts() == nil && s.GetScale() == 1 && containers(members) > 1 && slices.ContainsFunc(members, s.dependsOn)
 }
 
 // mentions reports whether the command or a variable of s has a name of other.

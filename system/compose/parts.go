@@ -165,7 +165,7 @@ func (s *service) isNamedAfterProduct() bool {
 		return false
 	}
 	last := words[len(words)-1]
-	isMember := len(last) == 1 || productIn(last) != nil || listedIn("node server master primary leader replica standby slave secondary follower", last)
+	isMember := len(last) == 1 || productIn(last) != nil || listedIn("server "+memberWords, last)
 	return !isMember && (runsScript || listedIn(users, last) && !s.hasProductSettings())
 }
 

@@ -256,7 +256,7 @@ func (s *service) borrowPort(members []*service) {
 const (
 	anyPort    = `(?:--port[= ]|^PORT=)(\d+)`
 	clientPort = `(?i)(?:client|http|api|rest)[\w.-]*[= ](?:\S*:)?(\d+)\b`
-	otherPort  = `(?i)(?:raft|peer|gossip|cluster|join|seed|metric|admin|debug|jmx|prom)[\w.-]*[= ](?:[^\s,]*:)?(\d+)\b`
+	otherPort  = `(?i)(?:raft|peer|gossip|cluster|join|seed|metric|admin|debug|jmx|prom|(?:status|health|monitor|web|\bws)[_.-]http|status[_.-]port)[\w.-]*[= ](?:[^\s,]*:)?(\d+)\b`
 )
 
 // inferPort returns the port for clients that the file suggests for s. tier has the members of its tier, including s.
@@ -314,7 +314,7 @@ func (s *service) portByPurpose(candidates []uint16) choice {
 	rest := slices.DeleteFunc(without(candidates, numbers(otherPort, text)...), func(port uint16) bool {
 		return s.product != nil && len(candidates) <= portsMax && port > bus && slices.Contains(candidates, port-bus)
 	})
-	for _, ports := range [][]uint16{common(rest, numbers(clientPort, text)), rest} {
+	for _, ports := range [][]uint16{common(rest, numbers(clientPort, text)), rest, common(numbers(anyPort, text), s.declaredPorts())} {
 		if len(ports) == 1 {
 			return choice{port: ports[0], why: byPurpose}
 		}

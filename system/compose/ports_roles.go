@@ -20,15 +20,13 @@ func (r *reader) correctPorts(members, all []*service) {
 		case s.port.why == byPortFlag || s.port.why == byExtension:
 			continue
 		case s.product != nil:
-			if r.application && s.port.isBesideUsual(s, all) {
-				s.port = choice{port: cmp.Or(s.configured(), s.product.ports[0]), why: "usual for " + s.product.name}
+			if r.application {
+				s.port = s.storePort(all)
 			}
 		case r.application && s.kind == treat.Internal && s.inheritsExpose(all) && !r.probesPort(s):
 			s.port = choice{none: true, why: "expose is that of a server"}
 		case r.application:
 			s.port = s.applicationPort(all)
-		case s.port.why == byPurpose || s.port.port == 0:
-			s.preferPortOption()
 		case s.kind == treat.Internal && s.port.why == borrowed && !s.hasLender(members) && !r.probesPort(s):
 			s.port = choice{none: true}
 		}
@@ -54,26 +52,25 @@ func (s *service) inheritsExpose(all []*service) bool {
 	})
 }
 
-// isBesideUsual reports whether c is open or an additional port, such as that of a web page, while the store s
-// runs its usual server. A port that a caller names is no additional one. Neither is one in a variable of s,
-// unless that variable is about a web page.
-func (c choice) isBesideUsual(s *service, all []*service) bool {
-	const kafkaPort = 9092 // the ports of this protocol depend on settings that c has considered
+// storePort returns the port of s, a well-known store of an application. Such a store often publishes only its
+// web page, and then has its usual port. The declared port stays if a caller or a variable names it, or if s
+// may run another program.
+func (s *service) storePort(all []*service) choice {
+	const kafkaPort = 9092 // the ports of this protocol depend on settings that inferPort has considered
 	const anyVariable, pageVariable = `^\w*PORT\w*=(\d+)$`, `^\w*(?:MANAGEMENT|CONSOLE|ADMIN|METRICS|_UI|WEB)\w*=(\d+)$`
-	named := append(s.calledPorts(all), without(numbers(anyVariable, s.description()), numbers(pageVariable, s.description())...)...)
-	isOpenOrAdditional := c.port == 0 || c.usual != 0 && !slices.Contains(named, c.port)
-	startsServer := s.server() != nil || len(s.script.programs) == 0 || strings.HasPrefix(s.script.programs[0], "-")
-	return s.product.ports != nil && s.product.ports[0] != kafkaPort && startsServer && isOpenOrAdditional
-}
-
-// preferPortOption chooses the port in the option --port of s, if the other choice is open or serves a status page.
-func (s *service) preferPortOption() {
-	const statusPort = `(?i)(?:status|health|monitor|web|\bws_)[\w.-]*[= ](?:\S*:)?(\d+)\b`
-	text := s.description()
-	option := common(numbers(anyPort, text), s.declaredPorts())
-	if len(option) == 1 && (s.port.port == 0 || slices.Contains(numbers(statusPort, text), s.port.port)) {
-		s.port = choice{port: option[0], why: "its configuration sets it"}
+	c, called := s.port, s.calledPorts(all)
+	if s.product.ports == nil || s.product.ports[0] == kafkaPort || c.port != 0 && c.usual == 0 {
+		return c
 	}
+	usual := cmp.Or(s.configured(), s.product.ports[0])
+	named := slices.Concat(called, without(numbers(anyVariable, s.description()), numbers(pageVariable, s.description())...))
+	switch {
+	case slices.Contains(named, c.port):
+		c.usual = 0
+	case s.surelyRunsProduct() || slices.Contains(called, usual):
+		c = choice{port: usual, why: "usual for " + s.product.name}
+	}
+	return c
 }
 
 // hasLender reports whether a member with the task of s declares the port that s has borrowed.

@@ -165,8 +165,11 @@ func serverOf(program string) *product {
 }
 
 // identify returns the product that s runs, or nil. The command counts first, since one image can have
-// several servers.
+// several servers. A proxy or a monitor is not the product that it serves.
 func (s *service) identify() *product {
+	if s.knownBystander() != "" {
+		return nil
+	}
 	text := s.description()
 	signed := func(of string) *product {
 		return findProduct(func(p *product) bool {
@@ -182,6 +185,20 @@ func (s *service) identify() *product {
 		}
 	}
 	return nil
+}
+
+// surelyRunsProduct reports whether s starts the server of its product, or has just its name. An image
+// or a service such as postgres-pool may run another program.
+func (s *service) surelyRunsProduct() bool {
+	if len(s.script.programs) > 0 && !strings.HasPrefix(s.script.programs[0], "-") {
+		return s.server() != nil
+	}
+	name := s.imageName()
+	if productIn(name) == nil {
+		name = s.Name
+	}
+	p := productIn(name)
+	return p == nil || endsIn(p.words+" server "+memberWords, name) // nil: its variables have identified it
 }
 
 // sameTier reports whether s and other seem to be members of one tier: they have the same product, image,

@@ -56,12 +56,15 @@ func markTiers(nodes []system.Node, members []*service) {
 }
 
 // quorumsOf returns the name of the quorum of each service that votes. The services with
-// x-torture.members are a quorum, even of an unknown product.
+// x-torture.members are a quorum, even of an unknown product. Separate stores of one product are none.
 func quorumsOf(members []*service) map[*service]string {
 	quorums := map[*service]string{}
 	for _, rule := range quorumRules {
 		candidates := filter(members, rule.covers)
 		allVote := rule.voter == nil || rule.usual && !slices.ContainsFunc(candidates, func(s *service) bool { return rule.voter.MatchString(s.description()) })
+		if allVote && !havePeers(candidates) && seemSeparate(candidates, members) {
+			continue
+		}
 		for _, s := range candidates {
 			if allVote {
 				quorums[s] = rule.name

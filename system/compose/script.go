@@ -17,6 +17,7 @@ type script struct {
 	last     []string // the words of the last command that starts one of them
 	mounted  string   // the commands of its mounted file, on one line
 	stays    bool     // it idles or loops for good
+	ends     bool     // it starts no program, and exits at once
 }
 
 const (
@@ -44,6 +45,7 @@ var (
 	data       = regexp.MustCompile(`(?s)(?:^|\s)#[^\n]*|<<-?\s*['"]?[A-Z]\w*['"]?.*?(?:\n\s*[A-Z]\w*\s*(?:\n|$)|$)|'[^']*'|"(?:\\.|[^"\\])*"|[<>]&\d?|&>|\\\n`)
 	operators  = regexp.MustCompile("[;&|\n()`]+")
 	shellFlag  = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+	subcommand = regexp.MustCompile(`^[a-z][a-z:_-]*$`)
 	idles      = regexp.MustCompile(`\btail -[fF]|\bsleep (?:inf|\d{4,}|\d+[hd])`)
 	loops      = regexp.MustCompile(`\bwhile (?:true|:|sleep)`)
 	leavesLoop = regexp.MustCompile(`\b(?:break|exit)\b`)
@@ -68,10 +70,13 @@ func (r *reader) readScript(of *service) (s script) {
 		if name := program(command); name != "" && !listedIn(glue, name) {
 			s.programs = append(s.programs, name)
 			s.last = command[slices.IndexFunc(command, func(word string) bool { return !listedIn(prefixes, word) }):]
+		} else if name != "" {
+			s.ends = listedIn("true : exit echo printf", name)
 		}
 	}
 	s.programs = distinct(s.programs)
 	s.stays = idles.MatchString(text) || loops.MatchString(text) && !leavesLoop.MatchString(text)
+	s.ends = s.ends && s.programs == nil && !s.stays
 	return s
 }
 
@@ -138,6 +143,11 @@ func program(command []string) string {
 		}
 	}
 	return ""
+}
+
+// hasSubcommand reports whether the last program of s has an argument such as consume or db:migrate.
+func (s script) hasSubcommand() bool {
+	return slices.ContainsFunc(s.last, func(word string) bool { return subcommand.MatchString(word) && !slices.Contains(s.programs, word) })
 }
 
 // onlyTools reports whether s runs programs, and all of them end by themselves.
