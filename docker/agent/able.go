@@ -37,17 +37,17 @@ func (u *kernelRules) abilities() map[string]string {
 }
 
 // tryRule returns the error of installing a rule with these expressions. The rule is
-// removed at once, and no packet can meet it.
+// removed at once, and no packet can meet it. That removal drops all queued packets, so
+// tryRule must precede the first fault.
 func tryRule(exprs ...expr.Any) error {
-	s, err := begin(tableName + "-try")
+	conn, err := nftables.New()
 	if err != nil {
 		return err
 	}
-	s.conn.AddTable(s.table)
-	in := s.hook("in", nftables.ChainHookInput)
+	s := addTable(conn, tableName+"-try", *nftables.ChainPriorityRaw)
 	idle := s.conn.AddChain(&nftables.Chain{Name: "idle", Table: s.table})
 	// The kernel accepts xtables targets only in chains that a hook can reach.
-	s.add(in, protocol(255), jump(idle))
+	s.add(s.in, protocol(255), jump(idle))
 	s.add(idle, exprs)
 	s.conn.DelTable(s.table)
 	return s.conn.Flush()

@@ -284,12 +284,41 @@ func TestSetPacer(t *testing.T) {
 		q.pace.releaseTime(0, 1000, [4]byte{})
 		want := 2 * second
 		if cured {
-			q.releaseAll()
+			q.setPacer(pacer{})
 			want = second
 		}
 		q.setPacer(pacer{limits: []rateLimit{{peer: [4]byte{10, 0, 0, 1}, rate: 1}, {rate: 1000}}})
 		if at, _ := q.pace.releaseTime(0, 1000, [4]byte{10, 0, 0, 2}); at != want {
 			t.Errorf("cured %v: the packet is released at %v, want %v", cured, time.Duration(at), time.Duration(want))
+		}
+	}
+}
+
+// The packets of a cured fault leave ahead of later ones, even if other faults keep the queue in use.
+func TestCureHastensHeldPackets(t *testing.T) {
+	a, b := [4]byte{10, 0, 0, 1}, [4]byte{10, 0, 0, 2}
+	now, hour := monotonic(), int64(time.Hour)
+	for name, c := range map[string]struct {
+		remains pacer
+		want    []int64 // hours until the release of each packet that is still held
+	}{
+		"nothing":                {pacer{}, nil},
+		"a shorter delay":        {pacer{hold: []peerHold{{Hold: Hold{Delay: 2 * time.Hour, Jitter: time.Hour}}}}, []int64{3, 3}},
+		"a longer delay":         {pacer{hold: []peerHold{{Hold: Hold{Delay: 20 * time.Hour}}}}, []int64{8, 9}},
+		"a delay of one link":    {pacer{hold: []peerHold{{b, Hold{Delay: time.Hour}}}}, []int64{1}},
+		"a limit of one link":    {pacer{limits: []rateLimit{{peer: b, rate: 1}}}, []int64{9}},
+		"a link of two networks": {pacer{limits: []rateLimit{{peer: a, rate: 1}}, first: map[[4]byte][4]byte{b: a}}, []int64{8, 9}},
+	} {
+		q := &queue{fd: -1, timer: -1, pace: &pacer{}, held: packetHeap{
+			{at: now + 8*hour, arrived: now, peer: a}, {at: now + 9*hour, arrived: now, peer: b, seq: 1},
+		}}
+		q.setPacer(c.remains)
+		var got []int64
+		for _, p := range q.held {
+			got = append(got, (p.at-now)/hour)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s remains: packets are held for %v hours, want %v", name, got, c.want)
 		}
 	}
 }

@@ -3,7 +3,9 @@
 package agent
 
 import (
+	"cmp"
 	"container/heap"
+	"math"
 	"math/rand/v2"
 )
 
@@ -13,6 +15,7 @@ import (
 type pacer struct {
 	hold   []peerHold
 	limits []rateLimit
+	deaf   [][4]byte           // senders whose packets are dropped instead of released
 	first  map[[4]byte][4]byte // maps the further addresses of each peer to the one that hold and limits have
 	rand   *rand.Rand
 }
@@ -35,9 +38,7 @@ type rateLimit struct {
 // be dropped, because too many packets wait for a rate limit.
 func (p *pacer) releaseTime(now int64, size int, peer [4]byte) (at int64, ok bool) {
 	at = now
-	if first, ok := p.first[peer]; ok {
-		peer = first
-	}
+	peer = cmp.Or(p.first[peer], peer)
 	for _, h := range p.hold {
 		if !appliesTo(h.peer, peer) || h.Probability < 1 && p.rand.Float64() >= h.Probability {
 			continue
@@ -64,6 +65,24 @@ func (p *pacer) releaseTime(now int64, size int, peer [4]byte) (at int64, ok boo
 	return at, true
 }
 
+// latest returns the last time at which p could release a packet that arrived at the given time. Under a
+// rate limit, there is no such bound.
+func (p *pacer) latest(arrived int64, peer [4]byte) int64 {
+	peer = cmp.Or(p.first[peer], peer)
+	for _, l := range p.limits {
+		if appliesTo(l.peer, peer) {
+			return math.MaxInt64
+		}
+	}
+	at := arrived
+	for _, h := range p.hold {
+		if appliesTo(h.peer, peer) {
+			at += int64(h.Delay + h.Jitter)
+		}
+	}
+	return at
+}
+
 // appliesTo reports whether a delay or rate limit for the address said applies to a
 // packet from or to peer.
 func appliesTo(said, peer [4]byte) bool { return said == [4]byte{} || said == peer }
@@ -85,12 +104,23 @@ type heldPacket struct {
 	at  int64  // time of the release
 	seq uint64 // order of arrival, for packets with the same time
 	id  uint32 // the kernel's id of the packet
+
+	arrived int64
+	peer    [4]byte
 }
 
 // packetHeap is a heap of packets, ordered by the time of their release.
 type packetHeap []heldPacket
 
 var _ heap.Interface = (*packetHeap)(nil)
+
+// hasten moves the release of each packet forward to the latest time that p allows.
+func (h *packetHeap) hasten(p *pacer) {
+	for i, held := range *h {
+		(*h)[i].at = min(held.at, p.latest(held.arrived, held.peer))
+	}
+	heap.Init(h)
+}
 
 func (h packetHeap) Len() int { return len(h) }
 func (h packetHeap) Less(i, j int) bool {

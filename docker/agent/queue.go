@@ -8,9 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -166,21 +166,16 @@ func (q *queue) sendConfig(attrs []byte) error {
 
 // setPacer makes p the pacer of packets that arrive from now on. New packets wait behind
 // those that are held for a rate limit. Otherwise every change of rules would double the
-// bandwidth for a while, and packets would overtake others.
+// bandwidth for a while, and packets would overtake others. For the same reason, no held
+// packet waits longer than p could make it wait.
 func (q *queue) setPacer(p pacer) {
 	p.rand = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	q.mu.Lock()
-	defer q.mu.Unlock()
 	p.continueFrom(q.pace)
 	q.pace = &p
-}
-
-// releaseAll releases all held packets now, and holds no more until the next setPacer.
-func (q *queue) releaseAll() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.pace = &pacer{}
-	q.releaseUntil(math.MaxInt64)
+	q.held.hasten(&p)
+	q.mu.Unlock()
+	q.hold(nil)
 }
 
 // hold takes the packets in a message of the kernel, which may be empty. Then it releases all
@@ -196,7 +191,7 @@ func (q *queue) hold(message []byte) {
 			continue
 		}
 		q.seq++
-		heap.Push(&q.held, heldPacket{at, q.seq, p.id})
+		heap.Push(&q.held, heldPacket{at: at, arrived: now, seq: q.seq, id: p.id, peer: p.peer(q.num)})
 	}
 	q.releaseUntil(now)
 	if len(q.held) > 0 && q.held[0].at != q.alarm {
@@ -205,10 +200,15 @@ func (q *queue) hold(message []byte) {
 	}
 }
 
-// releaseUntil releases the packets that are due at the time t. The caller holds q.mu.
+// releaseUntil releases the packets that are due at the time t. A partition that has begun
+// meanwhile stops them, as it does in the simulator. The caller holds q.mu.
 func (q *queue) releaseUntil(t int64) {
 	for len(q.held) > 0 && q.held[0].at <= t {
-		q.sendVerdict(heap.Pop(&q.held).(heldPacket).id, pass)
+		if p := heap.Pop(&q.held).(heldPacket); slices.Contains(q.pace.deaf, p.peer) {
+			q.sendVerdict(p.id, drop)
+		} else {
+			q.sendVerdict(p.id, pass)
+		}
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 
 const (
 	tableName = "torture"
+	// inChain and outChain are the base chains of each table.
+	inChain, outChain = "in", "out"
 	// cutChain has the rules for Rules.Deaf, and no others.
 	cutChain = "cut"
 
@@ -56,8 +58,8 @@ func (u *kernelRules) apply(h Hello, r Rules) error {
 		return fmt.Errorf("rules of version %d are older than those in force, of version %d", r.Version, u.version)
 	}
 	u.version = r.Version
-	// Queues are opened before the new rules send packets there, and emptied after the
-	// old rules have stopped doing so.
+	// The queues change first. So they are open before the new rules send packets there. And
+	// they have released the packets of a cured fault before later packets bypass them.
 	in, out, err := pacers(h, r)
 	if err != nil {
 		return err
@@ -72,7 +74,7 @@ func (u *kernelRules) apply(h Hello, r Rules) error {
 	if err != nil {
 		return err
 	}
-	sizes, err := install(tableName, h, r, u.queueExpression())
+	sizes, err := install(h, r, u.queueExpression())
 	if err != nil {
 		return fmt.Errorf("set the kernel's rules: %w", err)
 	}
@@ -80,12 +82,6 @@ func (u *kernelRules) apply(h Hello, r Rules) error {
 		u.guarded = sizes
 	}
 	u.earlier, u.counting = dropped, h.Foreign && len(r.Deaf) > 0
-	if u.in != nil && len(r.Hold) == 0 {
-		u.in.releaseAll()
-	}
-	if u.out != nil && len(r.Rate) == 0 {
-		u.out.releaseAll()
-	}
 	return nil
 }
 
@@ -103,6 +99,13 @@ func pacers(h Hello, r Rules) (in, out pacer, err error) {
 		}
 	}
 	in.first, out.first = first, first
+	for _, name := range r.Deaf {
+		all, err := addresses(h, name)
+		if err != nil {
+			return in, out, err
+		}
+		in.deaf = append(in.deaf, all...)
+	}
 	for _, x := range r.Hold {
 		peer, err := anyAddress(h, x.From)
 		if err != nil {
@@ -123,10 +126,10 @@ func pacers(h Hello, r Rules) (in, out pacer, err error) {
 // setPacer makes p the pacer of the kernel's queue num, and opens the queue if it is
 // needed for the first time.
 func (u *kernelRules) setPacer(q **queue, num uint16, p pacer) (err error) {
-	if len(p.hold) == 0 && len(p.limits) == 0 {
-		return nil
-	}
 	if *q == nil {
+		if len(p.hold) == 0 && len(p.limits) == 0 {
+			return nil
+		}
 		if *q, err = openQueue(num); err != nil {
 			return fmt.Errorf("hold packets: %w", err)
 		}
@@ -168,11 +171,12 @@ func xtQueue(num uint16) expr.Any {
 	return &expr.Target{Name: "NFQUEUE", Rev: 3, Info: &info}
 }
 
-// A ruleset is a transaction that replaces one nftables table.
+// A ruleset is a transaction that replaces the rules of one nftables table.
 type ruleset struct {
-	conn  *nftables.Conn
-	table *nftables.Table
-	sizes map[string]int // number of rules in each chain
+	conn    *nftables.Conn
+	table   *nftables.Table
+	in, out *nftables.Chain // base chains, for the packets that the node receives and sends
+	sizes   map[string]int  // number of rules in each chain
 }
 
 // netlinkBuffer is the size of the buffers for one transaction, in bytes. The whole transaction
@@ -184,27 +188,44 @@ func enlargeNetlink(c *netlink.Conn) error {
 	return errors.Join(c.SetReadBuffer(netlinkBuffer), c.SetWriteBuffer(netlinkBuffer))
 }
 
-func begin(name string) (ruleset, error) {
+// tables are the agent's nftables tables, in the order in which a packet meets them.
+var tables = []struct {
+	name     string
+	priority nftables.ChainPriority
+}{
+	{witnessTable, *nftables.ChainPriorityRaw - 1},
+	{tableName, *nftables.ChainPriorityRaw},
+	{tapTable, *nftables.ChainPriorityFilter},
+}
+
+// begin starts a transaction that replaces the rules of one of the tables.
+//
+// The first transaction creates the base chains of all tables, and none removes them. When a base chain is removed,
+// Linux drops all queued packets of the network namespace. When one is added, a queued packet may pass a chain twice.
+func begin(name string) (s ruleset, err error) {
 	conn, err := nftables.New(nftables.WithSockOptions(enlargeNetlink))
 	if err != nil {
-		return ruleset{}, err
+		return s, err
 	}
-	t := &nftables.Table{Name: name, Family: nftables.TableFamilyIPv4}
-	conn.AddTable(t) // so that DelTable succeeds even if the table did not exist
-	conn.DelTable(t)
-	return ruleset{conn, t, map[string]int{}}, nil
+	for _, t := range tables {
+		if added := addTable(conn, t.name, t.priority); t.name == name {
+			s = added
+		}
+	}
+	conn.FlushTable(s.table)
+	return s, nil
 }
 
-func (s ruleset) hook(name string, hook *nftables.ChainHook) *nftables.Chain {
-	return s.hookAt(name, hook, nftables.ChainPriorityRaw)
-}
-
-func (s ruleset) hookAt(name string, hook *nftables.ChainHook, priority *nftables.ChainPriority) *nftables.Chain {
-	accept := nftables.ChainPolicyAccept
-	return s.conn.AddChain(&nftables.Chain{
-		Name: name, Table: s.table, Type: nftables.ChainTypeFilter, Hooknum: hook,
-		Priority: priority, Policy: &accept,
-	})
+// addTable adds a table and its base chains to the transaction of conn. Those that exist stay as they are.
+func addTable(conn *nftables.Conn, name string, priority nftables.ChainPriority) ruleset {
+	table := conn.AddTable(&nftables.Table{Name: name, Family: nftables.TableFamilyIPv4})
+	base := func(name string, hook *nftables.ChainHook) *nftables.Chain {
+		return conn.AddChain(&nftables.Chain{
+			Name: name, Table: table, Type: nftables.ChainTypeFilter, Hooknum: hook,
+			Priority: &priority, Policy: new(nftables.ChainPolicyAccept),
+		})
+	}
+	return ruleset{conn, table, base(inChain, nftables.ChainHookInput), base(outChain, nftables.ChainHookOutput), map[string]int{}}
 }
 
 func (s ruleset) add(c *nftables.Chain, parts ...[]expr.Any) {
@@ -220,16 +241,14 @@ func (s ruleset) addRule(r *nftables.Rule) {
 	s.sizes[r.Chain.Name]++
 }
 
-// install replaces the nftables table called name by one that implements r. It returns the
+// install replaces the rules of the table tableName by those that implement r. It returns the
 // number of rules in each chain.
-func install(name string, h Hello, r Rules, queue func(uint16) expr.Any) (map[string]int, error) {
-	s, err := begin(name)
+func install(h Hello, r Rules, queue func(uint16) expr.Any) (map[string]int, error) {
+	s, err := begin(tableName)
 	if err != nil {
 		return nil, err
 	}
-	s.conn.AddTable(s.table)
-	in := s.hook("in", nftables.ChainHookInput)
-	out := s.hook("out", nftables.ChainHookOutput)
+	in, out := s.in, s.out
 	heard := s.conn.AddChain(&nftables.Chain{Name: "heard", Table: s.table})
 	said := s.conn.AddChain(&nftables.Chain{Name: "said", Table: s.table})
 

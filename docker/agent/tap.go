@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/google/nftables"
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
@@ -174,9 +173,7 @@ func (t *tap) change(h Hello, queue func(uint16) expr.Any, apply func()) error {
 // addTap sends the node's TCP packets to queueTap, after the table of Rules has let them pass. On the
 // loopback interface, only the agent's probes of itself go there.
 func (s ruleset) addTap(h Hello, queue func(uint16) expr.Any) {
-	s.conn.AddTable(s.table)
-	in := s.hookAt("in", nftables.ChainHookInput, nftables.ChainPriorityFilter)
-	out := s.hookAt("out", nftables.ChainHookOutput, nftables.ChainPriorityFilter)
+	in, out := s.in, s.out
 	tcp, tapped, accept := protocol(unix.IPPROTO_TCP), []expr.Any{queue(queueTap)}, verdict(expr.VerdictAccept)
 	forged := []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},

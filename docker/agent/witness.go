@@ -13,7 +13,7 @@ import (
 
 // The witness counts the packets in which a node says anything to another container or to a client.
 // It has a table of its own, so that its counters outlast changes of the faults' rules.
-const witnessTable, witnessChain = "torture-witness", "out"
+const witnessTable = "torture-witness"
 
 // startWitness counts from zero: UDP packets, and TCP segments with the flag PSH, which ends each
 // write. The agent's own probes do not count.
@@ -22,14 +22,13 @@ func startWitness(h Hello) error {
 	if err != nil {
 		return err
 	}
-	s.conn.AddTable(s.table)
 	const flagsOffset, push = 13, 0x08
 	pushes := []expr.Any{
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: flagsOffset, Len: 1},
 		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 1, Mask: []byte{push}, Xor: []byte{0}},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{push}},
 	}
-	out := s.hook(witnessChain, nftables.ChainHookOutput)
+	out := s.out
 	s.add(out, loopbackOut(), verdict(expr.VerdictAccept))
 	for _, p := range []byte{unix.IPPROTO_TCP, unix.IPPROTO_UDP} {
 		s.add(out, protocol(p), port(fromPort, h.Peer, h.Peer+1), verdict(expr.VerdictAccept))
@@ -50,7 +49,7 @@ func witnessed() (packets int64, err error) {
 		return 0, err
 	}
 	table := &nftables.Table{Name: witnessTable, Family: nftables.TableFamilyIPv4}
-	rules, err := conn.GetRules(table, &nftables.Chain{Name: witnessChain, Table: table})
+	rules, err := conn.GetRules(table, &nftables.Chain{Name: outChain, Table: table})
 	counters := 0
 	for _, r := range rules {
 		for _, e := range r.Exprs {
