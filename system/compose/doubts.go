@@ -26,6 +26,7 @@ func (r *reader) doubts(services []*service) (lines []string) {
 		doubt(replicas, "Some services seem to be replicas. If they never take writes", "read-only")
 	}
 	doubt(filter(services, func(s *service) bool { return s.isBystanderByName(services) }), "A service that uses a store is a bystander only by its name. If it should get faults", "internal")
+	doubt(filter(services, func(s *service) bool { return s.isUnconnected(services) }), "Nothing connects a service to the others. If it is only a tool", "off")
 	if i := slices.IndexFunc(serving, func(s *service) bool { return s.port.usual != 0 }); i >= 0 && r.settings.Port == nil {
 		s := serving[i]
 		lines = append(lines, fmt.Sprintf("Clients of %s usually use port %d. If %d is that of a web page, pass --port %[2]d", s.product.name, s.port.usual, s.port.port))
@@ -53,7 +54,7 @@ func (r *reader) tierDoubt(serving, all []*service) string {
 	}
 	line := "These services seem to run different programs, but all take clients: " + joinNames(tiers, "", ", ")
 	tiers = prefer(tiers, func(s *service) bool { return slices.ContainsFunc(filter(serving, s.mayShareRole), (*service).isChosenEntry) })
-	tiers = prefer(tiers, func(s *service) bool { return s.possiblePorts() != nil || !s.usesAny(serving) })
+	tiers = prefer(tiers, func(s *service) bool { return s.possiblePorts() != nil || containers(filter(serving, s.mayShareRole)) > 1 })
 	for _, first := range tiers[:min(len(tiers), few)] {
 		tier := filter(serving, first.mayShareRole)
 		line += fmt.Sprintf(". For only %s, pass --treat %s", joinNames(tier, "", ", "), r.onlyTier(tier, all))
@@ -80,6 +81,13 @@ func (r *reader) onlyTier(tier, all []*service) string {
 func (s *service) isBystanderByName(all []*service) bool {
 	named := bystanderIn(s.Name) != "" && s.knownBystander() == "" && !s.isBalancer()
 	return s.kind == treat.Bystander && !s.stated && named && s.Build != nil && s.usesAny(withPart(all, partStore))
+}
+
+// isUnconnected reports whether s is guessed to be an internal server, although it has no port, no code in
+// common with the other services, and no dependency or address in either direction.
+func (s *service) isUnconnected(all []*service) bool {
+	isPortless := s.kind == treat.Internal && !s.stated && s.part == partServer && s.declaredPorts() == nil
+	return isPortless && s.Build == nil && len(filter(all, s.sameTier)) == 1 && !s.usesAny(all) && !s.usedByAny(all)
 }
 
 // seemsReplica reports whether the name or the command of s is that of a follower which refuses writes.

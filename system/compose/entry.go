@@ -36,6 +36,9 @@ func (r *reader) bestEntry(candidates, all []*service) (*service, string) {
 	own := withPart(all, partServer, partWorker, partSupport)
 	candidates = filter(candidates, func(s *service) bool { return !endsIn(storeProxies, s.imageName()) && !endsIn(storeProxies, s.Name) })
 	if proxy := frontProxy(candidates, all); proxy != nil {
+		if outer := onlyWayTo(proxy, withPart(candidates, partFrontend), all); outer != nil {
+			return outer, "it publishes the only way to " + proxy.Name
+		}
 		return proxy, "a proxy in front of the application"
 	}
 	servers := filter(candidates, func(s *service) bool { return s.part == partServer || s.part == partWorker && s.published() != nil })
@@ -47,11 +50,8 @@ func (r *reader) bestEntry(candidates, all []*service) (*service, string) {
 	}
 	best := r.likeliestServers(servers, all)
 	entry := best[0]
-	for _, s := range withPart(candidates, partFrontend, partProxy) {
-		mayForward := s.uses(entry) || s.part == partProxy && !s.usesAny(withPart(all, partStore))
-		if mayForward && s.published() != nil && entry.published() == nil {
-			return s, "it publishes the only way to " + entry.Name
-		}
+	if outer := onlyWayTo(entry, withPart(candidates, partFrontend, partProxy), all); outer != nil {
+		return outer, "it publishes the only way to " + entry.Name
 	}
 	sameRole := roleTest(all)
 	isRival := func(s *service) bool { return !sameRole(s, entry) }
@@ -68,6 +68,18 @@ func (r *reader) bestEntry(candidates, all []*service) (*service, string) {
 		return entry, "the application's gateway"
 	}
 	return entry, "the application's server"
+}
+
+// onlyWayTo returns the first of the candidates that publishes a port and may forward to inner, if inner
+// publishes none. Otherwise it returns nil.
+func onlyWayTo(inner *service, candidates, all []*service) *service {
+	for _, s := range candidates {
+		mayForward := s.uses(inner) || s.part == partProxy && !s.usesAny(withPart(all, partStore))
+		if mayForward && s.published() != nil && inner.published() == nil {
+			return s
+		}
+	}
+	return nil
 }
 
 // frontProxy returns the outermost of the candidates that is a proxy with a port in front of the application's code, or nil.
