@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -65,7 +65,7 @@ func Hunt(t testing.TB, target targets.Target, o Options) {
 		return
 	}
 	h.Again = func(seed uint64) string { return repeats(t, seed) }
-	h.Workers = hunt.Workers{Count: min(runtime.GOMAXPROCS(0), h.Seeds), Start: start}
+	h.Workers = hunt.Workers{Count: min(resources.Processors(), h.Seeds), Start: start}
 	shrink := time.Minute
 	h.SeedLimit = 5 * time.Minute // for a slow machine, and the race detector
 	if left, ok := timeLeft(t); ok {

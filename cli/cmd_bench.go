@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/hunt"
@@ -98,7 +98,7 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 	cmd.Flags().StringVar(&b.Latency, "latency", "", "latency between three regions of nodes, unless the measure sets it: "+strings.Join(run.Latencies, ", "))
 	complete(cmd, "latency", run.Latencies...)
 	cmd.Flags().Uint64Var(&b.Seed, "seed", 1, "seed of the runs")
-	cmd.Flags().IntVar(&b.Workers.Count, "workers", runtime.NumCPU(), workersUsage)
+	cmd.Flags().IntVar(&b.Workers.Count, "workers", resources.Processors(), workersUsage)
 	cmd.Flags().DurationVar(&b.Limit, "run-limit", 5*time.Minute, "real time that a run may take")
 	cmd.Flags().StringVar(pages["markdown"], "markdown", "", "write the tables to this file, as Markdown")
 	cmd.Flags().StringVar(pages["html"], "html", "", "write the tables and plots to this file, as HTML")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/explore"
@@ -107,7 +107,7 @@ func newExploreTarget(a *app, t targets.Target) *cobra.Command {
 	fs.DurationVar(&f.For, "for", usual.For, "time limit of the search; 0: none")
 	fs.IntVar(&f.Depth, "depth", 0, "end after executions of this many events; unlike --for, this gives the same output each time (default: none)")
 	fs.Uint16Var(&f.gigabytes, "memory", uint16(usual.Memory>>30), "end at about this many GB of memory; 0: no limit")
-	fs.IntVar(&f.Workers, "workers", runtime.NumCPU(), "number of threads: one searches, and all judge histories")
+	fs.IntVar(&f.Workers, "workers", resources.Processors(), "number of threads: one searches, and all judge histories")
 	help.General(fs.Lookup("workload"), spec.GeneralWorkload)
 	help.General(fs.Lookup("bug"), spec.GeneralBug)
 	help.General(fs.Lookup("nodes"), fs.Lookup("nodes").Usage+" (default 3, or the target's smallest cluster)")

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -96,7 +96,7 @@ A target has a line for each set of flags with which its promises differ.
 	cmd.Flags().StringVar(&m.Latency, "latency", "", spec.LatencyUsage)
 	cmd.Flags().Uint64Var(&m.Seed, "seed", 1, "first seed of each target and fault")
 	cmd.Flags().IntVar(&m.Seeds, "seeds", 5, "number of seeds for each target and fault")
-	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)
+	cmd.Flags().IntVar(&workers, "workers", resources.Processors(), workersUsage)
 	cmd.Flags().DurationVar(&m.Limit, "run-limit", time.Minute, "real time that a run may take")
 	cmd.Flags().StringVar(&page, "html", "", "write the comparison to this file, as HTML")
 	complete(cmd, "latency", run.Latencies...)

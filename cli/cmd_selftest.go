@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -17,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
@@ -112,7 +112,7 @@ listed as beyond, with the reason, and do not make selftest invalid.` + exitStat
 	cmd.Flags().BoolVar(&clientsOnly, "clients-only", false, "judge only what clients saw, as for a system that records nothing about itself")
 	cmd.Flags().BoolVar(&exploring, "explore", false, "try all executions of a small cluster, instead of seeds")
 	cmd.Flags().DurationVar(&limit, "for", time.Minute, "with --explore: time limit for each bug")
-	cmd.Flags().IntVar(&workers, "workers", runtime.NumCPU(), workersUsage)
+	cmd.Flags().IntVar(&workers, "workers", resources.Processors(), workersUsage)
 	help.Group(cmd, "Flags", "within clients-only explore for first workers")
 	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
 	return cmd

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
@@ -66,7 +66,7 @@ func Defaults(t targets.Target, bug string, flags map[string]string) Options {
 	scope := b.Explored
 	o := Options{
 		Workload: t.WorkloadOf(scope.Workload, bug), Bug: bug, Flags: map[string]string{},
-		For: time.Minute, Memory: 8 << 30, Workers: runtime.GOMAXPROCS(0),
+		For: time.Minute, Memory: 8 << 30, Workers: resources.Processors(),
 	}
 	maps.Copy(o.Flags, scope.Flags)
 	maps.Copy(o.Flags, flags)

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -75,8 +75,10 @@ func (e *Simulator) Equip(ctx context.Context, h *hunt.Hunt) {
 	}
 }
 
-// Capacity returns --workers, or else the number of cores.
-func (e *Simulator) Capacity() int { return cmp.Or(e.campaign.Spec.Search.Workers, runtime.NumCPU()) }
+// Capacity returns --workers, or else the number of cores within the CPU quota.
+func (e *Simulator) Capacity() int {
+	return cmp.Or(e.campaign.Spec.Search.Workers, resources.Processors())
+}
 
 // Judged never aborts, so that the result does not depend on which worker was faster.
 func (e *Simulator) Judged(hunt.Seed) (*conduct.Outcome, bool) { return nil, false }

@@ -3,10 +3,10 @@
 package capacity
 
 import (
-	"os"
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/resources"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -31,7 +31,7 @@ func Shortages(tr *run.Trial, atOnce int, runs string) []Shortage {
 		return nil
 	}
 	free := cost{unknown, unknown}
-	if bytes, known := availableMemory(os.DirFS("/")); known {
+	if bytes, known := resources.AvailableMemory(); known {
 		free.memory = bytes
 	}
 	if bytes, known := freeDisk(runs); known {
@@ -84,6 +84,6 @@ func meanRate(m store.Manifest) float64 {
 // SparesMemory reports whether so many operations of the run tr can be checked now, and leave half of the
 // available memory to others. It is true if that amount is unknown.
 func SparesMemory(tr *run.Trial, operations int64) bool {
-	free, known := availableMemory(os.DirFS("/"))
+	free, known := resources.AvailableMemory()
 	return !known || operations*costOf(tr.Manifest).memory <= free/2
 }

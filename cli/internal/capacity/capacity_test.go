@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"runtime"
 	"testing"
-	"testing/fstest"
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
@@ -38,34 +37,6 @@ func TestShortages(t *testing.T) {
 	memory.Needs, memory.Free, memory.Fits = 2*memory.Needs, memory.Needs, 5*time.Hour
 	if got := shortagesOf(night, 2, cost{memory.Free, unknown}); !reflect.DeepEqual(got, []Shortage{memory}) {
 		t.Errorf("two runs with a quiet end: %+v, want %+v", got, memory)
-	}
-}
-
-func TestAvailableMemory(t *testing.T) {
-	const meminfo = "MemTotal: 9 kB\nMemAvailable:    8 kB\n"
-	for name, c := range map[string]struct {
-		files map[string]string
-		want  int64 // -1: unknown
-	}{
-		"no Linux":  {nil, -1},
-		"no cgroup": {map[string]string{"proc/meminfo": meminfo}, 8192},
-		"version 2, limit at the parent": {map[string]string{
-			"proc/meminfo": meminfo, "proc/self/cgroup": "0::/job/step\n", "sys/fs/cgroup/job/step/memory.max": "max\n",
-			"sys/fs/cgroup/job/memory.max": "5000\n", "sys/fs/cgroup/job/memory.current": "4000\n",
-			"sys/fs/cgroup/job/memory.stat": "anon 1000\ninactive_file 2000\nactive_file 1000\n",
-		}, 4000},
-		"version 1, in a container": {map[string]string{
-			"proc/meminfo": meminfo, "proc/self/cgroup": "5:cpu:/docker/1\n4:memory:/docker/1\n0::/\n",
-			"sys/fs/cgroup/memory/memory.limit_in_bytes": "3000\n", "sys/fs/cgroup/memory/memory.usage_in_bytes": "500\n",
-		}, 2500},
-	} {
-		root := fstest.MapFS{}
-		for path, text := range c.files {
-			root[path] = &fstest.MapFile{Data: []byte(text)}
-		}
-		if got, known := availableMemory(root); known != (c.want >= 0) || known && got != c.want {
-			t.Errorf("%s: %d, %t; want %d", name, got, known, c.want)
-		}
 	}
 }
 
