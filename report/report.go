@@ -182,16 +182,6 @@ func stalls(h histories.History) string {
 		brief(total), brief(time.Duration(h.Time(h.Len()-1))), plural(times, "stall"))
 }
 
-// load returns a sentence about the time in which the nodes' machine was overloaded, or "".
-func load(h histories.History) string {
-	l := histories.Overloaded(h)
-	if l.For == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%.0f threads competed for %d processors for %s of %s: nodes responded late",
-		l.Ready, l.Processors, brief(l.For), brief(time.Duration(h.Time(h.Len()-1))))
-}
-
 // exits returns a sentence about the nodes that ended by themselves and were restarted by their own
 // policy, or "".
 func exits(h histories.History) string {

@@ -1,10 +1,12 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/overload"
 )
 
 // lateShare says when Late excuses slow nodes: if the machine was overloaded for more
@@ -21,8 +23,8 @@ func Late(h histories.History) string {
 	}
 	span := h.Time(h.Len() - 1).Duration()
 	if l := histories.Overloaded(h); l.For > span/lateShare {
-		return fmt.Sprintf("the machine was overloaded for %v of %v: %.0f threads were ready to run on %d processors",
-			l.For.Round(100*time.Millisecond), span.Round(100*time.Millisecond), l.Ready, l.Processors)
+		sign := cmp.Or(overload.Waits(l), fmt.Sprintf("%.0f threads were ready to run on %d processors", l.Ready, l.Processors))
+		return fmt.Sprintf("the machine was overloaded for %v of %v: %s", l.For.Round(100*time.Millisecond), span.Round(100*time.Millisecond), sign)
 	}
 	if stood, _ := histories.Stalls(h); stood > span/lateShare {
 		return fmt.Sprintf("the harness itself stood still for %v of %v", stood.Round(100*time.Millisecond), span.Round(100*time.Millisecond))

@@ -14,17 +14,19 @@ func TestLate(t *testing.T) {
 	for _, test := range []struct {
 		name           string
 		ready, seconds int // of each of three records, in a run of 60 seconds
+		wait           int // in ms
 		want           string
 	}{
-		{"busy, as machines are", 7, 20, ""},
-		{"overloaded for a moment", 50, 5, ""},
-		{"overloaded", 50, 20, "the machine was overloaded for 1m0s of 1m0s: 50 threads were ready to run on 2 processors"},
-		{"not known", 0, 0, ""},
+		{"busy, as machines are", 7, 20, 11, ""},
+		{"overloaded for a moment", 50, 5, 0, ""},
+		{"overloaded", 50, 20, 30, "the machine was overloaded for 1m0s of 1m0s: 50 threads were ready to run on 2 processors"},
+		{"under a quota", 1, 20, 30, "the machine was overloaded for 1m0s of 1m0s: threads waited 30ms for a processor on average, as under a CPU quota"},
+		{"not known", 0, 0, 0, ""},
 	} {
 		var b strings.Builder
 		for i := range 3 {
-			fmt.Fprintf(&b, `{"time":%d,"process":"world","type":"info","f":"load","value":{"ready":%d,"processors":2,"for":%d}}`+"\n",
-				(i+1)*20_000_000_000, test.ready, test.seconds*1_000_000_000)
+			fmt.Fprintf(&b, `{"time":%d,"process":"world","type":"info","f":"load","value":{"ready":%d,"processors":2,"for":%d,"wait":%d}}`+"\n",
+				(i+1)*20_000_000_000, test.ready, test.seconds*1_000_000_000, test.wait*1_000_000)
 		}
 		h, _, err := store.Read(strings.NewReader(b.String()), "test.jsonl", histories.ReadOptions{})
 		if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/trialnode"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/host"
+	"github.com/torture-harness/torture/internal/resources"
 )
 
 // Main runs the agent. It reads requests from in and writes responses to out, until in or
@@ -91,6 +92,7 @@ type agent struct {
 
 	corrupter corrupter
 	clocks    vdso.Keeper
+	waits     resources.WaitMeter
 }
 
 func (a *agent) respond(r Response) error {
@@ -119,7 +121,7 @@ func (a *agent) serve(ctx context.Context, r Request) Response {
 	case r.Able:
 		resp.Able = a.ruler.abilities()
 	case r.Load > 0:
-		resp.Load, err = measureLoad(ctx, r.Load)
+		resp.Load, err = a.measureLoad(ctx, r.Load)
 	case r.Listen != nil:
 		err = a.listener.set(*r.Listen)
 	case r.Control != "":

@@ -3,63 +3,116 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"runtime"
+	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// sampleEvery is the interval at which measureLoad counts the runnable threads.
-const sampleEvery = 100 * time.Millisecond
-
-// measureLoad returns the average number of runnable threads of the machine during d. It
-// reads /proc/loadavg, which counts the threads of the whole machine even in a container.
-func measureLoad(ctx context.Context, d time.Duration) (*Load, error) {
-	begun, busyBefore := time.Now(), busyTime()
-	tick := time.NewTicker(sampleEvery)
-	defer tick.Stop()
+// measureLoad returns the load during d of the processors that the agent may use. The nodes have the same
+// ones, and are under the same CPU quota of the engine.
+func (a *agent) measureLoad(ctx context.Context, d time.Duration) (*Load, error) {
+	begun, before := time.Now(), busyTimes()
+	var failed error
 	sum, samples := 0, 0
-	for time.Since(begun) < d {
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-tick.C:
-		}
-		b, err := os.ReadFile("/proc/loadavg")
-		if err != nil {
-			return nil, err
-		}
-		var averages [3]float64
-		var ready int
-		if _, err := fmt.Sscanf(string(b), "%f %f %f %d/", &averages[0], &averages[1], &averages[2], &ready); err != nil {
-			return nil, fmt.Errorf("/proc/loadavg: cannot parse %q: %w", b, err)
-		}
-		sum += ready - 1 // without this thread
-		samples++
+	wait := a.waits.Measure(ctx, d, func() {
+		n, err := queuedThreads()
+		sum, samples, failed = sum+n, samples+1, cmp.Or(failed, err)
+	})
+	if err := cmp.Or(ctx.Err(), failed); err != nil {
+		return nil, err
 	}
-	l := &Load{Ready: float64(sum) / float64(max(samples, 1)), Processors: runtime.NumCPU(), For: time.Since(begun)}
-	if busy := busyTime() - busyBefore; busyBefore > 0 && busy > 0 {
-		l.Ready = competing(l.Ready, busy.Seconds()/l.For.Seconds(), l.Processors)
+	l := &Load{Ready: float64(sum) / float64(samples), Processors: runtime.NumCPU(), Wait: wait, For: time.Since(begun)}
+	var allowed unix.CPUSet
+	if err := unix.SchedGetaffinity(0, &allowed); err == nil {
+		if own, others := usage(before, busyTimes(), l.For, &allowed); len(own) > 0 {
+			l.Ready, l.Processors = competing(l.Ready, own, others), len(own)
+		}
 	}
 	return l, nil
 }
 
-// competing estimates how many of the queued threads ran or waited, given the mean number of busy processors.
-// Since Linux 6.12, a thread may stay queued after it has gone to sleep, so a half-idle machine can look overloaded.
-// Threads wait only while the processors are busy, so the surplus counts in proportion to their use.
-func competing(queued, busy float64, processors int) float64 {
-	running := min(queued, busy)
-	return running + (queued-running)*min(1, busy/float64(processors))
+// queuedThreads returns the number of runnable threads besides this one. It reads /proc/loadavg, which
+// counts those of the whole machine even in a container.
+func queuedThreads() (int, error) {
+	b, err := os.ReadFile("/proc/loadavg")
+	if err != nil {
+		return 0, err
+	}
+	var averages [3]float64
+	var ready int
+	if _, err := fmt.Sscanf(string(b), "%f %f %f %d/", &averages[0], &averages[1], &averages[2], &ready); err != nil {
+		return 0, fmt.Errorf("/proc/loadavg: cannot parse %q: %w", b, err)
+	}
+	return ready - 1, nil
 }
 
-// busyTime returns for how long all processors together were not idle, or 0 if that is unknown.
-func busyTime() time.Duration {
+// competing estimates how many of the machine's queued threads ran on the agent's processors, or waited for them.
+// own has the share of the time for which each of these was busy, and others that of each processor outside the cpuset.
+func competing(queued float64, own, others []float64) float64 {
+	busy := 0.0
+	for _, share := range own {
+		busy += share
+	}
+	running := min(queued, busy)
+	if len(others) > 0 { // a thread counts only if the other processors cannot account for it, and the own ones can
+		queued = max(running, min(queued-mostQueued(others), mostQueued(own)))
+	}
+	// Since Linux 6.12, a thread may stay queued after it has gone to sleep, so a half-idle machine can look overloaded.
+	// Threads wait only while the processors are busy, so the surplus counts in proportion to their use.
+	return running + (queued-running)*busy/float64(len(own))
+}
+
+// mostQueued returns how many threads are plausibly queued at processors that were busy for these shares of the
+// time. It is the mean length of an M/M/1 queue for each. A processor that never rests may have any number.
+func mostQueued(shares []float64) (threads float64) {
+	for _, share := range shares {
+		if share >= 1 {
+			return math.Inf(1)
+		}
+		threads += share / (1 - share)
+	}
+	return threads
+}
+
+// usage returns the share of the time d for which each processor was busy between two results of busyTimes. own
+// has the shares of the allowed processors.
+func usage(before, after map[int]time.Duration, d time.Duration, allowed *unix.CPUSet) (own, others []float64) {
+	renumbered := len(after) <= allowed.Count() // LXCFS shows only the allowed processors, and numbers them from 0
+	for cpu, busy := range after {
+		earlier, online := before[cpu]
+		switch share := min(1, (busy-earlier).Seconds()/d.Seconds()); {
+		case !online:
+		case renumbered || allowed.IsSet(cpu):
+			own = append(own, share)
+		default:
+			others = append(others, share)
+		}
+	}
+	return own, others
+}
+
+// busyTimes returns for how long each processor was not idle, by its number. It leaves out a processor
+// without figures, as in a sandbox.
+func busyTimes() map[int]time.Duration {
 	const tick = 10 * time.Millisecond // USER_HZ is 100
 	text, _ := os.ReadFile("/proc/stat")
-	var user, nice, system, idle, ioWait, irq, softIRQ, stolen int64
-	if _, err := fmt.Sscanf(string(text), "cpu %d %d %d %d %d %d %d %d", &user, &nice, &system, &idle, &ioWait, &irq, &softIRQ, &stolen); err != nil {
-		return 0
+	times := map[int]time.Duration{}
+	for line := range strings.Lines(string(text)) {
+		var cpu int
+		var user, nice, system, idle, ioWait, irq, softIRQ, stolen int64
+		if !strings.HasPrefix(line, "cpu") || strings.HasPrefix(line, "cpu ") { // the latter has the sums
+			continue
+		}
+		if _, err := fmt.Sscanf(line, "cpu%d %d %d %d %d %d %d %d %d", &cpu, &user, &nice, &system, &idle, &ioWait, &irq, &softIRQ, &stolen); err == nil && user+system+idle > 0 {
+			times[cpu] = time.Duration(user+nice+system+irq+softIRQ+stolen) * tick
+		}
 	}
-	return time.Duration(user+nice+system+irq+softIRQ+stolen) * tick
+	return times
 }

@@ -3,10 +3,14 @@
 package agent
 
 import (
+	"math"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // The agent counts runnable threads: at least one for each that this test keeps busy.
@@ -32,13 +36,47 @@ func TestMeasureLoad(t *testing.T) {
 	}
 }
 
-func TestIdleProcessorsLowerTheLoad(t *testing.T) {
-	for _, c := range []struct{ queued, busy, want float64 }{{9, 2, 9}, {9, 8, 9}, {9, 1, 5}, {0.5, 1, 0.5}} {
-		if got := competing(c.queued, c.busy, 2); got != c.want {
-			t.Errorf("%+v on two processors: %v", c, got)
+func TestCompeting(t *testing.T) {
+	for name, c := range map[string]struct {
+		queued      float64
+		own, others []float64
+		want        float64
+	}{
+		"busy machine":                        {9, []float64{1, 1}, nil, 9},
+		"half-idle machine":                   {9, []float64{0.5, 0.5}, nil, 5},
+		"fewer threads than busy processors":  {0.5, []float64{0.5, 0.5}, nil, 0.5},
+		"busy cpuset, idle machine":           {9, []float64{1}, []float64{0, 0}, 9},
+		"busy cpuset, half-idle machine":      {40, []float64{1}, slices.Repeat([]float64{0.5}, 31), 9},
+		"half-idle cpuset, busy machine":      {200, []float64{0.5}, []float64{1, 1}, 0.5},
+		"busy cpuset, busy machine":           {200, []float64{1}, []float64{1, 0}, 1},
+		"half-idle cpuset, bursts outside it": {30, []float64{0.5}, []float64{0.5}, 0.75},
+	} {
+		if got := competing(c.queued, c.own, c.others); math.Abs(got-c.want) > 1e-9 {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
-	if busyTime() == 0 {
-		t.Error("the use of the processors is unknown")
+}
+
+func TestUsage(t *testing.T) {
+	if n := len(busyTimes()); n < runtime.NumCPU() {
+		t.Errorf("the use of %d processors is known, want %d", n, runtime.NumCPU())
+	}
+	before, after := map[int]time.Duration{0: 10, 1: 10}, map[int]time.Duration{0: 11, 1: 12}
+	for _, c := range []struct {
+		allowed     []int
+		own, others []float64
+	}{
+		{[]int{0, 1}, []float64{0.25, 0.5}, nil},
+		{[]int{1}, []float64{0.5}, []float64{0.25}},
+		{[]int{6, 7}, []float64{0.25, 0.5}, nil}, // renumbered
+	} {
+		var set unix.CPUSet
+		for _, cpu := range c.allowed {
+			set.Set(cpu)
+		}
+		own, others := usage(before, after, 4, &set)
+		if slices.Sort(own); !slices.Equal(own, c.own) || !slices.Equal(others, c.others) {
+			t.Errorf("processors %v: %v and %v, want %v and %v", c.allowed, own, others, c.own, c.others)
+		}
 	}
 }

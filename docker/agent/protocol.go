@@ -277,11 +277,13 @@ type Records struct {
 	Lines  string `json:"lines"`
 }
 
-// Load is the average number of runnable threads on the machine, including running ones.
+// Load is the average load of the processors that the agent may use. Ready is the number of
+// runnable threads, including running ones. It leaves out those that a CPU quota holds back.
 type Load struct {
 	Ready      float64       `json:"ready"`
 	Processors int           `json:"processors"`
-	For        time.Duration `json:"for"` // duration of the measurement, ns
+	For        time.Duration `json:"for"`            // duration of the measurement, ns
+	Wait       time.Duration `json:"wait,omitempty"` // mean time that a thread waited for a processor, ns; 0: unknown
 }
 
 // Abilities of an agent, which are the keys of Response.Able.

@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/internal/adapter/ownwork"
 	"github.com/torture-harness/torture/internal/logevent"
 	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/overload"
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/replica"
@@ -304,7 +305,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 // showsProgress reports whether op shows that the run does not hang. Some records also arrive if it does.
 func showsProgress(op histories.Op) bool {
 	switch op.F {
-	case histories.LoadRecord, histories.TriggerRecord, runclock.JumpRecord, logevent.Record:
+	case histories.LoadRecord, overload.ThrottleRecord, histories.TriggerRecord, runclock.JumpRecord, logevent.Record:
 		return false
 	}
 	return !replica.IsPeriodic(op)

@@ -14,6 +14,9 @@ const (
 	// spareLoad is the number of runnable threads for each processor below which another cluster may start.
 	// An overload begins at 4.
 	spareLoad = 2.5
+	// waitPerThread is the wait for a processor that counts as one runnable thread for each processor. Only the
+	// wait shows a CPU quota. An overload begins at 12 ms.
+	waitPerThread = 3 * time.Millisecond
 	// loadMemory is about the time over which the load is averaged. Restarts of nodes come in shorter bursts.
 	loadMemory = 5 * time.Second
 	// startGap, divided by the number of processors, is the least time between two starts. It is about twice
@@ -114,7 +117,7 @@ func (p *pacer) note(seed uint64, report hunted.Report) {
 		weight = min(1, l.For.Seconds()/loadMemory.Seconds()/float64(working))
 	}
 	p.processors = l.Processors
-	p.load += weight * (l.Ready/float64(l.Processors) - p.load)
+	p.load += weight * (max(l.Ready/float64(l.Processors), float64(l.Wait)/float64(waitPerThread)) - p.load)
 	r.measured += l.For
 	r.recovering = report.Recovering
 	if l.Overloaded() {

@@ -87,6 +87,18 @@ func TestBusyMachineGetsOneClusterAtATime(t *testing.T) {
 	}
 }
 
+// Under a quota, the processors of a large machine look idle.
+func TestWaitsHoldBackStarts(t *testing.T) {
+	for wait, want := range map[time.Duration]bool{time.Millisecond: true, 10 * time.Millisecond: false} {
+		p := newPacer()
+		p.begin(1, time.Unix(0, 0))
+		p.note(1, hunted.Report{Load: histories.Load{Ready: 1, Processors: 64, For: 2 * time.Second, Wait: wait}})
+		if got := p.admits(time.Unix(60, 0)); got != want {
+			t.Errorf("after waits of %v, admits is %t", wait, got)
+		}
+	}
+}
+
 func TestOverloadedRunHoldsBackStartsWhileItRecoversSlowly(t *testing.T) {
 	p, now := newPacer(), time.Unix(60, 0)
 	p.begin(1, time.Unix(0, 0))

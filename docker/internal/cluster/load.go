@@ -1,12 +1,16 @@
 package cluster
 
 import (
+	"encoding/json"
 	"time"
 
+	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/overload"
+	"github.com/torture-harness/torture/internal/resources"
 )
 
 // loadEvery is the interval between two records of the machine's load. Each record covers
@@ -14,9 +18,13 @@ import (
 const loadEvery = 2 * time.Second
 
 // recordLoad adds records about the processor load of the containers' machine, until the
-// run ends. All nodes share that machine, so one agent measures it.
+// run ends. All nodes share that machine, so one agent measures it. The clients run in or
+// beside this process, which may have a CPU quota of its own. So the longer of both waits counts.
 func (cl *Cluster) recordLoad(every time.Duration) {
+	var meter resources.WaitMeter
 	for cl.Ctx.Err() == nil {
+		ownWait := make(chan time.Duration, 1)
+		go func() { ownWait <- meter.Measure(cl.Ctx, every, nil) }()
 		r, err := cl.Members[0].Link.Ask(cl.Ctx, agent.Request{Load: every})
 		switch {
 		case cl.Ctx.Err() != nil:
@@ -28,7 +36,36 @@ func (cl *Cluster) recordLoad(every time.Duration) {
 			case <-time.After(every):
 			}
 		case r.Load != nil:
+			r.Load.Wait = max(r.Load.Wait, <-ownWait)
 			cl.Out.Put(histories.Op{Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: histories.Encode(histories.Load(*r.Load))}, 0)
 		}
 	}
+}
+
+// recordThrottling adds a record for each interval in which the node has used up its own CPU limit for at least
+// half of every, until the run ends. period is that of the limit.
+func (m *Member) recordThrottling(period, every time.Duration) {
+	cl := m.cl
+	before, err := m.throttledPeriods()
+	for known := err == nil; cl.Rest(cl.Ctx, every) == nil; known = err == nil {
+		var now uint64
+		if now, err = m.throttledPeriods(); known && now > before { // a restart resets the counter
+			if d := time.Duration(now-before) * period; d >= every/2 {
+				cl.Out.Put(histories.Op{Process: histories.World, Type: histories.Info, F: overload.ThrottleRecord, Node: m.Name, Value: histories.Encode(overload.Throttle{For: d})}, 0)
+			}
+		}
+		before = now
+	}
+}
+
+// throttledPeriods returns the number of periods in which the node's current process has used up its CPU limit.
+func (m *Member) throttledPeriods() (uint64, error) {
+	r, err := m.cl.Engine.ContainerStatsOneShot(m.cl.Ctx, m.NodeID)
+	if err != nil {
+		return 0, err
+	}
+	defer r.Body.Close()
+	var stats container.StatsResponse
+	err = json.NewDecoder(r.Body).Decode(&stats)
+	return stats.CPUStats.ThrottlingData.ThrottledPeriods, err
 }

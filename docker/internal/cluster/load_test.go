@@ -10,7 +10,7 @@ import (
 
 // The load that one agent measures is recorded for the whole cluster.
 func TestLoad(t *testing.T) {
-	want := histories.Load{Ready: 9.5, Processors: 2, For: time.Second}
+	want := histories.Load{Ready: 9.5, Processors: 2, For: time.Second, Wait: time.Second} // no wait of this process counts for so long
 	cl := fakeCluster(t, nil, func(node string, r agent.Request) agent.Response {
 		if node != "n1" || r.Load != time.Second {
 			t.Errorf("%s is asked %+v", node, r)

@@ -57,6 +57,8 @@ type Member struct {
 
 	survived bool // finish has failed to end the process; only Close uses this
 
+	quotaPeriod atomic.Int64 // period of the node's own CPU limit, in ns; 0: it has none
+
 	Holds atomic.Bool // the node's disks may hold calls, which a kill must release
 
 	// entering is held for reading while a command is started in the node's container, and for writing

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -147,6 +148,9 @@ func (m *Member) createNode(ctx context.Context, config *container.Config, host 
 		const period = 10 * time.Millisecond
 		host.CPUPeriod = period.Microseconds()
 		host.CPUQuota = max(time.Millisecond.Microseconds(), int64(cl.Config.CPUs*float64(period.Microseconds())))
+	}
+	if host.CPUQuota > 0 {
+		m.quotaPeriod.Store(cmp.Or(host.CPUPeriod, engine.CPUPeriod) * int64(time.Microsecond))
 	}
 	host.LogConfig = engineLog
 	created, err := cl.CreateContainer(ctx, cl.Name(m.Name), config, host, nil)

@@ -34,6 +34,11 @@ func (cl *Cluster) Start(ctx context.Context, whenUp func(context.Context) error
 	cl.began.Store(int64(time.Since(cl.base)))
 	go cl.watch(WatchEvery, engine.AnswerTimeout)
 	go cl.recordLoad(loadEvery)
+	for _, m := range cl.Members {
+		if period := time.Duration(m.quotaPeriod.Load()); period > 0 {
+			cl.Working.Go(func() { m.recordThrottling(period, loadEvery) })
+		}
+	}
 	if cl.Config.Foreign != nil {
 		cl.Working.Go(func() { cl.engineClock.reportJumps(WatchEvery) })
 	}

@@ -31,8 +31,8 @@ var refusals = map[string]string{
 	"VolumesFrom":   "containers share no storage",
 }
 
-// cpuPeriod is the engine's default period of a limit on processor time, in µs.
-const cpuPeriod = 100_000
+// CPUPeriod is the engine's default period of a limit on processor time, in µs.
+const CPUPeriod = 100_000
 
 // ApplySettings adds the settings in text, the JSON of system.Node.Engine, to host. The error names each
 // setting that is not allowed.
@@ -62,7 +62,7 @@ func ApplySettings(host *container.HostConfig, text json.RawMessage) error {
 		errs = append(errs, errors.New(`the engine setting CgroupnsMode is "host", but containers must not share the host's namespaces. Remove it`))
 	}
 	if host.NanoCPUs > 0 { // unlike a quota, the engine refuses more than its machine has
-		host.CPUPeriod, host.CPUQuota, host.NanoCPUs = cpuPeriod, host.NanoCPUs/(1e9/cpuPeriod), 0
+		host.CPUPeriod, host.CPUQuota, host.NanoCPUs = CPUPeriod, host.NanoCPUs/(1e9/CPUPeriod), 0
 	}
 	return errors.Join(errs...)
 }

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"syscall"
 	"time"
@@ -67,6 +68,16 @@ func perform(action, argument string) (string, error) {
 		conn := new(nftables.Conn)
 		conn.FlushRuleset()
 		return "done", conn.Flush()
+	case "spin": // keeps threads busy for a minute
+		const threads = 16
+		runtime.GOMAXPROCS(threads + 1)
+		for range threads {
+			go func() {
+				for end := time.Now().Add(time.Minute); time.Now().Before(end); {
+				}
+			}()
+		}
+		return "done", nil
 	case "hog":
 		return string(slices.Repeat([]byte{1}, 256<<20)), nil
 	}
