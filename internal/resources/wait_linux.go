@@ -23,7 +23,7 @@ const (
 
 // A WaitMeter measures how long a thread of this process waits for a processor. The zero value is ready to use.
 //
-// The wait reveals every CPU quota above the process, whatever the version of cgroups. Their files would not, since a
+// The wait reveals every CPU quota above the process, with cgroup v1 or v2. Their files would not, since a
 // container sees only those of its own group. Nor would /proc/loadavg, which leaves out throttled threads.
 type WaitMeter struct {
 	waryUntil atomic.Pointer[time.Time]
