@@ -85,10 +85,12 @@ func formOneCluster(stores, all []*service) bool {
 }
 
 // havePeers reports whether one of the stores has replicas, or knows another one of its product.
+// Two brokers that use one ZooKeeper know each other.
 func havePeers(stores []*service) bool {
 	return slices.ContainsFunc(stores, func(s *service) bool {
 		return s.GetScale() > 1 || slices.ContainsFunc(stores, func(other *service) bool {
-			return other != s && s.sameTier(other) && (s.sameStem(other) || s.uses(other) || hasWord(memberWords, s.Name) || s.sharesSupport(other, stores))
+			knows := s.sameStem(other) || s.uses(other) || hasWord(memberWords, s.Name)
+			return other != s && s.sameTier(other) && (knows || other.usesAny(filter(stores, s.uses)))
 		})
 	})
 }
@@ -100,11 +102,6 @@ func seemSeparate(stores, all []*service) bool {
 		return slices.ContainsFunc(all, func(user *service) bool { return slices.Equal(filter(stores, user.uses), []*service{s}) })
 	}
 	return len(filter(stores, hasOwnUser)) == len(stores) || slices.ContainsFunc(stores, func(s *service) bool { return endsIn(storeNames, s.Name) })
-}
-
-// sharesSupport reports whether s and other use the same store, as two brokers use one ZooKeeper.
-func (s *service) sharesSupport(other *service, stores []*service) bool {
-	return slices.ContainsFunc(stores, func(store *service) bool { return s.uses(store) && other.uses(store) })
 }
 
 // arrangeApplication gives the clients to the entry of an application, and makes the services behind it

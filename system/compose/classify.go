@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -87,7 +86,7 @@ func (r *reader) guess(s *service, all []*service) (treat.Kind, string) {
 // keepClients turns guessed helpers into nodes if no service would take clients otherwise. It tries the
 // balancers first, then all bystanders, and then all guessed services. A file may test Grafana itself.
 func keepClients(services []*service) {
-	isBalancer := func(s *service) bool { return s.kind == treat.Bystander && strings.HasSuffix(s.why, balancer) }
+	isBalancer := func(s *service) bool { return s.kind == treat.Bystander && s.isBalancer() }
 	isBystander := func(s *service) bool { return s.kind == treat.Bystander }
 	for _, fits := range []func(*service) bool{isBalancer, isBystander, func(*service) bool { return true }} {
 		if slices.ContainsFunc(services, func(s *service) bool { return s.kind.Serves() }) {
@@ -125,17 +124,15 @@ func (r *reader) askedBalancers(services []*service) []*service {
 	return filter(withPart(services, partProxy), func(s *service) bool { return s.kind == treat.Bystander && r.hasAskedPort(s) })
 }
 
-// mayHaveAskedPort reports whether the member s may listen at a port of --port without declaring it.
-func (r *reader) mayHaveAskedPort(s *service, all []*service) bool {
-	return s.stated || s.possiblePorts() == nil || len(common(s.calledPorts(all), r.askedPorts())) > 0
-}
-
 // followPorts lets --port choose the tiers that take clients. If some tiers have such a port, a guessed
 // node that has only other ports becomes internal. A balancer takes the clients if no member can have the port.
 func (r *reader) followPorts(services []*service) {
 	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
 	having := filter(members, r.hasAskedPort)
-	if len(having) == 0 && !slices.ContainsFunc(members, func(s *service) bool { return s.kind.Serves() && r.mayHaveAskedPort(s, services) }) {
+	mayHave := func(s *service) bool { // without declaring it
+		return s.kind.Serves() && (s.stated || s.possiblePorts() == nil || len(common(s.calledPorts(services), r.askedPorts())) > 0)
+	}
+	if len(having) == 0 && !slices.ContainsFunc(members, mayHave) {
 		having = r.askedBalancers(services)
 		members = append(members, having...)
 	}

@@ -53,8 +53,12 @@ func (r *reader) tierDoubt(serving, all []*service) string {
 		return ""
 	}
 	line := "These services seem to run different programs, but all take clients: " + joinNames(tiers, "", ", ")
-	tiers = prefer(tiers, func(s *service) bool { return slices.ContainsFunc(filter(serving, s.mayShareRole), (*service).isChosenEntry) })
-	tiers = prefer(tiers, func(s *service) bool { return s.possiblePorts() != nil || containers(filter(serving, s.mayShareRole)) > 1 })
+	tiers = prefer(tiers, func(s *service) bool {
+		return slices.ContainsFunc(filter(serving, s.mayShareRole), (*service).isChosenEntry)
+	})
+	tiers = prefer(tiers, func(s *service) bool {
+		return s.possiblePorts() != nil || containers(filter(serving, s.mayShareRole)) > 1
+	})
 	for _, first := range tiers[:min(len(tiers), few)] {
 		tier := filter(serving, first.mayShareRole)
 		line += fmt.Sprintf(". For only %s, pass --treat %s", joinNames(tier, "", ", "), r.onlyTier(tier, all))
@@ -83,8 +87,8 @@ func (s *service) isBystanderByName(all []*service) bool {
 	return s.kind == treat.Bystander && !s.stated && named && s.Build != nil && s.usesAny(withPart(all, partStore))
 }
 
-// isUnconnected reports whether s is guessed to be an internal server, although it has no port, no code in
-// common with the other services, and no dependency or address in either direction.
+// isUnconnected reports whether s is guessed to be an internal server, although it has no port and an image of its
+// own. It uses no service, and no service uses it.
 func (s *service) isUnconnected(all []*service) bool {
 	isPortless := s.kind == treat.Internal && !s.stated && s.part == partServer && s.declaredPorts() == nil
 	return isPortless && s.Build == nil && len(filter(all, s.sameTier)) == 1 && !s.usesAny(all) && !s.usedByAny(all)

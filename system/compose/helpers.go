@@ -27,15 +27,9 @@ var bystanders = []struct{ what, endings string }{
 // bystanderIn returns the sort of bystander that the name of a program, an image or a service suggests,
 // such as "a monitor". It returns "" if the name suggests none.
 func bystanderIn(name string) string {
-	words := tokens(name)
-	if slices.Contains(words, "with") { // such as kafka-with-exporter
-		return ""
-	}
 	for _, b := range bystanders {
-		for ending := range strings.FieldsSeq(b.endings) {
-			if strings.HasSuffix("-"+strings.Join(words, "-"), "-"+ending) {
-				return b.what
-			}
+		if endsIn(b.endings, name) && !hasWord("with", name) { // kafka-with-exporter is none
+			return b.what
 		}
 	}
 	return ""
@@ -89,7 +83,7 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	switch {
 	case s.Deploy != nil && strings.HasSuffix(s.Deploy.Mode, "-job"):
 		return treat.Job, "deploy.mode"
-	case s.script.ends:
+	case s.script.ends && (!listens || s.Entrypoint != nil || s.Command[0] != "echo"): // the image may be an echo server
 		why = "its command starts no program"
 	case listens || isPeer || s.GetScale() > 1:
 		return "", ""

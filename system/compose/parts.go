@@ -166,12 +166,8 @@ func (s *service) isNamedAfterProduct() bool {
 	}
 	last := words[len(words)-1]
 	isMember := len(last) == 1 || productIn(last) != nil || listedIn("server "+memberWords, last)
-	return !isMember && (runsScript || listedIn(users, last) && !s.hasProductSettings())
-}
-
-// hasProductSettings reports whether the command or the variables of s configure the server of its product.
-func (s *service) hasProductSettings() bool {
-	return s.product.sign != "" && regexp.MustCompile("(?m)"+s.product.sign).MatchString(s.description())
+	hasSettings := s.product.sign != "" && regexp.MustCompile("(?m)"+s.product.sign).MatchString(s.description())
+	return !isMember && (runsScript || listedIn(users, last) && !hasSettings)
 }
 
 // task returns the words that choose what the image of s does: its last command, up to the first option.

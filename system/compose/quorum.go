@@ -81,12 +81,5 @@ func quorumsOf(members []*service) map[*service]string {
 
 // covers reports whether s runs one of the rule's products.
 func (rule quorumRule) covers(s *service) bool {
-	return s.product != nil && slices.Contains(rule.productNames(), s.product.name)
-}
-
-func (rule quorumRule) productNames() []string {
-	if rule.products == nil {
-		return []string{rule.name}
-	}
-	return rule.products
+	return s.product != nil && (s.product.name == rule.name || slices.Contains(rule.products, s.product.name))
 }

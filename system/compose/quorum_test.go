@@ -8,7 +8,11 @@ import (
 
 func TestQuorumRulesNameProducts(t *testing.T) {
 	for _, rule := range quorumRules {
-		for _, name := range rule.productNames() {
+		names := rule.products
+		if names == nil {
+			names = []string{rule.name}
+		}
+		for _, name := range names {
 			if findProduct(func(p *product) bool { return p.name == name }) == nil {
 				t.Errorf("the quorum %s names the product %q, which does not exist", rule.name, name)
 			}
