@@ -106,6 +106,7 @@ func supervised(args []string, work func(*process.Process) int) int {
 // code.
 func (a *app) executeIn(p *process.Process) int {
 	a.process, a.stdout, a.stderr = p, p.Output(os.Stdout), p.Output(os.Stderr)
+	maskLibraries(a.args)
 	return a.execute()
 }
 

@@ -203,6 +203,22 @@ func TestSecretsOfPrograms(t *testing.T) {
 	}
 }
 
+// The copy is masked even if the file with the password is gone by then.
+func TestSharePasswordFile(t *testing.T) {
+	t.Parallel()
+	j, file := nightlyJob{dir: t.TempDir()}, write(t, "word", "MadeUp-content\n")
+	d := depotAt(t, strangertest.DepotExecutable(t), "")
+	client := fmt.Sprintf(`tell() { cat "$2" >&2; }; tell --password-file %s; exec %s`, file, d.client)
+	d.run(t, "--workload", "set", "--store", j.path("runs"), "--client", client).want(t, exitValid)
+	if err := os.Remove(file); err != nil || passwordsIn(t, filepath.Join(onlyRun(t, j.path("runs")), "nodes")) == nil {
+		t.Fatalf("no log of the original has the password: %v", err)
+	}
+	do(t, "share", j.path("runs"), j.path("upload")).want(t, exitValid)
+	if found := passwordsIn(t, j.path("upload")); found != nil {
+		t.Errorf("the upload has %q", found)
+	}
+}
+
 // Earlier revisions wrote passwords to all files of a run.
 func TestShareOlderRun(t *testing.T) {
 	t.Parallel()
@@ -296,6 +312,22 @@ func TestShareReleasedRuns(t *testing.T) {
 	}
 	if shared < 5 {
 		t.Errorf("only %d runs were shared", shared)
+	}
+}
+
+// Compose takes the text after a $ for the name of a variable, and warns that it is not set.
+func TestPasswordWithDollar(t *testing.T) {
+	t.Parallel()
+	file := write(t, "compose.yaml", "services:\n  db: {image: db, expose: [1], env_file: db.env, environment: {PW: '${GIVEN:-x$Hidden1}'}}\n")
+	for name, content := range map[string]string{".env": "ROOT_PASSWORD=x$Hidden2\n", "db.env": "A=1\nDB_PASSWORD=x$Hidden3\n"} {
+		if err := os.WriteFile(filepath.Join(filepath.Dir(file), name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	d := apart(t, "run", "--compose", file, "--client", "true", "--dry-run")
+	d.want(t, exitValid, "compose.yaml:2: the value of PW has a $", ".env:1: the value of ROOT_PASSWORD has a $", "db.env:2: the value of DB_PASSWORD has a $")
+	if strings.Contains(d.String(), "Hidden") || d.errors != "" {
+		t.Error(d)
 	}
 }
 

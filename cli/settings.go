@@ -49,6 +49,7 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 			s, t = s.For(declared)
 		}
 		a.ofSettings = s.Secrets()
+		a.ofSettings.MaskInLogs()
 		return do(cmd.Context(), a, t, s)
 	}
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error { // before the files of a CI system are begun

@@ -33,7 +33,7 @@ func inFile(name, content string) []span {
 }
 
 // hints has a part of each name and each phrase that marks a secret. A line without one needs no slow search.
-var hints = strings.Fields("pass pw secret credential token auth cookie salt key identified user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
+var hints = strings.Fields("pass pw secret cred token auth cookie salt key identified user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
 
 func inConfig(content string) (spans []span) {
 	start := 0

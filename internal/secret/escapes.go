@@ -23,6 +23,11 @@ var escapes = []func(string) string{
 	asciiJSON,
 	func(s string) string { return strings.ReplaceAll(asciiJSON(s), "/", `\/`) },
 
+	// Python's repr of a string and of bytes. It escapes a single quote only if the text has both kinds of quotes.
+	strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace,
+	pythonBytes,
+	func(s string) string { return strings.ReplaceAll(pythonBytes(s), `'`, `\'`) },
+
 	// URLs, as Go, Python, JavaScript and curl write them.
 	func(s string) string { return strings.ReplaceAll(percentEncoding(" ", "%%%02X")(s), " ", "+") },
 	percentEncoding("/", "%%%02X"),
@@ -41,6 +46,23 @@ func asciiJSON(s string) string {
 			fmt.Fprintf(&b, `\u%04x`, unit)
 		default:
 			b.WriteByte(byte(unit))
+		}
+	}
+	return b.String()
+}
+
+func pythonBytes(s string) string {
+	var b strings.Builder
+	for _, c := range []byte(s) {
+		switch {
+		case c == '\\':
+			b.WriteString(`\\`)
+		case c == '\t':
+			b.WriteString(`\t`)
+		case c < ' ' || c >= unicode.MaxASCII:
+			fmt.Fprintf(&b, `\x%02x`, c)
+		default:
+			b.WriteByte(c)
 		}
 	}
 	return b.String()

@@ -12,7 +12,7 @@ var (
 	// strongWord matches the words that mark a secret anywhere in a name.
 	strongWord = regexp.MustCompile(`passw(?:or)?d|passphrase|secret|credential`)
 	// lastWord matches the words that mark a secret only at the end of a name.
-	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|(?:root|admin|bind|db)?pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master)?auth|authorization|cookie|salt)$`)
+	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|(?:root|admin|bind|db)?pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master)?auth|authorization|cookie|salt|creds?)$`)
 )
 
 // aboutSecrets are the last words of names whose values only describe a secret, as in POSTGRES_PASSWORD_FILE.
@@ -25,14 +25,58 @@ var switches = strings.Fields("no skip ask prompt use with without enable disabl
 // dataKeys are the words before "key" with which it names data, or a key that is public.
 var dataKeys = strings.Fields("public pub first last partition routing sort shard row cache idempotency")
 
-// IsName reports whether the value of a variable or an option of this name is a secret. It is true for
-// DB_PASSWORD, --requirepass and apiKey. It is false for PASSWORD_FILE, PWD and --key.
-func IsName(name string) bool {
+// stages are the last words of names that only say which of several values is meant, as in API_TOKEN_STAGING.
+var stages = strings.Fields("dev development test testing stage staging prod production live sandbox local ci old new previous current next")
+
+// aboutUse are the words after "token" or "key" with which a name describes the use of a secret, as in TOKEN_ISSUER.
+var aboutUse = strings.Fields(`host hostname address endpoint server service domain issuer audience user username header prefix
+	class converter serializer deserializer format version`)
+
+func wordsOf(name string) []string {
 	words := nameWord.FindAllString(name, -1)
 	for i, word := range words {
 		words[i] = strings.ToLower(word)
 	}
-	if len(words) == 0 || name == "PWD" {
+	return words
+}
+
+// IsName reports whether the value of a variable or an option of this name is a secret. It is true for
+// DB_PASSWORD, --requirepass, apiKey and API_TOKEN_STAGING. It is false for PASSWORD_FILE, PWD and --key.
+func IsName(name string) bool {
+	if name == "PWD" {
+		return false
+	}
+	words := wordsOf(name)
+	for !marks(words) {
+		if len(words) == 0 || !slices.Contains(stages, words[len(words)-1]) {
+			return false
+		}
+		words = words[:len(words)-1]
+	}
+	return true
+}
+
+// mayBeName reports whether name has a word that would mark a secret at its end, as API_TOKEN_ACME does. The value then
+// decides. The word "auth" does not count, since it is the topic of many other settings.
+func mayBeName(name string) bool {
+	words := wordsOf(name)
+	for i := len(words) - 1; i > 0 && len(words) <= wordsMax; i-- {
+		if slices.Contains(aboutSecrets, words[i]) || slices.Contains(aboutUse, words[i]) {
+			return false
+		}
+		if words[i-1] != "auth" && marks(words[:i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// wordsMax is the number of words of the longest name that mayBeName searches.
+const wordsMax = 16
+
+// marks reports whether a name of exactly these words marks a secret.
+func marks(words []string) bool {
+	if len(words) == 0 {
 		return false
 	}
 	last, joined := words[len(words)-1], strings.Join(words, "")

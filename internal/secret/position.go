@@ -23,6 +23,15 @@ var (
 	// urlPassword matches the password of a URL, and that of a data source name of MySQL. A password may contain an unescaped @.
 	// It may also contain a slash, unless the text before that looks like a port.
 	urlPassword = regexp.MustCompile(`://[^\s:/"'\\[]*:(?:((?:[^\s/"'\\]|\\[$!&])+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
+	// urlLogin matches a URL whose login is a single word, with its scheme and that word.
+	urlLogin = regexp.MustCompile(`(\w*)://([^\s:/?#@"'\\]+)@`)
+	// tokenScheme matches the schemes in which such a word is a token or a password. In other ones, it is usually a user.
+	tokenScheme = regexp.MustCompile(`^(?i:https?|wss?|nats|tls|rediss?)$`)
+	// header matches an option with a header of HTTP, with the header's name and its value.
+	header = regexp.MustCompile(`(?:^|\s)(?:-H|--header)[= ]*['"]?([A-Za-z][\w-]*): *([^\s'"]+)`)
+	// cookies matches the cookies of a header, and cookie matches the value of one.
+	cookies = regexp.MustCompile(`(?i)\bcookie: *([^\r\n'"]+)`)
+	cookie  = regexp.MustCompile(`(?:^|; *)[\w.-]+=([^\s;]+)`)
 	// assigned and separate match a name that may be followed by a secret, and nameGap matches the text between both.
 	assigned = regexp.MustCompile(`(-*[A-Za-z_][\w.-]*)=`)
 	separate = regexp.MustCompile(`(?:^|[\s'"=])(--?[A-Za-z][\w.-]*)`)
@@ -51,7 +60,7 @@ var (
 )
 
 // options match the text up to a password.
-var options = append(programPatterns(), regexp.MustCompile(`--user[= ]['"]?\d*[^\s:\d][^\s:]*:`))
+var options = append(programPatterns(), regexp.MustCompile(`--(?:user|login)[= ]['"]?\d*[^\s:\d][^\s:]*:`))
 
 func programPatterns() (all []*regexp.Regexp) {
 	for _, p := range programOptions {
@@ -72,19 +81,43 @@ func matchesOf(pattern *regexp.Regexp, text string) (spans []span) {
 	return spans
 }
 
-// inURLs returns the passwords of the URLs in any text.
+// inURLs returns the passwords and tokens of the URLs in any text.
 func inURLs(text string) []span {
 	if !strings.Contains(text, "@") {
 		return nil
 	}
-	return withoutReferences(text, matchesOf(urlPassword, text), reference)
+	spans := matchesOf(urlPassword, text)
+	for _, at := range urlLogin.FindAllStringSubmatchIndex(text, -1) {
+		if word := text[at[4]:at[5]]; tokenScheme.MatchString(text[at[2]:at[3]]) || len(word) > userMax && looksGenerated(word) {
+			spans = append(spans, span{at[4], at[4], at[5]}) // a scheme as its context would also precede hosts
+		}
+	}
+	return withoutReferences(text, spans, reference)
+}
+
+// userMax is the length of the longest login of a URL that is taken for a user's name, however it looks.
+const userMax = 12
+
+// inHeaders returns the values of cookies, and those of the headers whose names mark a secret.
+func inHeaders(text string) (spans []span) {
+	for _, list := range matchesOf(cookies, text) {
+		spans = append(spans, shifted(matchesOf(cookie, text[list.from:list.to]), list.from)...)
+	}
+	for _, at := range header.FindAllStringSubmatchIndex(text, -1) {
+		name := strings.ToLower(text[at[2]:at[3]])
+		hasParts := strings.HasSuffix(name, "authorization") || strings.HasSuffix(name, "cookie")
+		if !hasParts && IsVariable(name, text[at[4]:at[5]]) {
+			spans = append(spans, span{at[0], at[4], at[5]})
+		}
+	}
+	return spans
 }
 
 // inCommand returns the secrets of a shell command. It leaves out references such as $PASSWORD, which the shell replaces.
 func inCommand(text string) []span {
 	text = joinedLines(text)
 	c := parse(text)
-	spans := slices.Concat(c.afterNames(), c.afterShortUser())
+	spans := slices.Concat(c.afterNames(), c.afterShortUser(), inHeaders(text))
 	for _, option := range options {
 		for _, at := range option.FindAllStringIndex(text, -1) {
 			spans = append(spans, c.secretAt(at[0], at[1]))
@@ -92,7 +125,7 @@ func inCommand(text string) []span {
 	}
 	for _, named := range []*regexp.Regexp{member, withDefault} {
 		for _, s := range matchesOf(named, text) {
-			if IsName(firstName.FindString(text[s.context:])) {
+			if IsVariable(firstName.FindString(text[s.context:]), text[s.from:s.to]) {
 				spans = append(spans, s)
 			}
 		}
@@ -119,14 +152,28 @@ func (c command) afterShortUser() (spans []span) {
 	return spans
 }
 
+// A namedValue is the position of a variable or an option that has a value.
+type namedValue struct{ from, to, value int }
+
+// names returns the variables and options that have a value.
+func (c command) names() (all []namedValue) {
+	for _, s := range slices.Concat(matchesOf(assigned, c.text), matchesOf(separate, c.text)) {
+		gap := nameGap.FindString(c.text[s.to:])
+		value := s.to + len(gap)
+		if nextIsOption := gap != "=" && strings.HasPrefix(c.text[value:], "-"); gap != "" && !nextIsOption {
+			all = append(all, namedValue{s.from, s.to, value})
+		}
+	}
+	return all
+}
+
 // afterNames returns the values of the variables and options whose names mark a secret.
 func (c command) afterNames() (spans []span) {
-	for _, name := range slices.Concat(matchesOf(assigned, c.text), matchesOf(separate, c.text)) {
-		gap := nameGap.FindString(c.text[name.to:])
-		from := name.to + len(gap)
-		nextIsOption := gap != "=" && strings.HasPrefix(c.text[from:], "-")
-		if gap != "" && !nextIsOption && IsName(c.text[name.from:name.to]) {
-			spans = append(spans, c.secretAt(name.from, from))
+	for _, n := range c.names() {
+		if word := c.text[n.from:n.to]; IsName(word) || mayBeName(word) {
+			if s := c.secretAt(n.from, n.value); IsVariable(word, unquoted(c.text[s.from:s.to])) {
+				spans = append(spans, s)
+			}
 		}
 	}
 	return spans

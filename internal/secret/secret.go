@@ -8,6 +8,7 @@ package secret
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -47,12 +48,12 @@ func New(from Sources) *Set {
 		f.add(command, inCommand(command))
 	}
 	for _, args := range from.Args {
-		for i, arg := range args {
-			f.add(arg, inArgument(args, i))
+		for i := range args {
+			f.addArgument(args, i, inArgument(args, i))
 		}
 	}
-	for i, arg := range from.Own {
-		f.add(arg, inCommandLine(from.Own, i))
+	for i := range from.Own {
+		f.addArgument(from.Own, i, inCommandLine(from.Own, i))
 	}
 	for name, content := range from.Files {
 		f.add(content, inFile(name, content))
@@ -79,6 +80,7 @@ func (f found) add(text string, spans []span) {
 			f.addValue(form)
 		}
 		context := text[s.context:s.from]
+		f.addLogin(context, unquoted(value))
 		if context == "" || !isCommon(unquoted(value), f.public) {
 			continue
 		}
@@ -88,6 +90,30 @@ func (f found) add(text string, spans []span) {
 				f.phrases[name+separator+value] = name + separator + Mask
 			}
 		}
+	}
+}
+
+var (
+	// takesLogin matches the names whose secret may begin with a name, as in --creds app:PASSWORD or --cookie id=VALUE.
+	takesLogin = regexp.MustCompile(`(?i)cred|auth|cookie`)
+	// login matches the rest of such a secret, or of each one in a list of cookies.
+	login = regexp.MustCompile(`(?:^|; )[\w.@-]+[:/=]([^/;](?:[^;]|;\S)*)`)
+)
+
+// addLogin adds the password within a secret, if its context shows it to be a login. A program may print that part alone.
+func (f found) addLogin(context, value string) {
+	if takesLogin.MatchString(context) {
+		for _, m := range login.FindAllStringSubmatch(value, -1) {
+			f.addValue(m[1])
+		}
+	}
+}
+
+// addArgument adds the secrets at the spans of args[i].
+func (f found) addArgument(args []string, i int, spans []span) {
+	f.add(args[i], spans)
+	if i > 0 && slices.Contains(spans, span{0, 0, len(args[i])}) {
+		f.addLogin(args[i-1], args[i])
 	}
 }
 

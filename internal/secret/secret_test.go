@@ -12,20 +12,15 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/idempotent"
-	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/systems/all"
 )
 
 func TestIsName(t *testing.T) {
 	for want, names := range map[bool]string{
 		true: `PASSWORD PGPASSWORD POSTGRES_PASSWORD MYSQL_PWD PW RABBITMQ_DEFAULT_PASS RABBITMQ_ERLANG_COOKIE REDISCLI_AUTH NEO4J_AUTH GITHUB_TOKEN
 			AWS_SECRET_ACCESS_KEY API_KEY apiKey --requirepass --masterauth -Dssl.keystore.password PATRONI_SUPERUSER_PASSWORD DB_PASSWORD_2 JWT_SECRET
-			VAULT_SECRET_ID COSMOS_PRIMARY_KEY`,
+			VAULT_SECRET_ID COSMOS_PRIMARY_KEY API_TOKEN_STAGING DB_PASS_PROD_OLD --creds`,
 		false: `PWD OLDPWD PATH POSTGRES_PASSWORD_FILE POSTGRES_HOST_AUTH_METHOD SSH_AUTH_SOCK ALLOW_EMPTY_PASSWORD --key --keys --first-key
-			--no-password BYPASS AUTHOR MAX_TOKENS password_encryption`,
+			--no-password BYPASS AUTHOR MAX_TOKENS password_encryption STAGING PUBLIC_KEY_PROD TOKEN_URL_TEST`,
 	} {
 		for name := range strings.FieldsSeq(names) {
 			if IsName(name) != want {
@@ -48,7 +43,8 @@ func TestCommands(t *testing.T) {
 		"./client --dsn 'host=db password=@@' --table 'orders'", "etcdctl --user root:@@; exit", `echo 'user app on >@@ +@all'`, `echo 'required user_alice="@@";'`,
 		"mysql -u root \\\n -p@@", "x --password \\\n @@", `curl -u "admin:@@" -H "Accept: x"`, `sh -c "mysql -p@@" "b"`, "x smtp://me@example.test:@@@mail",
 		`curl -H "Authorization: @@" n1`, "x --password=${PW:-@@}", "x --password ${P:-@@}", "x db://app:${P:-@@}@db", "./client -u bob:@@ -v", `./client -u 'bob:@@' -v`, "x -u=$ME:@@",
-		"docker exec n1 ./client -u bob:@@",
+		"docker exec n1 ./client -u bob:@@", "API_TOKEN_STAGING=@@ x", "x --url nats://@@@n1:4222", "x https://@@@n1/repo", `curl -H 'Cookie: session=@@' n1`,
+		`curl -H "Private-Token: @@" n1`, "GET / HTTP/1.1\r\nCookie: id=@@\r\n", "x --login bob:@@",
 	} {
 		byValues := map[string]bool{"Made-up7": true, "pw": false, "postgres": false}
 		if !strings.Contains(form, ":-@@") { // a shell replaces a variable in a default
@@ -69,6 +65,61 @@ func TestCommands(t *testing.T) {
 			}
 			if got := s.Text("it is " + value); (got == "it is "+Mask) != byValue {
 				t.Errorf("%s: a log has %s", command, got)
+			}
+		}
+	}
+}
+
+// After a name whose marking word is not the last one, only a value that looks generated is a secret.
+func TestDoubtfulNames(t *testing.T) {
+	for variable, isSecret := range map[string]bool{
+		"API_TOKEN_ACME=Zq7madeup": true, "STRIPE_KEY_EU=sk_made_up_42": true, "DB_PASS_REPLICA=madeUpWord": true, "TOKEN_FOR_BOB=0123abcd4567": true,
+		"TOKEN_EXPIRES_IN=15minutes": false, "TOKEN_EXPIRE_MINUTES=14400000": false, "TOKEN_STORE=in-memory": false, "TOKEN_ISSUER=shop2024": false,
+		"TOKEN_CACHE=redis1:6379": false, "TOKEN_CACHE=/var/cache2": false, "SINK_KEY_CODEC=org.example.JsonCodec": false, "AUTH_LOCAL_HOSTS=scram-sha-256": false,
+		"PUBLIC_KEY_ACME=Zq7madeup": false, "API_TOKEN_ACME_ID=Zq7madeup": false,
+	} {
+		_, value, _ := strings.Cut(variable, "=")
+		for _, from := range []Sources{{Variables: []string{variable}}, {Commands: []string{variable + " x"}}, {Files: map[string]string{".env": variable}}} {
+			if s := New(from); (s.Text(value) == Mask) != isSecret {
+				t.Errorf("%+v has the secrets %q", from, s.Values())
+			}
+		}
+	}
+}
+
+// A program may print the password of a login, or the value of a cookie, alone.
+func TestPartsOfSecrets(t *testing.T) {
+	for _, args := range [][]string{
+		{"x", "--creds", "app:@@"}, {"x", "--credentials=app:@@"}, {"x", "--basic-auth", "me@example.test:@@"}, {"env", "NEO4J_AUTH=neo4j/@@"},
+		{"x", "--cookie", "id=@@"}, {"x", "--cookie", "a=1; id=@@; b=2"}, {"x", "-H", "Cookie: a=1; id=@@; b=2"}, {"x", "-H", "apikey: @@"}, {"x", "mq://@@@n1"},
+	} {
+		const value = "Zq7madeup4test"
+		args[len(args)-1] = strings.Replace(args[len(args)-1], "@@", value, 1)
+		command := strings.Join(args[:len(args)-1], " ") + " '" + args[len(args)-1] + "'"
+		for _, from := range []Sources{{Args: [][]string{args}}, {Commands: []string{command}}} {
+			if s := New(from); s.Text("is "+value) != "is "+Mask {
+				t.Errorf("%+v has the secrets %q", from, s.Values())
+			}
+		}
+	}
+}
+
+func TestFilesIn(t *testing.T) {
+	const command = `PGPASSFILE=a DB_TOKEN_PATH="b b" PW=$(cat c) x --password-file d --api-key-file=e --token "$(< f)" --creds g.creds ` +
+		`--file no --key-file no --log-file no --password no --password-file --user "$(cat no)"`
+	if got := FilesIn(command); !slices.Equal(got, []string{"a", "b b", "c", "d", "e", "f", "g.creds"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestReprOfPython(t *testing.T) {
+	for value, forms := range map[string][]string{
+		`Made'up"7\`: {`Made\'up"7\\`},
+		`Mäde'up7`:   {`M\xc3\xa4de'up7`, `M\xc3\xa4de\'up7`, `Mäde\'up7`},
+	} {
+		for _, form := range forms {
+			if got := New(Sources{Values: []string{value}}).Text(form); got != Mask {
+				t.Errorf("%s becomes %s", form, got)
 			}
 		}
 	}
@@ -122,6 +173,7 @@ func TestCommandsWithoutSecrets(t *testing.T) {
 		"AUTH=http://auth:8080 ./client --auth=true", "chpst -u memcache:caches memcached", "x -u www-data:www-data -u nobody:nogroup", "date -u +%H:%M:%SZ",
 		"mysql -u ${DB_USER:-appuser}", "x -u [::1]:5432 -u unix:/run/x.sock -u jdbc:sqlite:x.db", `x --password "$password" --token $db_token --secret $PASSWORD1`,
 		`x --password "${A}${B}" --tls-key $HOME/server.key`, `curl -H "Authorization: Bearer $(cat /t)"`,
+		"x postgres://app_user1@db ssh://git@host nats://$TOKEN@n1 --creds keys/app.creds", `curl -H "Cookie: id=$SESSION" -H 'Idempotency-Key: k0-17abc' n1`,
 	} {
 		if s := New(Sources{Commands: []string{command}}); s.Command(command) != command || len(s.Values()) > 0 {
 			t.Errorf("%s: got %s, and the values %q", command, s.Command(command), s.Values())
@@ -214,27 +266,6 @@ func TestOp(t *testing.T) {
 	}
 }
 
-// A password that equals a word which checkers read must not change that word.
-func TestWordsOfCheckersStay(t *testing.T) {
-	words := []string{
-		string(system.Mismatch), string(system.NotLeader), string(system.Gone), histories.NotReceived, histories.NotSent, corruption.StaysDown, idempotent.KeyInUse,
-		histories.CrashExternal, histories.CrashSupervised, histories.CrashRemoved, "timeout", "compacted", "absent", "leader",
-		histories.ClientSilent, system.ErrBroken.Error(), "aborted",
-	}
-	for _, target := range all.Systems() {
-		words = append(words, target.Answers...)
-	}
-	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
-		words = append(words, string(kind))
-	}
-	for _, word := range words {
-		passwords := append(strings.Fields(strings.ReplaceAll(word, ":", "")), word[1:])
-		if got := New(Sources{Values: passwords}).Text(word); got != word {
-			t.Errorf("%s becomes %s", word, got)
-		}
-	}
-}
-
 func TestError(t *testing.T) {
 	s := New(Sources{Values: []string{"Made-up7"}})
 	if err := s.Error(fmt.Errorf("Made-up7: %w", fs.ErrExist)); err.Error() != "***: file already exists" || !errors.Is(err, fs.ErrExist) {
@@ -252,6 +283,7 @@ func FuzzSet(f *testing.F) {
 		args := strings.Split(command, " ")
 		s := New(Sources{Values: []string{text}, Variables: []string{command}, Commands: []string{command}, Args: [][]string{args}, Own: args, Files: map[string]string{".env": command}})
 		s.Command(command)
+		FilesIn(command)
 		s.Args(args)
 		s.CommandLine(command)
 		s.Variables(map[string]string{text: command})

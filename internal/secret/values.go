@@ -23,11 +23,16 @@ var (
 	withDefault = regexp.MustCompile(`\$\{(\w+):?[-=]([^${}]+)\}`)
 
 	// keyFile matches the path of a file with a secret, which options such as --tls-key take.
-	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*/[\w.-]+\.(?:pem|key|crt|jks|p12|txt|json))$`)
+	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]*/[\w.-]+\.(?:pem|key|creds|crt|jks|p12|txt|json))$`)
 	// serverURL matches a URL that has no more than a host and a port, as in AUTH=http://auth:8080.
 	serverURL = regexp.MustCompile(`^(?:https?|grpcs?|tcp)://[\w.-]+(?::\d+)?/?$`)
 	// boolean matches the value of a switch, as in "auth: true".
 	boolean = regexp.MustCompile(`^(?i:true|false|yes|no|on|off)$`)
+
+	// irregular matches a text that has a digit beside a letter, or a capital after a small letter.
+	irregular = regexp.MustCompile(`[A-Za-z][_-]?\d|\d[A-Za-z]|[a-z][A-Z]`)
+	// ordinary matches a text with spaces, a path, a URL, a number with its unit, and the name of a host or a class.
+	ordinary = regexp.MustCompile(`\s|^[.~]*/|://|^[\d.]+[A-Za-z]+$|^[a-z\d-]+(?:(?:\.[a-z\d-]+)+(?:\.\w+)?(?::\d+)?|:\d+)$`)
 )
 
 // isHarmless reports whether value is no secret, even after a name that marks one.
@@ -35,8 +40,18 @@ func isHarmless(value string) bool {
 	return value == "" || keyFile.MatchString(value) || serverURL.MatchString(value) || boolean.MatchString(value)
 }
 
+// generatedMin is the length of the shortest value that looks generated.
+const generatedMin = 8
+
+// looksGenerated reports whether value looks like a token or a password, and not like a setting.
+func looksGenerated(value string) bool {
+	return len(value) >= generatedMin && irregular.MatchString(value) && !ordinary.MatchString(value)
+}
+
 // IsVariable reports whether a variable with this name and this value is a secret as a whole.
-func IsVariable(name, value string) bool { return IsName(name) && !isHarmless(value) }
+func IsVariable(name, value string) bool {
+	return (IsName(name) || mayBeName(name) && looksGenerated(value)) && !isHarmless(value)
+}
 
 // Defaults returns the secrets that text gives as the defaults of variables, as in ${DB_PASSWORD:-…}.
 func Defaults(text string) (secrets []string) {

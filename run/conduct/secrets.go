@@ -18,11 +18,14 @@ import (
 )
 
 // secretsOf returns the secrets that a run must not show. It returns nil for torture's own nodes, which have none.
+// From then on, the logs of libraries are masked for them too.
 func secretsOf(tr *run.Trial) *secret.Set {
 	if tr.System == nil {
 		return nil
 	}
-	return realsystem.Secrets(tr.System, nil)
+	secrets := realsystem.Secrets(tr.System, nil)
+	secrets.MaskInLogs()
+	return secrets
 }
 
 // maskedResult returns r without secrets in the texts that may quote a log or a program. The verdict, the kinds of

@@ -74,6 +74,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	if err != nil {
 		return Project{}, err
 	}
+	defer silenceLibrary()()
 	r := &reader{
 		settings: settings, volumes: o.Volumes, files: map[string]*entry{}, scopes: map[string]*scope{}, said: map[string]bool{},
 		contents: o.contents, substituted: map[string][]substitution{}, noted: map[*yaml.Node]bool{},

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,10 +11,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/sirupsen/logrus"
 
 	"github.com/torture-harness/torture/internal/secret"
 )
@@ -43,7 +46,7 @@ func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, er
 	if err != nil {
 		return nil, err
 	}
-	env, line := types.Mapping{}, 1
+	env, line, lacking := types.Mapping{}, 1, map[string]bool{}
 	known = append(known, env)
 	lookup := func(name string) (string, bool) {
 		r.usedInEnvFiles[name] = true
@@ -52,7 +55,8 @@ func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, er
 				return value, true
 			}
 		}
-		return "", r.excess != nil // dotenv would warn of a variable that is not set
+		lacking[name] = true
+		return "", false
 	}
 	const perStatement = 64
 	for r.spend(path, line, weight{bytes: len(text)}); text != "" && r.excess == nil; {
@@ -70,6 +74,12 @@ func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, er
 			}
 			return nil, fmt.Errorf("%s:%d: %w", path, line, err)
 		}
+		if cut := strings.IndexAny(statement, "=:"); cut >= 0 && len(lacking) > 0 && r.excess == nil {
+			key, value := strings.TrimSpace(strings.TrimPrefix(statement[:cut], "export ")), strings.TrimSpace(statement[cut+1:])
+			names, hidden := unsetIn(key, value, nil, func(name string) bool { return !lacking[name] })
+			r.noteNames(&entry{file: path, line: line}, key, names, hidden)
+		}
+		clear(lacking)
 		maps.Copy(env, one)
 		text, line = text[at[3]:], line+strings.Count(statement, "\n")
 	}
@@ -175,41 +185,124 @@ func (r *reader) text(e *entry) string {
 	return r.substitute(e.node.Value, r.scopes[e.file].env.Resolve).text
 }
 
+// reference matches an escaped dollar sign, or a variable without a default. It has the name of a variable without
+// braces in its first group, and that of one with braces in its second.
 var reference = regexp.MustCompile(`\$(?:\$|([A-Za-z_]\w*)|\{(\w+)\})`)
 
-// noteUnset notes the variables in and below e that have neither a value nor a default.
-func (r *reader) noteUnset(e *entry) {
-	if !r.noted[e.node] { // aliases repeat it
-		r.noted[e.node] = true
-		for _, m := range reference.FindAllStringSubmatch(e.node.Value, -1) {
-			name := m[1] + m[2]
-			_, set := r.scopes[e.file].env[name]
-			if key, withinSecret := partOfSecret(e, m[0]); !set && m[1] != "" && withinSecret {
-				r.noteOnce("$"+name, e, "the value of %s has a $ before a name that is not set, so that part is dropped. For the character itself, write $$", key)
-			} else if !set && name != "" {
-				r.noteOnce("$"+name, e, "variable %s is not set, so it is empty. For a variable of the container, write $$%[1]s", name)
-			}
+// Names that users choose for variables. Other ones may be parts of passwords.
+var (
+	usualName = regexp.MustCompile(`^(?:[A-Z]+|[A-Z\d]*_[A-Z\d_]*)$`)
+	mixedCase = regexp.MustCompile(`[a-z].*[A-Z]|[A-Z].*[a-z]`)
+	wordEnd   = regexp.MustCompile(`[A-Za-z\d]$`)
+)
+
+// unsetIn returns the variables of a value that have no default, and for which isSet is false. It leaves out each name that may
+// be the part of a password after a $, and then sets hidden. key is the name of the value, and before are the arguments before it.
+func unsetIn(key, value string, before []string, isSet func(string) bool) (names []string, hidden bool) {
+	visible := sync.OnceValue(func() map[string]bool { return outsideSecrets(key, value, before) })
+	for _, at := range reference.FindAllStringIndex(value, -1) {
+		text := value[at[0]:at[1]]
+		name, braced := strings.Trim(text, "${}"), strings.HasSuffix(text, "}")
+		if name == "" || isSet(name) {
+			continue
+		}
+		whole, usual := text == strings.Trim(value, `"`), usualName.MatchString(name)
+		switch {
+		case braced && (whole || usual), whole && usual:
+			names = append(names, name)
+		case !braced && (mixedCase.MatchString(name) || wordEnd.MatchString(value[max(0, at[0]-1):at[0]])), !visible()[text]:
+			hidden = true
+		default:
+			names = append(names, name)
 		}
 	}
-	for _, c := range e.children {
-		r.noteUnset(c)
+	return distinct(names), hidden
+}
+
+// unsetOf is like unsetIn for the value of e. before are the elements of its list before it.
+func (r *reader) unsetOf(e *entry, before []*entry) (names []string, hidden bool) {
+	if !strings.Contains(e.node.Value, "$") {
+		return nil, false
+	}
+	const few = 10 // between a program and its password
+	var args []string
+	for _, c := range before[max(0, len(before)-few):] {
+		args = append(args, c.node.Value)
+	}
+	key, value := keyAndValue(e)
+	return unsetIn(key, value, args, func(name string) bool {
+		_, set := r.scopes[e.file].env[name]
+		return set
+	})
+}
+
+// keyAndValue returns the key and the value of e, also if e is an element NAME=value of a list.
+func keyAndValue(e *entry) (key, value string) {
+	if name, rest, assigns := strings.Cut(e.node.Value, "="); e.key == "" && assigns && !strings.ContainsAny(name, " $") {
+		return name, rest
+	}
+	return e.key, e.node.Value
+}
+
+// noteUnset notes the variables in and below e that have neither a value nor a default. before are as for unsetOf.
+func (r *reader) noteUnset(e *entry, before ...*entry) {
+	if !r.noted[e.node] { // aliases repeat it
+		r.noted[e.node] = true
+		key, _ := keyAndValue(e)
+		names, hidden := r.unsetOf(e, before)
+		r.noteNames(e, key, names, hidden)
+	}
+	for i, c := range e.children {
+		r.noteUnset(c, e.children[:i]...)
 	}
 }
 
-// unset returns the first few variables in and below e that have neither a value nor a default.
-func (r *reader) unset(e *entry) (names []string) {
+// noteNames notes a result of unsetIn for the value of key.
+func (r *reader) noteNames(at *entry, key string, names []string, hidden bool) {
+	for _, name := range names {
+		r.noteOnce("$"+name, at, "variable %s is not set, so it is empty. For a variable of the container, write $$%[1]s", name)
+	}
+	if hidden {
+		r.note(at, "the value of %s has a $ before a name that is not set, so that part is dropped. For the character itself, write $$", cmp.Or(key, "an element"))
+	}
+}
+
+// unset returns the first few variables in and below e that have neither a value nor a default. before are as for unsetOf.
+func (r *reader) unset(e *entry, before ...*entry) []string {
 	const few = 3
-	for _, m := range reference.FindAllStringSubmatch(e.node.Value, few) {
-		if _, set := r.scopes[e.file].env[m[1]+m[2]]; !set {
-			names = append(names, m[1]+m[2])
-		}
-	}
-	for _, c := range e.children {
+	names, _ := r.unsetOf(e, before)
+	for i, c := range e.children {
 		if len(names) < few {
-			names = append(names, r.unset(c)...)
+			names = append(names, r.unset(c, e.children[:i]...)...)
 		}
 	}
-	return distinct(names)
+	names = distinct(names)
+	return names[:min(len(names), few)]
+}
+
+// quiet counts the calls of silenceLibrary that have not ended, and has the level of logrus before the first one.
+var quiet struct {
+	sync.Mutex
+	calls int
+	level logrus.Level
+}
+
+// silenceLibrary discards the warnings of compose-go until end is called. They quote the name after each $ that is not set,
+// which no masking can recognize as a part of a password. compose-go has no other logger than the global one of logrus.
+func silenceLibrary() (end func()) {
+	quiet.Lock()
+	defer quiet.Unlock()
+	if quiet.calls++; quiet.calls == 1 {
+		quiet.level = logrus.GetLevel()
+		logrus.SetLevel(min(quiet.level, logrus.ErrorLevel))
+	}
+	return func() {
+		quiet.Lock()
+		defer quiet.Unlock()
+		if quiet.calls--; quiet.calls == 0 {
+			logrus.SetLevel(quiet.level)
+		}
+	}
 }
 
 // suggestTemplate reports once that the file of e has no .env beside it, but a template for one.

@@ -55,12 +55,16 @@ func withoutSecrets(message string, e *entry) string {
 	return secret.New(secret.Sources{Variables: []string{assignment}}).Text(message)
 }
 
-// partOfSecret reports whether e sets a variable that is a secret by its name, and whether part is less than its whole
-// value. It also returns that name.
-func partOfSecret(e *entry, part string) (name string, ok bool) {
-	name, value, assigns := e.key, e.node.Value, true
-	if name == "" {
-		name, value, assigns = strings.Cut(value, "=")
+// outsideSecrets returns the references to variables that a value still has after its secrets are masked. key is the name of
+// the value, and before are the arguments before it.
+func outsideSecrets(key, value string, before []string) map[string]bool {
+	visible := map[string]bool{}
+	if len(value) > secretMax || secret.IsVariable(key, value) {
+		return visible
 	}
-	return name, assigns && !strings.Contains(name, " ") && secret.IsName(name) && value != part
+	masked := secret.New(secret.Sources{}).Args(append(slices.Clip(before), value))
+	for _, text := range reference.FindAllString(masked[len(before)], -1) {
+		visible[text] = true
+	}
+	return visible
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -24,7 +25,7 @@ func Secrets(s *system.System, args []string) *secret.Set {
 	if s == nil {
 		return secret.New(from)
 	}
-	from.Values, from.Public = slices.Clone(s.Secrets), []string{s.Name}
+	from.Values, from.Public = slices.Concat(s.Secrets, inPasswordFiles(*s)), []string{s.Name}
 	for _, p := range Programs(*s) {
 		from.Commands = append(from.Commands, p.Command)
 		maps.Copy(from.Files, configsOf(*p))
@@ -53,19 +54,45 @@ func SecretsIn(dir string) *secret.Set {
 func configsOf(p system.Program) map[string]string {
 	configs := map[string]string{}
 	for _, name := range shell.PathsIn(p.Command) {
-		file := filepath.FromSlash(name)
-		if !filepath.IsAbs(file) {
-			file = filepath.Join(p.Dir, file)
-		}
-		if !secret.IsConfig(name) {
-			continue
-		}
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.Size() <= secret.ConfigMax {
-			content, _ := os.ReadFile(file) // the program cannot read it either
-			configs[filepath.ToSlash(file)] = string(content)
+		if secret.IsConfig(name) {
+			file := pathFor(p, name)
+			configs[filepath.ToSlash(file)] = smallText(file)
 		}
 	}
 	return configs
+}
+
+// inPasswordFiles returns the contents of the files from which the programs of s read secrets, as with --password-file.
+func inPasswordFiles(s system.System) (contents []string) {
+	for _, p := range Programs(s) {
+		for _, name := range secret.FilesIn(p.Command) {
+			if content := smallText(pathFor(*p, name)); content != "" && utf8.ValidString(content) && !slices.Contains(s.Secrets, content) {
+				contents = append(contents, content)
+			}
+		}
+	}
+	return contents
+}
+
+// pathFor returns the path of a file that the command of p names.
+func pathFor(p system.Program, name string) string {
+	if rest, ok := strings.CutPrefix(name, "~/"); ok {
+		name = "$HOME/" + rest
+	}
+	file := filepath.FromSlash(os.ExpandEnv(name))
+	if filepath.IsAbs(file) {
+		return file
+	}
+	return filepath.Join(p.Dir, file)
+}
+
+// smallText returns the content of a regular file that is small enough to be searched for secrets, or else "".
+func smallText(file string) string {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > secret.ConfigMax {
+		return ""
+	}
+	content, _ := os.ReadFile(file) // the program cannot read it either
+	return string(content)
 }
 
 // containersOf returns the nodes, the jobs, the bystanders and the container of the clients.
@@ -87,8 +114,13 @@ func addSources(to *secret.Sources, n system.Node) {
 	for _, a := range n.Admin {
 		to.Public = append(to.Public, a.Name)
 	}
+	var passwordFiles []string
+	if len(n.Files) > 0 {
+		passwordFiles = secret.FilesIn(strings.Join(slices.Concat(n.Env, n.Entrypoint, n.Command), " "))
+	}
 	for _, f := range n.Files {
-		if strings.HasPrefix(f.Path, secretsFolder) {
+		isPasswordFile := slices.Contains(passwordFiles, f.Path) && len(f.Content) <= secret.ConfigMax
+		if strings.HasPrefix(f.Path, secretsFolder) || isPasswordFile {
 			to.Values = append(to.Values, string(f.Content))
 		}
 		to.Files[n.Role+f.Path] = string(f.Content)

@@ -26,7 +26,7 @@ func Save(dir store.Dir, s *system.System) error {
 		return nil
 	}
 	declared := *s
-	declared.Secrets = slices.Concat(s.Secrets, Inherited(*s, nil))
+	declared.Secrets = slices.Concat(s.Secrets, Inherited(*s, nil), inPasswordFiles(*s)) // these may be gone when the run is shared
 	if err := saveDeclaration(dir, declared); err != nil {
 		return err
 	}

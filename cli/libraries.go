@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"log"
+
+	"github.com/go-logr/stdr"
+	"github.com/sirupsen/logrus"
+	"go.opentelemetry.io/otel"
+
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
+)
+
+// maskLibraries makes the global loggers of libraries mask secrets. args is the command line. The default logger of
+// package slog writes to that of package log. Package systems/etcd sets the logger of gRPC, which only it links.
+//
+// A node keeps its loggers, since checkers read its log before it is masked.
+func maskLibraries(args []string) {
+	if len(args) > 0 && args[0] == "node" {
+		return
+	}
+	secret.AlwaysMaskInLogs(func() *secret.Set { return realsystem.Secrets(nil, args) })
+	log.SetOutput(secret.LogWriter{To: log.Writer()})
+	logrus.SetOutput(secret.LogWriter{To: logrus.StandardLogger().Out})
+	otel.SetLogger(stdr.New(log.Default()))
+}
