@@ -91,6 +91,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 		r.classify(services)
 		p.System = r.system(services)
 		p.System.Secrets = r.allSecrets()
+		r.noteOutside(p.System, services)
 		p.Settings, p.Given = r.declaredSettings()
 		p.Summary, p.Advice = r.summary(p.System, services)
 		ofFlags = settings.Check(p.System.Nodes, r.serviceNames(services))
