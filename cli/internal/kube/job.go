@@ -167,20 +167,27 @@ func (c *Cluster) Hunts(ctx context.Context) (all []Hunt, err error) {
 // podsEndTime is the time in which the pods of a deleted Job end, unless their node is lost.
 const podsEndTime = 20 * time.Second
 
-// Remove deletes the Job and the pods of a hunt.
+// Remove deletes the Job and the pods of a hunt, and verifies that they are gone.
 func (c *Cluster) Remove(ctx context.Context, h Hunt) error {
-	selected := []string{"--selector", huntLabel + "=" + h.Name}
-	if _, err := c.output(ctx, nil, append([]string{"delete", "jobs", "--wait=false"}, selected...)...); err != nil {
+	label := huntLabel + "=" + h.Name
+	jobs, pods := []string{"jobs", "--selector", label}, []string{"pods", "--selector", label}
+	err := c.delete(ctx, jobs)
+	if err == nil {
+		err = c.awaitGone(ctx, jobs)
+	}
+	if err != nil {
 		return fmt.Errorf("%w. Remove the hunt with kubectl delete job %s", err, h.Name)
 	}
 	for began := time.Now(); time.Since(began) < podsEndTime; time.Sleep(time.Second) {
-		left, err := c.output(ctx, nil, append([]string{"get", "pods", "--output", "name"}, selected...)...)
-		if err == nil && len(left) == 0 {
+		if left, err := c.objects(ctx, pods); err == nil && len(left) == 0 {
 			return nil
 		}
 	}
 	// A lost node never confirms the end of its pods.
-	if _, err := c.output(ctx, nil, append([]string{"delete", "pods", "--force", "--grace-period=0", "--wait=false"}, selected...)...); err != nil {
+	if err = c.delete(ctx, pods, "--force", "--grace-period=0"); err == nil {
+		err = c.awaitGone(ctx, pods)
+	}
+	if err != nil {
 		return errors.Join(fmt.Errorf("pods of the Job %s are left", h.Name), err)
 	}
 	return nil

@@ -106,10 +106,16 @@ func (c *Cluster) authorize(ctx context.Context, needs ...string) error {
 
 // run calls kubectl. Its error has the message that kubectl has printed.
 func (c *Cluster) run(ctx context.Context, stdin io.Reader, stdout io.Writer, args ...string) error {
+	deletes := args[0] == "delete"
 	if c.context != "" {
 		args = append([]string{"--context", c.context, "--namespace", c.namespace}, args...)
 	}
 	cmd := exec.CommandContext(ctx, "kubectl", args...)
+	// A kuberc may make kubectl ask before a deletion. Without an answer, kubectl deletes nothing and exits with 0.
+	// The other calls keep that file, since it may also restrict the plugins that log in.
+	if deletes {
+		cmd.Env = append(cmd.Environ(), "KUBERC=off")
+	}
 	var stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = stdin, stdout, &stderr, time.Second
 	switch err := cmd.Run(); {

@@ -36,12 +36,17 @@ func (c *Cluster) adoptSecret(ctx context.Context, h Hunt, uid string) {
 	_, _ = c.output(ctx, nil, "patch", "secret", h.Name, "--patch", fmt.Sprintf(patch, h.Name, uid)) // RemoveSecret deletes it in any case
 }
 
-// RemoveSecret deletes the Secret of a hunt, if it has one.
+// RemoveSecret deletes the Secret of a hunt, if it has one. It verifies that the Secret is gone, if the user may read it.
 func (c *Cluster) RemoveSecret(ctx context.Context, h Hunt) error {
 	if !h.HasSecret {
 		return nil
 	}
-	if _, err := c.output(ctx, nil, "delete", "secret", h.Name, "--ignore-not-found", "--wait=false"); err != nil {
+	selection := []string{"secret", h.Name}
+	err := c.delete(ctx, selection)
+	if err == nil && c.authorize(ctx, "get secrets") == nil {
+		err = c.awaitGone(ctx, selection)
+	}
+	if err != nil {
 		return fmt.Errorf("%w. Remove the hunt's Secret with kubectl delete secret %s", err, h.Name)
 	}
 	return nil
