@@ -25,7 +25,7 @@ import (
 // the flags of torture run, and take precedence over x-torture.
 type Options struct {
 	// Files are a compose file and its override files. A directory stands for the files that docker
-	// compose finds in it.
+	// compose finds in it. For the first path, the variable COMPOSE_FILE may name these.
 	Files     []string
 	Treat     []string // NAME=KIND
 	Ports     []string // PORT or NAME=PORT

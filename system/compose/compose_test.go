@@ -29,6 +29,8 @@ func must(t *testing.T, err error) {
 // whose first part is compose.yaml. encode, unless it is nil, changes each file.
 func enter(t *testing.T, archive string, encode func(string) string) {
 	t.Setenv("COMPOSE_PROJECT_NAME", "")
+	t.Setenv("COMPOSE_FILE", "")
+	must(t, os.Unsetenv("COMPOSE_FILE"))
 	t.Setenv("FROM_SHELL", "shell")
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	must(t, err)

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
@@ -23,20 +23,22 @@ import (
 
 const projectName = "COMPOSE_PROJECT_NAME"
 
-// environment returns the variables for interpolation: torture's own, and then those of .env in dir.
-func (r *reader) environment(dir string) (types.Mapping, error) {
-	env := types.NewMapping(os.Environ())
-	maps.Copy(env, r.overrides)
+// addDotEnv adds the variables of the file .env in dir to r.env, once. The earlier variables prevail.
+func (r *reader) addDotEnv(dir string) error {
 	path := filepath.Join(dir, ".env")
-	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
-		return env, nil
+	if missing(path) || isDir(path) || !r.first("variables of "+absolute(path)) {
+		return nil
 	}
-	more, err := r.readEnv(path, env)
-	return env.Merge(more), err
+	more, err := r.readEnv(path, r.env)
+	r.env.Merge(more)
+	return err
 }
 
 // assignment matches the next statement of a file of variables, as package dotenv reads it.
 var assignment = regexp.MustCompile(`(?s)\A(?:[\s\v\x{85}\p{Z}]|#[^\n]*)*([^=:\n]*(?:[=:][ \t\v\f\x{85}\x{a0}]*(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\n]*))?\n?)`)
+
+// perStatement is the weight of a statement of a file of variables in bytes, besides its text.
+const perStatement = 64
 
 // readEnv returns the variables of a file. Its values may refer to those in known, of which the
 // first one counts. Package dotenv gets one statement at a time, since it would hide how much the
@@ -58,7 +60,6 @@ func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, er
 		lacking[name] = true
 		return "", false
 	}
-	const perStatement = 64
 	for r.spend(path, line, weight{bytes: len(text)}); text != "" && r.excess == nil; {
 		at := assignment.FindStringSubmatchIndex(text)
 		statement := text[at[2]:at[3]]
@@ -86,13 +87,49 @@ func (r *reader) readEnv(path string, known ...types.Mapping) (types.Mapping, er
 	return env, r.excess
 }
 
+// readRawEnv is like readEnv for the format raw, which is that of docker run --env-file. A value is the rest of its line,
+// with all quotes and dollar signs.
+func (r *reader) readRawEnv(path string, known ...types.Mapping) (types.Mapping, error) {
+	text, err := readText(path)
+	if err != nil {
+		return nil, err
+	}
+	env, number := types.Mapping{}, 0
+	for line := range strings.SplitSeq(text, "\n") {
+		number++
+		name, value, set := strings.Cut(strings.TrimLeftFunc(line, unicode.IsSpace), "=")
+		isEmpty := name == "" && !set || strings.HasPrefix(name, "#")
+		if !isEmpty && (name == "" || strings.ContainsAny(name, " \t")) {
+			return nil, fmt.Errorf("%s:%d: the name of the variable is empty or has a space. Write NAME=value", path, number)
+		}
+		for i := 0; i < len(known) && !set && !isEmpty; i++ { // a name alone stands for its value
+			value, set = known[i][name]
+			r.usedInEnvFiles[name] = true
+		}
+		if !r.spend(path, number, weight{bytes: perStatement + len(line) + len(value)}) {
+			break
+		}
+		if set && !isEmpty {
+			env[name] = value
+		}
+	}
+	return env, r.excess
+}
+
 // variables returns the environment of a service's process.
 func (r *reader) variables(s *service) (all []string) {
 	outer := r.scopes[s.at().file].env
 	own := s.Environment.Resolve(outer.Resolve)
 	env, set := types.Mapping{}, own.ToMapping()
 	for _, file := range s.EnvFiles {
-		more, err := r.readEnv(file.Path, outer, set, env)
+		read := r.readEnv
+		if file.Format == "raw" {
+			read = r.readRawEnv
+		} else if file.Format != "" {
+			r.wrong(r.item(s, "env_file", filepath.Base(file.Path)), "the format of env_file is %q: want raw, or no format", file.Format)
+			continue
+		}
+		more, err := read(file.Path, outer, set, env)
 		if r.excess != nil {
 			return nil
 		}

@@ -1,6 +1,8 @@
 package compose
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -50,5 +52,47 @@ C=$A/${lower}/$other
 		if strings.Count(notes, "\n")+1 != len(want) || !strings.Contains(note, want[i]) {
 			t.Fatalf("got\n%s\nwant %q", notes, want)
 		}
+	}
+}
+
+func TestRawEnvFile(t *testing.T) {
+	const service = "services: {a: {image: i, env_file: [{path: e, format: raw}, f]}}\n-- f --\nF=$A\n-- e --\n"
+	enter(t, service+"# A=comment\n\n  A=a$b${c}\nB=\"b\" # c=\\n \nC=\nFROM_SHELL\nNOT_SET\n", nil)
+	expect(t, `"env":["A=a$b${c}","B=\"b\" # c=\\n ","C=","F=a$b${c}","FROM_SHELL=shell"]`)
+	enter(t, service+"A=1\nexport B=2\n", nil)
+	expect(t, "/e:2: the name of the variable is empty or has a space")
+	enter(t, strings.Replace(service, "raw", "json", 1), nil)
+	expect(t, `compose.yaml:1: the format of env_file is "json": want raw`)
+}
+
+func TestComposeFileVariable(t *testing.T) {
+	const archive = `services: {a: {image: wrong}}
+-- p/compose.yaml --
+services: {a: {image: usual}}
+-- p/more.yaml --
+services: {a: {user: more}}
+-- p/sub/real.yaml --
+services: {a: {image: "real-$A-$B"}}
+-- p/sub/.env --
+A=inner
+B=inner
+-- p/.env --
+A=outer
+`
+	for _, c := range []struct{ shell, dotEnv, flags, want string }{
+		{"", "", "p", `{"ref":"usual"}}`},
+		{"sub/real.yaml", "", "p", `{"ref":"real-outer-inner"}}`},
+		{"sub/real.yaml", "COMPOSE_FILE=more.yaml", "p", "COMPOSE_FILE selects " + filepath.Join("p", "sub", "real.yaml") + ","},
+		{"", "COMPOSE_FILE=sub/real.yaml" + string(os.PathListSeparator) + "more.yaml", "p", `{"ref":"real-outer-inner"},"user":"more"`},
+		{"", "COMPOSE_FILE=compose.yaml,more.yaml\nCOMPOSE_PATH_SEPARATOR=,", "p", `{"ref":"usual"},"user":"more"`},
+		{"sub/real.yaml", "", "p\n--compose p/more.yaml", `{"ref":"real-outer-inner"},"user":"more"`},
+		{"sub/real.yaml", "COMPOSE_FILE=more.yaml", "p/compose.yaml", `{"ref":"usual"}}`},
+		{"absent.yaml", "", "p", "COMPOSE_FILE names " + filepath.Join("p", "absent.yaml") + ", which is no file"},
+	} {
+		enter(t, archive+c.dotEnv+"\n-- flags --\n--compose "+c.flags+"\n", nil)
+		if c.shell != "" {
+			t.Setenv("COMPOSE_FILE", c.shell)
+		}
+		expect(t, c.want)
 	}
 }

@@ -1,9 +1,11 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,10 +45,15 @@ func firstIn(dir string, names ...string) string {
 	return ""
 }
 
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
 // discover returns paths, with each directory replaced by its compose file and its override file.
 func discover(paths []string) (files []string, err error) {
 	for _, path := range paths {
-		if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		if !isDir(path) {
 			files = append(files, path)
 		} else if file := firstIn(path, cli.DefaultFileNames...); file != "" {
 			files = append(files, file, firstIn(path, cli.DefaultOverrideFileNames...))
@@ -60,8 +67,34 @@ func discover(paths []string) (files []string, err error) {
 	return files, nil
 }
 
+// selectedIn returns the files that COMPOSE_FILE names for docker compose in dir, or nil. r.env must have the variables there.
+func (r *reader) selectedIn(dir string) (files []string, err error) {
+	separator := cmp.Or(r.env["COMPOSE_PATH_SEPARATOR"], string(os.PathListSeparator))
+	for _, name := range distinct(strings.Split(r.env["COMPOSE_FILE"], separator)) {
+		file := (&scope{dir: dir}).path(name)
+		if firstIn("", file) == "" {
+			return nil, fmt.Errorf("COMPOSE_FILE names %s, which is no file. Correct that variable in the environment or in %s, or name the compose file with --compose", file, filepath.Join(dir, ".env"))
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}
+
 // openAll sets r.roots to the content of the files, and measures it.
-func (r *reader) openAll(paths []string) error {
+func (r *reader) openAll(paths []string) (err error) {
+	r.env = types.NewMapping(os.Environ())
+	maps.Copy(r.env, r.overrides)
+	var selected []string
+	if len(paths) > 0 && isDir(paths[0]) {
+		if err := r.addDotEnv(paths[0]); err != nil {
+			return err
+		}
+		if selected, err = r.selectedIn(paths[0]); err != nil {
+			return err
+		} else if selected != nil {
+			paths = slices.Concat(selected, paths[1:])
+		}
+	}
 	files, err := discover(paths)
 	if err != nil {
 		return err
@@ -78,7 +111,7 @@ func (r *reader) openAll(paths []string) error {
 		return err
 	}
 	dir := filepath.Dir(files[0])
-	if r.env, err = r.environment(dir); err != nil {
+	if err := r.addDotEnv(dir); err != nil {
 		return err
 	}
 	r.dir = absolute(dir)
@@ -86,7 +119,9 @@ func (r *reader) openAll(paths []string) error {
 		r.measure(root, &scope{dir, r.env})
 	}
 	usual := slices.Contains(cli.DefaultFileNames, filepath.Base(files[0]))
-	if override := firstIn(dir, cli.DefaultOverrideFileNames...); override != "" && usual && len(files) == 1 {
+	if selected != nil {
+		r.note(r.roots[0], "COMPOSE_FILE selects %s, as for docker compose", strings.Join(selected, " and "))
+	} else if override := firstIn(dir, cli.DefaultOverrideFileNames...); override != "" && usual && len(files) == 1 {
 		r.note(r.roots[0], "%s is not read, as with docker compose -f. To read both files, pass --compose %s", override, dir)
 	}
 	return r.excess

@@ -40,7 +40,7 @@ var serviceKeys = keys{
 	"deploy":                        "replicas labels resources restart_policy mode ~placement ~update_config ~rollback_config ~endpoint_mode",
 	"deploy.resources":              "limits reservations",
 	"deploy.resources.reservations": "memory ~cpus",
-	"env_file":                      "path required",
+	"env_file":                      "path required format",
 	"networks":                      "*",
 	"networks.*":                    "aliases ipv4_address priority ~ipv6_address ~link_local_ips ~mac_address ~driver_opts ~gw_priority ~interface_name",
 	"volumes":                       "type source target read_only consistency bind volume tmpfs",
