@@ -1,11 +1,14 @@
 package etcd
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"hash/fnv"
+	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/torture-harness/torture/internal/replica"
 )
@@ -51,11 +54,17 @@ func (c *client) appliedStates(ctx context.Context) (states []replica.State, err
 
 // keysState returns a digest of all keys with their versions, at the member's latest revision. Unlike
 // HashKV, it does not depend on the progress of a compaction. It leaves out the values, which may be large.
+//
+// The request sorts by value, which makes the member read each key from its backend. Otherwise etcd 3.7 answers
+// from its index in memory, which still has a key that the backend has lost.
 func (c *client) keysState(ctx context.Context) (replica.State, error) {
-	r, err := pb.NewKVClient(c.link).Range(ctx, &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Serializable: true, KeysOnly: true})
+	r, err := pb.NewKVClient(c.link).Range(ctx, &pb.RangeRequest{
+		Key: []byte{0}, RangeEnd: []byte{0}, Serializable: true, KeysOnly: true, SortTarget: pb.RangeRequest_VALUE,
+	})
 	if err != nil {
 		return replica.State{}, err
 	}
+	slices.SortFunc(r.Kvs, func(a, b *mvccpb.KeyValue) int { return bytes.Compare(a.Key, b.Key) }) // equal values have no order
 	hash := fnv.New64a()
 	for _, kv := range r.Kvs {
 		fmt.Fprintf(hash, "%q %d %d %d\n", kv.Key, kv.CreateRevision, kv.ModRevision, kv.Version)
