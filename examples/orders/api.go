@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"strconv"
 )
 
 // order is what a customer has ordered under one idempotency key.
@@ -62,6 +63,9 @@ func forCustomer(h func(http.ResponseWriter, *http.Request, string)) http.Handle
 // placeOrder stores an order, or finds the one that already has its key.
 func (a api) placeOrder(w http.ResponseWriter, r *http.Request, customer string) {
 	ctx, key := r.Context(), r.Header.Get("Idempotency-Key")
+	if unquoted, err := strconv.Unquote(key); err == nil && key[0] == '"' {
+		key = unquoted // some clients leave out the quotes
+	}
 	if !validName.MatchString(key) {
 		respond(w, http.StatusBadRequest, problem{"Idempotency-Key must be 1 to 200 printable ASCII characters"}, nil)
 		return

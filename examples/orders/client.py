@@ -11,7 +11,8 @@ def perform(request: dict[str, Any]) -> dict[str, Any]:
         connection.connect()
         if f == "submit":
             outcome = "info"  # a refused order may still take effect
-            connection.request("POST", f"{customer}/orders", headers={"Idempotency-Key": request["value"]["idempotency-key"]})
+            quoted = json.dumps(request["value"]["idempotency-key"])
+            connection.request("POST", f"{customer}/orders", headers={"Idempotency-Key": quoted})
         else:
             connection.request("GET", f"{customer}/{'orders' if f == 'effects' else 'shipments'}")
         response = connection.getresponse()

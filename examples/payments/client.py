@@ -11,7 +11,8 @@ def perform(request: dict[str, Any]) -> dict[str, Any]:
         connection.connect()
         if f == "submit":
             outcome = "info"  # even before a 503, nginx may have tried the other replica
-            connection.request("POST", f"/{account}", "1", {"Idempotency-Key": request["value"]["idempotency-key"]})
+            quoted = json.dumps(request["value"]["idempotency-key"])
+            connection.request("POST", f"/{account}", "1", {"Idempotency-Key": quoted})
         else:
             connection.request("GET", f"/{account}/{'payments' if f == 'effects' else 'charges'}")
         response = connection.getresponse()

@@ -115,7 +115,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         amount = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.answer(lambda: pay(self.path[1:], self.headers["Idempotency-Key"], amount))
+        key = self.headers["Idempotency-Key"]  # a string in quotes, which some clients leave out
+        self.answer(lambda: pay(self.path[1:], json.loads(key) if key.startswith('"') else key, amount))
 
     def answer(self, work: Callable[[], object]) -> None:
         try:
