@@ -193,7 +193,8 @@ func (r submitted) remark() string {
 	case "duplicate-effect", "different-reply":
 		return r.repeatRemark()
 	case "failed-effect":
-		return "an error is not definite if a proxy may have passed the request on before"
+		return "an error is not definite if a proxy or the client's library may have sent the request before; " +
+			"Go's net/http silently repeats a request with the header Idempotency-Key if a reused connection breaks"
 	case "duplicate-delivery":
 		return "so the effect was sent or delivered again, and the receiver did not recognize it"
 	case "undelivered-effect":
