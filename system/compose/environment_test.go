@@ -87,7 +87,8 @@ A=outer
 		{"", "COMPOSE_FILE=compose.yaml,more.yaml\nCOMPOSE_PATH_SEPARATOR=,", "p", `{"ref":"usual"},"user":"more"`},
 		{"sub/real.yaml", "", "p\n--compose p/more.yaml", `{"ref":"real-outer-inner"},"user":"more"`},
 		{"sub/real.yaml", "COMPOSE_FILE=more.yaml", "p/compose.yaml", `{"ref":"usual"}}`},
-		{"absent.yaml", "", "p", "COMPOSE_FILE names " + filepath.Join("p", "absent.yaml") + ", which is no file"},
+		{"absent.yaml", "", "p", "COMPOSE_FILE is ignored, since it names " + filepath.Join("p", "absent.yaml")},
+		{"absent.yaml", "", "p", `{"ref":"usual"}}`},
 	} {
 		enter(t, archive+c.dotEnv+"\n-- flags --\n--compose "+c.flags+"\n", nil)
 		if c.shell != "" {

@@ -68,30 +68,30 @@ func discover(paths []string) (files []string, err error) {
 }
 
 // selectedIn returns the files that COMPOSE_FILE names for docker compose in dir, or nil. r.env must have the variables there.
-func (r *reader) selectedIn(dir string) (files []string, err error) {
+// If one of them does not exist, it returns only that one, as absent. The variable may be meant for another project.
+func (r *reader) selectedIn(dir string) (files []string, absent string) {
 	separator := cmp.Or(r.env["COMPOSE_PATH_SEPARATOR"], string(os.PathListSeparator))
 	for _, name := range distinct(strings.Split(r.env["COMPOSE_FILE"], separator)) {
 		file := (&scope{dir: dir}).path(name)
 		if firstIn("", file) == "" {
-			return nil, fmt.Errorf("COMPOSE_FILE names %s, which is no file. Correct that variable in the environment or in %s, or name the compose file with --compose", file, filepath.Join(dir, ".env"))
+			return nil, file
 		}
 		files = append(files, file)
 	}
-	return files, nil
+	return files, ""
 }
 
 // openAll sets r.roots to the content of the files, and measures it.
-func (r *reader) openAll(paths []string) (err error) {
+func (r *reader) openAll(paths []string) error {
 	r.env = types.NewMapping(os.Environ())
 	maps.Copy(r.env, r.overrides)
 	var selected []string
+	var absent string
 	if len(paths) > 0 && isDir(paths[0]) {
 		if err := r.addDotEnv(paths[0]); err != nil {
 			return err
 		}
-		if selected, err = r.selectedIn(paths[0]); err != nil {
-			return err
-		} else if selected != nil {
+		if selected, absent = r.selectedIn(paths[0]); selected != nil {
 			paths = slices.Concat(selected, paths[1:])
 		}
 	}
@@ -119,6 +119,9 @@ func (r *reader) openAll(paths []string) (err error) {
 		r.measure(root, &scope{dir, r.env})
 	}
 	usual := slices.Contains(cli.DefaultFileNames, filepath.Base(files[0]))
+	if absent != "" {
+		r.note(r.roots[0], "COMPOSE_FILE is ignored, since it names %s, which is no file. Correct that variable, or name the compose file with --compose", absent)
+	}
 	if selected != nil {
 		r.note(r.roots[0], "COMPOSE_FILE selects %s, as for docker compose", strings.Join(selected, " and "))
 	} else if override := firstIn(dir, cli.DefaultOverrideFileNames...); override != "" && usual && len(files) == 1 {
