@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Declaration describes a checker: its name, options and kinds of anomalies. Write a
@@ -119,9 +121,22 @@ func (d Declaration) Make(opts map[string]json.RawMessage) (Checker, error) {
 	}
 	c, err := d.New.of(text)
 	if err != nil {
-		return nil, fmt.Errorf("checker %s: %w", d.Name, err)
+		return nil, fmt.Errorf("checker %s: %w", d.Name, cmp.Or(d.mistyped(opts), err))
 	}
 	return safe(d, c), nil
+}
+
+// mistyped returns an error for the first option whose value has a wrong type, or nil. It tries each
+// option alone, since encoding/json names a value by the Go fields that lead to it.
+func (d Declaration) mistyped(opts map[string]json.RawMessage) error {
+	for _, o := range sortedKeys(opts) {
+		var wrong *json.UnmarshalTypeError
+		if _, err := d.New.of(fmt.Appendf(nil, "{%q:%s}", o, opts[o])); errors.As(err, &wrong) {
+			wrong.Field = ""
+			return fmt.Errorf("option %s is %.80s: %w", o, opts[o], jsontext.Reworded(wrong))
+		}
+	}
+	return nil
 }
 
 // Validate returns an error that lists what is missing or contradictory in the

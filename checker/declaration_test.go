@@ -39,7 +39,8 @@ func TestMake(t *testing.T) {
 		{`{"limit":1,"slack":2}`, "lss", ""},
 		{`{"limits":1}`, "", `checker at-most has no option "limits": it has limit, slack`},
 		{`{"private":1}`, "", `checker at-most has no option "private"`},
-		{`{"limit":"x"}`, "", "checker at-most: json: cannot unmarshal string"},
+		{`{"limit":"x"}`, "", `checker at-most: option limit is "x": got a string, want a whole number`},
+		{`{"limit":1,"slack":1.5}`, "", "checker at-most: option slack is 1.5: got 1.5, want a whole number"},
 	} {
 		var opts map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(test.opts), &opts); err != nil {

@@ -9,6 +9,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Time is the number of nanoseconds since the run began. It is virtual time in the
@@ -124,7 +126,7 @@ func DecodeExt[T any](op Op, name string) (v T, ok bool, err error) {
 		return v, false, nil
 	}
 	if err := json.Unmarshal(raw, &v); err != nil {
-		return v, true, fmt.Errorf("op %d (%s): cannot decode the field %s, which is %s: %w", op.Index, op.F, name, raw, err)
+		return v, true, fmt.Errorf("op %d (%s): cannot decode the field %s, which is %s: %w", op.Index, op.F, name, raw, jsontext.Reworded(err))
 	}
 	return v, true, nil
 }
@@ -133,5 +135,5 @@ func decode(raw json.RawMessage, v any) error {
 	if raw == nil {
 		raw = json.RawMessage("null")
 	}
-	return json.Unmarshal(raw, v)
+	return jsontext.Reworded(json.Unmarshal(raw, v))
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/runfile"
 )
 
@@ -78,7 +79,7 @@ func (d Dir) Load(name string, v any) error {
 		return err
 	}
 	if err := json.Unmarshal(b, v); err != nil {
-		return fmt.Errorf("%s: %w", d.Path(name), err)
+		return fmt.Errorf("%s: %w", d.Path(name), jsontext.Reworded(err))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Opened is a run that was read from its directory.
@@ -57,7 +58,7 @@ func (d Dir) readManifest(l Limits) (m Manifest, err error) {
 		return m, err
 	}
 	if err := json.Unmarshal(currentManifest(b), &m); err != nil {
-		return m, fmt.Errorf("%s: %w", path, err)
+		return m, fmt.Errorf("%s: %w", path, jsontext.Reworded(err))
 	}
 	if m.Version < 1 || m.Version > ManifestVersion {
 		return m, fmt.Errorf("%s: version %d is not supported: this torture reads versions 1 to %d", path, m.Version, ManifestVersion)

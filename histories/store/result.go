@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // ResultVersion is the version of result.json that this package writes. It also reads older
@@ -84,7 +86,7 @@ func (d Dir) readResult(name string, l Limits) (ResultHead, error) {
 		Killed  bool   `json:"killed"` // only in results without a version
 	}
 	if err := json.Unmarshal(b, &r); err != nil {
-		return ResultHead{}, fmt.Errorf("%s: %w", path, err)
+		return ResultHead{}, fmt.Errorf("%s: %w", path, jsontext.Reworded(err))
 	}
 	if r.Version > ResultVersion {
 		return ResultHead{}, fmt.Errorf("%s: version %d is not supported: this torture reads versions up to %d", path, r.Version, ResultVersion)

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories/edn"
 	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/histories/jsonl"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Schedule lists the faults of a run with their times. A schedule that replays a whole
@@ -180,7 +181,7 @@ func (s *scheduleReader) head(line []byte) error {
 	if err := d.Decode(&head); err != nil {
 		var bad *json.UnmarshalTypeError
 		if errors.As(err, &bad) {
-			return scan.BadField(bad.Field, "got a %s, want %s", bad.Value, bad.Type)
+			return scan.BadField(bad.Field, "%s", jsontext.Mismatch(bad))
 		}
 		return fmt.Errorf("first line of the schedule: %w", err)
 	}

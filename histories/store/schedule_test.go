@@ -146,7 +146,7 @@ func TestScheduleMalformed(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`{"schedule":2}`, `field schedule: version 2 is not supported: this torture reads version 1`},
 		{`{"schedule":1,"run":{"nodez":3}}`, `first line of the schedule: json: unknown field "nodez"`},
-		{`{"schedule":1,"run":{"nodes":"3"}}`, `field run.nodes: got a string, want int`},
+		{`{"schedule":1,"run":{"nodes":"3"}}`, `field run.nodes: got a string, want a whole number of at most 64 bits`},
 	} {
 		_, err := readScheduleFile(t, c.text)
 		if want := "read schedule: s.jsonl:1: " + c.want; err == nil || err.Error() != want {
