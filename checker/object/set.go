@@ -30,6 +30,7 @@ import (
 //	unexpected  an element is there that no client added
 //	applied-twice
 //	            an element is there twice, although one call added it
+//	duplicated  a read returns an element twice, and that is not applied-twice
 //	never-read  no read succeeded: the verdict is Vacuous
 //
 // An element whose add has an unknown outcome may be there or not. If it is,
@@ -37,7 +38,7 @@ import (
 // operations are ignored.
 //
 // This is Jepsen's checker set with three differences. Jepsen's accepts revived elements
-// and those applied twice, and judges only the last read.
+// and duplicates, and judges only the last read.
 func Set() checker.Checker { return setFrom(initial.Option{}) }
 
 // setFrom returns the checker Set for sets with initial elements.
@@ -68,7 +69,7 @@ func setFrom(o initial.Option) checker.Checker {
 			read += len(reads[0].ids)
 			known, more, twice := s.judge(f, reads)
 			if twice {
-				s.checkTwice(f, reads, 1)
+				s.checkDuplicates(f, reads, s.checkTwice(f, reads, 1))
 			}
 			acknowledged, recovered = acknowledged+known, recovered+more
 			if len(reads) == 1 {

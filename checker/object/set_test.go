@@ -255,7 +255,9 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 					want["lost"] = true
 				}
 			}
-			for _, v := range list {
+			for i, v := range list {
+				ofElement := slices.DeleteFunc(slices.Clone(calls), func(c histories.Call) bool { return string(c.Invoke.Value) != string(v) })
+				want["duplicated"] = want["duplicated"] || slices.Contains(list[:i], v) && !addedTwice(ofElement, ends, 1)
 				begin, failed, _ := addsOf(calls, string(v))
 				want["unexpected"] = want["unexpected"] || begin > last.Complete.Index && failed > last.Complete.Index
 				want["revived"] = want["revived"] || begin > last.Complete.Index && failed < last.Complete.Index
@@ -273,7 +275,7 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 			}
 		}
 	})
-	if checkertest.Many() && len(seen) != 12 {
+	if checkertest.Many() && len(seen) != 14 {
 		t.Errorf("%v", seen)
 	}
 }

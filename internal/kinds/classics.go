@@ -4,6 +4,7 @@ var set = []Kind{
 	appliedTwice.note("One add put its element into the set twice."),
 	revivedElement,
 	unexpected,
+	duplicated.note("A read returns an element twice. It was added several times, or a later read has it once."),
 	lost.note("An element is missing, although its add succeeded."),
 	kind("never-read", "a test of a set must end with a successful read").note("The verdict is VACUOUS."),
 }
