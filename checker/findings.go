@@ -46,8 +46,8 @@ func Find(d Declaration) *Findings {
 func (f *Findings) Looked(what string) { f.checked = append(f.checked, what) }
 
 // Skipped adds a phrase to Result.Unchecked: a property that the checker does not judge,
-// although a reader may expect it.
-func (f *Findings) Skipped(what string) { f.unchecked = append(f.unchecked, what) }
+// although a reader may expect it. A phrase is listed once.
+func (f *Findings) Skipped(what string) { f.unchecked = union(f.unchecked, []string{what}) }
 
 // Permit declares that the guarantees allow anomalies of these kinds. It must be called
 // before the first anomaly is added.

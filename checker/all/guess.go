@@ -260,7 +260,8 @@ func guessLock(s sample) Workload {
 	fenced := acquire.any(func(c sampledCall) bool {
 		return shapeOf(c.answer) == mapping && jsontext.Field(c.answer, "token") != nil
 	})
-	returnsTokens := acquire.answered.is(integer) || !acquire.any(func(c sampledCall) bool { return c.Outcome == histories.OK })
+	isNoNumber := func(c sampledCall) bool { return c.answer != nil && !jsontext.IsNumber(c.answer) }
+	returnsTokens := acquire.answered != 0 && !acquire.any(isNoNumber) || !acquire.any(func(c sampledCall) bool { return c.Outcome == histories.OK })
 	switch {
 	case !s.within("acquire", "release", "write") || !s.has("acquire"):
 	case fenced, s.has("release") && s.has("write") && returnsTokens:

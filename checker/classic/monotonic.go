@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
@@ -183,12 +184,12 @@ func (m *monotonic) only(rows ...row) witness.Detail {
 // order judges the order of the rows that op returned. It reorders them.
 func (m *monotonic) order(op int, rows []row) {
 	for i := 1; i < len(rows); i++ {
-		if a, b := rows[i-1], rows[i]; compareNumbers(a.time, b.time) > 0 {
+		if a, b := rows[i-1], rows[i]; jsontext.CompareNumbers(a.time, b.time) > 0 {
 			m.Reportf("off-order-ts", []int{op}, m.only(a, b), "op %d returned the timestamp %s before %s", op, a.time, b.time)
 		}
 	}
 	// A read may return rows with equal timestamps in any order.
-	slices.SortFunc(rows, func(a, b row) int { return cmp.Or(compareNumbers(a.time, b.time), byValue(a, b)) })
+	slices.SortFunc(rows, func(a, b row) int { return cmp.Or(jsontext.CompareNumbers(a.time, b.time), byValue(a, b)) })
 	for scope := range scopes {
 		previous := map[string]*int{}
 		for i, b := range rows {

@@ -59,7 +59,7 @@ func parseRow(text []byte, at int) (r row, ok bool) {
 	r.at, r.time = at, bytes.Trim(field[1], `"`)
 	copy(r.in[1:], field[2:])
 	r.value, ok = jsontext.Integer(field[0])
-	return r, ok && isNumber(r.time)
+	return r, ok && jsontext.IsNumber(r.time)
 }
 
 func byValue(a, b row) int { return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.at, b.at)) }

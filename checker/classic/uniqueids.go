@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 )
 
@@ -109,9 +110,9 @@ func (u *uniqueIDs) judge(calls []histories.Span) error {
 
 // compareIDs orders numbers by their values, and after them other ids by their text.
 func compareIDs(a, b []byte) int {
-	switch x, y := isNumber(a), isNumber(b); {
+	switch x, y := jsontext.IsNumber(a), jsontext.IsNumber(b); {
 	case x && y:
-		return compareNumbers(a, b)
+		return jsontext.CompareNumbers(a, b)
 	case x:
 		return -1
 	case y:

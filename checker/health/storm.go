@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -100,7 +101,7 @@ func (s *storm) read() {
 		}
 		switch s.h.F(i) {
 		case histories.SentRecord:
-			if n, ok := jsontext.Integer(jsontext.Field(s.h.Value(i), "messages")); ok {
+			if n, ok := records.Optional(s.Findings, i, "messages", jsontext.Field(s.h.Value(i), "messages")); ok {
 				s.sent = append(s.sent, sentRecord{int64(s.h.Clock(i)), i, p.String(), n})
 			}
 		case histories.StormRecord:

@@ -98,6 +98,9 @@ func New(o Options) checker.Checker {
 		if o.LeaseTime > 0 && h.Len() > 0 && h.Time(h.Len()-1) == 0 {
 			return s.Unknown(errors.New("the history has no times, which lease-time needs: use lease=true"))
 		}
+		if o.Fenced {
+			s.ranks = rankingOf(h)
+		}
 		for i := range h.Len() {
 			if i%4096 == 0 && ctx.Err() != nil {
 				return s.Unknown(ctx.Err())
@@ -124,6 +127,7 @@ type sweep struct {
 	owners   map[ownerID]*owner
 	holding  map[histories.Process]map[*owner]bool // the owners with certain holds, if ReleaseOnCrash is set
 	released map[int]int                           // the release that ended each acquire, if Fenced is set
+	ranks    ranking                               // if Fenced is set
 	granted  map[grantID]int                       // the latest acquire that returned each token
 	floors   map[histories.Process]tokens          // the greatest tokens when the open call began
 

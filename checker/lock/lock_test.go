@@ -80,8 +80,8 @@ func TestRules(t *testing.T) {
 		{Options{ReleaseOnCrash: true}, `0 ok acquire; 0 info write 1 "key":2; 1 ok acquire`, "valid"},
 		{Options{ReleaseOnCrash: true}, "0 ok acquire; 0 fail write; 0 ok write; 1 ok acquire", "invalid mutual-exclusion[0 3]"},
 		{Options{ReleaseOnCrash: true, Reentrant: true}, "0 ok acquire; 0 ok acquire; 0 info release; 1 ok acquire", "valid"},
-		{lease, `0 ok acquire "a"`, `unknown: op 0 (acquire): the value is "a": want a whole number as the fencing token, such as 7 or {"token":7}`},
-		{lease, `0 ok write`, `unknown: op 0 (write): the value is null: want a whole number as the fencing token, such as 7 or {"token":7}`},
+		{lease, `0 ok acquire "a"`, `unknown: op 0 (acquire): the value is "a": want a number as the fencing token, such as 7 or {"token":7}`},
+		{lease, `0 ok write`, `unknown: op 0 (write): the value is null: want a number as the fencing token, such as 7 or {"token":7}`},
 	} {
 		if got := summary(New(test.opts).Check(t.Context(), checkertest.ReadJSON(t, lines(test.ops)))); got != test.want {
 			t.Errorf("%+v, %s: %s, want %s", test.opts, test.ops, got, test.want)

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
-// grant is a token or a term, with the completion that carried it. The zero grant is none.
+// grant is the rank of a token, or a term, with the completion that carried it. The zero grant is none.
 type grant struct {
 	token int64
 	op    int
@@ -29,17 +30,44 @@ type grantID struct {
 	token int64
 }
 
-// token reads 7 or {"token":7}.
-func token(value []byte) (int64, bool) {
+// tokenIn returns the token in 7 or {"token":7}, or nil if that is no number.
+func tokenIn(value []byte) []byte {
 	if field := jsontext.Field(value, "token"); field != nil {
 		value = field
 	}
-	return jsontext.Integer(value)
+	if !jsontext.IsNumber(value) {
+		return nil
+	}
+	return value
+}
+
+// ranking has the distinct tokens of a history in ascending order. The checker compares their ranks,
+// since a token may have a fraction, or more than 64 bits.
+type ranking [][]byte
+
+func rankingOf(h histories.History) (r ranking) {
+	for i := range h.Len() {
+		if t := tokenIn(h.Value(i)); t != nil && h.Process(i).Client() {
+			r = append(r, t)
+		}
+	}
+	slices.SortFunc(r, jsontext.CompareNumbers)
+	return slices.CompactFunc(r, func(a, b []byte) bool { return jsontext.CompareNumbers(a, b) == 0 })
+}
+
+// of returns the rank of the token in the value of a client's op. ok is false if it has none.
+func (r ranking) of(value []byte) (rank int64, ok bool) {
+	t := tokenIn(value)
+	if t == nil {
+		return 0, false
+	}
+	i, _ := slices.BinarySearchFunc(r, t, jsontext.CompareNumbers)
+	return int64(i), true
 }
 
 // grant judges the token of the successful acquire that op i completes.
 func (s *sweep) grant(l *lock, o *owner, i int) error {
-	t, ok := token(s.h.Value(i))
+	t, ok := s.ranks.of(s.h.Value(i))
 	if !ok {
 		return s.noToken(i)
 	}
@@ -48,10 +76,10 @@ func (s *sweep) grant(l *lock, o *owner, i int) error {
 	// greater ones since.
 	again := s.Reentrant && o.possible > 0 && o.last.ok && o.last.token == t
 	if other, used := s.granted[id]; used && !again {
-		s.reportf("token-reused", i, s.grants(o, other, i), "op %d acquired the lock with token %d, which op %d had got too", i, t, other)
+		s.reportf("token-reused", i, s.grants(o, other, i), "op %d acquired the lock with token %s, which op %d had got too", i, s.ranks[t], other)
 	}
 	if floor.ok && (!again && t <= floor.token || s.Permits == 1 && t < floor.token) {
-		s.reportf("token-not-monotonic", i, s.grants(o, floor.op, i), "op %d acquired the lock with token %d, after op %d had got token %d", i, t, floor.op, floor.token)
+		s.reportf("token-not-monotonic", i, s.grants(o, floor.op, i), "op %d acquired the lock with token %s, after op %d had got token %s", i, s.ranks[t], floor.op, s.ranks[floor.token])
 	}
 	s.granted[id], o.last = i, grant{t, i, true}
 	l.greatest.granted.raise(t, i)
@@ -82,12 +110,15 @@ func (s *sweep) access(l *lock, i int) error {
 		if op < 0 || s.h.F(i) != "write" && jsontext.Field(s.h.Value(op), "token") == nil {
 			continue
 		}
-		t, ok := token(s.h.Value(op))
+		t, ok := s.ranks.of(s.h.Value(op))
 		if !ok {
+			if !jsontext.Null(jsontext.Field(s.h.Value(op), "token")) {
+				s.Skipped("the tokens of " + s.h.F(i) + " that are no numbers")
+			}
 			continue
 		}
 		if floor := s.floors[s.h.Process(i)].accepted; floor.ok && t < floor.token {
-			s.reportf("stale-token-accepted", i, []int{floor.op, i}, "the resource accepted op %d with token %d, after it had accepted op %d with token %d", i, t, floor.op, floor.token)
+			s.reportf("stale-token-accepted", i, []int{floor.op, i}, "the resource accepted op %d with token %s, after it had accepted op %d with token %s", i, s.ranks[t], floor.op, s.ranks[floor.token])
 		}
 		s.accepted++
 		l.greatest.accepted.raise(t, i)
@@ -100,5 +131,5 @@ func (s *sweep) access(l *lock, i int) error {
 }
 
 func (s *sweep) noToken(i int) error {
-	return fmt.Errorf(`op %d (%s): the value is %.80s: want a whole number as the fencing token, such as 7 or {"token":7}`, i, s.h.F(i), jsontext.Text(s.h.Value(i)))
+	return fmt.Errorf(`op %d (%s): the value is %.80s: want a number as the fencing token, such as 7 or {"token":7}`, i, s.h.F(i), jsontext.Text(s.h.Value(i)))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -87,7 +88,7 @@ func (s *staleness) version(c histories.Span) (int64, bool) {
 	if jsontext.Null(raw) {
 		raw = s.h.Ext(c.End, "idx")
 	}
-	return jsontext.Integer(raw)
+	return records.Optional(s.Findings, c.End, "version", raw)
 }
 
 // take adds a call to r.

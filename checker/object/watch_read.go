@@ -1,6 +1,7 @@
 package object
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math"
@@ -156,7 +157,11 @@ func (k *watchedKey) readDelete(c histories.Span) {
 	}
 	revision, known := int64(0), false
 	if c.Outcome == histories.OK {
-		revision, known = jsontext.Integer(k.feed.h.Value(c.End))
+		if answer := k.feed.h.Value(c.End); jsontext.IsNumber(bytes.Trim(answer, `"`)) {
+			revision, known = records.Optional(k.feed.Findings.Findings, c.End, "revision", answer)
+		} else if answer != nil { // such as "done"
+			k.feed.Skipped("the answers of deletes that are no revisions")
+		}
 	}
 	if known {
 		if _, taken := k.deletedAt[revision]; !taken {

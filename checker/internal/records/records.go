@@ -6,7 +6,9 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // NotLeader is the error of a healthy node that leaves an operation to another one.
@@ -37,4 +39,23 @@ func Compact(ops []int) []int {
 		}
 	}
 	return once
+}
+
+// Optional returns the whole number in raw, which op i has as name, but may lack. ok is false if raw
+// is null, or another value. Optional passes another value to Incomparable.
+func Optional(f *checker.Findings, i int, name string, raw []byte) (n int64, ok bool) {
+	if n, ok = jsontext.Integer(raw); !ok {
+		Incomparable(f, i, name, raw, "a whole number of at most 64 bits")
+		return 0, false
+	}
+	return n, true
+}
+
+// Incomparable tells f that the checker skips raw, which op i has as name, since it differs from want.
+// The verdict is then not Valid. Null is a missing value, and has no effect.
+func Incomparable(f *checker.Findings, i int, name string, raw []byte, want string) {
+	if !jsontext.Null(raw) {
+		f.Undecided(fmt.Sprintf("op %d has %.80s as %s: want %s", i, raw, name, want))
+		f.Skipped("each " + name + " that is not " + want)
+	}
 }

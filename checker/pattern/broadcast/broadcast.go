@@ -302,7 +302,7 @@ func (g *group) checkHeld(op int, n int32, held int64) {
 func (g *group) deliver(op histories.Op, n, id int32, position []byte) {
 	g.deliveries++
 	m, msg := g.members[n], &g.messages[id]
-	seq, numbered := jsontext.Integer(position)
+	seq, numbered := records.Optional(g.Findings, op.Index, "seq", position)
 	if numbered && g.o.Order == "total" && !g.o.Volatile {
 		g.checkIssued(op.Index, n, id, seq)
 		g.checkKept(op.Index, n, id, seq)

@@ -81,7 +81,7 @@ func (c *check) judgeAnswer(a answer, op, seq []byte) error {
 			Addf("answer-not-at-tail", []int{e.record, a.op}, "%s answered a client in op %d, in epoch %d, but is not in its chain (op %d)", who, a.op, e.epoch, e.record)
 		return nil
 	case place == len(e.members)-1:
-		if n, ok := jsontext.Integer(seq); ok && n >= 0 && !write {
+		if n, ok := records.Optional(c.Findings, a.op, "seq", seq); ok && n >= 0 && !write {
 			c.checkTailRead(a, uint64(n))
 		}
 	case write || c.Reads != "craq":

@@ -193,7 +193,7 @@ func (c *check) noteResult(i int, update, seq []byte) {
 		return
 	}
 	if jsontext.Null(update) {
-		if n, ok := jsontext.Integer(seq); ok && n >= 0 {
+		if n, ok := records.Optional(c.Findings, i, "seq", seq); ok && n >= 0 {
 			c.results = append(c.results, result{i, uint64(n), false})
 		}
 	} else if at := c.committedAt.Get(uint64(c.ops.Of(update))); at.record > 0 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/timeline"
@@ -55,7 +56,7 @@ func (c *check) checkOverdrawn() {
 		}
 		value := c.h.Value(begin)
 		payer, payee := string(jsontext.Field(value, "from")), string(jsontext.Field(value, "to"))
-		amount, _ := jsontext.Integer(jsontext.Field(value, "amount"))
+		amount, _ := records.Optional(c.Findings, begin, "amount", jsontext.Field(value, "amount"))
 		switch end := c.h.Pair(i); c.h.Type(i) {
 		case histories.Invoke:
 			if end < 0 || c.h.Type(end) != histories.Fail {

@@ -64,6 +64,8 @@ func (g *gossip) readAnswers(ctx context.Context) error {
 		case "final":
 			if seen, ok := g.replicas.Vector(g.h.Value(c.End)); ok && seen != nil {
 				g.finalVectors[a.replica] = finalVector{c.End, seen}
+			} else if !ok {
+				records.Incomparable(g.Findings, c.End, "final answer", g.h.Value(c.End), `a vector such as {"n1":3}`)
 			}
 			continue
 		default:

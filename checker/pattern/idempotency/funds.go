@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -29,7 +30,7 @@ func (c *history) refused() {
 			}
 			value := c.h.Value(r.Begin)
 			payer := display.Name(string(jsontext.Field(value, "from")))
-			amount, ok := jsontext.Integer(jsontext.Field(value, "amount"))
+			amount, ok := records.Optional(c.Findings, r.Begin, "amount", jsontext.Field(value, "amount"))
 			if least := c.least(moved[payer], r.Begin, r.End); ok && least >= amount {
 				c.With(keyIs(k.name)).With(fact.Funds.Is(fact.Balance{Account: payer, Amount: least})).
 					Addf("cached-error", []int{r.Begin, r.End}, "%s: the request of op %d failed in op %d with the error of an earlier one, %q, although %s had %d or more all the time", display.Name(k.name), r.Begin, r.End, r.err, payer, least)
@@ -98,7 +99,7 @@ func (c *history) movements() (all map[string][]movement, until int) {
 	slices.SortFunc(effects, func(a, b effect) int { return a.op - b.op })
 	all, now := map[string][]movement{}, map[string]int64{}
 	for _, e := range effects {
-		amount, ok := jsontext.Integer(e.amount)
+		amount, ok := records.Optional(c.Findings, e.op, "amount", e.amount)
 		if !ok {
 			return all, min(until, e.op)
 		}

@@ -30,7 +30,7 @@ func (c *history) statement(read histories.Span) (s statement, err error) {
 	if !valid || len(s.balance) == 0 {
 		return s, records.Missing(c.h.At(i), "want an object with the balance of each account")
 	}
-	if n, ok := jsontext.Integer(c.h.Ext(i, "entries")); ok && n >= 0 {
+	if n, ok := records.Optional(c.Findings, i, "entries", c.h.Ext(i, "entries")); ok && n >= 0 {
 		s.entries = int(n)
 	}
 	return s, nil
@@ -64,7 +64,7 @@ func (c *history) balances() (agree bool, err error) {
 		}
 		for ; n < s.entries; n++ {
 			e := longest.entries[n]
-			amount, _ := jsontext.Integer(e.amount)
+			amount, _ := records.Optional(c.Findings, longest.End, "amount", e.amount)
 			moved[display.Name(string(e.from))] -= amount
 			moved[display.Name(string(e.to))] += amount
 		}

@@ -5,9 +5,9 @@ import (
 	"sort"
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // knowledge is the newest map that each node has shown to know. A node can forget its map,
@@ -72,7 +72,7 @@ func (p *check) checkEnd() {
 		if c.Outcome != histories.OK || p.h.F(c.Begin) != "final" || !p.h.Final(c.Begin) {
 			continue
 		}
-		epoch, ok := jsontext.Integer(p.h.Value(c.End))
+		epoch, ok := records.Optional(p.Findings, c.End, "epoch", p.h.Value(c.End))
 		if c.Begin < last || p.h.Clock(c.Begin)-p.h.Clock(last) < quiet {
 			return
 		}

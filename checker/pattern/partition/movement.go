@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -111,6 +112,8 @@ func (m *movement) read(h histories.History) error {
 		}
 		if at, ok := parsePosition(raw); ok && !jsontext.Null(raw) {
 			m.positions = append(m.positions, at)
+		} else {
+			records.Incomparable(m.Findings, i, "position", raw, "a whole number")
 		}
 	}
 	slices.Sort(m.positions)

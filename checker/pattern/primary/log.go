@@ -263,7 +263,7 @@ func (p *check) sequence(i int, n int32, log *replicaLog, idx uint64, op int32) 
 func (p *check) onFinalLog(i int, n int32, log *replicaLog) error {
 	value := p.h.Value(i)
 	f := &finalLog{by: i, from: 1, hash: jsontext.Field(value, "hash")}
-	if from, ok := jsontext.Integer(jsontext.Field(value, "from")); ok && from > 0 {
+	if from, ok := records.Optional(p.Findings, i, "from", jsontext.Field(value, "from")); ok && from > 0 {
 		f.from = uint64(from)
 	}
 	list := jsontext.Field(value, "ops")

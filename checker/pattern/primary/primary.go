@@ -229,7 +229,7 @@ func (p *check) promotes(i int) bool {
 
 // term returns the term that record i names, or 0.
 func (p *check) term(i int) uint64 {
-	term, _ := jsontext.Integer(jsontext.Field(p.h.Value(i), "term"))
+	term, _ := records.Optional(p.Findings, i, "term", jsontext.Field(p.h.Value(i), "term"))
 	return uint64(term)
 }
 

@@ -154,7 +154,7 @@ func (p *check) notRefused(i, invoked int, f string) {
 // an older term than the latest that a primary had announced. invoked is the index of the
 // request. A node that had announced a later term itself before that has no such excuse.
 func (p *check) deposed(i, invoked int) bool {
-	term, ok := jsontext.Integer(p.h.Ext(i, "term"))
+	term, ok := records.Optional(p.Findings, i, "term", p.h.Ext(i, "term"))
 	if p.o.Reads != "primary" || !ok || uint64(term) >= records.Before(p.announced, i) {
 		return false
 	}

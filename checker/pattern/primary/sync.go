@@ -37,7 +37,7 @@ func (p *check) onAnswer(i int) {
 		p.dirtyRead(i, idx, by)
 	}
 	p.shown = records.Further(p.shown, i, idx)
-	if term, ok := jsontext.Integer(p.h.Ext(i, "term")); ok && p.terms.byTerm[uint64(term)] != nil {
+	if term, ok := records.Optional(p.Findings, i, "term", p.h.Ext(i, "term")); ok && p.terms.byTerm[uint64(term)] != nil {
 		r := p.terms.byTerm[uint64(term)]
 		r.shown = records.Further(r.shown, i, idx)
 	}

@@ -96,7 +96,7 @@ func (p *check) answeredIn(c histories.Span) *termLog {
 	if c.Outcome != histories.OK {
 		return p.refusedIn(c)
 	}
-	term, ok := jsontext.Integer(p.h.Ext(c.End, "term"))
+	term, ok := records.Optional(p.Findings, c.End, "term", p.h.Ext(c.End, "term"))
 	if ok && term == 0 { // the log was empty, as it is at the start of each term
 		return p.terms.all[0]
 	}

@@ -131,7 +131,7 @@ func (p *check) phantomWrites(r *termLog) {
 // false if the answer has neither.
 func (p *check) position(end int) (idx uint64, by string, ok bool) {
 	for _, name := range []string{"at", "idx"} {
-		if n, ok := jsontext.Integer(p.h.Ext(end, name)); ok && n >= 0 {
+		if n, ok := records.Optional(p.Findings, end, name, p.h.Ext(end, name)); ok && n >= 0 {
 			return uint64(n), name, true
 		}
 	}
@@ -164,7 +164,7 @@ func (p *check) wrongValue(end int) {
 		p.twiceInList(end, value, k, at, nil)
 		p.Addf("wrong-value", ops, "op %d: %s read %.100s%s. The log up to position %d gives %.100s", end, p.h.Node(end), jsontext.Text(value), keyPhrase(" from key ", key), at, want)
 	case by == "at":
-		if idx, ok := jsontext.Integer(p.h.Ext(end, "idx")); ok && uint64(idx) != k.version(at) {
+		if idx, ok := records.Optional(p.Findings, end, "idx", p.h.Ext(end, "idx")); ok && uint64(idx) != k.version(at) {
 			p.Addf("wrong-value", []int{end}, "op %d: %s read%s and named log entry %d as its last write. Up to position %d that is entry %d", end, p.h.Node(end), keyPhrase(" key ", key), idx, at, k.version(at))
 		}
 	}

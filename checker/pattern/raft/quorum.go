@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -171,8 +172,8 @@ func (r *check) keptPrefix(i int, n int32, idx, term uint64) bool {
 func (r *check) ordered(i int, n int32, terms []byte) {
 	last := int64(0)
 	jsontext.Elements(terms, func(t []byte) {
-		term, _ := jsontext.Integer(t)
-		if term < last {
+		term, ok := records.Optional(r.Findings, i, "term", t)
+		if ok && term < last {
 			r.Addf("durability-lost", []int{i}, "op %d: after a crash, the log of %s has an entry of term %d after one of term %d. The node had removed the former", i, r.name(n), term, last)
 		}
 		last = max(last, term)

@@ -216,7 +216,7 @@ func (r *check) read(ctx context.Context) error {
 			}
 			continue
 		case histories.RoleRecord:
-			if term, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "term")); ok && term > 0 {
+			if term, ok := records.Optional(r.Findings, i, "term", jsontext.Field(r.h.Value(i), "term")); ok && term > 0 {
 				r.showTerm(i, n, uint64(term), "is in")
 			}
 			continue
@@ -251,7 +251,7 @@ func (r *check) read(ctx context.Context) error {
 		case "append":
 			r.append(i, n, v.term, v.idx, jsontext.Field(value, "op"))
 		case "truncate":
-			last, _ := jsontext.Integer(jsontext.Field(value, "term"))
+			last, _ := records.Optional(r.Findings, i, "term", jsontext.Field(value, "term"))
 			r.truncate(i, n, v.idx, uint64(last))
 		case "commit":
 			r.commit(i, n, v.idx)

@@ -1,4 +1,4 @@
-package classic
+package jsontext
 
 import (
 	"bytes"
@@ -7,9 +7,9 @@ import (
 	"math/big"
 )
 
-// isNumber reports whether text is a number in JSON.
-func isNumber(text []byte) bool {
-	return isNatural(text) || len(text) > 0 && (text[0] == '-' || '0' <= text[0] && text[0] <= '9') && json.Valid(text)
+// IsNumber reports whether text is a number in JSON.
+func IsNumber(text []byte) bool {
+	return isNatural(text) || len(text) > 0 && (text[0] == '-' || '0' <= text[0] && text[0] <= '9') && text[len(text)-1] > ' ' && json.Valid(text)
 }
 
 // isNatural reports whether text has only digits, and no leading zero.
@@ -22,9 +22,9 @@ func isNatural(text []byte) bool {
 	return len(text) == 1 || len(text) > 1 && text[0] != '0'
 }
 
-// compareNumbers compares two numbers in JSON. They may be too large for 64 bits:
+// CompareNumbers compares two numbers in JSON. They may be too large for 64 bits:
 // CockroachDB's timestamps have 29 digits.
-func compareNumbers(a, b []byte) int {
+func CompareNumbers(a, b []byte) int {
 	if isNatural(a) && isNatural(b) {
 		return cmp.Or(cmp.Compare(len(a), len(b)), bytes.Compare(a, b))
 	}
