@@ -30,7 +30,7 @@ type Entry struct {
 	Anomaly string   `json:"anomaly"`
 	Under   []string `json:"under,omitempty"` // sorted kinds of faults that must all have preceded the anomaly
 	With    []string `json:"with,omitempty"`  // sorted kinds of anomalies that pass too, in a run that has a matching one
-	Text    string   `json:"text,omitempty"`  // part of the symptom's cause
+	Text    string   `json:"text,omitempty"`  // part of the symptom's cause, or else of its sentence
 	// Without is a kind that the entry does not cover, although it names the former kind of these anomalies.
 	Without string `json:"without,omitempty"`
 }
@@ -117,6 +117,7 @@ func (k Known) Covers(s hunt.Seed) bool {
 // attribute returns the symptoms of a seed, in which each one follows a known symptom whose entry lists it, if there
 // is one. The order in time then no longer matters, since the anomalies of one defect may show in any order.
 func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
+	symptoms = k.withCauses(symptoms)
 	all := slices.Clone(symptoms)
 	var newFirst *hunt.Symptom
 	for i, s := range symptoms {
@@ -138,6 +139,33 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 		followsOldFirst := s.Follows != nil && s.Follows == symptoms[i].Follows
 		if newFirst != nil && followsOldFirst {
 			all[i].Follows = newFirst
+		}
+	}
+	return all
+}
+
+// withCauses returns the symptoms of a seed, in which those without a cause get one: the texts of the entries
+// that their sentences contain. Hunts count symptoms by their causes, and so keep these apart from the others.
+func (k Known) withCauses(symptoms []hunt.Symptom) []hunt.Symptom {
+	all := slices.Clone(symptoms)
+	for i, s := range symptoms {
+		if s.Cause != "" {
+			continue
+		}
+		var texts []string
+		s.Cause = strings.Join(strings.Fields(s.Sentence), " ")
+		for _, e := range k {
+			if e.Text != "" && e.matches(s) {
+				texts = append(texts, e.Text)
+			}
+		}
+		all[i].Cause = strings.Join(sortedSet(texts), "; ")
+	}
+	first := slices.IndexFunc(all, func(s hunt.Symptom) bool { return s.Follows == nil })
+	for i, s := range all {
+		if s.Follows != nil && first >= 0 && all[first].Cause != symptoms[first].Cause {
+			all[i].Follows = new(*s.Follows)
+			all[i].Follows.Cause = all[first].Cause
 		}
 	}
 	return all

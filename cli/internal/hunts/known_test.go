@@ -100,3 +100,28 @@ func TestKnownCoversOnlyWholeSeeds(t *testing.T) {
 		}
 	}
 }
+
+// An anomaly without a message of a node has its sentence as the message.
+func TestTextOfASentence(t *testing.T) {
+	known := knownOf(t, "lost with stale: key 7:\nlost: never\nnode-panic: op")
+	all := sightings{}
+	for seed, sentence := range []string{"key 7: op 3 added 1", "key 8: op 3 added 1", "key 7: op 9 added 2"} {
+		symptoms := []hunt.Symptom{{Anomaly: "lost", Sentence: sentence}, {Anomaly: "stale", Follows: &hunt.Symptom{Anomaly: "lost"}}}
+		if got := known.Covers(hunt.Seed{Symptoms: symptoms}); got != (seed != 1) {
+			t.Errorf("%s: covered %t", sentence, got)
+		}
+		for _, s := range known.attribute(symptoms) {
+			all.add(sighting{s, 1, Example{Seed: uint64(seed)}})
+		}
+	}
+	groups := all.groups(known, faultCounts{})
+	if len(groups) != 2 || groups[0].Entry != "lost with stale" || groups[0].Seeds != 1 || !groups[1].Known || groups[1].Seeds != 2 {
+		t.Errorf("%+v", groups)
+	}
+	if absent := all.absent(known); len(absent) != 2 || absent[0] != "lost: never" {
+		t.Errorf("absent: %q", absent)
+	}
+	if known.Covers(hunt.Seed{Symptoms: []hunt.Symptom{{Anomaly: "node-panic", Cause: "(further messages)", Sentence: "op 3: n1 panicked"}}}) {
+		t.Error("the sentence of one panic covers others")
+	}
+}
