@@ -116,6 +116,11 @@ See also:
 				if f.ReportDir != "" {
 					a.warn("note: --report is for files. The report of a run is %s", filepath.Join(path, store.ReportName))
 				}
+				for _, flag := range []string{"option", "independent", "unquote", "compact", "order"} {
+					if cmd.Flags().Changed(flag) {
+						a.warn("warning: --%s is dropped, since the target defines how a run's directory is judged. Pass the run's history.jsonl instead", flag)
+					}
+				}
 				if len(renames) > 0 {
 					return errRenameRun
 				}
@@ -137,7 +142,7 @@ See also:
 	complete(cmd, "checker", a.catalogue().Checkers().Names()...)
 	cmd.Flags().BoolVar(&f.Classify, "classify", false, "name the strongest models that the history satisfies, with a counterexample to the next stronger ones")
 	cmd.Flags().StringVar(&judge, "judge", "", "your program that judges the history; a shell command")
-	cmd.Flags().StringArrayVar(&f.Options, "option", nil, "option of the checker; can be repeated")
+	cmd.Flags().StringArrayVar(&f.Options, "option", nil, "option of the checker; can be repeated, and lists add up")
 	cmd.Flags().String("model", "", "isolation level of transactions, such as serializable; consistency of reads and writes, such as causal or sequential; or the object for linearizable, such as queue")
 	_ = cmd.RegisterFlagCompletionFunc("model", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return filecheck.ModelsOf(f.Checker), cobra.ShellCompDirectiveNoFileComp
@@ -146,6 +151,7 @@ See also:
 	complete(cmd, "lattice", "elle")
 	cmd.Flags().BoolVar(&f.Read.Independent, "independent", false, "values are Jepsen's [key value] tuples; each key is an object of its own")
 	cmd.Flags().StringArrayVar(&renames, "rename", nil, "give an operation or a field the name that the checker knows, such as last-read=final-read or epoch=token; OLD= leaves it out; can be repeated")
+	cmd.Flags().BoolVar(&f.Unquote, "unquote", false, `read numbers that clients recorded as text, such as "7", as numbers`)
 	cmd.Flags().BoolVar(&f.Read.Compact, "compact", false, "accept completions without an invocation, as operations that took no time")
 	cmd.Flags().StringVar(&f.Order, "order", filecheck.OrderBoth, "order of the ops if the times contradict the order of the file: file, time, or both: judge both orders")
 	a.addLimitFlags(cmd)
@@ -153,9 +159,9 @@ See also:
 	cmd.Flags().StringVar(&f.ReportDir, "report", "", "write report.html about a file to this folder, with result.json, the checker's drawings and minimal histories")
 	complete(cmd, "order", filecheck.OrderBoth, filecheck.OrderFile, filecheck.OrderTime)
 	help.Group(cmd, "Main flags", "checker model classify option=NAME=VALUE judge=COMMAND report=DIR")
-	help.Group(cmd, "Reading and judging a file", "rename=OLD=NEW independent compact order lattice "+limitFlags)
+	help.Group(cmd, "Reading and judging a file", "rename=OLD=NEW independent unquote compact order lattice "+limitFlags)
 	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
-	help.Rare(cmd, "max-ratio max-record lattice")
+	help.Rare(cmd, "max-ratio max-record lattice unquote")
 	return cmd
 }
 

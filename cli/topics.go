@@ -229,6 +229,7 @@ fields have other names than a checker knows, pass --rename OLD=NEW.
 
 The order of the file is the order of events. If the times contradict it, check judges both orders.
 The verdict is the one that both give, else unknown. --order file and --order time select one.
+By the times, calls of different clients overlap if one ends when the other begins.
 
 --max-record and --max-ratio raise the limits on the length of a line and on the compression.
 torture help limits lists further limits.`, "history", "format", "formats")

@@ -101,14 +101,28 @@ func (c *timeCheck) result() (Backwards, bool) {
 	return c.found, c.seconds
 }
 
-// ByTime returns the ops of h sorted by their times. Ops with equal times keep their
-// order. If a client would begin an operation before it ended its last one, ByTime fails.
+// ByTime returns the ops of h sorted by their times. If a client would begin an operation before
+// it ended its last one, ByTime fails. If all times are 0, h has none, and keeps its order.
+//
+// Calls of different clients overlap if one ends at the time at which the other begins. So the
+// ops of one time begin with invocations, and end with completions. Each client's ops keep their
+// order, however. If a client ends a call and begins the next one at that time, these ops stand
+// together in the middle. Of two such clients, the earlier one in h comes first.
 func ByTime(h History) (History, error) {
 	order := make([]int, h.Len())
 	for i := range order {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(h.Time(i), h.Time(j)) })
+	timed := h.Len() > 0 && (h.Time(order[0]) != 0 || h.Time(order[h.Len()-1]) != 0)
+	for from, to := 0, 0; timed && from < len(order); from = to {
+		for to < len(order) && h.Time(order[to]) == h.Time(order[from]) {
+			to++
+		}
+		if to-from > 1 {
+			overlap(h, order[from:to])
+		}
+	}
 	b := Builder{Compact: true}
 	b.Grow(len(order))
 	for _, i := range order {
@@ -117,4 +131,28 @@ func ByTime(h History) (History, error) {
 		}
 	}
 	return b.History().WithCompleteness(h.Completeness()), nil
+}
+
+// overlap sorts the ascending indices of ops that have the same time, as ByTime describes.
+func overlap(h History, ops []int) {
+	first, last := map[Process]int{}, map[Process]int{}
+	for _, i := range ops {
+		if _, seen := first[h.Process(i)]; !seen {
+			first[h.Process(i)] = i
+		}
+		last[h.Process(i)] = i
+	}
+	place := func(i int) int {
+		switch p := h.Process(i); {
+		case !p.Client():
+			return i
+		case i == first[p] && h.Type(i) == Invoke:
+			return -1
+		case i == last[p] && h.Type(i) != Invoke && h.Pair(i) >= 0:
+			return h.Len()
+		default:
+			return first[p]
+		}
+	}
+	slices.SortStableFunc(ops, func(i, j int) int { return cmp.Compare(place(i), place(j)) })
 }

@@ -87,8 +87,16 @@ func TestBackwards(t *testing.T) {
 func TestByTime(t *testing.T) {
 	h := read(t, timed("0i15 0o26 1i14 1o26 2i26 2o27"), histories.ReadOptions{})
 	got, err := histories.ByTime(h)
-	if err != nil || who(got) != "1* 0* 0* 1* 2* 2*" || got.Pair(0) != 3 || got.Pair(1) != 2 {
+	if err != nil || who(got) != "1* 0* 2* 0* 1* 2*" || got.Pair(0) != 4 || got.Pair(1) != 3 {
 		t.Errorf("got %s, %v", who(got), err)
+	}
+	for ops, want := range map[string]string{
+		"0i1 1i2 0o5 1o5 0i5 1i5 2i5 2o5": "0* 1* 2* 0* 0* 1* 1* 2*", // each client keeps its order
+		"0i0 0o0 1i0 1o0":                 "0* 0* 1* 1*",             // there are no times
+	} {
+		if got, err := histories.ByTime(read(t, timed(ops), histories.ReadOptions{})); err != nil || who(got) != want {
+			t.Errorf("%s: got %s, %v", ops, who(got), err)
+		}
 	}
 	// A completion must not precede its invocation, and operations of a process must not
 	// overlap.

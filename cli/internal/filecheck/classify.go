@@ -45,6 +45,9 @@ func (judge *Judge) ClassifyRun(ctx context.Context, dir string, h histories.His
 			return classify.Answer{}, fmt.Errorf("%s: %w", dir, err)
 		}
 	}
+	if f.Unquote {
+		h, _ = shapes.Unquoted(h)
+	}
 	c := classifier{Judge: *judge, path: dir, runDir: dir, f: f, job: job{history: h}}
 	c.info.Completeness = h.Completeness()
 	if ofRegisters {

@@ -15,7 +15,6 @@ import (
 	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/system"
@@ -41,6 +40,7 @@ type Options struct {
 	Program        *system.Program // judges in place of a checker; nil: none
 	Read           histories.ReadOptions
 	Renames        shapes.Renames
+	Unquote        bool   // numbers that clients recorded as text are numbers
 	IndependentSet bool   // --independent was given, as true or false
 	Order          string // in which order to judge the ops: OrderFile, OrderTime or OrderBoth
 	Classify       bool   // the options are for Classify, which verifies the model itself
@@ -137,9 +137,14 @@ func (j *job) sort(path, order string) (err error) {
 // verdict returns the result of j's checker. It allows for a doubtful order and for missing ops.
 func (judge *Judge) verdict(ctx context.Context, path string, j job, order string) checker.Result {
 	var r checker.Result
-	if order == OrderBoth && j.info.Backwards.Ops > 0 {
+	switch {
+	case order == OrderTime:
+		r = checkByTime(ctx, j.checker, j.history)
+	case order == OrderBoth && j.info.Backwards.Ops > 0:
 		r = judge.checkBothOrders(ctx, path, j.checker, j.history, j.info.Backwards)
-	} else {
+	case order == OrderBoth && j.info.Completeness == histories.Unmarked: // torture's own files have the true order
+		r = checkInFileOrder(ctx, j.checker, j.history)
+	default:
 		r = j.checker.Check(ctx, j.history)
 	}
 	c := verdict.Circumstances{File: true, ReadsRecords: judge.Checkers.LooksAtRecords(j.choice.Checker), Program: judge.Program}
@@ -196,6 +201,9 @@ func (f Options) readFlags() (flags string) {
 	} else if f.IndependentSet {
 		flags += " --independent=false"
 	}
+	if f.Unquote {
+		flags += " --unquote"
+	}
 	if f.Read.Compact {
 		flags += " --compact"
 	}
@@ -212,42 +220,4 @@ func (judge *Judge) makeChecker(c all.Choice) (checker.Checker, error) {
 		return nil, err
 	}
 	return judge.Checkers.ByName(c.Checker, opts)
-}
-
-// checkBothOrders judges a history whose times contradict the order of its lines.
-// Either can be wrong: some recorders write an operation only when it ends, and clocks
-// of several machines differ. If both orders give the same verdict, that is the
-// result. Otherwise the result is unknown.
-func (judge *Judge) checkBothOrders(ctx context.Context, path string, c checker.Checker, h histories.History, back histories.Backwards) checker.Result {
-	r := c.Check(ctx, h)
-	warn := func(what string) {
-		judge.Warn("%s: the times of %s contradict the order of the file, by up to %v, first in line %d; %s",
-			path, plural.Count(back.Ops, "op"), back.By, back.Line, what)
-	}
-	timed, err := histories.ByTime(h)
-	if err != nil {
-		warn("the order of the file was judged, since the order of the times is no history (" + err.Error() + ")")
-		return r
-	}
-	other := c.Check(ctx, timed)
-	if other.Verdict == r.Verdict {
-		warn("the verdict is the same in both orders")
-		return r
-	}
-	warn("the verdict depends on the order")
-	return checker.Result{Checker: r.Checker, Why: fmt.Sprintf("the times contradict the order of the file. In the order of the file the verdict is %s, in the order of the times %s. Choose the right order with --order file or --order time",
-		verdictWithReason(r), verdictWithReason(other))}
-}
-
-// verdictWithReason returns the verdict of r, followed by its first reason in
-// parentheses if it has one.
-func verdictWithReason(r checker.Result) string {
-	why := r.Why
-	if len(r.Anomalies) > 0 {
-		why = r.Anomalies[0].Why
-	}
-	if why == "" {
-		return r.Verdict.String()
-	}
-	return fmt.Sprintf("%s (%s)", r.Verdict, why)
 }

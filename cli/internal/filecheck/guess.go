@@ -1,6 +1,7 @@
 package filecheck
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
@@ -49,12 +51,22 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 		if j.history.Len() == 0 {
 			return j, errEmpty(path)
 		}
+		if why := shapes.OneSided(j.history); why != "" {
+			j.origin, j.checker = nil, checker.Func(func(context.Context, histories.History) checker.Result {
+				return checker.Result{Checker: "no-workload", Verdict: checker.Vacuous, Why: why + ". --checker judges these calls all the same"}
+			})
+			return j, nil
+		}
 		advice := "Pass --checker, or give the operations the names of a checker with --rename"
 		if restOfRun(j.history, runDir) != nil {
 			advice = "A run has recorded this history: pass its directory, which names its checkers. Or pass --checker"
 		} else if renames := shapes.RenamesToGuess(j.history); renames != nil {
 			f.Renames = slices.Concat(f.Renames, renames)
 			advice += fmt.Sprintf(", for example: %s check %s%s", judge.Program, shell.Path(path), f.readFlags()+optionFlags(f.Options))
+		} else if h, changed := shapes.Unquoted(j.history); changed {
+			if _, err := shapes.Guess(h); err == nil {
+				advice = `If texts such as "7" stand for numbers, add --unquote. Otherwise name a checker with --checker`
+			}
 		}
 		return j, fmt.Errorf("%s: %w. %s. Checkers: %s", name, err, advice, strings.Join(judge.Checkers.Names(), ", "))
 	}

@@ -107,7 +107,7 @@ func (judge *Judge) cutMinimal(ctx context.Context, cutter *excerpt.Cutter, anom
 	if info.Tuples || noTuples {
 		m.flags += " --independent=false"
 	}
-	if info.Backwards.Ops > 0 {
+	if info.Backwards.Ops > 0 || info.Completeness == histories.Unmarked && hasTies(back) {
 		m.flags += " --order " + OrderFile
 	}
 	return m, nil

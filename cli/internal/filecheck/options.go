@@ -3,7 +3,9 @@ package filecheck
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -20,12 +23,14 @@ import (
 var ShortOptions = []string{"model", "lattice"}
 
 // AddShortOptions adds the options to f for which flags such as --model are short. short has
-// the values of those flags that the user gave, by name. It returns an error for a malformed or
-// contradictory option, and for an unknown model.
+// the values of those flags that the user gave, by name. Afterwards f has each option once: lists
+// add up, and otherwise the last value wins. It returns an error for a malformed or contradictory
+// option, and for an unknown model.
 func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 	if _, err := parseOptions(f.Options); err != nil {
 		return err
 	}
+	f.Options = judge.merged(f.Checker, f.Options)
 	for _, name := range ShortOptions {
 		value, given := short[name]
 		if !given {
@@ -53,6 +58,61 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 		return nil
 	}
 	return judge.knownModel(f.Checker, model)
+}
+
+// TakesList reports whether an option of the named checker is a list. If the name is empty, it
+// reports whether that of any checker is.
+func (judge *Judge) TakesList(checker, option string) bool {
+	return slices.ContainsFunc(judge.checkersWith(option), func(name string) bool {
+		_, err := judge.makeChecker(all.Choice{Checker: name, Options: []string{option + "={}"}})
+		var refused *json.UnmarshalTypeError // it has the type of the option
+		return (checker == "" || checker == name) && errors.As(err, &refused) && refused.Type.Kind() == reflect.Slice
+	})
+}
+
+// merged returns well-formed options of a checker with one value for each name.
+func (judge *Judge) merged(checker string, options []string) (once []string) {
+	for _, o := range options {
+		name, value, _ := strings.Cut(o, "=")
+		i := slices.IndexFunc(once, func(earlier string) bool { return strings.HasPrefix(earlier, name+"=") })
+		switch {
+		case i < 0:
+			once = append(once, o)
+		case judge.TakesList(checker, name):
+			once[i] = name + "=" + joinLists(once[i][len(name)+1:], value)
+		default:
+			once[i] = o
+		}
+	}
+	return once
+}
+
+// joinLists returns the elements of two lists, each once. A list is a JSON array, or names with
+// commas. The result has the latter form if both have it.
+func joinLists(a, b string) string {
+	var elements, names []string
+	for _, list := range []string{a, b} {
+		value := optionValue(list)
+		add := func(element []byte) (added bool) {
+			if added = !slices.Contains(elements, jsontext.Text(element)); added {
+				elements = append(elements, jsontext.Text(element))
+			}
+			return added
+		}
+		var text string
+		if json.Unmarshal(value, &text) != nil && !jsontext.Elements([]byte(jsontext.Text(value)), func(e []byte) { add(e) }) {
+			add(value) // the checker says what is wrong with it
+		}
+		for _, name := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
+			if add(histories.Encode(name)) {
+				names = append(names, name)
+			}
+		}
+	}
+	if !json.Valid([]byte(a)) && !json.Valid([]byte(b)) {
+		return strings.Join(names, ",")
+	}
+	return "[" + strings.Join(elements, ",") + "]"
 }
 
 // linearizable names a checker, whose option model is a kind of object. It is also a value of
@@ -139,8 +199,7 @@ func withOptions(base, more []string) []string {
 	}), more...)
 }
 
-// parseOptions parses the values of --option, name=value. A value that is not valid
-// JSON becomes a JSON string.
+// parseOptions parses the values of --option, name=value.
 func parseOptions(options []string) (map[string]json.RawMessage, error) {
 	opts := map[string]json.RawMessage{}
 	for _, o := range options {
@@ -148,10 +207,15 @@ func parseOptions(options []string) (map[string]json.RawMessage, error) {
 		if !ok || name == "" {
 			return nil, fmt.Errorf("--option %s: want name=value", o)
 		}
-		opts[name] = json.RawMessage(value)
-		if !json.Valid([]byte(value)) {
-			opts[name] = histories.Encode(value)
-		}
+		opts[name] = optionValue(value)
 	}
 	return opts, nil
+}
+
+// optionValue returns the value of an option as JSON. Text that is not valid JSON becomes a string.
+func optionValue(text string) json.RawMessage {
+	if json.Valid([]byte(text)) {
+		return json.RawMessage(text)
+	}
+	return histories.Encode(text)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
@@ -55,16 +56,19 @@ func (judge *Judge) Read(path string, stdin io.Reader, o histories.ReadOptions) 
 	return h, info, nil
 }
 
-// readRenamed is Read with the renames of f. They come before the splitting of tuples, since a
-// renamed field may hold those.
+// readRenamed is Read with the renames of f, and with its option Unquote. The renames come before the
+// splitting of tuples, since a renamed field may hold those.
 func (judge *Judge) readRenamed(path string, stdin io.Reader, f Options) (h histories.History, info store.ReadInfo, err error) {
-	if len(f.Renames) == 0 {
+	if len(f.Renames) == 0 && !f.Unquote {
 		return judge.Read(path, stdin, f.Read)
 	}
 	whole := f.Read
 	whole.Independent = false
 	if h, info, err = judge.Read(path, stdin, whole); err != nil {
 		return h, info, err
+	}
+	if f.Unquote {
+		h, _ = shapes.Unquoted(h)
 	}
 	if h, info.Tuples, err = f.Renames.Apply(h, f.Read.Independent); err != nil {
 		err = fmt.Errorf("%s: %w", path, err)

@@ -51,6 +51,9 @@ func (b *bench) run(path, flags string) (verdict, said string, o Outcome) {
 		case "--independent", "--independent=false":
 			f.IndependentSet, f.Read.Independent = true, flag == "--independent"
 			continue
+		case "--unquote":
+			f.Unquote = true
+			continue
 		case "--compact":
 			f.Read.Compact = true
 			continue
@@ -78,12 +81,12 @@ func (b *bench) run(path, flags string) (verdict, said string, o Outcome) {
 	for _, a := range o.Result.Anomalies {
 		said += a.Kind + ": " + a.Why + "; "
 	}
-	return o.Result.Verdict.String(), said, o
+	return o.Result.Verdict.String(), said + strings.Join(o.Result.Unchecked, "; "), o
 }
 
 // hint matches the flags that a message suggests. Those after "use" and after a file replace the
 // flags of the command, and the others add to them.
-var hint = regexp.MustCompile(`(add|pass|use|\.jsonl) (--(?:rename|option|checker|independent)[^;]*?)(?:;|\. |$)`)
+var hint = regexp.MustCompile(`(add|pass|use|\.jsonl) (--(?:rename|option|checker|independent|unquote)[^;]*?)(?:;|\. |$)`)
 
 // Each verdict is right, and each hint gives a verdict when it is pasted. So do the command of a
 // minimal history, and the flags of a guess.
@@ -172,6 +175,9 @@ func TestShapesAndHints(t *testing.T) {
 
 		// A guess needs no successful read, and takes no row for a list of all written values.
 		{"", `add 5; add 5; read! null`, "vacuous", ""},
+		{"", `read null; 1 read null`, "vacuous", "only read"},
+		{"", `final-read null []; sync null; get null 7`, "vacuous", "only read"},
+		{"", `add 1; add 2`, "vacuous", "only add"},
 		{"", `write! 1; read null`, "vacuous", "succeeded"},
 		{"", `add "a"; read? null`, "vacuous", ""},
 		{"", `write 3; read null ["id",3]`, "unknown", "another shape"},
@@ -252,6 +258,17 @@ func TestShapesAndHints(t *testing.T) {
 		{"", named(fenceGoesBack, "retries"), "valid", ""},
 		{"", `acquire null {"fence":0}; release null; 1 acquire null {"fence":0}`, "valid", ""},
 		{fenced, `acquire null {"fence":"9"}; release null; 1 acquire null {"fence":"4"}`, "invalid", "token-not-monotonic"},
+		{"", `acquire null >fence=17000000000000000321; release null; 1 acquire null >fence=9900000000000000123`, "invalid", "with token 9900000000000000123"},
+		{"", `acquire null >fence="9900000000000000123"; release null; 1 acquire null >fence="17000000000000000321"`, "valid", ""},
+		{"", `acquire null >fence=9.5; release null; 1 acquire null >fence=9.25`, "invalid", "token-not-monotonic"},
+		{"", `acquire null 9.5; write 9.5; release null; 1 acquire null 10.5; 1 write 10.5; write 9.5`, "invalid", "stale-token-accepted"},
+		{"", `acquire null >epoch=9.5; release null; 1 acquire null >epoch=4.5`, "unknown invalid valid", "--rename epoch=token"},
+		{"", `acquire null >took=9.5; release null; 1 acquire null >took=4.5`, "valid", ""},
+		{"", `acquire null >fence=[2,9]; release null; 1 acquire null >fence=[2,4]`, "unknown valid", "want a number as the fencing token"},
+		{lock, `acquire null >fence="b"; release null; 1 acquire null >fence="a"`, "unknown valid", "--rename fence="},
+		{mutex, `acquire null >token=9; release null; 1 acquire null >token="x"`, "unknown valid", `op 5 (acquire) has "x"`},
+		{"", `acquire null >token="b"; release null; 1 acquire null >token="a"`, "valid", "the field token, which is text"},
+		{fenced, `acquire null 1; release null; 1 acquire null 2; append {"token":"x"}`, "valid", "the tokens of append that are no numbers"},
 		{"", `acquire null {"epoch":5}; release null; 1 acquire null {"epoch":5}`, "unknown invalid valid", "token-reused"},
 		{lock, named(newProcess, "client"), "valid", ""},
 		{register + " --model owner-mutex", named(newProcess, "owner"), "valid", ""},
@@ -271,12 +288,12 @@ func TestShapesAndHints(t *testing.T) {
 		{register, `write {"x":1,"y":2}; read ["x"] {"x":1}`, "unknown", "want reads of the whole object"},
 		{register, `write {"x":1,"y":2}; write {"x":3}; read null {"x":3,"y":2}`, "unknown", "several writes"},
 		{register, `write {"x":1,"y":1}; write {"x":2,"y":2}; read null {"x":1,"y":2}`, "invalid", "nobody wrote"},
-		{register, `write 1 +key=7; read null 1 +key="7"`, "unknown", "the same type in the keys"},
+		{register, `write 1 +key=7; read null 1 +key="7"`, "unknown valid", "the same type in the keys"},
 		{set, `add {"id":1}; add {"id":2}; read null [{"id":1,"ts":5},{"id":2,"ts":6}]`, "unknown valid", "other members"},
 		{register, `write [1,1]; write [2,2]; read null [1,2]; read null [2,1]`, "invalid", "nobody wrote"},
 		{set, `add 1; add 12; read [0,10] [1]`, "unknown", "want reads of the whole object"},
 		{set, `add 1; add 12; read {"limit":1} [1]`, "unknown", "want reads of the whole object"},
-		{"--checker dirty-reads", `write 1; write! 2; read null ["2","2"]`, "unknown", "in another type"},
+		{"--checker dirty-reads", `write 1; write! 2; read null ["2","2"]`, "unknown invalid", "in another type"},
 		{"--checker broadcast", `broadcast [1,2]; 1 read null [1,2] +final=true`, "unknown", "another shape"},
 		{"--checker kafka", `send [["send",1,5]] [["send",1,[0,5]]]; poll [["poll"]] [["poll",{"1":[[0,{"v":5}]]}]]`, "unknown", "another shape"},
 		{counter, `add 3; read null {"count":2,"ts":3}`, "unknown invalid", "--rename count=value"},
@@ -290,7 +307,12 @@ func TestShapesAndHints(t *testing.T) {
 		{register, `write {"a":1}; write {"b":2}; read null {"a":1,"b":2}`, "unknown", "several writes"},
 		{register, `write 1; read null 1; final-read null {"v":1}`, "unknown valid", "--rename v=value"},
 		{register, `write 1; write 2; read null [1,2]`, "unknown valid", "--checker causal-reverse"},
-		{register, `write 1; read null "1"; write 2; read null "2"`, "unknown", "the same type"},
+		{register, `write 1; read null "1"; write 2; read null "2"`, "unknown valid", "the same type"},
+		{"", `write ["x",1]; cas ["x",[1,2]]; read ["x",null] ["x","2"]; read ["x",null] ["x","1"]`, "unknown invalid", "--unquote"},
+		{register + " --unquote", `write {"1":"2.0"}; read null {"1":2}; write "07"; read null 7`, "invalid", "read 7"},
+		{"", `add 1; read null "1"`, "refused valid", "--unquote"},
+		{"--checker staleness --option k=1", `write 1 >version=1; write 2 >version=2; read null 1 >version=1.5`, "unknown", "op 5 has 1.5 as version"},
+		{"--checker session", `write 1 >version="1"; read null 1 >version="1"`, "unknown valid", "--unquote"},
 		{"", `add [0,0]; add [0,1]; add [0,2]; read [0,null] [0,1,2]`, "unknown", "as if that were a key"},
 		{"", `add [0,5]; sync "all"; read [0,null] [0,[5]]`, "unknown valid", "--independent --rename sync="},
 		{register, `write 1 +key="a"; read null 1`, "unknown", "op 2 (read null) has no key"},

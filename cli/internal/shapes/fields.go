@@ -233,8 +233,8 @@ func (j *judgement) keyCandidates() (names []string) {
 	return names
 }
 
-// numberCandidates returns the fields in which all sampled calls have whole numbers. These must not
-// all be the same, unless the name suggests that they grow. The name value stands for answers that are such numbers.
+// numberCandidates returns the fields in which all sampled calls have numbers. These must be whole and
+// not all the same, unless the name suggests that they grow. The name value stands for answers that are such numbers.
 func (j *judgement) numberCandidates(c *calls) (names []string) {
 	var first fields
 	varies := map[string]bool{}
@@ -248,7 +248,8 @@ func (j *judgement) numberCandidates(c *calls) (names []string) {
 		}
 		asked := j.fieldsOf(invocationOf(call.Begin))
 		for name, value := range first {
-			if _, whole := jsontext.Integer(has[name]); !whole || asked[name] != nil && call.Begin != call.End { // the client chose it
+			measures := bytes.ContainsRune(has[name], '.') && name != "value" && !hasWord(name, growing...)
+			if kindOf(has[name]) != number || measures || asked[name] != nil && call.Begin != call.End { // the client chose it
 				delete(first, name)
 			}
 			varies[name] = varies[name] || !bytes.Equal(value, has[name]) || string(value) != "0" && hasWord(name, growing...)

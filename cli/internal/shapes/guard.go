@@ -71,13 +71,13 @@ func (g Guard) check(ctx context.Context, h histories.History) checker.Result {
 			why, j.remedies = err.Error(), nil
 		}
 		if why != "" {
-			return j.withdrawn(why)
+			return j.suggestUnquote(j.withdrawn(why))
 		}
 	}
 	if !g.Brief {
 		j.suggestInit()
 	}
-	return j.result
+	return j.suggestUnquote(j.result)
 }
 
 // judge adapts h and passes it to the checker.

@@ -27,7 +27,7 @@ func (a *adapted) adaptLock(w workload) error {
 		has := a.fieldsOf(call)
 		for _, name := range has.names() {
 			// Hazelcast's suite records the fence 0 for a lock without tokens.
-			if n, ok := jsontext.Integer(bytes.Trim(has[name], `"`)); ok && n != 0 && namesToken(name) && (a.token == "" || name == "token") {
+			if n := asNumber(has[name]); n != nil && string(n) != "0" && namesToken(name) && (a.token == "" || name == "token") {
 				a.token = name
 			}
 			if among(ownerNames, name) {
@@ -52,8 +52,8 @@ func (a *adapted) adaptLock(w workload) error {
 			return nil
 		}
 		if token := a.fieldsOf(invocationOf(op.Index))[a.token]; token != nil {
-			if n, ok := jsontext.Integer(bytes.Trim(token, `"`)); ok { // 64 bits are often written as text
-				token = histories.Encode(n)
+			if n := asNumber(token); n != nil {
+				token = n
 			}
 			if op.Value = token; w.is(owned) || w.ops == nil {
 				op.Value = fmt.Appendf(nil, `{"token":%s}`, token)
@@ -69,6 +69,18 @@ func (a *adapted) adaptLock(w workload) error {
 	})
 	a.survey = a.ofEdited(h)
 	return err
+}
+
+// asNumber returns the number that a value is, or nil. It may be text, as 64 bits often are.
+func asNumber(value []byte) []byte {
+	bare := bytes.Trim(value, `"`)
+	if n, ok := jsontext.Integer(bare); ok {
+		return histories.Encode(n)
+	}
+	if jsontext.IsNumber(bare) {
+		return bare
+	}
+	return nil
 }
 
 // onlyNumber returns the number in a list such as [true, 7], or nil if it has none or several.
@@ -222,6 +234,9 @@ func (j *judgement) doubtTokens() string {
 	if !j.w.is(locks) || chosen || j.Choice.Checker == "lock-holders" || j.result.Verdict == checker.Invalid {
 		return ""
 	}
+	if why := j.incomparableToken(); why != "" {
+		return why
+	}
 	fenced := all.Choice{Checker: "lock", Options: []string{"fenced=true"}}
 	for _, o := range j.Choice.Options {
 		if strings.Contains(o, "reentrant-mutex") {
@@ -244,6 +259,35 @@ func (j *judgement) doubtTokens() string {
 		if i := slices.IndexFunc(r.Anomalies, aboutTokens); i >= 0 {
 			return j.offer(fmt.Sprintf("the checker skips the field %s. As a fencing token it shows %s; to judge it, use %s",
 				name, r.Anomalies[i].Kind, strings.TrimSpace(j.Flags(fenced)+" "+rs.String())), "if it is no token, add "+Renames{{Old: name}}.String())
+		}
+	}
+	return ""
+}
+
+// incomparableToken returns why a successful call has a fencing token that is no number, or "". Text in
+// a field such as token usually only identifies a hold, so it is merely listed as skipped.
+func (j *judgement) incomparableToken() string {
+	if !decides(j.result) {
+		return ""
+	}
+	raw := &survey{h: j.original}
+	for call := range raw.h.Spans() {
+		if call.Outcome != histories.OK || raw.h.F(call.Begin) != "acquire" && j.token == "" {
+			continue
+		}
+		has := raw.fieldsOf(call)
+		for _, name := range has.names() {
+			value := has[name]
+			if !namesToken(name) || j.token != "" && name != j.token || asNumber(value) != nil || kindOf(value) == boolean {
+				continue
+			}
+			if name == j.token || kindOf(value) != text || hasWord(name, "fence", "fencing") {
+				return j.offer(fmt.Sprintf("op %d (%s) has %s in the field %.40s: want a number as the fencing token", call.End, raw.h.F(call.End), abridged(value), name),
+					"if it is no fencing token, add "+Renames{{Old: name}}.String())
+			}
+			if skipped := fmt.Sprintf("the field %.40s, which is text and so no fencing token", name); !slices.Contains(j.result.Unchecked, skipped) {
+				j.result.Unchecked = append(j.result.Unchecked, skipped)
+			}
 		}
 	}
 	return ""

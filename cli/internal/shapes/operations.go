@@ -208,3 +208,19 @@ func RenamesToGuess(h histories.History) (best Renames) {
 	}
 	return best
 }
+
+// OneSided returns why h shows nothing about any workload, or "": its clients only read, or only
+// add. Administrative operations do not count.
+func OneSided(h histories.History) string {
+	a, err := adapt(h, workload{})
+	only := func(f string) bool {
+		return err == nil && len(a.ops) > 0 && !slices.ContainsFunc(a.ops, func(c *calls) bool { return !slices.Contains(meanings(c.name), f) })
+	}
+	switch {
+	case only("read"):
+		return "the clients only read, so no read can show the effect of a write"
+	case only("add") && !slices.ContainsFunc(a.ops, func(c *calls) bool { return c.name == "insert" }): // the results of inserts may show an anomaly
+		return "the clients only add, so no read can show the effect of an add"
+	}
+	return ""
+}
