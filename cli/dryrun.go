@@ -50,6 +50,7 @@ func (a *app) dryRun(ctx context.Context, form spec.Form, s spec.Spec) error {
 		var declared realsystem.Declaration
 		if declared, project, err = s.Understand(ctx, nil); err == nil {
 			s, t = s.For(declared)
+			a.ofSettings = s.Secrets()
 		}
 	}
 	var d dryRun

@@ -42,9 +42,10 @@ func (a *app) acceptFormerName(cmd *cobra.Command, t targets.Target, former targ
 		cmd.Flags().Func(former.Name, own.Usage, set)
 		hidden := cmd.Flags().Lookup(former.Name)
 		hidden.Hidden, hidden.NoOptDefVal = true, own.NoOptDefVal
+		hidden.Value = &sharedFlag{Value: hidden.Value, enum: own, setEnum: set} // both names are one setting
 		return
 	}
-	path.Value = &sharedFlag{Value: path.Value, setEnum: set}
+	path.Value = &sharedFlag{Value: path.Value, enum: own, setEnum: set}
 	earlier := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if earlier != nil {

@@ -68,6 +68,7 @@ func complete(cmd *cobra.Command, flag string, values ...string) {
 
 // completeList is like complete, for a flag that takes a comma-separated list.
 func completeList(cmd *cobra.Command, flag string, values ...string) {
+	_ = cmd.Flags().SetAnnotation(flag, takesList, []string{"true"})
 	_ = cmd.RegisterFlagCompletionFunc(flag, func(_ *cobra.Command, _ []string, begun string) (list []cobra.Completion, _ cobra.ShellCompDirective) {
 		before := begun[:strings.LastIndexByte(begun, ',')+1]
 		for _, v := range values {

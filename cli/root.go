@@ -63,6 +63,7 @@ type app struct {
 	subcommands    subcommands
 
 	ofSettings *secret.Set       // the secrets of a run or a hunt, once its system is read
+	replaced   []replacement     // values of repeated flags of which the user has not yet been warned
 	omissions  []string          // notes on the default faults that the engine cannot inject
 	conclusion layout.Conclusion // the last lines on a terminal, unless an error ends the command
 }
@@ -127,11 +128,15 @@ func (a *app) execute() (code int) {
 	a.separateSystems()
 	root := newTopLevel(a)
 	a.subcommands.addFor(root, a.args)
-	root.SetArgs(joinSwitches(a.args, a.catalogue()))
+	args := joinSwitches(a.args, a.catalogue())
+	root.SetArgs(args)
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { a.noteRepeats(cmd, args) }
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	ctx := pinned.NewContext(context.Background())
-	code = exitCode(a.adviser().explainUnknownCommand(root, a.masked(root.ExecuteContext(ctx))), a.stderr)
+	err := a.masked(root.ExecuteContext(ctx))
+	a.warnOfRepeats() // if the command has ended before it knew the secrets of its compose file
+	code = exitCode(a.adviser().explainUnknownCommand(root, err), a.stderr)
 	if code != exitFailed && code != exitUsage {
 		a.printConclusion()
 	}

@@ -50,6 +50,7 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 		}
 		a.ofSettings = s.Secrets()
 		a.ofSettings.MaskInLogs()
+		a.warnOfRepeats()
 		return do(cmd.Context(), a, t, s)
 	}
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error { // before the files of a CI system are begun

@@ -30,7 +30,7 @@ func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added target
 		}
 		if other := a.commandFlag(cmd, flag.Name); other != nil && flag.Type == "enum" {
 			other.Usage += fmt.Sprintf("; or %s (for a path of the same name, write ./%s)", own.Usage, flag.Values[len(flag.Values)-1])
-			other.Value = &sharedFlag{Value: other.Value, setEnum: func(s string) error { return setFlag(own, s) }}
+			other.Value = &sharedFlag{Value: other.Value, enum: own, setEnum: func(s string) error { return setFlag(own, s) }}
 			continue
 		}
 		fs.AddFlag(own)
@@ -86,7 +86,8 @@ func setFlag(f *pflag.Flag, value string) error {
 // value of the enum is for the target, and any other one for the command. It implements pflag.Value.
 type sharedFlag struct {
 	pflag.Value                    // the command's
-	setEnum     func(string) error // sets the target's; it fails for a value that the enum lacks
+	enum        *pflag.Flag        // the target's
+	setEnum     func(string) error // sets enum; it fails for a value that the enum lacks
 	given       bool               // the command has got a value
 }
 

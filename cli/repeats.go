@@ -1,0 +1,128 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/torture-harness/torture/internal/real/hunted"
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/shell"
+)
+
+// The last value of a repeated flag wins, unless its values add up. This file warns of the earlier
+// values, for all commands.
+
+// takesList is the annotation of a flag whose value is a comma-separated list.
+const takesList = "list"
+
+// An assignment is a value that a command line gives to a setting.
+type assignment struct {
+	setting setting
+	value   string      // in one spelling, so that 60s equals 1m
+	flag    *pflag.Flag // which may be a former name of the setting
+	text    string      // as the user wrote it
+}
+
+// A setting has one value. It is a flag, or one name in a flag such as --env NAME=VALUE.
+type setting struct {
+	flag *pflag.Flag
+	name string
+}
+
+// A replacement is an assignment without effect, and the one that prevails.
+type replacement struct{ dropped, last assignment }
+
+// noteRepeats finds the values in args, the parsed command line of cmd, that later ones replace.
+// It warns of them at once, unless a compose file may still show that they have secrets.
+func (a *app) noteRepeats(cmd *cobra.Command, args []string) {
+	if internalCommand(args) || hunted.Is() { // the user's own command has warned
+		return
+	}
+	var all []assignment
+	_ = cmd.Flags().ParseAll(args, func(f *pflag.Flag, text string) error { // cobra has accepted them
+		all = append(all, a.assignments(cmd, f, text)...)
+		return nil
+	})
+	last := map[setting]assignment{}
+	for _, one := range all {
+		last[one.setting] = one
+	}
+	for _, one := range all {
+		r := replacement{one, last[one.setting]}
+		if r.dropped.value != r.last.value && !slices.Contains(a.replaced, r) {
+			a.replaced = append(a.replaced, r)
+		}
+	}
+	if !hasCompose(cmd) {
+		a.warnOfRepeats()
+	}
+}
+
+func hasCompose(cmd *cobra.Command) bool { return cmd.Flags().Changed("compose") }
+
+// assignments returns what the value text of the flag f assigns. A value that adds to others assigns
+// nothing. It sets a flag with a single value again, so it must get all values in their order.
+func (a *app) assignments(cmd *cobra.Command, f *pflag.Flag, text string) (all []assignment) {
+	if _, isList := f.Value.(pflag.SliceValue); !isList {
+		target := f
+		if shared, ok := f.Value.(*sharedFlag); ok && shared.setEnum(text) == nil {
+			target = shared.enum
+		} else {
+			_ = f.Value.Set(text)
+		}
+		return []assignment{{setting{flag: target}, target.Value.String(), f, text}}
+	}
+	parts := []string{text}
+	if f.Name == "treat" || f.Name == "port" {
+		parts = strings.Split(strings.ReplaceAll(text, " ", ""), ",")
+	}
+	for _, part := range parts {
+		name, value, named := strings.Cut(part, "=")
+		if !named || strings.HasPrefix(part, "/") {
+			name, value = "", part
+		}
+		replaces := false
+		switch f.Name {
+		case "env", "treat", "alive":
+			replaces = part != ""
+		case "port": // the ports of a compose file add up, and 0 stands for none
+			replaces = named || !hasCompose(cmd) && part != "" && part != "0"
+		case "option":
+			replaces = named && !a.fileJudge().TakesList(cmd.Flag("checker").Value.String(), name)
+		}
+		if replaces {
+			all = append(all, assignment{setting{f, name}, value, f, part})
+		}
+	}
+	return all
+}
+
+// warnOfRepeats prints the warnings that noteRepeats has left, and forgets them.
+func (a *app) warnOfRepeats() {
+	for _, r := range a.replaced {
+		remedy := "Pass only one of them"
+		if r.last.flag.Annotations[takesList] != nil {
+			remedy = "For both, pass one list with commas"
+		}
+		a.warn("warning: %s is dropped, since %s follows it. %s", a.shown(r.dropped), a.shown(r.last), remedy)
+	}
+	a.replaced = nil
+}
+
+// shown returns an assignment as a flag for a shell, with its secrets masked.
+func (a *app) shown(one assignment) string {
+	words := []string{"--" + one.flag.Name, one.text}
+	if strings.HasPrefix(one.flag.Value.Type(), "string") { // a number is no secret, whatever the name of its flag suggests
+		words = a.ofSettings.Args(realsystem.Secrets(nil, a.args).Args(words)) // the settings lack the dropped values
+	}
+	switch one.flag.NoOptDefVal {
+	case "":
+		return words[0] + " " + shell.Word(words[1])
+	case one.text:
+		return words[0]
+	}
+	return words[0] + "=" + shell.Word(words[1])
+}
