@@ -54,6 +54,8 @@ var fieldWords = []struct {
 	{"226-bank-read-skew-with-sparse-accounts.edn", -1, []string{"wrong-total"}},
 	{"263-rw-initial-zero-ok.edn check FILE --model snapshot-isolation", -1, []string{"--option init=0"}},
 	{"269-register-values-under-another-name.edn", -1, []string{"--rename name=value"}},
+	{"409-lock-unsigned-fence-goes-back.edn", exitInvalid, []string{"token 9900000000000000123"}},
+	{"413-only-reads-of-nothing.edn", -1, []string{"only read"}},
 }
 
 // TestFieldCases requires a correct exit code for every field case.
