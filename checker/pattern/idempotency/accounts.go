@@ -48,7 +48,10 @@ func checkAccounts(ctx context.Context, h histories.History, o Options) checker.
 		}
 	}
 	f.Undecided(reason.Independent(f.Stats, refusal.Judge(h, idempotent.KeyInUse, "their idempotency keys were new, and the refused requests have no effect", unused)))
-	f.Undecided(reason.Independent(f.Stats, undecided))
+	if log.Due == histories.Never { // otherwise, what is missing is the subject of an anomaly
+		reason.Independent(f.Stats, undecided)
+	}
+	f.Undecided(undecided)
 	f.Vacuous(unread)
 	describe(f, h, log)
 	return f.Result()
