@@ -112,7 +112,7 @@ func (s *scene) lostFiles(files []nemesis.LostFile, total int) string {
 		text += fmt.Sprintf("; %d files in all", total)
 	}
 	if i := slices.IndexFunc(files, func(f nemesis.LostFile) bool { return f.Renamed }); i >= 0 {
-		text += fmt.Sprintf("; %s was replaced by a rename before a sync of its new content, a defect that ext4 hides", clip(files[i].Path, 100))
+		text += fmt.Sprintf("; %s was replaced by a rename before a sync of its new content", clip(files[i].Path, 100))
 	}
 	return " (" + text + ")"
 }
