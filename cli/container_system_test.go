@@ -171,8 +171,8 @@ func TestContainerStranger(t *testing.T) {
 			if c.class != "" && !slices.Contains(o.Finds, c.class) {
 				t.Errorf("the run claims to find only %q", o.Finds)
 			}
-			if c.defect == "no-sync" && !strings.Contains(strings.Join(o.Explanation, " "), "syncfs") {
-				t.Errorf("the explanation does not mention syncfs: %q", o.Explanation)
+			if c.defect == "no-sync" && strings.Contains(strings.Join(o.Explanation, " "), "syncfs") {
+				t.Errorf("the explanation doubts syncfs, which the disks honour: %q", o.Explanation)
 			}
 			if c.defect == "no-sync" && !strings.Contains(strings.Join(o.Explanation, " "), "lost unsynced data of /data/log") {
 				t.Errorf("the explanation does not name the file: %q", o.Explanation)

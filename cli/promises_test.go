@@ -120,7 +120,7 @@ func TestReplayKeepsItsDisks(t *testing.T) {
 		}
 		return tr.Manifest
 	}
-	for want, m := range []store.Manifest{{Version: 4}, {}} {
+	for want, m := range []store.Manifest{{Version: 4}, {Version: 4, DiskVersion: 1}, {}} {
 		if got := trial(trial(m)).DiskVersion; got != want {
 			t.Errorf("a manifest of version %d gets disks of version %d, want %d", m.Version, got, want)
 		}

@@ -199,7 +199,7 @@ The fault power needs a data directory. --writeback says which unsynced writes s
 		help.Row{"strict", "no write, and no creation, rename or removal without a sync of its directory"},
 	)+`
 
-A file that is renamed over another one is synced, as on ext4. Under strict, it keeps the name and loses its unsynced data.
+As on ext4, a rename syncs nothing. Except under strict, the next sync of any file makes it durable, with the data of a replacing file.
 
 See also: torture run --help, torture help faults, torture doctor.`, "compose", "image", "client")
 }

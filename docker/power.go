@@ -48,7 +48,7 @@ func (pw *powerFaults) countToll(ctx context.Context, f nemesis.Fault, inject bo
 	if !inject {
 		return nil
 	}
-	e.Lost, e.Model = new(int64), powerModel(pw.cluster.Config.Foreign.Writeback)
+	e.Lost, e.Model = new(int64), powerModel(pw.cluster.DiskRules())
 	for _, name := range f.Targets {
 		*e.Lost += pw.nodes[name].lost.Load()
 		if result := pw.nodes[name].result.Load(); result != nil {
@@ -59,16 +59,17 @@ func (pw *powerFaults) countToll(ctx context.Context, f nemesis.Fault, inject bo
 	return pw.addWrites(ctx, e)
 }
 
-// powerModel returns Evidence.Model for the model of a cluster's disks.
-func powerModel(versioned system.Writeback) string {
-	model, former := diskfault.Unversioned(versioned)
+// powerModel returns Evidence.Model for a model of disks in a version of its rules.
+func powerModel(model system.Writeback, version int) string {
 	switch {
-	case former:
+	case version == 0:
 		return model.Doc()
 	case model == system.WritebackStrict:
 		return model.Doc() + ", except that an unsynced file stays in the place of one that it has replaced"
+	case version < diskfault.Journal:
+		return model.Doc() + "; a file that is renamed over another one is synced"
 	}
-	return model.Doc() + "; a file that is renamed over another one is synced, as on ext4"
+	return model.Doc() + "; a rename, or another change of a name, is durable after the next sync of any file"
 }
 
 // schedule makes the named node lose power when it is next settled, even if the fault is cured by then.

@@ -89,7 +89,7 @@ occurrences of one declared event at one node in a run | {docker/internal/cluste
 output of a command under 'members' or 'admin' | {docker/internal/cluster/command.go outputMax bytes} | The rest of the output is ignored.
 file name patterns with crash points: at one node, and in one directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | Further files share a pattern.
 time that a fault waits for a crash point, unless a schedule sets it | 10 s | The victims crash at another point.
-unsynced directory entries in a data directory, with '--writeback strict' | {docker/internal/volatile/strict_linux.go entriesMax} | All entries of the directory become durable.
+unsynced directory entries in a data directory | {docker/internal/volatile/strict_linux.go entriesMax} | All entries of the directory become durable.
 size of a node's data, with '--nemesis corrupt' | {docker/internal/damage/snapshot_linux.go snapshotMax bytes} | Refused.
 processes of a real system's node in which a clock fault is verified | {docker/internal/vdso/keeper_linux_amd64.go readMax} | The clocks of further processes are shifted, but not read.
 checkers

@@ -199,7 +199,7 @@ type Evidence struct {
 	// Only its injection has it.
 	Lost *int64 `json:"lost,omitempty"`
 	// LostNames is the number of changes of directories that a power loss has undone. Names has some of
-	// them for each victim, first those that most likely held data. Only the model strict loses names.
+	// them for each victim, first those that most likely held data.
 	LostNames int        `json:"lost-names,omitempty"`
 	Names     []LostName `json:"names,omitempty"`
 	// LostFiles is the number of files whose unsynced data was dropped. Files has some of them for each

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report/story"
@@ -49,8 +50,8 @@ func storyRun(in Input) story.Run {
 	return r
 }
 
-// syncCaveat ends each explanation of a run whose disks can lose power.
-const syncCaveat = "On torture's disks, sync and syncfs have no effect, unlike fsync. If the system relies on them, a loss after a power fault may be false."
+// syncCaveat ends each explanation of a run whose disks can lose power, and are of a version that ignores these calls.
+const syncCaveat = "On the disks of this run, sync and syncfs have no effect, unlike fsync. If the system relies on them, a loss after a power fault may be false."
 
 // unpromisedCaveat begins each explanation of a run with faults that its system need not survive.
 const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. So the anomaly shows a limit of its guarantees, and is no proof of a defect in %[1]s."
@@ -68,7 +69,7 @@ func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	if len(in.Unpromised) > 0 {
 		sentences = slices.Insert(sentences, 0, story.Sentence{Text: fmt.Sprintf(unpromisedCaveat, in.Manifest.Target, strings.Join(in.Unpromised, ", "))})
 	}
-	if in.Manifest.Writeback != "" && losesPower(in.Manifest) {
+	if in.Manifest.Writeback != "" && losesPower(in.Manifest) && in.Manifest.DiskVersion < diskfault.Journal {
 		sentences = append(sentences, story.Sentence{Text: syncCaveat})
 	}
 	if modelsClock(in.History) {

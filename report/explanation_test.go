@@ -99,3 +99,20 @@ func TestClockCaveat(t *testing.T) {
 		}
 	}
 }
+
+// Only the disks of earlier runs ignore sync and syncfs.
+func TestSyncCaveat(t *testing.T) {
+	h, err := histories.Of(record("n1", histories.CrashRecord, `{"kind":"exit 1"}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	crash := checker.Anomaly{Kind: "unplanned-crash", Why: "n1 crashed", Ops: []int{0}}
+	in := Input{History: h, Result: checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{crash}}}
+	in.Manifest.Writeback, in.Manifest.Nemesis = "none", []string{"power"}
+	for version, want := range []bool{true, true, false} {
+		in.Manifest.DiskVersion = version
+		if got := slices.Contains(Explanation(in), syncCaveat); got != want {
+			t.Errorf("version %d: the explanation has the caveat: %v", version, got)
+		}
+	}
+}

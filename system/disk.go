@@ -1,8 +1,8 @@
 package system
 
 // Writeback is a model of a disk: it says which unsynced writes survive a power loss. In all
-// models but WritebackStrict, files and directories are created, renamed and removed durably at once.
-// In these models, a rename that replaces a file also syncs the renamed file, as on ext4.
+// models but WritebackStrict, a creation, renaming, removal or truncation is durable after the next sync of
+// any file or directory on the disk. So is the data of a file that was renamed over another one, as on ext4.
 type Writeback string
 
 // The models of a disk.

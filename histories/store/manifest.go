@@ -35,7 +35,7 @@ type Manifest struct {
 	Settings map[string]string `json:"settings,omitempty"`
 
 	// DiskVersion is the version of the rules that a system's disks follow. A replay keeps it. In
-	// version 0, a rename syncs no file.
+	// version 0, a rename syncs no file. In version 1, a rename over a file is durable at once.
 	DiskVersion int `json:"disk-version,omitempty"`
 
 	Triggers []string `json:"triggers,omitempty"` // events at which faults fall, each as a value of --trigger

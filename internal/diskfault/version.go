@@ -2,22 +2,34 @@ package diskfault
 
 import "strings"
 
-// Version is the store.Manifest.DiskVersion of a new run.
-const Version = 1
+// The versions of the disk's rules, as in store.Manifest.DiskVersion. In version 0, a rename syncs no file.
+const (
+	// SyncingRenames is the version in which a rename over a file is durable at once, with its data.
+	SyncingRenames = 1
+	// Journal is the first version in which names wait for a commit, and in which sync and syncfs count.
+	Journal = 2
+	// Version is the version of a new run.
+	Version = Journal
+)
 
-const formerPrefix = "former-"
+// prefixes has the prefix of a model's name for each earlier version.
+var prefixes = [Version]string{"former-", "v1-"}
 
 // Versioned returns the name by which an agent knows a model of power losses in a version of the
 // disk. A plain name stands for the current version.
 func Versioned(model string, version int) string {
-	if model != "" && version == 0 {
-		return formerPrefix + model
+	if model == "" || version < 0 || version >= Version {
+		return model
 	}
-	return model
+	return prefixes[version] + model
 }
 
-// Unversioned returns the model in a result of Versioned, and reports whether its version is 0.
-func Unversioned[S ~string](name S) (model S, former bool) {
-	plain, former := strings.CutPrefix(string(name), formerPrefix)
-	return S(plain), former
+// Unversioned returns the model and the version in a result of Versioned.
+func Unversioned[S ~string](name S) (model S, version int) {
+	for version, prefix := range prefixes {
+		if plain, ok := strings.CutPrefix(string(name), prefix); ok {
+			return S(plain), version
+		}
+	}
+	return name, Version
 }

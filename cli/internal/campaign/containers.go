@@ -33,7 +33,7 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 	if err != nil {
 		return nil, err
 	}
-	search, open := s.Search, !s.Given("nemesis")
+	search := s.Search
 	if s.Given("twice") && search.Twice > 0 {
 		return nil, errors.New("--twice compares two simulated runs, and no run in containers repeats exactly. Leave it out")
 	}
@@ -44,11 +44,6 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 	plan, tr, err := Draws(env.Conductor, t, s, given)
 	if err != nil {
 		return nil, err
-	}
-	if open && tr.System != nil { // Resolve has given these notices only for faults that the user named
-		for _, line := range realsystem.DiskNotices(store.Manifest{Nemesis: given.Nemesis}) {
-			env.Warn(line)
-		}
 	}
 	c := newCampaign(env, s.WithFaults(given.Nemesis), tr, note)
 	c.given = s

@@ -49,15 +49,15 @@ type Cluster struct {
 
 	DiscardsDisks atomic.Bool // Close does not save the nodes' disks
 
-	supervisor   Supervisor
-	info         engine.Info
-	publisher    publisher
-	engineClock  engineClock
-	formerAgents bool           // see errFormerAgent; set before the nodes start
-	clientHost   *clientHost    // nil: the clients run in this process, or beside it
-	clients      *clients.Group // of a foreign system
-	http         *http.Client
-	nodeLogs     *runlog.Logs
+	supervisor  Supervisor
+	info        engine.Info
+	publisher   publisher
+	engineClock engineClock
+	agentDisks  int            // the diskfault.Version of the agents; set before the nodes start
+	clientHost  *clientHost    // nil: the clients run in this process, or beside it
+	clients     *clients.Group // of a foreign system
+	http        *http.Client
+	nodeLogs    *runlog.Logs
 
 	base      time.Time
 	began     atomic.Int64 // time from base until the cluster was up, ns

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/runclock"
 )
 
@@ -30,23 +31,30 @@ type engineClock struct {
 
 // read returns the clocks of the engine's machine. All nodes share that machine, so one agent reads them.
 func (ec *engineClock) read(ctx context.Context) (runclock.Reading, error) {
-	resp, err := ec.cl.Members[0].Link.Ask(ctx, agent.Request{Control: string(histories.Encode(control.Request{Time: true}))})
-	if resp.Error != "" {
-		return runclock.Reading{}, errFormerAgent
-	} else if err != nil {
-		return runclock.Reading{}, err
-	}
-	result, err := ResultOf(resp)
+	result, err := ec.ask(ctx)
 	return result.Time, err
 }
 
-// measure compares the clocks. The agents must run, and the nodes must not have started.
-func (ec *engineClock) measure(ctx context.Context) (err error) {
-	if ec.first, err = ec.read(ctx); err == nil {
+func (ec *engineClock) ask(ctx context.Context) (control.Response, error) {
+	resp, err := ec.cl.Members[0].Link.Ask(ctx, agent.Request{Control: string(histories.Encode(control.Request{Time: true}))})
+	if resp.Error != "" {
+		return control.Response{}, errFormerAgent
+	} else if err != nil {
+		return control.Response{}, err
+	}
+	return ResultOf(resp)
+}
+
+// measure compares the clocks, and learns the version of the agents' disks. The agents must run, and the
+// nodes must not have started.
+func (ec *engineClock) measure(ctx context.Context) error {
+	first, err := ec.ask(ctx)
+	if err == nil {
+		ec.first, ec.cl.agentDisks = first.Time, max(first.DiskVersion, diskfault.SyncingRenames)
+		ec.cl.warnOfEarlierDisks()
 		ec.origin, err = runclock.Measure(runclock.From(ec.cl.base), func() (runclock.Reading, error) { return ec.read(ctx) })
 	}
 	if errors.Is(err, errFormerAgent) {
-		ec.cl.formerAgents = true
 		ec.cl.Log.Warn("the run relies on the engine's time of day, and its disks follow earlier rules", zap.Error(err))
 	} else if err != nil {
 		return fmt.Errorf("read the clocks of the engine's machine: %w", err)

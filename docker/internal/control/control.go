@@ -40,6 +40,8 @@ type Response struct {
 	Time    runclock.Reading      `json:"time,omitzero"`
 
 	Connections tcpfault.Response `json:"connections,omitzero"`
+	// DiskVersion comes with Time, and is the agent's diskfault.Version. Agents of version 1 leave it out.
+	DiskVersion int `json:"disk-version,omitempty"`
 	// Names is a result of a power loss, with an element for each disk in the order of mounting.
 	Names []LostNames `json:"names,omitempty"`
 	// Files is a result of a power loss or an eviction, in the same order.

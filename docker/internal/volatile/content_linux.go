@@ -76,6 +76,9 @@ func (fs *fileSystem) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Statu
 			h.failedSyncs = n.failedSyncs
 			return unix.EIO
 		}
+		if fs.journaled {
+			fs.commit(in.Unique)
+		}
 		return nil
 	})
 }
@@ -90,6 +93,7 @@ func (fs *fileSystem) Fallocate(_ <-chan struct{}, in *fuse.FallocateIn) fuse.St
 		}
 		switch in.Mode {
 		case 0:
+			fs.resizing(n)
 			return n.allocate(from, to)
 		case unix.FALLOC_FL_KEEP_SIZE:
 			return n.fallocate(in.Mode, from, to)
@@ -125,7 +129,11 @@ func (fs *fileSystem) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.A
 				_, err = fs.room(n, 0, int64(size))
 			}
 			if err == nil {
+				fs.resizing(n)
 				err = n.truncate(int64(size))
+			}
+			if err == nil && size == 0 && fs.journaled {
+				n.emptied = in.Unique
 			}
 		}
 		if uid, ok := in.GetUID(); ok && err == nil {

@@ -20,7 +20,7 @@ import (
 type Disk struct {
 	backing, at string
 	model       system.Writeback
-	former      bool // see fileSystem.former
+	version     int // see diskfault.Version
 	written     atomic.Int64
 	gate        *Gate
 
@@ -29,31 +29,33 @@ type Disk struct {
 	troubler *Troubler
 	fs       *fileSystem  // of the latest mount
 	server   *fuse.Server // nil while unmounted
+	watch    *syncWatch   // of the latest mount; nil: the version ignores sync and syncfs
 }
 
 // Loss is the effect of a power loss. Lost and Kept add up to what Unsynced returned before.
 type Loss struct {
 	Files      []LostFile
-	Lost, Kept int64      // unsynced bytes
-	Names      []LostName // only in the strict model
+	Lost, Kept int64 // unsynced bytes
+	Names      []LostName
 }
 
 // Mount shows the directory backing at the directory at. The content of backing counts as synced.
 // Until Close, others may read backing but must not change it. model may be a result of diskfault.Versioned.
 //
 // The process needs /dev/fuse, /proc, and the capabilities SYS_ADMIN, DAC_OVERRIDE, CHOWN, FOWNER
-// and FSETID. It should not use at itself: killed while it waits for its own answer, it never exits.
+// and FSETID. It starts a copy of its executable for each mount.
+// It should not use at itself: killed while it waits for its own answer, it never exits.
 func Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
 	return new(Gate).Mount(backing, at, model, seed)
 }
 
 // Mount is like the function Mount, for a disk behind g.
 func (g *Gate) Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
-	model, former := diskfault.Unversioned(model)
+	model, version := diskfault.Unversioned(model)
 	if model.Doc() == "" {
 		return nil, fmt.Errorf("mount %s: writeback is %q, want one of %v", at, model, system.Writebacks)
 	}
-	d := &Disk{backing: backing, at: at, model: model, former: former, gate: g, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
+	d := &Disk{backing: backing, at: at, model: model, version: version, gate: g, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
 	if err := d.mount(); err != nil {
 		return nil, err
 	}
@@ -68,6 +70,9 @@ func (d *Disk) PowerLoss() (Loss, error) {
 	if d.server == nil {
 		return Loss{}, fmt.Errorf("power loss at %s: the disk is closed", d.at)
 	}
+	if err := d.watch.catchUp(); err != nil {
+		return Loss{}, fmt.Errorf("power loss at %s: %w", d.at, err)
+	}
 	if err := d.unmount(); err != nil {
 		return Loss{}, err
 	}
@@ -76,12 +81,18 @@ func (d *Disk) PowerLoss() (Loss, error) {
 	for _, n := range inodes {
 		n.syncPostponed()
 	}
-	unsynced := slices.DeleteFunc(slices.Clone(inodes), func(n *inode) bool { return !d.fs.atStake(n) })
+	safe := func(n *inode) bool { return !d.fs.atStake(n) }
+	unsynced, before := slices.DeleteFunc(slices.Clone(inodes), safe), int64(0)
+	for _, n := range unsynced {
+		before += n.unsynced()
+	}
+	writesBack := d.fs.cutJournal(d.rand)
+	unsynced = slices.DeleteFunc(unsynced, safe)
 	d.fs.commitReplacements(unsynced)
 	names := d.fs.lostNames()
-	loss, err := d.lose(unsynced)
+	loss, err := d.lose(unsynced, writesBack)
 	if err == nil {
-		loss.Names = names
+		loss.Names, loss.Kept = names, before-loss.Lost
 		err = d.fs.undoNames(d.backing)
 	}
 	if err != nil {
@@ -90,21 +101,23 @@ func (d *Disk) PowerLoss() (Loss, error) {
 	return loss, d.mount()
 }
 
-// lose applies the logs. A full backing directory may have room for a truncated file only after
-// the other files have shrunk, so a file has two attempts.
-func (d *Disk) lose(inodes []*inode) (loss Loss, err error) {
+// lose applies the logs. If writesBack is true, the model may spare a part of them. A full backing directory
+// may have room for a truncated file only after the other files have shrunk, so a file has two attempts.
+func (d *Disk) lose(inodes []*inode, writesBack bool) (loss Loss, err error) {
 	var again []*inode
 	files := map[string]LostFile{} // a file has the same path as one that it has replaced
 	for _, n := range inodes {
-		before := n.unsynced()
-		n.writeBack(d.rand, !d.former)
+		if n.failed != nil {
+			n.doomFailed() // after a failed sync, no change survives
+		} else if writesBack {
+			n.writeBack(d.rand, !d.fs.former)
+		}
 		lost := n.unsynced()
 		if lost > 0 {
 			path := d.fs.relative(n)
 			files[path] = LostFile{path, files[path].Bytes + lost, files[path].Renamed || n.renamed}
 		}
 		loss.Lost += lost
-		loss.Kept += before - lost
 		if n.undo() != nil {
 			again = append(again, n)
 		}
@@ -148,7 +161,7 @@ func (d *Disk) Sync() {
 	d.each(func(n *inode) {
 		n.failed = nil
 		n.sync()
-		d.fs.syncNames()
+		d.fs.commit(0)
 	})
 }
 
@@ -177,15 +190,21 @@ func (d *Disk) each(visit func(*inode)) {
 }
 
 func (d *Disk) mount() error {
-	fs, err := newFileSystem(d.backing, d.model)
+	fs, err := newFileSystem(d.backing, d.model, d.version)
 	if err != nil {
 		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
 	}
-	fs.written, fs.gate, fs.troubler, fs.former = &d.written, d.gate, d.troubler, d.former
+	fs.written, fs.gate, fs.troubler = &d.written, d.gate, d.troubler
 	if d.fs != nil {
 		fs.evicted = d.fs.evicted
 	}
-	server, err := fuse.NewServer(d.gate.guard(fs, fs), d.at, &fuse.MountOptions{
+	served := d.gate.guard(fs, fs)
+	var watch *syncWatch
+	if d.version >= diskfault.Journal {
+		watch = newSyncWatch(served, fs)
+		served = watch
+	}
+	server, err := fuse.NewServer(served, d.at, &fuse.MountOptions{
 		Name:                     "volatile",
 		DirectMountStrict:        true,
 		AllowOther:               true,
@@ -202,7 +221,15 @@ func (d *Disk) mount() error {
 	}
 	fs.server = server
 	go server.Serve()
-	d.fs, d.server = fs, server
+	d.fs, d.server, d.watch = fs, server, watch
+	if watch == nil {
+		return nil
+	}
+	if err := watch.start(d.at); err != nil {
+		err = errors.Join(err, d.unmount())
+		closeAll(fs.stop())
+		return fmt.Errorf("mount %s: %w", d.at, err)
+	}
 	return nil
 }
 
@@ -217,5 +244,6 @@ func (d *Disk) unmount() error {
 		return fmt.Errorf("unmount %s: %w", d.at, err)
 	}
 	d.server = nil
+	d.watch.stop()
 	return nil
 }

@@ -37,10 +37,11 @@ func TestWhatSyncs(t *testing.T) {
 		{"MS_ASYNC", 0, func(fd int) error { r.store(fd, data, 0, unix.MS_ASYNC); return nil }, false},
 		{"sync_file_range", 0, func(fd int) error { return unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT) }, false},
 		{"fsync of the directory", 0, func(int) error { return fsync(r.at) }, false},
-		{"syncfs, a limit in disks.md", 0, unix.Syncfs, false},
+		{"syncfs", 0, func(fd int) error { defer r.awaitSyncs(); return unix.Syncfs(fd) }, true},
 		{"Disk.Sync", 0, func(int) error { r.Sync(); return nil }, true},
 	} {
 		fd := r.open(test.name, test.flags)
+		r.ok(fsync(r.at))
 		r.write(fd, data, 0)
 		if test.then != nil {
 			r.ok(test.then(fd))
@@ -74,8 +75,8 @@ func TestLoss(t *testing.T) {
 	r.synced("clean", "abc")
 	r.write(r.synced("written", "abc"), []byte("12345"), 1)
 	r.write(r.synced("removed", "abc"), []byte("12345"), 1)
-	r.ok(unix.Ftruncate(r.synced("cut", "abc"), 1))
 	r.ok(os.Remove(r.path("removed")))
+	r.ok(unix.Ftruncate(r.synced("cut", "abc"), 1))
 	if got, want := r.powerLoss(), (Loss{Files: []LostFile{{Path: "cut", Bytes: 2}, {Path: "written", Bytes: 5}}, Lost: 7}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -85,9 +86,15 @@ func former(model system.Writeback) system.Writeback {
 	return system.Writeback(diskfault.Versioned(string(model), 0))
 }
 
+func withoutJournal(model system.Writeback) system.Writeback {
+	return system.Writeback(diskfault.Versioned(string(model), diskfault.SyncingRenames))
+}
+
 func TestReplacementByRename(t *testing.T) {
 	for model, want := range map[system.Writeback]string{
-		system.WritebackNone: "new", system.WritebackOrdered: "new", system.WritebackPages: "new", system.WritebackStrict: "",
+		system.WritebackNone: "old", system.WritebackStrict: "",
+		withoutJournal(system.WritebackNone): "new", withoutJournal(system.WritebackOrdered): "new",
+		withoutJournal(system.WritebackPages): "new", withoutJournal(system.WritebackStrict): "",
 		former(system.WritebackNone): "", former(system.WritebackStrict): "old",
 	} {
 		t.Run(string(model), func(t *testing.T) {
@@ -230,6 +237,7 @@ func TestSocket(t *testing.T) {
 	r.ok(unix.Bind(fd, addr))
 	r.ok(os.Chmod(addr.Name, 0o777))
 	r.ok(unix.Sendto(fd, []byte("x"), 0, addr))
+	r.ok(fsync(r.at))
 	r.powerLoss()
 	r.ok(os.Remove(addr.Name))
 }
@@ -265,6 +273,7 @@ func TestFull(t *testing.T) {
 	r := newRig(t, system.WritebackNone, 1)
 	r.ok(unix.Mount("", r.backing, "", unix.MS_REMOUNT, "size=64k"))
 	old := strings.Repeat("x", 40<<10)
+	r.synced("big", "")
 	r.ok(unix.Ftruncate(r.synced("cut", old), 0))
 	if err := os.WriteFile(r.path("big"), []byte(old+old), 0o644); !errors.Is(err, unix.ENOSPC) {
 		t.Errorf("got %v, want ENOSPC", err)

@@ -1,9 +1,9 @@
 // Package volatile is a FUSE file system for Linux that loses unsynced data at a power loss.
 //
 // Every change goes to a backing directory at once. Each file has an undo log in memory, which
-// fsync empties and a power loss applies. Names have a log only in the strict model. Owners and
+// fsync empties and a power loss applies. The names of a disk have such a log too. Owners and
 // modes have none, so they are durable. A Troubler makes calls slow, or fail.
 //
 // The kernel does the rest: permissions, locks, sockets, O_APPEND and copy_file_range. It turns
-// O_SYNC, O_DSYNC and msync into fsync. It passes on neither sync nor syncfs.
+// O_SYNC, O_DSYNC and msync into fsync. It passes on neither sync nor syncfs, so a syncWatch detects them.
 package volatile

@@ -17,33 +17,29 @@ func (f *file) failSync() {
 		if f.failed == nil {
 			f.failed = &record{size: r.size, shortest: r.size, pages: map[int64]*page{}}
 		}
-		for at, p := range r.pages {
-			if earlier := f.failed.pages[at]; earlier != nil {
-				earlier.bytes += p.bytes
-			} else {
-				f.failed.pages[at] = p
-			}
-		}
-		f.failed.bytes += r.bytes
-		f.failed.shortest = min(f.failed.shortest, r.shortest)
+		f.failed.absorb(r)
 	}
 	f.log, f.spared, f.postponed = nil, false, false
 }
 
-// rewriteFailed updates f.failed for a successful sync of the log, which writes the dirty pages and the size.
-// It also makes all truncations durable, so the disk no longer holds the bytes that they have cut.
-func (f *file) rewriteFailed() {
-	if f.failed == nil || len(f.log) == 0 {
+// rewriteFailed updates f.failed for a successful sync of the first count records, which writes their pages
+// and the size. It also makes all truncations durable, so the disk no longer holds the bytes that they have cut.
+func (f *file) rewriteFailed(count int) {
+	if f.failed == nil || count == 0 {
 		return
 	}
 	cut := f.log[0].shortest
-	for _, r := range f.log {
+	for _, r := range f.log[:count] {
 		cut = min(cut, r.shortest)
 		for at := range r.pages {
 			delete(f.failed.pages, at)
 		}
 	}
-	f.failed.size, _ = f.size()
+	if count < len(f.log) {
+		f.failed.size = f.log[count].size
+	} else {
+		f.failed.size, _ = f.size()
+	}
 	held := min(cut, f.failed.shortest)
 	f.failed.bytes, f.failed.shortest = 0, f.failed.size
 	for at, p := range f.failed.pages {
@@ -84,6 +80,7 @@ func (fs *fileSystem) Release(_ <-chan struct{}, in *fuse.ReleaseIn) {
 			n.readers--
 		}
 		delete(fs.handles, in.Fh)
+		fs.flushEmptied(n, in)
 		if n.opens--; n.opens > 0 || n.failed == nil || len(n.log) > 0 {
 			return nil
 		}
@@ -97,11 +94,17 @@ func (fs *fileSystem) Release(_ <-chan struct{}, in *fuse.ReleaseIn) {
 // the cache. No process may be using the disk. Evict returns the files that have lost data in this
 // way since its last call, including those that were evicted when they were closed.
 func (d *Disk) Evict() (lost []LostFile, err error) {
+	d.mu.Lock()
+	if d.server != nil {
+		err = d.watch.catchUp()
+	}
+	d.mu.Unlock()
 	var ids []uint64
 	var server *fuse.Server
 	d.each(func(n *inode) {
 		if n.failed != nil {
-			n.syncPostponed() // it may rewrite all pages of the failed sync
+			n.writeFlushed() // these two may rewrite all pages of the failed sync
+			n.syncPostponed()
 		}
 		if n.failed != nil && err == nil {
 			err = d.fs.evict(n)

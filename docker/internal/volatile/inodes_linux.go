@@ -15,6 +15,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -26,6 +27,7 @@ type fileSystem struct {
 	fuse.RawFileSystem // answers ENOSYS, upon which the kernel uses its generic code
 	model              system.Writeback
 	former             bool          // the rules are those of version 0, see diskfault.Version
+	journaled          bool          // any sync commits the names and sizes, see commit
 	written            *atomic.Int64 // bytes, also those of earlier mounts
 	root               *inode
 	gate               *Gate
@@ -42,6 +44,9 @@ type fileSystem struct {
 	listings map[uint64][]fuse.DirEntry // by directory handle
 	handles  map[uint64]*handle         // the open files
 	evicted  map[string]int64           // bytes of failed syncs that were dropped since the last Disk.Evict, by path
+
+	uncommitted map[*inode]bool // may have flushed changes, or a new size
+	committed   uint64          // number of the latest request that has caused a commit
 }
 
 // inode is a backing inode that the kernel knows or that has unsynced changes. Its descriptor
@@ -55,6 +60,8 @@ type inode struct {
 
 	readers     int // open files through which a process can read or map it
 	failedSyncs int // how often a sync has left pages unwritten
+
+	emptied uint64 // number of the request that has truncated the file to zero since its last close; 0: none
 }
 
 // A handle is an open file of the kernel. Duplicates of a descriptor share it.
@@ -63,7 +70,7 @@ type handle struct {
 	failedSyncs int // of the inode, at the opening or the last sync
 }
 
-func newFileSystem(backing string, model system.Writeback) (*fileSystem, error) {
+func newFileSystem(backing string, model system.Writeback, version int) (*fileSystem, error) {
 	fd, err := unix.Open(backing, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
@@ -77,6 +84,8 @@ func newFileSystem(backing string, model system.Writeback) (*fileSystem, error) 
 	return &fileSystem{
 		RawFileSystem: fuse.NewDefaultRawFileSystem(),
 		model:         model,
+		former:        version == 0,
+		journaled:     version >= diskfault.Journal && model != system.WritebackStrict,
 		root:          root,
 		stopped:       make(chan struct{}),
 		names:         newUnsyncedNames(),
@@ -86,6 +95,7 @@ func newFileSystem(backing string, model system.Writeback) (*fileSystem, error) 
 		listings:      map[uint64][]fuse.DirEntry{},
 		handles:       map[uint64]*handle{},
 		evicted:       map[string]int64{},
+		uncommitted:   map[*inode]bool{},
 	}, nil
 }
 
@@ -110,6 +120,7 @@ func (fs *fileSystem) sweep() {
 		if fs.byID[n.id] == n && n.lookups == 0 && !fs.atStake(n) && !fs.names.need(n) {
 			delete(fs.byID, n.id)
 			delete(fs.byIno, n.ino)
+			delete(fs.uncommitted, n)
 			unix.Close(n.fd)
 		}
 	}
@@ -149,7 +160,7 @@ func (fs *fileSystem) find(dir *inode, name string) (*inode, error) {
 			return nil, err
 		}
 		fs.lastID++
-		n = &inode{file: file{fd: fd, model: fs.model}, id: fs.lastID, ino: st.Ino}
+		n = &inode{file: file{fd: fd, model: fs.model, journaled: fs.journaled}, id: fs.lastID, ino: st.Ino}
 		fs.byID[n.id], fs.byIno[n.ino] = n, n
 	}
 	return n, nil

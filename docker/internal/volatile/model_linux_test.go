@@ -20,6 +20,8 @@ type modelFile struct {
 	fd      int
 	synced  []byte
 	changes []change
+	flushed int  // number of the changes that a commit makes durable
+	emptied bool // truncated to zero, and not closed since
 }
 
 // change is a write within one page or, without data, a truncation.
@@ -52,7 +54,25 @@ func (m *modelFile) redo(survives func(int, change) bool) []byte {
 }
 
 func (m *modelFile) current() []byte { return m.redo(func(int, change) bool { return true }) }
-func (m *modelFile) sync()           { m.synced, m.changes = m.current(), nil }
+func (m *modelFile) sync()           { m.syncFirst(len(m.changes)) }
+
+func (m *modelFile) syncFirst(count int) {
+	m.synced, m.changes, m.flushed = m.redo(func(i int, _ change) bool { return i < count }), m.changes[count:], 0
+}
+
+func (m *modelFile) commit(model system.Writeback) {
+	m.syncFirst(m.flushed)
+	if model != system.WritebackOrdered {
+		m.synced = m.redo(func(_ int, c change) bool { return c.data == nil })
+		return
+	}
+	for i, c := range slices.Backward(m.changes) {
+		if c.data == nil {
+			m.syncFirst(i + 1)
+			return
+		}
+	}
+}
 
 // permits tries every outcome of a power loss.
 func (m *modelFile) permits(model system.Writeback, got []byte) bool {
@@ -86,6 +106,31 @@ type sequence struct {
 	names map[string]*modelFile
 	files []*modelFile // open, with or without a name
 	trace []string
+}
+
+// sync syncs m, which commits all files if the disk has a journal. m may be nil.
+func (s *sequence) sync(m *modelFile) {
+	if m != nil {
+		m.sync()
+	}
+	for _, m := range s.files {
+		if s.fs.journaled {
+			m.commit(s.model)
+		}
+	}
+}
+
+func (s *sequence) truncate(m *modelFile, size int) {
+	m.changes = append(m.changes, change{at: size})
+	m.emptied = m.emptied || size == 0 && s.fs.journaled
+}
+
+// closed follows the close of a descriptor of m, after which that many are open.
+func (s *sequence) closed(m *modelFile, open int) {
+	if m.emptied {
+		m.emptied, m.flushed = false, len(m.changes)
+		s.awaitCloses(open)
+	}
 }
 
 func (s *sequence) name() string { return fmt.Sprintf("%s/%d", s.dir, s.draw.IntN(3)) }
@@ -128,14 +173,16 @@ func (s *sequence) byName(name, other string, data []byte) {
 		s.write(fd, data, 0)
 		s.ok(unix.Close(fd))
 		if op == "replace" {
-			m.changes = append(m.changes, change{})
+			s.truncate(m, 0)
 		}
 		if m.write(data, len(m.current())); op == "dsync" {
-			m.sync()
+			s.sync(m)
 		}
+		s.closed(m, len(s.files))
 	case "fsync":
 		s.ok(fsync(s.path(name)))
-		m.sync()
+		s.sync(m)
+		s.closed(m, len(s.files))
 	case "link":
 		if s.names[other] == nil {
 			s.ok(unix.Link(s.path(name), s.path(other)))
@@ -144,7 +191,9 @@ func (s *sequence) byName(name, other string, data []byte) {
 	case "rename":
 		s.ok(unix.Rename(s.path(name), s.path(other)))
 		if s.names[other] != m {
-			if s.names[other] != nil && s.model != system.WritebackStrict {
+			if replaces := s.names[other] != nil; replaces && s.fs.journaled {
+				m.flushed = len(m.changes)
+			} else if replaces && s.model != system.WritebackStrict {
 				m.sync()
 			}
 			s.names[other] = m
@@ -165,11 +214,11 @@ func (s *sequence) byDescriptor(m *modelFile, data []byte, at int) {
 		m.write(data, at)
 	case "truncate":
 		s.ok(unix.Ftruncate(m.fd, int64(at)))
-		m.changes = append(m.changes, change{at: at})
+		s.truncate(m, at)
 	case "allocate":
 		s.ok(unix.Fallocate(m.fd, 0, int64(at), int64(len(data))))
 		if at+len(data) > size {
-			m.changes = append(m.changes, change{at: at + len(data)})
+			s.truncate(m, at+len(data))
 		}
 	case "punch":
 		s.ok(unix.Fallocate(m.fd, punchHole, int64(at), int64(len(data))))
@@ -184,11 +233,11 @@ func (s *sequence) byDescriptor(m *modelFile, data []byte, at int) {
 		if inside > 0 {
 			s.store(m.fd, data[:inside], at, unix.MS_SYNC)
 			m.write(data[:inside], at)
-			m.sync()
+			s.sync(m)
 		}
 	case "fdatasync":
 		s.ok(unix.Fdatasync(m.fd))
-		m.sync()
+		s.sync(m)
 	case "read":
 		got := make([]byte, size+1)
 		if n, err := unix.Pread(m.fd, got, 0); err != nil || !bytes.Equal(got[:n], m.current()) {
@@ -218,8 +267,9 @@ func (s *sequence) live() {
 	for range 1 + s.draw.IntN(16) {
 		s.step()
 	}
-	for _, m := range s.files {
+	for i, m := range s.files {
 		s.ok(unix.Close(m.fd))
+		s.closed(m, len(s.files)-i-1)
 	}
 	for name, m := range s.names {
 		if !bytes.Equal(s.read(name), m.current()) {
@@ -256,11 +306,12 @@ func TestAgainstModel(t *testing.T) {
 	if testing.Short() {
 		dirs = 40
 	}
-	for i, model := range system.Writebacks {
+	earlier := []system.Writeback{withoutJournal(system.WritebackNone), withoutJournal(system.WritebackOrdered), withoutJournal(system.WritebackPages)}
+	for i, model := range slices.Concat(system.Writebacks, earlier) {
 		t.Run(string(model), func(t *testing.T) {
 			r, dirs := newRig(t, model, 1), dirs
-			if model == system.WritebackStrict {
-				dirs = 40 // for content, it has the code of none
+			if model = r.model; !r.fs.journaled {
+				dirs = 40 // such a disk uses a part of the same code
 			}
 			var all []*sequence
 			for seed := range uint64(dirs) {
@@ -274,6 +325,7 @@ func TestAgainstModel(t *testing.T) {
 				for _, s := range all {
 					s.live()
 					r.ok(fsync(r.path(s.dir))) // TestStrictAgainstModel has unsynced names
+					s.sync(nil)
 				}
 				r.powerLoss()
 				for _, s := range all {

@@ -97,7 +97,11 @@ func (fs *fileSystem) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.St
 		return status
 	}
 	return fs.with(in.NodeId, func(dir *inode) error {
-		fs.syncDir(dir)
+		if fs.journaled {
+			fs.commit(in.Unique)
+		} else {
+			fs.syncDir(dir)
+		}
 		return nil
 	})
 }

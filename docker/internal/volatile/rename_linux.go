@@ -7,10 +7,10 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// Rename syncs a file that replaces another one, except in the strict model. ext4 writes such a file
+// Rename flushes a file that replaces another one, except in the strict model. ext4 writes such a file
 // with its default option auto_da_alloc (ext4_rename). It does not for a new name or an exchange.
 func (fs *fileSystem) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to string) fuse.Status {
-	syncs := fs.model != system.WritebackStrict && !fs.former
+	flushes := fs.model != system.WritebackStrict && !fs.former
 	fs.fetchMappedPages(in, from, to)
 	return fs.with(in.NodeId, func(dir *inode) error {
 		newDir, n := fs.byID[in.Newdir], fs.replacement(in, from, to)
@@ -18,13 +18,11 @@ func (fs *fileSystem) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to stri
 		if err := fs.changeNames(rename, place{dir, from}, place{newDir, to}); err != nil || n == nil {
 			return err
 		}
-		switch {
-		case !syncs:
+		if !flushes || fs.journaled {
 			n.renamed = len(n.log) > 0 || n.renamed
-		case fs.troubler.threatens(n.syncFails, func() string { return fs.relative(n) }):
-			n.postponed = true // so that the program's own sync gets the error
-		default:
-			n.sync()
+		}
+		if flushes {
+			fs.flush(n)
 		}
 		return nil
 	})
@@ -65,13 +63,13 @@ func (fs *fileSystem) fetchMappedPages(in *fuse.RenameIn, from, to string) {
 }
 
 // commitReplacements makes the names of those inodes durable that have replaced a file before their
-// sync. A file system may write a directory before the data, and for these files that is the worst
-// case. If a power loss brought the old file back, no model would reveal a sync that follows its rename.
+// sync, in the strict model. A file system may write a directory before the data, and for these files that
+// is the worst case. If a power loss brought the old file back, no model would reveal a sync that follows its rename.
 func (fs *fileSystem) commitReplacements(inodes []*inode) {
-	if fs.former {
+	if fs.former || fs.journaled {
 		return
 	}
-	c := commit{fs, map[*entry]bool{}}
+	c := closure{fs, map[*entry]bool{}}
 	for _, n := range inodes {
 		if n.renamed {
 			c.add(fs.names.byCurrent[n.ino])

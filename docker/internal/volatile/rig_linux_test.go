@@ -59,6 +59,25 @@ func (r *rig) powerLoss() Loss {
 	return loss
 }
 
+// awaitCloses waits until the kernel has reported the close of all files but that many.
+func (r *rig) awaitCloses(open int) {
+	handles := func() int {
+		r.fs.mu.Lock()
+		defer r.fs.mu.Unlock()
+		return len(r.fs.handles)
+	}
+	for handles() > open {
+		_ = unix.Nanosleep(&unix.Timespec{Nsec: 1000}, nil) // time.Sleep takes a millisecond
+	}
+}
+
+// awaitSyncs waits until each sync or syncfs has had its effect, which then covers no later change.
+func (r *rig) awaitSyncs() {
+	for range 2 { // the first turn may only see the call
+		r.ok(r.watch.catchUp())
+	}
+}
+
 func (r *rig) path(name string) string { return filepath.Join(r.at, name) }
 
 func (r *rig) open(name string, flags int) int {

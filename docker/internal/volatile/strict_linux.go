@@ -51,7 +51,7 @@ func (s set[K]) remove(k K, e *entry) {
 	}
 }
 
-// unsyncedNames is the undo log of names in the strict model. It is empty in other models.
+// unsyncedNames is the undo log of names. It stays empty in a model that is neither strict nor has a journal.
 type unsyncedNames struct {
 	at        map[place]*entry
 	byDir     set[*inode]
@@ -75,11 +75,11 @@ func (u *unsyncedNames) need(n *inode) bool {
 // changeNames runs change, which alters the content of some places, and logs the effect. For a rename,
 // the places are its source and its destination.
 func (fs *fileSystem) changeNames(change func() error, places ...place) error {
-	if fs.model != system.WritebackStrict {
+	if fs.model != system.WritebackStrict && !fs.journaled {
 		return change()
 	}
 	if len(fs.names.at) >= entriesMax {
-		fs.syncNames()
+		fs.commit(0)
 	}
 	before := make([]*inode, len(places))
 	for i, p := range places {
@@ -189,26 +189,26 @@ func (fs *fileSystem) syncNames() {
 
 // syncDir makes the names in dir durable, and all others that the atomicity of renames demands.
 func (fs *fileSystem) syncDir(dir *inode) {
-	c := commit{fs, map[*entry]bool{}}
+	c := closure{fs, map[*entry]bool{}}
 	c.addDir(dir)
 	for e := range c.entries {
 		fs.drop(e)
 	}
 }
 
-// A commit is a set of entries that become durable together.
-type commit struct {
+// A closure is a set of entries that become durable together.
+type closure struct {
 	fs      *fileSystem
 	entries map[*entry]bool
 }
 
-func (c commit) addDir(dir *inode) {
+func (c closure) addDir(dir *inode) {
 	c.add(c.fs.names.byDir[dir])
 	c.add(c.fs.names.arrivals[dir])
 }
 
 // add adds entries, and those without which a power loss would lose or double an inode that was renamed.
-func (c commit) add(entries map[*entry]bool) {
+func (c closure) add(entries map[*entry]bool) {
 	u := &c.fs.names
 	for e := range entries {
 		if c.entries[e] {
@@ -232,7 +232,7 @@ func (c commit) add(entries map[*entry]bool) {
 }
 
 // addPath adds the entries that lead from the root to dir.
-func (c commit) addPath(dir *inode) {
+func (c closure) addPath(dir *inode) {
 	for up := "."; ; up += "/.." {
 		var st unix.Stat_t
 		if unix.Fstatat(dir.fd, up, &st, 0) != nil || st.Ino == c.fs.root.ino {

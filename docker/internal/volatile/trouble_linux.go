@@ -143,8 +143,9 @@ func (fs *fileSystem) holdSync(cancel <-chan struct{}, id uint64) fuse.Status {
 // syncFails reports whether t makes a sync of f fail, if f has something to write.
 func (f *file) syncFails(t Trouble) bool { return t.FailSyncs || f.spared && (t.FailWrites || t.Full) }
 
-// syncFile syncs n, unless the trouble makes that fail.
+// syncFile syncs n, unless the trouble makes that fail. Flushed changes were written before the trouble began.
 func (fs *fileSystem) syncFile(n *inode) {
+	n.writeFlushed()
 	if len(n.log) > 0 && fs.troubled(n.syncFails, n) {
 		n.failSync()
 		n.failedSyncs++

@@ -315,7 +315,7 @@ func TestRenameHidesNoFailedSync(t *testing.T) {
 	r.fails("sync", unix.Fsync(fd), unix.EIO)
 }
 
-// A program that relies on the rename sees no error, and so must lose only its later writes.
+// A program that relies on the rename and a sync of the directory sees no error, and so must lose only its later writes.
 func TestRenameSyncsWhileSyncsFail(t *testing.T) {
 	for _, later := range []string{"", "more"} {
 		r := newRig(t, system.WritebackNone, 1)
@@ -324,7 +324,7 @@ func TestRenameSyncsWhileSyncsFail(t *testing.T) {
 		r.troubler.Set(Trouble{FailSyncs: true, Once: true})
 		r.ok(errors.Join(pwrite(fd, "new", 0), os.Rename(r.path("tmp"), r.path("f"))))
 		r.troubler.Set(Trouble{})
-		r.ok(pwrite(fd, later, 3))
+		r.ok(errors.Join(pwrite(fd, later, 3), fsync(r.at)))
 		r.powerLoss()
 		r.want("f", "new")
 	}

@@ -26,8 +26,11 @@ const (
 type file struct {
 	fd     int
 	model  system.Writeback
-	log    []*record // oldest first: one a change in the ordered model, else at most one
+	log    []*record // oldest first: one a change in the ordered model, else at most a flushed one and a later one
 	failed *record   // restores the state before the syncs that failed; nil: the disk has all clean pages
+
+	journaled bool // see fileSystem.journaled
+	flushed   int  // number of the first records of the log that the next commit makes durable
 
 	renamed bool // the file has replaced another one with unsynced changes, and was not synced since
 	spared  bool // the log has a write that was accepted while writes failed, or without space for it
@@ -42,6 +45,8 @@ type record struct {
 	pages    map[int64]*page // changed since, by offset
 	bytes    int64           // written or cut since
 	shortest int64           // the least size that the file has had since
+	resized  bool            // a truncation or an allocation since then awaits a commit
+	newSize  int64           // the size that the latest of them has set
 }
 
 // page is the part of a record for one page.
@@ -51,9 +56,15 @@ type page struct {
 	end   int64  // the size of the file that these writes need
 }
 
-func (f *file) sync() {
-	f.rewriteFailed()
-	f.log, f.renamed, f.spared, f.postponed = nil, false, false, false
+func (f *file) sync() { f.syncFirst(len(f.log)) }
+
+// syncFirst makes the first count records of the log durable.
+func (f *file) syncFirst(count int) {
+	f.rewriteFailed(count)
+	f.log, f.flushed, f.renamed = slices.Delete(f.log, 0, count), 0, false
+	if len(f.log) == 0 {
+		f.log, f.spared, f.postponed = nil, false, false
+	}
 }
 
 func (f *file) unsynced() (bytes int64) {
@@ -76,9 +87,9 @@ func (f *file) begin() (*record, int64, error) {
 		return nil, 0, err
 	}
 	if len(f.log) == recordsMax {
-		f.log[0], f.log = nil, f.log[1:]
+		f.log[0], f.log, f.flushed = nil, f.log[1:], max(f.flushed-1, 0)
 	}
-	if len(f.log) == 0 || f.model == system.WritebackOrdered {
+	if len(f.log) == f.flushed || f.model == system.WritebackOrdered {
 		f.log = append(f.log, &record{size: size, shortest: size, pages: map[int64]*page{}})
 	}
 	return f.log[len(f.log)-1], size, nil
@@ -146,10 +157,38 @@ func (r *record) wrote(from, to int64) {
 // resize truncates the earlier state too, which makes a truncation durable.
 func (r *record) resize(size int64) {
 	r.size = size
-	for at, p := range r.pages {
-		p.old = p.old[:min(int64(len(p.old)), max(size-at, 0))]
+	r.cut(size)
+	for _, p := range r.pages {
 		p.end = 0
 	}
+}
+
+// cut zeroes the earlier content from an offset on.
+func (r *record) cut(from int64) {
+	for at, p := range r.pages {
+		p.old = p.old[:min(int64(len(p.old)), max(from-at, 0))]
+	}
+}
+
+// noteSize notes a truncation or an allocation that a commit will make durable.
+func (r *record) noteSize(size int64) {
+	r.resized, r.newSize = true, size
+	for _, p := range r.pages {
+		p.end = 0
+	}
+}
+
+// absorb makes r undo the changes of a later record too.
+func (r *record) absorb(later *record) {
+	for at, p := range later.pages {
+		if earlier := r.pages[at]; earlier != nil {
+			earlier.bytes, earlier.end = earlier.bytes+p.bytes, max(earlier.end, p.end)
+		} else {
+			r.pages[at] = p
+		}
+	}
+	r.bytes += later.bytes
+	r.shortest = min(r.shortest, later.shortest)
 }
 
 func (f *file) write(data []byte, at int64) (int64, error) {
@@ -187,7 +226,7 @@ func (f *file) truncate(to int64) error {
 	if err != nil {
 		return err
 	}
-	durable := f.model == system.WritebackPages
+	durable := f.model == system.WritebackPages && !f.journaled
 	if !durable {
 		if err := f.saveTail(r, to); err != nil {
 			return err
@@ -198,6 +237,9 @@ func (f *file) truncate(to int64) error {
 	}
 	r.bytes += max(size-to, 0)
 	r.shortest = min(r.shortest, to)
+	if f.journaled {
+		r.noteSize(to)
+	}
 	if durable {
 		r.resize(to)
 		if f.failed != nil {
@@ -218,13 +260,9 @@ func (f *file) allocate(from, to int64) error {
 }
 
 // writeBack chooses the unsynced changes that survive a power loss, by the file's model. It removes
-// their records from the undo log, so that undo reverts only the other changes. After a failed sync,
-// none survives. If tears is false, the ordered model keeps or loses each request as a whole.
+// their records from the undo log, so that undo reverts only the other changes.
+// If tears is false, the ordered model keeps or loses each request as a whole.
 func (f *file) writeBack(rand *rand.Rand, tears bool) {
-	if f.failed != nil {
-		f.doomFailed()
-		return
-	}
 	switch f.model {
 	case system.WritebackOrdered:
 		f.log = f.log[rand.IntN(len(f.log)+1):]

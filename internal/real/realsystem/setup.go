@@ -21,6 +21,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/nemesis"
@@ -126,14 +127,11 @@ func CheckDisks(s system.System, faults []string, triggers []nemesis.Trigger) er
 }
 
 // DiskNotices returns what the user must know about the disks before the run m.
-func DiskNotices(m store.Manifest) (lines []string) {
-	if slices.Contains(m.Nemesis, string(nemesis.Power)) {
-		lines = append(lines, "sync and syncfs have no effect on torture's disks, unlike fsync. If the system relies on them, run without the fault power")
+func DiskNotices(m store.Manifest) []string {
+	if m.Writeback == "" || m.DiskVersion >= diskfault.Version {
+		return nil
 	}
-	if m.Writeback != "" && m.DiskVersion == 0 {
-		lines = append(lines, "the disks follow the rules of the earlier torture that recorded this run. Those of a new run are closer to ext4")
-	}
-	return lines
+	return []string{"the disks follow the rules of the earlier torture that recorded this run, and ignore sync and syncfs. Those of a new run are closer to ext4"}
 }
 
 // Connect returns the source of clients for s: its client program, or else the client in Go of t.

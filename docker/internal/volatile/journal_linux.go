@@ -1,0 +1,126 @@
+package volatile
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"github.com/torture-harness/torture/system"
+)
+
+// All models but the strict one have a journal, like that of ext4. Changes of names and explicit changes of
+// sizes wait in it. Any successful sync on the disk commits them all.
+//
+// ext4 also begins to write a file that replaces an earlier content (its option auto_da_alloc). That is a file
+// that is renamed over another one, or that is closed after a truncation to zero. Such a flush waits for
+// nothing, so the data becomes durable only with the next commit.
+
+// commit makes the journal durable. request is the number of the kernel's request that causes it, or 0.
+func (fs *fileSystem) commit(request uint64) {
+	fs.committed = max(fs.committed, request)
+	for n := range fs.uncommitted {
+		n.writeFlushed()
+		n.commitSize()
+		fs.release(n)
+	}
+	clear(fs.uncommitted)
+	fs.syncNames()
+}
+
+// resizing adds n to the journal, before a change of its size.
+func (fs *fileSystem) resizing(n *inode) {
+	if fs.journaled {
+		fs.uncommitted[n] = true
+	}
+}
+
+// flush makes the changes of n so far durable with the next commit, or at once if there is no journal.
+func (fs *fileSystem) flush(n *inode) {
+	switch {
+	case fs.troubler.threatens(n.syncFails, func() string { return fs.relative(n) }):
+		n.postponed = true // so that the program's own sync gets the error
+	case !fs.journaled:
+		n.sync()
+	case len(n.log) > 0:
+		n.compact()
+		n.flushed, fs.uncommitted[n] = len(n.log), true
+	}
+}
+
+// flushEmptied flushes n if it was truncated to zero before the close that in reports. The kernel does not wait for
+// that report, so later requests may have overtaken it. Their numbers tell the order of the program's calls.
+func (fs *fileSystem) flushEmptied(n *inode, in *fuse.ReleaseIn) {
+	if n.emptied == 0 || n.emptied > in.Unique {
+		return
+	}
+	n.emptied = 0
+	if fs.flush(n); fs.committed > in.Unique {
+		n.writeFlushed()
+	}
+}
+
+// writeFlushed makes the flushed changes durable.
+func (f *file) writeFlushed() {
+	if f.flushed > 0 {
+		f.syncFirst(f.flushed)
+	}
+}
+
+// commitSize makes the truncations of f durable, and its growth by truncate or fallocate. The ordered model
+// then also has to keep the writes before them.
+func (f *file) commitSize() {
+	for i, r := range slices.Backward(f.log) {
+		switch {
+		case !r.resized:
+			continue
+		case f.model == system.WritebackOrdered:
+			f.syncFirst(i + 1)
+			return
+		}
+		r.resized, r.bytes = false, 0
+		for _, p := range r.pages {
+			r.bytes += p.bytes
+		}
+		for _, earlier := range []*record{r, f.failed} {
+			if earlier != nil {
+				earlier.cut(r.shortest)
+				earlier.size = r.newSize
+			}
+		}
+	}
+}
+
+// compact merges the log into one record, except in the ordered model.
+func (f *file) compact() {
+	if f.model == system.WritebackOrdered || len(f.log) < 2 {
+		return
+	}
+	first, later := f.log[0], f.log[1]
+	if later.resized {
+		first.noteSize(later.newSize)
+	}
+	first.absorb(later)
+	f.log = f.log[:1]
+}
+
+// cutJournal decides the fate of the journal at a power loss, and reports whether unsynced writes may survive.
+// A write that extends a file survives on ext4 only with the journal, so none does if the journal is lost.
+func (fs *fileSystem) cutJournal(rand *rand.Rand) bool {
+	pending := len(fs.names.at) > 0
+	for n := range fs.uncommitted {
+		if !n.renamed { // the kill has closed the file, which a real power loss does not
+			n.flushed = 0
+			n.compact()
+		}
+		pending = pending || n.flushed > 0 || slices.ContainsFunc(n.log, func(r *record) bool { return r.resized })
+	}
+	if !fs.journaled || !pending {
+		return true
+	}
+	if fs.model == system.WritebackNone || rand.IntN(2) == 0 {
+		return false
+	}
+	fs.commit(0)
+	return true
+}

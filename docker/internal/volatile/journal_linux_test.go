@@ -1,0 +1,139 @@
+package volatile
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
+
+	"github.com/torture-harness/torture/system"
+)
+
+// A rename without a sync leaves the old content or the new one, and never an empty file.
+func TestRenameOrdersDataBeforeName(t *testing.T) {
+	for model, outcomes := range map[system.Writeback]string{system.WritebackNone: "map[old:true]",
+		system.WritebackOrdered: "map[new:true old:true]", system.WritebackPages: "map[new:true old:true]"} {
+		r, seen := newRig(t, model, 1), map[string]bool{}
+		for range 10 {
+			r.synced("f", "old")
+			r.ok(errors.Join(os.WriteFile(r.path("tmp"), []byte("new"), 0o644), os.Rename(r.path("tmp"), r.path("f"))))
+			r.powerLoss()
+			seen[string(r.read("f"))] = true
+		}
+		if got := fmt.Sprint(seen); got != outcomes {
+			t.Errorf("%s: the file had %s, want %s", model, got, outcomes)
+		}
+	}
+}
+
+// The sync need not have anything to write. It covers mapped pages, but no write after the rename.
+func TestAnySyncCommitsARename(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.synced("f", "old")
+	clean, fd := r.synced("clean", ""), r.synced("tmp", "")
+	r.write(fd, []byte("ne?"), 0)
+	mem := r.mapped(fd, []byte("w"), 2)
+	r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unix.Munmap(mem), pwrite(fd, "later", 1), unix.Fdatasync(clean)))
+	r.powerLoss()
+	r.want("f", "new")
+}
+
+func TestFailedSyncCommitsNothing(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.synced("f", "old")
+	log := r.synced("log", "")
+	r.troubler.Set(Trouble{FailSyncs: true})
+	r.ok(errors.Join(os.Remove(r.path("f")), pwrite(log, "new", 0)))
+	r.fails("sync", unix.Fsync(log), unix.EIO)
+	r.powerLoss()
+	r.want("f", "old")
+}
+
+// The test calls the handlers itself, to deliver the close after a later request.
+func TestLateReportOfClose(t *testing.T) {
+	for closed, want := range map[uint64]string{1: "", 3: "new", 5: ""} {
+		r := newRig(t, system.WritebackNone, 1)
+		r.ok(os.WriteFile(r.path("f"), []byte("old"), 0o644))
+		r.Sync()
+		var e fuse.EntryOut
+		var opened fuse.OpenOut
+		r.fs.Lookup(nil, &fuse.InHeader{NodeId: fuse.FUSE_ROOT_ID}, "f", &e)
+		request := func(number uint64) fuse.InHeader { return fuse.InHeader{NodeId: e.NodeId, Unique: 1<<40 + number} }
+		r.awaitCloses(0)
+		r.fs.Open(nil, &fuse.OpenIn{InHeader: request(0)}, &opened)
+		r.fs.SetAttr(nil, &fuse.SetAttrIn{SetAttrInCommon: fuse.SetAttrInCommon{InHeader: request(2), Valid: fuse.FATTR_SIZE}}, &fuse.AttrOut{})
+		r.fs.Write(nil, &fuse.WriteIn{InHeader: request(2)}, []byte("new"))
+		r.fs.FsyncDir(nil, &fuse.FsyncIn{InHeader: request(4)})
+		r.fs.Release(nil, &fuse.ReleaseIn{InHeader: request(closed), Fh: opened.Fh})
+		r.powerLoss()
+		r.want("f", want)
+	}
+}
+
+// A power loss directly after syncfs keeps all before it, also if the calls follow each other closely.
+func TestSyncfs(t *testing.T) {
+	for _, model := range system.Writebacks {
+		r := newRig(t, model, 1)
+		for life := range 5 {
+			name, text := fmt.Sprint(life), strings.Repeat("x", 1+10*life)
+			fd, mappedFd := r.reopen(name, unix.O_CREAT|unix.O_WRONLY), r.reopen(name+"-mapped", unix.O_CREAT|unix.O_RDWR)
+			r.ok(unix.Ftruncate(mappedFd, int64(len(text))))
+			var mappings [][]byte
+			for i := range len(text) {
+				mappings = append(mappings, r.mapped(mappedFd, []byte("x"), i))
+				r.ok(errors.Join(pwrite(fd, "x", int64(i)), unix.Syncfs(fd)))
+			}
+			_, err := r.PowerLoss()
+			r.ok(errors.Join(err, r.server.WaitMount()))
+			for _, mem := range mappings {
+				r.ok(unix.Munmap(mem))
+			}
+			r.want(name, text)
+			r.want(name+"-mapped", text)
+		}
+	}
+}
+
+// The tripwires are neither files of the node nor calls of it, and their turns sync nothing.
+func TestWatchHasNoOtherEffect(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	fd := r.synced("f", "old")
+	r.ok(unix.Syncfs(fd))
+	r.awaitSyncs()
+	r.write(fd, []byte("new"), 0)
+	r.gate.Count(true)
+	r.gate.Freeze()
+	r.troubler.Set(Trouble{Stall: true, FailWrites: true})
+	r.awaitSyncs()
+	if _, affected := r.troubler.State(); affected != 0 || r.gate.Census().Sites != nil || r.Written() != 6 {
+		t.Errorf("%d affected calls, the census %+v, %d bytes written", affected, r.gate.Census(), r.Written())
+	}
+	r.gate.Thaw()
+	if _, err := os.Stat(r.path(tripwireNames[0])); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("stat of a tripwire: %v", err)
+	}
+	r.powerLoss()
+	r.want("f", "old")
+}
+
+// A disk that may have missed a sync must not drop data.
+func TestPowerLossNeedsTheWatch(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	r.ok(r.watch.holder.Process.Kill())
+	r.ok(unix.Waitid(unix.P_PID, r.watch.holder.Process.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil))
+	if _, err := r.PowerLoss(); err == nil || !strings.Contains(err.Error(), "syncfs") {
+		t.Errorf("got %v, want an error about syncfs", err)
+	}
+}
+
+func TestEarlierVersionIgnoresSyncfs(t *testing.T) {
+	r := newRig(t, withoutJournal(system.WritebackNone), 1)
+	fd := r.synced("f", "old")
+	r.ok(errors.Join(pwrite(fd, "new", 0), unix.Syncfs(fd)))
+	r.powerLoss()
+	r.want("f", "old")
+}
