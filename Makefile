@@ -66,6 +66,7 @@ containers: containers-docker containers-cli ## the tests that need a Docker Eng
 # These tests mostly wait, and judge no run.
 containers-docker:
 	$(CONTAINER_TEST) ./docker ./docker/images
+	$(CONTAINER_TEST) -run Ext4 ./docker/internal/volatile
 
 # These need a nearly idle machine, since a run on a busy one gets no verdict. The tests
 # of cli cause the most load. They come last, since .ci/run starts selftest beside this task.

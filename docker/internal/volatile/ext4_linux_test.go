@@ -18,19 +18,19 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-var ext4Seeds = flag.Int("ext4.seeds", 40, "number of random sequences for each model in TestAgainstExt4, at most 1000")
+var ext4Seeds = flag.Int("ext4.seeds", 40, "number of random sequences for each case of the comparisons with ext4, at most 1000")
 
-// ext4 is a real file system with default options, on a loop device.
+// ext4 is a real file system on a loop device. It has the default options, but commits only when it is asked to.
 type ext4 struct {
 	*rig
 	image, dir string
 }
 
-func newExt4(r *rig) ext4 {
+func newExt4(r *rig) *ext4 {
 	memory := r.TempDir()
 	r.ok(unix.Mount("tmpfs", memory, "tmpfs", 0, "size=800m"))
 	r.Cleanup(func() { r.ok(unix.Unmount(memory, unix.MNT_DETACH)) })
-	e := ext4{r, filepath.Join(memory, "image"), r.TempDir()}
+	e := &ext4{r, filepath.Join(memory, "image"), r.TempDir()}
 	if out, err := exec.Command("mkfs.ext4", "-q", "-b", "4096", e.image, "400M").CombinedOutput(); err != nil {
 		r.Skipf("mkfs.ext4 is unavailable: %v: %s", err, out)
 	}
@@ -41,15 +41,15 @@ func newExt4(r *rig) ext4 {
 	return e
 }
 
-func (e ext4) attach() error {
-	if out, err := exec.Command("mount", "-t", "ext4", "-o", "loop", e.image, e.dir).CombinedOutput(); err != nil {
+func (e *ext4) attach() error {
+	if out, err := exec.Command("mount", "-t", "ext4", "-o", "loop,commit=3600,noinit_itable", e.image, e.dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
 	return nil
 }
 
-// crash commits the journal, and then stops the file system without writing its dirty pages.
-func (e ext4) crash() {
+// crash stops the file system without writing its journal or its dirty pages, and mounts it again.
+func (e *ext4) crash() {
 	const shutdown, noLogFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
 	fd, err := unix.Open(e.dir, unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	e.ok(err)
@@ -58,10 +58,9 @@ func (e ext4) crash() {
 	if own.Dev == parent.Dev {
 		e.Fatalf("%s is not mounted, so the shutdown would hit the machine's file system", e.dir)
 	}
-	e.ok(errors.Join(unix.Fsync(fd), unix.IoctlSetPointerInt(fd, shutdown, noLogFlush), unix.Close(fd), unix.Unmount(e.dir, unix.MNT_DETACH)))
+	e.ok(errors.Join(unix.IoctlSetPointerInt(fd, shutdown, noLogFlush), unix.Close(fd), unix.Unmount(e.dir, unix.MNT_DETACH)))
 	// A container that is starting may have inherited the mount. The same image would then yield the stopped file system again.
-	e.ok(exec.Command("cp", e.image, e.image+".crashed").Run())
-	e.image += ".crashed"
+	e.ok(errors.Join(exec.Command("cp", e.image, e.image+".copy").Run(), os.Rename(e.image+".copy", e.image)))
 	e.ok(e.attach())
 }
 
