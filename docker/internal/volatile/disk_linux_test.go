@@ -37,7 +37,7 @@ func TestWhatSyncs(t *testing.T) {
 		{"MS_ASYNC", 0, func(fd int) error { r.store(fd, data, 0, unix.MS_ASYNC); return nil }, false},
 		{"sync_file_range", 0, func(fd int) error { return unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT) }, false},
 		{"fsync of the directory", 0, func(int) error { return fsync(r.at) }, false},
-		{"syncfs", 0, func(fd int) error { defer r.awaitSyncs(); return unix.Syncfs(fd) }, true},
+		{"syncfs", 0, r.syncfs, true},
 		{"Disk.Sync", 0, func(int) error { r.Sync(); return nil }, true},
 	} {
 		fd := r.open(test.name, test.flags)

@@ -96,7 +96,7 @@ func (s *scenario) call(op, name, other string) error {
 	case "syncdir":
 		return fsync(s.dir)
 	case "syncfs":
-		return onFile(filepath.Join(s.dir, "table"), 0, unix.Syncfs)
+		return onFile(filepath.Join(s.dir, "table"), 0, s.syncfs)
 	}
 	panic(op)
 }
@@ -148,7 +148,6 @@ func playScenarios(r *rig, root, last string, firstSeed uint64, await func(...st
 		s.trace = append(s.trace, last+" elsewhere")
 	}
 	r.ok(scenarios[0].call(last, "unrelated", "unrelated"))
-	r.awaitSyncs()
 	for _, s := range scenarios {
 		s.play(volatileCalls, 10)
 		all = append(all, outcome{trace: strings.Join(s.trace, "\n"), before: s.state()})
@@ -158,6 +157,12 @@ func playScenarios(r *rig, root, last string, firstSeed uint64, await func(...st
 		all[i].after = s.state()
 	}
 	return all
+}
+
+func removeScenarios(r *rig, root string, firstSeed uint64) {
+	for i := range uint64(scenariosPerCrash) {
+		r.ok(os.RemoveAll(filepath.Join(root, fmt.Sprint(firstSeed+i))))
+	}
 }
 
 // scenariosPerCrash is so small that ext4 never commits for lack of space in its journal.
@@ -179,7 +184,14 @@ func TestJournalAgainstExt4(t *testing.T) {
 	var kept, lost int
 	for _, last := range strings.Fields(syncingCalls + " syncfs") {
 		for range (*ext4Seeds + scenariosPerCrash - 1) / scenariosPerCrash {
-			want := playScenarios(rigs[0], reference.dir, last, seed, awaitWriteback, reference.crash)
+			var want []outcome
+			for disturbed := true; disturbed; { // a sync by another process makes ext4 keep more
+				before := ignoredSyncs.Load()
+				removeScenarios(rigs[0], reference.dir, seed)
+				want = playScenarios(rigs[0], reference.dir, last, seed, awaitWriteback, reference.crash)
+				rigs[1].awaitSyncs()
+				disturbed = ignoredSyncs.Load() != before
+			}
 			for _, r := range rigs {
 				for i, got := range playScenarios(r, r.at, last, seed, func(...string) { r.awaitCloses(0) }, func() { r.powerLoss() }) {
 					if difference := got.differs(want[i], r.model == system.WritebackNone); difference != "" {
@@ -197,9 +209,7 @@ func TestJournalAgainstExt4(t *testing.T) {
 				}
 			}
 			for _, root := range []string{reference.dir, rigs[0].at, rigs[1].at, rigs[2].at} {
-				for i := range uint64(scenariosPerCrash) {
-					rigs[0].ok(os.RemoveAll(filepath.Join(root, fmt.Sprint(seed+i))))
-				}
+				removeScenarios(rigs[0], root, seed)
 			}
 			seed += scenariosPerCrash
 		}

@@ -76,6 +76,8 @@ func TestLateReportOfClose(t *testing.T) {
 
 // A power loss directly after syncfs keeps all before it, also if the calls follow each other closely.
 func TestSyncfs(t *testing.T) {
+	honoured.Store(true)
+	defer honoured.Store(false)
 	for _, model := range system.Writebacks {
 		r := newRig(t, model, 1)
 		for life := range 5 {
@@ -102,13 +104,15 @@ func TestSyncfs(t *testing.T) {
 func TestWatchHasNoOtherEffect(t *testing.T) {
 	r := newRig(t, system.WritebackNone, 1)
 	fd := r.synced("f", "old")
-	r.ok(unix.Syncfs(fd))
-	r.awaitSyncs()
+	r.ok(r.syncfs(fd))
+	honoured.Store(true)
+	defer honoured.Store(false)
 	r.write(fd, []byte("new"), 0)
 	r.gate.Count(true)
 	r.gate.Freeze()
 	r.troubler.Set(Trouble{Stall: true, FailWrites: true})
 	r.awaitSyncs()
+	honoured.Store(false)
 	if _, affected := r.troubler.State(); affected != 0 || r.gate.Census().Sites != nil || r.Written() != 6 {
 		t.Errorf("%d affected calls, the census %+v, %d bytes written", affected, r.gate.Census(), r.Written())
 	}
@@ -133,7 +137,7 @@ func TestPowerLossNeedsTheWatch(t *testing.T) {
 func TestEarlierVersionIgnoresSyncfs(t *testing.T) {
 	r := newRig(t, withoutJournal(system.WritebackNone), 1)
 	fd := r.synced("f", "old")
-	r.ok(errors.Join(pwrite(fd, "new", 0), unix.Syncfs(fd)))
+	r.ok(errors.Join(pwrite(fd, "new", 0), r.syncfs(fd)))
 	r.powerLoss()
 	r.want("f", "old")
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -69,6 +70,30 @@ func (r *rig) awaitCloses(open int) {
 	for handles() > open {
 		_ = unix.Nanosleep(&unix.Timespec{Nsec: 1000}, nil) // time.Sleep takes a millisecond
 	}
+}
+
+// The disks of tests ignore sync and syncfs, unless honoured is set. Otherwise another process could spoil a test.
+var (
+	honoured     atomic.Bool
+	ignoredSyncs atomic.Int64
+)
+
+func init() {
+	onSync = func(fs *fileSystem) {
+		if honoured.Load() {
+			fs.syncAll()
+		} else {
+			ignoredSyncs.Add(1)
+		}
+	}
+}
+
+// syncfs calls syncfs, and waits for its effect.
+func (r *rig) syncfs(fd int) error {
+	honoured.Store(true)
+	defer honoured.Store(false)
+	defer r.awaitSyncs()
+	return unix.Syncfs(fd)
 }
 
 // awaitSyncs waits until each sync or syncfs has had its effect, which then covers no later change.

@@ -37,6 +37,9 @@ const (
 
 var tripwireNames = []string{".torture-tripwire-0", ".torture-tripwire-1"}
 
+// onSync is the effect of a detected call. Tests replace it, since any process on the machine may call sync.
+var onSync = (*fileSystem).syncAll
+
 // A syncWatch serves the tripwires of one mount, and syncs its files when the kernel writes an armed one.
 type syncWatch struct {
 	fuse.RawFileSystem
@@ -112,7 +115,7 @@ func (w *syncWatch) catchUp() error {
 		return fmt.Errorf("the process that detects sync and syncfs has ended: %w", err)
 	}
 	if seen || w.seen.Load() {
-		w.files.syncAll()
+		onSync(w.files)
 	}
 	return nil
 }
