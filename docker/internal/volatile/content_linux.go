@@ -66,7 +66,7 @@ func (fs *fileSystem) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Statu
 	if status := fs.holdSync(cancel, in.NodeId); !status.Ok() {
 		return status
 	}
-	return fs.with(in.NodeId, func(n *inode) error {
+	return fs.commitOthers(fs.with(in.NodeId, func(n *inode) error {
 		h := fs.handles[in.Fh]
 		if fs.former { // only the call that fails gets the error
 			h.failedSyncs = n.failedSyncs
@@ -80,7 +80,7 @@ func (fs *fileSystem) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Statu
 			fs.commit(in.Unique)
 		}
 		return nil
-	})
+	}))
 }
 
 func (fs *fileSystem) Fallocate(_ <-chan struct{}, in *fuse.FallocateIn) fuse.Status {

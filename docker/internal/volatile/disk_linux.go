@@ -220,6 +220,7 @@ func (d *Disk) mount() error {
 		return fmt.Errorf("mount %s: %w (needs that directory, /dev/fuse and CAP_SYS_ADMIN)", d.at, err)
 	}
 	fs.server = server
+	d.gate.noteMount(d, fs)
 	go server.Serve()
 	d.fs, d.server, d.watch = fs, server, watch
 	if watch == nil {

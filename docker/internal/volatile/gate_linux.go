@@ -23,6 +23,8 @@ type Gate struct {
 	thawed chan struct{} // closed when the disks thaw; nil: they are not frozen
 	life   *life         // of the node's current process; nil: it has had no call held yet
 
+	mounted map[*Disk]*fileSystem // the latest mount of each disk
+
 	syncTime time.Duration // see SetSyncTime
 }
 

@@ -1,6 +1,7 @@
 package volatile
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // All models but the strict one have a journal, like that of ext4. Changes of names and explicit changes of
-// sizes wait in it. Any successful sync on the disk commits them all.
+// sizes wait in it. Any successful sync on a disk of the node commits them all.
 //
 // ext4 also begins to write a file that replaces an earlier content (its option auto_da_alloc). That is a file
 // that is renamed over another one, or that is closed after a truncation to zero. Such a flush waits for
@@ -26,6 +27,42 @@ func (fs *fileSystem) commit(request uint64) {
 	}
 	clear(fs.uncommitted)
 	fs.syncNames()
+}
+
+// noteMount tells g the file system of the latest mount of d.
+func (g *Gate) noteMount(d *Disk, fs *fileSystem) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.mounted == nil {
+		g.mounted = map[*Disk]*fileSystem{}
+	}
+	g.mounted[d] = fs
+}
+
+// commitOthers commits the journals of the node's other disks if a sync of fs has succeeded, and returns the status
+// of that sync. An engine keeps all volumes on one file system, so they share its journal. The caller holds no lock.
+func (fs *fileSystem) commitOthers(synced fuse.Status) fuse.Status {
+	if !fs.journaled || !synced.Ok() {
+		return synced
+	}
+	fs.gate.mu.Lock()
+	all := slices.Collect(maps.Values(fs.gate.mounted))
+	fs.gate.mu.Unlock()
+	for _, other := range all {
+		if other == fs || !other.journaled {
+			continue
+		}
+		other.with(fuse.FUSE_ROOT_ID, func(*inode) error {
+			for n := range other.uncommitted {
+				if n.emptied != 0 { // the report of its close may be under way, and two mounts do not order their requests
+					other.flush(n)
+				}
+			}
+			other.commit(0)
+			return nil
+		})
+	}
+	return synced
 }
 
 // resizing adds n to the journal, before a change of its size.

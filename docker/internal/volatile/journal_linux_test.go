@@ -42,6 +42,22 @@ func TestAnySyncCommitsARename(t *testing.T) {
 	r.want("f", "new")
 }
 
+// A store with a volume for its log may never sync anything in its other volume after a rename.
+func TestSyncOnAnotherDiskOfTheNodeCommits(t *testing.T) {
+	r := newRig(t, system.WritebackNone, 1)
+	at := t.TempDir()
+	second, err := r.gate.Mount(t.TempDir(), at, system.WritebackNone, 1)
+	r.ok(err)
+	defer func() { r.ok(second.Close()) }()
+	log, err := unix.Open(at+"/log", unix.O_CREAT|unix.O_WRONLY|unix.O_CLOEXEC, 0o644)
+	r.ok(err)
+	r.synced("epoch", "old")
+	r.synced("tmp", "new")
+	r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("epoch")), unix.Fsync(log), unix.Close(log)))
+	r.powerLoss()
+	r.want("epoch", "new")
+}
+
 func TestFailedSyncCommitsNothing(t *testing.T) {
 	r := newRig(t, system.WritebackNone, 1)
 	r.synced("f", "old")

@@ -96,14 +96,14 @@ func (fs *fileSystem) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.St
 	if status := fs.holdSync(cancel, in.NodeId); !status.Ok() {
 		return status
 	}
-	return fs.with(in.NodeId, func(dir *inode) error {
+	return fs.commitOthers(fs.with(in.NodeId, func(dir *inode) error {
 		if fs.journaled {
 			fs.commit(in.Unique)
 		} else {
 			fs.syncDir(dir)
 		}
 		return nil
-	})
+	}))
 }
 
 func (fs *fileSystem) OpenDir(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {

@@ -135,14 +135,14 @@ func (fs *fileSystem) syncAll() {
 	for _, id := range mappable {
 		_ = fs.server.InodeNotify(id, 0, 0) // awaits the writeback of mapped pages; see Disk.Sync
 	}
-	fs.with(fuse.FUSE_ROOT_ID, func(*inode) error {
+	fs.commitOthers(fs.with(fuse.FUSE_ROOT_ID, func(*inode) error {
 		for _, n := range fs.byID {
 			n.sync()
 			fs.release(n)
 		}
 		fs.commit(0)
 		return nil
-	})
+	}))
 }
 
 func isTripwire(id uint64) bool { return id >= firstTripwire }
