@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"sync"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -42,6 +43,11 @@ func (judge *Judge) checkBothOrders(ctx context.Context, path string, c checker.
 func checkInFileOrder(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
 	r := c.Check(ctx, h)
 	if r.Verdict != checker.Invalid || !hasTies(h) {
+		return r
+	}
+	// The order of the times may add an anomaly of ties, behind which a checker finds no other.
+	relaxed := checkOverlapping(ctx, c, h)
+	if slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return hasAlike(relaxed, a) }) {
 		return r
 	}
 	timed, err := histories.ByTime(h)
@@ -111,12 +117,15 @@ func checkByTime(ctx context.Context, c checker.Checker, h histories.History) ch
 		}
 	}
 	other := checkReversed(ctx, c, h, func(t histories.Time) bool { return times[t] })
+	relaxed := sync.OnceValue(func() checker.Result { return checkOverlapping(ctx, c, h) })
 	standing := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool {
-		// A checker may prove one anomaly by other ops. That is enough if the first proof needs no tie.
-		ops, needsNoTie := slices.Sorted(slices.Values(a.Ops)), len(a.Ops) > 0 && !tiedAmong(h, slices.Values(callsOf(h, a)))
-		return !slices.ContainsFunc(other.Anomalies, func(b checker.Anomaly) bool {
-			return a.Kind == b.Kind && (slices.Equal(ops, b.Ops) || needsNoTie && slices.Contains(b.Ops, slices.Max(ops)))
-		})
+		ops := slices.Sorted(slices.Values(a.Ops))
+		same := func(b checker.Anomaly) bool { return a.Kind == b.Kind && slices.Equal(ops, b.Ops) }
+		if slices.ContainsFunc(other.Anomalies, same) {
+			return false
+		}
+		// A checker may prove one anomaly by other ops. That is enough if some proof needs no tie.
+		return !hasAlike(other, a) || tiedAmong(h, slices.Values(callsOf(h, a))) && !hasAlike(relaxed(), a)
 	})
 	if len(standing) > 0 {
 		if len(standing) < len(r.Anomalies) {
@@ -131,6 +140,13 @@ func checkByTime(ctx context.Context, c checker.Checker, h histories.History) ch
 		return other
 	}
 	return checker.Result{Checker: r.Checker, Why: fmt.Sprintf("several clients end a call and begin the next one at the same time, and the anomaly %s depends on which of them is first: record finer times", r.Anomalies[0].Kind)}
+}
+
+// hasAlike reports whether r has an anomaly of the kind of a, whose ops include the last one of a.
+func hasAlike(r checker.Result, a checker.Anomaly) bool {
+	return len(a.Ops) > 0 && slices.ContainsFunc(r.Anomalies, func(b checker.Anomaly) bool {
+		return b.Kind == a.Kind && slices.Contains(b.Ops, slices.Max(a.Ops))
+	})
 }
 
 // callsOf returns the invocations and completions of the calls that prove an anomaly, in ascending order.
@@ -169,10 +185,50 @@ func checkReversed(ctx context.Context, c checker.Checker, h histories.History, 
 			reverseClients(h, order[firstEnd:lastBegin+1])
 		}
 	}
+	return checkReordered(ctx, c, h, order, nil)
+}
+
+// checkOverlapping judges h, whose times never fall, with all calls overlapping that touch in time. For that, a client
+// goes on as a new process whenever it begins a call at the time at which its last one ended. A checker that follows
+// processes may find more or less then, so the result only confirms anomalies. Their Ops are as for checkReversed.
+func checkOverlapping(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
+	order, processes, unused := make([]int, h.Len()), make([]histories.Process, h.Len()), histories.Process(0)
+	for i := range h.Len() {
+		unused = max(unused, h.Process(i)+1)
+	}
+	latest := map[histories.Process]int{} // the latest op of each client
+	for i := range h.Len() {
+		p := h.Process(i)
+		order[i], processes[i] = i, p
+		if before, seen := latest[p]; seen && begins(h, i) && h.Time(before) == h.Time(i) {
+			processes[i], unused = unused, unused+1
+		} else if seen {
+			processes[i] = processes[before]
+		}
+		if p.Client() {
+			latest[p] = i
+		}
+	}
+	rank := func(i int) int {
+		if h.Type(i) == histories.Invoke {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Or(cmp.Compare(h.Time(i), h.Time(j)), rank(i)-rank(j)) })
+	return checkReordered(ctx, c, h, order, processes)
+}
+
+// checkReordered judges the ops of h in another order. processes has a new process for each op, or is nil.
+func checkReordered(ctx context.Context, c checker.Checker, h histories.History, order []int, processes []histories.Process) checker.Result {
 	b := histories.Builder{Compact: true}
 	b.Grow(len(order))
 	for _, i := range order {
-		if err := b.Add(h.At(i)); err != nil {
+		op := h.At(i)
+		if processes != nil {
+			op.Process = processes[i]
+		}
+		if err := b.Add(op); err != nil {
 			return checker.Result{Why: err.Error()}
 		}
 	}

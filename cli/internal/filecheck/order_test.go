@@ -99,3 +99,35 @@ func TestCoarseClocks(t *testing.T) {
 	}
 	t.Log(verdicts)
 }
+
+// Each client begins a call as soon as its last one ends, so nearly every proof has a tie. No order of the
+// ties saves a read of the first value after many later writes.
+func TestStaleReadAmongTies(t *testing.T) {
+	b := newBench(t)
+	for seed := range uint64(10) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		lines, open, value, now := timedLines("0 write 1 1 1"), map[int]int{}, 1, 1
+		event := func(process int, typ, f string, value int) {
+			lines = append(lines, fmt.Sprintf(`{"process":%d,"type":%q,"f":%q,"value":%d,"time":%d}`+"\n", process, typ, f, value, now))
+		}
+		for step := range 200 {
+			now += r.IntN(4) / 3
+			p := r.IntN(3)
+			if written, busy := open[p]; busy && written == 0 {
+				event(p, "ok", "read", value)
+			} else if busy {
+				value = written
+				event(p, "ok", "write", value)
+			}
+			if open[p] = r.IntN(2) * (step + 2); open[p] == 0 {
+				event(p, "invoke", "read", 0)
+			} else {
+				event(p, "invoke", "write", open[p])
+			}
+		}
+		lines = append(lines, timedLines("9 read 1 1000 1001")...)
+		if got := b.inOrder(lines, OrderBoth).Result; got.Verdict != checker.Invalid {
+			t.Errorf("seed %d: %v: %s", seed, got.Verdict, got.Why)
+		}
+	}
+}
