@@ -267,6 +267,7 @@ func TestShapesAndHints(t *testing.T) {
 		{"", `acquire null >fence=[2,9]; release null; 1 acquire null >fence=[2,4]`, "unknown valid", "want a number as the fencing token"},
 		{lock, `acquire null >fence="b"; release null; 1 acquire null >fence="a"`, "unknown valid", "--rename fence="},
 		{mutex, `acquire null >token=9; release null; 1 acquire null >token="x"`, "unknown valid", `op 5 (acquire) has "x"`},
+		{"", `acquire null >token="123e4567"; release null; 1 acquire null >token="a1b2c3d4"`, "valid", "the field token, which is text"},
 		{"", `acquire null >token="b"; release null; 1 acquire null >token="a"`, "valid", "the field token, which is text"},
 		{fenced, `acquire null 1; release null; 1 acquire null 2; append {"token":"x"}`, "valid", "the tokens of append that are no numbers"},
 		{"", `acquire null {"epoch":5}; release null; 1 acquire null {"epoch":5}`, "unknown invalid valid", "token-reused"},

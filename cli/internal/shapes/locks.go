@@ -71,13 +71,14 @@ func (a *adapted) adaptLock(w workload) error {
 	return err
 }
 
-// asNumber returns the number that a value is, or nil. It may be text, as 64 bits often are.
+// asNumber returns the number that a value is, or nil. It may be text, as 64 bits often are. Text with
+// an exponent is more likely a hexadecimal id.
 func asNumber(value []byte) []byte {
 	bare := bytes.Trim(value, `"`)
 	if n, ok := jsontext.Integer(bare); ok {
 		return histories.Encode(n)
 	}
-	if jsontext.IsNumber(bare) {
+	if jsontext.IsNumber(bare) && (len(bare) == len(value) || !bytes.ContainsAny(bare, "eE")) {
 		return bare
 	}
 	return nil
