@@ -135,7 +135,9 @@ func (a *app) execute() (code int) {
 	root.SetErr(a.stderr)
 	ctx := pinned.NewContext(context.Background())
 	err := a.masked(root.ExecuteContext(ctx))
-	a.warnOfRepeats() // if the command has ended before it knew the secrets of its compose file
+	if a.ofSettings != nil { // otherwise a dropped value may be a secret of a compose file that could not be read
+		a.warnOfRepeats()
+	}
 	code = exitCode(a.adviser().explainUnknownCommand(root, err), a.stderr)
 	if code != exitFailed && code != exitUsage {
 		a.printConclusion()
