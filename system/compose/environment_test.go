@@ -88,6 +88,8 @@ A=outer
 		{"sub/real.yaml", "", "p\n--compose p/more.yaml", `{"ref":"real-outer-inner"},"user":"more"`},
 		{"sub/real.yaml", "COMPOSE_FILE=more.yaml", "p/compose.yaml", `{"ref":"usual"}}`},
 		{"absent.yaml", "", "p", "COMPOSE_FILE is ignored, since it names " + filepath.Join("p", "absent.yaml")},
+		{"../other.yaml", "\n-- other.yaml --\nservices: {a: {image: other}}", "p", `{"ref":"usual"}}`},
+		{"", "COMPOSE_FILE=../other.yaml\n-- other.yaml --\nservices: {a: {image: other}}", "p", `{"ref":"other"}}`},
 		{"absent.yaml", "", "p", `{"ref":"usual"}}`},
 	} {
 		enter(t, archive+c.dotEnv+"\n-- flags --\n--compose "+c.flags+"\n", nil)

@@ -68,13 +68,18 @@ func discover(paths []string) (files []string, err error) {
 }
 
 // selectedIn returns the files that COMPOSE_FILE names for docker compose in dir, or nil. r.env must have the variables there.
-// If one of them does not exist, it returns only that one, as absent. The variable may be meant for another project.
-func (r *reader) selectedIn(dir string) (files []string, absent string) {
+// The variable may be meant for another project. So it returns only a reason if a file is missing, or if the
+// environment names one outside of a dir that is not the working directory.
+func (r *reader) selectedIn(dir string) (files []string, whyNot string) {
+	exportedElsewhere := os.Getenv("COMPOSE_FILE") != "" && absolute(dir) != absolute(".")
 	separator := cmp.Or(r.env["COMPOSE_PATH_SEPARATOR"], string(os.PathListSeparator))
 	for _, name := range distinct(strings.Split(r.env["COMPOSE_FILE"], separator)) {
 		file := (&scope{dir: dir}).path(name)
 		if firstIn("", file) == "" {
-			return nil, file
+			return nil, file + ", which is no file"
+		}
+		if relative, err := filepath.Rel(absolute(dir), absolute(file)); exportedElsewhere && (err != nil || !filepath.IsLocal(relative)) {
+			return nil, file + ", which is not in " + dir
 		}
 		files = append(files, file)
 	}
@@ -86,12 +91,12 @@ func (r *reader) openAll(paths []string) error {
 	r.env = types.NewMapping(os.Environ())
 	maps.Copy(r.env, r.overrides)
 	var selected []string
-	var absent string
+	var whyNot string
 	if len(paths) > 0 && isDir(paths[0]) {
 		if err := r.addDotEnv(paths[0]); err != nil {
 			return err
 		}
-		if selected, absent = r.selectedIn(paths[0]); selected != nil {
+		if selected, whyNot = r.selectedIn(paths[0]); selected != nil {
 			paths = slices.Concat(selected, paths[1:])
 		}
 	}
@@ -119,8 +124,8 @@ func (r *reader) openAll(paths []string) error {
 		r.measure(root, &scope{dir, r.env})
 	}
 	usual := slices.Contains(cli.DefaultFileNames, filepath.Base(files[0]))
-	if absent != "" {
-		r.note(r.roots[0], "COMPOSE_FILE is ignored, since it names %s, which is no file. Correct that variable, or name the compose file with --compose", absent)
+	if whyNot != "" {
+		r.note(r.roots[0], "COMPOSE_FILE is ignored, since it names %s. Correct that variable, or name the compose file with --compose", whyNot)
 	}
 	if selected != nil {
 		r.note(r.roots[0], "COMPOSE_FILE selects %s, as for docker compose", strings.Join(selected, " and "))

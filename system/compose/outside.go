@@ -33,6 +33,8 @@ var (
 	restOfLogin = regexp.MustCompile(`^(?::[^\s/@,]*)?@`)
 	// ownAddress matches the variables with a service's own public address, or with the clients that it admits.
 	ownAddress = regexp.MustCompile(`(?i)allow|cors|origin|public|virtual|letsencrypt|trusted|no_proxy`)
+	// ofStore matches the variables that have the address of a store all the same, as ORIGIN_DB_URL or a URL with a login does.
+	ofStore = regexp.MustCompile(`(?i)^(?:\w*_)?(?:db|database)[_=]|://[^\s/]*@`)
 )
 
 // outsideMax is the number of addresses of the host, and of other machines, that get a note each.
@@ -164,7 +166,7 @@ func passagesOf(s *service, secrets func() *secret.Set) (all []passage) {
 	for _, variable := range s.env {
 		if name, value, _ := strings.Cut(variable, "="); strings.Contains(value, ".") {
 			masked := func() string { return secrets().Variables(map[string]string{name: value})[name] }
-			all = append(all, passage{s.variableAt(name), name, variable, masked, ownAddress.MatchString(name)})
+			all = append(all, passage{s.variableAt(name), name, variable, masked, ownAddress.MatchString(name) && !ofStore.MatchString(variable)})
 		}
 	}
 	addCommand := func(key string, args []string) {

@@ -16,6 +16,8 @@ func TestAddressesOutsideTheRun(t *testing.T) {
 		"environment: [DB=$DB]\n-- .env --\nDB=docker.for.mac.localhost":            host + "docker.for.mac.localhost in DB.",
 		"env_file: e\n-- e --\nURL=db://john.doe:Hidden.it@db.example.test/x":       other + "db.example.test in URL.",
 		"environment: [DB_SECRET=db://a:Hidden@host.docker.internal:1/Hidden]":      host + "host.docker.internal in DB_SECRET.",
+		"environment: [PUBLIC_DB_HOST=172.17.0.1]":                                  host + "172.17.0.1 in PUBLIC_DB_HOST.",
+		"environment: [ORIGIN=postgres://u@db.example.test/x]":                      other + "db.example.test in ORIGIN.",
 		"environment: [DB_HOST=db.example.test]":                                    other + "db.example.test in DB_HOST.",
 		"environment: ['PEERS=db:1,192.168.1.20']":                                  other + "192.168.1.20 in PEERS.",
 		"environment: [DB=10.7.0.1]" + subnet:                                       host + "10.7.0.1 in DB.",
