@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/system"
 )
 
 // The last value of a repeated flag wins, unless its values add up. This file warns of the earlier
@@ -116,7 +117,9 @@ func (a *app) warnOfRepeats() {
 func (a *app) shown(one assignment) string {
 	words := []string{"--" + one.flag.Name, one.text}
 	if strings.HasPrefix(one.flag.Value.Type(), "string") { // a number is no secret, whatever the name of its flag suggests
-		words = a.ofSettings.Args(realsystem.Secrets(nil, a.args).Args(words)) // the settings lack the dropped values
+		// The settings lack the dropped values. A value may be a command, whose files have secrets too.
+		program, _ := realsystem.Program(one.text)
+		words = a.ofSettings.Args(realsystem.Secrets(&system.System{Client: program}, a.args).Args(words))
 	}
 	switch one.flag.NoOptDefVal {
 	case "":
