@@ -34,7 +34,7 @@ type Probe struct {
 	before, calm baseline
 	start        []call // the calls of before
 	usual        map[refusal]bool
-	earlier      sample // the result of service for the first calls of the run
+	earlier      sample // the result of service for the first calls of the run; those on a key end with its last served one
 
 	window   int
 	due      histories.Time // time by which the system must serve
@@ -64,6 +64,13 @@ func (a *Account) newProbe(start histories.Time, allowed time.Duration) *Probe {
 		p.start = steadyStart(p.start, p.failed)
 	}
 	p.before, p.calm, p.earlier = baselineOf(p.start, p.failed), baselineOf(calm, p.failed), p.service(a.early)
+	// The last failures on a key may belong to the outage that the probe tests for, and must not excuse it.
+	lastServed := p.service(p.untilLastServed(a.early))
+	for _, in := range lastServed.cells {
+		if in.key != "" {
+			p.earlier.ratios[in] = lastServed.ratios[in]
+		}
+	}
 	return p
 }
 
@@ -91,6 +98,19 @@ func (p *Probe) service(calls []call) (s sample) {
 		}
 	}
 	return s
+}
+
+// untilLastServed returns calls without the failures on a key that follow its last served request of their class.
+func (p *Probe) untilLastServed(calls []call) (kept []call) {
+	servedLater := map[scope]bool{}
+	for _, c := range slices.Backward(calls) {
+		in := scope{class: c.class, key: c.key}
+		if servedLater[in] = servedLater[in] || p.serves(c) || p.refused(c); servedLater[in] {
+			kept = append(kept, c)
+		}
+	}
+	slices.Reverse(kept)
+	return kept
 }
 
 // add adds the next call that has ended.

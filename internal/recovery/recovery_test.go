@@ -240,6 +240,25 @@ func TestLuckyNodeIsNotPooledWithTheBest(t *testing.T) {
 	}
 }
 
+// The key fails for the rest of the load too, so most of its past is the outage itself.
+func TestKeyThatBreaksBeforeTheFaultIsStarved(t *testing.T) {
+	for seed := range *seeds {
+		served := 0
+		breaks := func(r request) string {
+			if r.key != "k2" {
+				return ""
+			}
+			if served++; served <= 8 {
+				return ""
+			}
+			return "read-only"
+		}
+		if r := (course{400, breaks, breaks, breaks}).verdict(t, Options{}, seed); r.Verdict != checker.Invalid {
+			t.Errorf("seed %d: %v %s", seed, r.Verdict, r.Why)
+		}
+	}
+}
+
 // No request reached the new leader before the fault, so the baseline does not show that it refused them.
 func TestFailoverToANodeWithoutAPast(t *testing.T) {
 	var before, after []call
