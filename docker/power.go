@@ -48,10 +48,16 @@ func (pw *powerFaults) countToll(ctx context.Context, f nemesis.Fault, inject bo
 	if !inject {
 		return nil
 	}
-	e.Lost, e.Model = new(int64), powerModel(pw.cluster.DiskRules())
+	model, version := pw.cluster.DiskRules()
+	e.Lost, e.Model = new(int64), powerModel(model, version)
+	wholeSyncs := 0
+	if version >= diskfault.Journal {
+		e.WholeSyncs = &wholeSyncs
+	}
 	for _, name := range f.Targets {
 		*e.Lost += pw.nodes[name].lost.Load()
 		if result := pw.nodes[name].result.Load(); result != nil {
+			wholeSyncs += result.WholeSyncs
 			addLostNames(pw.cluster.Foreigner(name), result.Names, e)
 			addLostFiles(pw.cluster.Foreigner(name), result.Files, e)
 		}

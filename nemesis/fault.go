@@ -206,6 +206,9 @@ type Evidence struct {
 	// victim. The injection of a power loss has them, and the cure of a disk fault.
 	LostFiles int        `json:"lost-files,omitempty"`
 	Files     []LostFile `json:"files,omitempty"`
+	// WholeSyncs is the number of times that sync, syncfs or the kernel has made a victim's data durable since its
+	// previous power loss. Only the injection of a power loss has it, and only if the disks detect such syncs.
+	WholeSyncs *int `json:"whole-syncs,omitempty"`
 	// Affected is the number of a foreign system's own calls that a disk fault has failed or delayed. Only
 	// its cure has it.
 	Affected *int64 `json:"affected,omitempty"`

@@ -69,7 +69,7 @@ func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	if len(in.Unpromised) > 0 {
 		sentences = slices.Insert(sentences, 0, story.Sentence{Text: fmt.Sprintf(unpromisedCaveat, in.Manifest.Target, strings.Join(in.Unpromised, ", "))})
 	}
-	if in.Manifest.Writeback != "" && losesPower(in.Manifest) && in.Manifest.DiskVersion < diskfault.Journal {
+	if in.Manifest.Writeback != "" && losesPower(in.Manifest) && (in.Manifest.DiskVersion < diskfault.Journal || ignoredWholeSyncs(in.History)) {
 		sentences = append(sentences, story.Sentence{Text: syncCaveat})
 	}
 	if modelsClock(in.History) {

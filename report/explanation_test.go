@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/nemesis"
 )
 
 func TestPageBeginsWithTheExplanation(t *testing.T) {
@@ -113,6 +114,15 @@ func TestSyncCaveat(t *testing.T) {
 		in.Manifest.DiskVersion = version
 		if got := slices.Contains(Explanation(in), syncCaveat); got != want {
 			t.Errorf("version %d: the explanation has the caveat: %v", version, got)
+		}
+	}
+	for evidence, want := range map[string]bool{`{"lost":1}`: true, `{"lost":1,"whole-syncs":0}`: false} {
+		loss := histories.Op{Process: nemesis.Power.Process(), Type: histories.Info, F: "inject", Value: []byte(evidence)}
+		if in.History, err = histories.Of(h.At(0), loss); err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.Contains(Explanation(in), syncCaveat); got != want {
+			t.Errorf("a power loss with %s: the explanation has the caveat: %v", evidence, got)
 		}
 	}
 }

@@ -38,3 +38,16 @@ func modelsClock(h histories.History) bool {
 	}
 	return false
 }
+
+// ignoredWholeSyncs reports whether a power loss in h has hit a disk that does not detect sync and syncfs. The
+// agents of an earlier --binary have such disks, whatever version the run has asked for.
+func ignoredWholeSyncs(h histories.History) bool {
+	process := nemesis.Power.Process()
+	for i := range h.Len() {
+		var e nemesis.Evidence
+		if h.Process(i) == process && json.Unmarshal(h.Value(i), &e) == nil && e.Lost != nil && e.WholeSyncs == nil {
+			return true
+		}
+	}
+	return false
+}

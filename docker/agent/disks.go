@@ -55,6 +55,7 @@ func (d *disks) losePower() (lost int64, result control.Response, err error) {
 	for _, disk := range d.all {
 		loss, failed := disk.PowerLoss()
 		lost, err = lost+loss.Lost, errors.Join(err, failed)
+		result.WholeSyncs += loss.WholeSyncs
 		result.Names = append(result.Names, summarize(loss.Names))
 		result.Files = append(result.Files, summarizeFiles(loss.Files))
 	}

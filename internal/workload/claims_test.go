@@ -199,6 +199,7 @@ func TestNearMisses(t *testing.T) {
 		{MemoryOnly, "counter", "add:n1:x:5 add:n1:x:4? +stop-all read:n1:x", true},
 		{MemoryOnly, "counter", "add:n1:x:5 add:n1:x:5? +stop-all read:n1:x", false},
 		{NoSync, "set", "add:n1:x wait +power-all read:n1:x", false},
+		{NoSync, "set", "add:n1:x +power-all:synced read:n1:x", false},
 		{NoSync, "set", "add:n1:x +stop-all read:n1:x", false},
 		{LateSync, "set", "add:n1:x +power-all read:n1:x", false},
 		{LateSync, "set", "add:n1:x +power-all:missed read:n1:x", false},

@@ -45,7 +45,18 @@ func (e *evidence) memoryOnly() (bool, string) {
 }
 
 func (e *evidence) noSync() (bool, string) {
-	return e.lossOfAll(e.verified(nemesis.Power), "--nemesis power --aim all --budget all")
+	return e.lossOfUnsynced(e.verified(nemesis.Power), "--nemesis power --aim all --budget all")
+}
+
+// lossOfUnsynced is lossOfAll for power losses. One that follows a sync of a whole disk does not count: any process on
+// the machine may have called sync, and so have saved writes that the node had not synced.
+func (e *evidence) lossOfUnsynced(losses []fault, advice string) (bool, string) {
+	unaided := slices.DeleteFunc(slices.Clone(losses), func(f fault) bool { return f.seen.WholeSyncs != nil && *f.seen.WholeSyncs > 0 })
+	had, advice := e.lossOfAll(unaided, advice)
+	if aided, _ := e.lossOfAll(losses, advice); aided && !had {
+		return false, "a machine on which no process calls sync or syncfs, unless the nodes do so themselves"
+	}
+	return had, advice
 }
 
 // lateSync needs a power loss that holds up a sync. At random times, it rarely falls between an answer and its sync.
@@ -53,7 +64,7 @@ func (e *evidence) lateSync() (bool, string) {
 	beforeSync := slices.DeleteFunc(e.verified(nemesis.Power), func(f fault) bool {
 		return !f.struck() || f.seen.Point.Call != "sync" || f.seen.Point.Side != "before"
 	})
-	return e.lossOfAll(beforeSync, "--nemesis power --aim all --budget all --trigger disk")
+	return e.lossOfUnsynced(beforeSync, "--nemesis power --aim all --budget all --trigger disk")
 }
 
 // lossOfAll completes the rule of a defect that loses writes if one of these faults takes all nodes down.

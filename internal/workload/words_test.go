@@ -38,6 +38,7 @@ var testEvidence = map[string]nemesis.Evidence{
 	"at-sync":  {Verified: true, Point: &nemesis.Point{Call: "sync", Side: "before", Node: "n1"}},
 	"at-write": {Verified: true, Point: &nemesis.Point{Call: "write", Side: "before", Node: "n1"}},
 	"missed":   {Verified: true, Point: &nemesis.Point{Call: "sync", Side: "before"}},
+	"synced":   {Verified: true, WholeSyncs: new(1)},
 	"affected": {Verified: true, Affected: new(int64(3))},
 }
 

@@ -44,6 +44,8 @@ type Response struct {
 	DiskVersion int `json:"disk-version,omitempty"`
 	// Names is a result of a power loss, with an element for each disk in the order of mounting.
 	Names []LostNames `json:"names,omitempty"`
+	// WholeSyncs is a result of a power loss: the sum of volatile.Loss.WholeSyncs over all disks.
+	WholeSyncs int `json:"whole-syncs,omitempty"`
 	// Files is a result of a power loss or an eviction, in the same order.
 	Files []LostFiles `json:"files,omitempty"`
 }

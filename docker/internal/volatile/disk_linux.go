@@ -37,6 +37,7 @@ type Loss struct {
 	Files      []LostFile
 	Lost, Kept int64 // unsynced bytes
 	Names      []LostName
+	WholeSyncs int // calls of sync or syncfs that have made data durable since the previous power loss
 }
 
 // Mount shows the directory backing at the directory at. The content of backing counts as synced.
@@ -92,7 +93,7 @@ func (d *Disk) PowerLoss() (Loss, error) {
 	names := d.fs.lostNames()
 	loss, err := d.lose(unsynced, writesBack)
 	if err == nil {
-		loss.Names, loss.Kept = names, before-loss.Lost
+		loss.Names, loss.Kept, loss.WholeSyncs = names, before-loss.Lost, d.fs.wholeSyncs
 		err = d.fs.undoNames(d.backing)
 	}
 	if err != nil {

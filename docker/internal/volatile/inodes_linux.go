@@ -47,6 +47,7 @@ type fileSystem struct {
 
 	uncommitted map[*inode]bool // may have flushed changes, or a new size
 	committed   uint64          // number of the latest request that has caused a commit
+	wholeSyncs  int             // how often syncAll has made data durable
 }
 
 // inode is a backing inode that the kernel knows or that has unsynced changes. Its descriptor

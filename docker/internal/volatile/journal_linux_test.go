@@ -105,14 +105,36 @@ func TestSyncfs(t *testing.T) {
 				mappings = append(mappings, r.mapped(mappedFd, []byte("x"), i))
 				r.ok(errors.Join(pwrite(fd, "x", int64(i)), unix.Syncfs(fd)))
 			}
-			_, err := r.PowerLoss()
+			loss, err := r.PowerLoss()
 			r.ok(errors.Join(err, r.server.WaitMount()))
+			if loss.WholeSyncs == 0 {
+				t.Errorf("%s, life %d: the loss counts no sync of the whole disk", model, life)
+			}
 			for _, mem := range mappings {
 				r.ok(unix.Munmap(mem))
 			}
 			r.want(name, text)
 			r.want(name+"-mapped", text)
 		}
+	}
+}
+
+// A failed fsync drops no page that an earlier syncfs has written.
+func TestFailedSyncFollowsSyncfs(t *testing.T) {
+	honoured.Store(true)
+	defer honoured.Store(false)
+	r := newRig(t, system.WritebackNone, 1)
+	r.troubler.Set(Trouble{FailSyncs: true})
+	const files = 30
+	for i := range files {
+		fd := r.reopen(fmt.Sprint(i), unix.O_CREAT|unix.O_WRONLY)
+		r.ok(errors.Join(pwrite(fd, "x", 0), unix.Syncfs(fd)))
+		_ = unix.Fsync(fd) // it may have nothing left to write
+	}
+	r.troubler.Set(Trouble{})
+	r.powerLoss()
+	for i := range files {
+		r.want(fmt.Sprint(i), "x")
 	}
 }
 

@@ -143,6 +143,15 @@ func (fs *fileSystem) holdSync(cancel <-chan struct{}, id uint64) fuse.Status {
 // syncFails reports whether t makes a sync of f fail, if f has something to write.
 func (f *file) syncFails(t Trouble) bool { return t.FailSyncs || f.spared && (t.FailWrites || t.Full) }
 
+// syncMayFail reports whether the present trouble would make a sync of the inode id fail.
+func (fs *fileSystem) syncMayFail(id uint64) (fails bool) {
+	fs.with(id, func(n *inode) error {
+		fails = len(n.log) > 0 && fs.troubler.threatens(n.syncFails, func() string { return fs.relative(n) })
+		return nil
+	})
+	return fails
+}
+
 // syncFile syncs n, unless the trouble makes that fail. Flushed changes were written before the trouble began.
 func (fs *fileSystem) syncFile(n *inode) {
 	n.writeFlushed()

@@ -136,9 +136,14 @@ func (fs *fileSystem) syncAll() {
 		_ = fs.server.InodeNotify(id, 0, 0) // awaits the writeback of mapped pages; see Disk.Sync
 	}
 	fs.commitOthers(fs.with(fuse.FUSE_ROOT_ID, func(*inode) error {
+		savesData := false
 		for _, n := range fs.byID {
+			savesData = savesData || fs.atStake(n) && !n.postponed
 			n.sync()
 			fs.release(n)
+		}
+		if savesData {
+			fs.wholeSyncs++
 		}
 		fs.commit(0)
 		return nil
@@ -198,10 +203,27 @@ func (w *syncWatch) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte)
 }
 
 func (w *syncWatch) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
-	if !isTripwire(in.NodeId) {
-		return w.RawFileSystem.Fsync(cancel, in)
+	if isTripwire(in.NodeId) {
+		return fuse.OK
 	}
-	return fuse.OK
+	if w.files.syncMayFail(in.NodeId) {
+		w.awaitCatchUp()
+	}
+	return w.RawFileSystem.Fsync(cancel, in)
+}
+
+// awaitCatchUp lets a sync or syncfs that has returned take effect before a later fsync fails, and drops the same pages.
+// The wait is limited, since the writeback of a mapped page may in turn wait for a frozen disk.
+func (w *syncWatch) awaitCatchUp() {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_ = w.catchUp() // the next power loss reports the error
+	}()
+	select {
+	case <-done:
+	case <-time.After(turnEvery):
+	}
 }
 
 // The holder is a copy of the program that mounts the disk. Any program may do so, and its main function must not run.
