@@ -105,9 +105,62 @@ func begins(h histories.History, i int) bool { return h.Type(i) == histories.Inv
 // one at the same time, no order of the ops lets all these calls overlap. An anomaly must then show
 // whichever client comes first.
 func checkByTime(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
-	r := c.Check(ctx, h)
+	first, doubtful := checkTies(ctx, c, h)
+	if doubtful == nil || checkOverlapping(ctx, c, h).Verdict != checker.Invalid {
+		return first
+	}
+	// A checker may stop at an anomaly of ties, and miss a certain one behind it. A history that lacks the
+	// outcomes of some calls allows more, so its anomalies are anomalies of h too.
+	unknown := map[int]bool{}
+	for round := 0; round < hiddenTiesMax && doubtful != nil; round++ {
+		for _, a := range doubtful {
+			for _, op := range callsOf(h, a) {
+				unknown[op] = true
+			}
+		}
+		weaker, err := withoutOutcomes(h, unknown)
+		if err != nil {
+			break
+		}
+		var r checker.Result
+		if r, doubtful = checkTies(ctx, c, weaker); r.Verdict != checker.Invalid {
+			continue
+		}
+		// A proof by a weakened call would misquote the file.
+		r.Anomalies = slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool {
+			return slices.ContainsFunc(a.Ops, func(op int) bool { return unknown[op] })
+		})
+		if len(r.Anomalies) > 0 {
+			return r
+		}
+	}
+	return first
+}
+
+// hiddenTiesMax limits the rounds in which checkByTime looks behind anomalies of ties.
+const hiddenTiesMax = 16
+
+// withoutOutcomes returns h with the type info for those of the ops that are completions.
+func withoutOutcomes(h histories.History, ops map[int]bool) (histories.History, error) {
+	b := histories.Builder{Compact: true}
+	b.Grow(h.Len())
+	for i, op := range h.All() {
+		if ops[i] && op.Process.Client() && op.Type != histories.Invoke && h.Pair(i) >= 0 {
+			op.Type, op.Value = histories.Info, h.Value(h.Pair(i))
+		}
+		if err := b.Add(op); err != nil {
+			return h, err
+		}
+	}
+	return b.History().WithCompleteness(h.Completeness()), nil
+}
+
+// checkTies judges a result of histories.ByTime, and keeps the anomalies that need no order of tied clients.
+// If the verdict is unknown because all anomalies need one, doubtful has these.
+func checkTies(ctx context.Context, c checker.Checker, h histories.History) (r checker.Result, doubtful []checker.Anomaly) {
+	r = c.Check(ctx, h)
 	if r.Verdict != checker.Invalid || !hasTies(h) {
-		return r
+		return r, nil
 	}
 	// Only the times of the anomalies change at first, since others could add anomalies that hide these.
 	times := map[histories.Time]bool{}
@@ -131,15 +184,15 @@ func checkByTime(ctx context.Context, c checker.Checker, h histories.History) ch
 		if len(standing) < len(r.Anomalies) {
 			r.Anomalies, r.Truncated, r.Not, r.AlsoNot = standing, nil, nil, nil
 		}
-		return r
+		return r, nil
 	}
 	if other.Verdict != checker.Valid {
 		other = checkReversed(ctx, c, h, func(histories.Time) bool { return true })
 	}
 	if other.Verdict == checker.Valid && len(other.Permitted) == 0 { // their sentences would have the numbers of another order
-		return other
+		return other, nil
 	}
-	return checker.Result{Checker: r.Checker, Why: fmt.Sprintf("several clients end a call and begin the next one at the same time, and the anomaly %s depends on which of them is first: record finer times", r.Anomalies[0].Kind)}
+	return checker.Result{Checker: r.Checker, Why: fmt.Sprintf("several clients end a call and begin the next one at the same time, and the anomaly %s depends on which of them is first: record finer times", r.Anomalies[0].Kind)}, r.Anomalies
 }
 
 // hasAlike reports whether r has an anomaly of the kind of a, whose ops include the last one of a.

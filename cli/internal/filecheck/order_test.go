@@ -66,7 +66,7 @@ func TestEqualTimes(t *testing.T) {
 }
 
 // A correct register is never blamed, however coarse the clock of its clients is. A value that is stale
-// by far is mostly found.
+// by far is nearly always found, also behind anomalies of ties.
 func TestCoarseClocks(t *testing.T) {
 	b, verdicts := newBench(t), map[string]int{}
 	const rounds = 100
@@ -94,7 +94,7 @@ func TestCoarseClocks(t *testing.T) {
 		verdicts["correct "+b.inOrder(lines, OrderTime).Result.Verdict.String()]++
 		verdicts["stale "+b.inOrder(append(lines, timedLines("9 read 2 1000 1001")...), OrderTime).Result.Verdict.String()]++
 	}
-	if verdicts["correct invalid"]+verdicts["stale valid"] > 0 || verdicts["correct valid"] < rounds*3/4 || verdicts["stale invalid"] < rounds*3/4 {
+	if verdicts["correct invalid"]+verdicts["stale valid"] > 0 || verdicts["correct valid"] < rounds*3/4 || verdicts["stale invalid"] < rounds*95/100 {
 		t.Error(verdicts)
 	}
 	t.Log(verdicts)
