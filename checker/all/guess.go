@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -259,7 +260,7 @@ func guessLock(s sample) Workload {
 	acquire := s.of("acquire")
 	fenced := acquire.any(func(c sampledCall) bool {
 		return shapeOf(c.answer) == mapping && jsontext.Field(c.answer, "token") != nil
-	})
+	}) && !hasRandomTokens(acquire.sampled)
 	isNoNumber := func(c sampledCall) bool { return c.answer != nil && !jsontext.IsNumber(c.answer) }
 	returnsTokens := acquire.answered != 0 && !acquire.any(isNoNumber) || !acquire.any(func(c sampledCall) bool { return c.Outcome == histories.OK })
 	switch {
@@ -272,6 +273,34 @@ func guessLock(s sample) Workload {
 		return workload("a lock", "linearizable model=mutex", "linearizable model=owner-mutex", "linearizable model=reentrant-mutex", "linearizable model=semaphore", "lock")
 	}
 	return Workload{}
+}
+
+// hasRandomTokens reports whether the tokens of the acquires are distinct numbers in no order, as the ids of holds are.
+// Even a broken source of fencing tokens mostly counts upwards: either from call to call, or over the whole history.
+func hasRandomTokens(acquires []sampledCall) bool {
+	const fewest, most = 12, 200
+	var tokens []float64
+	for _, c := range acquires {
+		if token, err := strconv.ParseFloat(string(jsontext.Field(c.answer, "token")), 64); err == nil && len(tokens) < most {
+			tokens = append(tokens, token)
+		}
+	}
+	steps, pairs := 0, 0 // those in which the later token is smaller
+	for i, token := range tokens {
+		for j, earlier := range tokens[:i] {
+			if token == earlier {
+				return false
+			}
+			if token < earlier {
+				pairs++
+			}
+			if token < earlier && j == i-1 {
+				steps++
+			}
+		}
+	}
+	n := len(tokens)
+	return n >= fewest && 4*steps >= n-1 && 4*pairs >= n*(n-1)/2
 }
 
 // guessLease recognises the workload lock of a real system, whose acquires name their lease.

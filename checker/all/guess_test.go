@@ -3,6 +3,7 @@ package all
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -173,6 +174,31 @@ func BenchmarkGuess(b *testing.B) {
 	for b.Loop() {
 		if _, err := Guess(h); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// A number that identifies a hold is no fencing token. A counter that each node has for itself, or that starts again, is a broken one.
+func TestGuessTellsIDsFromFencingTokens(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	for name, test := range map[string]struct {
+		token  func(i int) any
+		fenced bool
+	}{
+		"random fractions":      {func(int) any { return random.Float64() }, false},
+		"random integers":       {func(int) any { return random.Int64() }, false},
+		"a counter":             {func(i int) any { return i }, true},
+		"a counter at 2 nodes":  {func(i int) any { return i + i%2*4 }, true},
+		"a counter that resets": {func(i int) any { return (i + 20) % 40 }, true},
+		"a constant":            {func(int) any { return 7 }, true},
+	} {
+		var calls []string
+		for i := range 40 {
+			calls = append(calls, fmt.Sprintf(`acquire null {"token":%v}; release null`, test.token(i)))
+		}
+		w, err := Guess(guessable(t, strings.Join(calls, ";")))
+		if fenced := strings.Contains(fmt.Sprint(w), "fenced=true"); err != nil || fenced != test.fenced {
+			t.Errorf("%s: guessed %v, %v", name, w, err)
 		}
 	}
 }
