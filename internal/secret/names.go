@@ -23,7 +23,7 @@ var aboutSecrets = strings.Fields(`file files path dir name id method mode type 
 var switches = strings.Fields("no skip ask prompt use with without enable disable")
 
 // dataKeys are the words before "key" with which it names data, or a key that is public.
-var dataKeys = strings.Fields("public pub first last partition routing sort shard row cache idempotency")
+var dataKeys = strings.Fields("public pub first last partition routing sort shard row cache idempotency per")
 
 // stages are the last words of names that only say which of several values is meant, as in API_TOKEN_STAGING.
 var stages = strings.Fields("dev development test testing stage staging prod production live sandbox local ci old new previous current next")

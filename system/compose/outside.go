@@ -31,8 +31,8 @@ var (
 	beforeHost = regexp.MustCompile(`(?i)(?:://|:[^\s/]*@|://[^\s/]*@|(?:host(?:name)?s?|servers?|addr(?:ess)?|endpoints?|brokers?|(?:^|\s)-h)[= ]['"]?(?:[\w.:-]+,)*)$`)
 	// restOfLogin matches the text between the name of a user and the host.
 	restOfLogin = regexp.MustCompile(`^(?::[^\s/@,]*)?@`)
-	// ownAddress matches the variables with a service's own public address, or with the clients that it admits.
-	ownAddress = regexp.MustCompile(`(?i)allow|cors|origin|public|virtual|letsencrypt|trusted|no_proxy`)
+	// ownAddress matches the variables with a service's own public address, with the clients that it admits, or with a version.
+	ownAddress = regexp.MustCompile(`(?i)allow|cors|origin|public|virtual|letsencrypt|trusted|no_proxy|(?:^|_)version$`)
 	// ofStore matches the variables that have the address of a store all the same, as ORIGIN_DB_URL or a URL with a login does.
 	ofStore = regexp.MustCompile(`(?i)^(?:\w*_)?(?:db|database)[_=]|://[^\s/]*@`)
 )

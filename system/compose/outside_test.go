@@ -28,7 +28,7 @@ func TestAddressesOutsideTheRun(t *testing.T) {
 		"command: x 172.18.0.1\n  b: {image: i, environment: [GATEWAY=172.18.0.1]}": "services a, b point at the host: 172.18.0.1 in command.",
 
 		"environment: ['A=0.0.0.0:80,127.0.0.1:80,224.0.0.1:80', 'B=http://a.localhost', C=db.app_default:80, D=Store.Example.Test:80]": "",
-		"environment: [VERSION=1.2.3.4, NETS=10.0.0.0/8, MASK=255.255.255.0, MAIL=me@example.test, VIRTUAL_HOST=shop.example.test]":     "",
+		"environment: [A_VERSION=10.2.3.4, NETS=10.0.0.0/8, MASK=255.255.255.0, MAIL=me@example.test, VIRTUAL_HOST=shop.example.test]":  "",
 		"environment: [PASSWORD=Hidden.it:1234, TOKEN=10.1.2.3, 'URL=db://Hidden.it:1234@db']":                                          "",
 		"command: [gunicorn, 'app.main:app', -c, config.py, --password, 'Hidden.it:1234']":                                              "",
 		"command: x $API_TOKEN\n-- .env --\nAPI_TOKEN=Hidden.it:1234":                                                                   "",
