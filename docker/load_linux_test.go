@@ -7,10 +7,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"golang.org/x/sys/unix"
 
+	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/overload"
 	"github.com/torture-harness/torture/system"
@@ -33,7 +35,7 @@ func TestLoad(t *testing.T) {
 	})
 
 	t.Run("quota of the engine", func(t *testing.T) {
-		confine := quotaGroup(t)
+		confine, throttle := quotaGroup(t)
 		d := cluster(t, "")
 		for _, id := range []string{d.w.cluster.Members[0].AgentID, d.w.cluster.Members[0].NodeID} {
 			c, err := d.w.cluster.Engine.ContainerInspect(t.Context(), id)
@@ -46,10 +48,20 @@ func TestLoad(t *testing.T) {
 			confine(c.State.Pid)
 		}
 		d.sees("n1", "spin", "done")
-		d.nextLoad("overload that the waits show", func(l histories.Load) bool {
-			l.Ready = 0 // other work on the machine must not pass for the quota
-			return l.Overloaded()
-		})
+		wait := func() time.Duration { // a record could have the wait of this process, which is outside the group
+			r, err := d.w.cluster.Members[0].Link.Ask(t.Context(), agent.Request{Load: time.Second})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Logf("%+v", *r.Load)
+			return r.Load.Wait
+		}
+		free := wait()
+		if (histories.Load{Processors: 1, For: time.Second, Wait: free}).Overloaded() {
+			t.Skipf("the agent waits %v even without a quota, so other work could pass for one", free)
+		}
+		throttle() // for over 90 ms of each 100 ms, so threads wait over 40 ms on average
+		eventually(t, "a wait that shows the quota", func() bool { return wait() >= 30*time.Millisecond })
 	})
 
 	t.Run("threads outside the cpuset", func(t *testing.T) {
@@ -64,31 +76,28 @@ func TestLoad(t *testing.T) {
 		}
 		d.sees("n1", "spin", "done")
 		for range 2 { // the threads may have started during the first
-			d.nextLoad("load", func(histories.Load) bool { return true })
+			d.nextLoad()
 		}
-		if l := d.nextLoad("load", func(histories.Load) bool { return true }); l.Processors != 1 || l.Ready >= 4 {
+		if l := d.nextLoad(); l.Processors != 1 || l.Ready >= 4 {
 			t.Errorf("%+v, want one processor without the 16 threads", l)
 		}
 	})
 }
 
-// nextLoad waits for a new record of a load that fits.
-func (d *driver) nextLoad(what string, fits func(histories.Load) bool) (l histories.Load) {
+// nextLoad waits for a new record of the load.
+func (d *driver) nextLoad() histories.Load {
 	d.t.Helper()
-	d.next(len(d.history), what, func(op histories.Op) bool {
-		if op.F != histories.LoadRecord {
-			return false
-		}
-		l, _ = histories.Decode[histories.Load](op)
-		d.t.Logf("%+v", l)
-		return fits(l)
-	})
+	l, err := histories.Decode[histories.Load](d.record(len(d.history), "world", histories.LoadRecord))
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.t.Logf("%+v", l)
 	return l
 }
 
-// quotaGroup creates a cgroup with a tenth of a processor. It returns a function that moves each of two processes into
-// a child of that group, as an engine under a quota does with each container. The test must end these processes.
-func quotaGroup(t *testing.T) (confine func(pid int)) {
+// quotaGroup creates a cgroup. confine moves each of two processes into a child of that group, as an engine under a
+// quota does with each container. The test must end these processes. throttle limits the group to a tenth of a processor.
+func quotaGroup(t *testing.T) (confine func(pid int), throttle func()) {
 	dir := "/sys/fs/cgroup/cpu/torture-" + runPrefix + "quota"
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Skip("needs root and cgroup v1, in which a container can change its group for the processors alone: ", err)
@@ -97,8 +106,10 @@ func quotaGroup(t *testing.T) (confine func(pid int)) {
 		t.Cleanup(func() { eventually(t, "the removal of "+dir, func() bool { return os.Remove(dir) == nil }) })
 	}
 	remove(dir)
-	if err := os.WriteFile(filepath.Join(dir, "cpu.cfs_quota_us"), []byte("10000"), 0); err != nil {
-		t.Fatal(err)
+	set := func(dir, file string, value int) {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(strconv.Itoa(value)), 0); err != nil {
+			t.Fatal(err)
+		}
 	}
 	children := []string{filepath.Join(dir, "1"), filepath.Join(dir, "2")}
 	for _, child := range children {
@@ -107,10 +118,9 @@ func quotaGroup(t *testing.T) (confine func(pid int)) {
 		}
 		remove(child)
 	}
-	return func(pid int) {
-		if err := os.WriteFile(filepath.Join(children[0], "cgroup.procs"), []byte(strconv.Itoa(pid)), 0); err != nil {
-			t.Fatal(err)
-		}
+	confine = func(pid int) {
+		set(children[0], "cgroup.procs", pid)
 		children = children[1:]
 	}
+	return confine, func() { set(dir, "cpu.cfs_quota_us", 10_000) }
 }

@@ -31,7 +31,11 @@ func TestMeasureLoad(t *testing.T) {
 	if r.Error != "" || r.Load == nil {
 		t.Fatalf("got %+v", r)
 	}
-	if l := r.Load; l.Ready < busy-1 || l.Processors < 1 || l.For < 200*time.Millisecond {
+	least := busy - 1.0
+	if len(busyTimes()) > r.Load.Processors { // in a cpuset, the waiting threads may pass for those of other tenants
+		least = min(least, float64(r.Load.Processors)/2)
+	}
+	if l := r.Load; l.Ready < least || l.Processors < 1 || l.For < 200*time.Millisecond {
 		t.Errorf("%+v, with %d busy threads", *l, busy)
 	}
 }

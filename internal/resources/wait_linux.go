@@ -32,13 +32,19 @@ type WaitMeter struct {
 // Measure returns the mean wait during at least the time d, or 0 if ctx ends. It wakes up about ten
 // times a second, and then calls each, unless that is nil.
 func (m *WaitMeter) Measure(ctx context.Context, d time.Duration, each func()) time.Duration {
+	return m.measure(ctx, d, each, time.After, work)
+}
+
+// measure implements Measure. Tests pass a timer and work that a simulated quota delays.
+func (m *WaitMeter) measure(ctx context.Context, d time.Duration, each func(),
+	after func(time.Duration) <-chan time.Time, work func(time.Duration) time.Duration) time.Duration {
 	var sum, samples time.Duration
 	for end := time.Now().Add(d); samples == 0 || time.Now().Before(end); samples++ {
 		due := time.Now().Add(quotaPeriod/2 + rand.N(quotaPeriod))
 		select {
 		case <-ctx.Done():
 			return 0
-		case <-time.After(time.Until(due)):
+		case <-after(time.Until(due)):
 		}
 		if until := m.waryUntil.Load(); until != nil && due.Before(*until) {
 			due = due.Add(work(reserve))

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"encoding/json"
 	"time"
 
@@ -10,7 +11,6 @@ import (
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/overload"
-	"github.com/torture-harness/torture/internal/resources"
 )
 
 // loadEvery is the interval between two records of the machine's load. Each record covers
@@ -20,11 +20,11 @@ const loadEvery = 2 * time.Second
 // recordLoad adds records about the processor load of the containers' machine, until the
 // run ends. All nodes share that machine, so one agent measures it. The clients run in or
 // beside this process, which may have a CPU quota of its own. So the longer of both waits counts.
-func (cl *Cluster) recordLoad(every time.Duration) {
-	var meter resources.WaitMeter
+// measure is the method of a resources.WaitMeter.
+func (cl *Cluster) recordLoad(every time.Duration, measure func(context.Context, time.Duration, func()) time.Duration) {
 	for cl.Ctx.Err() == nil {
 		ownWait := make(chan time.Duration, 1)
-		go func() { ownWait <- meter.Measure(cl.Ctx, every, nil) }()
+		go func() { ownWait <- measure(cl.Ctx, every, nil) }()
 		r, err := cl.Members[0].Link.Ask(cl.Ctx, agent.Request{Load: every})
 		switch {
 		case cl.Ctx.Err() != nil:

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -8,21 +9,28 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// The load that one agent measures is recorded for the whole cluster.
+// The load that one agent measures is recorded for the whole cluster, with the longer of its wait and that of this process.
 func TestLoad(t *testing.T) {
-	want := histories.Load{Ready: 9.5, Processors: 2, For: time.Second, Wait: time.Second} // no wait of this process counts for so long
-	cl := fakeCluster(t, nil, func(node string, r agent.Request) agent.Response {
-		if node != "n1" || r.Load != time.Second {
-			t.Errorf("%s is asked %+v", node, r)
-		}
-		return agent.Response{Load: (*agent.Load)(&want)}
-	})
-	cl.Working.Go(func() { cl.recordLoad(time.Second) })
-	op, ok, err := cl.Wait(t.Context(), cl.Now().Add(time.Minute))
-	if err != nil || !ok || op.Process != histories.World || op.F != histories.LoadRecord {
-		t.Fatalf("got %v, %v, %v; want a load", op, ok, err)
-	}
-	if got, err := histories.Decode[histories.Load](op); err != nil || got != want {
-		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	const ms = time.Millisecond
+	for _, c := range []struct{ agent, own, want time.Duration }{{20 * ms, ms, 20 * ms}, {ms, 30 * ms, 30 * ms}} {
+		t.Run(c.want.String(), func(t *testing.T) {
+			cl := fakeCluster(t, nil, func(node string, r agent.Request) agent.Response {
+				if node != "n1" || r.Load != time.Second {
+					t.Errorf("%s is asked %+v", node, r)
+				}
+				return agent.Response{Load: &agent.Load{Ready: 9.5, Processors: 2, For: time.Second, Wait: c.agent}}
+			})
+			cl.Working.Go(func() {
+				cl.recordLoad(time.Second, func(context.Context, time.Duration, func()) time.Duration { return c.own })
+			})
+			op, ok, err := cl.Wait(t.Context(), cl.Now().Add(time.Minute))
+			if err != nil || !ok || op.Process != histories.World || op.F != histories.LoadRecord {
+				t.Fatalf("got %v, %v, %v; want a load", op, ok, err)
+			}
+			want := histories.Load{Ready: 9.5, Processors: 2, For: time.Second, Wait: c.want}
+			if got, err := histories.Decode[histories.Load](op); err != nil || got != want {
+				t.Errorf("got %+v, %v; want %+v", got, err, want)
+			}
+		})
 	}
 }

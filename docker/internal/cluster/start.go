@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
+	"github.com/torture-harness/torture/internal/resources"
 )
 
 // Start creates the containers. When all nodes answer, it calls whenUp, which shares the time limit of
@@ -33,7 +34,7 @@ func (cl *Cluster) Start(ctx context.Context, whenUp func(context.Context) error
 	}
 	cl.began.Store(int64(time.Since(cl.base)))
 	go cl.watch(WatchEvery, engine.AnswerTimeout)
-	go cl.recordLoad(loadEvery)
+	go cl.recordLoad(loadEvery, new(resources.WaitMeter).Measure)
 	for _, m := range cl.Members {
 		if period := time.Duration(m.quotaPeriod.Load()); period > 0 {
 			cl.Working.Go(func() { m.recordThrottling(period, loadEvery) })
