@@ -3,6 +3,7 @@ package volatile
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"maps"
@@ -110,14 +111,19 @@ func (s *scenario) play(calls string, most int) {
 	}
 }
 
-// state returns the kind and the content of each path in the directory.
+// state returns the kind of each path in the directory, as one word. A word for each page of a file follows, with
+// the page's number, length and checksum.
 func (s *scenario) state() map[string]string {
 	all := map[string]string{}
 	s.ok(filepath.WalkDir(s.dir, func(path string, e fs.DirEntry, err error) error {
 		if name := strings.TrimPrefix(path, s.dir); err == nil && e.Type().IsRegular() {
 			var content []byte
 			content, err = os.ReadFile(path)
-			all[name] = digest(content)
+			var pages []string
+			for page := range slices.Chunk(content, pageSize) {
+				pages = append(pages, fmt.Sprintf("%d:%d:%08x", len(pages), len(page), crc32.ChecksumIEEE(page)))
+			}
+			all[name] = "file " + strings.Join(pages, " ")
 		} else if err == nil {
 			all[name] = e.Type().String()
 		}
@@ -176,7 +182,7 @@ func awaitWriteback(paths ...string) {
 }
 
 // After a power loss, the default model must have exactly the names and contents of ext4. The models that
-// keep some unsynced writes must keep all that ext4 keeps.
+// keep some unsynced writes must keep each path that ext4 leaves unchanged, and each current page that ext4 keeps.
 func TestJournalAgainstExt4(t *testing.T) {
 	rigs := []*rig{newRig(t, system.WritebackNone, 1), newRig(t, system.WritebackOrdered, 1), newRig(t, system.WritebackPages, 1)}
 	reference := newExt4(rigs[0])
@@ -185,7 +191,10 @@ func TestJournalAgainstExt4(t *testing.T) {
 	for _, last := range strings.Fields(syncingCalls + " syncfs") {
 		for range (*ext4Seeds + scenariosPerCrash - 1) / scenariosPerCrash {
 			var want []outcome
-			for disturbed := true; disturbed; { // a sync by another process makes ext4 keep more
+			for try, disturbed := 0, true; disturbed; try++ { // a sync by another process makes ext4 keep more
+				if try == 20 {
+					t.Fatalf("seed %d: some process has called sync during each of %d tries", seed, try)
+				}
 				before := ignoredSyncs.Load()
 				removeScenarios(rigs[0], reference.dir, seed)
 				want = playScenarios(rigs[0], reference.dir, last, seed, awaitWriteback, reference.crash)
@@ -219,8 +228,8 @@ func TestJournalAgainstExt4(t *testing.T) {
 	}
 }
 
-// differs describes a difference from the outcome on ext4, or returns "". Unless exact is true, it ignores
-// the paths that the power loss of ext4 has changed.
+// differs describes a difference from the outcome on ext4, or returns "". Unless exact is true, a path that the
+// power loss of ext4 has changed may differ. Its durable pages must still survive, under the old name or the new one.
 func (o outcome) differs(ext4 outcome, exact bool) string {
 	if o.trace != ext4.trace || !maps.Equal(o.before, ext4.before) {
 		return fmt.Sprintf("before the power loss, the disk has %v, and ext4 has %v by the calls\n%s\n", o.before, ext4.before, ext4.trace)
@@ -230,5 +239,24 @@ func (o outcome) differs(ext4 outcome, exact bool) string {
 			return fmt.Sprintf("%s had %q, and has %q, but %q on ext4", path, o.before[path], got, want)
 		}
 	}
+	current, survived := pagesOf(o.before), pagesOf(o.after)
+	for _, path := range slices.Sorted(maps.Keys(ext4.after)) {
+		for _, page := range strings.Fields(ext4.after[path])[1:] {
+			if current[page] && !survived[page] {
+				return fmt.Sprintf("the page %s is lost, but %s has it on ext4", page, path)
+			}
+		}
+	}
 	return ""
+}
+
+// pagesOf returns the pages of all files in a state. Each call writes other data, so a page stands for its write.
+func pagesOf(state map[string]string) map[string]bool {
+	pages := map[string]bool{}
+	for _, content := range state {
+		for _, page := range strings.Fields(content)[1:] {
+			pages[page] = true
+		}
+	}
+	return pages
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -67,7 +68,11 @@ func (r *rig) awaitCloses(open int) {
 		defer r.fs.mu.Unlock()
 		return len(r.fs.handles)
 	}
-	for handles() > open {
+	for deadline := time.Now().Add(time.Minute); handles() > open; {
+		if time.Now().After(deadline) {
+			r.Helper()
+			r.Fatalf("%d files are still open, want %d", handles(), open)
+		}
 		_ = unix.Nanosleep(&unix.Timespec{Nsec: 1000}, nil) // time.Sleep takes a millisecond
 	}
 }
@@ -79,9 +84,10 @@ var (
 )
 
 func init() {
+	honour := onSync
 	onSync = func(fs *fileSystem) {
 		if honoured.Load() {
-			fs.syncAll()
+			honour(fs)
 		} else {
 			ignoredSyncs.Add(1)
 		}

@@ -37,7 +37,7 @@ const (
 
 var tripwireNames = []string{".torture-tripwire-0", ".torture-tripwire-1"}
 
-// onSync is the effect of a detected call. Tests replace it, since any process on the machine may call sync.
+// onSync is the effect of a detected call. Tests wrap it, since any process on the machine may call sync.
 var onSync = (*fileSystem).syncAll
 
 // A syncWatch serves the tripwires of one mount, and syncs its files when the kernel writes an armed one.
