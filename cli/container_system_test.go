@@ -13,8 +13,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -25,6 +27,7 @@ const (
 	stopOne  = `"stop","targets":["n1"]`
 	pauseOne = `"pause","targets":["n2"]`
 	killAll  = `"kill","targets":["n1","n2","n3"]`
+	powerOne = `"power","targets":["n1"]`
 	powerAll = `"power","targets":["n1","n2","n3"]`
 )
 
@@ -67,7 +70,7 @@ func scheduled(t *testing.T, faults ...string) []string {
 		fmt.Fprintf(&schedule, `{"time":"%ds","process":"nemesis/%s","f":"cure","value":{"id":"f%d","kind":%[2]q}}`+"\n", 6*i+5, kind, i)
 	}
 	seconds := 6 * len(faults)
-	if n := len(faults); n > 0 && slices.Contains([]string{killOne, killAll, powerAll}, faults[n-1]) {
+	if n := len(faults); n > 0 && slices.Contains([]string{killOne, killAll, powerOne, powerAll}, faults[n-1]) {
 		seconds += 3
 	}
 	return []string{"--schedule", write(t, "faults.jsonl", schedule.String()), "--time-limit", fmt.Sprintf("%ds", seconds)}
@@ -202,6 +205,7 @@ func TestContainerStranger(t *testing.T) {
 		}
 	})
 	s.disks(t)
+	s.withoutFsync(t)
 	s.failures(t)
 }
 
@@ -221,6 +225,35 @@ func (s strangers) disks(t *testing.T) {
 		file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, command: [-defect=stale-lock], volumes: ['%s:/data']}}", s.image, filepath.Dir(old)))
 		d, _ := s.run(t, "--compose", file, "--nemesis", "none", "--time-limit", "2s")
 		d.want(t, exitValid, "/data is a volume of the image, so it gets a fresh volume")
+	})
+}
+
+// withoutFsync cuts the power of one node that never calls fsync.
+func (s strangers) withoutFsync(t *testing.T) {
+	cut := func(t *testing.T, option string) (done, conduct.Outcome, string) {
+		file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, command: [%s]}}", s.image, option))
+		return s.judge(t, append(scheduled(t, powerOne), "--compose", file, "--json")...)
+	}
+	s.part(t, "only rename", func(t *testing.T) {
+		d, o, _ := cut(t, "-defect=rename-only")
+		if d.want(t, exitInvalid); !slices.Contains(distinctKinds(o), "lost") {
+			t.Errorf("no anomaly lost: %s", d)
+		}
+	})
+	s.part(t, "only syncfs", func(t *testing.T) {
+		d, _, dir := cut(t, "-syncfs")
+		d.want(t, exitValid)
+		opened, err := store.Open(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, op := range opened.History.All() {
+			e, err := histories.Decode[nemesis.Evidence](op)
+			if op.Process == nemesis.Power.Process() && err == nil && e.WholeSyncs != nil && *e.WholeSyncs > 0 {
+				return
+			}
+		}
+		t.Error("the record of the power loss counts no sync of the whole disk")
 	})
 }
 

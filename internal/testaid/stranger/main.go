@@ -1,6 +1,6 @@
 // Command stranger is a replicated store that knows nothing of torture. Tests run it in place
-// of a user's system: it has its own protocol, log and client program, and imports only the
-// standard library.
+// of a user's system: it has its own protocol, log and client program, and imports no
+// package of torture.
 //
 //	stranger [-defect NAME] [-log FILE]    a node; -damaged HOW makes it refuse a damaged log
 //	stranger client                        the client program
@@ -34,19 +34,21 @@ const (
 	staleLock   = "stale-lock"   // the lock file of a crashed node prevents its start
 	noDisk      = "no-disk"      // a node does not read its log at the start
 	noSync      = "no-sync"      // a node does not sync its log
+	renameOnly  = "rename-only"  // a node replaces its log by a rename, and syncs nothing
 	noStop      = "no-stop"      // a node ignores SIGTERM
 )
 
 var (
 	defect  = flag.String("defect", "", "the defect to introduce")
 	logPath = flag.String("log", "/data/log", "the file of the data")
+	syncAll = flag.Bool("syncfs", false, "sync the log by syncfs, and never by fsync")
 	tell    = flag.String("tell", "", "a file that a node prints at its start, with its arguments and its environment")
 	damaged = flag.String("damaged", "", "what a node does at an invalid entry of its log: exit, hang, or tell its peers and exit; by default it cuts the log there")
 )
 
 func main() {
 	flag.Parse()
-	if !slices.Contains([]string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, noStop}, *defect) {
+	if !slices.Contains([]string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, renameOnly, noStop}, *defect) {
 		log.Fatalf("unknown defect %q", *defect)
 	}
 	switch flag.Arg(0) {

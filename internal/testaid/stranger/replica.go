@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -35,7 +36,7 @@ func openReplica(path string) *replica {
 		r.insert(m)
 	}
 	check(f.Truncate(end))
-	check(f.Sync()) // a killed process may have written an entry without syncing it
+	r.sync() // a killed process may have written an entry without syncing it
 	return r
 }
 
@@ -72,10 +73,36 @@ func (r *replica) merge(m message) []int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if m.Elements = r.insert(m); len(m.Elements) > 0 {
-		check(json.NewEncoder(r.log).Encode(m))
+		if *defect == renameOnly {
+			r.replaceLog()
+		} else {
+			check(json.NewEncoder(r.log).Encode(m))
+		}
 		if *defect != noSync {
-			check(r.log.Sync())
+			r.sync()
 		}
 	}
 	return slices.Collect(maps.Keys(r.sets[m.Key]))
+}
+
+// sync makes the log durable.
+func (r *replica) sync() {
+	switch {
+	case *defect == renameOnly:
+	case *syncAll:
+		check(syncfs(r.log))
+	default:
+		check(r.log.Sync())
+	}
+}
+
+// replaceLog renames a new file with all sets over the log.
+func (r *replica) replaceLog() {
+	var entries bytes.Buffer
+	for key, set := range r.sets {
+		check(json.NewEncoder(&entries).Encode(message{Key: key, Elements: slices.Collect(maps.Keys(set))}))
+	}
+	path := r.log.Name()
+	check(os.WriteFile(path+".tmp", entries.Bytes(), 0o644))
+	check(os.Rename(path+".tmp", path))
 }
