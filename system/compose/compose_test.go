@@ -1,12 +1,10 @@
 package compose
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -77,27 +75,6 @@ func understand(t *testing.T) string {
 	return text
 }
 
-var offer = regexp.MustCompile(`For only (.+?), pass --treat ([\w=,-]+)|Only (\S+) declares .* pass --treat (\S+)`)
-
-// checkOffers verifies that each flag which a summary offers for some services gives the clients to just these.
-func checkOffers(t *testing.T, summary string) {
-	flags, _ := os.ReadFile("flags")
-	for _, m := range offer.FindAllStringSubmatch(summary, -1) {
-		must(t, os.WriteFile("flags", fmt.Appendf(nil, "%s--treat %s\n", flags, m[2]+m[4]), 0o644))
-		p, err := load(t)
-		must(t, err)
-		var serving []string
-		for _, n := range p.System.Nodes {
-			if !n.Internal {
-				serving = append(serving, cmp.Or(n.Service, n.Role))
-			}
-		}
-		if got := strings.Join(slices.Compact(serving), ", "); got != m[1]+m[3] {
-			t.Errorf("with --treat %s, the clients go to %s, want %s", m[2]+m[4], got, m[1]+m[3])
-		}
-	}
-}
-
 // read returns the containers, networks and notes of the working directory's project, or its mistakes.
 func read(t *testing.T) string {
 	dir, err := os.Getwd()
@@ -142,7 +119,7 @@ func TestGolden(t *testing.T) {
 				enter(t, d.Input, nil)
 				if name := filepath.Base(path); name == "guesses" || name == "applications" {
 					got = understand(t)
-					checkOffers(t, got)
+					checkOffers(t)
 				} else if got = read(t); strings.HasPrefix(got, "system ") == (filepath.Base(path) == "bad") {
 					t.Errorf("%s: the result does not fit the name of the file:\n%s", d.Pos, got)
 				}
