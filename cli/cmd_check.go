@@ -153,7 +153,7 @@ See also:
 	cmd.Flags().StringArrayVar(&renames, "rename", nil, "give an operation or a field the name that the checker knows, such as last-read=final-read or epoch=token; OLD= leaves it out; can be repeated")
 	cmd.Flags().BoolVar(&f.Unquote, "unquote", false, `read numbers that clients recorded as text, such as "7", as numbers`)
 	cmd.Flags().BoolVar(&f.Read.Compact, "compact", false, "accept completions without an invocation, as operations that took no time")
-	cmd.Flags().StringVar(&f.Order, "order", filecheck.OrderBoth, "order of the ops if the times contradict the order of the file: file, time, or both: judge both orders")
+	cmd.Flags().StringVar(&f.Order, "order", filecheck.OrderBoth, "order of the ops if times are equal or contradict the file's order: file, time, or both: judge both orders")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
 	cmd.Flags().StringVar(&f.ReportDir, "report", "", "write report.html about a file to this folder, with result.json, the checker's drawings and minimal histories")

@@ -55,7 +55,7 @@ func newHuntTarget(a *app, t targets.Target) *cobra.Command {
 }
 
 // workersUsage describes --workers of the commands that only simulate.
-const workersUsage = "number of runs in parallel, each in a process of its own; one for each core"
+const workersUsage = "number of runs in parallel, each in a process of its own; one for each core, within the CPU quota"
 
 // huntTarget hunts in t, and prints the result.
 func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err error) {

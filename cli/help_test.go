@@ -170,12 +170,14 @@ func TestHelpOfInstalledProgram(t *testing.T) {
 	}
 }
 
-func TestHelpOfRunHasTheDefaultsOfAnOwnSystem(t *testing.T) {
-	page := strings.Join(strings.Fields(do(t, "run", "--help", "--verbose").out), " ")
-	timeout := spec.OwnSystem().Timeout(node.Options{})
-	for _, want := range []string{"default " + timeout.String() + " for real systems and your own", "for your own system " + spec.OwnFaults} {
-		if !strings.Contains(page, want) {
-			t.Errorf("the help lacks %q:\n%s", want, page)
+func TestHelpHasTheDefaultsOfAnOwnSystem(t *testing.T) {
+	timeout := "default " + spec.OwnSystem().Timeout(node.Options{}).String() + " for real systems and your own"
+	for command, wants := range map[string][]string{"run": {timeout, "for your own system " + spec.OwnFaults}, "hunt": {timeout}} {
+		page := strings.Join(strings.Fields(do(t, command, "--help", "--verbose").out), " ")
+		for _, want := range wants {
+			if !strings.Contains(page, want) {
+				t.Errorf("the help of %s lacks %q:\n%s", command, want, page)
+			}
 		}
 	}
 }

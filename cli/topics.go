@@ -200,6 +200,7 @@ The fault power needs a data directory. --writeback says which unsynced writes s
 	)+`
 
 As on ext4, a rename syncs nothing. Except under strict, the next sync of any file makes it durable, with the data of a replacing file.
+Until then, ordered and pages lose it with probability ½, together with all unsynced writes. In each model, sync and syncfs make all data and names durable.
 
 See also: torture run --help, torture help faults, torture doctor.`, "compose", "image", "client")
 }

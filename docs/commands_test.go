@@ -141,7 +141,7 @@ func described(plain []row) (all []row) {
 	for _, r := range plain {
 		description := r[1]
 		if r[0] == "--workers N" {
-			description = coresDefault.ReplaceAllString(description, " (default: one for each core)")
+			description = coresDefault.ReplaceAllString(description, " (default: one for each core, within the CPU quota)")
 		}
 		all = append(all, row{code(r[0]), inline(description)})
 	}
@@ -149,4 +149,4 @@ func described(plain []row) (all []row) {
 }
 
 // coresDefault matches the default of --workers, which differs from machine to machine.
-var coresDefault = regexp.MustCompile(`(; one for each core)? \(default \d+\)`)
+var coresDefault = regexp.MustCompile(`(; one for each core, within the CPU quota)? \(default \d+\)`)

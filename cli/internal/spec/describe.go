@@ -142,9 +142,7 @@ func adaptRate(f *Flag, c Form) {
 }
 
 func adaptTimeout(f *Flag, c Form) {
-	if c.Command == Run {
-		f.General = "time limit of a client's operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)"
-	}
+	f.General = "time limit of a client's operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)"
 	if c.real() {
 		f.Usage = "time after which a client gives up an operation (default: the system's own)"
 	}

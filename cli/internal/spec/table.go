@@ -70,7 +70,7 @@ var table = slices.Concat(
 	}, {
 		Name: "workers", field: func(s *Spec) any { return &s.Search.Workers },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "runs at once (default: one for each core; in containers, by the load)",
+		Usage: "runs at once (default: one for each core, within the CPU quota; in containers, by the load)",
 	}, {
 		Name: "keep-going", field: func(s *Spec) any { return &s.Search.KeepGoing },
 		scope: ofSearch, traits: huntOnly,
