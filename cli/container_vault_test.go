@@ -47,7 +47,7 @@ var vaultDefects = []struct {
 	vaultCase
 	anomalies []string
 }{
-	// The other models hide this defect, as ext4 does.
+	// In the other models, a replacing file keeps its data whenever it keeps its name, which hides this defect.
 	{vaultCase{"rename-before-sync", 1, "--nemesis power --writeback strict --trigger disk --interval 300ms" + everyNode}, lostData},
 	{vaultCase{"no-directory-sync", 3, "--nemesis power --writeback strict" + everyNode}, lostData},
 	{vaultCase{"answer-before-sync", 1, "--nemesis power --trigger disk --interval 300ms" + everyNode}, lostData},

@@ -40,7 +40,7 @@ func modelsClock(h histories.History) bool {
 }
 
 // ignoredWholeSyncs reports whether a power loss in h has hit a disk that does not detect sync and syncfs. The
-// agents of an earlier --binary have such disks, whatever version the run has asked for.
+// agents of an earlier --binary have such disks, even if the run has asked for a later version.
 func ignoredWholeSyncs(h histories.History) bool {
 	process := nemesis.Power.Process()
 	for i := range h.Len() {

@@ -1,8 +1,12 @@
 package system
 
-// Writeback is a model of a disk: it says which unsynced writes survive a power loss. In all
-// models but WritebackStrict, a creation, renaming, removal or truncation is durable after the next sync of
-// any file or directory on the disk. So is the data of a file that was renamed over another one, as on ext4.
+// Writeback is a model of a disk: it says which unsynced writes survive a power loss. In each model, sync and
+// syncfs make all data and names durable.
+//
+// All models but WritebackStrict have a journal. A creation, renaming, removal or truncation is durable after the next
+// sync of any file or directory of the node. So is the data of a file that was renamed over another one. A power loss
+// before that sync undoes these changes. With WritebackOrdered and WritebackPages, it does so with probability ½, and
+// then keeps no unsynced write either.
 type Writeback string
 
 // The models of a disk.
