@@ -31,7 +31,7 @@ func (a *agent) measureLoad(ctx context.Context, d time.Duration) (*Load, error)
 	l := &Load{Ready: float64(sum) / float64(samples), Processors: runtime.NumCPU(), Wait: wait, For: time.Since(begun)}
 	var allowed unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &allowed); err == nil {
-		if own, others := usage(before, busyTimes(), l.For, &allowed); len(own) > 0 {
+		if own, others := usage(before, busyTimes(), &allowed); len(own) > 0 {
 			l.Ready, l.Processors = competing(l.Ready, own, others), len(own)
 		}
 	}
@@ -81,13 +81,13 @@ func mostQueued(shares []float64) (threads float64) {
 	return threads
 }
 
-// usage returns the share of the time d for which each processor was busy between two results of busyTimes. own
-// has the shares of the allowed processors.
-func usage(before, after map[int]time.Duration, d time.Duration, allowed *unix.CPUSet) (own, others []float64) {
+// usage returns the share of the time for which each processor was busy between two results of busyTimes. own
+// has the shares of the allowed processors. A share is one of all ticks, since a virtual machine may lose some.
+func usage(before, after map[int]ticks, allowed *unix.CPUSet) (own, others []float64) {
 	renumbered := len(after) <= allowed.Count() // LXCFS shows only the allowed processors, and numbers them from 0
-	for cpu, busy := range after {
+	for cpu, now := range after {
 		earlier, online := before[cpu]
-		switch share := min(1, (busy-earlier).Seconds()/d.Seconds()); {
+		switch share := min(1, float64(now.busy-earlier.busy)/float64(max(1, now.all-earlier.all))); {
 		case !online:
 		case renumbered || allowed.IsSet(cpu):
 			own = append(own, share)
@@ -98,12 +98,14 @@ func usage(before, after map[int]time.Duration, d time.Duration, allowed *unix.C
 	return own, others
 }
 
-// busyTimes returns for how long each processor was not idle, by its number. It leaves out a processor
+// ticks counts the clock ticks of one processor.
+type ticks struct{ busy, all int64 }
+
+// busyTimes returns the ticks of each processor, by its number. It leaves out a processor
 // without figures, as in a sandbox.
-func busyTimes() map[int]time.Duration {
-	const tick = 10 * time.Millisecond // USER_HZ is 100
+func busyTimes() map[int]ticks {
 	text, _ := os.ReadFile("/proc/stat")
-	times := map[int]time.Duration{}
+	times := map[int]ticks{}
 	for line := range strings.Lines(string(text)) {
 		var cpu int
 		var user, nice, system, idle, ioWait, irq, softIRQ, stolen int64
@@ -111,7 +113,8 @@ func busyTimes() map[int]time.Duration {
 			continue
 		}
 		if _, err := fmt.Sscanf(line, "cpu%d %d %d %d %d %d %d %d %d", &cpu, &user, &nice, &system, &idle, &ioWait, &irq, &softIRQ, &stolen); err == nil && user+system+idle > 0 {
-			times[cpu] = time.Duration(user+nice+system+irq+softIRQ+stolen) * tick
+			busy := user + nice + system + irq + softIRQ + stolen
+			times[cpu] = ticks{busy, busy + idle + ioWait}
 		}
 	}
 	return times

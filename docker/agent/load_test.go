@@ -65,7 +65,7 @@ func TestUsage(t *testing.T) {
 	if n := len(busyTimes()); n < runtime.NumCPU() {
 		t.Errorf("the use of %d processors is known, want %d", n, runtime.NumCPU())
 	}
-	before, after := map[int]time.Duration{0: 10, 1: 10}, map[int]time.Duration{0: 11, 1: 12}
+	before, after := map[int]ticks{0: {10, 20}, 1: {10, 20}}, map[int]ticks{0: {11, 24}, 1: {11, 22}} // the second has lost ticks
 	for _, c := range []struct {
 		allowed     []int
 		own, others []float64
@@ -78,7 +78,7 @@ func TestUsage(t *testing.T) {
 		for _, cpu := range c.allowed {
 			set.Set(cpu)
 		}
-		own, others := usage(before, after, 4, &set)
+		own, others := usage(before, after, &set)
 		if slices.Sort(own); !slices.Equal(own, c.own) || !slices.Equal(others, c.others) {
 			t.Errorf("processors %v: %v and %v, want %v and %v", c.allowed, own, others, c.own, c.others)
 		}
