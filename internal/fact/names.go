@@ -104,6 +104,39 @@ type LogLine struct {
 	Text   string `json:"text"`   // the content of the line
 }
 
+// Facts from the logs of nodes in containers. They are added after the check, since checkers read no files.
+const (
+	// Crash is the name of a crash: its signal or exception and the innermost function of the system's own code, as in
+	// "SIGSEGV in txn_limbo_ack". It has no addresses and no line numbers, so one defect has one name in all runs.
+	Crash Value[string] = "crash"
+	// Service is the service that crashed, fell silent or does not recover. Replicas have the name that they share, such as
+	// "db" for db1 and db2. The fact is absent if all nodes are replicas of one service.
+	Service Value[string] = "service"
+	// Quotes are the lines of the nodes' logs that matter for the anomaly. The lines of a node are in the order of its log.
+	Quotes Value[[]Quote] = "quotes"
+)
+
+// Quote is a line of a node's log that matters for an anomaly.
+type Quote struct {
+	Node    string        `json:"node"`              // the node that wrote the line
+	Service string        `json:"service,omitempty"` // its service, if the nodes have different ones
+	Shows   Sign          `json:"shows"`             // the reason why the line matters: crash, frame, error or silence
+	Number  int           `json:"number"`            // the number of the line, from 1
+	Time    time.Duration `json:"time-ns,omitempty"` // the time of the run at which the line arrived, if that is known
+	Text    string        `json:"text"`              // the content of the line
+}
+
+// Sign is the reason why a line of a log matters.
+type Sign string
+
+// The signs in a log.
+const (
+	SignCrash   Sign = "crash"   // the line says why the process ended
+	SignError   Sign = "error"   // the line reports an error that the process has outlived, such as the end of a thread
+	SignFrame   Sign = "frame"   // the line is the innermost frame of the system's own code, in the stack of a crash or an error
+	SignSilence Sign = "silence" // the line is the last one before an unusual silence, which lasts until the end of the run
+)
+
 // Facts about replicated logs.
 const (
 	// Lacking is the node of a chain that had not stored an update when it was acknowledged.
