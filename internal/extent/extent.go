@@ -1,0 +1,148 @@
+// Package extent measures the whole damage of which an anomaly is one example: how many writes are
+// missing, from when to when, and at which node. A result keeps only a few anomalies of each kind, so
+// the measures come from the history. They decide no verdict.
+//
+// Measuring is deterministic, and takes time in proportion to the size of the history.
+package extent
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
+)
+
+// A Shape is a class of damage. Hunts group their finds by it, so one defect must have the same shape in
+// nearly all of its runs. For that reason one stretch and scattered holes have the same shape: the
+// timing of the faults decides between them. The shape "" means that none applies.
+type Shape string
+
+// The shapes. Lines of --known contain these words.
+const (
+	// Tail means that the system went on acknowledging writes after some time, but hardly any of them appeared.
+	Tail Shape = "tail"
+	// Gaps means that some acknowledged writes are missing, and the system kept later ones.
+	Gaps Shape = "gaps"
+	// OneNode means that a node differs from others for good, or from its own earlier numbering of the writes.
+	OneNode Shape = "one-node"
+	// Unacknowledged means that a client read a value whose write was never acknowledged, and that no
+	// acknowledged write is missing. This is a dirty read.
+	Unacknowledged Shape = "unacknowledged"
+	// Deletes means that a watch skipped only deletes.
+	Deletes Shape = "deletes"
+)
+
+// Shapes returns all shapes except "".
+func Shapes() []Shape { return []Shape{Tail, Gaps, OneNode, Unacknowledged, Deletes} }
+
+// A Unit is the kind of thing that a Damage counts.
+type Unit int
+
+// The units.
+const (
+	Uncounted Unit = iota // the damage has no count
+	Elements              // elements of sets or lists that the last reads lack
+	Enqueued              // elements that never came out of their queue
+	Messages              // messages of logs that no poll returned
+	Effects               // effects of requests that did not arrive downstream
+	Writes                // writes of registers that were undone
+	Changes               // changes that a watch skipped
+	Amount                // the sum that counters lack
+)
+
+// Damage is the extent of a defect in one run. The zero Damage means that it could not be measured.
+type Damage struct {
+	Shape Shape
+	Unit  Unit
+	// Missing is the number of acknowledged writes that are missing, and Of the number of all. For the
+	// shape Unacknowledged, Missing counts the values that were read although their writes were not acknowledged.
+	Missing, Of int
+	// Seen is the number of missing writes that a read had returned before they vanished.
+	Seen int
+	// Node is the node that differs from the others, if the shape is OneNode and the history shows which one it is.
+	Node string
+	// From and To are the ops at the edges of the damage. For a loss, they acknowledge the first and the last
+	// missing write. For a Tail, From is its first write, and To is histories.Never.
+	From, To int
+	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself.
+	Stretches []Stretch
+	// Dirty is the anomaly's dirty read, if the shape is Unacknowledged.
+	Dirty DirtyRead
+}
+
+// A Stretch is a series of missing writes that were acknowledged one after the other.
+type Stretch struct {
+	From, To int // the acknowledgements of its first and last missing write
+	Missing  int // the number of its missing writes
+	Kept     int // the number of writes between From and To that are not missing
+}
+
+// A DirtyRead is a call that found a value whose write was never acknowledged.
+type DirtyRead struct {
+	Value string // as JSON
+	Write int    // the completion of the write, or its invocation if it has none
+	Read  int    // the completion of the call that found the value
+	Gone  int    // the completion of a later call that shows the value to be gone, or -1
+}
+
+// Of returns the damage of which the anomaly a is a part. all are the anomalies of the run, and h is its history.
+// A caller that asks for several anomalies of one run should keep an Index.
+func Of(h histories.History, a checker.Anomaly, all []checker.Anomaly) Damage {
+	return NewIndex(h, all).Of(a)
+}
+
+// An Index measures the damage of one run. It reads the history only when needed, and keeps what it has read.
+type Index struct {
+	h   histories.History
+	all []checker.Anomaly
+
+	line                   func() *timeline.Timeline
+	collections, delivered func() *ledger
+}
+
+// NewIndex returns the Index of the history h, whose anomalies are all.
+func NewIndex(h histories.History, all []checker.Anomaly) *Index {
+	x := &Index{h: h, all: slices.DeleteFunc(slices.Clone(all), func(a checker.Anomaly) bool { return !inHistory(h, a) })}
+	x.line = sync.OnceValue(func() *timeline.Timeline { return timeline.Of(h) })
+	x.collections = sync.OnceValue(func() *ledger { return readCollections(h).settle(x.line()) })
+	x.delivered = sync.OnceValue(func() *ledger { return readDeliveries(h).settle(x.line()) })
+	return x
+}
+
+// Of returns the damage of which the anomaly a is a part. Callers must not modify its slices.
+func (x *Index) Of(a checker.Anomaly) Damage {
+	if !inHistory(x.h, a) {
+		return Damage{}
+	}
+	switch a.Kind {
+	case "lost", "stale", "revived", "lost-write", "unseen", "poll-skip", "int-poll-skip", "inconsistent-offsets",
+		"lost-append", "incompatible-order", "G-single-item-realtime", "G-single-item-process":
+		return x.collections().damage(a)
+	case "undelivered-effect":
+		return x.delivered().damage(a)
+	}
+	return Damage{}
+}
+
+// inHistory reports whether a has ops, and all of them are in h.
+func inHistory(h histories.History, a checker.Anomaly) bool {
+	return len(a.Ops) > 0 && slices.Min(a.Ops) >= 0 && slices.Max(a.Ops) < h.Len()
+}
+
+// invocation returns the invocation of the call to which op i belongs, or i if there is none.
+func invocation(h histories.History, i int) int {
+	if j := h.Pair(i); j >= 0 && j < i {
+		return j
+	}
+	return i
+}
+
+// lastOp returns the completion of a call, or its invocation if it has none.
+func lastOp(c histories.Span) int {
+	if c.End == histories.Never {
+		return c.Begin
+	}
+	return c.End
+}

@@ -1,0 +1,72 @@
+package extent
+
+import "github.com/torture-harness/torture/histories"
+
+const (
+	// tailMin is the least number of ignored writes in a tail. Fewer may be single losses that happen to come last.
+	tailMin = 8
+	// tailRatio is the least number of missing writes in a tail for each one that appeared.
+	tailRatio = 9
+	// bridgeMax is the number of kept writes in a row that do not end a stretch. Concurrent writes take
+	// effect in another order than that of their acknowledgements.
+	bridgeMax = 3
+)
+
+// A fate is the outcome of an acknowledged write.
+type fate struct {
+	op      int // the acknowledgement
+	missing bool
+	seen    bool // a read has returned the write
+	ignored bool // no read has returned it, and one lacked it before the next crash
+}
+
+// lossOf returns the damage that the fates show, with the shape Tail or Gaps. They must be sorted by their ops.
+func lossOf(unit Unit, fates []fate) Damage {
+	d, start := Damage{Shape: Gaps, Unit: unit, Of: len(fates)}, tailStart(fates)
+	kept := 0 // since the last missing write
+	for i, f := range fates {
+		if !f.missing {
+			kept++
+			continue
+		}
+		if d.Missing == 0 || i == start || i < start && kept > bridgeMax {
+			d.Stretches, kept = append(d.Stretches, Stretch{From: f.op}), 0
+		}
+		s := &d.Stretches[len(d.Stretches)-1]
+		s.To, s.Missing, s.Kept, kept = f.op, s.Missing+1, s.Kept+kept, 0
+		if d.Missing++; f.seen {
+			d.Seen++
+		}
+	}
+	if d.Missing == 0 {
+		return Damage{}
+	}
+	last := &d.Stretches[len(d.Stretches)-1]
+	d.From, d.To = d.Stretches[0].From, last.To
+	if start < len(fates) {
+		d.Shape, d.From, d.To, last.Kept = Tail, last.From, histories.Never, last.Kept+kept
+	}
+	return d
+}
+
+// tailStart returns the index of the first write of the tail, or len(fates) if there is no tail.
+//
+// A crash at the end of the load also leaves the last writes missing. But reads have returned those
+// before, or had no chance to, so they are not ignored.
+func tailStart(fates []fate) int {
+	start, score, best, ignored := len(fates), 0, 0, 0
+	for i := len(fates) - 1; i >= 0; i-- {
+		f := fates[i]
+		if !f.missing || f.seen {
+			score -= tailRatio
+			continue
+		}
+		if f.ignored {
+			ignored++
+		}
+		if score++; score > best && ignored >= tailMin {
+			start, best = i, score
+		}
+	}
+	return start
+}
