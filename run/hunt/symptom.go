@@ -2,14 +2,12 @@ package hunt
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/report/story"
@@ -17,14 +15,23 @@ import (
 )
 
 // A Symptom is one way in which a run is invalid. Runs that show one defect tend to have the same
-// Anomaly and Cause.
+// Anomaly, Shape, Cause and Service.
 type Symptom struct {
 	Anomaly string `json:"anomaly"` // its kind
 	// Former is the kind that earlier revisions gave the anomaly, if that was another one.
 	Former string `json:"former,omitempty"`
-	// Cause is the message of a panic, a crash or a fatal log line, with N in place of each number.
-	// It is "" for other anomalies.
-	Cause  string   `json:"cause,omitempty"`
+	// Shape is the shape of the damage, such as "tail" if all writes after some time are missing. It is "" if no shape applies.
+	Shape string `json:"shape,omitempty"`
+	// Service is the service that crashed or does not recover, in a system with different services.
+	Service string `json:"service,omitempty"`
+	// Crash is true if a process has ended by itself.
+	Crash bool `json:"crash,omitempty"`
+	// Cause is the name of a crash, such as "SIGSEGV in apply". Without such a name, it is the message of a panic, a crash
+	// or a fatal log line, with N in place of each number. It is "" for other anomalies.
+	Cause string `json:"cause,omitempty"`
+	// FormerCause is the message of a crash, which earlier revisions had as Cause.
+	FormerCause string `json:"former-cause,omitempty"`
+
 	Faults []string `json:"faults,omitempty"` // sorted kinds of the faults that began before the anomaly's last operation
 	// Sentence is the checker's description of the anomaly in this run.
 	Sentence string `json:"sentence,omitempty"`
@@ -34,30 +41,35 @@ type Symptom struct {
 }
 
 // Symptoms returns the distinct symptoms of the history h, whose result is r. They are sorted by
-// anomaly and cause. All but one follow that of the earliest anomaly. Permitted anomalies have none.
+// anomaly, cause, shape and service. All but one follow that of the earliest anomaly. Permitted anomalies have none.
 func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	if r.Verdict != checker.Invalid {
 		return nil
 	}
 	violated, faults := run.Kinds(r), timeline.Of(h).Faults
 	anomalies := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(violated, a.Kind) })
+	keys := symptom.In(h, anomalies)
 	var first *Symptom
 	for _, a := range story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, anomalies) {
-		s := Symptom{Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Cause: generalized(message(a)), Faults: faultsBefore(a, faults)}
+		key := keys.Of(a)
+		s := Symptom{
+			Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Shape: key.Shape, Service: key.Service, Crash: symptom.IsCrash(a.Kind),
+			Cause: key.Cause, FormerCause: symptom.FormerCause(a), Faults: faultsBefore(a, faults),
+		}
 		if first == nil {
 			first = new(s)
 		}
 		s.Sentence = report.Plain(a.Why, sentenceMax)
 		all = append(all, s)
 		if s.Cause != "" && r.Truncated[a.Kind] > 0 {
-			s.Cause = unreported
+			s.Cause, s.FormerCause = unreported, ""
 			all = append(all, s)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Symptom) int {
-		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), len(a.Faults)-len(b.Faults))
+		return cmp.Or(slices.Compare(a.identity(), b.identity()), len(a.Faults)-len(b.Faults))
 	})
-	same := func(a, b Symptom) bool { return a.Anomaly == b.Anomaly && a.Cause == b.Cause }
+	same := func(a, b Symptom) bool { return slices.Equal(a.identity(), b.identity()) }
 	all = slices.CompactFunc(all, same)
 	for i, s := range all {
 		if same(s, *first) {
@@ -67,6 +79,11 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 		}
 	}
 	return all
+}
+
+// identity returns the fields in which two symptoms of a run differ.
+func (s Symptom) identity() []string {
+	return []string{s.Anomaly, s.Cause, s.Shape, s.Service, s.FormerCause}
 }
 
 // sentenceMax limits the length of Symptom.Sentence, in characters.
@@ -85,42 +102,3 @@ func faultsBefore(a checker.Anomaly, faults timeline.Faults) (kinds []string) {
 
 // unreported is the cause of the anomalies that a result has no room for. They may have any message.
 const unreported = "(further messages)"
-
-// lastWords matches the line with which a program reports its end.
-var lastWords = regexp.MustCompile(`(?i)\b(panic|fatal|assert(ion)?|abort(ed|ing)?)\b|Exception\b|Error:`)
-
-// message returns the text that a node gave for the anomaly a, or "".
-func message(a checker.Anomaly) string {
-	if text, ok := fact.Panic.In(a.Facts); ok {
-		return text
-	}
-	if line, ok := fact.Logged.In(a.Facts); ok {
-		return line.Text
-	}
-	for _, line := range slices.Backward(a.Log) {
-		if inTrace := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t"); !inTrace && lastWords.MatchString(line) {
-			return line
-		}
-	}
-	if len(a.Log) == 0 {
-		return ""
-	}
-	return a.Log[len(a.Log)-1]
-}
-
-var (
-	// number matches a number with its signs and separators, such as a time, an address or a hash.
-	number = regexp.MustCompile(`[-+]?\b(0x)?[0-9a-fA-F]*[0-9][0-9a-fA-F]*([-:.,/T][0-9a-fA-F]*[0-9][0-9a-fA-F]*)*Z?|[0-9]+`)
-	// stamp matches the numbers with which a line of a log begins.
-	stamp = regexp.MustCompile(`^(\W*N\b[\])]?\s*)+`)
-)
-
-// causeMax limits the length of a cause, in characters.
-const causeMax = 160
-
-// generalized returns a message without the parts that differ between two runs with one defect.
-func generalized(message string) string {
-	text := stamp.ReplaceAllString(number.ReplaceAllString(message, "N"), "")
-	characters := []rune(strings.Join(strings.Fields(text), " "))
-	return strings.TrimSpace(string(characters[:min(len(characters), causeMax)]))
-}

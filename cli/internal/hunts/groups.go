@@ -4,13 +4,20 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/symptom"
+	"github.com/torture-harness/torture/run/hunt"
 )
 
-// A Group is a find: failures that probably show the same defect. They all have its anomaly, usually as
-// their first one. The other anomalies of these seeds belong to the group too. But a new group takes no known
-// anomalies, and a known group takes only those that its line lists.
+// A Group is a find: failures that probably show the same defect. They all have its symptom, usually as
+// their first one. The other anomalies of these seeds belong to the group too. But a new group takes neither known
+// anomalies nor crashes, and a known group takes only those that its line lists.
 type Group struct {
 	Anomaly  string   `json:"anomaly"`
+	Shape    string   `json:"shape,omitempty"`
+	Service  string   `json:"service,omitempty"`
 	Cause    string   `json:"cause,omitempty"`
 	Sentence string   `json:"sentence,omitempty"` // describes the anomaly of the example
 	With     []string `json:"with,omitempty"`     // sorted kinds of the other anomalies in its seeds
@@ -22,14 +29,41 @@ type Group struct {
 	Under    []string `json:"under,omitempty"` // the kinds of faults that preceded it too often for a coincidence
 	Example           // a seed that the anomaly begins, with few faults; or any that was kept
 
+	// Examination is nil unless a hunt in containers has replayed the find.
+	Examination *Examination `json:"examination,omitempty"`
+
 	withExamples []Example // a seed for each element of With
 }
 
 // Examples returns the example of g, and one for each element of With. A seed may occur several times.
 func (g Group) Examples() []Example { return append([]Example{g.Example}, g.withExamples...) }
 
+// AnomalyIn returns the anomaly of g among those of a run with the history h. ok is false if the run has none of its kind.
+func (g Group) AnomalyIn(h histories.History, anomalies []checker.Anomaly) (a checker.Anomaly, ok bool) {
+	if found := symptom.In(h, anomalies).With(g.Key()); found != nil {
+		return found[0], true
+	}
+	// The cause of a known group may be a text of its line.
+	if i := slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind == g.Anomaly }); i >= 0 {
+		return anomalies[i], true
+	}
+	return a, false
+}
+
+// Key returns the symptom that all seeds of g have.
+func (g Group) Key() symptom.Key {
+	return symptom.Key{Story: symptom.Story(g.Anomaly, g.Shape), Shape: g.Shape, Service: g.Service, Cause: g.Cause}
+}
+
 // A class identifies a group. entry is its line of --known, or "".
-type class struct{ anomaly, cause, entry string }
+type class struct {
+	symptom.Key
+	entry string
+}
+
+func classOf(s hunt.Symptom, known Known) class {
+	return class{Group{Anomaly: s.Anomaly, Shape: s.Shape, Service: s.Service, Cause: s.Cause}.Key(), known.entry(s)}
+}
 
 // groups returns the groups of the sightings: new ones before known ones, and the most frequent first.
 func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
@@ -37,7 +71,7 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	heads, followers := map[class][]sighting{}, map[class][]sighting{}
 	for _, s := range seen {
 		if s.Follows == nil {
-			c := class{s.Anomaly, s.Cause, known.entry(s.Symptom)}
+			c := classOf(s.Symptom, known)
 			heads[c] = append(heads[c], s)
 		}
 	}
@@ -45,20 +79,23 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 		if s.Follows == nil {
 			continue
 		}
-		own := class{s.Anomaly, s.Cause, known.entry(s.Symptom)}
-		first := class{s.Follows.Anomaly, s.Follows.Cause, known.entry(*s.Follows)}
+		switch own, first := classOf(s.Symptom, known), classOf(*s.Follows, known); {
+		case own == first && own.entry == "": // another checker has told the same story
+		case s.Crash && own.entry == "":
+			heads[own] = append(heads[own], s)
 		// A known find takes only the anomalies that its line lists, and a new one takes no known anomalies.
-		if first.entry == own.entry && heads[first] != nil {
+		case first.entry == own.entry && heads[first] != nil:
 			followers[first] = append(followers[first], s)
-		} else {
+		default:
 			heads[own] = append(heads[own], s)
 		}
 	}
 	absorb(heads, followers)
+	separate(heads, followers)
 	joinExtensions(heads, followers, known)
 	for c, members := range heads {
 		g := groupOf(members, followers[c], faults)
-		g.Known, g.Entry = c.entry != "", cmp.Or(c.entry, newEntry(g, members, known).String())
+		g.Known, g.Entry = c.entry != "", cmp.Or(c.entry, newEntry(g, members, known, seen).String())
 		if g.Known {
 			g.Note = spellingNote(known, slices.Concat(members, followers[c]), seen)
 		}
@@ -66,20 +103,23 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	}
 	rank := map[bool]int{true: 1}
 	slices.SortFunc(groups, func(a, b Group) int {
-		return cmp.Or(rank[a.Known]-rank[b.Known], b.Seeds-a.Seeds, cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause))
+		return cmp.Or(rank[a.Known]-rank[b.Known], b.Seeds-a.Seeds, cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Anomaly, b.Anomaly), a.Key().Compare(b.Key()))
 	})
 	return groups
 }
 
 // absorb lets a new group take each smaller one whose seeds all have its anomaly too. The anomalies of one defect
-// often swap their order. heads has the members of each group, and followers has the other sightings of their seeds.
+// often swap their order. A crash keeps its group. heads has the members of each group, and followers has the other sightings of their seeds.
 func absorb(heads, followers map[class][]sighting) {
 	classes := newClasses(heads)
 	for i, small := range classes {
+		if heads[small][0].Crash {
+			continue
+		}
 		for _, large := range classes[:i] {
 			var shared, others []sighting
 			for _, s := range followers[small] {
-				if s.Anomaly == large.anomaly && s.Cause == large.cause {
+				if classOf(s.Symptom, nil) == large {
 					shared = append(shared, s)
 				} else {
 					others = append(others, s)
@@ -92,6 +132,24 @@ func absorb(heads, followers map[class][]sighting) {
 				break
 			}
 		}
+	}
+}
+
+// separate moves a follower to the new group of its own symptom, if there is one and the symptom is distinctive. A run
+// may show two defects, and the line of one must not hide the other. A symptom is distinctive if it has a shape,
+// or if it has followed a crash in this run and occurs without one in others.
+func separate(heads, followers map[class][]sighting) {
+	for _, c := range newClasses(heads) {
+		var stay []sighting
+		for _, s := range followers[c] {
+			own := classOf(s.Symptom, nil)
+			if own != c && heads[own] != nil && (s.Shape != "" || heads[c][0].Crash) {
+				heads[own] = append(heads[own], s)
+			} else {
+				stay = append(stay, s)
+			}
+		}
+		followers[c] = stay
 	}
 }
 
@@ -117,27 +175,35 @@ func joinExtensions(heads, followers map[class][]sighting, known Known) {
 func newClasses(heads map[class][]sighting) []class {
 	classes := slices.DeleteFunc(slices.Collect(maps.Keys(heads)), func(c class) bool { return c.entry != "" })
 	slices.SortFunc(classes, func(a, b class) int {
-		return cmp.Or(seedsOf(heads[b])-seedsOf(heads[a]), cmp.Compare(a.anomaly, b.anomaly), cmp.Compare(a.cause, b.cause))
+		return cmp.Or(seedsOf(heads[b])-seedsOf(heads[a]), a.Compare(b.Key))
 	})
 	return classes
 }
 
-func seedsOf(some []sighting) (seeds int) {
+// seedsOf returns the number of seeds of some sightings of one class. A seed has only one first symptom, but may
+// have later ones of several kinds. Of these, only the most frequent kind counts.
+func seedsOf(some []sighting) int {
+	first, later, most := 0, map[string]int{}, 0
 	for _, s := range some {
-		seeds += s.Seeds
+		if s.Follows == nil {
+			first += s.Seeds
+		} else {
+			later[s.Anomaly] += s.Seeds
+			most = max(most, later[s.Anomaly])
+		}
 	}
-	return seeds
+	return first + most
 }
 
 // groupOf returns the group of the members and their followers, without its entry. The likeliest examples come first in both.
 func groupOf(members, followers []sighting, faults faultCounts) Group {
 	example := exampleOf(members)
-	g := Group{Anomaly: example.Anomaly, Cause: example.Cause, Sentence: example.Sentence, Example: example.Example}
+	g := Group{Anomaly: example.Anomaly, Shape: example.Shape, Service: example.Service, Cause: example.Cause, Sentence: example.Sentence, Example: example.Example}
 	fewest := slices.MinFunc(members, func(a, b sighting) int { return len(a.Faults) - len(b.Faults) })
 	g.Seeds, g.Faults = seedsOf(members), append([]string{}, fewest.Faults...)
 	always := g.Faults
 	for _, s := range members {
-		always = common(always, s.Faults)
+		always, g.Examination = common(always, s.Faults), moreTelling(g.Examination, s.Examination)
 	}
 	if telling := faults.telling(always, g.Seeds); len(telling) > 0 {
 		g.Under = telling
@@ -159,11 +225,15 @@ func exampleOf(some []sighting) sighting {
 }
 
 // newEntry returns an entry that matches the members of g and their followers. If it can, it extends a known
-// entry, so that the anomalies stay new wherever they occur alone.
-func newEntry(g Group, members []sighting, known Known) Entry {
+// entry, so that the anomalies stay new wherever they occur alone. seen are the sightings of the whole hunt.
+func newEntry(g Group, members []sighting, known Known, seen []sighting) Entry {
 	i := extendedEntry(members, known)
 	if i < 0 {
-		return Entry{Anomaly: g.Anomaly, Under: g.Under, With: g.With, Text: g.Cause}.exact()
+		e := Entry{Anomaly: g.Anomaly, Shape: g.Shape, Service: g.Service, Under: g.Under, With: g.With, Text: g.Cause}
+		if e.Shape == "" && slices.ContainsFunc(seen, func(s sighting) bool { return s.Shape != "" && s.Anomaly == g.Anomaly }) {
+			e.Shape = otherShape
+		}
+		return e.exact()
 	}
 	extended := known[i]
 	extended.With = sortedSet(slices.Concat(extended.With, g.With, []string{g.Anomaly}))
@@ -174,10 +244,10 @@ func newEntry(g Group, members []sighting, known Known) Entry {
 }
 
 // extendedEntry returns the index of the entry whose anomaly all members follow, or -1. It returns -1 for members
-// with a message too, since a line of their own is more precise.
+// with a message or a crash too, since a line of their own is more precise.
 func extendedEntry(members []sighting, known Known) int {
 	entryOfFirst := func(s sighting) int {
-		if s.Follows == nil || s.Cause != "" {
+		if s.Follows == nil || s.Cause != "" || s.Crash {
 			return -1
 		}
 		return slices.IndexFunc(known, func(e Entry) bool { return e.matches(*s.Follows) })

@@ -28,7 +28,7 @@ func seen(known Known, seeds ...string) (sightings, faultCounts) {
 			first = cmp.Or(first, &s)
 		}
 		for _, s := range known.attribute(symptoms) {
-			all.add(sighting{s, 1, Example{Seed: uint64(seed)}})
+			all.add(sighting{Symptom: s, Seeds: 1, Example: Example{Seed: uint64(seed)}})
 		}
 	}
 	return all, faults
@@ -129,7 +129,7 @@ func TestEntriesOfGroupsCoverTheirSeeds(t *testing.T) {
 			}
 			seeds = append(seeds, seed)
 			for _, s := range earlier.attribute(seed.Symptoms) {
-				all = append(all, sighting{s, 1, Example{Seed: uint64(number)}})
+				all = append(all, sighting{Symptom: s, Seeds: 1, Example: Example{Seed: uint64(number)}})
 			}
 		}
 		faults.Seeds += r.IntN(1000) // valid seeds without faults, so that entries name some

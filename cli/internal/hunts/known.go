@@ -4,6 +4,7 @@ package hunts
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,19 +19,24 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/torture-harness/torture/internal/ansi"
+	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
 // An Entry describes a known defect. Its line in a file has the form
 //
-//	ANOMALY [under KIND,KIND…] [with ANOMALY,ANOMALY…] [without unexpected][: TEXT]
+//	ANOMALY [as SHAPE] [at SERVICE] [under KIND,KIND…] [with ANOMALY,ANOMALY…] [without unexpected][: TEXT]
 type Entry struct {
 	Anomaly string   `json:"anomaly"`
-	Under   []string `json:"under,omitempty"` // sorted kinds of faults that must all have preceded the anomaly
-	With    []string `json:"with,omitempty"`  // sorted kinds of anomalies that pass too, in a run that has a matching one
-	Text    string   `json:"text,omitempty"`  // part of the symptom's cause, or else of its sentence
+	Shape   string   `json:"shape,omitempty"`   // of the damage, or otherShape; "": any
+	Service string   `json:"service,omitempty"` // "": any
+	Under   []string `json:"under,omitempty"`   // sorted kinds of faults that must all have preceded the anomaly
+	With    []string `json:"with,omitempty"`    // sorted kinds of anomalies that pass too, in a run that has a matching one
+	Text    string   `json:"text,omitempty"`    // part of the symptom's cause, or else of its sentence
 	// Without is a kind that the entry does not cover, although it names the former kind of these anomalies.
 	Without string `json:"without,omitempty"`
 }
@@ -41,15 +47,18 @@ func (e Entry) String() string {
 	if strings.ContainsAny(line, " \t\"") || strings.HasPrefix(line, "#") || strings.HasSuffix(line, ":") { // a judge program may name any kind
 		line = fmt.Sprintf("%q", line)
 	}
+	if e.Shape != "" {
+		line += " as " + e.Shape
+	}
+	if e.Service != "" {
+		line += " at " + word(e.Service)
+	}
 	if len(e.Under) > 0 {
 		line += " under " + strings.Join(e.Under, ",")
 	}
 	separator := " with "
 	for _, kind := range e.With {
-		if strings.ContainsAny(kind, " \t\",:#") || kind == "" {
-			kind = strconv.Quote(kind)
-		}
-		line += separator + kind
+		line += separator + word(kind)
 		separator = ","
 	}
 	if e.Without != "" {
@@ -61,8 +70,32 @@ func (e Entry) String() string {
 	return line
 }
 
+// word returns name as one word of a line, in quotes if necessary.
+func word(name string) string {
+	if strings.ContainsAny(name, " \t\",:#") || name == "" {
+		return strconv.Quote(name)
+	}
+	return name
+}
+
+// unquoted returns the name that a word of a line stands for.
+func unquoted(word string) string {
+	if name, err := strconv.Unquote(word); err == nil {
+		return name
+	}
+	return word
+}
+
+// otherShape stands in a line for damage that has none of the shapes.
+const otherShape = "other"
+
 func (e Entry) matches(s hunt.Symptom) bool {
-	return e.names(e.Anomaly, s) && strings.Contains(s.Cause, e.Text) && len(common(e.Under, s.Faults)) == len(e.Under)
+	sameStory := e.Shape == s.Shape && symptom.Story(e.Anomaly, e.Shape) == symptom.Story(s.Anomaly, s.Shape)
+	return (sameStory || e.names(e.Anomaly, s)) &&
+		(e.Shape == "" || e.Shape == cmp.Or(s.Shape, otherShape)) &&
+		(e.Service == "" || e.Service == s.Service) &&
+		(strings.Contains(s.Cause, e.Text) || strings.Contains(s.FormerCause, e.Text)) &&
+		len(common(e.Under, s.Faults)) == len(e.Under)
 }
 
 // names reports whether a kind in the line of e stands for the anomaly of s.
@@ -129,7 +162,8 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 			continue
 		}
 		all[j].Follows = nil
-		all[i].Follows = &hunt.Symptom{Anomaly: all[j].Anomaly, Former: all[j].Former, Cause: all[j].Cause, Faults: all[j].Faults}
+		all[i].Follows = new(all[j])
+		all[i].Follows.Sentence = ""
 		if s.Follows == nil {
 			newFirst = all[i].Follows
 		}
@@ -149,26 +183,33 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 func (k Known) withCauses(symptoms []hunt.Symptom) []hunt.Symptom {
 	all := slices.Clone(symptoms)
 	for i, s := range symptoms {
-		if s.Cause != "" {
-			continue
+		switch {
+		case s.Cause == "":
+			all[i].Cause = k.textsInSentence(s)
+		case s.Crash && s.FormerCause == "": // it had no cause before it got a name
+			all[i].FormerCause = k.textsInSentence(s)
 		}
-		var texts []string
-		s.Cause = strings.Join(strings.Fields(s.Sentence), " ")
-		for _, e := range k {
-			if e.Text != "" && e.matches(s) {
-				texts = append(texts, e.Text)
-			}
-		}
-		all[i].Cause = strings.Join(sortedSet(texts), "; ")
 	}
 	first := slices.IndexFunc(all, func(s hunt.Symptom) bool { return s.Follows == nil })
 	for i, s := range all {
-		if s.Follows != nil && first >= 0 && all[first].Cause != symptoms[first].Cause {
+		if s.Follows != nil && first >= 0 && keyOf(all[first]) != keyOf(symptoms[first]) {
 			all[i].Follows = new(*s.Follows)
-			all[i].Follows.Cause = all[first].Cause
+			all[i].Follows.Cause, all[i].Follows.FormerCause = all[first].Cause, all[first].FormerCause
 		}
 	}
 	return all
+}
+
+// textsInSentence returns the texts of the entries that match s by its sentence, as one string.
+func (k Known) textsInSentence(s hunt.Symptom) string {
+	var texts []string
+	s.Cause = strings.Join(strings.Fields(s.Sentence), " ")
+	for _, e := range k {
+		if e.Text != "" && e.matches(s) {
+			texts = append(texts, e.Text)
+		}
+	}
+	return strings.Join(sortedSet(texts), "; ")
 }
 
 // ReadKnown returns the entries of a file, which may be none, but not nil. It skips empty lines and
@@ -208,7 +249,7 @@ func readKnown(name string, r io.Reader) (Known, error) {
 }
 
 func parseEntry(line string) (e Entry, err error) {
-	const form = "want ANOMALY [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT], or a comment on a line of its own"
+	const form = "want ANOMALY [as SHAPE] [at SERVICE] [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT], or a comment on a line of its own"
 	if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
 		return e, errors.New("this is not text: save the file as UTF-8")
 	}
@@ -228,6 +269,14 @@ func parseEntry(line string) (e Entry, err error) {
 	if n := len(words) - 2; n >= 0 && words[n] == "without" && words[n+1] == kinds.Unwritten {
 		words, e.Without = words[:n], kinds.Unwritten
 	}
+	if len(words) > 1 && words[0] == "as" {
+		if words, e.Shape = words[2:], words[1]; !slices.Contains(shapeNames(), e.Shape) {
+			return e, fmt.Errorf("%q is no shape: want %s", e.Shape, plural.List(shapeNames(), "or"))
+		}
+	}
+	if len(words) > 1 && words[0] == "at" {
+		words, e.Service = words[2:], unquoted(words[1])
+	}
 	under, with := words, []string(nil)
 	if i := slices.Index(words, "with"); i >= 0 {
 		under, with = words[:i], words[i:]
@@ -243,13 +292,18 @@ func parseEntry(line string) (e Entry, err error) {
 		e.Under = append(e.Under, word)
 	}
 	for _, word := range with[min(1, len(with)):] {
-		if unquoted, err := strconv.Unquote(word); err == nil {
-			word = unquoted
-		}
-		e.With = append(e.With, word)
+		e.With = append(e.With, unquoted(word))
 	}
 	e.Under, e.With = sortedSet(e.Under), sortedSet(e.With)
 	return e, nil
+}
+
+// shapeNames returns the words that may follow "as" in a line.
+func shapeNames() (names []string) {
+	for _, shape := range extent.Shapes() {
+		names = append(names, string(shape))
+	}
+	return append(names, otherShape)
 }
 
 // conditionToken matches a quoted name, a plain word, or the colon before the text.

@@ -58,7 +58,7 @@ func TestFormerKindCoversUnlessExcluded(t *testing.T) {
 	stale, order := hunt.Symptom{Anomaly: "stale-read"}, hunt.Symptom{Anomaly: "nonlinearizable"}
 	unwritten, ofSet := hunt.Symptom{Anomaly: "unexpected", Former: "nonlinearizable"}, hunt.Symptom{Anomaly: "unexpected"}
 	printed := func(anomaly string, with ...string) string {
-		return newEntry(Group{Anomaly: anomaly, With: with}, []sighting{{}}, nil).String()
+		return newEntry(Group{Anomaly: anomaly, With: with}, []sighting{{}}, nil, nil).String()
 	}
 	for _, c := range []struct {
 		line     string
@@ -111,7 +111,7 @@ func TestTextOfASentence(t *testing.T) {
 			t.Errorf("%s: covered %t", sentence, got)
 		}
 		for _, s := range known.attribute(symptoms) {
-			all.add(sighting{s, 1, Example{Seed: uint64(seed)}})
+			all.add(sighting{Symptom: s, Seeds: 1, Example: Example{Seed: uint64(seed)}})
 		}
 	}
 	groups := all.groups(known, faultCounts{})

@@ -104,6 +104,9 @@ func readRecord(path, program string) (*record, error) {
 	move(&r.StalledRun, &r.StalledRepeat)
 	for i := range r.Sightings {
 		move(&r.Sightings[i].Run, &r.Sightings[i].Repeat)
+		if e := r.Sightings[i].Examination; e != nil {
+			move(&e.Run, nil)
+		}
 	}
 	if r.Tally != nil {
 		for i := range r.Tally.Found {
@@ -123,6 +126,9 @@ func (r *record) runs() (names []string) {
 	for _, s := range r.Sightings {
 		if s.Run != "" {
 			names = append(names, runName(s.Run))
+		}
+		if e := s.Examination; e != nil && e.Run != "" {
+			names = append(names, runName(e.Run))
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(names)))

@@ -123,7 +123,7 @@ func (r *Recorder) Judged(s hunt.Seed) {
 	due := firstUndecided || time.Since(r.saved) >= saveInterval
 	example := Example{s.Seed, s.Run, s.Repeat, strings.Join(realsystem.Describe(s.Manifest), ", ")}
 	for _, symptom := range r.record.Settings.Known.attribute(s.Symptoms) {
-		if s.Error == "" && r.seen.add(sighting{symptom, 1, example}) && r.firstFind(symptom) {
+		if s.Error == "" && r.seen.add(sighting{Symptom: symptom, Seeds: 1, Example: example}) && r.firstFind(symptom) {
 			due = true
 		}
 	}
@@ -159,6 +159,16 @@ func (r *Recorder) Kept(seed uint64, dir string) {
 	for key, s := range r.seen {
 		if s.Seed == seed && s.Run == "" {
 			s.Run = dir
+			r.seen[key] = s
+		}
+	}
+}
+
+// Examined notes the result of the examination of g, which is one of Groups. End saves it.
+func (r *Recorder) Examined(g Group, e Examination) {
+	for key, s := range r.seen {
+		if s.Seed == g.Seed && classOf(s.Symptom, nil).Key == g.Key() {
+			s.Examination = &e
 			r.seen[key] = s
 		}
 	}

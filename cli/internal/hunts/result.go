@@ -170,6 +170,12 @@ func (r Result) GroupsText() string {
 		} else {
 			lines = append(lines, "          "+cmp.Or(g.Repeat, fmt.Sprint("seed ", g.Seed)))
 		}
+		if e := g.Examination; e != nil {
+			lines = append(lines, "          "+e.String())
+			if e.Run != "" {
+				lines = append(lines, "          shrunk run: "+e.Run)
+			}
+		}
 	}
 	for _, entry := range r.Absent {
 		lines = append(lines, "  absent  "+entry)

@@ -16,6 +16,7 @@ type sighting struct {
 	hunt.Symptom
 	Seeds int `json:"seeds"`
 	Example
+	Examination *Examination `json:"examination,omitempty"` // of its find, if one of its seeds was examined
 }
 
 // An Example is one of the seeds with a symptom.
@@ -29,11 +30,11 @@ type Example struct {
 // sightings has the sightings of a hunt, by their symptoms. Its size does not grow with the number of seeds.
 type sightings map[symptomKey]sighting
 
-// A symptomKey has the anomaly, the cause, the faults and the former kind of a symptom, and those of the one that it follows.
-type symptomKey struct{ own, first [4]string }
+// A symptomKey has all fields of a symptom but its sentence, and those of the symptom that it follows.
+type symptomKey struct{ own, first [7]string }
 
 func keyOf(s hunt.Symptom) symptomKey {
-	key := symptomKey{own: [4]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ","), s.Former}}
+	key := symptomKey{own: [7]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ","), s.Former, s.Shape, s.Service, s.FormerCause}}
 	if s.Follows != nil {
 		key.first = keyOf(*s.Follows).own
 	}
@@ -44,11 +45,11 @@ func keyOf(s hunt.Symptom) symptomKey {
 // run, or else the lowest one.
 func (all sightings) add(s sighting) (first bool) {
 	old, seen := all[keyOf(s.Symptom)]
-	seeds := s.Seeds + old.Seeds
+	seeds, examination := s.Seeds+old.Seeds, moreTelling(old.Examination, s.Examination)
 	if seen && cmp.Or(keptFirst(old.Example, s.Example), cmp.Compare(old.Seed, s.Seed)) < 0 {
 		s = old
 	}
-	s.Seeds = seeds
+	s.Seeds, s.Examination = seeds, examination
 	all[keyOf(s.Symptom)] = s
 	return !seen
 }
@@ -60,9 +61,10 @@ func keptFirst(a, b Example) int { return min(len(b.Run), 1) - min(len(a.Run), 1
 // fewer kinds of faults precede more.
 func (all sightings) sorted() []sighting {
 	return slices.SortedFunc(maps.Values(all), func(a, b sighting) int {
-		firstOfA, firstOfB := keyOf(a.Symptom).first, keyOf(b.Symptom).first
+		keyOfA, keyOfB := keyOf(a.Symptom), keyOf(b.Symptom)
+		firstOfA, firstOfB := keyOfA.first, keyOfB.first
 		return cmp.Or(cmp.Compare(a.Anomaly, b.Anomaly), cmp.Compare(a.Cause, b.Cause), cmp.Compare(firstOfA[0], firstOfB[0]),
-			len(a.Faults)-len(b.Faults), b.Seeds-a.Seeds, slices.Compare(a.Faults, b.Faults), slices.Compare(firstOfA[:], firstOfB[:]), cmp.Compare(a.Former, b.Former))
+			len(a.Faults)-len(b.Faults), b.Seeds-a.Seeds, slices.Compare(a.Faults, b.Faults), slices.Compare(firstOfA[:], firstOfB[:]), slices.Compare(keyOfA.own[:], keyOfB.own[:]))
 	})
 }
 

@@ -1,0 +1,89 @@
+// Package symptom decides whether two anomalies, in the same run or in different ones, probably show the same
+// defect. Hunts group their failures by it, and shrinking recognizes the failure that it must preserve.
+package symptom
+
+import (
+	"cmp"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/extent"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
+)
+
+// A Key has the traits of an anomaly that tend to be equal in all runs of one defect.
+type Key struct {
+	Story   string // the anomaly's kind, as the function Story returns it
+	Shape   string // of the damage, or ""
+	Service string // that crashed or does not recover, or ""
+	Cause   string // the name of a crash, a node's message with N in place of each number, or ""
+}
+
+// Compare returns a negative number if k precedes other in a fixed order, a positive one if it follows, and else 0.
+func (k Key) Compare(other Key) int {
+	return cmp.Or(cmp.Compare(k.Story, other.Story), cmp.Compare(k.Cause, other.Cause), cmp.Compare(k.Shape, other.Shape), cmp.Compare(k.Service, other.Service))
+}
+
+// Story returns the kind that stands for all kinds that tell the same story about damage of that shape. A register
+// that loses a write has a stale read or no linearization, depending on the calls around the loss.
+func Story(kind, shape string) string {
+	if kind == "stale-read" && shape != "" {
+		return kinds.Nonlinearizable
+	}
+	return kind
+}
+
+// IsCrash reports whether an anomaly of this kind means that a process has ended by itself.
+func IsCrash(kind string) bool { return kind == "unplanned-crash" || kind == "node-panic" }
+
+// FormerCause returns the cause that earlier revisions gave the crash a. It returns "" for any other anomaly.
+func FormerCause(a checker.Anomaly) string {
+	if !IsCrash(a.Kind) {
+		return ""
+	}
+	return generalized(message(a))
+}
+
+// A Run has the anomalies of one history.
+type Run struct {
+	extents   *extent.Index
+	anomalies []checker.Anomaly
+}
+
+// In returns the Run of these anomalies of h.
+func In(h histories.History, anomalies []checker.Anomaly) Run {
+	return Run{extent.NewIndex(h, anomalies), anomalies}
+}
+
+// Damage returns the whole damage of which a is a part.
+func (r Run) Damage(a checker.Anomaly) extent.Damage { return r.extents.Of(a) }
+
+// Of returns the key of a, which is an anomaly of r.
+func (r Run) Of(a checker.Anomaly) Key {
+	shape := string(r.Damage(a).Shape)
+	k := Key{Story: Story(a.Kind, shape), Shape: shape}
+	name, _ := fact.Crash.In(a.Facts)
+	k.Cause = cmp.Or(name, generalized(message(a)))
+	if shape == "" { // beside damage, a silent service shows in only some runs of a defect
+		k.Service, _ = fact.Service.In(a.Facts)
+	}
+	return k
+}
+
+// With returns the anomalies of r that have the key k. k may be from a result of an earlier revision, which had neither
+// services nor names of crashes, and a former kind for some anomalies.
+func (r Run) With(k Key) (found []checker.Anomaly) {
+	for _, a := range r.anomalies {
+		former := kinds.Former(a.Kind, a.Facts)
+		if Story(a.Kind, k.Shape) != k.Story && former != k.Story {
+			continue
+		}
+		own := r.Of(a)
+		sameCause := own.Cause == k.Cause || IsCrash(a.Kind) && FormerCause(a) == k.Cause
+		if own.Shape == k.Shape && sameCause && (k.Service == "" || own.Service == k.Service) {
+			found = append(found, a)
+		}
+	}
+	return found
+}
