@@ -84,7 +84,7 @@ func (a *app) huntEnv(t targets.Target, s spec.Spec) (env campaign.Env, err erro
 	if err := s.CheckHunt(); err != nil {
 		return env, err
 	}
-	env = campaign.Env{Conductor: a.conductor(), Class: classOf(t, s.Text), Warn: func(line string) { a.warn("%s", line) }}
+	env = campaign.Env{Conductor: a.conductor(), Class: classOf(t, s.Text), Warn: func(message string) { a.console().warnLines(message) }}
 	if s.Search.Known != "" {
 		if env.Known, err = hunts.ReadKnown(s.Search.Known); err != nil {
 			return env, fmt.Errorf("--known: %w", err)

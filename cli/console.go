@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/report"
@@ -51,6 +52,18 @@ func (con console) warn(format string, args ...any) {
 }
 
 func (a *app) warn(format string, args ...any) { a.console().warn(format, args...) }
+
+// warnLines is like warn for a message that may have several lines, as the error of a run does.
+// The further lines are indented, so text from outside cannot pass for a message of its own.
+func (con console) warnLines(message string) {
+	indent := ""
+	for line := range strings.Lines(message) {
+		if line = strings.TrimRight(line, " \r\n"); line != "" {
+			con.warn("%s%s", indent, line)
+			indent = "    "
+		}
+	}
+}
 
 // inform prints a message to stderr about work that takes long, such as building an image.
 func (a *app) inform(what string) { fmt.Fprintln(fitted(a.stderr), what) }

@@ -86,9 +86,9 @@ func collect(ctx context.Context, a *app, pods *campaign.Pods, h kube.Hunt) erro
 func newPods(a *app, search spec.Search) *campaign.Pods {
 	return &campaign.Pods{
 		Conductor: a.conductor(), StoreGiven: a.storeFlag.Changed, Progress: a.console().podsProgress(search),
-		Warn: func(line string) {
+		Warn: func(message string) {
 			terminal.Redraw(a.stderr, "")
-			a.warn("%s", line)
+			a.console().warnLines(message)
 		},
 		Report: func(err error) {
 			terminal.Redraw(a.stderr, "")
