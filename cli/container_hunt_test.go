@@ -103,7 +103,7 @@ func TestHuntsAndSwarmDrawTheSameFaults(t *testing.T) {
 	hunted, _ := v.hunt(t, file, append(brief, "--first", "1", "--seeds", "1")...)
 	swarm := []string{"run", "--compose", file, "--client", v.client, "--store", t.TempDir(), "--json", "--world", "docker", "--swarm", "--seed", "1"}
 	m := decode[conduct.Outcome](t, start(t, v.torture, nil, append(swarm, brief...)...).wait(t)).Manifest
-	if !slices.Equal(m.Nemesis, []string{"power"}) || !strings.Contains(hunted.errors, "seed 1, register under power ") {
+	if !slices.Equal(m.Nemesis, []string{"power"}) || !strings.Contains(hunted.errors, "seed 1, workload register, fault power ") {
 		t.Errorf("--swarm has drawn %v; want power, as the hunt has:\n%s", m.Nemesis, hunted.errors)
 	}
 }

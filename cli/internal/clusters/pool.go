@@ -24,6 +24,8 @@ import (
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -240,22 +242,40 @@ func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome) {
 // describe returns a line about the run of a seed, whose settings are m.
 func describe(res hunt.Seed, m store.Manifest) string {
 	if m.World == external.Name {
-		return fmt.Sprintf("seed %d, %s: %s", res.Seed, m.Workload, resultOf(res))
+		return fmt.Sprintf("seed %d, workload %s: %s", res.Seed, m.Workload, resultOf(res))
 	}
-	faults := "no faults"
-	if len(m.Nemesis) > 0 {
-		faults = strings.Join(m.Nemesis, ", ")
+	return fmt.Sprintf("seed %d, workload %s, %s: %s", res.Seed, m.Workload, describeFaults(m), resultOf(res))
+}
+
+// The phrases for the aims and the triggers that a Plan draws. Any other value is the user's own, and appears as its flag.
+var (
+	aimPhrases     = map[string]string{atLeader: "on the leader", atOne: "on one node", atAll: "on all nodes", inHalves: "split into random halves"}
+	triggerPhrases = map[string]string{nemesis.OnDisk: "at a disk operation", nemesis.OnSend: "just after a send"}
+)
+
+// describeFaults returns a phrase about the faults of m, such as "fault power (on all nodes, at a disk operation)".
+func describeFaults(m store.Manifest) string {
+	if len(m.Nemesis) == 0 {
+		return "no faults"
 	}
+	faults := "fault " + m.Nemesis[0]
+	if len(m.Nemesis) > 1 {
+		faults = "faults " + strings.Join(m.Nemesis, ", ")
+	}
+	var details []string
 	if m.Aim != "" {
-		faults += " at " + m.Aim
+		details = append(details, cmp.Or(aimPhrases[m.Aim], "--aim "+shell.Word(m.Aim)))
 	}
-	if m.Triggers != nil {
-		faults += " on " + strings.Join(m.Triggers, ", ")
+	for _, trigger := range m.Triggers {
+		details = append(details, cmp.Or(triggerPhrases[trigger], "--trigger "+shell.Word(trigger)))
 	}
 	if m.Sequence != "" {
-		faults += " in the sequence " + m.Sequence
+		details = append(details, "sequence "+m.Sequence)
 	}
-	return fmt.Sprintf("seed %d, %s under %s: %s", res.Seed, m.Workload, faults, resultOf(res))
+	if details == nil {
+		return faults
+	}
+	return faults + " (" + strings.Join(details, ", ") + ")"
 }
 
 // resultOf returns the verdict of a run with its kinds of anomalies.

@@ -159,13 +159,27 @@ func TestTimeLimitSparesARunThatAwaitsLateData(t *testing.T) {
 	}
 }
 
+func TestDescribeFaults(t *testing.T) {
+	for want, m := range map[string]store.Manifest{
+		"no faults": {},
+		"fault power (on all nodes, at a disk operation)":            {Nemesis: []string{"power"}, Aim: atAll, Triggers: []string{"disk"}},
+		"faults membership, partition (split into random halves)":    {Nemesis: []string{"membership", "partition"}, Aim: inHalves},
+		"faults kill, delay (--aim 'app|db', --trigger kill=leader)": {Nemesis: []string{"kill", "delay"}, Aim: "app|db", Triggers: []string{"kill=leader"}},
+		"fault kill (sequence failover)":                             {Nemesis: []string{"kill"}, Sequence: "failover"},
+	} {
+		if got := describeFaults(m); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestPoolRunsTheRequestedSeed(t *testing.T) {
 	runs, said := t.TempDir(), ""
 	p := NewPool(Config{Store: runs, Say: func(line string) { said = line }, Args: func(seed uint64) []string {
 		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint("run-", seed)), "unproven"}
 	}})
 	s, err := worker{p}.Simulate(t.Context(), hunt.Request{Manifest: store.Manifest{Seed: 17, Workload: "set", Nemesis: []string{"kill"}}})
-	if err != nil || s.Seed != 17 || !strings.HasPrefix(said, "seed 17, set under kill: ") {
+	if err != nil || s.Seed != 17 || !strings.HasPrefix(said, "seed 17, workload set, fault kill: ") {
 		t.Fatalf("%+v, %v, with the line %q", s, err, said)
 	}
 	if s.Faults != 1 || p.pace.processors != 3 {
