@@ -5,6 +5,7 @@ package workload
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/nemesis"
@@ -77,6 +78,7 @@ type row struct {
 	name string
 	rule rule
 
+	shown      string         // the name in text for readers, if it differs; see Shown
 	atLeader   string         // the name in the result of a run with a leader, if it differs
 	under      []nemesis.Kind // only a run with such a fault lists it as untried; nil: every run
 	needsFault bool           // a row of particular that no run without faults can expose
@@ -126,7 +128,8 @@ var general = []row{
 	{id: NoRestart, name: "nodes that cannot restart after a crash", rule: (*evidence).noRestart},
 	{id: MemoryOnly, name: "state kept only in memory", rule: (*evidence).memoryOnly},
 	{id: NoSync, name: "writes acknowledged before fsync", rule: (*evidence).noSync},
-	{id: LateSync, name: "answers that race with their fsync", rule: (*evidence).lateSync, under: only(nemesis.Power)},
+	{id: LateSync, name: "answers that race with their fsync", rule: (*evidence).lateSync, under: only(nemesis.Power),
+		shown: "writes acknowledged without waiting for fsync to finish"},
 	{id: LossyFailover, name: "writes lost in a failover", rule: (*evidence).lossyFailover, under: outages},
 	{id: PausedAnswers, name: "answers of a node that was paused", rule: (*evidence).pausedAnswers, under: only(nemesis.Pause)},
 	{id: BadShutdown, name: "failures of an orderly shutdown", rule: (*evidence).badShutdown, under: only(nemesis.Stop)},
@@ -144,4 +147,18 @@ func only(k nemesis.Kind) []nemesis.Kind { return []nemesis.Kind{k} }
 func (d Defect) Name() string {
 	all := slices.Concat(particular, general)
 	return all[slices.IndexFunc(all, func(r row) bool { return r.id == d })].name
+}
+
+// Shown returns a copy of phrases for the terminal and for reports. Each phrase may begin with the stored
+// name of a defect. If that defect has a clearer name, the copy has that one.
+func Shown(phrases []string) []string {
+	phrases = slices.Clone(phrases)
+	for _, r := range slices.Concat(particular, general) {
+		for i, phrase := range phrases {
+			if rest, ok := strings.CutPrefix(phrase, r.name); ok && r.shown != "" {
+				phrases[i] = r.shown + rest
+			}
+		}
+	}
+	return phrases
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/internal/verdict"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -171,7 +172,7 @@ func (o *Outcome) Input() report.Input {
 		in.Error = o.Error
 	}
 	if o.Verdict == checker.Valid {
-		in.Finds, in.Misses = o.Finds, o.Misses
+		in.Finds, in.Misses = workload.Shown(o.Finds), workload.Shown(o.Misses)
 	}
 	return in
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/reach"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -118,10 +119,10 @@ func (r Result) String() string {
 		parts = append(parts, "  incomplete: "+report.Plain(p, 2000))
 	}
 	if len(r.Had) > 0 {
-		parts = append(parts, "had a chance at: "+strings.Join(r.Had, "; "))
+		parts = append(parts, "defects that some run could have revealed: "+strings.Join(workload.Shown(r.Had), "; "))
 	}
 	if len(r.Lacked) > 0 {
-		parts = append(parts, "had no chance at: "+strings.Join(r.Lacked, "; "))
+		parts = append(parts, "defects that no run could have revealed: "+strings.Join(workload.Shown(r.Lacked), "; "))
 	}
 	if len(r.VariantsLacking) > 0 {
 		parts = append(parts, "variants that the client could add (see the command workloads): "+report.Plain(strings.Join(r.VariantsLacking, ", "), 2000))

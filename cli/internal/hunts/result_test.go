@@ -1,11 +1,13 @@
 package hunts
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -19,5 +21,17 @@ func TestTerminalKeepsEntriesWhole(t *testing.T) {
 		if strings.Count(shown.String(), entry) != 3 {
 			t.Errorf("an entry is broken:\n%s", &shown)
 		}
+	}
+}
+
+func TestDefectKeepsItsStoredNameOnlyInJSON(t *testing.T) {
+	r := Result{Tally: new(hunt.Tally), Coverage: Coverage{Had: []string{workload.NoSync.Name()}, Lacked: []string{workload.LateSync.Name()}}}
+	want := "defects that some run could have revealed: writes acknowledged before fsync\n" +
+		"defects that no run could have revealed: writes acknowledged without waiting for fsync to finish"
+	if !strings.Contains(r.String(), want) {
+		t.Errorf("the text lacks %q:\n%s", want, r)
+	}
+	if stored, err := json.Marshal(r.Coverage); err != nil || !strings.Contains(string(stored), `"no-chance":["answers that race with their fsync"]`) {
+		t.Errorf("the JSON is %s, %v", stored, err)
 	}
 }
