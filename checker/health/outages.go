@@ -54,8 +54,9 @@ func requestsDuring(h histories.History, v timeline.Fault) (invocations []int) {
 	return invocations
 }
 
-// describe returns a phrase about the outages, which faults of that kind have caused.
+// describe returns a phrase about the faults, which have that kind. It avoids the word "outage", since
+// a service may answer every request under a fault such as delay.
 func (t outageTally) describe(kind string) string {
-	return fmt.Sprintf("%s during outages of %s by %s, and %d successful after the last one",
-		plural.Count(t.requests, "request"), strings.Join(t.services, ", "), kind, t.successes)
+	return fmt.Sprintf("%s ran during %s faults at %s, and %s succeeded after the last such fault",
+		plural.Count(t.requests, "request"), kind, strings.Join(t.services, " and "), plural.Count(t.successes, "request"))
 }

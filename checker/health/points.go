@@ -37,7 +37,7 @@ func (s *stats) points(h histories.History) {
 	}
 	s.Stats["points-seen"], s.Stats["points-struck"], s.Stats["points-missed"] = seen, len(struck), missed
 	if len(struck) > 0 {
-		phrase := fmt.Sprintf("%d crash points were seen, and %d of them struck", seen, len(struck))
+		phrase := fmt.Sprintf("crashes just before or after a disk operation, at %d of %d observed crash points", len(struck), seen)
 		if missed > 0 {
 			phrase += fmt.Sprintf(" (%d of %d crashes missed their point)", missed, crashes)
 		}

@@ -22,8 +22,8 @@ func TestPoints(t *testing.T) {
 		want   checker.Verdict
 		text   string
 	}{
-		{[]string{before, after, before}, checker.Valid, "6 crash points were seen, and 2 of them struck"},
-		{[]string{missed, before}, checker.Valid, "6 crash points were seen, and 1 of them struck (1 of 2 crashes missed their point)"},
+		{[]string{before, after, before}, checker.Valid, "crashes just before or after a disk operation, at 2 of 6 observed crash points"},
+		{[]string{missed, before}, checker.Valid, "crashes just before or after a disk operation, at 1 of 6 observed crash points (1 of 2 crashes missed their point)"},
 		{[]string{missed}, checker.Vacuous, "no victim reached its point in time, of 6 that were seen"},
 		{[]string{`{"side":"before","seen":0}`}, checker.Vacuous, "no node was seen to write, sync, rename or unlink a file in a data directory"},
 	} {

@@ -15,7 +15,7 @@ import (
 )
 
 // entryName stands for the nodes that take clients, in the result of Application.TakenAway.
-const entryName = "the entry"
+const entryName = "the client-facing service"
 
 // An Application is a system with services behind the nodes that take clients. Without such services,
 // no fault takes anything away.

@@ -27,14 +27,14 @@ func TestTakenAway(t *testing.T) {
 	app := Application{Entry: []string{"n1"}, Dependencies: map[string][]string{"app": {"n2", "n3"}, "db": {"n4"}}}
 	for fault, want := range map[string]string{
 		`{"kind":"kill","targets":["n4"]}`:                                 "db",
-		`{"kind":"pause","targets":["n1","n2","n3"]}`:                      "app, the entry",
+		`{"kind":"pause","targets":["n1","n2","n3"]}`:                      "app, the client-facing service",
 		`{"kind":"kill","targets":["n2"]}`:                                 "",
 		`{"kind":"corrupt","targets":["n4"]}`:                              "",
 		`{"kind":"membership","targets":["n4"]}`:                           "",
 		`{"kind":"clock","targets":["n4"]}`:                                "",
 		`{"kind":"duplicate","targets":["n4"]}`:                            "",
 		`{"kind":"loss","targets":["n4"]}`:                                 "db",
-		`{"kind":"client","targets":["n1"]}`:                               "the entry",
+		`{"kind":"client","targets":["n1"]}`:                               "the client-facing service",
 		`{"kind":"client","targets":["n4"]}`:                               "",
 		`{"kind":"partition","params":{"drop":{"n4":["n2","n3"]}}}`:        "app, db",
 		`{"kind":"partition","params":{"drop":{"n4":["n1","n2","n3"]}}}`:   "db",
@@ -45,7 +45,7 @@ func TestTakenAway(t *testing.T) {
 		`{"kind":"reorder","params":{"from":"n1","to":"n4"}}`:              "",
 		`{"kind":"reset","targets":["n2"]}`:                                "app",
 		`{"kind":"blackhole","params":{"from":"n2","to":"n4"}}`:            "app, db",
-		`{"kind":"reply-loss","params":{"links":{"clients":["n1"]}}}`:      "the entry",
+		`{"kind":"reply-loss","params":{"links":{"clients":["n1"]}}}`:      "the client-facing service",
 		`{"kind":"kill","targets":"n4"}`:                                   "",
 	} {
 		f := Decode([]byte(fault))
