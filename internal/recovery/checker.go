@@ -209,7 +209,7 @@ func (j judge) hadItsTime() string {
 	if j.healed < 0 {
 		calm = "no fault was ever in force"
 	}
-	return fmt.Sprintf("%s, and the system had %v more than its recovery time", calm, j.Patience.Round(time.Second/10))
+	return fmt.Sprintf("%s, and the system was given its recovery time (--recovery) and another %v", calm, j.Patience.Round(time.Second/10))
 }
 
 // onKey returns words such as " on key k3", or "" without a key.
