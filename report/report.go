@@ -206,7 +206,7 @@ func away(m store.Manifest, h histories.History) string {
 	}
 	all := aways(h)
 	for _, a := range all[:min(len(all), most)] {
-		parts = append(parts, a.Node+" "+brief(a.For))
+		parts = append(parts, a.Node+" for "+brief(a.For))
 	}
 	if more := len(all) - most; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
@@ -214,7 +214,7 @@ func away(m store.Manifest, h histories.History) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return strings.Join(parts, ", ") + ": less than half of their requests were answered"
+	return strings.Join(parts, ", ") + " (time in which the node answered less than half of its requests)"
 }
 
 // clip returns s if it has at most n bytes. Else it returns the beginning of s, and its
