@@ -1,7 +1,6 @@
 package realsystem
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -21,17 +20,24 @@ func Adopted(declared, resolved system.System) string {
 		if n.Port != 0 {
 			port = fmt.Sprintf("port %d", n.Port)
 		}
-		text := port + ", data in " + cmp.Or(strings.Join(n.Data, " and "), "no volume")
+		text := port + " and no data volume"
+		if len(n.Data) > 0 {
+			text = port + " and data in " + strings.Join(n.Data, ", ")
+		}
 		if names[text] == nil {
 			texts = append(texts, text)
 		}
 		names[text] = append(names[text], n.Name)
 	}
 	for i, text := range texts {
-		texts[i] = strings.Join(names[text], ", ") + ": " + text
+		verb := " has "
+		if len(names[text]) > 1 {
+			verb = " have "
+		}
+		texts[i] = strings.Join(names[text], ", ") + verb + text
 	}
 	if texts == nil {
 		return ""
 	}
-	return "by the images, " + strings.Join(texts, "; ")
+	return "according to the container images, " + strings.Join(texts, "; ")
 }
