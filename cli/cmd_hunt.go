@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -24,7 +25,7 @@ func newHuntCommand(a *app) *cobra.Command {
 		Short: "Run many seeds, simulated or in containers, until one breaks a guarantee",
 		Long: `Hunt performs one run for each seed, several at once. The seed picks the settings that the command
 line leaves open, such as workload, load and faults. Hunt stops at the first broken guarantee, keeps
-that run, and prints the command that repeats it. It also shrinks a simulated run.
+that run, and prints the command that repeats it. It also shrinks that run.
 
 Flags follow the target's name, and torture hunt TARGET --help adds its own. Your own system needs
 --client, and --compose or --image. With --at, hunt soaks one that already runs.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
@@ -114,6 +115,9 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 		return failed(err)
 	}
 	result, unsaved := c.End(tally)
+	if c.Examine(ctx, tally) {
+		result, unsaved = c.End(tally)
+	}
 	if !a.json {
 		a.console().printSums(result)
 	}
@@ -125,9 +129,29 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 	}
 	err = a.printHunt(result, true)
 	if c.Spec.InContainers() && tally.Run != nil && !a.json {
-		fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(tally.Run.Run))
+		a.printShrinking(result)
 	}
 	return errors.Join(failed(unsaved), err)
+}
+
+// printShrinking ends the story of a hunt in containers. It prints the examination of the run that the story has told, or
+// the command that shrinks that run.
+func (a *app) printShrinking(r hunts.Result) {
+	told := cmp.Or(r.Shrunk, r.Run).Run
+	for _, g := range r.Groups {
+		e := g.Examination
+		if e == nil || cmp.Or(e.Run, g.Run) != told {
+			continue
+		}
+		fmt.Fprintln(fitted(a.stdout), "replays "+report.Plain(e.String(), 2000))
+		if e.Run != "" {
+			fmt.Fprintf(a.stdout, "whole run: %s\n", report.Plain(g.Run, 4000))
+		}
+		if e.Minimal {
+			return
+		}
+	}
+	fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(told))
 }
 
 // writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The

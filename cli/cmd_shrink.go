@@ -30,8 +30,8 @@ func newShrinkCommand(a *app) *cobra.Command {
 		Long: `Shrink removes operations and faults from a failing run, as long as the rest fails with the same kind
 of anomaly. The result is a new run, DIR-shrunk. torture replay plays its schedule.jsonl.
 
-From a run in containers it removes only faults, and each try is a replay in real time. Shrink first
-measures how often the replay fails, and in the end how often the result does. If no replay fails, it
+From a run in containers it removes faults and shortens the load. Each try is a replay in real time,
+and several run at once. In the end, shrink measures how often the result fails. If no replay fails, it
 exits with 2. Like replay, it starts the images and executes the commands in the run's system.json.` + exitStatus + seeAlso("run-files"),
 		Example: cmp.Or(
 			examples(a.sample(), "hunt TARGET --bug BUG --no-shrink --store found  # a failing run to try"),
@@ -93,7 +93,7 @@ func (a *app) shrink(ctx context.Context, tr *run.Trial, h histories.History, di
 
 // shrinkInContainers removes faults from the failing run h, recorded in dir, and prints the result.
 func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories.History, dir string, limit time.Duration) error {
-	failing, err := reduce.Open(a.conductor(), tr, h, dir)
+	failing, err := reduce.Open(a.conductor(), tr, h, dir, reduce.Options{})
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
 	small, err := failing.Shrink(ctx, limit)
-	if small == nil {
+	if small.Outcome == nil {
 		return a.unshrunk(err)
 	}
 	small.Outcome = withProgram(small.Outcome, a.torture())

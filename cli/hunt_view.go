@@ -137,5 +137,5 @@ func (v containerView) announce(c *campaign.Campaign) campaign.Progress {
 	}}
 }
 
-// shrink leaves the work to the command shrink, since it takes many runs in real time.
+// shrink has nothing to do, since Campaign.Examine shrinks runs in containers.
 func (containerView) shrink(context.Context, *hunt.Tally) bool { return false }

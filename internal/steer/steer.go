@@ -4,6 +4,7 @@ package steer
 
 import (
 	"errors"
+	"time"
 
 	"github.com/torture-harness/torture/histories/store"
 )
@@ -19,6 +20,9 @@ type Controls struct {
 	// Capacity returns the number of runs that may be in progress, at least 1. It may change at any
 	// time. nil: one for each worker.
 	Capacity func() int
+	// Reserve returns the part of the hunt's time limit that the caller needs after the search. It may change at
+	// any time, and is asked only in a hunt with a Capacity. nil: none.
+	Reserve func() time.Duration
 }
 
 // Slot gives Controls to a struct that embeds it. It adds no exported field or method.

@@ -91,12 +91,14 @@ func (h *Hunt) Run(ctx context.Context) (*Tally, error) {
 		hunting, cancel = context.WithTimeout(hunting, h.Limit)
 		defer cancel()
 	}
+	hunting, timeUp := context.WithCancelCause(hunting)
+	defer timeUp(nil)
 	h.ended.L = &h.mu
 	h.tally.Asked = h.Seeds
 	began := time.Now()
 	stop := h.report(began)
 	if steer.Of(&h.steering).Capacity != nil {
-		go h.pollCapacity(hunting)
+		go h.poll(hunting, began, timeUp)
 	}
 	var wait sync.WaitGroup
 	for range h.Workers.count() {
@@ -151,8 +153,8 @@ func (h *Hunt) report(began time.Time) (stop func()) {
 // capacityEvery is the interval at which a waiting worker asks whether the capacity has risen.
 const capacityEvery = 250 * time.Millisecond
 
-// pollCapacity wakes a waiting worker periodically, until ctx ends.
-func (h *Hunt) pollCapacity(ctx context.Context) {
+// poll wakes a waiting worker periodically, until ctx ends. It calls timeUp once only the reserved time is left.
+func (h *Hunt) poll(ctx context.Context, began time.Time, timeUp context.CancelCauseFunc) {
 	tick := time.NewTicker(capacityEvery)
 	defer tick.Stop()
 	for {
@@ -162,6 +164,11 @@ func (h *Hunt) pollCapacity(ctx context.Context) {
 		case <-tick.C:
 			h.ended.Signal()
 		}
+		h.mu.Lock()
+		if reserve := steer.Of(&h.steering).Reserve; reserve != nil && h.Limit > 0 && time.Since(began) >= h.Limit-reserve() {
+			timeUp(context.DeadlineExceeded)
+		}
+		h.mu.Unlock()
 	}
 }
 

@@ -43,7 +43,7 @@ type Executor interface {
 	Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder)
 }
 
-// A Campaign is a hunt whose settings have been checked. Call Begin, Run and End in this order, or
+// A Campaign is a hunt whose settings have been checked. Call Begin, Run, Examine and End in this order, or
 // pass it to Pods.
 type Campaign struct {
 	Spec     spec.Spec
@@ -56,6 +56,8 @@ type Campaign struct {
 	program  string
 	settings hunts.Settings
 	recorder *hunts.Recorder
+	warn     func(line string)
+	examiner *conduct.Conductor // replays the finds of a hunt in containers; nil in any other hunt
 }
 
 // Env is what a Campaign needs from the program.
@@ -67,7 +69,7 @@ type Env struct {
 }
 
 func newCampaign(env Env, s spec.Spec, tr *run.Trial, note string) *Campaign {
-	return &Campaign{Spec: s, Trial: tr, Note: note, given: s, program: env.Conductor.Program, settings: hunts.Settings{
+	return &Campaign{Spec: s, Trial: tr, Note: note, given: s, program: env.Conductor.Program, warn: env.Warn, settings: hunts.Settings{
 		Command: s.Identity(), First: s.Search.First, Seeds: s.Search.Seeds, KeepGoing: s.Search.KeepGoing,
 		Known: env.Known, Class: env.Class, Guarantees: jobfiles.Guarantees(tr), Soak: s.External(),
 	}}
@@ -103,16 +105,22 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 		Known: c.settings.Known.Covers, Again: c.Repeat, Beat: progress.Interval,
 	}
 	c.Executor.Equip(searching, h)
-	begun := 0
+	begun, finds := 0, 0
 	*steer.Of(h) = steer.Controls{Capacity: c.Executor.Capacity, Next: func() store.Manifest {
 		begun++
 		return c.Source.Manifest(c.Source.Next())
 	}}
+	if c.examines() && search.KeepGoing {
+		steer.Of(h).Reserve = func() time.Duration { return allowance(finds, search.For) }
+	}
 	h.Each = func(t *hunt.Tally) { progress.Show(t, len(c.recorder.Groups()), begun-t.Seeds) }
 	h.Judged = func(s hunt.Seed) {
 		o, ends := c.Executor.Judged(s)
 		c.Source.Done(s, o)
 		c.recorder.Judged(s)
+		if s.Symptoms != nil && c.examines() {
+			finds = len(c.unexamined())
+		}
 		if ends {
 			abort()
 		}

@@ -46,10 +46,10 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 		return nil, err
 	}
 	c := newCampaign(env, s.WithFaults(given.Nemesis), tr, note)
-	c.given = s
+	c.given, c.examiner = s, env.Conductor
 	c.Source = clusters.NewQueue(plan, search.Share())
 	cfg := c.poolConfig(env)
-	if cfg.Clusters == 0 && hasFixedSubnet(tr.System) {
+	if cfg.Clusters == 0 && clusters.HasFixedSubnet(tr.System) {
 		cfg.Clusters = 1
 	}
 	c.Executor = clusters.NewPool(cfg)
@@ -64,11 +64,6 @@ func (c *Campaign) poolConfig(env Env) clusters.Config {
 		Store: s.Common.Store, Limits: s.Common.Limits, Program: c.program, Say: env.Warn,
 		Args: func(seed uint64) []string { return c.Spec.OfChild(seed).Args() },
 	}
-}
-
-// hasFixedSubnet reports whether s declares a subnet, which only one cluster can use at a time. s may be nil.
-func hasFixedSubnet(s *system.System) bool {
-	return s != nil && slices.ContainsFunc(s.Networks, func(n system.Network) bool { return n.Subnet != "" })
 }
 
 // Given returns the settings from which the seeds of a hunt of t draw their runs, and a note for the user. Without

@@ -343,7 +343,7 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	limited, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
 	defer context.AfterFunc(ctx, func() {
-		if awaiting.Load() && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		if awaiting.Load() && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 			context.AfterFunc(p.whole, abort)
 		} else {
 			abort()

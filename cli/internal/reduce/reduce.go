@@ -1,6 +1,6 @@
-// Package reduce shrinks the faults of a failed run in containers. A replay there fails only with some
+// Package reduce shrinks the faults and the load of a failed run in containers. A replay there fails only with some
 // probability, and takes real time. So one equal anomaly accepts a smaller schedule, and only several
-// clean replays reject it.
+// clean replays reject it. The likeliest small schedules come first, and several replays may run at once.
 package reduce
 
 import (
@@ -8,307 +8,322 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/minimize"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/nemesis"
 )
 
-// A Schedule has the faults of a run, and the duration of its load.
-type Schedule struct {
-	Ops   []histories.Op // injections and cures, by time
-	Limit time.Duration
+// An Outcome is the result of one replay.
+type Outcome struct {
+	Run      string // the directory of a replay that has shown the anomaly, or ""
+	Injected int    // the number of faults that began before the anomaly showed
+	Cut      bool   // the replay was ended as soon as the anomaly was certain
+	Unclear  bool   // the replay has neither shown the anomaly nor passed, as on an overloaded machine
 }
-
-// Faults returns the faults that s injects.
-func (s Schedule) Faults() (faults []nemesis.Fault) {
-	for _, op := range s.Ops {
-		if f, err := nemesis.Decode(op); err == nil && op.F == histories.Inject {
-			faults = append(faults, f)
-		}
-	}
-	return faults
-}
-
-// Kinds returns the sorted kinds of the faults of s.
-func (s Schedule) Kinds() (kinds []string) {
-	for _, f := range s.Faults() {
-		kinds = append(kinds, string(f.Kind))
-	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
-}
-
-// String returns a phrase such as "2 faults in 12s".
-func (s Schedule) String() string {
-	return fmt.Sprintf("%s in %v", plural.Count(len(s.Faults()), "fault"), s.Limit.Round(100*time.Millisecond))
-}
-
-// margin is the time for which the load outlasts the last cure and the anomaly.
-const margin = 3 * time.Second
-
-// only returns s with the faults for which keep is true; i is a fault's index in s.Faults. The load ends
-// soon after these, but not before the time until.
-func (s Schedule) only(keep func(i int, f nemesis.Fault) bool, until time.Duration) Schedule {
-	var less Schedule
-	kept, i := map[string]bool{}, 0 // by id; a schedule may use one again after its cure
-	for _, op := range s.Ops {
-		f, _ := histories.Decode[nemesis.Fault](op)
-		if op.F == histories.Inject {
-			kept[f.ID], i = keep(i, f), i+1
-		}
-		if !kept[f.ID] {
-			continue
-		}
-		less.Ops, until = append(less.Ops, op), max(until, op.Time.Duration())
-	}
-	less.Limit = min(s.Limit, until+margin)
-	return less
-}
-
-// A Failure is a replay that has shown the anomaly.
-type Failure struct {
-	Run string        // its directory
-	At  time.Duration // time of the anomaly's last operation
-}
-
-// Replay plays a schedule once. It returns nil if the anomaly has not shown.
-type Replay func(context.Context, Schedule) (*Failure, error)
 
 // A failedStart is the error of a replay that ended before its first operation. Only such a replay is repeated.
 type failedStart struct{ error }
 
-// Frequency counts replays.
-type Frequency struct {
-	Failed  int `json:"failed"`
-	Replays int `json:"replays"`
+// A Search shrinks one failed run.
+type Search struct {
+	Whole Schedule
+	Clues Clues
+	// Control asks for a replay without faults, even if the search does not expect that to fail.
+	Control bool
+	// Replay plays a schedule once. Unless whole is set, it may end once the anomaly is certain. It is called concurrently.
+	Replay func(ctx context.Context, s Schedule, whole bool) (Outcome, error)
+	// Admit reports whether the machine bears another replay. If so, a call of Replay follows at once.
+	Admit func() bool
+	Say   func(string) // gets a line after each replay
 }
 
-// String returns a phrase such as "3 of 5 replays".
-func (f Frequency) String() string {
-	return fmt.Sprintf("%d of %s", f.Failed, plural.Count(f.Replays, "replay"))
-}
-
-// patience returns the number of clean replays that reject a schedule with a confidence of 95 %, if it
-// would fail as often as f says. The estimate is Laplace's, so a few failures in a row are no certainty.
-func (f Frequency) patience() int {
-	p := float64(f.Failed+1) / float64(f.Replays+2)
-	return int(math.Ceil(math.Log(0.05) / math.Log(1-p)))
-}
-
-// Result is the smallest schedule that Shrink has seen failing.
+// Result is the smallest schedule that a search has seen failing. Its Faults are the caller's to fill in.
 type Result struct {
-	Schedule Schedule  `json:"-"`
-	Failure  Failure   `json:"-"`
-	Before   Frequency `json:"before"`  // of the whole schedule
-	After    Frequency `json:"after"`   // of this one, without the replay that accepted it
-	Replays  int       `json:"replays"` // in all
-	Minimal  bool      `json:"minimal"` // the search has tried to remove each fault that is left
-	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
-	SecondTries int `json:"second-tries,omitempty"`
+	hunts.Examination
+	Schedule Schedule `json:"-"`
 }
 
 // String returns the sentences that end the output of the command shrink.
 func (r Result) String() string {
-	text := fmt.Sprintf("shrunk to %v, after %s. ", r.Schedule, plural.Count(r.Replays, "replay"))
-	if r.After.Replays == 0 {
-		text += fmt.Sprintf("No time was left to repeat it. The whole schedule failed in %v", r.Before)
-	} else {
-		text += fmt.Sprintf("It failed again in %v, and the whole schedule in %v", r.After, r.Before)
+	verb := "shrunk to"
+	if r.Removed == 0 {
+		verb = "not shrunk in its faults: it has"
 	}
-	if r.SecondTries > 0 {
-		text += ". A second try followed " + plural.Count(r.SecondTries, "failed start")
-	}
-	if !r.Minimal && len(r.Schedule.Faults()) > 1 {
-		text += ". Fewer faults may suffice: shrink the result again"
-	}
-	return text
+	return fmt.Sprintf("%s %v, after %s. %v", verb, r.Schedule, plural.Count(r.Replays, "replay"), r.Examination)
 }
 
 // ErrNotRepeated is the error of a schedule whose replays have not shown the anomaly.
 var ErrNotRepeated = errors.New("no replay has shown the anomaly again")
 
 const (
-	// The whole schedule is replayed until it has failed measureFailures times, or measureMax times in all.
-	measureFailures, measureMax = 3, 6
-	// confirmations is the number of replays of the result.
+	// confirmations is the number of replays that measure how often the result fails.
 	confirmations = 5
+	// The search gives up if none of its first hopeMax replays fails. Every second one has all likely faults.
+	hopeMax = 12
 	// errorsMax is the number of replays in a row that may fail to start.
 	errorsMax = 3
+	// admitEvery is the interval at which the search asks whether another replay may start.
+	admitEvery = 250 * time.Millisecond
 )
 
-// Shrink measures how often whole fails. It then removes its end, whole kinds of faults, and single
-// faults, as long as the rest fails. If ctx has a deadline, the search leaves time to measure the
-// result. say gets a line after each step.
+// A trial is a replay of the search.
+type trial struct {
+	parts    selection
+	confirms bool // its parts had failed before it began
+	cancel   context.CancelFunc
+	dropped  bool // the search has cancelled it, since a smaller schedule has failed
+
+	Outcome
+	err  error
+	took time.Duration
+}
+
+// state is the progress of a Search.
+type state struct {
+	Search
+	prior    map[int]float64
+	likely   selection // the parts up to the end of the damage
+	smallest selection // that has failed, at first in the original run
+	kept     *trial    // a failed replay of smallest, or nil
+
+	planned       []selection // come before all other trials
+	running, done []*trial
+	took          time.Duration // by the latest replay that has passed or failed
+	failedStarts  int           // in a row
+	secondTries   int
+	err           error
+}
+
+// Shrink removes faults and load as long as the rest fails, and measures how often the result does. If ctx has a
+// deadline, the search leaves time for that measure. No replay is in progress when Shrink returns.
 //
-// If Result.Failure names a run, the result is valid even with an error.
-func Shrink(ctx context.Context, whole Schedule, replay Replay, say func(string)) (Result, error) {
-	s := &search{ctx: ctx, replay: replay, say: say}
-	for s.Before.Failed < measureFailures && s.Before.Replays < measureMax {
-		f, ok := s.once(whole)
-		if !ok {
+// The counts of the result are valid with any error, and its schedule is valid if it names a run.
+func (search Search) Shrink(ctx context.Context) (Result, error) {
+	s := &state{Search: search}
+	s.smallest, s.likely, s.prior = s.Clues.suspects(s.Whole)
+	s.planned = []selection{s.likely}
+	if s.Control && s.likely.faults() > 0 {
+		if small, ok := s.belief(nil).best(); ok && small.faults() > 0 {
+			s.planned = append(s.planned, small)
+		}
+		s.planned = append(s.planned, selection{idle})
+	}
+	ended := make(chan *trial)
+	for {
+		parts, wanted := s.next(ctx)
+		if !wanted && len(s.running) == 0 {
 			break
 		}
-		if s.Before.Replays++; f != nil {
-			s.Before.Failed++
-			if s.accepted == nil || f.At < s.Failure.At {
-				s.accepted = []step{{whole, *f}}
-				s.Schedule, s.Failure = whole, *f
-			}
+		if t, admitted := s.await(ctx, wanted, ended); t != nil {
+			s.end(ctx, t)
+		} else if admitted {
+			s.start(ctx, parts, ended)
 		}
-		say(fmt.Sprintf("the whole schedule, %v, failed in %v", whole, s.Before))
 	}
-	if s.accepted == nil {
-		return s.Result, cmp.Or(s.err, ErrNotRepeated)
+	if s.kept == nil {
+		s.err = cmp.Or(s.err, ErrNotRepeated)
 	}
-	s.cutEnd()
-	s.dropKinds()
-	s.dropFaults()
-	s.Minimal = !s.stopped
-	s.confirm()
-	return s.Result, s.err
+	return s.result(), s.err
 }
 
-// A step is a schedule that has failed.
-type step struct {
-	schedule Schedule
-	failure  Failure
-}
-
-type search struct {
-	Result
-	ctx      context.Context
-	replay   Replay
-	say      func(string)
-	accepted []step        // from the whole schedule to the present one
-	took     time.Duration // by the last replay
-	stopped  bool          // the search has had to leave out a replay
-	err      error
-}
-
-// once replays a schedule. ok is false if that was impossible.
-func (s *search) once(schedule Schedule) (f *Failure, ok bool) {
-	for attempt := 1; s.ctx.Err() == nil && s.err == nil; attempt++ {
-		began := time.Now()
-		f, err := s.replay(s.ctx, schedule)
-		switch {
-		case f != nil || err == nil && s.ctx.Err() == nil:
-			s.Replays, s.took = s.Replays+1, time.Since(began)
-			return f, true
-		case s.ctx.Err() != nil:
-		case attempt == errorsMax, !errors.As(err, new(failedStart)):
-			s.err = err
-		default:
-			s.SecondTries++
-			s.say(fmt.Sprintf("a replay did not start, and is repeated: %v", err))
+// await returns the next trial that ends. If a further replay is wanted, it also returns as soon as one is admitted, or
+// it has become too late for one.
+func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t *trial, admitted bool) {
+	if !wanted {
+		return <-ended, false
+	}
+	for hasTime(ctx, s.took*3/4) {
+		if s.Admit() {
+			return nil, true
+		}
+		select {
+		case t := <-ended:
+			return t, false
+		case <-time.After(admitEvery):
 		}
 	}
 	return nil, false
 }
 
-// hurried reports whether the time that is left is needed to measure the result.
-func (s *search) hurried() bool {
-	deadline, limited := s.ctx.Deadline()
-	return limited && time.Until(deadline) < (confirmations+1)*s.took
+// hasTime reports whether ctx lasts for at least the time d.
+func hasTime(ctx context.Context, d time.Duration) bool {
+	deadline, limited := ctx.Deadline()
+	return ctx.Err() == nil && (!limited || time.Until(deadline) >= d)
 }
 
-// try replays the present schedule with only some faults, and reports whether that fails. It is then
-// the present one. what names the faults that are left out.
-func (s *search) try(what string, keep func(int, nemesis.Fault) bool) bool {
-	until := s.Failure.At
-	if until > s.Schedule.Limit { // a final operation has shown it
-		until = 0
+// schedule returns the schedule that has only these parts.
+func (s *state) schedule(parts selection) Schedule {
+	long := s.Whole.only(parts).until(s.Clues.Shown)
+	if slices.Contains(parts, idle) {
+		return long
 	}
-	less := s.Schedule.only(keep, until)
-	for n := 1; n <= s.Before.patience(); n++ {
-		if s.stopped = s.stopped || s.hurried(); s.stopped {
-			return false
-		}
-		f, ok := s.once(less)
-		if s.stopped = !ok; f != nil {
-			s.Schedule, s.Failure, s.accepted = less, *f, append(s.accepted, step{less, *f})
-			s.say(fmt.Sprintf("without %s it still fails: %v", what, less))
-			return true
-		}
-	}
-	if !s.stopped {
-		s.say(fmt.Sprintf("without %s it passed %s", what, plural.Count(s.Before.patience(), "replay")))
-	}
-	return false
+	return long.brief()
 }
 
-// cutEnd removes the faults after the anomaly, and then the later half of the faults while the rest fails.
-func (s *search) cutEnd() {
-	before := 0
-	for _, op := range s.Schedule.Ops {
-		if op.F == histories.Inject && op.Time.Duration() <= s.Failure.At {
-			before++
+// belief returns the belief about the smallest selection. It takes the trials in assumed as passed.
+func (s *state) belief(assumed []*trial) belief {
+	failures, passed := 0, []selection(nil)
+	for _, t := range slices.Concat(s.done, assumed) {
+		switch inProgress := slices.Contains(assumed, t); {
+		case inProgress && s.smallest.within(t.parts): // it would only lower the rate
+		case !inProgress && t.Run != "":
+			failures++
+		case inProgress || !t.Unclear:
+			passed = append(passed, t.parts)
 		}
 	}
-	if before < len(s.Schedule.Faults()) || s.Failure.At+2*margin < s.Schedule.Limit {
-		s.try("the time after the anomaly", func(i int, _ nemesis.Fault) bool { return i < before })
+	parts := s.smallest
+	if s.schedule(parts).Limit-s.schedule(parts.without(selection{idle})).Limit < margin { // not worth a replay
+		parts = parts.without(selection{idle})
 	}
-	for n := len(s.Schedule.Faults()); n > 2; n = len(s.Schedule.Faults()) {
-		s.Failure.At = 0 // the anomaly must then come earlier
-		if !s.try("the last "+plural.Count(n/2, "fault"), func(i int, _ nemesis.Fault) bool { return i < n-n/2 }) {
-			s.Failure = s.accepted[len(s.accepted)-1].failure
-			return
+	return newBelief(parts, s.prior, failures, passed)
+}
+
+// next returns the parts for the next replay. wanted is false if no replay should start now.
+func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
+	begun := len(s.done) + len(s.running)
+	if !hasTime(ctx, s.took*3/4) || s.err != nil || s.kept == nil && begun >= hopeMax {
+		return nil, false
+	}
+	if len(s.planned) > 0 {
+		return s.planned[0], true
+	}
+	// Replays in progress count as passed, so that those beside them try other parts.
+	smaller, open := s.belief(s.running).best()
+	if s.kept == nil {
+		return s.hopeful(smaller, open, begun), true
+	}
+	repeats := s.frequency(func(t *trial) bool { return t.confirms && slices.Equal(t.parts, s.smallest) }).Replays
+	for _, t := range s.running {
+		if t.confirms && !t.dropped {
+			repeats++
+		}
+	}
+	if hurried := !hasTime(ctx, 2*s.took) && repeats < 2; open && !hurried {
+		return smaller, true
+	}
+	return s.smallest, repeats < confirmations
+}
+
+// hopeful returns the parts for the next replay while none has failed. begun is the number of replays so far.
+func (s *state) hopeful(smaller selection, open bool, begun int) selection {
+	switch {
+	case open && begun%2 == 1:
+		return smaller
+	case begun%4 == 0: // the clues may mislead
+		return s.smallest
+	}
+	return s.likely
+}
+
+func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial) {
+	s.planned = s.planned[min(1, len(s.planned)):]
+	t := &trial{parts: parts, confirms: s.kept != nil && slices.Equal(parts, s.smallest)}
+	ctx, t.cancel = context.WithCancel(ctx)
+	s.running = append(s.running, t)
+	// One whole replay of the result is the better evidence, and shows how long a replay takes.
+	schedule, whole := s.schedule(parts), t.confirms && s.kept.Cut
+	go func() {
+		defer t.cancel()
+		began := time.Now()
+		outcome, err := s.Replay(ctx, schedule, whole)
+		t.Outcome, t.err, t.took = outcome, err, time.Since(began)
+		ended <- t
+	}()
+}
+
+// end takes the result of a trial.
+func (s *state) end(ctx context.Context, t *trial) {
+	s.running = slices.DeleteFunc(s.running, func(other *trial) bool { return other == t })
+	switch {
+	case t.Run == "" && (t.dropped || ctx.Err() != nil):
+		return
+	case t.Run == "" && t.err != nil:
+		s.fail(t)
+		return
+	}
+	s.done, s.took, s.failedStarts = append(s.done, t), t.took, 0
+	result := "passed"
+	if t.Run != "" {
+		result = "failed"
+		s.accept(t)
+	} else if t.Unclear {
+		result = "had no clear result"
+	}
+	s.Say(fmt.Sprintf("replay %d, with %v: %s", len(s.done), s.schedule(t.parts), result))
+}
+
+// fail takes the error of a trial. Any error but a rare failed start ends the search.
+func (s *state) fail(t *trial) {
+	if s.failedStarts++; s.failedStarts < errorsMax && errors.As(t.err, new(failedStart)) {
+		s.secondTries++
+		s.planned = slices.Insert(s.planned, 0, t.parts)
+		s.Say(fmt.Sprintf("a replay did not start, and is repeated: %v", t.err))
+		return
+	}
+	s.err = cmp.Or(s.err, t.err)
+	s.drop(func(*trial) bool { return true })
+}
+
+// accept takes a trial that has failed.
+func (s *state) accept(t *trial) {
+	same := slices.Equal(t.parts, s.smallest)
+	if s.kept != nil && t.parts.size() >= s.smallest.size() && !(same && s.kept.Cut) {
+		return
+	}
+	s.smallest, s.kept = t.parts, t
+	for _, late := range t.parts.without(selection{idle})[min(t.Injected, t.parts.faults()):] {
+		s.prior[late] = latePrior
+	}
+	// Only the control can still tell something new among the replays that are not smaller.
+	useless := func(parts selection) bool {
+		isControl := s.Control && parts.faults() == 0 && s.smallest.faults() > 0
+		return !parts.within(s.smallest) && !isControl
+	}
+	s.planned = slices.DeleteFunc(s.planned, useless)
+	s.drop(func(other *trial) bool { return useless(other.parts) })
+}
+
+// drop cancels some of the trials in progress.
+func (s *state) drop(which func(*trial) bool) {
+	for _, t := range s.running {
+		if which(t) {
+			t.dropped = true
+			t.cancel()
 		}
 	}
 }
 
-func (s *search) dropKinds() {
-	for _, kind := range s.Schedule.Kinds() {
-		if len(s.Schedule.Kinds()) > 1 {
-			s.try("all "+kind+" faults", func(_ int, f nemesis.Fault) bool { return string(f.Kind) != kind })
+// frequency returns how often some of the ended trials have failed. Those without a clear result do not count.
+func (s *state) frequency(which func(*trial) bool) (f hunts.Frequency) {
+	for _, t := range s.done {
+		if t.Run != "" && which(t) {
+			f.Failed++
+		}
+		if !t.Unclear && which(t) {
+			f.Replays++
 		}
 	}
+	return f
 }
 
-// dropFaults removes ranges of faults, of ever smaller length, while the rest fails.
-func (s *search) dropFaults() {
-	drop := func(from, to, _ int) bool {
-		what := s.Schedule.Faults()[from].ID
-		if to-from > 1 {
-			what = fmt.Sprintf("the %d faults from %s on", to-from, what)
-		}
-		return s.try(what, func(i int, _ nemesis.Fault) bool { return i < from || i >= to })
+func (s *state) result() Result {
+	r := Result{Examination: hunts.Examination{
+		Replays: len(s.done), SecondTries: s.secondTries,
+		Before:  s.frequency(func(t *trial) bool { return s.likely.within(t.parts) }),
+		Control: s.frequency(func(t *trial) bool { return t.parts.faults() == 0 }),
+	}}
+	if s.kept == nil {
+		return r
 	}
-	// Each try costs runs in containers, so no range is longer than half of the remaining faults.
-	left := len(s.Schedule.Faults())
-	for length := left; left > 0; {
-		length = (min(length, left) + 1) / 2
-		left = minimize.Sweep(left, length, func() bool { return s.stopped }, drop)
-		if length == 1 {
-			return
-		}
+	r.Run, r.Schedule = s.kept.Run, s.schedule(s.smallest)
+	r.Removed = len(s.Whole.Faults()) - s.smallest.faults()
+	r.Minimal = s.belief(nil).settled(s.smallest.without(selection{idle}))
+	r.After = s.frequency(func(t *trial) bool { return t.confirms && slices.Equal(t.parts, s.smallest) })
+	if !s.kept.Cut {
+		r.Duration = s.kept.took
 	}
-}
-
-// confirm measures how often the result fails. A schedule may have been accepted by luck. If it fails
-// less than half as often as the whole one, the schedule before it takes its place, as time allows.
-func (s *search) confirm() {
-	for {
-		for s.After = (Frequency{}); s.After.Replays < confirmations; s.After.Replays++ {
-			f, ok := s.once(s.Schedule)
-			if !ok {
-				return
-			}
-			if f != nil {
-				s.After.Failed++
-			}
-		}
-		rare := 2*s.After.Failed*s.Before.Replays < s.Before.Failed*s.After.Replays
-		if !rare || len(s.accepted) == 1 || s.hurried() {
-			return
-		}
-		s.say(fmt.Sprintf("%v failed in only %v, so the last step is undone", s.Schedule, s.After))
-		s.accepted, s.Minimal = s.accepted[:len(s.accepted)-1], false
-		last := s.accepted[len(s.accepted)-1]
-		s.Schedule, s.Failure = last.schedule, last.failure
-	}
+	return r
 }

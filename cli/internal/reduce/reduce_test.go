@@ -1,16 +1,20 @@
 package reduce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -34,126 +38,217 @@ func ids(s Schedule) (all []string) {
 	return all
 }
 
-// needing returns the replay of a defect that shows with the probability p, after the last of some faults.
-func needing(r *rand.Rand, p float64, faults ...string) Replay {
-	return func(_ context.Context, s Schedule) (*Failure, error) {
-		f := &Failure{Run: strings.Join(ids(s), " "), At: time.Second}
-		for _, op := range s.Ops {
-			if fault, _ := histories.Decode[nemesis.Fault](op); slices.Contains(faults, fault.ID) {
-				f.At = op.Time.Duration()
-			}
-		}
-		if slices.ContainsFunc(faults, func(id string) bool { return !slices.Contains(ids(s), id) }) || r.Float64() >= p {
-			return nil, nil
-		}
-		return f, nil
-	}
+// A defect shows with the probability rate in a replay that has all of its faults, and enough load.
+type defect struct {
+	faults []string
+	rate   float64
+	load   time.Duration
 }
 
-func quiet(string) {}
+// A bench plays schedules against a defect, in the virtual time of package synctest. A replay takes 10 s more than its load.
+type bench struct {
+	defect
+	clusters int
 
-func TestCertainFailuresShrinkToTheirFaults(t *testing.T) {
+	mu            sync.Mutex
+	random        *rand.Rand
+	running, peak int
+	played        []Schedule
+}
+
+func (b *bench) admit() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.running == b.clusters {
+		return false
+	}
+	b.running++
+	b.peak = max(b.peak, b.running)
+	return true
+}
+
+func (b *bench) replay(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
+	b.mu.Lock()
+	b.played = append(b.played, s)
+	lucky := b.random.Float64() < b.rate
+	b.mu.Unlock()
+	defer func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.running--
+	}()
+	select {
+	case <-ctx.Done():
+		return Outcome{Unclear: true}, nil
+	case <-time.After(s.Limit + 10*time.Second):
+	}
+	if !lucky || s.Limit < b.load || slices.ContainsFunc(b.faults, func(id string) bool { return !slices.Contains(ids(s), id) }) {
+		return Outcome{}, nil
+	}
+	return Outcome{Run: s.String() + ": " + strings.Join(ids(s), " "), Injected: len(s.Faults()), Cut: !whole}, nil
+}
+
+// search returns the search of twelve() on the bench. The damage begins at the time edge, and shows in the final reads.
+func (b *bench) search(seed uint64, edge time.Duration) Search {
+	b.random, b.clusters = rand.New(rand.NewPCG(seed, 2)), cmp.Or(b.clusters, 3)
+	return Search{Whole: twelve(), Clues: Clues{Shown: 70 * time.Second, Edges: []time.Duration{edge}}, Replay: b.replay, Admit: b.admit, Say: func(string) {}}
+}
+
+// shrink performs a search within a time limit, and returns the time that it took too.
+func shrink(t *testing.T, s Search, limit time.Duration) (res Result, took time.Duration, err error) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		defer cancel()
+		began := time.Now()
+		res, err = s.Shrink(ctx)
+		took = time.Since(began)
+	})
+	return res, took, err
+}
+
+func TestCertainFailuresShrinkToTheirFaultsDespiteWrongClues(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 30 {
-		needed := slices.DeleteFunc(ids(twelve()), func(string) bool { return r.IntN(6) > 0 })
-		res, err := Shrink(t.Context(), twelve(), needing(r, 1, needed...), quiet)
+	for seed := range uint64(30) {
+		b := &bench{defect: defect{faults: slices.DeleteFunc(ids(twelve()), func(string) bool { return r.IntN(6) > 0 }), rate: 1}}
+		res, _, err := shrink(t, b.search(seed, time.Duration(r.IntN(60))*time.Second), time.Hour)
 		got := res.Schedule
-		if err != nil || !slices.Equal(ids(got), needed) || len(got.Ops) != 2*len(needed) || !res.Minimal || res.After != (Frequency{5, 5}) || res.Failure.Run != strings.Join(needed, " ") {
-			t.Fatalf("%v shrink to %v: %+v, %v", needed, ids(got), res, err)
+		if err != nil || !slices.Equal(ids(got), b.faults) || len(got.Ops) != 2*len(b.faults) || !res.Minimal || res.After.Failed < 5 || res.After.Replays != res.After.Failed {
+			t.Fatalf("%v shrink to %v: %+v, %v", b.faults, ids(got), res.Examination, err)
 		}
-		if end := max(res.Failure.At, time.Second) + margin; got.Limit > end+margin {
-			t.Fatalf("the load of %v lasts %v", needed, got.Limit)
+		if res.Run != got.String()+": "+strings.Join(b.faults, " ") || res.Removed != 12-len(b.faults) || res.Duration != got.Limit+10*time.Second {
+			t.Fatalf("%v: the run is no whole replay of %v: %+v", b.faults, got, res.Examination)
+		}
+		if most := time.Duration(len(b.faults))*(3*time.Second+margin) + 2*margin; got.Limit > most || b.running > 0 {
+			t.Fatalf("the load of %v lasts %v, and %d replays still run", b.faults, got.Limit, b.running)
 		}
 	}
 }
 
 func TestUncertainFailuresShrinkTooMostOfTheTime(t *testing.T) {
-	r, small := rand.New(rand.NewPCG(1, 2)), 0
-	for range 50 {
-		res, err := Shrink(t.Context(), twelve(), needing(r, 0.5, "f3", "f7"), quiet)
-		got := ids(res.Schedule)
-		if err == nil && (!slices.Contains(got, "f3") || !slices.Contains(got, "f7")) {
-			t.Fatalf("%v cannot fail", got)
-		}
-		if err == nil && len(got) <= 3 {
-			small++
-		}
-	}
-	if small < 40 {
-		t.Errorf("only %d of 50 results have at most three faults", small)
-	}
-}
-
-func TestPatience(t *testing.T) {
-	for f, want := range map[Frequency]int{{3, 3}: 2, {3, 6}: 5, {1, 6}: 11} {
-		if got := f.patience(); got != want {
-			t.Errorf("%v: %d, want %d", f, got, want)
-		}
-	}
-}
-
-func TestAScheduleThatFailedByLuckIsNotTheResult(t *testing.T) {
-	lucky := true
-	res, err := Shrink(t.Context(), twelve(), func(ctx context.Context, s Schedule) (*Failure, error) {
-		if len(s.Ops) == 0 && lucky {
-			lucky = false
-			return &Failure{Run: "lucky"}, nil
-		}
-		return needing(rand.New(rand.NewPCG(1, 2)), 1, "f4")(ctx, s)
-	}, quiet)
-	if err != nil || lucky || res.Failure.Run != "f4" || res.After != (Frequency{5, 5}) {
-		t.Errorf("%+v, %v", res, err)
-	}
-}
-
-func TestShrinkEndsEarly(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	if res, err := Shrink(t.Context(), twelve(), needing(r, 0), quiet); err != ErrNotRepeated || res.Replays != measureMax {
-		t.Errorf("without a failure: %+v, %v", res, err)
-	}
-	broken := errors.New("the engine is gone")
-	for _, want := range []error{nil, broken} {
-		ctx, cancel := context.WithCancel(t.Context())
-		n := 0
-		res, err := Shrink(ctx, twelve(), func(ctx context.Context, s Schedule) (*Failure, error) {
-			if n++; n <= 4 {
-				return needing(r, 1, "f5")(ctx, s)
-			} else if want == nil {
-				cancel()
+	for _, c := range []struct {
+		defect
+		limit time.Duration
+	}{
+		{defect{faults: []string{"f3", "f7"}, rate: 0.5}, 30 * time.Minute},
+		{defect{faults: []string{"f7"}, rate: 0.5}, 5 * time.Minute},
+		{defect{faults: []string{"f6", "f7"}, rate: 0.7}, 5 * time.Minute},
+	} {
+		small := 0
+		for seed := range uint64(50) {
+			res, took, err := shrink(t, (&bench{defect: c.defect}).search(seed, 37*time.Second), c.limit)
+			if took > c.limit {
+				t.Fatalf("the search took %v", took)
 			}
-			return nil, want
-		}, quiet)
-		if cancel(); err != want || res.Minimal || res.After.Replays != 0 || len(res.Schedule.Faults()) != 6 {
-			t.Errorf("want the faults up to the anomaly, and %v: %+v, %v", want, res, err)
+			if err == nil && slices.Equal(ids(res.Schedule), c.faults) {
+				small++
+			}
+		}
+		if small < 40 {
+			t.Errorf("%+v: only %d of 50 results have just its faults", c, small)
 		}
 	}
 }
 
-func TestShrinkRepeatsOnlyAFailedStart(t *testing.T) {
+func TestTheFirstMinutePays(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}}
+	res, _, err := shrink(t, b.search(1, 17*time.Second), time.Minute)
+	if err != nil || !slices.Equal(ids(res.Schedule), b.faults) || res.After.Replays == 0 || b.peak != 3 {
+		t.Errorf("%v with %d replays at once: %v", res, b.peak, err)
+	}
+	b = &bench{defect: b.defect, clusters: 1}
+	if _, _, _ = shrink(t, b.search(1, 17*time.Second), time.Minute); !slices.Equal(ids(b.played[0]), []string{"f0", "f1", "f2", "f3", "f4"}) {
+		t.Errorf("the first replay has %v; want the faults up to the first one after the damage", ids(b.played[0]))
+	}
+}
+
+func TestALongLoadStaysIfTheDefectNeedsIt(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f9"}, rate: 1, load: 40 * time.Second}}
+	if res, _, err := shrink(t, b.search(1, 47*time.Second), time.Hour); err != nil || !slices.Equal(ids(res.Schedule), b.faults) || res.Schedule.Limit < b.load {
+		t.Errorf("%v, %v", res, err)
+	}
+}
+
+func TestTheControl(t *testing.T) {
+	for _, c := range []struct {
+		faults []string
+		want   string
+	}{
+		{nil, "It shows without any fault. That schedule failed again in "},
+		{[]string{"f3"}, "The same load without faults did not show it in "},
+	} {
+		b := &bench{defect: defect{faults: c.faults, rate: 1}}
+		s := b.search(1, 17*time.Second)
+		s.Control = true
+		res, _, err := shrink(t, s, 3*time.Minute)
+		res.Faults = ids(res.Schedule)
+		sameLoad := slices.ContainsFunc(b.played, func(s Schedule) bool { return len(s.Ops) == 0 && s.Limit == time.Minute })
+		if err != nil || !sameLoad || !strings.Contains(res.String(), c.want) {
+			t.Errorf("%v: %v, %v; a control with the same load: %v", c.faults, res, err, sameLoad)
+		}
+	}
+}
+
+func TestAFailureThatDoesNotRepeat(t *testing.T) {
+	res, _, err := shrink(t, new(bench).search(1, 17*time.Second), time.Hour)
+	if err != ErrNotRepeated || res.Replays != hopeMax || res.Run != "" || res.Before.Replays < hopeMax/2 {
+		t.Errorf("%+v, %v", res.Examination, err)
+	}
+}
+
+func TestNothingRemovedIsSaid(t *testing.T) {
+	b := &bench{defect: defect{faults: ids(twelve()), rate: 1}}
+	res, _, err := shrink(t, b.search(1, time.Minute), 100*time.Second)
+	if res.Faults = ids(res.Schedule); err != nil || res.Minimal || strings.Contains(res.String(), "shrunk to") || !strings.Contains(res.String(), "No fault was removed") {
+		t.Errorf("%v, %v", res, err)
+	}
+}
+
+func TestOnlyAFailedStartIsRepeated(t *testing.T) {
 	broken := errors.New("the client is broken")
 	for _, c := range []struct {
-		failure, want error
-		secondTries   int
-	}{{failedStart{broken}, nil, 1}, {broken, broken, 0}} {
-		n, replay := 0, needing(rand.New(rand.NewPCG(1, 2)), 1, "f5")
-		res, err := Shrink(t.Context(), twelve(), func(ctx context.Context, s Schedule) (*Failure, error) {
-			n++
-			if n == 2 {
-				return nil, c.failure
+		failure, want      error
+		times, secondTries int
+	}{{failedStart{broken}, nil, 1, 1}, {failedStart{broken}, failedStart{broken}, errorsMax, errorsMax - 1}, {broken, broken, 1, 0}} {
+		b := &bench{defect: defect{faults: []string{"f5"}, rate: 1}, clusters: 1}
+		s, n := b.search(1, 27*time.Second), 0
+		s.Replay = func(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
+			o, _ := b.replay(ctx, s, whole)
+			if n++; n > 1 && n <= 1+c.times {
+				return Outcome{}, c.failure
 			}
-			return replay(ctx, s)
-		}, quiet)
-		if err != c.want || res.SecondTries != c.secondTries {
-			t.Errorf("after a %T: %v, %v", c.failure, res, err)
+			return o, nil
+		}
+		if res, _, err := shrink(t, s, time.Hour); err != c.want || res.SecondTries != c.secondTries || res.Run == "" {
+			t.Errorf("after %d × %T: %v, %v", c.times, c.failure, res, err)
 		}
 	}
 }
 
-func TestUnfinishedSearchAdvisesOnlyIfFaultsAreLeft(t *testing.T) {
-	for faults, want := range map[int]bool{1: false, 2: true} {
-		res := Result{Schedule: twelve().only(func(i int, _ nemesis.Fault) bool { return i < faults }, 0)}
-		if got := strings.Contains(res.String(), "Fewer faults"); got != want {
-			t.Errorf("%d faults: %v", faults, res)
-		}
+func TestUnclearReplaysProveNothing(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}}
+	s := b.search(1, 17*time.Second)
+	s.Replay = func(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
+		o, err := b.replay(ctx, s, whole)
+		o.Unclear = o.Run == ""
+		return o, err
+	}
+	if res, _, err := shrink(t, s, 10*time.Minute); err != nil || res.Minimal || res.Control.Replays > 0 || res.After.Replays == 0 {
+		t.Errorf("%+v, %v", res.Examination, err)
+	}
+}
+
+func TestBriefSchedulesKeepTheirFaultsApartAndTheirLeaders(t *testing.T) {
+	s := twelve()
+	again := s.Ops[5] // the cure of f2
+	again.Time = again.Time.Add(time.Second)
+	s.Ops = slices.Insert(s.Ops, 6, again)
+	s.Quiet, s.Reigns = 12*time.Second, []store.Reign{{From: histories.Time(30 * time.Second)}}
+	short := s.only(selection{2, 9}).brief()
+	var times []time.Duration
+	for _, op := range short.Ops {
+		times = append(times, op.Time.Duration()/time.Second)
+	}
+	if !slices.Equal(times, []time.Duration{3, 6, 9, 12}) || short.Limit != 15*time.Second || short.Quiet != 4*time.Second || short.Reigns[0].From.Duration() != 9*time.Second {
+		t.Errorf("ops at the seconds %d in %+v", times, short)
 	}
 }

@@ -89,8 +89,8 @@ var table = slices.Concat(
 		Usage: "kubernetes: hunt in pods of your cluster; see the help topic kubernetes",
 	}, {
 		Name: "no-shrink", field: func(s *Spec) any { return &s.Search.NoShrink },
-		scope: ofSearch, traits: huntOnly | hiddenForReal,
-		Usage: "do not shrink the failing run",
+		scope: ofSearch, traits: huntOnly,
+		Usage: "do not shrink the failing run; in containers, do not replay the finds",
 	}, {
 		Name: "steady", field: func(s *Spec) any { return &s.Search.Steady },
 		scope: ofSearch, traits: huntOnly,

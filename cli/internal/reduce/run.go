@@ -1,0 +1,248 @@
+package reduce
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clusters"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/symptom"
+	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Shrunk is a run with fewer faults, as --json prints it.
+type Shrunk struct {
+	*conduct.Outcome
+	Shrinking Result `json:"shrinking"`
+}
+
+// Unrepeated is the error of a run whose anomaly no replay has shown again. Neither the user nor torture is at fault.
+type Unrepeated string
+
+func (u Unrepeated) Error() string { return string(u) }
+
+// Options are the settings of a Run. The zero value suits the command shrink.
+type Options struct {
+	// Find is the find of a hunt whose anomaly the replays must show. They then include a control without
+	// faults. nil: the anomaly that the run's explanation tells.
+	Find     *hunts.Group
+	Clusters int // the greatest number of replays at once; 0: as many as the machine bears
+}
+
+// A Run is a failed run in containers, and plays schedules with its settings. In each replay, clients
+// run the workload anew.
+type Run struct {
+	conductor *conduct.Conductor
+	target    targets.Target
+	dir       string
+	manifest  store.Manifest // of a replay
+	search    Search
+	wanted    symptom.Key
+
+	gate     *clusters.Gate
+	admitted chan admitted // from admit to replay
+	replays  int           // that admit has counted
+	scratch  string        // folder with a store for each replay
+	failed   sync.Map      // has the stores of the replays that have shown the anomaly
+	uncut    atomic.Bool   // replays must reach their end
+	saying   sync.Mutex
+}
+
+// Open returns the run in dir, whose trial and history are tr and h. It returns an error unless its
+// stored verdict is invalid.
+func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, options Options) (*Run, error) {
+	dir = filepath.Clean(dir)
+	if err := realsystem.CheckRepeatable(dir); err != nil {
+		return nil, err
+	}
+	var stored conduct.Outcome
+	if err := store.Dir(dir).Load(store.ResultName, &stored); err != nil {
+		return nil, fmt.Errorf("%w. Judge the run first: %s check %s", err, c.Program, shell.Path(dir))
+	}
+	if stored.Verdict != checker.Invalid {
+		return nil, fmt.Errorf("%s is %s: only a run with an anomaly can be shrunk", dir, stored.Verdict)
+	}
+	outside := func(a checker.Anomaly) bool {
+		return slices.ContainsFunc(a.Ops, func(i int) bool { return i < 0 || i >= h.Len() })
+	}
+	anomalies := slices.DeleteFunc(slices.Clone(stored.Result.Anomalies), func(a checker.Anomaly) bool { return !violates(stored.Result, a) })
+	if len(anomalies) == 0 || h.Len() == 0 || slices.ContainsFunc(anomalies, outside) {
+		return nil, fmt.Errorf("%s: the result does not fit the history. Judge the run again: %s check %s", dir, c.Program, shell.Path(dir))
+	}
+	a := story.ExplainedFirst(story.Run{History: h, Checker: stored.Result.Checker, Foreign: tr.Manifest.System}, anomalies)[0]
+	if options.Find != nil {
+		if own, ok := options.Find.AnomalyIn(h, anomalies); ok {
+			a = own
+		}
+	}
+	m, script := run.RecordedFaults(tr.Manifest, h, tr.Target.Primary)
+	m.ID, m.TimeLimitMax, m.End, m.Done = filepath.Base(dir)+"-shrunk", 0, 0, nil
+	symptoms := symptom.In(h, anomalies)
+	r := &Run{
+		conductor: c, target: tr.Target, dir: dir, manifest: m, wanted: symptoms.Of(a),
+		gate: clusters.NewGate(tr.System, options.Clusters), admitted: make(chan admitted, clusters.Most),
+	}
+	r.search = Search{
+		Whole: Schedule{script, m.TimeLimit, m.Quiet, m.Reigns}, Clues: cluesOf(h, symptoms, a), Control: options.Find != nil,
+		Replay: r.replay, Admit: r.admit, Say: r.say,
+	}
+	return r, nil
+}
+
+// violates reports whether a is among the anomalies that make the result r invalid.
+func violates(r checker.Result, a checker.Anomaly) bool {
+	return r.Verdict == checker.Invalid && slices.Contains(run.Kinds(r), a.Kind)
+}
+
+// lastOp returns the op of h at which a shows.
+func lastOp(h histories.History, a checker.Anomaly) int {
+	if len(a.Ops) == 0 || fact.AtEnd.In(a.Facts) {
+		return h.Len() - 1
+	}
+	return slices.Max(a.Ops)
+}
+
+// injectedBefore returns the number of faults that began before a showed.
+func injectedBefore(h histories.History, a checker.Anomaly) int {
+	last := lastOp(h, a)
+	return len(timeline.Of(h).Faults.Where(func(f timeline.Fault) bool { return f.Inject <= last }))
+}
+
+// cluesOf returns the clues of the anomaly a, which is one of the symptoms of h.
+func cluesOf(h histories.History, symptoms symptom.Run, a checker.Anomaly) Clues {
+	last := lastOp(h, a)
+	edges, node := []int{last}, ""
+	switch d := symptoms.Damage(a); {
+	case d.Shape != "" && d.To == histories.Never:
+		edges, node = []int{d.From}, d.Node
+	case d.Shape != "":
+		edges, node = []int{d.From, d.To}, d.Node
+	case symptom.IsCrash(a.Kind) && len(a.Ops) > 0: // the further ops are crashes after restarts
+		last = slices.Min(a.Ops)
+		edges, node = []int{last}, h.Process(last).String()
+	case len(a.Ops) > 0:
+		edges = []int{slices.Min(a.Ops), last}
+	}
+	clues := Clues{Shown: h.Time(last).Duration(), Node: node}
+	for _, op := range edges {
+		clues.Edges = append(clues.Edges, h.Time(op).Duration())
+	}
+	return clues
+}
+
+func (r *Run) say(line string) {
+	r.saying.Lock()
+	defer r.saying.Unlock()
+	if r.conductor.Say != nil {
+		r.conductor.Say(line)
+	}
+}
+
+// Shrink shrinks r, and starts no replay after the time limit. It stores a failed replay of the result beside r, with
+// the suffix -shrunk. It removes the other replays, except those in which torture failed.
+//
+// The counts in Shrunk.Shrinking are valid with any error. Shrunk.Outcome is nil if there is no result, and there may be a
+// result beside an error. If the error is an Unrepeated, no replay has shown the anomaly.
+func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, err error) {
+	c, dir := r.conductor, r.dir
+	if r.scratch, err = os.MkdirTemp(filepath.Dir(dir), ".shrink-*"); err != nil {
+		return small, err
+	}
+	defer r.clean()
+	if c.Leaves != nil {
+		c.Leaves(c.Program + " clean lists the leftovers of the replays")
+		defer c.Leaves("")
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	res, err := r.search.Shrink(limited)
+	failed := res.Run
+	small.Shrinking = res
+	small.Shrinking.Run = "" // until the run is kept
+	switch {
+	case failed != "":
+	case ctx.Err() != nil:
+		return small, conduct.ErrInterrupted
+	case err != ErrNotRepeated:
+		return small, err
+	case res.Replays < hopeMax:
+		return small, Unrepeated(fmt.Sprintf("%s: the time was up after %s, and none had shown the anomaly. Raise --limit", dir, plural.Count(res.Replays, "replay")))
+	default:
+		return small, Unrepeated(fmt.Sprintf("%s failed again in none of %s, which is too rare to shrink it. A hunt with its kinds of faults may find a better run", dir, plural.Count(res.Replays, "replay")))
+	}
+	o, unkept := keep(context.WithoutCancel(ctx), c, failed, unusedName(dir+"-shrunk"))
+	if small.Outcome = o; o != nil {
+		small.Shrinking.Run = o.Run
+		for _, f := range res.Schedule.Faults() {
+			small.Shrinking.Faults = append(small.Shrinking.Faults, nodename.Services(r.manifest.Services).Annotate(faultName(f)))
+		}
+	}
+	return small, errors.Join(err, unkept)
+}
+
+// faultName returns a phrase such as "kill of n1 and n2", or "maintenance (compact) of n3".
+func faultName(f nemesis.Fault) string {
+	name := string(f.Kind)
+	if detail := cmp.Or(f.Params.F, f.Params.Shape); detail != "" {
+		name += " (" + detail + ")"
+	}
+	if len(f.Targets) > 0 {
+		name += " of " + plural.List(f.Targets, "and")
+	}
+	if t := f.Params.Trigger; t != nil {
+		name += " on the trigger " + t.On
+	}
+	return name
+}
+
+// unusedName returns dir, or a variant of it if dir exists. A run may show several finds, each with its own shrunk run.
+func unusedName(dir string) string {
+	name := dir
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprintf("%s-%d-shrunk", strings.TrimSuffix(dir, "-shrunk"), n)
+	}
+}
+
+// keep moves a run, and judges it again, since its reports name its directory.
+func keep(ctx context.Context, c *conduct.Conductor, from, to string) (*conduct.Outcome, error) {
+	if err := os.Rename(from, to); err != nil {
+		return nil, err
+	}
+	tr, opened, err := c.Open(to)
+	if err != nil {
+		return nil, err
+	}
+	return c.JudgeBy(ctx, realsystem.JudgeOf(tr.System), tr, to, c.CutShort(to, opened.History.Len()))
+}
+
+func (r *Run) clean() {
+	for store := range r.failed.Range {
+		os.RemoveAll(store.(string))
+	}
+	os.Remove(r.scratch) // fails if it has a run that a message has named
+}
