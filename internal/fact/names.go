@@ -104,7 +104,7 @@ type LogLine struct {
 	Text   string `json:"text"`   // the content of the line
 }
 
-// Facts from the logs of nodes in containers. They are added after the check, since checkers read no files.
+// Facts from the logs of nodes in containers.
 const (
 	// Crash is the name of a crash: its signal or exception and the innermost function of the system's own code, as in
 	// "SIGSEGV in txn_limbo_ack". It has no addresses and no line numbers, so one defect has one name in all runs.
@@ -125,17 +125,6 @@ type Quote struct {
 	Time    time.Duration `json:"time-ns,omitempty"` // the time of the run at which the line arrived, if that is known
 	Text    string        `json:"text"`              // the content of the line
 }
-
-// Sign is the reason why a line of a log matters.
-type Sign string
-
-// The signs in a log.
-const (
-	SignCrash   Sign = "crash"   // the line says why the process ended
-	SignError   Sign = "error"   // the line reports an error that the process has outlived, such as the end of a thread
-	SignFrame   Sign = "frame"   // the line is the innermost frame of the system's own code, in the stack of a crash or an error
-	SignSilence Sign = "silence" // the line is the last one before an unusual silence, which lasts until the end of the run
-)
 
 // Facts about replicated logs.
 const (
