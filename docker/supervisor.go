@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/docker/docker/api/types/container"
 	"go.uber.org/zap"
@@ -47,8 +48,26 @@ func (s supervisor) ExplainExit(ctx context.Context, m *cluster.Member, e cluste
 	} else if kind != histories.CrashExternal && w.disk.excuses(ctx, m, e.Life) {
 		kind = diskfault.Exit
 	}
-	w.cluster.Log.Warn("a node ended by itself", zap.String("node", m.Name), zap.Int("life", e.Life), zap.Int("code", e.Code), zap.String("kind", kind))
+	w.cluster.Log.Info("a node ended by itself", zap.String("node", m.Name), zap.Int("life", e.Life), zap.Int("code", e.Code), zap.String("kind", kind))
+	if notice := exitNotice(m.Name, kind, e.Code); notice != "" {
+		w.cluster.Config.Say(notice)
+	}
 	return kind
+}
+
+// exitNotice returns the sentence for the user about a process that no fault has ended. It returns "" if
+// the exit ends the run, whose error then says why.
+func exitNotice(node, kind string, code int) string {
+	notice := fmt.Sprintf("the process of %s ended by itself, with exit code %d", node, code)
+	switch kind {
+	case histories.CrashExternal, histories.CrashOOM:
+		return ""
+	case histories.CrashSupervised:
+		return notice + ". Its restart policy starts it again"
+	case diskfault.Exit:
+		return notice + ", while a fault made its disk fail. It is started again"
+	}
+	return notice
 }
 
 func (s supervisor) Broke(m *cluster.Member, kind string) { s.w.corrupt.noteEnd(m, kind) }

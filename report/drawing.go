@@ -88,7 +88,12 @@ func (s subject) crashLog() (d drawing) {
 	}
 	lines := s.Log
 	d.Caption = "The log of " + node + " ends with:"
-	if line, ok := fact.Logged.In(s.Facts); ok && lines == nil {
+	if quotes, _ := fact.Quotes.In(s.Facts); len(quotes) > 0 && s.Kind == "unplanned-crash" {
+		lines, d.Caption = nil, "From the log of "+node+":"
+		for _, q := range quotes {
+			lines = append(lines, fmt.Sprintf("%6d  %s", q.Number, q.Text))
+		}
+	} else if line, ok := fact.Logged.In(s.Facts); ok && lines == nil {
 		lines, d.Caption = []string{line.Text}, fmt.Sprintf("Line %s of the log of %s:", number(line.Number), node)
 	} else if text, ok := fact.Panic.In(s.Facts); ok && lines == nil {
 		lines, d.Caption = strings.Split(text, "\n"), "The panic of "+node+":"

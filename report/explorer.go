@@ -84,7 +84,7 @@ func (c clock) at(i int) int64 {
 // nearest to the first anomaly, or else to the end.
 func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.Anomaly, secrets *secret.Set) *explorer {
 	h, c := in.History, clockOf(in.History)
-	rows := assignRows(h, in.Manifest.Clients)
+	rows := assignRows(h, in.containers(), in.Manifest.Clients)
 	x := &explorer{Timed: c.timed, Nodes: rows.names(in.services()), Clients: rows.clientNames(), Kinds: []faultKind{}, Rows: []int{}, Anomalies: []anomalyMark{}}
 	if c.timed {
 		x.Origin = c.origin

@@ -46,12 +46,15 @@ type rowMap struct {
 	row     map[histories.Process]int // number of the row of each client
 }
 
-// assignRows assigns rows to the nodes and clients of h. threads is the number of
-// clients that run at the same time; a client's successors after unknown outcomes share its
-// row. If threads is 0, many clients share a row if their operations do not overlap.
-func assignRows(h histories.History, threads int) rowMap {
+// assignRows assigns rows to the nodes and clients of h. The nodes in also get a row even if h does not
+// mention them. threads is the number of clients that run at the same time; a client's successors after
+// unknown outcomes share its row. If threads is 0, many clients share a row if their operations do not overlap.
+func assignRows(h histories.History, also []string, threads int) rowMap {
 	c := rowMap{row: map[histories.Process]int{}, first: map[int]histories.Process{}}
 	nodes := map[string]bool{}
+	for _, n := range also {
+		nodes[n] = true
+	}
 	type life struct{ first, last int }
 	lives := map[histories.Process]*life{}
 	var order []histories.Process

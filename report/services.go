@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/nodename"
 )
 
@@ -20,8 +22,25 @@ func (in Input) services() (all nodename.Services) {
 // label returns the name of a node or of a process for a table, with the node's service.
 func (in Input) label(name string) string { return in.services().Label(Plain(name, 60)) }
 
-// why returns the reason of an anomaly, with the services of its nodes.
-func (in Input) why(a checker.Anomaly) string { return in.services().Annotate(whyOf(in.History, a)) }
+// why returns the reason of an anomaly, with the services of its nodes and the name of its crash.
+func (in Input) why(a checker.Anomaly) string {
+	why := in.services().Annotate(whyOf(in.History, a))
+	if name, ok := fact.Crash.In(a.Facts); ok {
+		why += " (" + Plain(name, 300) + ")"
+	}
+	return why
+}
+
+// containers returns the nodes of a real system, and its other containers that have a log.
+func (in Input) containers() (names []string) {
+	if in.Dir != "" {
+		names, _ = store.Dir(in.Dir).Nodes() // readLogs reports an error
+	}
+	for i := range in.Manifest.Services {
+		names = append(names, fmt.Sprint("n", i+1))
+	}
+	return names
+}
 
 // cast returns all nodes with their services, or "" if these do not differ.
 func (in Input) cast() string {

@@ -39,14 +39,18 @@ func ended(s *scene) []string {
 	if len(s.ops) != 1 || s.onlyClients() {
 		return nil
 	}
-	n, how := s.node(s.last), "ended by itself ("+clip(decode[histories.Crash](s.h.Value(s.last)).Kind, 40)+")"
+	n, exit := s.node(s.last), clip(decode[histories.Crash](s.h.Value(s.last)).Kind, 40)
+	how := "ended by itself (" + exit + ")"
 	if text, ok := fact.Panic.In(s.Facts); ok {
 		how = "panicked with “" + clip(text, 200) + "”"
+	} else if name, ok := fact.Crash.In(s.Facts); ok {
+		how = "crashed with “" + clip(name, 250) + "” (" + exit + ")"
 	}
 	told := []string{fmt.Sprintf("The process of %s %s %s", s.mention(n, s.roleAt(n, s.last-1)), how, s.at(s.last))}
 	var lastWords []string
+	quotes, _ := fact.Quotes.In(s.Facts)
 	for _, line := range s.Log {
-		if line == strings.TrimLeft(line, " \t") && s.Kind != "node-panic" { // frames of a stack are indented
+		if quotes == nil && line == strings.TrimLeft(line, " \t") && s.Kind != "node-panic" { // frames of a stack are indented
 			lastWords = []string{"The last message in its log is “" + clip(line, 200) + "”"}
 		}
 	}
@@ -56,7 +60,7 @@ func ended(s *scene) []string {
 		case slices.Contains(s.line.Restarts[n], i):
 			return slices.Concat(told, []string{"It had restarted " + s.at(i)}, lastWords)
 		case s.h.Process(i).Client() && s.h.Type(i) == histories.Invoke:
-			if lastWords == nil { // the log says more than a request that may be unrelated
+			if lastWords == nil && quotes == nil { // the log says more than a request that may be unrelated
 				return append(told, fmt.Sprintf("The last request sent to it was %s %s", s.request(i), s.at(i)))
 			}
 			if s.h.Time(s.last)-s.h.Time(i) > histories.Time(restartNear) {

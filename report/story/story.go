@@ -71,6 +71,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	}
 	explained := s.toldAs()
 	told := s.events(templates[explained.Kind])
+	told = append(told, s.fromLogs()...)
 	told = append(told, slices.Concat(sentences(s.damages()), s.faults())...)
 	rule := r.rule(explained)
 	if rule != "" {

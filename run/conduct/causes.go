@@ -10,25 +10,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/real/runlog"
-	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/run"
 )
-
-// quoteLogs adds the end of a node's log to each anomaly that reports the node's last crash. The
-// log of a node that has restarted since ends with other events, unless the node keeps crashing.
-func quoteLogs(dir string, h histories.History, anomalies []checker.Anomaly) {
-	for i, a := range anomalies {
-		if a.Kind != "unplanned-crash" && a.Kind != "node-panic" || len(a.Ops) == 0 {
-			continue
-		}
-		node, keepsCrashing := h.Process(a.Ops[0]), len(a.Ops) > 1
-		restarted := timeline.Of(h).Started(node.String(), h.Len()) > a.Ops[0]
-		if keepsCrashing || !restarted {
-			anomalies[i].Log = runlog.Tail(store.Dir(dir), node.String(), store.NodeLogName)
-		}
-	}
-}
 
 // neverInjected reports whether a says that no fault of some kind was injected.
 func neverInjected(a checker.Anomaly) bool {

@@ -130,7 +130,7 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	quoteLogs(o.Run, h, o.Result.Anomalies)
+	quoteLogs(o.Run, tr, h, o.Result.Anomalies, o.secrets)
 	o.Extended = extension(ctx, tr, h)
 	o.Result, o.Error = maskedResult(o.Result, o.secrets), o.secrets.Text(o.Error)
 	_, slow := report.Slow(o.Manifest, h)

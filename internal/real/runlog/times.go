@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
@@ -79,13 +80,32 @@ type Line struct {
 // within reach bytes after it. whole is set if there are no others. A log without times has no lines.
 func Around(dir store.Dir, node string, at histories.Time, reach int64) (lines []Line, whole bool) {
 	offsets, times := readTimes(dir, node, store.NodeLogName)
+	if len(offsets) == 0 {
+		return nil, true
+	}
+	return around(dir, node, offsets, times, at, reach)
+}
+
+// Lines returns the lines of a node's log, from the first on. If the log has no times, timed is false, and each
+// line has the time 0. A log that cannot be read has no lines.
+func Lines(dir store.Dir, node string) (lines []Line, timed bool) {
+	offsets, times := readTimes(dir, node, store.NodeLogName)
+	if timed = len(offsets) > 0; !timed {
+		offsets, times = []int64{0}, []histories.Time{0}
+	}
+	lines, _ = around(dir, node, offsets, times, math.MinInt64, Limit)
+	return lines, timed
+}
+
+// around is Around for a log with the given arrivals, of which there must be one.
+func around(dir store.Dir, node string, offsets []int64, times []histories.Time, at histories.Time, reach int64) (lines []Line, whole bool) {
 	f, err := dir.OpenNode(node, store.NodeLogName)
 	if err != nil {
 		return nil, true
 	}
 	defer f.Close()
 	info, err := f.Stat()
-	if err != nil || len(offsets) == 0 {
+	if err != nil {
 		return nil, true
 	}
 	middle := info.Size()

@@ -1,0 +1,146 @@
+package crashlog
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// An entry is a line of a logger.
+type entry struct {
+	level level
+	text  string // the message, without the time, the level and the place in the source
+}
+
+type level int
+
+const (
+	noLevel level = iota
+	ordinaryLevel
+	errorLevel
+	fatalLevel
+)
+
+func levelNamed(name string) level {
+	switch strings.ToLower(name) {
+	case "":
+		return noLevel
+	case "f", "ftl", "fatal", "fatal error", "panic", "dpanic", "crit", "critical", "emerg":
+		return fatalLevel
+	case "e", "err", "error", "severe":
+		return errorLevel
+	}
+	return ordinaryLevel
+}
+
+var (
+	// levelMark matches the level of an entry. One of its groups has the name.
+	levelMark = regexp.MustCompile(`^([IWEF])\d{4,8} [\d:.]+ +\d+ \S+\]` + // glog
+		`| ([FECWIVD])> ` + // Tarantool
+		`|\b(TRACE|DEBUG|INFO|LOG|NOTICE|WARN|WARNING|ERR|ERROR|SEVERE|CRIT|CRITICAL|EMERG|FTL|FATAL|PANIC)\b(?:/[\w-]+)?` +
+		`|(?i:\[(debug|info|note|notice|warn|warning|error|crit|critical|emerg|fatal)\])` +
+		`|\t(debug|info|warn|error|panic|fatal)\t` + // zap
+		`|(?:^|[\d:] )(?i:(error|fatal|fatal error|panic)):`)
+	logfmtField = regexp.MustCompile(`\b(level|msg|err|error)=(?:"((?:[^"\\]|\\.)*)"|(\S+))`)
+	// entryPrefix matches the fields before a message: times, numbers, threads, and places in the source.
+	entryPrefix = regexp.MustCompile(`^(?:[\s:|#*\]-]+|\[[^\]]*\]|\d[\d:.,/TZ+-]*(?:[A-Z] \d+ \w{3})?(?:\s|$)|UTC\b|\S+\.\w+:\d+:?)+`)
+)
+
+// prefixMax is the number of bytes at the start of a line within which its level is searched.
+const prefixMax = 120
+
+// parseEntry parses a line in JSON, in logfmt, or with a prefix.
+func parseEntry(line string) entry {
+	var fields map[string]any
+	if !strings.HasPrefix(line, "{") || json.Unmarshal([]byte(line), &fields) != nil {
+		fields = logfmt(line)
+	}
+	if fields != nil {
+		field := func(names ...string) (text string) {
+			for _, name := range names {
+				value, _ := fields[name].(string)
+				text = cmp.Or(text, value)
+			}
+			return text
+		}
+		text := field("msg", "message", "@message") + ": " + field("error", "err")
+		return entry{levelNamed(field("level", "severity", "s", "@level", "log.level")), strings.Trim(text, ": ")}
+	}
+	var e entry
+	if at := levelMark.FindStringSubmatchIndex(line[:min(len(line), prefixMax)]); at != nil {
+		e.level, line = levelNamed(string(levelMark.ExpandString(nil, "$1$2$3$4$5$6", line, at))), line[at[1]:]
+	}
+	e.text = entryPrefix.ReplaceAllString(line, "")
+	return e
+}
+
+// logfmt returns the level, message and error of a line in that format, or nil.
+func logfmt(line string) (fields map[string]any) {
+	if strings.Contains(line, "level=") {
+		fields = map[string]any{}
+		for _, m := range logfmtField.FindAllStringSubmatch(line, -1) {
+			fields[m[1]] = m[2] + m[3]
+		}
+	}
+	if fields["msg"] == nil {
+		return nil
+	}
+	return fields
+}
+
+// report returns the report that consists of e, which is line i.
+func (e entry) report(i int) Report {
+	r := newReport(i, message, nothing, "fatal error")
+	r.detail = e.text
+	return r
+}
+
+// fatalMessage parses an entry at a fatal level. Some servers outlive those: PostgreSQL's FATAL ends a session.
+func fatalMessage(lines []string, i int) (Report, bool) {
+	if line := lines[i]; !strings.HasPrefix(line, "F") && !containsAny(line, "atal", "FATAL", "FTL", "anic", "PANIC", "rit", "CRIT", "emerg", "EMERG", " F> ", `"F"`) {
+		return Report{}, false
+	}
+	e := parseEntry(lines[i])
+	return e.report(i), e.level == fatalLevel && !e.shutsDown()
+}
+
+// failure matches the words by which a message without a level reports a failure.
+var failure = regexp.MustCompile(`(?i)\b(?:cannot|can't|could not|couldn't|unable|fail(?:s|ed|ure)?|error|fatal|invalid|bad|corrupt\w*|damaged|unexpected|mismatch|no such|not found|denied|in use)\b`)
+
+// complaint returns the report of lines[i], if that line tells of a failure. Go's log.Fatal prints no level.
+func complaint(lines []string, i int) (Report, bool) {
+	line := lineAt(lines, i)
+	e := parseEntry(line)
+	inTrace := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t")
+	return e.report(i), !inTrace && e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
+}
+
+var (
+	shutdown = regexp.MustCompile(`(?i)\b(?:exit(?:s|ed|ing)?|shut(?:ting)? ?down|stopp(?:ed|ing)|terminat(?:ed|ing)|abort(?:ed|ing)|bye|failed to boot)\b`)
+	// stockWords are those of a message that only announces an end.
+	stockWords = strings.Fields("a an the of to with due now is has will fatal error failure unrecoverable code status signal pid " +
+		"process worker master main server service application jvm event loop reason abnormally")
+)
+
+// shutsDown reports whether e belongs to a shutdown, and gives no reason for it.
+func (e entry) shutsDown() bool {
+	if !shutdown.MatchString(e.text) {
+		return false
+	}
+	if e.level < errorLevel && (e.level != noLevel || !failure.MatchString(e.text)) {
+		return true
+	}
+	words := strings.FieldsFunc(strings.ToLower(shutdown.ReplaceAllString(e.text, "")), func(r rune) bool { return r < 'a' || r > 'z' })
+	return !slices.ContainsFunc(words, func(w string) bool { return !slices.Contains(stockWords, w) })
+}
+
+// beforeShutdown returns the number of lines without the empty ones and the messages of a shutdown at their end.
+func beforeShutdown(lines []string) int {
+	end := len(lines)
+	for end > 0 && (strings.TrimSpace(lines[end-1]) == "" || parseEntry(lines[end-1]).shutsDown()) {
+		end--
+	}
+	return end
+}

@@ -1,0 +1,188 @@
+package conduct
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/extent"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/real/crashlog"
+	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/run"
+)
+
+const (
+	// lastWordsWithin is the time before its exit within which a process reports the cause.
+	lastWordsWithin = histories.Time(10 * time.Second)
+	// nearDamage is the time by which a crash may lie outside the damage, and is still quoted for it.
+	nearDamage = histories.Time(2 * time.Second)
+	// witnessesMax is the number of nodes whose logs one anomaly quotes.
+	witnessesMax = 2
+)
+
+// outOfService are the kinds of anomalies in which nodes run, but do not do their work.
+var outOfService = []string{"no-recovery", "unavailable", "replica-stuck"}
+
+// quoteLogs adds to the anomalies what the nodes' logs say about them: the field Log, and the facts Crash,
+// Service and Quotes. These change no verdict.
+func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []checker.Anomaly, secrets *secret.Set) {
+	if len(anomalies) == 0 || h.Len() == 0 || tr.Place.InProcess() {
+		return
+	}
+	r := newLogReader(store.Dir(dir), newRoster(tr), h, secrets)
+	damage := extent.NewIndex(h, anomalies)
+	for i, a := range anomalies {
+		if len(a.Ops) == 0 || slices.Min(a.Ops) < 0 || slices.Max(a.Ops) >= h.Len() {
+			continue
+		}
+		facts := fact.Builder{Map: maps.Clone(a.Facts)} // the parts of a result share the map
+		var t testimony
+		switch {
+		case a.Kind == "node-panic": // its record has the stack
+			anomalies[i].Log = r.tail(a)
+		case a.Kind == "unplanned-crash":
+			anomalies[i].Log, t = r.tail(a), r.ofCrash(slices.Max(a.Ops))
+		case a.Kind == "log-pattern":
+			t.culprit = a.Key
+		case slices.Contains(outOfService, a.Kind):
+			t = r.ofOutage(a)
+		case h.Process(a.Ops[0]).Client():
+			t = r.ofDamage(a, damage.Of(a))
+		}
+		if t.crash != "" {
+			facts.Add(fact.Crash.Is(t.crash))
+		}
+		if service := r.roster.distinctService(t.culprit); service != "" {
+			facts.Add(fact.Service.Is(service))
+		}
+		if len(t.quotes) > 0 {
+			facts.Add(fact.Quotes.Is(t.quotes))
+		}
+		anomalies[i].Facts = facts.Map
+	}
+}
+
+// A testimony is what the logs say about one anomaly.
+type testimony struct {
+	culprit string // the node that crashed, fell silent or does not recover, or ""
+	crash   string // the name of its crash, or ""
+	quotes  []fact.Quote
+}
+
+// A logReader reads the logs of one run. It reads each at most once, and only if an anomaly needs it.
+type logReader struct {
+	dir     store.Dir
+	roster  roster
+	h       histories.History
+	line    *timeline.Timeline
+	secrets *secret.Set
+
+	logs   map[string]*nodeLog
+	writes func() []calmWrite
+}
+
+func newLogReader(dir store.Dir, nodes roster, h histories.History, secrets *secret.Set) *logReader {
+	r := &logReader{dir: dir, roster: nodes, h: h, line: timeline.Of(h), secrets: secrets, logs: map[string]*nodeLog{}}
+	r.writes = sync.OnceValue(func() []calmWrite { return calmWrites(h, r.line) })
+	return r
+}
+
+// tail returns the end of the log of the node whose crash a reports, if that is the node's last crash. The
+// log of a node that has restarted since ends with other events, unless the node keeps crashing.
+func (r *logReader) tail(a checker.Anomaly) []string {
+	node, keepsCrashing := r.h.Process(a.Ops[0]).String(), len(a.Ops) > 1
+	if restarted := r.line.Started(node, r.h.Len()) > a.Ops[0]; restarted && !keepsCrashing {
+		return nil
+	}
+	return runlog.Tail(r.dir, node, store.NodeLogName)
+}
+
+// ofCrash returns the testimony about the crash that op i records.
+func (r *logReader) ofCrash(i int) testimony {
+	node := r.h.Process(i).String()
+	crash, _ := r.line.CrashAt(node, i)
+	code, _ := strconv.Atoi(strings.TrimPrefix(crash.Kind, "exit ")) // other kinds have no code
+	p := r.log(node).incarnation(i).since(r.h.Time(i) - lastWordsWithin)
+	report, ok := crashlog.Cause(p.texts(), code)
+	if !ok {
+		return testimony{culprit: node}
+	}
+	return testimony{node, report.Name(), p.quote(report, fact.SignCrash)}
+}
+
+// ofOutage returns the testimony about nodes that run, but do not do their work. The reason may lie in
+// such a node, or in an internal service behind it.
+func (r *logReader) ofOutage(a checker.Anomaly) testimony {
+	stuck, from := r.involved(a), r.h.Time(slices.Min(a.Ops))
+	if fact.WholeSystem.In(a.Facts) {
+		stuck = r.roster.names(func(member) bool { return true })
+	}
+	var t testimony
+	witnesses := 0
+	for _, node := range r.withInternal(stuck) {
+		log := r.log(node)
+		p := log.incarnation(slices.Max(a.Ops))
+		if quotes := slices.Concat(p.uncaught(), log.silence()); len(quotes) > 0 && witnesses < witnessesMax {
+			if witnesses++; witnesses == 1 {
+				t.culprit = node
+			}
+			t.quotes = append(t.quotes, quotes...)
+		}
+	}
+	if witnesses > 0 || len(stuck) == 0 || fact.WholeSystem.In(a.Facts) {
+		return t
+	}
+	// Errors are usual during faults, so only one from the time of the anomaly matters.
+	p := r.log(stuck[0]).incarnation(slices.Max(a.Ops)).since(from)
+	if report, ok := crashlog.LastError(p.texts()); ok && p.log.timed {
+		t.quotes = p.quote(report, fact.SignError)
+	}
+	t.culprit = stuck[0]
+	return t
+}
+
+// ofDamage returns the testimony about an anomaly in the operations of clients, which is a part of the damage d.
+// It is about a service that is silent during the damage, or else about one that has crashed then and was restarted.
+func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
+	// Without a measure, only the first op is known to belong to the damage. The last may be a final read.
+	from, to := r.h.Time(slices.Min(a.Ops)), r.h.Time(slices.Min(a.Ops))
+	if d.Missing > 0 {
+		from, to = r.h.Time(d.From), r.h.Time(min(d.To, r.h.Len()-1))
+	}
+	suspects := r.withInternal(r.involved(a))
+	for _, node := range suspects {
+		log := r.log(node)
+		if last := log.silence(); last != nil && histories.Time(last[0].Time) <= to && !r.relieved(node, histories.Time(last[0].Time)) {
+			return testimony{culprit: node, quotes: append(log.incarnation(r.h.Len()-1).uncaught(), last...)}
+		}
+	}
+	for _, c := range r.line.Crashes {
+		at := r.h.Time(c.From)
+		if c.Kind == histories.CrashSupervised && slices.Contains(suspects, c.Node) && from-nearDamage <= at && at <= to+nearDamage {
+			return testimony{quotes: r.ofCrash(c.From).quotes} // a restart is the service's right, so it is no culprit
+		}
+	}
+	return testimony{}
+}
+
+// involved returns the nodes that take part in a, beginning with those of its ops.
+func (r *logReader) involved(a checker.Anomaly) (nodes []string) {
+	for _, i := range a.Ops {
+		nodes = append(nodes, r.h.Node(i), r.h.Process(i).String())
+	}
+	return r.roster.among(append(nodes, fact.Nodes.In(a.Facts)...))
+}
+
+// withInternal returns the nodes, followed by the internal ones. No op names those, although any request may depend on them.
+func (r *logReader) withInternal(nodes []string) []string {
+	return r.roster.among(slices.Concat(nodes, r.roster.names(func(m member) bool { return m.internal })))
+}

@@ -1,0 +1,95 @@
+package conduct
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/timeline"
+)
+
+// Most servers log little but faults, and are rightly silent afterwards. So a silence is unusual only for a
+// service that has logged steadily while the system acknowledged writes and no fault was in force.
+const (
+	// silenceMin is the least time of such load that a silence must last.
+	silenceMin = histories.Time(2 * time.Second)
+	// pauseMax is the most that the time between two writes adds to the time of the load.
+	pauseMax = histories.Time(500 * time.Millisecond)
+	// silenceRatio is the least ratio of the silence to the time within which a line used to follow a write.
+	silenceRatio = 10
+	// steadyShare is the least share of the earlier writes that a line followed so soon. It is low, since a
+	// service may have been slow to start, and may have stalled before.
+	steadyShare = 1.0 / 3
+	// steadyLines is the least number of different lines that followed them.
+	steadyLines = 10
+)
+
+// A calmWrite is a write that was acknowledged while no fault was in force, and no node was down.
+type calmWrite struct {
+	at    histories.Time
+	until histories.Time // the end of that calm
+}
+
+// calmWrites returns the calm writes of h, in the order of time.
+func calmWrites(h histories.History, line *timeline.Timeline) (writes []calmWrite) {
+	disturbed := line.Disturbed()
+	for i := range h.Len() {
+		for len(disturbed) > 0 && disturbed[0].To < i {
+			disturbed = disturbed[1:]
+		}
+		calmEnd := h.Len()
+		if len(disturbed) > 0 {
+			calmEnd = disturbed[0].From
+		}
+		if i < calmEnd && h.Process(i).Client() && h.Type(i) == histories.OK && !generators.ReadOnly(generators.Op{F: h.F(i), Value: h.Value(i)}) {
+			writes = append(writes, calmWrite{h.Time(i), h.Time(min(calmEnd, h.Len()-1))})
+		}
+	}
+	return writes
+}
+
+// findSilence returns the last line of the run in the log, if an unusual silence follows it. Otherwise it returns nil.
+func (l *nodeLog) findSilence() []fact.Quote {
+	last := l.until(l.h.Time(l.h.Len()-1)) - 1
+	for last >= 0 && strings.TrimSpace(l.lines[last].Text) == "" {
+		last--
+	}
+	if !l.timed || last < 0 {
+		return nil
+	}
+	writes := l.writes()
+	split := slices.IndexFunc(writes, func(w calmWrite) bool { return w.at > l.lines[last].Time })
+	if split < 0 {
+		return nil
+	}
+	var silence histories.Time
+	for i := split + 1; i < len(writes); i++ {
+		silence += min(writes[i].at-writes[i-1].at, pauseMax)
+	}
+	if silence < silenceMin || !l.steady(writes[:split], silence/silenceRatio) {
+		return nil
+	}
+	return []fact.Quote{l.quoteLine(last, fact.SignSilence)}
+}
+
+// steady reports whether enough of the writes were followed by a line within that time, and before the next fault.
+func (l *nodeLog) steady(writes []calmWrite, within histories.Time) bool {
+	var followers []int
+	for _, w := range writes {
+		if next := l.until(w.at); next < len(l.lines) && l.lines[next].Time <= min(w.at+within, w.until) {
+			followers = append(followers, next)
+		}
+	}
+	return float64(len(followers)) >= steadyShare*float64(len(writes)) && len(slices.Compact(followers)) >= steadyLines
+}
+
+// relieved reports whether another replica of the node's service has logged steadily after the time t. It may
+// have taken over the work, as a new leader does.
+func (r *logReader) relieved(node string, t histories.Time) bool {
+	writes := r.writes()
+	writes = writes[max(0, slices.IndexFunc(writes, func(w calmWrite) bool { return w.at > t })):]
+	return slices.ContainsFunc(r.roster.replicasOf(node), func(other string) bool { return r.log(other).steady(writes, pauseMax) })
+}
