@@ -17,8 +17,8 @@ const quoteMax = 200
 func (s *scene) fromLogs() (told []Sentence) {
 	quotes, _ := fact.Quotes.In(s.Facts)
 	for len(quotes) > 0 {
-		first, n := quotes[0], 1
-		for n < len(quotes) && quotes[n].Node == first.Node && (quotes[n].Shows == first.Shows || quotes[n].Shows == fact.SignFrame) {
+		first, n := quotes[0], 1 // a node has at most one crash or error, which its silence may follow
+		for n < len(quotes) && quotes[n].Node == first.Node && quotes[n].Shows != fact.SignSilence {
 			n++
 		}
 		if first.Shows == fact.SignSilence {
@@ -51,9 +51,9 @@ func (s *scene) passage(quotes []fact.Quote) string {
 			message = append(message, inQuotes(q))
 		}
 	}
-	first := quotes[0]
+	first := quotes[max(0, slices.IndexFunc(quotes, func(q fact.Quote) bool { return q.Shows != fact.SignFrame }))]
 	told := s.mention(first.Node, role{}) + " logged "
-	if slices.ContainsFunc(quotes, func(q fact.Quote) bool { return q.Shows == fact.SignCrash }) && s.Kind != "unplanned-crash" {
+	if slices.ContainsFunc(quotes, showsCrash) && s.Kind != "unplanned-crash" {
 		told = s.mention(first.Node, role{}) + " ended by itself, after it had logged "
 	}
 	if message == nil {
@@ -68,6 +68,8 @@ func (s *scene) passage(quotes []fact.Quote) string {
 	}
 	return told
 }
+
+func showsCrash(q fact.Quote) bool { return q.Shows == fact.SignCrash }
 
 func inQuotes(q fact.Quote) string {
 	return "“" + clip(strings.Join(strings.Fields(q.Text), " "), quoteMax) + "”"

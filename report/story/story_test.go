@@ -149,7 +149,8 @@ func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) 
 		g.anomalies[i].Part = g.checker // as in a run
 		return Run{History: g.history}, g.anomalies[i : i+1]
 	}
-	r := Run{History: parse(t, d.Input), Foreign: d.HasArg("foreign")}
+	input, fromLogs, _ := strings.Cut(d.Input, "\nfacts ") // those that a run adds to its first anomaly
+	r := Run{History: parse(t, input), Foreign: d.HasArg("foreign")}
 	d.MaybeScanArgs(t, "services", &r.Services)
 	if d.Cmd == "anomaly" { // of a checker that the list does not have
 		a := checker.Anomaly{Key: "n2", Why: "n2, line 7 of its log: FATAL in op 0", Facts: map[string]json.RawMessage{
@@ -175,6 +176,11 @@ func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) 
 	result := check(t, d.Cmd, options, r.History)
 	if len(result.Anomalies) == 0 {
 		t.Fatalf("%s: no anomaly to explain: %s %s", d.Pos, result.Verdict, result.Why)
+	}
+	if a := &result.Anomalies[0]; fromLogs != "" {
+		if err := json.Unmarshal([]byte(fromLogs), &a.Facts); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if d.Cmd == "key-value" || d.Cmd == "idempotency" || d.Cmd == "linearizable" { // they share kinds of anomalies with other checkers
 		r.Checker = d.Cmd

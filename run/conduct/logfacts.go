@@ -51,8 +51,6 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 			anomalies[i].Log = r.tail(a)
 		case a.Kind == "unplanned-crash":
 			anomalies[i].Log, t = r.tail(a), r.ofCrash(slices.Max(a.Ops))
-		case a.Kind == "log-pattern":
-			t.culprit = a.Key
 		case slices.Contains(outOfService, a.Kind):
 			t = r.ofOutage(a)
 		case h.Process(a.Ops[0]).Client():

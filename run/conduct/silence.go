@@ -14,11 +14,12 @@ import (
 // Most servers log little but faults, and are rightly silent afterwards. So a silence is unusual only for a
 // service that has logged steadily while the system acknowledged writes and no fault was in force.
 const (
-	// silenceMin is the least time of such load that a silence must last.
-	silenceMin = histories.Time(2 * time.Second)
+	// silenceMin is the least length of a silence, and calmLoadMin the least time of such load within it. Many runs
+	// have little more than a second of load after their last fault.
+	silenceMin, calmLoadMin = histories.Time(3 * time.Second), histories.Time(700 * time.Millisecond)
 	// pauseMax is the most that the time between two writes adds to the time of the load.
-	pauseMax = histories.Time(500 * time.Millisecond)
-	// silenceRatio is the least ratio of the silence to the time within which a line used to follow a write.
+	pauseMax = histories.Time(250 * time.Millisecond)
+	// silenceRatio is the least ratio of that load's time to the time within which a line used to follow a write.
 	silenceRatio = 10
 	// steadyShare is the least share of the earlier writes that a line followed so soon. It is low, since a
 	// service may have been slow to start, and may have stalled before.
@@ -53,23 +54,27 @@ func calmWrites(h histories.History, line *timeline.Timeline) (writes []calmWrit
 
 // findSilence returns the last line of the run in the log, if an unusual silence follows it. Otherwise it returns nil.
 func (l *nodeLog) findSilence() []fact.Quote {
-	last := l.until(l.h.Time(l.h.Len()-1)) - 1
+	end := l.h.Time(l.h.Len() - 1)
+	last := l.until(end) - 1
 	for last >= 0 && strings.TrimSpace(l.lines[last].Text) == "" {
 		last--
 	}
-	if !l.timed || last < 0 {
+	if !l.timed || last < 0 || end-l.lines[last].Time < silenceMin {
 		return nil
 	}
 	writes := l.writes()
 	split := slices.IndexFunc(writes, func(w calmWrite) bool { return w.at > l.lines[last].Time })
-	if split < 0 {
+	if split <= 0 {
 		return nil
 	}
-	var silence histories.Time
+	var load histories.Time
 	for i := split + 1; i < len(writes); i++ {
-		silence += min(writes[i].at-writes[i-1].at, pauseMax)
+		load += min(writes[i].at-writes[i-1].at, pauseMax)
 	}
-	if silence < silenceMin || !l.steady(writes[:split], silence/silenceRatio) {
+	// The service may have been stuck long before its last line, so the time before the first fault suffices too.
+	before := writes[:split]
+	atFirst := slices.DeleteFunc(slices.Clone(before), func(w calmWrite) bool { return w.until != before[0].until })
+	if load < calmLoadMin || !l.steady(before, load/silenceRatio) && !l.steady(atFirst, load/silenceRatio) {
 		return nil
 	}
 	return []fact.Quote{l.quoteLine(last, fact.SignSilence)}

@@ -30,6 +30,7 @@ type Report struct {
 	from, to int // the passage is lines[from:to]
 	form     form
 	scope    scope
+	fatal    bool // a logger has printed the trace at a fatal level
 	handled  bool // the frames of the function's stack begin in a handler, so it is the stack of the crash
 }
 
@@ -99,10 +100,12 @@ func Cause(lines []string, code int) (r Report, ok bool) {
 }
 
 // Uncaught returns the first report of an error that ended a thread or a child of a process. Later ones tend
-// to be its consequences.
+// to be its consequences. If there is none, an exception counts that was logged at a fatal level, and
+// after which the program has logged little.
 func Uncaught(lines []string) (r Report, ok bool) {
-	for _, r := range reports(lines) {
-		if r.scope != nothing {
+	all := reports(lines)
+	for i, r := range all {
+		if r.scope != nothing || r.fatal && i == len(all)-1 && len(lines)-r.to <= adviceMax {
 			return r, true
 		}
 	}
@@ -169,7 +172,7 @@ func (r *Report) absorb(next Report) bool {
 	case next.what == rustPanic && r.what == rustPanic && secondaryPanic.MatchString(next.detail):
 		r.scope = max(r.scope, next.scope)
 	case next.form == trace && r.form == message && gap == 0: // a logger has printed the exception of its message
-		next.from, next.scope = r.from, max(next.scope, thread)
+		next.from, next.fatal = r.from, true
 		if next.scope != process {
 			next.Message = append(r.Message, next.Message...)
 		}

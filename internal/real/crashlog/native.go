@@ -16,7 +16,7 @@ var assertions = []*regexp.Regexp{
 	regexp.MustCompile(`Assertion failed: (?P<detail>.*) \(\S+: (?P<function>\S+): \d+\)`), // musl
 	regexp.MustCompile(`=== ASSERTION FAILED ===|Assertion failure in (?:thread|file)`),    // headings of Redis and InnoDB
 	regexp.MustCompile(`==> \S+:\d+ '(?P<detail>.*)' is not true`),                         // Redis
-	regexp.MustCompile(`(?:Failing assertion|Check failed|TRAP: [Ff]ailed ?Assert\w*|FAILED \w*assert)[:(] ?(?P<detail>.*)`),
+	regexp.MustCompile(`(?:Failing assertion|\d\] +Check failed|TRAP: [Ff]ailed ?Assert\w*|FAILED \w*assert)[:(] ?(?P<detail>.*)`),
 	regexp.MustCompile(`Guru Meditation: (?P<detail>.*?)(?: #\S+)?$`), // a panic of Redis
 }
 

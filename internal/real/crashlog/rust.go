@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// rustPanic differs from the word for Go's panics, since it is also the mark of Rust's reports.
+	// rustPanic names a panic of Rust. Unlike one of Go, it may end only its thread.
 	rustPanic = "Rust panic"
 	// rustExit is the exit code of a program whose main thread has panicked.
 	rustExit = 101

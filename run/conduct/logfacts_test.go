@@ -1,0 +1,171 @@
+package conduct
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
+)
+
+// A stage is a run that a test makes up: a history, and logs with their times.
+type stage struct {
+	t     *testing.T
+	dir   string
+	nodes []system.Node
+	ops   []histories.Op
+}
+
+// newStage returns a run whose nodes have these roles. Those called worker are internal.
+func newStage(t *testing.T, roles ...string) *stage {
+	s := &stage{t: t, dir: t.TempDir()}
+	for i, role := range roles {
+		s.nodes = append(s.nodes, system.Node{Name: fmt.Sprint("n", i+1), Role: role, Internal: role == "worker"})
+	}
+	return s
+}
+
+func atSecond(s float64) histories.Time { return histories.Time(s * float64(time.Second)) }
+
+func (s *stage) record(at float64, node, f string, value any) {
+	s.ops = append(s.ops, histories.Op{Time: atSecond(at), Process: histories.Named(node), Type: histories.Info, F: f, Value: histories.Encode(value)})
+}
+
+// call adds an acknowledged request to n1.
+func (s *stage) call(at float64, f string) {
+	op := histories.Op{Time: atSecond(at), Type: histories.Invoke, Node: "n1", F: f, Value: json.RawMessage("1")}
+	s.ops = append(s.ops, op)
+	op.Type = histories.OK
+	s.ops = append(s.ops, op)
+}
+
+func (s *stage) log(at float64, node, text string) {
+	path := store.Dir(s.dir).NodePath(node, store.NodeLogName)
+	before, _ := os.ReadFile(path)
+	times, _ := os.ReadFile(path + ".times")
+	err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, append(before, text+"\n"...), 0o644),
+		os.WriteFile(path+".times", fmt.Appendln(times, len(before), int64(atSecond(at))), 0o644))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// told returns the facts that an anomaly gets, whose op is the first at that time.
+func (s *stage) told(kind string, at float64) string {
+	slices.SortStableFunc(s.ops, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
+	var b histories.Builder
+	for i, op := range s.ops {
+		op.Index = i
+		if err := b.Add(op); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	anomalies := []checker.Anomaly{{Kind: kind, Ops: []int{slices.IndexFunc(s.ops, func(op histories.Op) bool { return op.Time >= atSecond(at) })}}}
+	tr := &run.Trial{System: &system.System{Nodes: s.nodes}, Place: run.Place{Name: "containers"}}
+	quoteLogs(s.dir, tr, b.History(), anomalies, nil)
+	crash, _ := fact.Crash.In(anomalies[0].Facts)
+	service, _ := fact.Service.In(anomalies[0].Facts)
+	quotes, _ := fact.Quotes.In(anomalies[0].Facts)
+	words := []string{crash, service}
+	for _, q := range quotes {
+		words = append(words, fmt.Sprintf("%s:%d %s", q.Node, q.Number, q.Shows))
+	}
+	return strings.Join(words, "|")
+}
+
+func (s *stage) expect(kind string, at float64, want string) {
+	s.t.Helper()
+	if got := s.told(kind, at); got != want {
+		s.t.Errorf("%s at %vs gets %q, want %q", kind, at, got, want)
+	}
+}
+
+func traceback(function string) string {
+	return "Traceback (most recent call last):\n  File \"kv.py\", line 4, in " + function + "\nKeyError: 1"
+}
+
+func TestEachCrashIsNamedByItsOwnIncarnation(t *testing.T) {
+	s := newStage(t, "db1", "db2", "cache")
+	s.log(1, "n1", traceback("first"))
+	s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
+	s.log(1.9, "n1", "starting") // before the record of the restart
+	s.record(2, "n1", histories.RestartRecord, nil)
+	s.record(3, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 139"})
+	s.record(4, "n1", histories.RestartRecord, nil)
+	s.log(5, "n1", traceback("handled"))
+	s.record(30, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
+	s.expect("unplanned-crash", 1.1, "KeyError in first|db|n1:2 frame|n1:3 crash")
+	s.expect("unplanned-crash", 3, "SIGSEGV|db")
+	s.expect("unplanned-crash", 30, "|db")
+
+	// Without times, only the end of the log can be attributed.
+	if err := os.Remove(store.Dir(s.dir).NodePath("n1", store.NodeLogName+".times")); err != nil {
+		t.Fatal(err)
+	}
+	s.expect("unplanned-crash", 1.1, "|db")
+	s.expect("unplanned-crash", 30, "KeyError in handled|db|n1:6 frame|n1:7 crash")
+}
+
+func TestReplicasOfOneServiceStateNone(t *testing.T) {
+	for _, roles := range [][]string{{"db", "db"}, {"etcd-1", "etcd-2"}, {"n1", "n2"}} {
+		s := newStage(t, roles...)
+		s.record(1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 134"})
+		s.expect("unplanned-crash", 1, "SIGABRT|")
+	}
+}
+
+func TestANodeThatDoesNotRecoverIsQuoted(t *testing.T) {
+	s := newStage(t, "db", "db")
+	s.log(1, "n1", "Exception in thread old:\n"+traceback("before"))
+	s.record(2, "n1", histories.CrashRecord, histories.Crash{Kind: "kill"})
+	s.record(3, "n1", histories.RestartRecord, nil)
+	s.log(4, "n1", "ERROR no route to n2")
+	s.call(10, "read")
+	s.call(20, "read")
+	s.expect("no-recovery", 10, "|")
+	s.log(11, "n1", "ERROR the log is locked")
+	s.expect("no-recovery", 10, "||n1:6 error")
+	s.log(12, "n1", "Exception in thread raft:\n"+traceback("tick")+"\nERROR the log is locked")
+	s.expect("no-recovery", 10, "||n1:7 error|n1:9 frame|n1:10 error")
+}
+
+func TestOnlyAnUnusualSilenceIsQuoted(t *testing.T) {
+	// The load has 20 requests a second for 10s. logs returns the node that logs after request i, if any.
+	until5s := func(i int) string { return map[bool]string{true: "n2"}[i < 100] }
+	for name, c := range map[string]struct {
+		logs   func(i int) string
+		later  string // the requests after 5s
+		damage float64
+		want   string
+	}{
+		"stuck":                 {until5s, "add", 6, "|worker|n2:100 silence"},
+		"after the damage":      {until5s, "add", 1, "|"},
+		"without work":          {until5s, "read", 6, "|"},
+		"seldom logging":        {func(i int) string { return map[bool]string{true: "n2"}[i%40 == 0 && i < 100] }, "add", 6, "|"},
+		"logging only at first": {func(i int) string { return map[bool]string{true: "n2"}[i < 15 || i == 99] }, "add", 6, "|"},
+		"relieved":              {func(i int) string { return cmp.Or(until5s(i), "n3") }, "add", 6, "|"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t, "web", "worker", "worker")
+			for i := range 200 {
+				s.call(float64(i)/20, map[bool]string{true: "add", false: c.later}[i < 100])
+				if node := c.logs(i); node != "" {
+					s.log(float64(i)/20+0.01, node, "job done")
+				}
+			}
+			s.log(11, "n2", "the broker is gone") // while the cluster is removed
+			s.expect("wrong-answer", c.damage, c.want)
+		})
+	}
+}
