@@ -31,7 +31,7 @@ func (in Input) why(a checker.Anomaly) string {
 	return why
 }
 
-// containers returns the nodes of a real system, and its other containers that have a log.
+// containers returns the nodes of a compose file, and all containers that have a folder in the run. A name may occur twice.
 func (in Input) containers() (names []string) {
 	if in.Dir != "" {
 		names, _ = store.Dir(in.Dir).Nodes() // readLogs reports an error

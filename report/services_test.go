@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 func TestResultsNameServices(t *testing.T) {
@@ -21,7 +22,7 @@ func TestResultsNameServices(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	odd := checker.Anomaly{Kind: "odd", Part: "own", Why: "n4 lost a row", Ops: []int{5}}
+	odd := checker.Anomaly{Kind: "odd", Part: "own", Why: "n4 lost a row", Ops: []int{5}, Facts: fact.Map{"crash": []byte(`"SIGSEGV in put"`)}}
 	in := Input{
 		Manifest: store.Manifest{Target: "shop", World: "docker", System: true, Services: []string{"lb", "app", "app", "db"}, Budget: "minority; app=1"},
 		History:  h,
@@ -42,10 +43,10 @@ func TestResultsNameServices(t *testing.T) {
 		got  string
 		want []string
 	}{
-		{terminal.String(), []string{"odd: n4 (db) lost a row", "n1 (lb)  ok", "recovery of n3 (app)", "budget  minority; app=1",
+		{terminal.String(), []string{"odd: n4 (db) lost a row (SIGSEGV in put)", "n1 (lb)  ok", "recovery of n3 (app)", "budget  minority; app=1",
 			"messages from n2 (app) and n3 (app) to n4 (db) and back", "n2 (app) could not hear n1 (lb)",
 		}},
-		{page.String(), []string{"<td>n2 n3 (app) ↔ n4 (db)</td>", "<td>n4 (db) – n2 (app)</td>", "<td>n1 (lb)</td>", `"nodes":["n1 (lb)"]`, "n1 (lb) n2 n3 (app) n4 (db)", "recovery of n3 (app)"}},
+		{page.String(), []string{"<td>n2 n3 (app) ↔ n4 (db)</td>", "<td>n4 (db) – n2 (app)</td>", "<td>n1 (lb)</td>", `"nodes":["n1 (lb)","n2 (app)","n3 (app)","n4 (db)"]`, "n1 (lb) n2 n3 (app) n4 (db)", "recovery of n3 (app)"}},
 		{broken.Why + broken.Text, []string{"odd: n4 (db) lost a row", "n2 n3 (app) ↔ n4 (db)", "n1 (lb) → n2 (app)"}},
 	} {
 		for _, want := range c.want {
