@@ -98,7 +98,7 @@ func TestPage(t *testing.T) {
 		}
 	}
 	tl := drawn(t, page)
-	if got, want := fmt.Sprint(tl.Kinds, tl.Nodes, tl.Clients), "[{clock 5} {kill 1} {partition 0}] [n1 n2 n3 n4 n5] [0 1 2 3 4 5 6 7 8 9]"; got != want {
+	if got, want := fmt.Sprint(tl.Kinds, tl.Nodes, tl.Clients), "[{clock 5} {kill 1} {partition 0}] [n1 n2 n3 n4 n5 n10] [0 1 2 3 4 5 6 7 8 9]"; got != want {
 		t.Errorf("rows %s, want %s", got, want)
 	}
 	down := 0

@@ -150,6 +150,22 @@ function drawNodes() {
     pen.globalAlpha = isDown ? 1 : span.colour === 0 ? 0.5 : 0.2;
     bar(span.from, span.to, top + row * span.node, Math.max(row - 2, 1), span.text, isDown ? paper : ink);
   }
+  drawOutput();
+}
+
+/** Draws a tick at the foot of a node's row for each matching line of its log, so that a silence shows. */
+function drawOutput() {
+  const { top, row } = lanes.nodes, [first, last] = visibleRange(), scale = (canvasWidth - NAMES) / (state.to - state.from);
+  const names = run.nodes.map(label => label.split(" (")[0]), rows = events.node.texts.map(name => names.indexOf(name));
+  const drawnTo = run.nodes.map(() => NAMES - 1), height = Math.min(4, row / 4);
+  pen.fillStyle = colour("soft");
+  pen.globalAlpha = 1;
+  for (let i = first; i < last; i++) {
+    const n = rows[events.node.numbers[i]], x = Math.floor(NAMES + (events.time[i] - state.from) * scale);
+    if (events.kind[i] !== LOG || !state.matches[i] || n < 0 || x <= drawnTo[n]) continue;
+    pen.fillRect(x, top + row * (n + 1) - 2 - height, 1, height);
+    drawnTo[n] = x;
+  }
 }
 
 /**

@@ -35,7 +35,8 @@ var outOfService = []string{"no-recovery", "unavailable", "replica-stuck"}
 // quoteLogs adds to the anomalies what the nodes' logs say about them: the field Log, and the facts Crash,
 // Service and Quotes. These change no verdict.
 func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []checker.Anomaly, secrets *secret.Set) {
-	if len(anomalies) == 0 || h.Len() == 0 || tr.Place.InProcess() {
+	logged, _ := store.Dir(dir).Nodes() // the checker of logs reports an error
+	if len(anomalies) == 0 || len(logged) == 0 && tr.System == nil {
 		return
 	}
 	r := newLogReader(store.Dir(dir), newRoster(tr), h, secrets)

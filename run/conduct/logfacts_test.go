@@ -72,7 +72,7 @@ func (s *stage) told(kind string, at float64) string {
 		}
 	}
 	anomalies := []checker.Anomaly{{Kind: kind, Ops: []int{slices.IndexFunc(s.ops, func(op histories.Op) bool { return op.Time >= atSecond(at) })}}}
-	tr := &run.Trial{System: &system.System{Nodes: s.nodes}, Place: run.Place{Name: "containers"}}
+	tr := &run.Trial{System: &system.System{Nodes: s.nodes}}
 	quoteLogs(s.dir, tr, b.History(), anomalies, nil)
 	crash, _ := fact.Crash.In(anomalies[0].Facts)
 	service, _ := fact.Service.In(anomalies[0].Facts)
