@@ -217,6 +217,9 @@ type Image struct {
 	Build    *Build  `json:"build,omitempty"`
 	Platform string  `json:"platform,omitempty"` // such as linux/amd64; "": that of the engine
 	ID       string  `json:"id,omitempty"`       // of the image that a run has used
+	// Packages has the versions of the Recipe's Debian packages in that image, as in "redis-server 5:7.0.15-1, gunicorn 20.1.0-6".
+	// It is "" if the image does not record them.
+	Packages string `json:"packages,omitempty"`
 }
 
 // Build builds an image from a Dockerfile, and tags it with Image.Ref. That name is never pulled.

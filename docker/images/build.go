@@ -32,6 +32,8 @@ type build struct {
 	name   string // of the image
 	dir    string // for all temporary files
 	say    func(string)
+
+	labels []string // further labels of the image, each NAME=VALUE
 }
 
 // buildOnce returns the ID of the recipe's image. If another process is building that image,
@@ -94,10 +96,11 @@ func (b *build) step(what string) (stop func()) {
 
 // importAs makes an image of a tar archive, and returns its ID. name may be "".
 func (b *build) importAs(ctx context.Context, archive io.Reader, name string) (id string, err error) {
-	answer, err := b.cli.ImageImport(ctx, image.ImportSource{Source: archive, SourceName: "-"}, name, image.ImportOptions{
-		Message: builtComment,
-		Changes: []string{"ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LABEL " + builtLabel + "=" + b.name},
-	})
+	changes := []string{"ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LABEL " + builtLabel + "=" + b.name}
+	for _, label := range b.labels {
+		changes = append(changes, "LABEL "+label)
+	}
+	answer, err := b.cli.ImageImport(ctx, image.ImportSource{Source: archive, SourceName: "-"}, name, image.ImportOptions{Message: builtComment, Changes: changes})
 	if err == nil {
 		err = readMessages(answer, func(m message) { id = strings.TrimSpace(m.Status) })
 	}

@@ -9,6 +9,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/docker/internal/debian"
 )
 
 // basePackages are in every image. Debian's packages use them without declaring a dependency. These are
@@ -52,6 +54,11 @@ func (b *build) addPackages(ctx context.Context, on builder, root *rootFS) error
 	if err := b.download(ctx, on, packages); err != nil {
 		return err
 	}
+	files, err := on.run(ctx, nil, "ls", "archives")
+	if err != nil {
+		return err
+	}
+	b.labels = debian.Labels(b.recipe.Packages, strings.Fields(files))
 	defer b.step("unpacking the packages")()
 	for _, dir := range mergedDirs {
 		root.dir("usr/"+dir, 0o755, 0)
@@ -59,7 +66,7 @@ func (b *build) addPackages(ctx context.Context, on builder, root *rootFS) error
 	}
 	root.symlink("var/run", "../run")
 	unpacked := 0
-	err := on.unpack(ctx, "archives", func(archive io.Reader) error {
+	err = on.unpack(ctx, "archives", func(archive io.Reader) error {
 		unpacked++
 		return copyEntries(root, archive)
 	})

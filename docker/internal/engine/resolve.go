@@ -16,6 +16,7 @@ import (
 	"github.com/docker/go-connections/nat"
 
 	"github.com/torture-harness/torture/docker/images"
+	"github.com/torture-harness/torture/docker/internal/debian"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/system"
@@ -115,10 +116,11 @@ func adoptImages(ctx context.Context, containers []*system.Node, say func(string
 
 // adopt completes n with the settings of its image.
 func adopt(n *system.Node, i image.InspectResponse) {
-	n.Image.ID = i.ID
+	n.Image.ID, n.Image.Packages = i.ID, ""
 	dirs := n.Data
 	var exposed []uint16
 	if c := i.Config; c != nil {
+		n.Image.Packages = debian.Packages(c.Labels)
 		n.StopSignal = cmp.Or(n.StopSignal, c.StopSignal)
 		dirs = slices.Concat(dirs, slices.Sorted(maps.Keys(c.Volumes)))
 		for name := range c.ExposedPorts {
