@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -26,7 +27,7 @@ import (
 var assets embed.FS
 
 var page = template.Must(template.New("page.html").Funcs(template.FuncMap{
-	"seconds": seconds, "number": number, "plural": plural, "href": href,
+	"seconds": seconds, "number": number, "plural": plural, "href": href, "trackerLabel": func() string { return tracker.Label },
 }).ParseFS(assets, "page.html"))
 
 const (
@@ -36,7 +37,7 @@ const (
 )
 
 // script is the page's script. Its files share one scope, and the last one starts the explorer.
-var script = slices.Concat(asset("ui/data.js"), asset("ui/search.js"), asset("ui/state.js"), asset("ui/lanes.js"), asset("ui/panel.js"), asset("ui/input.js"))
+var script = slices.Concat([]byte(tracker.Script), asset("ui/data.js"), asset("ui/search.js"), asset("ui/state.js"), asset("ui/lanes.js"), asset("ui/panel.js"), asset("ui/input.js"))
 
 // policy is the page's content security policy. It allows only the page's own script and
 // styles, and loads nothing. So text from the system under test cannot run as a script.
@@ -81,6 +82,7 @@ type view struct {
 	Reasons        []reason
 	Drawing        drawing // of the explained anomaly
 	Shrink         string  // command that shrinks an invalid simulation, or ""
+	BugReport      string  // the text for a tracker, or ""
 	HasNemesis     bool
 	Coverage       []coverage
 	Shortfalls     []shortfall // of a vacuous run
@@ -200,7 +202,7 @@ func newView(in Input) view {
 	}
 	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
 		v.Drawing = drawAnomaly(in, shown[0])
-		v.Shrink = in.shrinkCommand()
+		v.Shrink, v.BugReport = in.shrinkCommand(), BugReport(in, tracker.Find{})
 		// A checked file usually gets no explanation, but a cycle is easier to read in steps than in one sentence.
 		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil {
 			v.Explanation = explain(in, shown[:1])

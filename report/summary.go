@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/tracker"
 )
 
 // casesShown is the maximum number of test cases that a summary lists.
@@ -90,12 +91,5 @@ var markdownEscapes = strings.NewReplacer(
 // bytes.
 func markdown(s string) string { return markdownEscapes.Replace(line(s)) }
 
-// fenced returns text as a code block. The fence is longer than any sequence of backquotes
-// in the text.
-func fenced(text string) string {
-	fence := "```"
-	for strings.Contains(text, fence) {
-		fence += "`"
-	}
-	return fence + "text\n" + text + "\n" + fence + "\n"
-}
+// fenced returns text as a code block.
+func fenced(text string) string { return tracker.Fenced("text", text) }

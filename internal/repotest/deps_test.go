@@ -64,7 +64,7 @@ var layers = [][]selector{
 	{"system internal/real"},
 	{"internal/verdict"},
 	{"run", "docker", "systems"},
-	{"report", "run/explore", "internal/adapter"},
+	{"report internal/tracker", "run/explore", "internal/adapter"},
 	{"run/conduct"},
 	{"run/hunt"},
 	{"run/matrix"},
@@ -111,7 +111,7 @@ var bans = []struct {
 func pure(path string) bool {
 	const (
 		included selector = "histories node internal generators checker system/. nemesis sim targets run internal/real/canary internal/real/sequence internal/real/treat internal/testaid/conformance"
-		exempt   selector = "histories/store internal/proc internal/resources internal/runclock internal/real internal/adapter internal/testaid run/conduct run/explore run/hunt run/matrix"
+		exempt   selector = "histories/store internal/tracker internal/proc internal/resources internal/runclock internal/real internal/adapter internal/testaid run/conduct run/explore run/hunt run/matrix"
 	)
 	return included.match(path) > exempt.match(path)
 }

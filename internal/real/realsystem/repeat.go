@@ -1,6 +1,7 @@
 package realsystem
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,14 +24,37 @@ func RepeatCommand(program, dir string) string {
 	if !isOutlined(store.Dir(dir)) {
 		return program + " replay " + shell.Path(dir)
 	}
-	var m struct {
-		Args []string
-		Seed uint64
-	}
+	var m store.Manifest
 	_ = store.Dir(dir).Load(store.ManifestName, &m) // without Args, the check says what is wrong
+	return cmp.Or(runCommand(program, m), program+" check "+shell.Path(dir))
+}
+
+// RunCommand returns the command line that has started the run m of a real system, with its seed, and without the paths
+// of its output. It returns "" for other runs, and if another command than run has made the run.
+func RunCommand(program string, m store.Manifest) string {
+	if !m.System {
+		return ""
+	}
+	var args []string
+	for i := 0; i < len(m.Args); i++ {
+		switch name, _, joined := strings.Cut(m.Args[i], "="); {
+		case m.Args[i] == "--": // an image's command follows
+			args, i = append(args, m.Args[i:]...), len(m.Args)
+		case !slices.Contains([]string{"--store", "--junit", "--summary"}, name):
+			args = append(args, m.Args[i])
+		case !joined:
+			i++ // skip the path
+		}
+	}
+	m.Args = args
+	return runCommand(program, m)
+}
+
+// runCommand returns the command line of m with its seed, or "" unless its command is run.
+func runCommand(program string, m store.Manifest) string {
 	verb := slices.IndexFunc(m.Args, func(arg string) bool { return slices.Contains([]string{"run", "replay", "shrink", "reproduce"}, arg) })
 	if verb < 0 || m.Args[verb] != "run" {
-		return program + " check " + shell.Path(dir)
+		return ""
 	}
 	args := slices.DeleteFunc(m.Args, func(arg string) bool { return arg == "--json" }) // a hunt adds it
 	if !slices.ContainsFunc(args, func(arg string) bool { return arg == "--seed" || strings.HasPrefix(arg, "--seed=") }) {
