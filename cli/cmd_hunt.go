@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/targets"
 )
@@ -121,7 +122,7 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 		_, unsaved = c.End(tally)
 	}
 	if c.Spec.Search.Shard.Of == 0 { // merge writes the page of shards
-		a.console().writeHuntPage(folder, result)
+		a.console().writeHuntPage(folder, result, a.limits)
 	}
 	err = a.printHunt(result, true)
 	if c.Spec.InContainers() && tally.Run != nil && !a.json {
@@ -132,9 +133,9 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 
 // writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The
 // hunt's verdict stands without the page.
-func (con console) writeHuntPage(folder string, r hunts.Result) {
+func (con console) writeHuntPage(folder string, r hunts.Result, limits store.Limits) {
 	file := filepath.Join(folder, site.HuntPageName)
-	if err := site.WriteHunt(file, r); err != nil {
+	if err := site.WriteHunt(file, r, limits); err != nil {
 		printError(con.stderr, "torture: the page of the hunt is not written: ", err)
 	} else if len(r.Groups) > 0 {
 		con.warn("finds   %s", file)

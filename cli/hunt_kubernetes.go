@@ -78,7 +78,7 @@ func collect(ctx context.Context, a *app, pods *campaign.Pods, h kube.Hunt) erro
 	if r == nil {
 		return commandError(err)
 	}
-	a.console().writeHuntPage(hunts.Folder(a.store, h.Name), *r)
+	a.console().writeHuntPage(hunts.Folder(a.store, h.Name), *r, a.limits)
 	return errors.Join(failed(err), a.printMerged(*r))
 }
 

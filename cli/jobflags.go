@@ -42,7 +42,7 @@ func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
 func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command {
 	c := jobfiles.Command{
 		Name:  "torture" + strings.TrimPrefix(cmd.CommandPath(), cmd.Root().DisplayName()),
-		Class: cmd.Name(), Program: a.torture(), Args: a.secrets().Args(a.args), Checks: cmd.Name() == "check",
+		Class: cmd.Name(), Program: a.torture(), Args: a.secrets().Args(a.args), Checks: cmd.Name() == "check", Limits: a.limits,
 	}
 	if t != nil {
 		c.Class = classOf(*t, func(name string) string {

@@ -39,6 +39,7 @@ func (j *Files) AddHunt(r hunts.Result) {
 	j.skipUnproven(r)
 	j.skipKnown(r)
 	j.addFound(r)
+	j.addBugReports(r)
 	j.job.Cases = slices.Concat(j.job.Cases, groupCases(r), caveatCases(r))
 	if groups := r.GroupsText(); groups != "" {
 		j.job.Story = strings.TrimSpace(groups+"\n\n"+j.job.Story) + "\n"
@@ -117,6 +118,26 @@ func (j *Files) addFound(r hunts.Result) {
 			j.job.Output += "\n\nrepeat: " + again + "\n\n" + reportText(story.Input())
 		}
 		j.addBroken(report.Cases(j.job.Class, o.Input(), ""), report.Cases(j.job.Class, story.Input(), ""), details)
+	}
+}
+
+// addBugReports adds the finds of r to the summary, each with its text for a tracker.
+func (j *Files) addBugReports(r hunts.Result) {
+	if j.Summary == "" {
+		return
+	}
+	open := func(run string) (*conduct.Outcome, error) {
+		return hunts.OpenRun(run, j.command.Program, j.command.Limits)
+	}
+	for _, g := range r.Groups {
+		var notes []string
+		if g.Examination != nil {
+			notes = append(notes, g.Examination.String())
+		}
+		if small := r.SmallRun(g); small != "" {
+			notes = append(notes, "shrunk run: "+small)
+		}
+		j.reports.Add(r.Status(g)+": "+g.Entry, notes, func() string { return r.BugReport(g, j.command.Program, open) })
 	}
 }
 

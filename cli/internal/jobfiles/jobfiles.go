@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report"
 )
 
@@ -25,6 +27,7 @@ type Files struct {
 
 	command Command
 	job     report.Job
+	reports tracker.Summary // the bug reports that end the summary
 }
 
 // Command describes the command whose result is reported.
@@ -38,6 +41,7 @@ type Command struct {
 	// Chooses has those of the flags "world" and "seed" whose values the command chooses itself.
 	// A command line that repeats the run must add them.
 	Chooses []string
+	Limits  store.Limits // for the runs of a hunt's finds
 }
 
 // Enabled reports whether there is a file to write.
@@ -96,7 +100,7 @@ func (j *Files) End(verdict checker.Verdict, failure error) error {
 		unwritten = append(unwritten, j.writeJUnit(j.job))
 	}
 	if j.Summary != "" {
-		if err := writeSummary(j.Summary, report.Summary(j.job)); err != nil {
+		if err := writeSummary(j.Summary, append(report.Summary(j.job), j.reports.String()...)); err != nil {
 			unwritten = append(unwritten, fmt.Errorf("--summary: %w", err))
 		}
 	}

@@ -1,4 +1,4 @@
-// Package site shows the runs and the hunts of a store in a browser. Its pages have no script.
+// Package site shows the runs and the hunts of a store in a browser. The only script of its pages copies a bug report.
 package site
 
 import (
@@ -15,7 +15,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/conduct"
 )
 
 var (
@@ -26,12 +28,19 @@ var (
 )
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
-	"style": func() template.CSS { return template.CSS(style) },
+	"style":        func() template.CSS { return template.CSS(style) },
+	"script":       func() template.JS { return template.JS(tracker.Script) },
+	"trackerLabel": func() string { return tracker.Label },
 	"policy": func() string {
-		sum := sha256.Sum256([]byte(style))
-		return fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; base-uri 'none'; form-action 'self'", base64.StdEncoding.EncodeToString(sum[:]))
+		return fmt.Sprintf("default-src 'none'; script-src %s; style-src %s; base-uri 'none'; form-action 'self'", hashOf(tracker.Script), hashOf(style))
 	},
 }).Parse(templates))
+
+// hashOf returns the source by which a content security policy allows a script or a style.
+func hashOf(content string) string {
+	sum := sha256.Sum256([]byte(content))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+}
 
 func render(name string, data any) ([]byte, error) {
 	var page bytes.Buffer
@@ -45,6 +54,9 @@ const HuntPageName = "index.html"
 // groupsMax is the number of groups in the page of a hunt.
 const groupsMax = 500
 
+// bugReportsMax is the number of groups with a bug report in that page. Each report reads a history.
+const bugReportsMax = 50
+
 type huntView struct {
 	Name, Link       string
 	Verdict, Command string
@@ -52,13 +64,14 @@ type huntView struct {
 	Groups           []groupView
 	More             int
 	Absent           []string
-	Shrunk           string
 }
 
 type groupView struct {
 	Status, Entry, Sentence, Frequency string
 	Seed                               uint64
 	Link, Repeat                       string
+	Examination, Shrunk                string // the results of replays, and the address of the smallest run
+	BugReport                          string
 }
 
 // link returns the address of a file, relative to the folder from. It returns "" if there is no such file.
@@ -79,19 +92,14 @@ func newHuntView(r hunts.Result, groups int, pageOf func(run string) string) hun
 	for _, g := range r.Groups[:len(r.Groups)-v.More] {
 		view := groupView{Status: r.Status(g), Entry: report.Plain(g.Entry, 600), Frequency: report.Plain(r.Frequency(g), 600), Seed: g.Seed, Repeat: report.Plain(g.Repeat, 2000)}
 		view.Sentence = report.Plain(g.Sentence, 600)
-		if g.Run != "" {
-			view.Link = pageOf(g.Run)
-		}
-		if view.Link != "" {
-			view.Link += "#" + url.PathEscape("kind-"+g.Anomaly)
+		view.Link, view.Shrunk = anomalyLink(g, g.Run, pageOf), anomalyLink(g, r.SmallRun(g), pageOf)
+		if g.Examination != nil {
+			view.Examination = report.Plain(g.Examination.String(), 1000)
 		}
 		v.Groups = append(v.Groups, view)
 	}
 	for _, entry := range r.Absent {
 		v.Absent = append(v.Absent, report.Plain(entry, 600))
-	}
-	if r.Shrunk != nil {
-		v.Shrunk = pageOf(r.Shrunk.Run)
 	}
 	r.Groups, r.Absent = nil, nil
 	for line := range strings.Lines(r.String()) {
@@ -101,10 +109,31 @@ func newHuntView(r hunts.Result, groups int, pageOf func(run string) string) hun
 	return v
 }
 
+// anomalyLink returns the address of the anomaly of g in the page of a run, or "" if there is no such page.
+func anomalyLink(g hunts.Group, run string, pageOf func(run string) string) string {
+	if run == "" {
+		return ""
+	}
+	page := pageOf(run)
+	if page == "" {
+		return ""
+	}
+	return page + "#" + url.PathEscape("kind-"+g.Anomaly)
+}
+
+// addBugReports gives the first groups of v their texts for a tracker. v is the view of r, and open reads a run.
+func (v huntView) addBugReports(r hunts.Result, open func(run string) (*conduct.Outcome, error)) {
+	for i := range min(len(v.Groups), bugReportsMax) {
+		v.Groups[i].BugReport = r.BugReport(r.Groups[i], "torture", open)
+	}
+}
+
 // WriteHunt writes the page of a hunt to a file. Its links to runs are relative, so it can move with their store.
-func WriteHunt(file string, r hunts.Result) error {
+func WriteHunt(file string, r hunts.Result, limits store.Limits) error {
 	dir := filepath.Dir(file)
-	page, err := render("hunt", newHuntView(r, groupsMax, func(run string) string { return link(dir, filepath.Join(run, store.ReportName)) }))
+	v := newHuntView(r, groupsMax, func(run string) string { return link(dir, filepath.Join(run, store.ReportName)) })
+	v.addBugReports(r, func(run string) (*conduct.Outcome, error) { return hunts.OpenRun(run, "torture", limits) })
+	page, err := render("hunt", v)
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/conduct"
 )
 
 // Sizes of the index.
@@ -163,22 +164,22 @@ func (s *Server) huntNames() (names []string) {
 	return names
 }
 
-// readHunt returns the view of the hunt with that name. Unless anomaly is "", it has only the finds with that kind.
-func (s *Server) readHunt(name, anomaly string, groups int) (huntView, error) {
+// readHunt returns the view and the result of the hunt with that name. Unless anomaly is "", they have only the finds with that kind.
+func (s *Server) readHunt(name, anomaly string, groups int) (huntView, hunts.Result, error) {
 	folder := s.Store
 	if name != looseShards {
 		folder = hunts.Folder(s.Store, name)
 	}
 	r, err := hunts.Outline(folder)
 	if err != nil {
-		return huntView{}, err
+		return huntView{}, r, err
 	}
 	if anomaly != "" {
 		r.Groups = slices.DeleteFunc(r.Groups, func(g hunts.Group) bool { return !hasKind(g, anomaly) })
 	}
 	v := newHuntView(r, groups, s.pageOf)
 	v.Name, v.Link = report.Plain(name, 200), "/hunt?name="+url.QueryEscape(name)
-	return v, nil
+	return v, r, nil
 }
 
 // hasKind reports whether a find or one of its consequences has the kind that a kindView names.
@@ -194,7 +195,7 @@ func (s *Server) addHunts(v *indexView) {
 			v.MoreHunts = len(names) - i
 			return
 		}
-		h, err := s.readHunt(name, v.Filter.Anomaly, groupsShown)
+		h, _, err := s.readHunt(name, v.Filter.Anomaly, groupsShown)
 		ofTarget := v.Filter.Target == "" || slices.Contains(strings.Fields(h.Command), v.Filter.Target)
 		hasVerdict := v.Filter.Verdict == "" || v.Filter.Verdict == h.Verdict
 		hasAnomaly := v.Filter.Anomaly == "" || len(h.Groups) > 0
@@ -211,6 +212,16 @@ func (s *Server) hunt(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	v, err := s.readHunt(name, "", groupsMax)
+	v, result, err := s.readHunt(name, "", groupsMax)
+	v.addBugReports(result, s.openRun)
 	answer(w, "hunt", v, err)
+}
+
+// openRun reads a run of the store. Like the server's other reads, it follows no link.
+func (s *Server) openRun(run string) (*conduct.Outcome, error) {
+	name := filepath.Base(run)
+	if !s.isServed(name) {
+		return nil, fs.ErrNotExist
+	}
+	return hunts.OpenRun(filepath.Join(s.Store, name), "torture", s.Limits)
 }

@@ -55,7 +55,7 @@ func serve(t *testing.T) (address, runs string) {
 	recorder.Judged(found)
 	result, err := recorder.End(&hunt.Tally{State: store.Complete, Verdict: checker.Invalid, Seeds: 1, Invalid: 1, Found: []hunt.Seed{found}}, hunts.Coverage{})
 	check(t, err)
-	check(t, WriteHunt(filepath.Join(recorder.Dir(), HuntPageName), result))
+	check(t, WriteHunt(filepath.Join(recorder.Dir(), HuntPageName), result, store.Limits{}))
 
 	check(t, os.WriteFile(filepath.Join(outside, "secret"), []byte("secret"), 0o666))
 	check(t, store.Dir(runs).SaveFile("other/secret", []byte("secret")))

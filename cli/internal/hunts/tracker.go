@@ -1,0 +1,67 @@
+package hunts
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/symptom"
+	"github.com/torture-harness/torture/internal/tracker"
+	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/conduct"
+)
+
+// SmallRun returns the directory of a shrunk run of g, or "" if the hunt has none.
+func (r Result) SmallRun(g Group) string {
+	if g.Examination != nil {
+		return g.Examination.Run
+	}
+	if r.Run != nil && r.Shrunk != nil && r.Run.Run == g.Run {
+		return r.Shrunk.Run
+	}
+	return ""
+}
+
+// BugReport returns the text about g for an issue tracker. It describes the smallest run that shows g, and that
+// open can read. Without such a run, the text has little more than a command. Commands begin with program.
+func (r Result) BugReport(g Group, program string, open func(run string) (*conduct.Outcome, error)) string {
+	find := tracker.Find{Frequency: r.plainFrequency(g), Command: g.Repeat}
+	if strings.Contains(g.Repeat, " replay ") {
+		find.Command = ""
+		if o, err := open(g.Run); err == nil { // unlike a shrunk run, it has the command line of the test
+			find.Command = realsystem.RunCommand(program, o.Manifest)
+		}
+	}
+	for _, run := range []string{r.SmallRun(g), g.Run} {
+		if run == "" {
+			continue
+		}
+		o, err := open(run)
+		if err != nil {
+			continue
+		}
+		if find.Anomalies = symptom.In(o.History, o.Result.Anomalies).With(g.Key()); len(find.Anomalies) > 0 { // a shrunk run may lack them
+			return report.BugReport(o.Input(), find)
+		}
+	}
+	find.Command = g.Repeat
+	return tracker.WithoutRun(find, g.Anomaly, g.Sentence)
+}
+
+// plainFrequency returns sentences on how often g shows, without torture's own terms.
+func (r Result) plainFrequency(g Group) []string {
+	sentences := []string{fmt.Sprintf("It showed in %d of %s with random requests", g.Seeds, plural.Count(max(r.Seeds, g.Seeds), "test run"))}
+	switch {
+	case r.Settings.Soak: // the user may have injected faults
+		sentences[0] += "."
+	case g.Examination == nil && len(g.Faults) == 0:
+		sentences[0] += ", at least once before any fault."
+	default:
+		sentences[0] += " and faults."
+	}
+	if g.Examination != nil {
+		sentences = append(sentences, g.Examination.String())
+	}
+	return sentences
+}
