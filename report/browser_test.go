@@ -48,7 +48,7 @@ func TestBrowser(t *testing.T) {
 		{"looks", testLooks}, {"odd histories", testOddPages}, {"every call", testEveryCall}, {"links", testLinks}, {"address", testAddress},
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
 		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys}, {"messages", testMessages},
-		{"link of a kind", testLinkOfAKind}, {"scales", testScales}, {"selected fault", testSelectedFault},
+		{"link of a kind", testLinkOfAKind}, {"scales", testScales}, {"selected fault", testSelectedFault}, {"copy button", testCopyButton},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")

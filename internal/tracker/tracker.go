@@ -7,6 +7,8 @@ package tracker
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
@@ -60,8 +62,8 @@ func (r Report) Markdown() string {
 	d.title(r.title(faults))
 	d.paragraph(introduction(r.Manifest))
 	r.writeStory(d)
-	r.writeFrequency(d)
 	r.writeSchedule(d, faults)
+	r.writeFrequency(d)
 	r.writeCalls(d)
 	r.writeLogs(d)
 	d.section("Versions")
@@ -101,6 +103,9 @@ func introduction(m store.Manifest) string {
 func (r Report) writeStory(d *document) {
 	d.section("What happened")
 	for _, s := range r.Story {
+		if len(s.Steps) > 0 && slices.EqualFunc(s.Steps, r.Schedule, isClause) { // the next section has the same list
+			continue
+		}
 		d.paragraph(s.Text)
 		var steps []string
 		for _, step := range s.Steps {
@@ -114,6 +119,14 @@ func (r Report) writeStory(d *document) {
 	if len(r.Others) > 1 {
 		d.paragraph("The checks of this run reported these violations in all: " + strings.Join(r.Others, ", ") + ".")
 	}
+}
+
+// remark matches a remark in brackets, such as the service that follows the first mention of a node.
+var remark = regexp.MustCompile(` \([^()]*\)`)
+
+// isClause reports whether a step of the story is that clause of the schedule, apart from remarks.
+func isClause(step story.Step, clause string) bool {
+	return remark.ReplaceAllString(step.Text, "") == remark.ReplaceAllString(clause, "")
 }
 
 func (r Report) writeFrequency(d *document) {
