@@ -29,6 +29,9 @@ type drawing struct {
 // crashLogLines is the number of lines of a log in a drawing.
 const crashLogLines = 16
 
+// crashLogLine is the maximum size of such a line, in bytes. The anomaly below the drawing has the whole line.
+const crashLogLine = 400
+
 // A subject is an anomaly with all that its drawing needs.
 type subject struct {
 	checker.Anomaly
@@ -94,7 +97,7 @@ func (s subject) crashLog() (d drawing) {
 		lines, d.Caption = strings.Split(text, "\n"), "The panic of "+node+":"
 	}
 	for _, line := range lines[max(0, len(lines)-crashLogLines):] {
-		d.Log = append(d.Log, logLine(clip(line, 2000)))
+		d.Log = append(d.Log, logLine(clip(line, crashLogLine)))
 	}
 	return d
 }

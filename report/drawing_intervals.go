@@ -92,7 +92,9 @@ func (s subject) intervals() drawing {
 	}
 	if i := s.predecessor(calls, culprit); i >= 0 {
 		middle := func(row int) float64 { return top + intervalRow*float64(row) + 23 }
-		c.arrow(x(calls[i].End)+2, middle(i), x(calls[culprit].Begin)-2, middle(culprit), "order")
+		corner := x(calls[i].End) // a slanted arrow would strike through the labels
+		c.line(corner, middle(i)+5, corner, middle(culprit), "order")
+		c.arrow(corner, middle(culprit), x(calls[culprit].Begin)-2, middle(culprit), "order")
 		caption += " The arrow leads to the red call from one that had ended " + s.gap(calls[i].End, calls[culprit].Begin) + "before it began."
 	}
 	if more := len(s.calls) - len(calls); more > 0 {

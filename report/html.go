@@ -149,7 +149,7 @@ type anomalyView struct {
 	Number               int // in the explorer, from 1
 	Kind, Key, Why, File string
 	Title                string           // Kind, after its common name if it has one
-	Gist                 string           // the beginning of Why
+	Gist, Opening        string           // the beginning of Why, for one line and for the top of the page
 	Anchor               string           // the id by which links address the first anomaly of its kind, or ""
 	Story                []story.Sentence // the explanation of an anomaly with an Anchor, unless the page begins with it
 	Ops                  []opView
@@ -242,7 +242,7 @@ func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 	h := in.History
 	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(in.why(a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
 	v.Title = in.kindTitle(a)
-	v.Gist = fit(plain(v.Why), 800)
+	v.Gist, v.Opening = fit(plain(v.Why), 800), clip(in.why(a), pageValue)
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
 	}

@@ -307,12 +307,13 @@ function drawRecovery() {
 }
 
 /**
- * Draws a frame around an event, with a label beside it if the frame is narrow.
+ * Draws a frame around an event, with a label beside it if the frame is narrow and no other label is there.
  * @param {number} i
  * @param {string} name of the colour
  * @param {number} margin
+ * @param {DOMRect[]} labels of earlier frames; the new one is added
  */
-function frame(i, name, margin) {
+function frame(i, name, margin, labels) {
   const [y, height] = rowOf(i), left = Math.max(xOf(events.time[i]), NAMES), right = Math.min(xOf(events.time[i] + events.took[i]), canvasWidth);
   if (right < NAMES || left > canvasWidth || !height) return;
   pen.strokeStyle = colour(name);
@@ -320,9 +321,12 @@ function frame(i, name, margin) {
   pen.strokeRect(left - margin, y - margin + 1, right - left + 2 * margin, height + 2 * margin - 2);
   if (right - left > 60 || state.marked.length > 12 || (name !== "bad" && state.marked.includes(i))) return;
   const label = (events.op[i] < 0 ? "" : `op ${opOf(i)}: `) + describe(i).slice(0, 40), width = pen.measureText(label).width + 6;
-  const x = right + width + 6 < canvasWidth ? right + 6 : left - width - 6;
+  const top = y + height / 2 - 7, near = labels.filter(other => Math.abs(other.top - top) < 14);
+  const x = [right + 6, left - width - 6].find(x => x >= NAMES && x + width < canvasWidth && !near.some(other => other.left < x + width && x < other.right));
+  if (x === undefined) return;
+  labels.push(new DOMRect(x, top, width, 14));
   pen.fillStyle = colour("paper");
-  pen.fillRect(x, y + height / 2 - 7, width, 14);
+  pen.fillRect(x, top, width, 14);
   pen.fillStyle = colour(name);
   pen.fillText(label, x + 3, y + height / 2);
 }
@@ -342,8 +346,9 @@ function drawLanes() {
     drawRecovery();
     drawRate();
   }
-  state.marked.slice(0, 200).forEach(i => frame(i, "bad", 2));
-  if (state.selected >= 0) frame(state.selected, "ink", 4);
+  const labels = /** @type {DOMRect[]} */ ([]);
+  state.marked.slice(0, 200).forEach(i => frame(i, "bad", 2, labels));
+  if (state.selected >= 0) frame(state.selected, "ink", 4, labels);
   pen.fillStyle = colour("ink");
   if (state.cursor >= state.from) pen.fillRect(xOf(state.cursor), 6, 1, canvas.height);
 }
