@@ -45,6 +45,12 @@ func TestKnownFindsPass(t *testing.T) {
 	if !strings.Contains(xml, `failures="0" errors="0"`) || !strings.Contains(xml, `type="absent"`) || !strings.Contains(xml, "a known defect breaks it") || !strings.Contains(markdown, "known   "+entry) {
 		t.Errorf("%s\n%s", xml, markdown)
 	}
+	pages, _ := filepath.Glob(filepath.Join(runs, ".hunts", "*", "index.html"))
+	for _, text := range []string{markdown, read(t, pages[0])} {
+		if n := strings.Count(text, "## Operations that show it"); n != len(first.Groups) {
+			t.Errorf("%d bug reports for %d finds:\n%s", n, len(first.Groups), text)
+		}
+	}
 	// The same anomaly under other faults is new.
 	other := write(t, "other.txt", first.Groups[0].Anomaly+" under power\n")
 	apart(t, shortHunt("--known", other, "--store", t.TempDir(), "--junit", junit)...).want(t, exitInvalid, "new     "+first.Groups[0].Anomaly, "1 absent")

@@ -31,7 +31,7 @@ func TestBugReport(t *testing.T) {
 func testCopyButton(t *testing.T, b *browser.Browser) {
 	in := broken(t, 200)
 	open(t, b, stored(t, in))
-	browser.Eval[any](b, `addEventListener("copy", () => { window.copied = String(getSelection()); })`)
+	browser.Eval[any](b, `navigator.clipboard.writeText = () => Promise.reject(); addEventListener("copy", () => { window.copied = String(getSelection()); })`) // as in a sandbox
 	b.Click(`document.querySelector(".tracker summary")`)
 	b.Click(`document.querySelector(".tracker button")`)
 	b.Await(`document.querySelector(".tracker button").textContent === "Copied"`)

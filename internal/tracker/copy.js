@@ -7,8 +7,10 @@
  */
 async function copyText(text) {
   getSelection()?.selectAllChildren(text);
-  if (document.execCommand("copy")) return true; // unlike navigator.clipboard, it also works in the sandbox of the command serve
-  return navigator.clipboard?.writeText(text.textContent ?? "").then(() => true, () => false) ?? false;
+  // The sandbox of the command serve allows only the older way.
+  const copied = await navigator.clipboard?.writeText(text.textContent ?? "").then(() => true, () => false) || document.execCommand("copy");
+  if (copied) getSelection()?.removeAllRanges();
+  return copied;
 }
 
 for (const block of document.querySelectorAll(".tracker")) {

@@ -27,8 +27,9 @@ const (
 type document struct {
 	secrets *secret.Set
 	text    strings.Builder
-	room    int  // bytes that the present section may still take; negative once it is full
-	inList  bool // the last block is an item of a list
+	heading string // of the present section, until its first block is written
+	room    int    // bytes that the present section may still take; negative once it is full
+	inList  bool   // the last block is an item of a list
 }
 
 // String returns the Markdown.
@@ -39,9 +40,9 @@ func (d *document) title(s string) {
 	d.room = sectionMax
 }
 
+// section begins a section. One without a block is left out.
 func (d *document) section(heading string) {
-	d.text.WriteString("\n## " + heading + "\n")
-	d.room, d.inList = sectionMax, false
+	d.heading, d.room, d.inList = "\n## "+heading+"\n", sectionMax, false
 }
 
 // add writes a block, or a remark if it is the first for which the section has no room.
@@ -52,11 +53,12 @@ func (d *document) add(block string, isItem bool) {
 	if d.room -= len(block) + 1; d.room < 0 {
 		block, isItem = "… (the rest is left out)\n", false
 	}
+	d.text.WriteString(d.heading)
 	if !isItem || !d.inList {
 		d.text.WriteString("\n")
 	}
 	d.text.WriteString(block)
-	d.inList = isItem
+	d.heading, d.inList = "", isItem
 }
 
 func (d *document) paragraph(s string) {

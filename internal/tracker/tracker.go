@@ -158,11 +158,10 @@ func (r Report) faultKinds() (kinds []string) {
 }
 
 func (r Report) writeSchedule(d *document, kinds []string) {
-	d.section("Faults and crashes until then")
-	if len(r.Schedule) == 0 {
-		d.paragraph("The test had injected no fault.")
+	if len(r.Schedule) == 0 { // the story says so
 		return
 	}
+	d.section("Faults and crashes until then")
 	var notes []string
 	for _, kind := range kinds {
 		if note := faultWords[kind].note; note != "" && !isDeterministic(r.Manifest) {

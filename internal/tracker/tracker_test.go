@@ -21,12 +21,12 @@ import (
 // filled returns a report that has text in each place that a system under test or its files can fill. Each list has n elements.
 func filled(t *testing.T, text string, n int, secrets ...string) Report {
 	dir, many := t.TempDir(), slices.Repeat([]string{text}, n)
-	node := system.Node{Name: "n1", Role: text, Image: system.Image{Ref: text}}
+	node := system.Node{Name: "n1", Role: "db", Image: system.Image{Platform: text}}
 	if err := realsystem.Save(store.Dir(dir), &system.System{Nodes: []system.Node{node}, Secrets: secrets}); err != nil {
 		t.Fatal(err)
 	}
 	var h histories.Builder
-	if err := h.Add(histories.Op{Process: histories.Client(0), Type: histories.Invoke, F: text, Node: text}); err != nil {
+	if err := h.Add(histories.Op{Type: histories.Invoke, F: text, Node: text}); err != nil {
 		t.Fatal(err)
 	}
 	var facts fact.Builder
@@ -110,7 +110,7 @@ func TestPlainWordsStayAsTheyAre(t *testing.T) {
 }
 
 func TestSecretsAreMasked(t *testing.T) {
-	const password = "correct-horse-battery"
+	const password = "correctHorse7battery"
 	for _, padding := range []int{0, nameMax - 10, titleMax - 10, lineMax - 10, sentenceMax - 10} { // a cut must leave no part
 		if text := filled(t, strings.Repeat("x", padding)+" "+password, 2, password).Markdown(); strings.Contains(text, "correct") || !strings.Contains(text, "***") {
 			t.Errorf("after %d bytes:\n%s", padding, text)

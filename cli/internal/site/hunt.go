@@ -60,6 +60,7 @@ const bugReportsMax = 50
 type huntView struct {
 	Name, Link       string
 	Verdict, Command string
+	Target           string // the beginning of Command
 	Counts, Seeds    string // the first line about the seeds, and all lines
 	Groups           []groupView
 	More             int
@@ -89,6 +90,8 @@ func link(from, file string) string {
 // run's page, or "".
 func newHuntView(r hunts.Result, groups int, pageOf func(run string) string) huntView {
 	v := huntView{Verdict: r.Verdict.String(), Command: report.Plain(r.Settings.Command, 400), More: max(0, len(r.Groups)-groups)}
+	v.Target, _, _ = strings.Cut(v.Command, " --")
+	v.Target = report.Plain(v.Target, 80)
 	for _, g := range r.Groups[:len(r.Groups)-v.More] {
 		view := groupView{Status: r.Status(g), Entry: report.Plain(g.Entry, 600), Frequency: report.Plain(r.Frequency(g), 600), Seed: g.Seed, Repeat: report.Plain(g.Repeat, 2000)}
 		view.Sentence = report.Plain(g.Sentence, 600)

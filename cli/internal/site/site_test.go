@@ -137,6 +137,9 @@ func TestBrowser(t *testing.T) {
 		}
 	}
 
+	b.Click(`document.querySelector(".tracker button")`) // Flaws has opened its block
+	b.Await(`document.querySelector(".tracker button").textContent === "Copied"`)
+
 	// The page of a run works in its sandbox, and cannot read the store.
 	follow(".groups a")
 	b.Await(`byId("count").textContent`)
