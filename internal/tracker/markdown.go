@@ -115,13 +115,15 @@ var (
 	markup = regexp.MustCompile("[\\\\`*~\\[\\]<>&|#$@!]|(?:^|[^\\pL\\pN])_|_(?:$|[^\\pL\\pN])|://|(?i:www\\.|\\bGH-\\d)|:[\\w+-]*[a-z][\\w+-]*:")
 	// blockStart matches a word that begins a list, a rule or a heading's underline, if it begins a line.
 	blockStart = regexp.MustCompile(`^(?:[-+=]+|\d+[.)])$`)
+	// phrase matches a word, or a whole quotation.
+	phrase     = regexp.MustCompile(`\(?“[^“”]*”\S*|\S+`)
 	backquotes = regexp.MustCompile("`+")
 )
 
-// inert returns a line as Markdown without any effect. Words with markup become code spans, which stay readable in
+// inert returns a line as Markdown without any effect. Words and quotations with markup become code spans, which stay readable in
 // a tracker without Markdown. Unlike escapes, they also keep GitHub from notifying the user that a word names.
 func inert(line string) string {
-	words := strings.Fields(line)
+	words := phrase.FindAllString(line, -1)
 	for i, word := range words {
 		if !markup.MatchString(word) && (i > 0 || !blockStart.MatchString(word)) {
 			continue

@@ -209,13 +209,14 @@ func (r Report) writeLogs(d *document) {
 
 func (r Report) writeCommands(d *document) {
 	d.section("How to repeat it")
-	if !strings.Contains(r.Replay, " replay ") { // a shared copy of a run cannot be replayed
+	program, _, replays := strings.Cut(r.Replay, " replay ")
+	if !replays { // a shared copy of a run cannot be replayed
 		d.code("sh", []string{cmp.Or(r.Command, r.Replay)})
 		return
 	}
 	d.paragraph("This command repeats the run from its directory, with the same faults:")
 	d.code("sh", []string{r.Replay})
-	if anew := cmp.Or(r.Command, realsystem.RunCommand("torture", r.Manifest)); anew != "" && anew != r.Replay {
+	if anew := cmp.Or(r.Command, realsystem.RunCommand(program, r.Manifest)); anew != "" && anew != r.Replay {
 		d.paragraph("Without that directory, this command starts the original test anew:")
 		d.code("sh", []string{anew})
 	}

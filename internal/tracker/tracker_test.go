@@ -101,6 +101,7 @@ func TestPlainWordsStayAsTheyAre(t *testing.T) {
 	for line, want := range map[string]string{
 		"SIGSEGV in txn_limbo_ack, at 3.2s (n1): redis 5:7.0.15-1": "SIGSEGV in txn_limbo_ack, at 3.2s (n1): redis 5:7.0.15-1",
 		"read “[1,2]”, in __init__.":                               "read “`[1,2]`”, in `__init__`.",
+		"logged “[a b] c”, and “d e”":                              "logged “`[a b] c`”, and “d e”",
 		"- 1. a":                                                   "`-` 1. a",
 	} {
 		if got := inert(line); got != want {

@@ -2,8 +2,10 @@ package hunts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/symptom"
@@ -41,7 +43,11 @@ func (r Result) BugReport(g Group, program string, open func(run string) (*condu
 		if err != nil {
 			continue
 		}
-		if find.Anomalies = symptom.In(o.History, o.Result.Anomalies).With(g.Key()); len(find.Anomalies) > 0 { // a shrunk run may lack them
+		find.Anomalies = symptom.In(o.History, o.Result.Anomalies).With(g.Key())
+		if len(find.Anomalies) == 0 && run == g.Run { // the hunt of an earlier revision has told its finds apart by less
+			find.Anomalies = slices.DeleteFunc(slices.Clone(o.Result.Anomalies), func(a checker.Anomaly) bool { return a.Kind != g.Anomaly })
+		}
+		if len(find.Anomalies) > 0 { // a shrunk run may lack them
 			return report.BugReport(o.Input(), find)
 		}
 	}
