@@ -62,19 +62,25 @@ func (d *document) add(block string, isItem bool) {
 }
 
 func (d *document) paragraph(s string) {
-	if s != "" {
+	if s != "" && d.room >= 0 {
 		d.add(inert(d.line(s, sentenceMax))+"\n", false)
 	}
 }
 
 func (d *document) items(all []string) {
 	for _, s := range all {
+		if d.room < 0 {
+			return
+		}
 		d.add("- "+inert(d.line(s, sentenceMax))+"\n", true)
 	}
 }
 
 // code writes a code block with as many of the lines as the section has room for. The language "sh" allows longer lines.
 func (d *document) code(language string, lines []string) {
+	if d.room < 0 {
+		return
+	}
 	most := lineMax
 	if language == "sh" {
 		most = commandMax

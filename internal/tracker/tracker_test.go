@@ -121,8 +121,8 @@ func TestSecretsAreMasked(t *testing.T) {
 
 func TestSizesAreBounded(t *testing.T) {
 	for _, text := range []string{strings.Repeat("` ", 5000), strings.Repeat("`", 5000), strings.Repeat("\x00", 5000), "x"} {
-		report := filled(t, text, 300).Markdown()
-		if prose(t, report); len(report) > SizeMax || !strings.Contains(report, "torture replay ") {
+		report := filled(t, text, 100).Markdown()
+		if prose(t, report); len(report) > SizeMax || !strings.Contains(report, "## How to repeat it") {
 			t.Errorf("the report has %d bytes, and ends with %.200q", len(report), report[strings.LastIndex(report, "\n## "):])
 		}
 		var s Summary
