@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -26,7 +27,7 @@ import (
 var assets embed.FS
 
 var page = template.Must(template.New("page.html").Funcs(template.FuncMap{
-	"seconds": seconds, "number": number, "plural": plural, "href": href,
+	"seconds": seconds, "number": number, "plural": plural, "href": href, "trackerLabel": func() string { return tracker.Label },
 }).ParseFS(assets, "page.html"))
 
 const (
@@ -36,7 +37,7 @@ const (
 )
 
 // script is the page's script. Its files share one scope, and the last one starts the explorer.
-var script = slices.Concat(asset("ui/data.js"), asset("ui/search.js"), asset("ui/state.js"), asset("ui/lanes.js"), asset("ui/panel.js"), asset("ui/input.js"))
+var script = slices.Concat([]byte(tracker.Script), asset("ui/data.js"), asset("ui/search.js"), asset("ui/state.js"), asset("ui/lanes.js"), asset("ui/panel.js"), asset("ui/input.js"))
 
 // policy is the page's content security policy. It allows only the page's own script and
 // styles, and loads nothing. So text from the system under test cannot run as a script.
@@ -81,6 +82,7 @@ type view struct {
 	Reasons        []reason
 	Drawing        drawing // of the explained anomaly
 	Shrink         string  // command that shrinks an invalid simulation, or ""
+	BugReport      string  // the text for a tracker, or ""
 	HasNemesis     bool
 	Coverage       []coverage
 	Shortfalls     []shortfall // of a vacuous run
@@ -147,7 +149,7 @@ type anomalyView struct {
 	Number               int // in the explorer, from 1
 	Kind, Key, Why, File string
 	Title                string           // Kind, after its common name if it has one
-	Gist                 string           // the beginning of Why
+	Gist, Opening        string           // the beginning of Why, for one line and for the top of the page
 	Anchor               string           // the id by which links address the first anomaly of its kind, or ""
 	Story                []story.Sentence // the explanation of an anomaly with an Anchor, unless the page begins with it
 	Ops                  []opView
@@ -200,7 +202,7 @@ func newView(in Input) view {
 	}
 	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
 		v.Drawing = drawAnomaly(in, shown[0])
-		v.Shrink = in.shrinkCommand()
+		v.Shrink, v.BugReport = in.shrinkCommand(), BugReport(in, tracker.Find{})
 		// A checked file usually gets no explanation, but a cycle is easier to read in steps than in one sentence.
 		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil {
 			v.Explanation = explain(in, shown[:1])
@@ -240,7 +242,7 @@ func newAnomaly(in Input, a checker.Anomaly, position int) anomalyView {
 	h := in.History
 	v := anomalyView{Number: position + 1, Kind: plain(a.Kind), Key: plain(clip(a.Key, 200)), Why: clip(in.why(a), 8000), File: a.File, Notes: Timeouts(in, a), Minimal: in.minimalOf(a)}
 	v.Title = in.kindTitle(a)
-	v.Gist = fit(plain(v.Why), 800)
+	v.Gist, v.Opening = fit(plain(v.Why), 800), clip(in.why(a), pageValue)
 	for _, step := range a.Steps {
 		v.Steps = append(v.Steps, plain(clip(step, 8000)))
 	}
