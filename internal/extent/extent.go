@@ -98,8 +98,13 @@ type Index struct {
 	h   histories.History
 	all []checker.Anomaly
 
-	line                   func() *timeline.Timeline
-	collections, delivered func() *ledger
+	line                    func() *timeline.Timeline
+	collections, deliveries func() *ledger
+	registers               func() *registers
+	changes                 func() []change
+	skips                   func() skips
+	counters                func() Damage
+	rift                    func() rift
 }
 
 // NewIndex returns the Index of the history h, whose anomalies are all.
@@ -107,7 +112,12 @@ func NewIndex(h histories.History, all []checker.Anomaly) *Index {
 	x := &Index{h: h, all: slices.DeleteFunc(slices.Clone(all), func(a checker.Anomaly) bool { return !inHistory(h, a) })}
 	x.line = sync.OnceValue(func() *timeline.Timeline { return timeline.Of(h) })
 	x.collections = sync.OnceValue(func() *ledger { return readCollections(h).settle(x.line()) })
-	x.delivered = sync.OnceValue(func() *ledger { return readDeliveries(h).settle(x.line()) })
+	x.deliveries = sync.OnceValue(func() *ledger { return readDeliveries(h).settle(x.line()) })
+	x.registers = sync.OnceValue(func() *registers { return readRegisters(h, x.line()) })
+	x.changes = sync.OnceValue(func() []change { return readChanges(h) })
+	x.skips = sync.OnceValue(func() skips { return readSkips(h, x.changes()) })
+	x.counters = sync.OnceValue(func() Damage { return readCounters(h) })
+	x.rift = sync.OnceValue(x.findRift)
 	return x
 }
 
@@ -116,14 +126,48 @@ func (x *Index) Of(a checker.Anomaly) Damage {
 	if !inHistory(x.h, a) {
 		return Damage{}
 	}
-	switch a.Kind {
-	case "lost", "stale", "revived", "lost-write", "unseen", "poll-skip", "int-poll-skip", "inconsistent-offsets",
-		"lost-append", "incompatible-order", "G-single-item-realtime", "G-single-item-process":
-		return x.collections().damage(a)
-	case "undelivered-effect":
-		return x.delivered().damage(a)
+	if _, _, ok := contradiction(x.h, a); ok {
+		return x.rift().Damage
 	}
-	return Damage{}
+	last := slices.Max(a.Ops)
+	if !x.h.Process(last).Client() {
+		return Damage{}
+	}
+	d, followsRifts := x.measure(a)
+	if !followsRifts {
+		return d
+	}
+	if r := x.rift(); r.Shape != "" && r.since <= last && (r.Shape != d.Shape || x.h.F(last) == "watch") {
+		return r.Damage
+	}
+	return d
+}
+
+// measure returns the damage that the calls of clients show for the anomaly a. followsRifts reports whether
+// a rift before a would explain it better.
+func (x *Index) measure(a checker.Anomaly) (d Damage, followsRifts bool) {
+	switch a.Kind {
+	case "lost-write":
+		if x.h.F(slices.Max(a.Ops)) == "read" {
+			return x.registers().damage(a), true
+		}
+		return x.collections().damage(a), false
+	case "lost", "stale", "revived", "unseen", "poll-skip", "int-poll-skip", "inconsistent-offsets",
+		"lost-append", "incompatible-order", "G-single-item-realtime", "G-single-item-process":
+		d = x.collections().damage(a)
+		return d, d.Shape == ""
+	case "undelivered-effect":
+		return x.deliveries().damage(a), false
+	case "stale-read", "nonlinearizable", "unexpected":
+		return x.registers().damage(a), true
+	case "skipped-change":
+		return x.skips().damage(a), true
+	case "early-progress", "repeated-change", "reordered-change":
+		return Damage{}, true
+	case "out-of-bounds":
+		return x.counters(), false
+	}
+	return Damage{}, false
 }
 
 // inHistory reports whether a has ops, and all of them are in h.
