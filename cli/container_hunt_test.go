@@ -80,7 +80,7 @@ func TestHuntsFindDefects(t *testing.T) {
 			if c.store.image == v.image {
 				file = v.compose(t, vaultCase{defect: c.defect, nodes: 3})
 			}
-			d, r := c.store.hunt(t, file, "--for", "10m")
+			d, r := c.store.hunt(t, file, "--for", "10m", "--no-shrink")
 			d.want(t, exitInvalid)
 			isCause := func(kind string) bool { return slices.Contains(strings.Fields(c.causes), kind) }
 			if !slices.ContainsFunc(r.Groups, func(g hunts.Group) bool { return slices.ContainsFunc(g.Faults, isCause) }) {
@@ -170,5 +170,23 @@ func TestHuntsShrink(t *testing.T) {
 				t.Errorf("checked again, the result is %s", again.Verdict)
 			}
 		})
+	}
+}
+
+// examination expects a hunt to find out that a lock file needs one crash to keep a node from starting.
+func (s strangers) examination(t *testing.T) {
+	summary := filepath.Join(t.TempDir(), "summary.md")
+	d, r := s.hunt(t, s.file(t, "stale-lock"), "--steady", "--nemesis", "kill,delay", "--seeds", "1", "--for", "90s", "--workers", "2",
+		"--time-limit", "6s", "--interval", "1s", "--timeout", "300ms", "--recovery", "500ms", "--summary", summary)
+	d.want(t, exitInvalid, "examining unplanned-crash")
+	e := r.Groups[0].Examination
+	if e == nil || r.Shrunk == nil || e.Run != r.Shrunk.Run || e.Control.Failed > 0 {
+		t.Fatalf("want a shrunk run, and no failure without faults: %s", d)
+	}
+	if !slices.ContainsFunc(e.Faults, func(f string) bool { return strings.HasPrefix(f, "kill of n") }) {
+		t.Errorf("the faults %q lack the crash", e.Faults)
+	}
+	if text := read(t, filepath.Dir(summary), "summary.md"); !strings.Contains(text, "That schedule") {
+		t.Errorf("the summary lacks the examination: %s", text)
 	}
 }

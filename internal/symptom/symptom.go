@@ -4,6 +4,7 @@ package symptom
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -36,6 +37,17 @@ func Story(kind, shape string) string {
 
 // IsCrash reports whether an anomaly of this kind means that a process has ended by itself.
 func IsCrash(kind string) bool { return kind == "unplanned-crash" || kind == "node-panic" }
+
+// Announces reports whether the anomaly line is a fatal line in the log of a process, and crash is the end of
+// that process for this reason. The two then tell the same story.
+func Announces(line, crash checker.Anomaly) bool {
+	if !IsCrash(crash.Kind) {
+		return false
+	}
+	logged, ok := fact.Logged.In(line.Facts)
+	quotes, _ := fact.Quotes.In(crash.Facts)
+	return ok && slices.ContainsFunc(quotes, func(q fact.Quote) bool { return q.Node == line.Key && q.Number == logged.Number })
+}
 
 // FormerCause returns the cause that earlier revisions gave the crash a. It returns "" for any other anomaly.
 func FormerCause(a checker.Anomaly) string {

@@ -24,7 +24,8 @@ type Symptom struct {
 	Shape string `json:"shape,omitempty"`
 	// Service is the service that crashed or does not recover, in a system with different services.
 	Service string `json:"service,omitempty"`
-	// Crash is true if a process has ended by itself.
+	// Crash is true if a process has ended by itself. If it has logged a fatal line as its reason, only the symptom
+	// of that line has Crash, and the symptom of the exit follows it.
 	Crash bool `json:"crash,omitempty"`
 	// Cause is the name of a crash, such as "SIGSEGV in apply". Without such a name, it is the message of a panic, a crash
 	// or a fatal log line, with N in place of each number. It is "" for other anomalies.
@@ -41,7 +42,7 @@ type Symptom struct {
 }
 
 // Symptoms returns the distinct symptoms of the history h, whose result is r. They are sorted by
-// anomaly, cause, shape and service. All but one follow that of the earliest anomaly. Permitted anomalies have none.
+// anomaly, cause, shape and service. All but one follow another, usually that of the earliest anomaly. Permitted anomalies have none.
 func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	if r.Verdict != checker.Invalid {
 		return nil
@@ -49,15 +50,27 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	violated, faults := run.Kinds(r), timeline.Of(h).Faults
 	anomalies := slices.DeleteFunc(slices.Clone(r.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(violated, a.Kind) })
 	keys := symptom.In(h, anomalies)
-	var first *Symptom
-	for _, a := range story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, anomalies) {
+	anomalies = story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, anomalies)
+	if len(anomalies) == 0 {
+		return nil
+	}
+	announcer := func(crash checker.Anomaly) int {
+		return slices.IndexFunc(anomalies, func(line checker.Anomaly) bool { return symptom.Announces(line, crash) })
+	}
+	of := func(a checker.Anomaly) Symptom {
 		key := keys.Of(a)
-		s := Symptom{
-			Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Shape: key.Shape, Service: key.Service, Crash: symptom.IsCrash(a.Kind),
+		announces := slices.ContainsFunc(anomalies, func(crash checker.Anomaly) bool { return symptom.Announces(a, crash) })
+		return Symptom{
+			Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Shape: key.Shape, Service: key.Service,
+			Crash: announces || symptom.IsCrash(a.Kind) && announcer(a) < 0,
 			Cause: key.Cause, FormerCause: symptom.FormerCause(a), Faults: faultsBefore(a, faults),
 		}
-		if first == nil {
-			first = new(s)
+	}
+	first := new(of(anomalies[max(0, announcer(anomalies[0]))]))
+	for _, a := range anomalies {
+		s := of(a)
+		if i := announcer(a); i >= 0 {
+			s.Follows = new(of(anomalies[i]))
 		}
 		s.Sentence = report.Plain(a.Why, sentenceMax)
 		all = append(all, s)
@@ -73,8 +86,8 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	all = slices.CompactFunc(all, same)
 	for i, s := range all {
 		if same(s, *first) {
-			first.Faults = s.Faults // another anomaly of that symptom may have had fewer
-		} else {
+			first.Faults, all[i].Follows = s.Faults, nil // another anomaly of that symptom may have had fewer
+		} else if s.Follows == nil || same(*s.Follows, *first) {
 			all[i].Follows = first
 		}
 	}

@@ -47,3 +47,46 @@ func TestSymptoms(t *testing.T) {
 		t.Errorf("want a further symptom for the panics that are left out: %v", got)
 	}
 }
+
+func TestAFatalLineAndItsExitAreOneCrash(t *testing.T) {
+	var b histories.Builder
+	for i := range 4 {
+		if err := b.Add(histories.Op{Index: i, Process: histories.Named("n1"), Type: histories.Info, F: "note"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	anomaly := func(kind string, op int, facts ...func(*fact.Builder)) checker.Anomaly {
+		var all fact.Builder
+		for _, add := range facts {
+			add(&all)
+		}
+		return checker.Anomaly{Kind: kind, Key: "n1", Ops: []int{op}, Facts: all.Map}
+	}
+	line := anomaly("log-pattern", 1, func(b *fact.Builder) { b.Add(fact.Logged.Is(fact.LogLine{Number: 7, Text: "panic: closed"})) })
+	exit := func(quoted int) checker.Anomaly {
+		return anomaly("unplanned-crash", 2, func(b *fact.Builder) {
+			b.Add(fact.Crash.Is("panic in seek"))
+			b.Add(fact.Quotes.Is([]fact.Quote{{Node: "n1", Number: quoted}}))
+		})
+	}
+	for _, c := range []struct {
+		anomalies []checker.Anomaly
+		want      []string
+	}{
+		{[]checker.Anomaly{exit(7), line}, []string{"crash log-pattern", "unplanned-crash after log-pattern"}},
+		{[]checker.Anomaly{exit(8), line}, []string{"log-pattern", "crash unplanned-crash after log-pattern"}},
+		{[]checker.Anomaly{exit(7), line, anomaly("lost", 0)}, []string{"crash log-pattern after lost", "lost", "unplanned-crash after log-pattern"}},
+	} {
+		var got []string
+		for _, s := range Symptoms(b.History(), checker.Result{Verdict: checker.Invalid, Anomalies: c.anomalies}) {
+			text := map[bool]string{true: "crash "}[s.Crash] + s.Anomaly
+			if s.Follows != nil {
+				text += " after " + s.Follows.Anomaly
+			}
+			got = append(got, text)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}

@@ -69,20 +69,22 @@ func classOf(s hunt.Symptom, known Known) class {
 func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	seen := all.sorted()
 	heads, followers := map[class][]sighting{}, map[class][]sighting{}
+	leads := func(s sighting) bool {
+		own := classOf(s.Symptom, known)
+		return s.Follows == nil || s.Crash && own.entry == "" && own != classOf(*s.Follows, known)
+	}
 	for _, s := range seen {
-		if s.Follows == nil {
+		if leads(s) {
 			c := classOf(s.Symptom, known)
 			heads[c] = append(heads[c], s)
 		}
 	}
 	for _, s := range seen {
-		if s.Follows == nil {
+		if leads(s) {
 			continue
 		}
 		switch own, first := classOf(s.Symptom, known), classOf(*s.Follows, known); {
 		case own == first && own.entry == "": // another checker has told the same story
-		case s.Crash && own.entry == "":
-			heads[own] = append(heads[own], s)
 		// A known find takes only the anomalies that its line lists, and a new one takes no known anomalies.
 		case first.entry == own.entry && heads[first] != nil:
 			followers[first] = append(followers[first], s)

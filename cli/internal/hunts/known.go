@@ -192,7 +192,7 @@ func (k Known) withCauses(symptoms []hunt.Symptom) []hunt.Symptom {
 	}
 	first := slices.IndexFunc(all, func(s hunt.Symptom) bool { return s.Follows == nil })
 	for i, s := range all {
-		if s.Follows != nil && first >= 0 && keyOf(all[first]) != keyOf(symptoms[first]) {
+		if s.Follows != nil && first >= 0 && s.Follows.Anomaly == all[first].Anomaly && keyOf(all[first]) != keyOf(symptoms[first]) {
 			all[i].Follows = new(*s.Follows)
 			all[i].Follows.Cause, all[i].Follows.FormerCause = all[first].Cause, all[first].FormerCause
 		}

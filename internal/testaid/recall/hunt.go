@@ -91,7 +91,7 @@ func (b *benchmark) hunt(ctx context.Context, r release) error {
 	if _, err := b.prepare(ctx, r); err != nil {
 		return err
 	}
-	args := slices.Concat([]string{"hunt"}, r.subject.args, []string{"--keep-going", "--for", left.String(), "--first", fmt.Sprint(record.Next)})
+	args := slices.Concat([]string{"hunt"}, r.subject.args, []string{"--keep-going", "--no-shrink", "--for", left.String(), "--first", fmt.Sprint(record.Next)})
 	if len(r.subject.workloads) > 0 {
 		args = append(args, "--workload", strings.Join(r.subject.workloads, ","))
 	}
