@@ -31,7 +31,7 @@ type Examination struct {
 
 	Before  Frequency `json:"before"`  // of the schedule with all faults up to the end of the damage
 	After   Frequency `json:"after"`   // of the smallest one, without the replay that accepted it
-	Control Frequency `json:"control"` // of the load without any fault
+	Control Frequency `json:"control"` // of a load without faults that lasts at least as long
 	Replays int       `json:"replays"` // in all
 	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
 	SecondTries int `json:"second-tries,omitempty"`

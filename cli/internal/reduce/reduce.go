@@ -313,7 +313,9 @@ func (s *state) result() Result {
 	r := Result{Examination: hunts.Examination{
 		Replays: len(s.done), SecondTries: s.secondTries,
 		Before:  s.frequency(func(t *trial) bool { return s.likely.within(t.parts) }),
-		Control: s.frequency(func(t *trial) bool { return t.parts.faults() == 0 }),
+		Control: s.frequency(func(t *trial) bool {
+			return t.parts.faults() == 0 && s.schedule(t.parts).Limit >= s.schedule(s.smallest).Limit
+		}),
 	}}
 	if s.kept == nil {
 		return r

@@ -118,7 +118,7 @@ func TestCertainFailuresShrinkToTheirFaultsDespiteWrongClues(t *testing.T) {
 		if res.Run != got.String()+": "+strings.Join(b.faults, " ") || res.Removed != 12-len(b.faults) || res.Duration != got.Limit+10*time.Second {
 			t.Fatalf("%v: the run is no whole replay of %v: %+v", b.faults, got, res.Examination)
 		}
-		if most := time.Duration(len(b.faults))*(3*time.Second+margin) + 2*margin; got.Limit > most || b.running > 0 {
+		if most := max(calmLoad, time.Duration(len(b.faults))*(3*time.Second+margin)+2*margin); got.Limit > most || b.running > 0 {
 			t.Fatalf("the load of %v lasts %v, and %d replays still run", b.faults, got.Limit, b.running)
 		}
 	}

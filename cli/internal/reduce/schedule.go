@@ -86,6 +86,10 @@ func (s Schedule) only(keep []int) Schedule {
 // time without a fault in a brief schedule.
 const margin = 3 * time.Second
 
+// calmLoad is the load of a brief schedule without faults. It is about that of one with a single fault, so that a pass
+// says that the fault is needed, and not the load.
+const calmLoad = 10 * time.Second
+
 // until returns s with a load that ends soon after the time t and after the last cure.
 func (s Schedule) until(t time.Duration) Schedule {
 	for _, p := range s.periods() {
@@ -97,8 +101,11 @@ func (s Schedule) until(t time.Duration) Schedule {
 }
 
 // brief returns s with at most a margin of load before, between and after its faults. The faults keep their durations
-// and their overlaps.
+// and their overlaps. A schedule without faults keeps up to calmLoad.
 func (s Schedule) brief() Schedule {
+	if len(s.Ops) == 0 {
+		return s.until(calmLoad - margin)
+	}
 	var cuts []period
 	var busy time.Duration // the end of the faults so far
 	for _, p := range append(s.periods(), period{s.Limit, s.Limit}) {
