@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/targets"
@@ -129,9 +130,6 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 		a.console().writeHuntPage(folder, result, a.limits)
 	}
 	err = a.printHunt(result, true)
-	if c.Spec.InContainers() && tally.Run != nil && !a.json {
-		a.printShrinking(result)
-	}
 	return errors.Join(failed(unsaved), err)
 }
 
@@ -180,6 +178,9 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 		if last != nil {
 			if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
 				printError(a.stderr, "torture: ", said)
+			}
+			if last.Manifest.World == containers.Name {
+				a.printShrinking(r)
 			}
 		}
 	}

@@ -35,8 +35,11 @@ func Story(kind, shape string) string {
 	return kind
 }
 
+// Exit is the kind of anomaly of a process in a container that has ended by itself. Its log may give it a name.
+const Exit = "unplanned-crash"
+
 // IsCrash reports whether an anomaly of this kind means that a process has ended by itself.
-func IsCrash(kind string) bool { return kind == "unplanned-crash" || kind == "node-panic" }
+func IsCrash(kind string) bool { return kind == Exit || kind == "node-panic" }
 
 // Announces reports whether the anomaly line is a fatal line in the log of a process, and crash is the end of
 // that process for this reason. The two then tell the same story.
@@ -49,12 +52,17 @@ func Announces(line, crash checker.Anomaly) bool {
 	return ok && slices.ContainsFunc(quotes, func(q fact.Quote) bool { return q.Node == line.Key && q.Number == logged.Number })
 }
 
-// FormerCause returns the cause that earlier revisions gave the crash a. It returns "" for any other anomaly.
+// FormerCause returns the cause that earlier revisions gave a, if that is a crash or a fatal log line. Otherwise it returns "".
 func FormerCause(a checker.Anomaly) string {
-	if !IsCrash(a.Kind) {
+	if !mayHaveName(a) {
 		return ""
 	}
 	return generalized(message(a))
+}
+
+func mayHaveName(a checker.Anomaly) bool {
+	_, logged := fact.Logged.In(a.Facts)
+	return logged || IsCrash(a.Kind)
 }
 
 // A Run has the anomalies of one history.
@@ -71,14 +79,27 @@ func In(h histories.History, anomalies []checker.Anomaly) Run {
 // Damage returns the whole damage of which a is a part.
 func (r Run) Damage(a checker.Anomaly) extent.Damage { return r.extents.Of(a) }
 
-// Of returns the key of a, which is an anomaly of r.
+// Announced returns the crash that the anomaly line announces. ok is false if there is none.
+func (r Run) Announced(line checker.Anomaly) (crash checker.Anomaly, ok bool) {
+	i := slices.IndexFunc(r.anomalies, func(crash checker.Anomaly) bool { return Announces(line, crash) })
+	if i < 0 {
+		return crash, false
+	}
+	return r.anomalies[i], true
+}
+
+// Of returns the key of a, which is an anomaly of r. A fatal log line has the name and the service of the crash that it announces.
 func (r Run) Of(a checker.Anomaly) Key {
+	facts := a.Facts
+	if crash, announced := r.Announced(a); announced {
+		facts = crash.Facts
+	}
 	shape := string(r.Damage(a).Shape)
 	k := Key{Story: Story(a.Kind, shape), Shape: shape}
-	name, _ := fact.Crash.In(a.Facts)
+	name, _ := fact.Crash.In(facts)
 	k.Cause = cmp.Or(name, generalized(message(a)))
 	if shape == "" { // beside damage, a silent service shows in only some runs of a defect
-		k.Service, _ = fact.Service.In(a.Facts)
+		k.Service, _ = fact.Service.In(facts)
 	}
 	return k
 }
@@ -92,7 +113,7 @@ func (r Run) With(k Key) (found []checker.Anomaly) {
 			continue
 		}
 		own := r.Of(a)
-		sameCause := own.Cause == k.Cause || IsCrash(a.Kind) && FormerCause(a) == k.Cause
+		sameCause := own.Cause == k.Cause || mayHaveName(a) && FormerCause(a) == k.Cause
 		if own.Shape == k.Shape && sameCause && (k.Service == "" || own.Service == k.Service) {
 			found = append(found, a)
 		}

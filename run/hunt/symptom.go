@@ -30,7 +30,7 @@ type Symptom struct {
 	// Cause is the name of a crash, such as "SIGSEGV in apply". Without such a name, it is the message of a panic, a crash
 	// or a fatal log line, with N in place of each number. It is "" for other anomalies.
 	Cause string `json:"cause,omitempty"`
-	// FormerCause is the message of a crash, which earlier revisions had as Cause.
+	// FormerCause is the message of a crash or a fatal log line, which earlier revisions had as Cause.
 	FormerCause string `json:"former-cause,omitempty"`
 
 	Faults []string `json:"faults,omitempty"` // sorted kinds of the faults that began before the anomaly's last operation
@@ -59,7 +59,7 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	}
 	of := func(a checker.Anomaly) Symptom {
 		key := keys.Of(a)
-		announces := slices.ContainsFunc(anomalies, func(crash checker.Anomaly) bool { return symptom.Announces(a, crash) })
+		_, announces := keys.Announced(a)
 		return Symptom{
 			Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Shape: key.Shape, Service: key.Service,
 			Crash: announces || symptom.IsCrash(a.Kind) && announcer(a) < 0,
@@ -75,7 +75,7 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 		s.Sentence = report.Plain(a.Why, sentenceMax)
 		all = append(all, s)
 		if s.Cause != "" && r.Truncated[a.Kind] > 0 {
-			s.Cause, s.FormerCause = unreported, ""
+			s.Cause, s.FormerCause = unreported, unreported
 			all = append(all, s)
 		}
 	}

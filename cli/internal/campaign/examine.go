@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/reduce"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -18,12 +19,13 @@ import (
 const (
 	// examinationMax is the longest time for one find.
 	examinationMax = 3 * time.Minute
-	// examinationFair is the time that a find gets even if later ones then get none. It suffices for two replays in a row.
+	// examinationFair is the time that a find gets even if later ones then get none. It suffices for two usual replays in a row.
 	examinationFair = 80 * time.Second
 	// examinationMin is the least time in which a replay is likely to end.
 	examinationMin = 30 * time.Second
 	// windUp is the part of a find's time in which the last clusters are removed, and the result is stored.
-	windUp = 6 * time.Second
+	// The search needs such a time too.
+	windUp = 8 * time.Second
 )
 
 // examines reports whether the hunt replays its new finds.
@@ -36,7 +38,7 @@ func (c *Campaign) unexamined() []hunts.Group {
 
 // allowance returns the time for the examination of some finds, in a hunt that takes the time whole.
 func allowance(finds int, whole time.Duration) time.Duration {
-	if d := min(time.Duration(finds)*examinationMax, whole/4); d >= examinationMin {
+	if d := min(time.Duration(finds)*examinationMax, whole/4); d >= examinationMin+windUp {
 		return d
 	}
 	return 0
@@ -67,7 +69,11 @@ func (c *Campaign) Examine(ctx context.Context, t *hunt.Tally) (examined bool) {
 	for i, g := range finds {
 		left := time.Until(end)
 		limit := min(left, examinationMax, max(examinationFair, left/time.Duration(len(finds)-i)))
-		if ctx.Err() != nil || limit < examinationMin {
+		if ctx.Err() != nil {
+			break
+		}
+		if limit < examinationMin {
+			c.warn("no time is left to examine " + plural.Count(len(finds)-i, "find"))
 			break
 		}
 		c.warn(fmt.Sprintf("examining %s, for up to %v. Ctrl-C ends the hunt with its results; --no-shrink omits this step", g.Entry, limit.Round(time.Second)))

@@ -42,12 +42,14 @@ const faultsNamed = 5
 
 // String returns sentences that say which faults the failure needs, how often it repeats, and whether it shows without faults.
 func (e Examination) String() string {
-	if e.Replays == 0 {
-		return "No time was left for a replay."
-	}
-	told := []string{fmt.Sprintf("It did not repeat in %s, but its run proves it", plural.Count(e.Replays, "replay"))}
-	if e.Run != "" {
+	var told []string
+	switch {
+	case e.Run != "":
 		told = []string{e.needs(), e.rate()}
+	case e.Before.Replays > 0:
+		told = []string{fmt.Sprintf("It did not repeat in %s of its faults, but its run proves it", plural.Count(e.Before.Replays, "replay"))}
+	default:
+		told = []string{"No replay of its faults has had a clear result in the time"}
 	}
 	if e.Control.Replays > 0 && e.Control.Failed == 0 {
 		told = append(told, "The same load without faults did not show it in "+plural.Count(e.Control.Replays, "run"))

@@ -185,9 +185,9 @@ func (k Known) withCauses(symptoms []hunt.Symptom) []hunt.Symptom {
 	for i, s := range symptoms {
 		switch {
 		case s.Cause == "":
-			all[i].Cause = k.textsInSentence(s)
-		case s.Crash && s.FormerCause == "": // it had no cause before it got a name
-			all[i].FormerCause = k.textsInSentence(s)
+			all[i].Cause = k.textsInSentences(s, symptoms)
+		case s.Anomaly == symptom.Exit && s.FormerCause == "": // it had no cause before it got a name
+			all[i].FormerCause = k.textsInSentences(s, symptoms)
 		}
 	}
 	first := slices.IndexFunc(all, func(s hunt.Symptom) bool { return s.Follows == nil })
@@ -200,13 +200,19 @@ func (k Known) withCauses(symptoms []hunt.Symptom) []hunt.Symptom {
 	return all
 }
 
-// textsInSentence returns the texts of the entries that match s by its sentence, as one string.
-func (k Known) textsInSentence(s hunt.Symptom) string {
+// textsInSentences returns the texts of the entries that match s by a sentence, as one string. That may be the sentence of
+// any symptom of its seed that has its kind and no message of a node.
+func (k Known) textsInSentences(s hunt.Symptom, ofSeed []hunt.Symptom) string {
 	var texts []string
-	s.Cause = strings.Join(strings.Fields(s.Sentence), " ")
-	for _, e := range k {
-		if e.Text != "" && e.matches(s) {
-			texts = append(texts, e.Text)
+	for _, other := range ofSeed {
+		if other.Anomaly != s.Anomaly || other.FormerCause != "" || other.Cause != "" && other.Anomaly != symptom.Exit {
+			continue
+		}
+		s.Cause = strings.Join(strings.Fields(other.Sentence), " ")
+		for _, e := range k {
+			if e.Text != "" && e.matches(s) {
+				texts = append(texts, e.Text)
+			}
 		}
 	}
 	return strings.Join(sortedSet(texts), "; ")

@@ -40,6 +40,7 @@ func TestGroupsBySymptom(t *testing.T) {
 		{"a line with a service covers no other", []seed{{web}, {worker}}, "no-recovery at web", `no-recovery at "my worker" ×1; known no-recovery at web ×1`},
 		{"a crash's former name", []seed{{segfault}}, "unplanned-crash: in coro_initN", "known unplanned-crash: in coro_initN ×1"},
 		{"a crash's sentence", []seed{{unlogged}, {abort}}, "unplanned-crash: exit 139", "unplanned-crash: SIGABRT in apply ×1; known unplanned-crash: exit 139 ×1"},
+		{"a sentence covers its kind in the run", []seed{{{Anomaly: "lost", Shape: "gaps", Sentence: "k1 lacks 7"}, tail}}, "lost: k1 lacks", "known lost: k1 lacks ×1"},
 		{"a crash that a line lists", []seed{{gaps, segfault}}, "lost with unplanned-crash", "known lost with unplanned-crash ×1"},
 		{"a crash beside a known find", []seed{{gaps, {Anomaly: "unplanned-crash", Crash: true}}}, "lost", "unplanned-crash ×1; known lost ×1"},
 	} {

@@ -19,7 +19,8 @@ func (r Result) SmallRun(g Group) string {
 	if g.Examination != nil {
 		return g.Examination.Run
 	}
-	if r.Run != nil && r.Shrunk != nil && r.Run.Run == g.Run {
+	examined := func(other Group) bool { return other.Examination != nil } // the hunt's shrunk run then belongs to that find
+	if r.Run != nil && r.Shrunk != nil && r.Run.Run == g.Run && !slices.ContainsFunc(r.Groups, examined) {
 		return r.Shrunk.Run
 	}
 	return ""

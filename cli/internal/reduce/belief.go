@@ -42,7 +42,7 @@ const (
 	// The prior probabilities that a failure needs the long load, and that it needs a fault after the end of the damage.
 	idlePrior, latePrior = 0.2, 0.01
 	// The bounds of the prior probability of any other fault.
-	priorMin, priorMax = 0.03, 0.7
+	priorMin, priorMax = 0.03, 0.6
 	// expectedFaults is the number of faults that a failure usually needs.
 	expectedFaults = 1.3
 	// certain is the probability from which a part counts as needed.

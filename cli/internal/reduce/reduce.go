@@ -60,7 +60,7 @@ var ErrNotRepeated = errors.New("no replay has shown the anomaly again")
 const (
 	// confirmations is the number of replays that measure how often the result fails.
 	confirmations = 5
-	// The search gives up if none of its first hopeMax replays fails. Every second one has all likely faults.
+	// The search gives up if none of its first hopeMax replays fails, or after as many without a clear result.
 	hopeMax = 12
 	// errorsMax is the number of replays in a row that may fail to start.
 	errorsMax = 3
@@ -86,6 +86,7 @@ type state struct {
 	prior    map[int]float64
 	likely   selection // the parts up to the end of the damage
 	smallest selection // that has failed, at first in the original run
+	longest  Schedule  // of all parts that may matter
 	kept     *trial    // a failed replay of smallest, or nil
 
 	planned       []selection // come before all other trials
@@ -93,6 +94,7 @@ type state struct {
 	took          time.Duration // by the latest replay that has passed or failed
 	failedStarts  int           // in a row
 	secondTries   int
+	unclear       int // the number of replays without a clear result
 	err           error
 }
 
@@ -103,7 +105,7 @@ type state struct {
 func (search Search) Shrink(ctx context.Context) (Result, error) {
 	s := &state{Search: search}
 	s.smallest, s.likely, s.prior = s.Clues.suspects(s.Whole)
-	s.planned = []selection{s.likely}
+	s.planned, s.longest = []selection{s.likely}, s.Whole.only(s.smallest).until(s.Clues.Shown)
 	if s.Control && s.likely.faults() > 0 {
 		if small, ok := s.belief(nil).best(); ok && small.faults() > 0 {
 			s.planned = append(s.planned, small)
@@ -156,6 +158,9 @@ func hasTime(ctx context.Context, d time.Duration) bool {
 // schedule returns the schedule that has only these parts.
 func (s *state) schedule(parts selection) Schedule {
 	long := s.Whole.only(parts).until(s.Clues.Shown)
+	if parts.faults() == 0 { // the control lasts as long as any schedule with faults
+		long.Limit, long.Quiet = s.longest.Limit, s.longest.Quiet
+	}
 	if slices.Contains(parts, idle) {
 		return long
 	}
@@ -167,7 +172,7 @@ func (s *state) belief(assumed []*trial) belief {
 	failures, passed := 0, []selection(nil)
 	for _, t := range slices.Concat(s.done, assumed) {
 		switch inProgress := slices.Contains(assumed, t); {
-		case inProgress && s.smallest.within(t.parts): // it would only lower the rate
+		case inProgress && s.smallest.within(t.parts): // it tests no removal, so its pass would only suggest that the failure is rare
 		case !inProgress && t.Run != "":
 			failures++
 		case inProgress || !t.Unclear:
@@ -175,7 +180,7 @@ func (s *state) belief(assumed []*trial) belief {
 		}
 	}
 	parts := s.smallest
-	if s.schedule(parts).Limit-s.schedule(parts.without(selection{idle})).Limit < margin { // not worth a replay
+	if s.schedule(parts).Limit-s.schedule(parts.without(selection{idle})).Limit < margin { // a load that is hardly shorter is not worth a replay
 		parts = parts.without(selection{idle})
 	}
 	return newBelief(parts, s.prior, failures, passed)
@@ -184,7 +189,7 @@ func (s *state) belief(assumed []*trial) belief {
 // next returns the parts for the next replay. wanted is false if no replay should start now.
 func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 	begun := len(s.done) + len(s.running)
-	if !hasTime(ctx, s.took*3/4) || s.err != nil || s.kept == nil && begun >= hopeMax {
+	if !hasTime(ctx, s.took*3/4) || s.err != nil || s.unclear >= hopeMax || s.kept == nil && begun >= hopeMax {
 		return nil, false
 	}
 	if len(s.planned) > 0 {
@@ -250,7 +255,7 @@ func (s *state) end(ctx context.Context, t *trial) {
 		result = "failed"
 		s.accept(t)
 	} else if t.Unclear {
-		result = "had no clear result"
+		result, s.unclear = "had no clear result", s.unclear+1
 	}
 	s.Say(fmt.Sprintf("replay %d, with %v: %s", len(s.done), s.schedule(t.parts), result))
 }
@@ -312,7 +317,7 @@ func (s *state) frequency(which func(*trial) bool) (f hunts.Frequency) {
 func (s *state) result() Result {
 	r := Result{Examination: hunts.Examination{
 		Replays: len(s.done), SecondTries: s.secondTries,
-		Before:  s.frequency(func(t *trial) bool { return s.likely.within(t.parts) }),
+		Before: s.frequency(func(t *trial) bool { return s.likely.within(t.parts) }),
 		Control: s.frequency(func(t *trial) bool {
 			return t.parts.faults() == 0 && s.schedule(t.parts).Limit >= s.schedule(s.smallest).Limit
 		}),

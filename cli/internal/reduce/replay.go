@@ -10,8 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clusters"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/runfile"
+	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
@@ -22,7 +25,7 @@ import (
 // watchEvery is the shortest pause between two checks of a replay in progress.
 const watchEvery = time.Second
 
-// errHung is the error of a replay that has stopped recording. The conductor has told the user more.
+// errHung is the error of a replay that has stopped recording.
 var errHung = errors.New("a replay hangs")
 
 // An admitted replay has its place on the machine, and a number of its own.
@@ -60,11 +63,13 @@ func (r *Run) trial(c *conduct.Conductor, s Schedule, number int) (*run.Trial, e
 }
 
 // replay implements Search.Replay.
-func (r *Run) replay(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
+func (r *Run) replay(search context.Context, s Schedule, whole bool) (Outcome, error) {
 	a := <-r.admitted
 	defer a.pass.Leave()
-	ctx, cut := context.WithCancel(ctx)
+	// The search's deadline must reach the run as an interrupt. A run takes any other end of its context for a failure.
+	ctx, cut := context.WithCancel(context.WithoutCancel(search))
 	defer cut()
+	defer context.AfterFunc(search, cut)()
 	c := *r.conductor
 	c.Store, c.Say, c.Watch, c.Logger, c.Leaves = filepath.Join(r.scratch, fmt.Sprint(a.number)), nil, nil, nil, nil
 	w := &watch{run: r, pass: a.pass}
@@ -83,24 +88,39 @@ func (r *Run) replay(ctx context.Context, s Schedule, whole bool) (Outcome, erro
 	if o != nil && o.RemovalError != "" {
 		r.say(o.RemovalError)
 	}
+	interrupted := errors.Is(err, conduct.ErrInterrupted) || errors.Is(err, conduct.ErrNotJudged)
+	troubled := ctx.Err() != nil && o != nil && o.Error != ""
+	if troubled { // the end of an interrupted run can fail too, and leave containers
+		r.say(o.Error)
+	}
 	if o != nil {
 		if found := symptom.In(o.History, o.Result.Anomalies).With(r.wanted); len(found) > 0 && violates(o.Result, found[0]) {
 			r.failed.Store(c.Store, true)
 			return Outcome{Run: o.Run, Injected: injectedBefore(o.History, found[0]), Cut: o.Cut() != ""}, nil
 		}
 	}
-	if err == nil || errors.Is(err, conduct.ErrInterrupted) || errors.Is(err, conduct.ErrNotJudged) {
+	if err == nil || interrupted {
 		if w.wasCut { // another anomaly of the same kind has ended it, or the symptom shows only later
 			r.uncut.Store(true)
 		}
-		excused := func(kind string) bool { return symptom.Story(kind, r.wanted.Shape) == r.wanted.Story }
-		return Outcome{Unclear: o == nil || o.Cut() != "" || slices.ContainsFunc(o.Result.ExcusedKinds, excused)}, os.RemoveAll(c.Store)
+		if troubled { // the message names its directory
+			return Outcome{Unclear: true}, nil
+		}
+		return Outcome{Unclear: o == nil || r.unclear(s, o)}, os.RemoveAll(c.Store)
 	}
 	_, unrecorded := os.Stat(c.Store)
 	if unrecorded != nil || o != nil && !report.Worked(o.History) {
 		return Outcome{}, failedStart{err}
 	}
 	return Outcome{}, err
+}
+
+// unclear reports whether o, a replay of s without the wanted symptom, is no evidence against that symptom either. A replay
+// without faults is none if it has the wanted kind of anomaly in another shape.
+func (r *Run) unclear(s Schedule, o *conduct.Outcome) bool {
+	wanted := func(kind string) bool { return symptom.Story(kind, r.wanted.Shape) == r.wanted.Story }
+	return o.Cut() != "" || o.Verdict == checker.Unknown || slices.ContainsFunc(o.Result.ExcusedKinds, wanted) ||
+		len(s.Ops) == 0 && slices.ContainsFunc(run.Kinds(o.Result), wanted)
 }
 
 // perform is like c.Do, but returns errHung where that would end the process.
@@ -111,7 +131,8 @@ func (r *Run) perform(ctx context.Context, c conduct.Conductor, tr *run.Trial) (
 	}
 	ended := make(chan result, 2)
 	c.Exit = func() {
-		r.say(fmt.Sprintf("a replay hangs. Remove its containers: %s clean %s", c.Program, filepath.Join(c.Store, tr.Manifest.ID)))
+		dir := filepath.Join(c.Store, tr.Manifest.ID)
+		r.say(fmt.Sprintf("a replay hangs. Its goroutines are in %s. Remove its containers: %s clean %s", filepath.Join(dir, runfile.Goroutines), c.Program, shell.Path(dir)))
 		ended <- result{nil, errHung}
 	}
 	go func() {

@@ -132,6 +132,9 @@ func injectedBefore(h histories.History, a checker.Anomaly) int {
 
 // cluesOf returns the clues of the anomaly a, which is one of the symptoms of h.
 func cluesOf(h histories.History, symptoms symptom.Run, a checker.Anomaly) Clues {
+	if crash, announced := symptoms.Announced(a); announced {
+		a = crash
+	}
 	last := lastOp(h, a)
 	edges, node := []int{last}, ""
 	switch d := symptoms.Damage(a); {
@@ -163,7 +166,7 @@ func (r *Run) say(line string) {
 // Shrink shrinks r, and starts no replay after the time limit. It stores a failed replay of the result beside r, with
 // the suffix -shrunk. It removes the other replays, except those in which torture failed.
 //
-// The counts in Shrunk.Shrinking are valid with any error. Shrunk.Outcome is nil if there is no result, and there may be a
+// Shrunk.Shrinking counts the replays even if none has failed. Shrunk.Outcome is nil if there is no result, and there may be a
 // result beside an error. If the error is an Unrepeated, no replay has shown the anomaly.
 func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, err error) {
 	c, dir := r.conductor, r.dir
@@ -193,7 +196,9 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 		return small, Unrepeated(fmt.Sprintf("%s failed again in none of %s, which is too rare to shrink it. A hunt with its kinds of faults may find a better run", dir, plural.Count(res.Replays, "replay")))
 	}
 	o, unkept := keep(context.WithoutCancel(ctx), c, failed, unusedName(dir+"-shrunk"))
-	if small.Outcome = o; o != nil {
+	if small.Outcome = o; o == nil {
+		small.Shrinking = Result{} // its counts would say that no replay has failed
+	} else {
 		small.Shrinking.Run = o.Run
 		for _, f := range res.Schedule.Faults() {
 			small.Shrinking.Faults = append(small.Shrinking.Faults, nodename.Services(r.manifest.Services).Annotate(faultName(f)))
