@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/report/story"
 )
 
-// Explanation returns two to five sentences about an anomaly of a run that broke a
+// Explanation returns a few sentences about an anomaly of a run that broke a
 // guarantee. For any other run, it returns nil.
 func Explanation(in Input) (sentences []string) {
 	for _, s := range explainRun(in) {

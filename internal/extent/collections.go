@@ -6,6 +6,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // readCollections returns the ledger of the sets, lists, queues and logs in h.
@@ -69,11 +70,12 @@ func (l *ledger) writeSteps(c histories.Span) {
 		case `"append"`:
 			l.write(Elements, part[1], part[2], c)
 		case `"send"`:
-			message := part[2]
-			if placed, n := jsontext.Parts(message); n == 2 && c.Outcome == histories.OK { // [offset, message]
-				message = placed[1]
+			if placed, n := jsontext.Parts(part[2]); n == 2 && c.Outcome == histories.OK { // [offset, message]
+				e := l.write(Messages, part[1], placed[1], c)
+				e.offset, e.placed = jsontext.Integer(placed[0])
+			} else {
+				l.write(Messages, part[1], part[2], c)
 			}
-			l.write(Messages, part[1], message, c)
 		}
 	})
 }
@@ -82,9 +84,14 @@ func (l *ledger) writeSteps(c histories.Span) {
 func (l *ledger) readSteps(c histories.Span) {
 	polled := func(key, pairs []byte) {
 		var messages [][]byte
+		passed := timeline.Period[int]{From: histories.Never}
 		for _, pair := range elementsOf(pairs) {
 			placed, _ := jsontext.Parts(pair)
-			messages = append(messages, placed[1])
+			offset, _ := jsontext.Integer(placed[0])
+			messages, passed.From, passed.To = append(messages, placed[1]), min(passed.From, int(offset)), max(passed.To, int(offset))
+		}
+		if log := l.collection(key); l.h.Final(c.Begin) && !passed.Empty() {
+			log.passed = append(log.passed, passed)
 		}
 		l.consume(key, messages, c, len(messages) == 0)
 	}

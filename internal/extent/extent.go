@@ -45,7 +45,7 @@ const (
 	Uncounted Unit = iota // the damage has no count
 	Elements              // elements of sets or lists that the last reads lack
 	Enqueued              // elements that never came out of their queue
-	Messages              // messages of logs that no poll returned
+	Messages              // messages of logs that no poll returned, or that final polls left out
 	Effects               // effects of requests that did not arrive downstream
 	Writes                // writes of registers that were undone
 	Changes               // changes that a watch skipped
@@ -57,15 +57,20 @@ type Damage struct {
 	Shape Shape
 	Unit  Unit
 	// Missing is the number of acknowledged writes that are missing, and Of the number of all. For the
-	// shape Unacknowledged, Missing counts the values that were read although their writes were not acknowledged.
+	// shape Unacknowledged, Missing counts the values that were read, never acknowledged, and then gone or refused.
 	Missing, Of int
 	// Seen is the number of missing writes that a read had returned before they vanished.
 	Seen int
+	// Later is the number of writes that were acknowledged after the last missing one.
+	Later int
 	// Node is the node that differs from the others, if the shape is OneNode and the history shows which one it is.
 	Node string
 	// From and To are the ops at the edges of the damage. For a loss, they acknowledge the first and the last
 	// missing write. For a Tail, From is its first write, and To is histories.Never.
 	From, To int
+	// Progress is the last op that returned a write from before a Tail for the first time. It is 0 if that
+	// op is a final read, whose time says nothing.
+	Progress int
 	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself.
 	Stretches []Stretch
 	// Dirty is the anomaly's dirty read, if the shape is Unacknowledged.

@@ -31,6 +31,8 @@ type collection struct {
 	last     []view // each node's last final read, or else the last read
 	consumed bool   // reads take its elements, or return only some of them
 	complete []int  // the invocations of the reads that had to return all remaining elements
+
+	passed []timeline.Period[int] // of a log: the offsets between the first and the last message of each final poll
 }
 
 // A view is a read of a whole collection.
@@ -45,10 +47,14 @@ type element struct {
 	histories.Span
 	in      *collection
 	value   string
+	first   int      // the completion of the first read that returned it, or 0
 	seen    int      // the completion of the last read that returned it, or -1
 	gone    int      // the completion of a last read that lacks it, or -1
 	lacking []string // the nodes of such reads
 	kept    bool     // a last read returned it, or a client consumed or removed it
+
+	offset        int64 // of a message
+	placed, final bool  // the offset is known; a final poll returned the message
 }
 
 func newLedger(h histories.History) *ledger {
@@ -68,17 +74,19 @@ func (l *ledger) collection(key []byte) *collection {
 	return c
 }
 
-// write adds a call that puts a value into a collection.
-func (l *ledger) write(unit Unit, key, value []byte, call histories.Span) {
+// write adds a call that puts a value into a collection, and returns its element.
+func (l *ledger) write(unit Unit, key, value []byte, call histories.Span) *element {
 	c := l.collection(key)
 	l.unit, c.consumed = unit, unit == Enqueued || unit == Messages
-	switch e := c.elements[string(value)]; {
+	e := c.elements[string(value)]
+	switch {
 	case e == nil:
 		e = &element{Span: call, in: c, value: string(value), seen: -1, gone: -1}
 		c.elements[e.value], l.elements = e, append(l.elements, e)
 	case e.Outcome != histories.OK && call.Outcome == histories.OK:
 		e.Span = call
 	}
+	return e
 }
 
 // excuse notes that a client may have removed a value.
@@ -93,7 +101,7 @@ func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
 	c := l.collection(key)
 	for _, value := range values {
 		if e := c.elements[string(value)]; e != nil {
-			e.seen = call.End
+			e.first, e.seen = cmp.Or(e.first, call.End), call.End
 		}
 	}
 	v := view{call, l.h.Node(call.Begin), values}
@@ -106,7 +114,7 @@ func (l *ledger) consume(key []byte, values [][]byte, call histories.Span, exhau
 	c := l.collection(key)
 	for _, value := range values {
 		if e := c.elements[string(value)]; e != nil {
-			e.kept = true
+			e.first, e.kept, e.final = cmp.Or(e.first, call.End), true, e.final || l.h.Final(call.Begin)
 		}
 	}
 	if exhausted {
@@ -120,7 +128,10 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	compared := map[*collection]map[*element][]string{}
 	for _, e := range l.elements {
 		if compared[e.in] == nil {
-			compared[e.in] = e.in.holders()
+			compared[e.in], e.in.passed = e.in.holders(), timeline.Union(e.in.passed)
+		}
+		if e.kept && e.placed && !e.final && timeline.Periods[int](e.in.passed).Contains(int(e.offset)) { // it was polled, and is gone
+			e.kept, e.seen = false, e.first
 		}
 		e.compare(l.h, compared[e.in][e])
 		switch {
@@ -140,6 +151,9 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 		return lossOf(l.unit, fates)
 	}
 	l.everywhere = measure((*element).missing)
+	if l.everywhere.Shape == Tail {
+		l.everywhere.Progress = l.progress(l.everywhere.From)
+	}
 	for _, e := range owed {
 		for _, node := range e.lacking {
 			if _, measured := l.atNode[node]; e.kept && !measured {
@@ -150,6 +164,19 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 		}
 	}
 	return l
+}
+
+// progress returns the Progress of a tail that begins with the op from.
+func (l *ledger) progress(from int) (op int) {
+	for _, e := range l.elements {
+		if e.End < from {
+			op = max(op, e.first)
+		}
+	}
+	if l.h.Final(op) {
+		return 0
+	}
+	return op
 }
 
 // holders returns the nodes whose last reads have each element.

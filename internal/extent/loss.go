@@ -42,7 +42,7 @@ func lossOf(unit Unit, fates []fate) Damage {
 		return Damage{}
 	}
 	last := &d.Stretches[len(d.Stretches)-1]
-	d.From, d.To = d.Stretches[0].From, last.To
+	d.From, d.To, d.Later = d.Stretches[0].From, last.To, kept
 	if start < len(fates) {
 		d.Shape, d.From, d.To, last.Kept = Tail, last.From, histories.Never, last.Kept+kept
 	}

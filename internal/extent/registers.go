@@ -276,7 +276,8 @@ func (all *registers) dirty(a checker.Anomaly) Damage {
 		gone := slices.IndexFunc(ops[n:], func(later int) bool {
 			other, ok := found(all.h, later)
 			call := histories.Span{Begin: invocation(all.h, later), End: later}
-			return ok && other != value && op < call.Begin && r.source(sighting{call, other}) < op
+			disagree := all.h.Final(op) && all.h.Node(invocation(all.h, op)) != all.h.Node(call.Begin) // the first node keeps the value
+			return ok && !disagree && other != value && op < call.Begin && r.lastFound[value] < later && r.source(sighting{call, other}) < op
 		})
 		if gone >= 0 {
 			best, dirty = u, DirtyRead{value, lastOp(u.Span), op, ops[n+gone]}

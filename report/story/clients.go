@@ -104,6 +104,8 @@ func (s *scene) call(i int) string {
 		request += " of " + s.client(i)
 	}
 	switch t := s.h.Type(i); {
+	case t == histories.Invoke && (s.h.Pair(i) < 0 || s.h.Type(s.h.Pair(i)) != histories.OK):
+		return fmt.Sprintf("%s was sent %s %s but never acknowledged it", who, request, s.at(i))
 	case t == histories.Invoke:
 		return fmt.Sprintf("%s was sent %s %s", who, request, s.at(i))
 	case t == histories.Fail:
@@ -142,16 +144,19 @@ func (s *scene) lastWrites(read int) (writes []int) {
 	return writes
 }
 
-// after returns a clause about how long after op i the call of op j began, or "" if it did not.
+// after returns a clause about how long op i preceded the call of op j, or "" if it did not.
 func (s *scene) after(i, j int) string {
-	gap := s.between(i, s.begin(j))
-	switch {
-	case s.begin(j) <= i || s.h.Type(i) != histories.OK:
+	if s.begin(j) <= i || s.h.Type(i) != histories.OK {
 		return ""
-	case !s.timed() || gap <= 0:
-		return ", although it was asked only afterwards"
 	}
-	return ", although it was asked " + brief(gap) + " after that earlier answer"
+	earlier, gap := s.request(i), ""
+	if earlier == s.request(j) {
+		earlier = "earlier " + earlier
+	}
+	if d := s.between(i, s.begin(j)); s.timed() && d > 0 {
+		gap = brief(d) + " "
+	}
+	return ", although the " + earlier + " had ended " + gap + "before this request began"
 }
 
 // missing tells which node acknowledged or showed an element, and which answered a read without it.

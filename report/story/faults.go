@@ -26,6 +26,7 @@ type disturbance struct {
 	nodes    []string
 	mild     bool // it keeps no node from working, or was not verified
 	lasting  bool // a node lost its memory, which can show much later
+	crash    bool // it is an outage
 	kind     string
 	text     func() string // a clause with its times
 	effect   func() string // a clause without them
@@ -37,73 +38,24 @@ func (s *scene) faults() []Sentence {
 	if len(s.ops) == 0 && len(s.nodes) == 0 || s.h.Len() == 0 {
 		return nil
 	}
-	told, total := s.disturbances()
-	if total == 0 {
+	c := s.chooseFaults()
+	if len(c.told) == 0 {
 		return sentences(strings.Join(appendSome([]string{s.calm()}, s.links()), "; "))
 	}
-	heading := "Faults until then"
-	if len(s.ops) == 0 || s.unending {
-		heading = "Faults in the run"
-	}
-	if len(told) < total {
-		heading += fmt.Sprintf(" (%d of %d)", len(told), total)
-	}
 	var steps []Step
-	for _, d := range told {
+	for _, d := range c.told {
 		steps = append(steps, Step{Text: d.text()})
+	}
+	for _, d := range c.later {
+		steps = append(steps, Step{Text: "after the anomaly, " + d.text()})
 	}
 	if links := s.links(); links != "" {
 		steps = append(steps, Step{Text: links})
 	}
 	if len(steps) == 1 {
-		return sentences(heading + ": " + steps[0].Text)
+		return sentences(c.heading + ": " + steps[0].Text)
 	}
-	return []Sentence{{heading + ":", steps}}
-}
-
-// disturbances returns those to tell, in the order of time, and the number of all that precede the anomaly.
-func (s *scene) disturbances() (told []disturbance, total int) {
-	if len(s.ops) == 0 && len(s.nodes) == 0 || s.h.Len() == 0 {
-		return nil, 0
-	}
-	all := slices.Concat(s.injected(), s.crashes())
-	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(s.distance(a), s.distance(b)) })
-	total, told = len(all), s.nearest(slices.Clone(all))
-	// A near fault must not hide another kind that has struck a node of the anomaly.
-	for _, d := range all {
-		sameKind := func(other disturbance) bool { return other.kind == d.kind && s.struck(other) }
-		if len(told) < linesMax && s.struck(d) && !slices.ContainsFunc(told, sameKind) {
-			told = append(told, d)
-		}
-	}
-	slices.SortStableFunc(told, func(a, b disturbance) int { return cmp.Compare(a.from, b.from) })
-	return told, total
-}
-
-// struck reports whether d has hit a node of the anomaly. A mild fault counts only while the anomaly's ops go on.
-func (s *scene) struck(d disturbance) bool {
-	return s.atNode(d) && (!d.mild || d.to >= s.first)
-}
-
-func (s *scene) atNode(d disturbance) bool {
-	return slices.ContainsFunc(d.nodes, func(n string) bool { return slices.Contains(s.nodes, n) })
-}
-
-// nearest returns the first few of the disturbances, which are sorted by their distance. Runs of real systems are seldom shrunk, so a severe fault
-// during the anomaly displaces those that were over before it.
-func (s *scene) nearest(all []disturbance) []disturbance {
-	over := func(d disturbance) bool { return d.to < s.first }
-	if s.Foreign && slices.ContainsFunc(all, func(d disturbance) bool { return !over(d) && !d.mild }) {
-		all = slices.DeleteFunc(all, func(d disturbance) bool { return over(d) && !d.lasting })
-	}
-	most := faultsMax
-	if s.Foreign && len(s.ops) > 1 && s.h.Final(s.last) { // the whole run precedes a final read
-		most--
-	}
-	if len(all) <= most+1 {
-		return all
-	}
-	return all[:most]
+	return []Sentence{{c.heading + ":", steps}}
 }
 
 // links returns a clause about what the simulated network does to messages without a fault, or "".
@@ -139,36 +91,6 @@ func (s *scene) calm() string {
 		return "The history has no injected fault"
 	}
 	return "No fault had been injected until then"
-}
-
-// distance ranks d: the less, the more a reader wants to know of it. It is the time to the
-// nearest op of the anomaly, with penalties.
-func (s *scene) distance(d disturbance) time.Duration {
-	gap := func(i int) time.Duration {
-		return max(0, s.between(i, d.from), s.between(min(d.to, s.h.Len()-1), s.begin(i)))
-	}
-	near := gap(s.last)
-	if len(s.ops) > 0 && s.h.Final(s.last) { // the time of a final read says nothing
-		near = gap(s.ops[0])
-	}
-	for _, i := range s.ops {
-		if !s.h.Final(i) && s.h.Time(i) > 0 {
-			near = min(near, gap(i))
-		}
-	}
-	if d.to < s.first {
-		near = 2*near + time.Second
-	}
-	if d.lasting {
-		near /= 3
-	}
-	if d.mild {
-		near = 2*near + time.Second
-	}
-	if !s.atNode(d) {
-		near = 2*near + 2*time.Second
-	}
-	return near
 }
 
 // injected returns the faults, except those that failed and those that crash records tell better.
@@ -281,7 +203,7 @@ func (s *scene) crashes() (all []disturbance) {
 		}
 	}
 	for _, g := range groups {
-		d := disturbance{from: g[0].crash, lasting: true}
+		d := disturbance{from: g[0].crash, lasting: true, crash: true}
 		for _, o := range g {
 			d.nodes, d.to = append(d.nodes, o.node), max(d.to, o.restart)
 		}

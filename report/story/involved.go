@@ -10,7 +10,7 @@ import (
 // Involved returns the nodes and the faults that take part in an anomaly. The faults are those that Explain
 // tells. Like sentences, its texts quote the system under test.
 func Involved(r Run, a checker.Anomaly) cast.Scene {
-	s := newScene(newCluster(r), a)
+	s := newScene(newCluster(r), a).measured([]checker.Anomaly{a})
 	if !r.byJudge(a) {
 		s.events(templates[s.toldAs().Kind]) // it may find further nodes and ops, which decide on the faults
 	}
@@ -20,8 +20,7 @@ func Involved(r Run, a checker.Anomaly) cast.Scene {
 			involved.Actors[i] = s.actor(i)
 		}
 	}
-	told, _ := s.disturbances()
-	for _, d := range told {
+	for _, d := range s.chooseFaults().told {
 		clear(s.named)
 		involved.Faults = append(involved.Faults, cast.Fault{Kind: d.kind, From: d.from, To: d.to, Nodes: slices.Clone(d.nodes), Effect: d.effect()})
 	}

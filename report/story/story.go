@@ -1,5 +1,5 @@
-// Package story explains a broken guarantee in two to five sentences: which node did what, in
-// which role, under which faults, and which rule that breaks.
+// Package story explains a broken guarantee in a few sentences: how large the whole damage is, which node
+// did what, in which role, under which faults, and which rule that breaks.
 //
 // An explanation states only what the history shows. It puts faults next to an anomaly in time,
 // and never calls one its cause. It quotes the system under test, so callers must escape it.
@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/fact"
 )
 
@@ -69,7 +70,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	if r.byJudge(s.Anomaly) {
 		return s.retoldFromJudge()
 	}
-	explained := s.toldAs()
+	whole, explained := sentences(s.measured(anomalies).wholeDamage()), s.toldAs()
 	told := s.events(templates[explained.Kind])
 	told = append(told, slices.Concat(sentences(s.damages()), s.faults())...)
 	rule := r.rule(explained)
@@ -82,7 +83,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 			told = append(told, sentences(more())...)
 		}
 	}
-	return append(told, closing...)
+	return slices.Concat(whole, told, closing)
 }
 
 // toldAs returns the anomaly with the kind whose template and rule explain it.
@@ -112,6 +113,9 @@ func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	if i := slices.IndexFunc(anomalies, lostAtNode); i >= 0 && r.Foreign && anomalies[best].Kind == "stale" {
 		best = i
 	}
+	if r.Foreign {
+		best = inTail(r.History, anomalies, best)
+	}
 	return slices.Concat(anomalies[best:best+1], anomalies[:best], anomalies[best+1:])
 }
 
@@ -133,6 +137,9 @@ func evident(a checker.Anomaly) int {
 func (s *scene) events(t template) []Sentence {
 	if s.bySessions() && len(s.ops) > 1 {
 		return s.chainOfCalls()
+	}
+	if s.vanishes() && s.family.leadUp == nil {
+		return sentences(dirtyRead(s)...)
 	}
 	var told []string
 	traced := s.family.leadUp != nil && len(s.ops) > 0
@@ -192,6 +199,7 @@ type scene struct {
 	nodes       []string // nodes that take part
 	unending    bool     // the anomaly is about the rest of the run, so later faults matter too
 	family      family
+	harm        extent.Damage     // the whole damage, once it is measured
 	traced      bool              // the lead-up has been told
 	labels      map[string]string // results of name
 }

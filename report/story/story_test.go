@@ -270,8 +270,8 @@ func wellFormed(t *testing.T, g golden, h histories.History, anomalies []checker
 	t.Helper()
 	sentences := Explain(Run{History: h, Checker: g.checker, Foreign: true}, anomalies)
 	told := lines(sentences)
-	if len(sentences) < 2 || len(sentences) > 5 || strings.Contains(told, "%!") || len(told) > 3000 {
-		t.Errorf("%s: %+v: want two to five short sentences, got\n%s", g.file, anomalies[0], told)
+	if len(sentences) < 2 || len(sentences) > 6 || strings.Contains(told, "%!") || len(told) > 3000 {
+		t.Errorf("%s: %+v: want two to six short sentences, got\n%s", g.file, anomalies[0], told)
 	}
 	return told
 }

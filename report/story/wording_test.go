@@ -83,8 +83,11 @@ func checkReworded(t *testing.T, where string, r Run, anomalies []checker.Anomal
 		reworded[i].Why, reworded[i].Steps = otherWords, slices.Repeat([]string{otherWords}, len(a.Steps))
 	}
 	before, after := Explain(r, anomalies), Explain(r, reworded)
-	quotes := len(after) > 0 && strings.Contains(after[0].Text, otherWords)
-	want, got := unquoted(before, quotes), unquoted(after, quotes)
+	quotation := slices.IndexFunc(after, func(s Sentence) bool {
+		return strings.Contains(s.Text, otherWords) && !earlierQuote.MatchString(s.Text)
+	})
+	quotes := quotation >= 0
+	want, got := unquoted(before, quotation), unquoted(after, quotation)
 	got = slices.DeleteFunc(got, func(s string) bool { return quotes && !slices.Contains(want, s) && supplement.MatchString(s) })
 	if !slices.Equal(got, want) {
 		t.Errorf("%s: the explanation depends on the checker's words:\n%s\nwith other words:\n%s", where, lines(before), lines(after))
@@ -99,17 +102,17 @@ var (
 	aliasAlone   = regexp.MustCompile(`\b[ST]\d+\b`)
 )
 
-// unquoted returns the sentences of an explanation without the checkers' own. quotes tells
-// whether the first sentence is such a one. An explanation gives a node's role and an alias's
+// unquoted returns the sentences of an explanation without the checkers' own. quotation is
+// the index of such a one, or -1. An explanation gives a node's role and an alias's
 // id at the first mention, which may be in a quotation. So roles are left out, and aliases
 // become ids.
-func unquoted(explanation []Sentence, quotes bool) (all []string) {
+func unquoted(explanation []Sentence, quotation int) (all []string) {
 	ids := map[string]string{}
 	for _, m := range aliasWithID.FindAllStringSubmatch(lines(explanation), -1) {
 		ids[m[1]] = m[2]
 	}
-	if quotes {
-		explanation = explanation[1:]
+	if quotation >= 0 {
+		explanation = slices.Delete(slices.Clone(explanation), quotation, quotation+1)
 	}
 	for _, s := range explanation {
 		text := nodeNote.ReplaceAllString(earlierQuote.ReplaceAllString(s.String(), "$1"), "$1")

@@ -1,0 +1,198 @@
+package story
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/extent"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/timeline"
+)
+
+// crashNear is the time within which a stretch of missing writes ends "just before" a crash.
+const crashNear = time.Second
+
+// losses has the words for each unit: its noun, and the fate of one and of several.
+var losses = map[extent.Unit]struct{ noun, one, several string }{
+	extent.Elements: {"acknowledged elements", "is missing in the end", "are missing in the end"},
+	extent.Enqueued: {"acknowledged elements", "never came out of the queue", "never came out of the queue"},
+	extent.Messages: {"acknowledged messages", "is missing from the polls", "are missing from the polls"},
+	extent.Effects:  {"acknowledged effects", "never arrived downstream", "never arrived downstream"},
+	extent.Writes:   {"acknowledged writes", "was undone", "were undone"},
+	extent.Changes:  {"acknowledged changes", "was skipped by a watch", "were skipped by watches"},
+}
+
+// measured returns s with the whole damage of which its anomaly is a part. all are the anomalies of the run.
+func (s *scene) measured(all []checker.Anomaly) *scene {
+	s.harm = extent.Of(s.h, s.Anomaly, all)
+	return s
+}
+
+// inTail returns the index of an anomaly like anomalies[i] that belongs to the tail of its damage, or else i.
+// An earlier, single loss would be a misleading example.
+func inTail(h histories.History, anomalies []checker.Anomaly, i int) int {
+	d := extent.Of(h, anomalies[i], anomalies)
+	if d.Shape != extent.Tail {
+		return i
+	}
+	within := func(a checker.Anomaly) bool {
+		return a.Kind == anomalies[i].Kind && len(a.Ops) > 0 && slices.Min(a.Ops) >= d.From
+	}
+	if j := slices.IndexFunc(anomalies, within); j >= 0 {
+		return j
+	}
+	return i
+}
+
+// wholeDamage returns a sentence about the size and the shape of the whole damage, or "".
+func (s *scene) wholeDamage() string {
+	d := s.harm
+	count := plural.Number(d.Missing) + " of " + plural.Number(d.Of)
+	words := losses[d.Unit]
+	switch {
+	case d.Shape == extent.Unacknowledged && d.Missing > 1:
+		return fmt.Sprintf("The run has dirty reads of at least %s values, and shows no loss of an acknowledged write", plural.Number(d.Missing))
+	case d.Unit == extent.Uncounted && d.Node != "":
+		return fmt.Sprintf("%s contradicts other nodes or its own earlier answers, for the first time %s", s.mention(d.Node, role{}), s.at(d.To))
+	case d.Missing == 0 || d.Of < 2: // the example is all there is to say
+		return ""
+	case d.Unit == extent.Amount:
+		where := ""
+		if d.Node != "" {
+			where = ", only at " + s.mention(d.Node, role{})
+		}
+		return fmt.Sprintf("The acknowledged adds sum up to %s, and the final reads lack at least %s of that%s", plural.Number(d.Of), plural.Number(d.Missing), where)
+	case d.Shape == extent.OneNode:
+		return fmt.Sprintf("In the end, %s lacks %s %s that other nodes have: %s", s.mention(d.Node, role{}), count, words.noun, s.spread())
+	case d.Unit == extent.Writes: // a later write may hide a loss
+		count = "At least " + count
+	}
+	told := count + " " + words.noun + " " + byNumber(d.Missing, words.one, words.several) + ": "
+	switch d.Shape {
+	case extent.Deletes:
+		return told + byNumber(d.Missing, "a delete", "only deletes")
+	case extent.Tail:
+		return told + s.tail()
+	}
+	told += s.spread()
+	if d.Seen == d.Missing {
+		told += "; reads had returned " + byNumber(d.Missing, "it", "them") + " before"
+	} else if d.Seen > 0 {
+		told += "; reads had returned " + plural.Number(d.Seen) + " of them before"
+	}
+	if d.Later > 0 && d.Unit != extent.Writes && d.Unit != extent.Changes {
+		told += "; " + byNumber(d.Later, "the one after that was", "the "+plural.Number(d.Later)+" after that were") + " not lost"
+	}
+	return told
+}
+
+func byNumber(n int, one, several string) string {
+	if n == 1 {
+		return one
+	}
+	return several
+}
+
+// tail returns a clause about a loss that lasts to the end.
+func (s *scene) tail() string {
+	d := s.harm
+	tail := d.Stretches[len(d.Stretches)-1]
+	share, fate := "none", "ever appeared"
+	if tail.Kept > 0 {
+		share = "only " + plural.Number(tail.Kept)
+	}
+	if d.Seen > 0 {
+		fate = "remained"
+	}
+	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept), s.time(tail.From), fate)
+	if d.Progress > d.From {
+		told += "; older ones went on appearing until " + s.time(d.Progress)
+	}
+	if earlier := d.Missing - tail.Missing; earlier > 0 {
+		told += "; " + byNumber(earlier, "1 older one is", plural.Number(earlier)+" older ones are") + " missing too"
+	}
+	return told
+}
+
+// spread returns a phrase about the times of the missing writes.
+func (s *scene) spread() string {
+	d := s.harm
+	from, to := d.Stretches[0].From, d.Stretches[len(d.Stretches)-1].To
+	when := "acknowledged between " + s.time(from) + " and " + s.time(to)
+	if s.time(from) == s.time(to) {
+		when = "acknowledged " + s.at(from)
+	}
+	crash := ""
+	if d.Unit != extent.Changes && !slices.ContainsFunc(d.Stretches, func(st extent.Stretch) bool { return !s.crashFollows(st.To) }) {
+		crash = byNumber(len(d.Stretches), ", just before a crash", ", each just before a crash")
+	}
+	switch n := len(d.Stretches); {
+	case d.Missing == 1:
+		return "the one " + when + crash
+	case n == 1:
+		return "one stretch, " + when + crash
+	case d.Missing > 2*n:
+		return plural.Number(n) + " stretches, " + when + crash
+	}
+	return "scattered ones, " + when + crash
+}
+
+// crashFollows reports whether a node crashed soon after op i.
+func (s *scene) crashFollows(i int) bool {
+	n, _ := slices.BinarySearchFunc(s.outages, i, func(o outage, i int) int { return o.crash - i })
+	return s.timed() && n < len(s.outages) && s.between(i, s.outages[n].crash) <= crashNear
+}
+
+// vanishes reports whether the anomaly is a dirty read whose value a later call no longer found.
+func (s *scene) vanishes() bool {
+	return s.harm.Shape == extent.Unacknowledged && s.harm.Dirty.Gone >= 0
+}
+
+// dirtyRead tells a value that was read although its write was never acknowledged, and that then vanished.
+func dirtyRead(s *scene) []string {
+	d := s.harm.Dirty
+	v := value(json.RawMessage(d.Value))
+	s.ops = slices.Compact(slices.Sorted(slices.Values([]int{s.begin(d.Write), d.Read, d.Gone})))
+	s.first, s.last, s.nodes = s.begin(d.Write), max(s.last, d.Gone), appendSome(s.nodes, s.node(d.Write))
+	read := fmt.Sprintf("A client read a value whose write was never acknowledged: %s, and %s %s found %s %s",
+		s.call(d.Write), s.request(d.Read), s.party(d.Read, "on"), v, s.at(d.Read))
+	gone := s.call(d.Gone)
+	if s.harm.Unit != extent.Writes {
+		gone = fmt.Sprintf("%s answered %s without it %s", s.actor(d.Gone), s.request(d.Gone), s.at(d.Gone))
+	}
+	return []string{read, "Then " + v + " vanished: " + gone}
+}
+
+// edges returns the periods at the edges of the damage, the most telling first, and a phrase for them. It
+// returns none if the damage says no more about the faults than the anomaly's ops do.
+func (s *scene) edges() (edges []timeline.Period[int], phrase string) {
+	d := s.harm
+	around := func(i int) timeline.Period[int] { return timeline.Period[int]{From: s.begin(i), To: i} }
+	switch {
+	case d.Shape == "" || !s.timed() || d.Unit == extent.Changes || d.Unit == extent.Amount:
+		return nil, ""
+	case d.Shape == extent.Tail && d.Progress > d.From: // the writes in between were waiting in a backlog
+		return append(edges, around(d.Progress), around(d.From)), "the start of the loss"
+	case d.Shape == extent.Tail:
+		return append(edges, around(d.From)), "the start of the loss"
+	case d.Shape == extent.Unacknowledged:
+		return append(edges, timeline.Period[int]{From: d.From, To: max(d.Dirty.Read, d.Dirty.Write)}), "the unacknowledged write"
+	case d.Stretches == nil:
+		return append(edges, timeline.Period[int]{From: d.From, To: d.To}), "the first contradiction"
+	}
+	example := func(st extent.Stretch) bool {
+		return slices.ContainsFunc(s.ops, func(i int) bool { return st.From <= i && i <= st.To })
+	}
+	stretches := slices.SortedStableFunc(slices.Values(d.Stretches), func(a, b extent.Stretch) int { return b.Missing - a.Missing })
+	if i := slices.IndexFunc(stretches, example); i > 0 {
+		stretches[0], stretches[i] = stretches[i], stretches[0]
+	}
+	for _, st := range stretches[:min(len(stretches), linesMax)] {
+		edges = append(edges, around(st.To), around(st.From))
+	}
+	return edges, byNumber(d.Missing, "the missing write", "the missing writes")
+}
