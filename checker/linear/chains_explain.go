@@ -151,15 +151,13 @@ func (c *chainer) explain(a, b zone) {
 	}
 	var why string
 	switch {
-	case !b.forward() && b.fOp == b.sOp && a.fOp == origin:
+	case !b.forward() && a.fOp == origin:
 		why = fmt.Sprintf("%s, but %s before it began", last, c.describe(b.fOp))
 	case !b.forward() && b.fOp == b.sOp:
 		why = fmt.Sprintf("%s, but %s after %s ended and before %s began", last, c.describe(b.fOp), c.name(a.fOp), c.name(a.sOp))
-	case !b.forward() && a.fOp == origin:
-		why = fmt.Sprintf("%s, but another value was current before: %s and ended before %s began", last, c.describe(b.fOp), c.name(a.sOp))
 	case !b.forward():
-		why = fmt.Sprintf("%s, but another value was current in between: %s and ended before %s began, %s and began after %s ended",
-			last, c.describe(b.fOp), c.name(a.sOp), c.describe(b.sOp), c.name(a.fOp))
+		why = fmt.Sprintf("%s, but that value had been replaced: %s after %s ended, and %s before %s began",
+			last, c.describe(b.sOp), c.name(a.fOp), c.describe(b.fOp), c.name(a.sOp))
 	default:
 		why = fmt.Sprintf("%s, so its value was current from %s to %s at least; but %s, whose value was current from %s to %s at least: neither value can come first",
 			last, c.nameOrBeginning(a.fOp), c.name(a.sOp), c.describe(b.sOp), c.nameOrBeginning(b.fOp), c.name(b.sOp))
@@ -201,7 +199,7 @@ func (c *chainer) describe(i int32) string {
 		verb = "replaced " + s.call.old + " with " + s.call.val
 	}
 	if s.open() {
-		verb += fmt.Sprintf(" (as op %d shows)", c.part[c.proof[i]-1].op())
+		verb += fmt.Sprintf(" (never acknowledged, but op %d shows it)", c.part[c.proof[i]-1].op())
 	}
 	return fmt.Sprintf("op %d (process %s) %s", s.op(), s.process, verb)
 }

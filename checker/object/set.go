@@ -163,14 +163,6 @@ func (s *setHistory) origin(id int32) string {
 	return s.ids.Texts[id] + " is an initial element"
 }
 
-// since names the op from which on an element is known to be in a set.
-func since(op int) string {
-	if op == initial.Op {
-		return "the start"
-	}
-	return fmt.Sprintf("op %d", op)
-}
-
 // incompleteRead describes a read that lacked an element although all adds had ended, or returns
 // "". That is no anomaly before the final phase, because replicas may need time.
 func (s *setHistory) incompleteRead() string {

@@ -317,7 +317,18 @@ func (t *timelines) reportStale(i int, lastReads map[string]int) {
 	if node != "" && t.h.Final(lacking.begin) && lastReads[node] == lacking.begin {
 		proof, fate = proof.With(fact.LostAtNode.Holds()), "it is lost at "+node+", since only other nodes return it later"
 	}
-	t.Reportf("stale", []int{known, lacking.end}, proof, "op %d lacks %s, known to be present since %s; %s", lacking.end, name, since(known), fate)
+	t.Reportf("stale", []int{known, lacking.end}, proof, "op %d lacks %s, %s; %s", lacking.end, name, t.evidence(known), fate)
+}
+
+// evidence returns a phrase that says why reads must return an element. op is the first op that proves its add.
+func (t *timelines) evidence(op int) string {
+	switch {
+	case op == initial.Op:
+		return "an initial element"
+	case t.h.F(op) == "read":
+		return fmt.Sprintf("which op %d had returned", op)
+	}
+	return fmt.Sprintf("whose add was acknowledged in op %d", op)
 }
 
 // lastReads returns, by node, the invocation of its last read.

@@ -48,12 +48,12 @@ func (t *timelines) reportLost(i int, latency int64) {
 		t.Key, t.lost, t.lostLatency = t.key, t.lost+1, append(t.lostLatency, latency)
 		ops, proof := []int{known, lacking.end}, t.Only(name, t.adds[id].begin).With(fact.Missing.Is(fact.Text(name)))
 		if arrival < 0 && mayCome {
-			t.Reportf("lost", ops, proof, "op %d lacks %s, known to be present since %s; it may only be late, since others still arrived after the deadline that --recovery sets",
-				lacking.end, name, since(known))
+			t.Reportf("lost", ops, proof, "op %d lacks %s, %s; it may only be late, since others still arrived after the deadline that --recovery sets",
+				lacking.end, name, t.evidence(known))
 		} else if arrival < 0 {
-			t.Reportf("lost", ops, proof, "op %d and all later reads lack %s, known to be present since %s", lacking.end, name, since(known))
+			t.Reportf("lost", ops, proof, "op %d and all later reads lack %s, %s", lacking.end, name, t.evidence(known))
 		} else {
-			t.Reportf("lost", ops, proof, "op %d lacks %s, known to be present since %s%s", lacking.end, name, since(known), cameLate(t.h, lacking.end, arrival))
+			t.Reportf("lost", ops, proof, "op %d lacks %s, %s%s", lacking.end, name, t.evidence(known), cameLate(t.h, lacking.end, arrival))
 		}
 	}
 	if arrival >= 0 || mayCome {

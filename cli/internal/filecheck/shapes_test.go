@@ -351,7 +351,7 @@ func TestShapesAndHints(t *testing.T) {
 		{counter, `add 1; read null 11`, "invalid valid", "init=10"},
 		{set, `add 1; read null [1,7,8]`, "invalid valid", "init=[7,8]"},
 		{set + " --option init=[7]", `add 1; read null [1]`, "invalid", "7 is an initial element"},
-		{`--checker set-full --option init={"a":[7]}`, `add 1 +key="a"; read null [1] +key="a"`, "invalid", "lack 7, known to be present since the start"},
+		{`--checker set-full --option init={"a":[7]}`, `add 1 +key="a"; read null [1] +key="a"`, "invalid", "lack 7, an initial element"},
 		{queue, `enqueue 1; drain null [7,1]`, "invalid valid", "init=[7]"},
 		{queue + " --option init=[7]", `enqueue 1; drain null [1]`, "invalid", "7 is an initial element"},
 		{"--checker queue", `enqueue 1; dequeue null 7`, "invalid valid", "init=[7]"},
