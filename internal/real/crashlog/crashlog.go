@@ -165,8 +165,11 @@ func (r *Report) absorb(next Report) bool {
 			r.function, r.Frames, r.handled = next.function, next.Frames, next.handled
 		}
 	case next.form == signal && r.scope == process && gap <= adviceMax: // a handler, a shell or a parent repeats the news
-	case next.form == assertion && r.form == assertion && gap <= strayMax: // the condition follows its heading
-		r.Message, r.detail, r.function = append(r.Message, next.Message...), next.detail, cmp.Or(r.function, next.function)
+	case next.form == assertion && r.form == assertion && gap <= strayMax:
+		// A condition may follow its heading. Any further failure is another thread's, or a consequence.
+		if r.detail == "" && next.detail != "" {
+			r.Message, r.detail, r.function = append(r.Message, next.Message...), next.detail, cmp.Or(r.function, next.function)
+		}
 	case aborts && gap <= strayMax && (r.form == message || r.what == rustPanic):
 		r.scope = process
 	case next.what == rustPanic && r.what == rustPanic && secondaryPanic.MatchString(next.detail):

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 )
@@ -60,4 +61,15 @@ func FuzzReports(f *testing.F) {
 		quoted(Uncaught, lines)
 		quoted(LastError, lines)
 	})
+}
+
+// A parser that reads to the end of the log from each of its lines would take minutes.
+func TestRepeatedLinesTakeLinearTime(t *testing.T) {
+	for _, line := range []string{"  " + pythonHeading, "corrupted size vs. prev_size", "panic: x", "#0 0x1 in f+1", "a.BadError: x"} {
+		start := time.Now()
+		r, _ := Cause(slices.Repeat([]string{line}, 20_000), 134)
+		if took, quoted := time.Since(start), len(r.Message)+len(r.Frames); took > time.Minute || quoted > 3 {
+			t.Errorf("%q: %d lines are quoted after %v", line, quoted, took)
+		}
+	}
 }

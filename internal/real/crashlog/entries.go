@@ -44,6 +44,8 @@ var (
 		`|\t(debug|info|warn|error|panic|fatal)\t` + // zap
 		`|(?:^|[\d:] )(?i:(error|fatal|fatal error|panic)):`)
 	logfmtField = regexp.MustCompile(`\b(level|msg|err|error)=(?:"((?:[^"\\]|\\.)*)"|(\S+))`)
+	// timestamped matches a line that begins with a date or a time.
+	timestamped = regexp.MustCompile(`^\[?\d+[-/:]\d`)
 	// entryPrefix matches the fields before a message: times, numbers, threads, and places in the source.
 	entryPrefix = regexp.MustCompile(`^(?:[\s:|#*\]-]+|\[[^\]]*\]|\d[\d:.,/TZ+-]*(?:[A-Z] \d+ \w{3})?(?:\s|$)|UTC\b|\S+\.\w+:\d+:?)+`)
 )
@@ -113,8 +115,7 @@ var failure = regexp.MustCompile(`(?i)\b(?:cannot|can't|could not|couldn't|unabl
 func complaint(lines []string, i int) (Report, bool) {
 	line := lineAt(lines, i)
 	e := parseEntry(line)
-	inTrace := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t")
-	return e.report(i), !inTrace && e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
+	return e.report(i), !isIndented(line) && e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
 }
 
 var (

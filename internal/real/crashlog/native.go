@@ -149,9 +149,12 @@ func nativeStack(lines []string, i int) (Report, bool) {
 // cloneSuffix matches the marks of the copies that a compiler makes of a function.
 var cloneSuffix = regexp.MustCompile(`(?:\.(?:cold|isra|part|constprop|lto_priv|llvm)(?:\.\d+)?)+$`)
 
+// demangledBits limits a demangled name to 2^12 bytes. It may be exponentially longer than its symbol.
+const demangledBits = 12
+
 // nativeName returns the qualified name in a symbol or a signature of C or C++, or "" if there is none.
 func nativeName(symbol string) string {
-	name := demangle.Filter(cloneSuffix.ReplaceAllString(symbol, ""), demangle.NoParams, demangle.NoTemplateParams)
+	name := demangle.Filter(cloneSuffix.ReplaceAllString(symbol, ""), demangle.NoParams, demangle.NoTemplateParams, demangle.MaxLength(demangledBits))
 	name = strings.ReplaceAll(name, "(anonymous namespace)::", "")
 	name = withoutBrackets(withoutBrackets(name, '[', ']'), '<', '>')
 	name, _, _ = strings.Cut(name, "(")

@@ -20,10 +20,15 @@ var (
 	pythonException = regexp.MustCompile(`^(?:  \| )?([A-Za-z_][\w.<>]*)(?:: (.*)|:?$)`)
 	// pythonThread matches the line above the traceback that has ended a thread, a child process or a task.
 	pythonThread = regexp.MustCompile(`^Exception in thread |^Process \S+:$|^Unhandled exception in thread|^future: <Task finished`)
+	// pythonOutermost matches the first frame of the main thread.
+	pythonOutermost = regexp.MustCompile(` in (?:<module>|_run_module_as_main)$`)
 	// pythonStandard matches the files of the standard library, unless pythonPackage matches too.
 	pythonStandard = regexp.MustCompile(`^<|/lib(?:64)?/(?:python|pypy)[\d.]+/`)
 	pythonPackage  = regexp.MustCompile(`/(?:site|dist)-packages/`)
 )
+
+// pythonMessageMax is the number of lines without indentation by which the message of an exception may continue.
+const pythonMessageMax = 10
 
 // pythonTraceback parses a chain of tracebacks. The last exception names it, or else the root of that
 // exception's explicit causes. An exception that was merely being handled does not.
@@ -57,17 +62,16 @@ func pythonLink(lines []string, i int) (Report, bool) {
 		return Report{}, false
 	}
 	var frames []frame
-	for j, stray := i+1, 0; j < len(lines) && stray <= strayMax; j++ {
+	for j, stray := i+1, 0; j < len(lines) && stray <= strayMax && !strings.HasSuffix(lines[j], pythonHeading); j++ {
 		m := pythonException.FindStringSubmatch(lines[j])
 		switch f, isFrame := parsePythonFrame(lines[j], j); {
 		case isFrame:
-			frames = slices.Insert(frames, 0, f)
+			frames = append(frames, f)
 		case m != nil:
 			r := newReport(j, trace, nothing, pythonType(m[1]))
 			r.from, r.detail = i, m[2]
-			for strings.HasPrefix(lineAt(lines, r.to), "  ") { // the rest of the message, or the members of a group
-				r.to++
-			}
+			r.to = pythonMessageEnd(lines, r.to, len(frames) > 0 && pythonOutermost.MatchString(lines[frames[0].line]))
+			slices.Reverse(frames)
 			r.locate(frames)
 			return r, true
 		case !strings.HasPrefix(lines[j], " "): // of another thread
@@ -75,6 +79,25 @@ func pythonLink(lines []string, i int) (Report, bool) {
 		}
 	}
 	return Report{}, false
+}
+
+// pythonMessageEnd returns the index after the message of an exception, whose first line precedes lines[from].
+//
+// Drivers of databases add lines without indentation, which look like any other output. These belong to the message if
+// the chain continues after them. They also do if they end the log, and the exception has unwound the whole stack.
+func pythonMessageEnd(lines []string, from int, unwound bool) int {
+	for isIndented(lineAt(lines, from)) { // the members of a group are indented too
+		from++
+	}
+	for i := from; i <= min(from+pythonMessageMax, len(lines)); i++ {
+		switch line, next := lineAt(lines, i), lineAt(lines, i+1); {
+		case i == len(lines) && unwound, line == "" && (next == pythonCause || next == pythonContext):
+			return i
+		case strings.HasSuffix(line, pythonHeading), timestamped.MatchString(line), parseEntry(line).level != noLevel:
+			return from
+		}
+	}
+	return from
 }
 
 // pythonType returns the name of an exception without its module, unless the name says nothing alone, as in struct.error.

@@ -39,7 +39,8 @@ func signalNamed(text string) string {
 
 var (
 	// signalMessage matches the messages of handlers, shells and parents. One of its groups has the signal.
-	signalMessage = regexp.MustCompile(`(?i:\b(segmentation fault|bus error|illegal instruction|floating[- ]point exception)\b)` +
+	signalMessage = regexp.MustCompile(`(?i:\b(segmentation fault|illegal instruction|floating[- ]point exception)\b)` +
+		`|(?:^|[^\pL ] +|[(\[])([Bb]us error)\b` + // after a word, it is the error of some bus of messages
 		`|(?:^|\d )(Aborted)(?: +\(core dumped\)|$|  )` +
 		`|(?i:\b(?:got|by|received|caught|fatal|with|on|error:) signal:? \(?(\d+|SIG[A-Z]+|Aborted)\b)` +
 		`|(?:\*\*\* |(?i:received|caught|got) )(SIG[A-Z]+)\b`)
