@@ -85,12 +85,13 @@ type logReader struct {
 	line    *timeline.Timeline
 	secrets *secret.Set
 
-	logs   map[string]*nodeLog
-	writes func() []calmWrite
+	logs    map[string]*nodeLog
+	crashes map[int]testimony // the results of ofCrash, which many anomalies may share
+	writes  func() []calmWrite
 }
 
 func newLogReader(dir store.Dir, nodes roster, h histories.History, secrets *secret.Set) *logReader {
-	r := &logReader{dir: dir, roster: nodes, h: h, line: timeline.Of(h), secrets: secrets, logs: map[string]*nodeLog{}}
+	r := &logReader{dir: dir, roster: nodes, h: h, line: timeline.Of(h), secrets: secrets, logs: map[string]*nodeLog{}, crashes: map[int]testimony{}}
 	r.writes = sync.OnceValue(func() []calmWrite { return calmWrites(h, r.line) })
 	return r
 }
@@ -107,6 +108,15 @@ func (r *logReader) tail(a checker.Anomaly) []string {
 
 // ofCrash returns the testimony about the crash that op i records.
 func (r *logReader) ofCrash(i int) testimony {
+	t, known := r.crashes[i]
+	if !known {
+		t = r.readCrash(i)
+		r.crashes[i] = t
+	}
+	return t
+}
+
+func (r *logReader) readCrash(i int) testimony {
 	node := r.h.Process(i).String()
 	crash, _ := r.line.CrashAt(node, i)
 	code, _ := strconv.Atoi(strings.TrimPrefix(crash.Kind, "exit ")) // other kinds have no code
@@ -121,7 +131,10 @@ func (r *logReader) ofCrash(i int) testimony {
 // ofOutage returns the testimony about nodes that run, but do not do their work. The reason may lie in
 // such a node, or in an internal service behind it.
 func (r *logReader) ofOutage(a checker.Anomaly) testimony {
-	stuck, from := r.involved(a), r.h.Time(slices.Min(a.Ops))
+	stuck, from, to := r.involved(a), r.h.Time(slices.Min(a.Ops)), r.h.Time(r.h.Len()-1)
+	if a.Kind == "unavailable" { // the other kinds last until the end
+		to = r.h.Time(slices.Max(a.Ops))
+	}
 	if fact.WholeSystem.In(a.Facts) {
 		stuck = r.roster.names(func(member) bool { return true })
 	}
@@ -129,8 +142,11 @@ func (r *logReader) ofOutage(a checker.Anomaly) testimony {
 	witnesses := 0
 	for _, node := range r.withInternal(stuck) {
 		log := r.log(node)
-		p := log.incarnation(slices.Max(a.Ops))
-		if quotes := slices.Concat(p.uncaught(), log.silence()); len(quotes) > 0 && witnesses < witnessesMax {
+		silence := log.silence()
+		if silence != nil && !slices.Contains(stuck, node) && r.relieved(node, histories.Time(silence[0].Time)) {
+			silence = nil
+		}
+		if quotes := slices.Concat(begunBy(to, log.incarnation(slices.Max(a.Ops)).uncaught()), begunBy(to, silence)); len(quotes) > 0 && witnesses < witnessesMax {
 			if witnesses++; witnesses == 1 {
 				t.culprit = node
 			}
@@ -141,7 +157,7 @@ func (r *logReader) ofOutage(a checker.Anomaly) testimony {
 		return t
 	}
 	// Errors are usual during faults, so only one from the time of the anomaly matters.
-	p := r.log(stuck[0]).incarnation(slices.Max(a.Ops)).since(from)
+	p := r.log(stuck[0]).incarnation(slices.Max(a.Ops)).since(from).until(to + lateOutput)
 	if report, ok := crashlog.LastError(p.texts()); ok && p.log.timed {
 		t.quotes = p.quote(report, fact.SignError)
 	}
@@ -160,7 +176,7 @@ func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
 	suspects := r.withInternal(r.involved(a))
 	for _, node := range suspects {
 		log := r.log(node)
-		if last := log.silence(); last != nil && histories.Time(last[0].Time) <= to && !r.relieved(node, histories.Time(last[0].Time)) {
+		if last := begunBy(to, log.silence()); last != nil && !r.relieved(node, histories.Time(last[0].Time)) {
 			return testimony{culprit: node, quotes: append(log.incarnation(r.h.Len()-1).uncaught(), last...)}
 		}
 	}
@@ -171,6 +187,14 @@ func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
 		}
 	}
 	return testimony{}
+}
+
+// begunBy returns the quotes of one passage, or nil if it begins after the time t. It then explains nothing that ended at t.
+func begunBy(t histories.Time, quotes []fact.Quote) []fact.Quote {
+	if len(quotes) == 0 || histories.Time(quotes[0].Time) > t {
+		return nil
+	}
+	return quotes
 }
 
 // involved returns the nodes that take part in a, beginning with those of its ops.

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -25,6 +26,8 @@ type stage struct {
 	dir   string
 	nodes []system.Node
 	ops   []histories.Op
+
+	secrets *secret.Set
 }
 
 // newStage returns a run whose nodes have these roles. Those called worker are internal.
@@ -73,7 +76,7 @@ func (s *stage) told(kind string, at float64) string {
 	}
 	anomalies := []checker.Anomaly{{Kind: kind, Ops: []int{slices.IndexFunc(s.ops, func(op histories.Op) bool { return op.Time >= atSecond(at) })}}}
 	tr := &run.Trial{System: &system.System{Nodes: s.nodes}}
-	quoteLogs(s.dir, tr, b.History(), anomalies, nil)
+	quoteLogs(s.dir, tr, b.History(), anomalies, s.secrets)
 	crash, _ := fact.Crash.In(anomalies[0].Facts)
 	service, _ := fact.Service.In(anomalies[0].Facts)
 	quotes, _ := fact.Quotes.In(anomalies[0].Facts)
@@ -168,4 +171,28 @@ func TestOnlyAnUnusualSilenceIsQuoted(t *testing.T) {
 			s.expect("wrong-answer", c.damage, c.want)
 		})
 	}
+}
+
+func TestAnOutageIsNotBlamedOnLaterEventsOrARelievedService(t *testing.T) {
+	s := newStage(t, "web", "worker", "worker")
+	for i := range 200 {
+		s.call(float64(i)/20, "add")
+		s.log(float64(i)/20+0.01, map[bool]string{true: "n2", false: "n3"}[i < 100], "job done")
+	}
+	s.expect("no-recovery", 9, "|web")
+
+	s.log(9.96, "n1", "ERROR the log is locked")
+	s.log(9.97, "n3", "Exception in thread pool:\n"+traceback("poll"))
+	s.call(10, "read")
+	s.expect("unavailable", 2, "|web")
+	s.expect("unavailable", 10, "|worker|n3:101 error|n3:103 frame|n3:104 error")
+}
+
+// In a name, the digits of a secret would be replaced, and no later masking would find the rest.
+func TestTheNameOfACrashHasNoSecret(t *testing.T) {
+	s := newStage(t, "db")
+	s.secrets = secret.New(secret.Sources{Values: []string{"horse7&battery"}})
+	s.log(1, "n1", `{"level":"fatal","msg":"horse7\u0026battery is refused"}`)
+	s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
+	s.expect("unplanned-crash", 1.1, "fatal error: *** is refused||n1:1 crash")
 }

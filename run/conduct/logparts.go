@@ -114,6 +114,14 @@ func (p passage) since(t histories.Time) passage {
 	return p
 }
 
+// until returns the part of p that had arrived at the time t, or all of p if the log has no times.
+func (p passage) until(t histories.Time) passage {
+	if p.log.timed {
+		p.to = max(min(p.to, p.log.until(t)), p.from)
+	}
+	return p
+}
+
 // start returns the index of the first line of p that is searched.
 func (p passage) start() int { return max(p.from, p.to-passageLines) }
 

@@ -1,6 +1,7 @@
 package conduct
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 
@@ -51,7 +52,7 @@ func sameImage(a, b system.Image) bool {
 	if a.Build != nil && b.Build != nil {
 		return a.Build.Context == b.Build.Context && a.Build.Dockerfile == b.Build.Dockerfile
 	}
-	return a.Ref == b.Ref
+	return a.Ref == b.Ref && reflect.DeepEqual(a.Recipe, b.Recipe)
 }
 
 // member returns the node with that name, or the zero member.
