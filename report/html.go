@@ -202,7 +202,7 @@ func newView(in Input) view {
 	}
 	if in.Result.Verdict == checker.Invalid && len(shown) > 0 {
 		v.Drawing = drawAnomaly(in, shown[0])
-		v.Shrink, v.BugReport = in.shrinkCommand(), BugReport(in, tracker.Find{})
+		v.Shrink, v.BugReport = in.shrinkCommand(), BugReport(in, nil, "")
 		// A checked file usually gets no explanation, but a cycle is easier to read in steps than in one sentence.
 		if _, isCycle := fact.Cycle.In(shown[0].Facts); isCycle && v.Explanation == nil {
 			v.Explanation = explain(in, shown[:1])

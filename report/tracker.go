@@ -14,11 +14,14 @@ import (
 // trackerCalls is the maximum number of calls in a bug report.
 const trackerCalls = 16
 
-// BugReport returns a text in Markdown about an anomaly of find, for the issue tracker of the system under test.
-// It returns "" unless in is an invalid run with such an anomaly. A checked file is no run.
-func BugReport(in Input, find tracker.Find) string {
+// BugReport returns a text in Markdown about one defect, for the issue tracker of the system under test. It returns ""
+// unless in is an invalid run. A checked file is no run.
+//
+// anomalies are those of the run that belong to the defect; nil stands for all. command starts the test anew without
+// the run's directory; if it is "", the run's manifest may have one. frequency has sentences on how often the defect
+// shows, and on the faults that it needs.
+func BugReport(in Input, anomalies []checker.Anomaly, command string, frequency ...string) string {
 	result := withoutStats(in.Result)
-	anomalies := find.Anomalies
 	if anomalies == nil {
 		anomalies = result.Anomalies
 	}
@@ -27,8 +30,8 @@ func BugReport(in Input, find tracker.Find) string {
 	}
 	h, a := in.History, asEvidence(in, anomalies)[0]
 	r := tracker.Report{
-		Find: find, Manifest: in.Manifest, History: h, Dir: in.Dir, Replay: in.Command, Anomaly: a, Story: explain(in, anomalies),
-		Others: kindCounts(result, result.Anomalies), Schedule: story.Schedule(storyRun(in), a), Models: models(h),
+		Find: tracker.Find{Frequency: frequency, Command: command}, Manifest: in.Manifest, History: h, Dir: in.Dir, Replay: in.Command,
+		Anomaly: a, Story: explain(in, anomalies), Others: kindCounts(result, result.Anomalies), Schedule: story.Schedule(storyRun(in), a), Models: models(h),
 	}
 	r.Anomaly.Part = cmp.Or(a.Part, result.Checker)
 	calls, words := callsOf(h, a), wordsOf(a.Why+" "+strings.Join(a.Steps, " "))

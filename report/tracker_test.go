@@ -6,23 +6,22 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/internal/testaid/browser"
-	"github.com/torture-harness/torture/internal/tracker"
 )
 
 func TestBugReport(t *testing.T) {
 	in := broken(t, 500)
-	text := BugReport(in, tracker.Find{})
+	text := BugReport(in, nil, "")
 	golden(t, "bug-report.md", []byte(text))
 	if !strings.Contains(html.UnescapeString(render(t, "tracker", in)), text) {
 		t.Error("the page lacks the bug report")
 	}
-	if second := BugReport(in, tracker.Find{Anomalies: in.Result.Anomalies[1:2]}); !strings.HasPrefix(second, "# raft: lost write") {
+	if second := BugReport(in, in.Result.Anomalies[1:2], ""); !strings.HasPrefix(second, "# raft: lost write") {
 		t.Errorf("the report about the second anomaly is\n%s", second)
 	}
 	file := in
 	file.Manifest.Target = ""
 	for _, other := range []Input{synthetic(t, 200), vacuousRun(t), file} {
-		if text := BugReport(other, tracker.Find{}); text != "" {
+		if text := BugReport(other, nil, ""); text != "" {
 			t.Errorf("a report without an invalid run:\n%s", text)
 		}
 	}
@@ -35,7 +34,7 @@ func testCopyButton(t *testing.T, b *browser.Browser) {
 	b.Click(`document.querySelector(".tracker summary")`)
 	b.Click(`document.querySelector(".tracker button")`)
 	b.Await(`document.querySelector(".tracker button").textContent === "Copied"`)
-	if got, want := browser.Eval[string](b, `copied`), BugReport(in, tracker.Find{}); strings.TrimSpace(got) != strings.TrimSpace(want) {
+	if got, want := browser.Eval[string](b, `copied`), BugReport(in, nil, ""); strings.TrimSpace(got) != strings.TrimSpace(want) {
 		t.Errorf("copied\n%s\nwant\n%s", got, want)
 	}
 }

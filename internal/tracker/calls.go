@@ -57,5 +57,5 @@ func (r Report) writeCalls(d *document) {
 	}
 	d.section("Operations that show it")
 	d.paragraph(caption)
-	d.code("text", rows)
+	d.verbatim(rows...)
 }

@@ -76,18 +76,22 @@ func (d *document) items(all []string) {
 	}
 }
 
-// code writes a code block with as many of the lines as the section has room for. The language "sh" allows longer lines.
-func (d *document) code(language string, lines []string) {
+// command writes a command line of torture. A run of an earlier revision may have recorded a secret there, which only its position reveals.
+func (d *document) command(line string) {
+	d.code("sh", []string{d.secrets.CommandLine(line)}, commandMax)
+}
+
+// verbatim writes the lines of a log or a table.
+func (d *document) verbatim(lines ...string) { d.code("text", lines, lineMax) }
+
+// code writes a code block with as many of the lines as the section has room for. It clips each to about n bytes.
+func (d *document) code(language string, lines []string, n int) {
 	if d.room < 0 {
 		return
 	}
-	most := lineMax
-	if language == "sh" {
-		most = commandMax
-	}
 	var kept []string
 	for _, line := range lines {
-		line = d.line(line, most)
+		line = d.line(line, n)
 		if len(Fenced(language, strings.Join(append(kept, line, "…"), "\n"))) >= d.room {
 			kept = append(kept, "…")
 			break

@@ -24,8 +24,6 @@ import (
 
 // A Find is the knowledge about a defect that lies outside one run. The zero Find stands for a run by itself.
 type Find struct {
-	// Anomalies are those of the run that belong to the defect. nil stands for all of them.
-	Anomalies []checker.Anomaly
 	// Frequency has sentences on how often the defect shows, and on the faults that it needs.
 	Frequency []string
 	// Command starts the test anew, without the run's directory. If it is "", the run's manifest may have one.
@@ -85,7 +83,7 @@ func WithoutRun(f Find, kind, sentence string) string {
 	d.section("How often it happens")
 	d.items(f.Frequency)
 	d.section("How to repeat it")
-	d.code("sh", []string{f.Command})
+	d.command(f.Command)
 	return d.String()
 }
 
@@ -177,7 +175,7 @@ func (r Report) writeSchedule(d *document, kinds []string) {
 
 // signs has the reason why a line of a log is quoted.
 var signs = map[fact.Sign]string{
-	fact.SignCrash: "the cause of its end", fact.SignError: "an error", fact.SignFrame: "the innermost frame of its own code", fact.SignSilence: "its last line, before a silence until the end",
+	fact.SignCrash: "the cause of its end", fact.SignError: "an error", fact.SignFrame: "a frame of the stack, in its own code", fact.SignSilence: "its last line, before a silence until the end",
 }
 
 // writeLogs writes the lines of the nodes' logs that the anomaly has.
@@ -191,7 +189,7 @@ func (r Report) writeLogs(d *document) {
 	d.section("Log lines")
 	if isLogged {
 		d.paragraph(fmt.Sprintf("Line %d of the log of %s:", line.Number, services.Label(a.Key)))
-		d.code("text", []string{line.Text})
+		d.verbatim(line.Text)
 	}
 	for _, q := range quotes {
 		when := ""
@@ -199,11 +197,11 @@ func (r Report) writeLogs(d *document) {
 			when = fmt.Sprintf(", at %.3fs", q.Time.Seconds())
 		}
 		d.paragraph(fmt.Sprintf("Line %d of the log of %s%s (%s):", q.Number, services.Label(q.Node), when, cmp.Or(signs[q.Shows], string(q.Shows))))
-		d.code("text", []string{q.Text})
+		d.verbatim(q.Text)
 	}
 	if len(a.Log) > 0 {
 		d.paragraph("The log of the node that crashed ends with:")
-		d.code("text", a.Log)
+		d.verbatim(a.Log...)
 	}
 }
 
@@ -211,13 +209,13 @@ func (r Report) writeCommands(d *document) {
 	d.section("How to repeat it")
 	program, _, replays := strings.Cut(r.Replay, " replay ")
 	if !replays { // a shared copy of a run cannot be replayed
-		d.code("sh", []string{cmp.Or(r.Command, r.Replay)})
+		d.command(cmp.Or(r.Command, r.Replay))
 		return
 	}
 	d.paragraph("This command repeats the run from its directory, with the same faults:")
-	d.code("sh", []string{r.Replay})
+	d.command(r.Replay)
 	if anew := cmp.Or(r.Command, realsystem.RunCommand(program, r.Manifest)); anew != "" && anew != r.Replay {
 		d.paragraph("Without that directory, this command starts the original test anew:")
-		d.code("sh", []string{anew})
+		d.command(anew)
 	}
 }

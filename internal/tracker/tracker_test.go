@@ -119,6 +119,16 @@ func TestSecretsAreMasked(t *testing.T) {
 	}
 }
 
+func TestCommandsHaveNoSecretsAndNoOutputPaths(t *testing.T) {
+	r := filled(t, "x", 1)
+	r.Command, r.Manifest.Seed = "", 7
+	r.Manifest.Args = []string{"run", "--store", "/home/me/runs", "--image", "db", "--junit=out.xml", "--env", "DB_PASSWORD=abc"}
+	_, got, _ := strings.Cut(r.Markdown(), "torture run ")
+	if want := "--image db --env DB_PASSWORD=*** --seed 7\n```\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestSizesAreBounded(t *testing.T) {
 	for _, text := range []string{strings.Repeat("` ", 5000), strings.Repeat("`", 5000), strings.Repeat("\x00", 5000), "x"} {
 		report := filled(t, text, 100).Markdown()

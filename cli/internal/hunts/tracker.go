@@ -43,12 +43,12 @@ func (r Result) BugReport(g Group, program string, open func(run string) (*condu
 		if err != nil {
 			continue
 		}
-		find.Anomalies = symptom.In(o.History, o.Result.Anomalies).With(g.Key())
-		if len(find.Anomalies) == 0 && run == g.Run { // the hunt of an earlier revision has told its finds apart by less
-			find.Anomalies = slices.DeleteFunc(slices.Clone(o.Result.Anomalies), func(a checker.Anomaly) bool { return a.Kind != g.Anomaly })
+		anomalies := symptom.In(o.History, o.Result.Anomalies).With(g.Key())
+		if len(anomalies) == 0 && run == g.Run { // the hunt of an earlier revision has told its finds apart by less
+			anomalies = slices.DeleteFunc(slices.Clone(o.Result.Anomalies), func(a checker.Anomaly) bool { return a.Kind != g.Anomaly })
 		}
-		if len(find.Anomalies) > 0 { // a shrunk run may lack them
-			return report.BugReport(o.Input(), find)
+		if len(anomalies) > 0 { // a shrunk run may lack them
+			return report.BugReport(o.Input(), anomalies, find.Command, find.Frequency...)
 		}
 	}
 	find.Command = g.Repeat

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/explore"
@@ -28,6 +27,6 @@ func (j *Files) AddExploration(e *explore.Result, output string, kept *conduct.O
 	j.job.Counts = [][2]string{{"states", fmt.Sprint(e.States)}, {"depth", fmt.Sprint(e.Depth)}}
 	if kept != nil {
 		j.job.Story, j.job.Repeat = report.Story(kept.Input()), []string{kept.Repeat}
-		j.addBugReport(kept, tracker.Find{})
+		j.addBugReport(kept, "")
 	}
 }

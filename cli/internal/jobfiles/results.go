@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/nodename"
-	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -26,18 +25,19 @@ func (j *Files) AddRun(o *conduct.Outcome) {
 	}
 	j.addHistory(o.Input(), o.Cut())
 	j.job.Advice = o.Advice
-	var find tracker.Find
+	anew := ""
 	if n := len(j.job.Repeat); n > 1 && !j.command.Checks {
-		find.Command = j.job.Repeat[n-1]
+		anew = j.job.Repeat[n-1]
 	}
-	j.addBugReport(o, find)
+	j.addBugReport(o, anew)
 	j.job.Counts = append([][2]string{{"world", m.World}, {"seed", fmt.Sprint(m.Seed)}, {"faults", cmp.Or(strings.Join(m.Nemesis, ", "), "none")}}, j.job.Counts...)
 }
 
-// addBugReport adds the text for a tracker to the summary, if the run o is invalid.
-func (j *Files) addBugReport(o *conduct.Outcome, find tracker.Find) {
+// addBugReport adds the text for a tracker to the summary, if the run o is invalid. The command anew
+// starts the test without the run's directory, or is "".
+func (j *Files) addBugReport(o *conduct.Outcome, anew string) {
 	if j.Summary != "" {
-		j.reports.Add("", nil, func() string { return report.BugReport(o.Input(), find) })
+		j.reports.Add("", nil, func() string { return report.BugReport(o.Input(), nil, anew) })
 	}
 }
 
