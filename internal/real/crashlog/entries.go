@@ -29,7 +29,7 @@ func levelNamed(name string) level {
 		return noLevel
 	case "f", "ftl", "fatal", "fatal error", "panic", "dpanic", "crit", "critical", "emerg":
 		return fatalLevel
-	case "e", "err", "error", "severe":
+	case "e", "!", "err", "error", "severe":
 		return errorLevel
 	}
 	return ordinaryLevel
@@ -38,7 +38,7 @@ func levelNamed(name string) level {
 var (
 	// levelMark matches the level of an entry. One of its groups has the name.
 	levelMark = regexp.MustCompile(`^([IWEF])\d{4,8} [\d:.]+ +\d+ \S+\]` + // glog
-		`| ([FECWIVD])> ` + // Tarantool
+		`| ([F!ECWIVD])> ` + // Tarantool
 		`|\b(TRACE|DEBUG|INFO|LOG|NOTICE|WARN|WARNING|ERR|ERROR|SEVERE|CRIT|CRITICAL|EMERG|FTL|FATAL|PANIC)\b(?:/[\w-]+)?` +
 		`|(?i:\[(debug|info|note|notice|warn|warning|error|crit|critical|emerg|fatal)\])` +
 		`|\t(debug|info|warn|error|panic|fatal)\t` + // zap
