@@ -176,7 +176,11 @@ func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
 	suspects := r.withInternal(r.involved(a))
 	for _, node := range suspects {
 		log := r.log(node)
-		if last := begunBy(to, log.silence()); last != nil && !r.relieved(node, histories.Time(last[0].Time)) {
+		last := begunBy(to, log.silence())
+		if last == nil && d.Shape == extent.Tail {
+			last = log.silenceAfter(from)
+		}
+		if last != nil && !r.relieved(node, histories.Time(last[0].Time)) {
 			return testimony{culprit: node, quotes: append(log.incarnation(r.h.Len()-1).uncaught(), last...)}
 		}
 	}

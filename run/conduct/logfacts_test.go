@@ -173,6 +173,31 @@ func TestOnlyAnUnusualSilenceIsQuoted(t *testing.T) {
 	}
 }
 
+func TestAServiceThatOnlyReconnectsDuringATailIsQuoted(t *testing.T) {
+	// The jobs from 5s on are never done. The worker's last line follows the load.
+	for logsUntil, want := range map[int]string{100: "|worker|n2:101 silence", 200: "|", 5: "|"} {
+		s := newStage(t, "web", "worker")
+		var done []int
+		pair := func(at float64, f string, value any, final bool) {
+			s.call(at, f)
+			for i := len(s.ops) - 2; i < len(s.ops); i++ {
+				s.ops[i].Value, s.ops[i].Final = histories.Encode(value), final
+			}
+		}
+		for i := range 200 {
+			if pair(float64(i)/20, "add", i, false); i < 100 {
+				done = append(done, i)
+			}
+			if i < logsUntil {
+				s.log(float64(i)/20+0.01, "n2", "job received")
+			}
+		}
+		s.log(10.5, "n2", "connected")
+		pair(20, "read", done, true)
+		s.expect("lost", 20, want)
+	}
+}
+
 func TestAnOutageIsNotBlamedOnLaterEventsOrARelievedService(t *testing.T) {
 	s := newStage(t, "web", "worker", "worker")
 	for i := range 200 {

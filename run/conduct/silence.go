@@ -52,14 +52,34 @@ func calmWrites(h histories.History, line *timeline.Timeline) (writes []calmWrit
 	return writes
 }
 
-// findSilence returns the last line of the run in the log, if an unusual silence follows it. Otherwise it returns nil.
-func (l *nodeLog) findSilence() []fact.Quote {
+// lastLine returns the index of the run's last line in the log, or -1 if that line is not followed by a long silence.
+func (l *nodeLog) lastLine() int {
 	end := l.h.Time(l.h.Len() - 1)
 	last := l.until(end) - 1
 	for last >= 0 && strings.TrimSpace(l.lines[last].Text) == "" {
 		last--
 	}
 	if !l.timed || last < 0 || end-l.lines[last].Time < silenceMin {
+		return -1
+	}
+	return last
+}
+
+// silenceAfter is like findSilence for a run in which no write has had an effect since the time t. The service may have logged
+// its recovery from a fault until the load was over. So it suffices that it has logged steadily before t, and not since.
+func (l *nodeLog) silenceAfter(t histories.Time) []fact.Quote {
+	last, writes := l.lastLine(), l.writes()
+	split := slices.IndexFunc(writes, func(w calmWrite) bool { return w.at >= t })
+	if last < 0 || split <= 0 || len(writes)-split < steadyLines || !l.steady(writes[:split], pauseMax) || l.steady(writes[split:], pauseMax) {
+		return nil
+	}
+	return []fact.Quote{l.quoteLine(last, fact.SignSilence)}
+}
+
+// findSilence returns the last line of the run in the log, if an unusual silence follows it. Otherwise it returns nil.
+func (l *nodeLog) findSilence() []fact.Quote {
+	last := l.lastLine()
+	if last < 0 {
 		return nil
 	}
 	writes := l.writes()
