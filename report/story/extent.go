@@ -109,7 +109,7 @@ func (s *scene) tail() string {
 		fate = "remained"
 	}
 	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept), s.time(tail.From), fate)
-	if d.Progress > d.From {
+	if s.between(d.From, d.Progress) > together {
 		told += "; older ones went on appearing until " + s.time(d.Progress)
 	}
 	if earlier := d.Missing - tail.Missing; earlier > 0 {

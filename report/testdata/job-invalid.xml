@@ -5,7 +5,7 @@
       <failure type="nonlinearizable" message="nonlinearizable: op 406 read 7, which op 224 had overwritten before it began"><![CDATA[what happened
   A client of n5 (leader of term 3) at 38.242s read 7, which the “write k0 880” sent to n3 at 16.899s had
     overwritten before it began.
-  Faults until then (3 of 6):
+  Of 6 faults up to 38.242s, these are nearest to the anomaly:
     n1 and n2 were killed at 12.100s and restarted by 18.150s
     n2 and n3 were cut off from n1, n4 (leader of term 1) and n5 (follower) between 30.300s and 36.000s
     n2 and n3 were killed at 32.100s and restarted by 38.150s
