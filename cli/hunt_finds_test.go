@@ -76,14 +76,15 @@ func TestConsequencesOfAKnownFindAreSkippedInJUnit(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	hunt := strings.Fields("hunt raft --bug ack-before-sync --time-limit 10s --first 5 --seeds 2 --keep-going --workers 1 --twice 0 --no-shrink --json --store " + t.TempDir())
 	first := decode[hunts.Result](t, apart(t, hunt...))
-	if len(first.Groups) != 1 || !slices.Contains(first.Groups[0].With, "node-panic") {
-		t.Fatalf("want one find with a panic: %v", first)
+	if len(first.Groups) != 2 || first.Groups[1].Anomaly != "node-panic" || first.Groups[0].With == nil {
+		t.Fatalf("want a find with consequences, and a panic as another find: %v", first)
 	}
 	find := first.Groups[0]
 	if strings.Contains(read(t, find.Run, "result.json"), `"node-panic"`) {
 		t.Fatalf("want an example without a panic: %v", first)
 	}
 	junit := filepath.Join(t.TempDir(), "junit.xml")
+	find.Entry = hunts.Entry{Anomaly: find.Anomaly, With: slices.Sorted(slices.Values(append(find.With, "node-panic")))}.String()
 	apart(t, append(hunt, "--known", write(t, "known.txt", find.Entry), "--junit", junit)...).want(t, exitValid)
 	var file struct {
 		Cases []struct {
