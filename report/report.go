@@ -23,6 +23,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/kinds"
+	wording "github.com/torture-harness/torture/internal/plural"
 )
 
 // Input is a run and its result. Only History and Result are required.
@@ -295,13 +296,7 @@ func brief(d time.Duration) string {
 }
 
 // number returns n with groups of digits, such as "12,345".
-func number(n int) string {
-	s := fmt.Sprint(n)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
+var number = wording.Number
 
 // plural returns n and the noun, such as "1 op" or "2 ops".
 func plural(n int, noun string) string {

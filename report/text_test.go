@@ -92,9 +92,6 @@ func TestWords(t *testing.T) {
 		{"brief s", brief(61234567890), "1m1.2s"},
 		{"brief negative", brief(-5), "-5ns"},
 		{"brief longest", brief(1<<63 - 1), "2562047h47m16.854775807s"},
-		{"number", number(1234567), "1,234,567"},
-		{"number negative", number(-123456), "-123,456"},
-		{"number small", number(12), "12"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, c.got, c.want)

@@ -3,7 +3,6 @@ package health
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/outage"
@@ -58,5 +57,5 @@ func requestsDuring(h histories.History, v timeline.Fault) (invocations []int) {
 // a service may answer every request under a fault such as delay.
 func (t outageTally) describe(kind string) string {
 	return fmt.Sprintf("%s ran during %s faults at %s, and %s succeeded after the last such fault",
-		plural.Count(t.requests, "request"), kind, strings.Join(t.services, " and "), plural.Count(t.successes, "request"))
+		plural.Count(t.requests, "request"), kind, plural.List(t.services, "and"), plural.Count(t.successes, "request"))
 }
