@@ -267,3 +267,16 @@ func TestRecordedRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestElementsAreComparedAsValues(t *testing.T) {
+	var s, rows script
+	s.put("n1", "add", json.RawMessage(`{"b":1,"a":2}`))
+	s.put("n1", "add", json.RawMessage(`2.0`))
+	s.put("n1", "add", 3)
+	s.put("n1", "add", 4)
+	s.expect(t, "gaps 1/4", "lost", s.read("n1", json.RawMessage(`[{"a":2,"b":1},2,3.0]`)))
+
+	rows.put("n1", "add", 1)
+	rows.put("n1", "add", 2)
+	rows.expect(t, "0/0", "lost", rows.read("n1", []map[string]int{{"value": 1}}))
+}

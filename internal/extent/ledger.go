@@ -20,6 +20,8 @@ type ledger struct {
 	byKey    map[string]*collection
 	elements []*element
 
+	returned, recognized bool // reads have returned some value, and some value of a write
+
 	everywhere Damage            // the elements that no node has
 	atNode     map[string]Damage // the elements that a node lacks, although another has them
 	vanished   []*element        // those that were read, never acknowledged, and are gone
@@ -27,10 +29,10 @@ type ledger struct {
 
 // A collection is a set, a list, a queue or a log.
 type collection struct {
-	elements map[string]*element
-	last     []view // each node's last final read, or else the last read
-	consumed bool   // reads take its elements, or return only some of them
-	complete []int  // the invocations of the reads that had to return all remaining elements
+	elements map[string]*element // by their canonical JSON
+	last     []view              // each node's last final read, or else the last read
+	consumed bool                // reads take its elements, or return only some of them
+	complete []int               // the invocations of the reads that had to return all remaining elements
 
 	passed []timeline.Period[int] // of a log: the offsets between the first and the last message of each final poll
 }
@@ -74,14 +76,23 @@ func (l *ledger) collection(key []byte) *collection {
 	return c
 }
 
+// find returns the element with a value, however its JSON is spelled, or nil.
+func (c *collection) find(value []byte) *element {
+	if e := c.elements[string(value)]; e != nil || len(c.elements) == 0 {
+		return e
+	}
+	return c.elements[jsontext.Text(value)]
+}
+
 // write adds a call that puts a value into a collection, and returns its element.
 func (l *ledger) write(unit Unit, key, value []byte, call histories.Span) *element {
 	c := l.collection(key)
 	l.unit, c.consumed = unit, unit == Enqueued || unit == Messages
-	e := c.elements[string(value)]
+	text := jsontext.Text(value)
+	e := c.elements[text]
 	switch {
 	case e == nil:
-		e = &element{Span: call, in: c, value: string(value), seen: -1, gone: -1}
+		e = &element{Span: call, in: c, value: text, seen: -1, gone: -1}
 		c.elements[e.value], l.elements = e, append(l.elements, e)
 	case e.Outcome != histories.OK && call.Outcome == histories.OK:
 		e.Span = call
@@ -91,16 +102,23 @@ func (l *ledger) write(unit Unit, key, value []byte, call histories.Span) *eleme
 
 // excuse notes that a client may have removed a value.
 func (l *ledger) excuse(key, value []byte) {
-	if e := l.collection(key).elements[string(value)]; e != nil {
+	if e := l.collection(key).find(value); e != nil {
 		e.kept = true
 	}
+}
+
+// identify returns the element of c with a value that a read has returned, or nil.
+func (l *ledger) identify(c *collection, value []byte) *element {
+	e := c.find(value)
+	l.returned, l.recognized = true, l.recognized || e != nil
+	return e
 }
 
 // read adds a call that returned a whole collection.
 func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
 	c := l.collection(key)
 	for _, value := range values {
-		if e := c.elements[string(value)]; e != nil {
+		if e := l.identify(c, value); e != nil {
 			e.first, e.seen = cmp.Or(e.first, call.End), call.End
 		}
 	}
@@ -113,7 +131,7 @@ func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
 func (l *ledger) consume(key []byte, values [][]byte, call histories.Span, exhausted bool) {
 	c := l.collection(key)
 	for _, value := range values {
-		if e := c.elements[string(value)]; e != nil {
+		if e := l.identify(c, value); e != nil {
 			e.first, e.kept, e.final = cmp.Or(e.first, call.End), true, e.final || l.h.Final(call.Begin)
 		}
 	}
@@ -124,6 +142,9 @@ func (l *ledger) consume(key []byte, values [][]byte, call histories.Span, exhau
 
 // settle compares the elements with the last reads, measures the losses, and returns l.
 func (l *ledger) settle(line *timeline.Timeline) *ledger {
+	if l.returned && !l.recognized { // the reads have another form than the writes, such as rows of a table
+		return l
+	}
 	var owed []*element
 	compared := map[*collection]map[*element][]string{}
 	for _, e := range l.elements {
@@ -184,7 +205,7 @@ func (c *collection) holders() map[*element][]string {
 	nodes := map[*element][]string{}
 	for _, v := range c.last {
 		for _, value := range v.elements {
-			if e := c.elements[string(value)]; e != nil {
+			if e := c.find(value); e != nil {
 				nodes[e] = append(nodes[e], v.node)
 			}
 		}
@@ -248,7 +269,7 @@ func (l *ledger) subject(a checker.Anomaly) *element {
 	if !ok {
 		return nil
 	}
-	return l.collection(key).elements[string(value)]
+	return l.collection(key).find([]byte(value))
 }
 
 // dirty returns the damage of a run that lacks no acknowledged element. e is the subject of the anomaly a, or nil.
