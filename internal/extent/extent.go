@@ -61,7 +61,7 @@ type Damage struct {
 	Missing, Of int
 	// Seen is the number of missing writes that a read had returned before they vanished.
 	Seen int
-	// Later is the number of writes that were acknowledged after the last missing one.
+	// Later is the number of writes that were acknowledged after the last missing one, and that the system has kept.
 	Later int
 	// Node is the node that differs from the others, if the shape is OneNode and the history shows which one it is.
 	Node string
@@ -71,7 +71,8 @@ type Damage struct {
 	// Progress is the last op that returned a write from before a Tail for the first time. It is 0 if that
 	// op is a final read, whose time says nothing.
 	Progress int
-	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself.
+	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself, and
+	// its counts include the writes after its To.
 	Stretches []Stretch
 	// Dirty is the anomaly's dirty read, if the shape is Unacknowledged.
 	Dirty DirtyRead
@@ -81,7 +82,8 @@ type Damage struct {
 type Stretch struct {
 	From, To int // the acknowledgements of its first and last missing write
 	Missing  int // the number of its missing writes
-	Kept     int // the number of writes between From and To that are not missing
+	Kept     int // the number of writes between From and To that the system has kept
+	Unread   int // the number of writes between From and To that no read came late enough to check
 }
 
 // A DirtyRead is a call that found a value whose write was never acknowledged.

@@ -280,3 +280,19 @@ func TestElementsAreComparedAsValues(t *testing.T) {
 	rows.put("n1", "add", 2)
 	rows.expect(t, "0/0", "lost", rows.read("n1", []map[string]int{{"value": 1}}))
 }
+
+func TestWritesAfterTheLastReadAreNeitherMissingNorKept(t *testing.T) {
+	for want, returned := range map[string][]int{"tail 10/16": {0}, "gaps 1/16": {0, 1, 2, 3, 4, 5, 6, 7, 8, 9}} {
+		var s script
+		for i := range 11 {
+			s.put("n1", "add", i)
+		}
+		read := s.read("n1", returned)
+		for i := range 5 {
+			s.put("n1", "add", 100+i)
+		}
+		if d := s.expect(t, want, "lost", read); d.Later != 0 || d.Stretches[0].Kept != 0 {
+			t.Errorf("%s: got %+v, want no kept write after the first missing one", want, d)
+		}
+	}
+}

@@ -167,7 +167,7 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	measure := func(missing func(*element) bool) Damage {
 		fates := make([]fate, len(owed))
 		for i, e := range owed {
-			fates[i] = fate{op: e.End, missing: missing(e), seen: e.seen >= 0, ignored: e.ignored(crashes)}
+			fates[i] = fate{op: e.End, missing: missing(e), unread: e.unread(), seen: e.seen >= 0, ignored: e.missing() && e.ignored(crashes)}
 		}
 		return lossOf(l.unit, fates)
 	}
@@ -230,6 +230,9 @@ func (e *element) compare(h histories.History, holders []string) {
 
 // missing reports whether no node has e in the end, or no consumer got it.
 func (e *element) missing() bool { return !e.kept && (e.in.consumed || e.gone >= 0) }
+
+// unread reports whether no read shows the fate of e.
+func (e *element) unread() bool { return !e.kept && !e.missing() && e.seen < 0 }
 
 // ignored reports whether e never appeared, and a read lacked it before a crash could have destroyed it.
 func (e *element) ignored(crashes []int) bool {

@@ -16,6 +16,7 @@ const (
 type fate struct {
 	op      int // the acknowledgement
 	missing bool
+	unread  bool // it is not missing only because no read came late enough to tell
 	seen    bool // a read has returned the write
 	ignored bool // no read has returned it, and one lacked it before the next crash
 }
@@ -23,17 +24,22 @@ type fate struct {
 // lossOf returns the damage that the fates show, with the shape Tail or Gaps. They must be sorted by their ops.
 func lossOf(unit Unit, fates []fate) Damage {
 	d, start := Damage{Shape: Gaps, Unit: unit, Of: len(fates)}, tailStart(fates)
-	kept := 0 // since the last missing write
+	kept, unread := 0, 0 // since the last missing write
 	for i, f := range fates {
+		if f.unread {
+			unread++
+			continue
+		}
 		if !f.missing {
 			kept++
 			continue
 		}
 		if d.Missing == 0 || i == start || i < start && kept > bridgeMax {
-			d.Stretches, kept = append(d.Stretches, Stretch{From: f.op}), 0
+			d.Stretches, kept, unread = append(d.Stretches, Stretch{From: f.op}), 0, 0
 		}
 		s := &d.Stretches[len(d.Stretches)-1]
-		s.To, s.Missing, s.Kept, kept = f.op, s.Missing+1, s.Kept+kept, 0
+		s.To, s.Missing, s.Kept, s.Unread = f.op, s.Missing+1, s.Kept+kept, s.Unread+unread
+		kept, unread = 0, 0
 		if d.Missing++; f.seen {
 			d.Seen++
 		}
@@ -44,7 +50,8 @@ func lossOf(unit Unit, fates []fate) Damage {
 	last := &d.Stretches[len(d.Stretches)-1]
 	d.From, d.To, d.Later = d.Stretches[0].From, last.To, kept
 	if start < len(fates) {
-		d.Shape, d.From, d.To, last.Kept = Tail, last.From, histories.Never, last.Kept+kept
+		d.Shape, d.From, d.To = Tail, last.From, histories.Never
+		last.Kept, last.Unread = last.Kept+kept, last.Unread+unread
 	}
 	return d
 }
@@ -57,6 +64,9 @@ func tailStart(fates []fate) int {
 	start, score, best, ignored := len(fates), 0, 0, 0
 	for i := len(fates) - 1; i >= 0; i-- {
 		f := fates[i]
+		if f.unread {
+			continue
+		}
 		if !f.missing || f.seen {
 			score -= tailRatio
 			continue

@@ -85,7 +85,7 @@ func (s *scene) wholeDamage() string {
 		told += "; reads had returned " + plural.Number(d.Seen) + " of them before"
 	}
 	if d.Later > 0 && d.Unit != extent.Writes && d.Unit != extent.Changes {
-		told += "; " + byNumber(d.Later, "the one after that was", "the "+plural.Number(d.Later)+" after that were") + " not lost"
+		told += "; " + byNumber(d.Later, "1 later one was", plural.Number(d.Later)+" later ones were") + " not lost"
 	}
 	return told
 }
@@ -108,7 +108,7 @@ func (s *scene) tail() string {
 	if d.Seen > 0 {
 		fate = "remained"
 	}
-	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept), s.time(tail.From), fate)
+	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept+tail.Unread), s.time(tail.From), fate)
 	if s.between(d.From, d.Progress) > together {
 		told += "; older ones went on appearing until " + s.time(d.Progress)
 	}
