@@ -296,3 +296,17 @@ func TestWritesAfterTheLastReadAreNeitherMissingNorKept(t *testing.T) {
 		}
 	}
 }
+
+func TestStaleLastReadOfAListIsNoLoss(t *testing.T) {
+	var s script
+	for i := range 3 {
+		s.put("n1", "txn", [][]any{{"append", 7, i}})
+	}
+	read := func(list ...int) int {
+		return s.call("n2", "ok", "txn", [][]any{{"r", 7, nil}}, [][]any{{"r", 7, list}})
+	}
+	s.expect(t, "0/0", "G-single-item-realtime", read(0))
+	s.expect(t, "gaps 1/3", "G-single-item-realtime", read(0, 2))
+	s.final = true
+	s.expect(t, "gaps 2/3", "G-single-item-realtime", read(0))
+}

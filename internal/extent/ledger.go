@@ -12,6 +12,9 @@ import (
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
+// staleCycles are the kinds of anomalies in lists that a stale read causes as well as a loss.
+var staleCycles = []string{"G-single-item-realtime", "G-single-item-process"}
+
 // A ledger has the fate of each element that clients have put into collections. All writes must be
 // added before the first read, and the reads in the order of their invocations.
 type ledger struct {
@@ -24,6 +27,7 @@ type ledger struct {
 
 	everywhere Damage            // the elements that no node has
 	atNode     map[string]Damage // the elements that a node lacks, although another has them
+	proven     bool              // stale reads do not explain all missing elements
 	vanished   []*element        // those that were read, never acknowledged, and are gone
 }
 
@@ -42,6 +46,7 @@ type view struct {
 	histories.Span
 	node     string
 	elements [][]byte
+	newest   int // the last invocation among the writes of its elements
 }
 
 // An element is a value in a collection, with its first acknowledged write or else its first write.
@@ -54,6 +59,7 @@ type element struct {
 	gone    int      // the completion of a last read that lacks it, or -1
 	lacking []string // the nodes of such reads
 	kept    bool     // a last read returned it, or a client consumed or removed it
+	proven  bool     // a read that lacks it is final, or has a newer element, so it is not merely stale
 
 	offset        int64 // of a message
 	placed, final bool  // the offset is known; a final poll returned the message
@@ -116,13 +122,12 @@ func (l *ledger) identify(c *collection, value []byte) *element {
 
 // read adds a call that returned a whole collection.
 func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
-	c := l.collection(key)
+	c, v := l.collection(key), view{Span: call, node: l.h.Node(call.Begin), elements: values}
 	for _, value := range values {
 		if e := l.identify(c, value); e != nil {
-			e.first, e.seen = cmp.Or(e.first, call.End), call.End
+			e.first, e.seen, v.newest = cmp.Or(e.first, call.End), call.End, max(v.newest, e.Begin)
 		}
 	}
-	v := view{call, l.h.Node(call.Begin), values}
 	c.last = append(slices.DeleteFunc(c.last, func(old view) bool { return old.node == v.node || !l.h.Final(old.Begin) }), v)
 	c.complete = append(c.complete, call.Begin)
 }
@@ -157,7 +162,7 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 		e.compare(l.h, compared[e.in][e])
 		switch {
 		case e.Outcome == histories.OK:
-			owed = append(owed, e)
+			owed, l.proven = append(owed, e), l.proven || e.missing() && (e.proven || e.in.consumed)
 		case e.seen >= 0 && e.missing():
 			l.vanished = append(l.vanished, e)
 		}
@@ -224,6 +229,7 @@ func (e *element) compare(h histories.History, holders []string) {
 		known := e.Outcome == histories.OK && e.End < v.Begin || e.seen >= 0 && (e.kept || e.seen < v.Begin)
 		if known && !slices.Contains(holders, v.node) && !catchup.Provisional(h, v.Begin) {
 			e.lacking, e.gone = append(e.lacking, v.node), v.End
+			e.proven = e.proven || h.Final(v.Begin) || e.End < v.newest
 		}
 	}
 }
@@ -252,6 +258,9 @@ func (l *ledger) damage(a checker.Anomaly) Damage {
 	}
 	if l.everywhere.Missing == 0 {
 		return l.dirty(a, e)
+	}
+	if !l.proven && slices.Contains(staleCycles, a.Kind) {
+		return Damage{}
 	}
 	if e != nil && !e.missing() || a.Kind == "revived" || last < l.everywhere.Stretches[0].From {
 		return Damage{}
