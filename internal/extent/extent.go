@@ -69,8 +69,11 @@ type Damage struct {
 	// missing write. For a Tail, From is its first write, and To is histories.Never.
 	From, To int
 	// Progress is the last op that returned a write from before a Tail for the first time. It is 0 if that
-	// op is a final read, whose time says nothing.
+	// op is a node's first final read, whose time says nothing.
 	Progress int
+	// Backlog reports that Progress is a last read, so the missing writes may only be late. The shape is
+	// then "", and the other fields are those of a Tail.
+	Backlog bool
 	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself, and
 	// its counts include the writes after its To.
 	Stretches []Stretch

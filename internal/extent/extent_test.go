@@ -310,3 +310,19 @@ func TestStaleLastReadOfAListIsNoLoss(t *testing.T) {
 	s.final = true
 	s.expect(t, "gaps 2/3", "G-single-item-realtime", read(0))
 }
+
+func TestShrinkingBacklogIsNoTail(t *testing.T) {
+	var s script
+	for i := range 30 {
+		s.put("n1", "add", i)
+	}
+	s.final = true
+	s.read("n1", []int{0})
+	progress := s.read("n1", []int{0, 1})
+	if d := s.expect(t, "28/30", "lost", progress); !d.Backlog {
+		t.Errorf("got %+v, want a backlog", d)
+	}
+	if d := s.expect(t, "tail 28/30", "lost", s.read("n1", []int{0, 1})); d.Backlog || d.Progress != progress {
+		t.Errorf("got %+v, want progress until op %d", d, progress)
+	}
+}

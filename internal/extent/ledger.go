@@ -59,6 +59,7 @@ type element struct {
 	gone    int      // the completion of a last read that lacks it, or -1
 	lacking []string // the nodes of such reads
 	kept    bool     // a last read returned it, or a client consumed or removed it
+	late    bool     // it appeared between two final reads of a node
 	proven  bool     // a read that lacks it is final, or has a newer element, so it is not merely stale
 
 	offset        int64 // of a message
@@ -123,8 +124,10 @@ func (l *ledger) identify(c *collection, value []byte) *element {
 // read adds a call that returned a whole collection.
 func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
 	c, v := l.collection(key), view{Span: call, node: l.h.Node(call.Begin), elements: values}
+	repeats := slices.ContainsFunc(c.last, func(old view) bool { return old.node == v.node && l.h.Final(old.Begin) })
 	for _, value := range values {
 		if e := l.identify(c, value); e != nil {
+			e.late = e.late || repeats && e.first == 0
 			e.first, e.seen, v.newest = cmp.Or(e.first, call.End), call.End, max(v.newest, e.Begin)
 		}
 	}
@@ -178,7 +181,10 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	}
 	l.everywhere = measure((*element).missing)
 	if l.everywhere.Shape == Tail {
-		l.everywhere.Progress = l.progress(l.everywhere.From)
+		d := &l.everywhere
+		if d.Progress, d.Backlog = l.progress(d.From); d.Backlog {
+			d.Shape = ""
+		}
 	}
 	for _, e := range owed {
 		for _, node := range e.lacking {
@@ -192,17 +198,18 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	return l
 }
 
-// progress returns the Progress of a tail that begins with the op from.
-func (l *ledger) progress(from int) (op int) {
+// progress returns the Progress and the Backlog of a tail that begins with the op from.
+func (l *ledger) progress(from int) (op int, backlog bool) {
+	var latest *element
 	for _, e := range l.elements {
-		if e.End < from {
-			op = max(op, e.first)
+		if e.End < from && e.first > op {
+			op, latest = e.first, e
 		}
 	}
-	if l.h.Final(op) {
-		return 0
+	if latest == nil || l.h.Final(op) && !latest.late {
+		return 0, false
 	}
-	return op
+	return op, latest.late && slices.ContainsFunc(latest.in.last, func(v view) bool { return v.End == op })
 }
 
 // holders returns the nodes whose last reads have each element.

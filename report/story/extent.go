@@ -72,10 +72,12 @@ func (s *scene) wholeDamage() string {
 		count = "At least " + count
 	}
 	told := count + " " + words.noun + " " + byNumber(d.Missing, words.one, words.several) + ": "
-	switch d.Shape {
-	case extent.Deletes:
+	switch {
+	case d.Backlog:
+		return told + s.tail() + "; this may be a backlog, since it still shrank at the last read"
+	case d.Shape == extent.Deletes:
 		return told + byNumber(d.Missing, "a delete", "only deletes")
-	case extent.Tail:
+	case d.Shape == extent.Tail:
 		return told + s.tail()
 	}
 	told += s.spread()
