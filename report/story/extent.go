@@ -19,7 +19,7 @@ const crashNear = time.Second
 // losses has the words for each unit: its noun, and the fate of one and of several.
 var losses = map[extent.Unit]struct{ noun, one, several string }{
 	extent.Elements: {"acknowledged elements", "is missing in the end", "are missing in the end"},
-	extent.Enqueued: {"acknowledged elements", "never came out of the queue", "never came out of the queue"},
+	extent.Enqueued: {"acknowledged elements", "was never returned by the queue", "were never returned by the queue"},
 	extent.Messages: {"acknowledged messages", "is missing from the polls", "are missing from the polls"},
 	extent.Effects:  {"acknowledged effects", "never arrived downstream", "never arrived downstream"},
 	extent.Writes:   {"acknowledged writes", "was undone", "were undone"},
@@ -65,7 +65,7 @@ func (s *scene) wholeDamage() string {
 		if d.Node != "" {
 			where = ", only at " + s.mention(d.Node, role{})
 		}
-		return fmt.Sprintf("The acknowledged adds sum up to %s, and the final reads lack at least %s of that%s", plural.Number(d.Of), plural.Number(d.Missing), where)
+		return fmt.Sprintf("The acknowledged increments sum up to %s, and the final reads lack at least %s of that%s", plural.Number(d.Of), plural.Number(d.Missing), where)
 	case d.Shape == extent.OneNode:
 		return fmt.Sprintf("In the end, %s lacks %s %s that other nodes have: %s", s.mention(d.Node, role{}), count, words.noun, s.spread())
 	case d.Unit == extent.Writes: // a later write may hide a loss
@@ -132,9 +132,14 @@ func (s *scene) spread() string {
 	if d.Unit != extent.Changes && !slices.ContainsFunc(d.Stretches, func(st extent.Stretch) bool { return !s.crashFollows(st.To) }) {
 		crash = byNumber(len(d.Stretches), ", just before a crash", ", each just before a crash")
 	}
+	kept := 0
+	for _, st := range d.Stretches {
+		kept += st.Kept
+	}
 	switch n := len(d.Stretches); {
 	case d.Missing == 1:
 		return "the one " + when + crash
+	case 2*kept > d.Missing: // the stretches have too many kept writes for that word
 	case n == 1:
 		return "one stretch, " + when + crash
 	case d.Missing > 2*n:
