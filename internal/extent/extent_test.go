@@ -326,3 +326,11 @@ func TestShrinkingBacklogIsNoTail(t *testing.T) {
 		t.Errorf("got %+v, want progress until op %d", d, progress)
 	}
 }
+
+func TestSkipOfAnUnacknowledgedChangeIsNoContradiction(t *testing.T) {
+	var s script
+	watch := s.call("n1", "ok", "watch", map[string]int{"after": 0}, []map[string]int{{"revision": 2}})
+	if d := s.expect(t, "gaps 0/0", "skipped-change", watch); d.Unit != Changes {
+		t.Errorf("got %+v, want the unit Changes", d)
+	}
+}

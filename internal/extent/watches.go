@@ -88,7 +88,7 @@ func (s skips) damage(a checker.Anomaly) Damage {
 		d = s.deletes
 	}
 	if d.Missing == 0 { // only other watches have shown the change
-		d.From, d.To = slices.Min(a.Ops), slices.Min(a.Ops)
+		d.Unit, d.From, d.To = Changes, slices.Min(a.Ops), slices.Min(a.Ops)
 	}
 	return d
 }

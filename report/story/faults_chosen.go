@@ -58,8 +58,9 @@ func nearestHeading(told int, what string, total int, until string) string {
 	return fmt.Sprintf("Of %s %s, %s nearest to %s", plural.Count(total, "fault"), until, byNumber(told, "this one is", "these are"), what)
 }
 
-// atEdges returns the disturbances that are nearest to the edges of the damage. Each edge gets its nearest
-// one before any gets a second. A disturbance that is much farther away than the nearest of all is left out.
+// atEdges returns the disturbances that are nearest to the edges of the damage. The crash that explains a
+// forgetting comes first. Each edge gets its nearest one before any gets a second.
+// A disturbance that is much farther away than the nearest of all is left out.
 func (s *scene) atEdges(all []disturbance, edges []timeline.Period[int]) (told []disturbance) {
 	distance := func(d disturbance, edge timeline.Period[int]) time.Duration {
 		near := max(0, s.between(edge.To, d.from), s.between(min(d.to, s.h.Len()-1), edge.From))
@@ -84,14 +85,14 @@ func (s *scene) atEdges(all []disturbance, edges []timeline.Period[int]) (told [
 			told = append(told, d)
 		}
 	}
+	if d, ok := s.forgetting(all, edges[0]); ok {
+		tell(d)
+	}
 	for rank := range min(len(all), faultsMax) {
 		for i, edge := range edges {
 			if d := ranked[i][rank]; distance(d, edge) <= 2*least+time.Second {
 				tell(d)
 			}
-		}
-		if d, ok := s.forgetting(all, edges[0]); ok {
-			tell(d)
 		}
 	}
 	return told

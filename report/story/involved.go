@@ -8,7 +8,7 @@ import (
 )
 
 // Involved returns the nodes and the faults that take part in an anomaly. The faults are those that Explain
-// tells. Like sentences, its texts quote the system under test.
+// tells if a is the only anomaly. Like sentences, its texts quote the system under test.
 func Involved(r Run, a checker.Anomaly) cast.Scene {
 	s := newScene(newCluster(r), a).measured([]checker.Anomaly{a})
 	if !r.byJudge(a) {
