@@ -97,12 +97,6 @@ type DirtyRead struct {
 	Gone  int    // the completion of a later call that shows the value to be gone, or -1
 }
 
-// Of returns the damage of which the anomaly a is a part. all are the anomalies of the run, and h is its history.
-// A caller that asks for several anomalies of one run should keep an Index.
-func Of(h histories.History, a checker.Anomaly, all []checker.Anomaly) Damage {
-	return NewIndex(h, all).Of(a)
-}
-
 // An Index measures the damage of one run. It reads the history only when needed, and keeps what it has read.
 type Index struct {
 	h   histories.History

@@ -55,7 +55,7 @@ func (s *script) expect(t *testing.T, want, kind string, ops ...int) Damage {
 		t.Fatal(err)
 	}
 	a := checker.Anomaly{Kind: kind, Ops: ops}
-	d := Of(h, a, []checker.Anomaly{a})
+	d := NewIndex(h, []checker.Anomaly{a}).Of(a)
 	if got := strings.TrimSpace(fmt.Sprintf("%s %d/%d %s", d.Shape, d.Missing, d.Of, d.Node)); got != want {
 		t.Errorf("%s: got %q, want %q: %+v", kind, got, want, d)
 	}

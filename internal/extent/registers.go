@@ -56,15 +56,23 @@ func readRegisters(h histories.History, line *timeline.Timeline) *registers {
 	all := &registers{h: h, line: line, byKey: map[int]*register{}, serving: map[string]bool{}, atNode: map[string]Damage{}}
 	var inOrder []*register
 	for c := range h.Spans() {
+		all.serving[h.Node(c.Begin)] = true
+		value, ok := written(h, c.Begin)
+		if !ok {
+			continue
+		}
 		r := all.byKey[h.KeyID(c.Begin)]
 		if r == nil {
 			r = &register{byValue: map[string][]*update{}, lastFound: map[string]int{}}
 			all.byKey[h.KeyID(c.Begin)], inOrder = r, append(inOrder, r)
 		}
-		all.serving[h.Node(c.Begin)] = true
-		if value, ok := written(h, c.Begin); ok {
-			u := &update{Span: c, value: value, known: histories.Never}
-			r.byValue[value], all.updates = append(r.byValue[value], u), append(all.updates, u)
+		u := &update{Span: c, value: value, known: histories.Never}
+		r.byValue[value], all.updates = append(r.byValue[value], u), append(all.updates, u)
+	}
+	for c := range h.Spans() {
+		r := all.byKey[h.KeyID(c.Begin)]
+		if r == nil { // the key may be a set, whose reads are too large to copy
+			continue
 		}
 		if value, ok := found(h, lastOp(c)); ok {
 			r.sightings, r.lastFound[value] = append(r.sightings, sighting{c, value}), c.Begin

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/timeline"
@@ -26,16 +25,16 @@ var losses = map[extent.Unit]struct{ noun, one, several string }{
 	extent.Changes:  {"acknowledged changes", "was skipped by a watch", "were skipped by watches"},
 }
 
-// measured returns s with the whole damage of which its anomaly is a part. all are the anomalies of the run.
-func (s *scene) measured(all []checker.Anomaly) *scene {
-	s.harm = extent.Of(s.h, s.Anomaly, all)
+// measured returns s with the whole damage of which its anomaly is a part.
+func (s *scene) measured(damage *extent.Index) *scene {
+	s.harm = damage.Of(s.Anomaly)
 	return s
 }
 
 // inTail returns the index of an anomaly like anomalies[i] that belongs to the tail of its damage, or else i.
 // An earlier, single loss would be a misleading example.
-func inTail(h histories.History, anomalies []checker.Anomaly, i int) int {
-	d := extent.Of(h, anomalies[i], anomalies)
+func inTail(damage *extent.Index, anomalies []checker.Anomaly, i int) int {
+	d := damage.Of(anomalies[i])
 	if d.Shape != extent.Tail {
 		return i
 	}

@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/report/internal/cast"
 )
 
 // Involved returns the nodes and the faults that take part in an anomaly. The faults are those that Explain
 // tells if a is the only anomaly. Like sentences, its texts quote the system under test.
 func Involved(r Run, a checker.Anomaly) cast.Scene {
-	s := newScene(newCluster(r), a).measured([]checker.Anomaly{a})
+	s := newScene(newCluster(r), a).measured(extent.NewIndex(r.History, []checker.Anomaly{a}))
 	if !r.byJudge(a) {
 		s.events(templates[s.toldAs().Kind]) // it may find further nodes and ops, which decide on the faults
 	}

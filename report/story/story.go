@@ -65,12 +65,13 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	if len(anomalies) == 0 {
 		return nil
 	}
-	anomalies = ExplainedFirst(r, anomalies)
+	damage := extent.NewIndex(r.History, anomalies)
+	anomalies = explainedFirst(r, anomalies, damage)
 	s := newScene(newCluster(r), anomalies[0])
 	if r.byJudge(s.Anomaly) {
 		return s.retoldFromJudge()
 	}
-	whole, explained := sentences(s.measured(anomalies).wholeDamage()), s.toldAs()
+	whole, explained := sentences(s.measured(damage).wholeDamage()), s.toldAs()
 	told := s.events(templates[explained.Kind])
 	told = append(told, s.fromLogs()...)
 	told = append(told, slices.Concat(sentences(s.damages()), s.faults())...)
@@ -100,6 +101,10 @@ func (s *scene) toldAs() checker.Anomaly {
 // possible a plain one with a rule. Of torture's own nodes it takes the earliest, because later ones
 // tend to be its symptoms.
 func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
+	return explainedFirst(r, anomalies, extent.NewIndex(r.History, anomalies))
+}
+
+func explainedFirst(r Run, anomalies []checker.Anomaly, damage *extent.Index) []checker.Anomaly {
 	if len(anomalies) == 0 {
 		return nil
 	}
@@ -114,8 +119,8 @@ func ExplainedFirst(r Run, anomalies []checker.Anomaly) []checker.Anomaly {
 	if i := slices.IndexFunc(anomalies, lostAtNode); i >= 0 && r.Foreign && anomalies[best].Kind == "stale" {
 		best = i
 	}
-	if r.Foreign {
-		best = inTail(r.History, anomalies, best)
+	if r.Foreign && len(anomalies) > 1 {
+		best = inTail(damage, anomalies, best)
 	}
 	return slices.Concat(anomalies[best:best+1], anomalies[:best], anomalies[best+1:])
 }
