@@ -61,7 +61,7 @@ type Damage struct {
 	Missing, Of int
 	// Seen is the number of missing writes that a read had returned before they vanished.
 	Seen int
-	// Later is the number of writes that were acknowledged after the last missing one.
+	// Later is the number of writes that were acknowledged after the last missing one, and that the system has kept.
 	Later int
 	// Node is the node that differs from the others, if the shape is OneNode and the history shows which one it is.
 	Node string
@@ -69,9 +69,13 @@ type Damage struct {
 	// missing write. For a Tail, From is its first write, and To is histories.Never.
 	From, To int
 	// Progress is the last op that returned a write from before a Tail for the first time. It is 0 if that
-	// op is a final read, whose time says nothing.
+	// op is a node's first final read, whose time says nothing.
 	Progress int
-	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself.
+	// Backlog reports that Progress is a last read, so the missing writes may only be late. The shape is
+	// then "", and the other fields are those of a Tail.
+	Backlog bool
+	// Stretches divide the missing writes, in the order of time. The last one of a Tail is the tail itself, and
+	// its counts include the writes after its To.
 	Stretches []Stretch
 	// Dirty is the anomaly's dirty read, if the shape is Unacknowledged.
 	Dirty DirtyRead
@@ -81,7 +85,8 @@ type Damage struct {
 type Stretch struct {
 	From, To int // the acknowledgements of its first and last missing write
 	Missing  int // the number of its missing writes
-	Kept     int // the number of writes between From and To that are not missing
+	Kept     int // the number of writes between From and To that the system has kept
+	Unread   int // the number of writes between From and To that no read came late enough to check
 }
 
 // A DirtyRead is a call that found a value whose write was never acknowledged.
@@ -90,12 +95,6 @@ type DirtyRead struct {
 	Write int    // the completion of the write, or its invocation if it has none
 	Read  int    // the completion of the call that found the value
 	Gone  int    // the completion of a later call that shows the value to be gone, or -1
-}
-
-// Of returns the damage of which the anomaly a is a part. all are the anomalies of the run, and h is its history.
-// A caller that asks for several anomalies of one run should keep an Index.
-func Of(h histories.History, a checker.Anomaly, all []checker.Anomaly) Damage {
-	return NewIndex(h, all).Of(a)
 }
 
 // An Index measures the damage of one run. It reads the history only when needed, and keeps what it has read.

@@ -55,7 +55,7 @@ func (s *script) expect(t *testing.T, want, kind string, ops ...int) Damage {
 		t.Fatal(err)
 	}
 	a := checker.Anomaly{Kind: kind, Ops: ops}
-	d := Of(h, a, []checker.Anomaly{a})
+	d := NewIndex(h, []checker.Anomaly{a}).Of(a)
 	if got := strings.TrimSpace(fmt.Sprintf("%s %d/%d %s", d.Shape, d.Missing, d.Of, d.Node)); got != want {
 		t.Errorf("%s: got %q, want %q: %+v", kind, got, want, d)
 	}
@@ -265,5 +265,72 @@ func TestRecordedRuns(t *testing.T) {
 		if got := strings.Join(slices.Sorted(maps.Keys(found)), ", "); got != want {
 			t.Errorf("%s: got %q, want %q", bug, got, want)
 		}
+	}
+}
+
+func TestElementsAreComparedAsValues(t *testing.T) {
+	var s, rows script
+	s.put("n1", "add", json.RawMessage(`{"b":1,"a":2}`))
+	s.put("n1", "add", json.RawMessage(`2.0`))
+	s.put("n1", "add", 3)
+	s.put("n1", "add", 4)
+	s.expect(t, "gaps 1/4", "lost", s.read("n1", json.RawMessage(`[{"a":2,"b":1},2,3.0]`)))
+
+	rows.put("n1", "add", 1)
+	rows.put("n1", "add", 2)
+	rows.expect(t, "0/0", "lost", rows.read("n1", []map[string]int{{"value": 1}}))
+}
+
+func TestWritesAfterTheLastReadAreNeitherMissingNorKept(t *testing.T) {
+	for want, returned := range map[string][]int{"tail 10/16": {0}, "gaps 1/16": {0, 1, 2, 3, 4, 5, 6, 7, 8, 9}} {
+		var s script
+		for i := range 11 {
+			s.put("n1", "add", i)
+		}
+		read := s.read("n1", returned)
+		for i := range 5 {
+			s.put("n1", "add", 100+i)
+		}
+		if d := s.expect(t, want, "lost", read); d.Later != 0 || d.Stretches[0].Kept != 0 {
+			t.Errorf("%s: got %+v, want no kept write after the first missing one", want, d)
+		}
+	}
+}
+
+func TestStaleLastReadOfAListIsNoLoss(t *testing.T) {
+	var s script
+	for i := range 3 {
+		s.put("n1", "txn", [][]any{{"append", 7, i}})
+	}
+	read := func(list ...int) int {
+		return s.call("n2", "ok", "txn", [][]any{{"r", 7, nil}}, [][]any{{"r", 7, list}})
+	}
+	s.expect(t, "0/0", "G-single-item-realtime", read(0))
+	s.expect(t, "gaps 1/3", "G-single-item-realtime", read(0, 2))
+	s.final = true
+	s.expect(t, "gaps 2/3", "G-single-item-realtime", read(0))
+}
+
+func TestShrinkingBacklogIsNoTail(t *testing.T) {
+	var s script
+	for i := range 30 {
+		s.put("n1", "add", i)
+	}
+	s.final = true
+	s.read("n1", []int{0})
+	progress := s.read("n1", []int{0, 1})
+	if d := s.expect(t, "28/30", "lost", progress); !d.Backlog {
+		t.Errorf("got %+v, want a backlog", d)
+	}
+	if d := s.expect(t, "tail 28/30", "lost", s.read("n1", []int{0, 1})); d.Backlog || d.Progress != progress {
+		t.Errorf("got %+v, want progress until op %d", d, progress)
+	}
+}
+
+func TestSkipOfAnUnacknowledgedChangeIsNoContradiction(t *testing.T) {
+	var s script
+	watch := s.call("n1", "ok", "watch", map[string]int{"after": 0}, []map[string]int{{"revision": 2}})
+	if d := s.expect(t, "gaps 0/0", "skipped-change", watch); d.Unit != Changes {
+		t.Errorf("got %+v, want the unit Changes", d)
 	}
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
+// staleCycles are the kinds of anomalies in lists that a stale read causes as well as a loss.
+var staleCycles = []string{"G-single-item-realtime", "G-single-item-process"}
+
 // A ledger has the fate of each element that clients have put into collections. All writes must be
 // added before the first read, and the reads in the order of their invocations.
 type ledger struct {
@@ -20,17 +23,20 @@ type ledger struct {
 	byKey    map[string]*collection
 	elements []*element
 
+	returned, recognized bool // reads have returned some value, and some value of a write
+
 	everywhere Damage            // the elements that no node has
 	atNode     map[string]Damage // the elements that a node lacks, although another has them
+	proven     bool              // stale reads do not explain all missing elements
 	vanished   []*element        // those that were read, never acknowledged, and are gone
 }
 
 // A collection is a set, a list, a queue or a log.
 type collection struct {
-	elements map[string]*element
-	last     []view // each node's last final read, or else the last read
-	consumed bool   // reads take its elements, or return only some of them
-	complete []int  // the invocations of the reads that had to return all remaining elements
+	elements map[string]*element // by their canonical JSON
+	last     []view              // each node's last final read, or else the last read
+	consumed bool                // reads take its elements, or return only some of them
+	complete []int               // the invocations of the reads that had to return all remaining elements
 
 	passed []timeline.Period[int] // of a log: the offsets between the first and the last message of each final poll
 }
@@ -40,6 +46,7 @@ type view struct {
 	histories.Span
 	node     string
 	elements [][]byte
+	newest   int // the last invocation among the writes of its elements
 }
 
 // An element is a value in a collection, with its first acknowledged write or else its first write.
@@ -52,6 +59,8 @@ type element struct {
 	gone    int      // the completion of a last read that lacks it, or -1
 	lacking []string // the nodes of such reads
 	kept    bool     // a last read returned it, or a client consumed or removed it
+	late    bool     // it appeared between two final reads of a node
+	proven  bool     // a read that lacks it is final, or has a newer element, so it is not merely stale
 
 	offset        int64 // of a message
 	placed, final bool  // the offset is known; a final poll returned the message
@@ -74,14 +83,23 @@ func (l *ledger) collection(key []byte) *collection {
 	return c
 }
 
+// find returns the element with a value, however its JSON is spelled, or nil.
+func (c *collection) find(value []byte) *element {
+	if e := c.elements[string(value)]; e != nil || len(c.elements) == 0 {
+		return e
+	}
+	return c.elements[jsontext.Text(value)]
+}
+
 // write adds a call that puts a value into a collection, and returns its element.
 func (l *ledger) write(unit Unit, key, value []byte, call histories.Span) *element {
 	c := l.collection(key)
 	l.unit, c.consumed = unit, unit == Enqueued || unit == Messages
-	e := c.elements[string(value)]
+	text := jsontext.Text(value)
+	e := c.elements[text]
 	switch {
 	case e == nil:
-		e = &element{Span: call, in: c, value: string(value), seen: -1, gone: -1}
+		e = &element{Span: call, in: c, value: text, seen: -1, gone: -1}
 		c.elements[e.value], l.elements = e, append(l.elements, e)
 	case e.Outcome != histories.OK && call.Outcome == histories.OK:
 		e.Span = call
@@ -91,20 +109,28 @@ func (l *ledger) write(unit Unit, key, value []byte, call histories.Span) *eleme
 
 // excuse notes that a client may have removed a value.
 func (l *ledger) excuse(key, value []byte) {
-	if e := l.collection(key).elements[string(value)]; e != nil {
+	if e := l.collection(key).find(value); e != nil {
 		e.kept = true
 	}
 }
 
+// identify returns the element of c with a value that a read has returned, or nil.
+func (l *ledger) identify(c *collection, value []byte) *element {
+	e := c.find(value)
+	l.returned, l.recognized = true, l.recognized || e != nil
+	return e
+}
+
 // read adds a call that returned a whole collection.
 func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
-	c := l.collection(key)
+	c, v := l.collection(key), view{Span: call, node: l.h.Node(call.Begin), elements: values}
+	repeats := slices.ContainsFunc(c.last, func(old view) bool { return old.node == v.node && l.h.Final(old.Begin) })
 	for _, value := range values {
-		if e := c.elements[string(value)]; e != nil {
-			e.first, e.seen = cmp.Or(e.first, call.End), call.End
+		if e := l.identify(c, value); e != nil {
+			e.late = e.late || repeats && e.first == 0
+			e.first, e.seen, v.newest = cmp.Or(e.first, call.End), call.End, max(v.newest, e.Begin)
 		}
 	}
-	v := view{call, l.h.Node(call.Begin), values}
 	c.last = append(slices.DeleteFunc(c.last, func(old view) bool { return old.node == v.node || !l.h.Final(old.Begin) }), v)
 	c.complete = append(c.complete, call.Begin)
 }
@@ -113,7 +139,7 @@ func (l *ledger) read(key []byte, values [][]byte, call histories.Span) {
 func (l *ledger) consume(key []byte, values [][]byte, call histories.Span, exhausted bool) {
 	c := l.collection(key)
 	for _, value := range values {
-		if e := c.elements[string(value)]; e != nil {
+		if e := l.identify(c, value); e != nil {
 			e.first, e.kept, e.final = cmp.Or(e.first, call.End), true, e.final || l.h.Final(call.Begin)
 		}
 	}
@@ -124,6 +150,9 @@ func (l *ledger) consume(key []byte, values [][]byte, call histories.Span, exhau
 
 // settle compares the elements with the last reads, measures the losses, and returns l.
 func (l *ledger) settle(line *timeline.Timeline) *ledger {
+	if l.returned && !l.recognized { // the reads have another form than the writes, such as rows of a table
+		return l
+	}
 	var owed []*element
 	compared := map[*collection]map[*element][]string{}
 	for _, e := range l.elements {
@@ -136,7 +165,7 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 		e.compare(l.h, compared[e.in][e])
 		switch {
 		case e.Outcome == histories.OK:
-			owed = append(owed, e)
+			owed, l.proven = append(owed, e), l.proven || e.missing() && (e.proven || e.in.consumed)
 		case e.seen >= 0 && e.missing():
 			l.vanished = append(l.vanished, e)
 		}
@@ -146,13 +175,16 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	measure := func(missing func(*element) bool) Damage {
 		fates := make([]fate, len(owed))
 		for i, e := range owed {
-			fates[i] = fate{op: e.End, missing: missing(e), seen: e.seen >= 0, ignored: e.ignored(crashes)}
+			fates[i] = fate{op: e.End, missing: missing(e), unread: e.unread(), seen: e.seen >= 0, ignored: e.missing() && e.ignored(crashes)}
 		}
 		return lossOf(l.unit, fates)
 	}
 	l.everywhere = measure((*element).missing)
 	if l.everywhere.Shape == Tail {
-		l.everywhere.Progress = l.progress(l.everywhere.From)
+		d := &l.everywhere
+		if d.Progress, d.Backlog = l.progress(d.From); d.Backlog {
+			d.Shape = ""
+		}
 	}
 	for _, e := range owed {
 		for _, node := range e.lacking {
@@ -166,17 +198,18 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	return l
 }
 
-// progress returns the Progress of a tail that begins with the op from.
-func (l *ledger) progress(from int) (op int) {
+// progress returns the Progress and the Backlog of a tail that begins with the op from.
+func (l *ledger) progress(from int) (op int, backlog bool) {
+	var latest *element
 	for _, e := range l.elements {
-		if e.End < from {
-			op = max(op, e.first)
+		if e.End < from && e.first > op {
+			op, latest = e.first, e
 		}
 	}
-	if l.h.Final(op) {
-		return 0
+	if latest == nil || l.h.Final(op) && !latest.late {
+		return 0, false
 	}
-	return op
+	return op, latest.late && slices.ContainsFunc(latest.in.last, func(v view) bool { return v.End == op })
 }
 
 // holders returns the nodes whose last reads have each element.
@@ -184,7 +217,7 @@ func (c *collection) holders() map[*element][]string {
 	nodes := map[*element][]string{}
 	for _, v := range c.last {
 		for _, value := range v.elements {
-			if e := c.elements[string(value)]; e != nil {
+			if e := c.find(value); e != nil {
 				nodes[e] = append(nodes[e], v.node)
 			}
 		}
@@ -203,12 +236,16 @@ func (e *element) compare(h histories.History, holders []string) {
 		known := e.Outcome == histories.OK && e.End < v.Begin || e.seen >= 0 && (e.kept || e.seen < v.Begin)
 		if known && !slices.Contains(holders, v.node) && !catchup.Provisional(h, v.Begin) {
 			e.lacking, e.gone = append(e.lacking, v.node), v.End
+			e.proven = e.proven || h.Final(v.Begin) || e.End < v.newest
 		}
 	}
 }
 
 // missing reports whether no node has e in the end, or no consumer got it.
 func (e *element) missing() bool { return !e.kept && (e.in.consumed || e.gone >= 0) }
+
+// unread reports whether no read shows the fate of e.
+func (e *element) unread() bool { return !e.kept && !e.missing() && e.seen < 0 }
 
 // ignored reports whether e never appeared, and a read lacked it before a crash could have destroyed it.
 func (e *element) ignored(crashes []int) bool {
@@ -229,6 +266,9 @@ func (l *ledger) damage(a checker.Anomaly) Damage {
 	if l.everywhere.Missing == 0 {
 		return l.dirty(a, e)
 	}
+	if !l.proven && slices.Contains(staleCycles, a.Kind) {
+		return Damage{}
+	}
 	if e != nil && !e.missing() || a.Kind == "revived" || last < l.everywhere.Stretches[0].From {
 		return Damage{}
 	}
@@ -248,7 +288,7 @@ func (l *ledger) subject(a checker.Anomaly) *element {
 	if !ok {
 		return nil
 	}
-	return l.collection(key).elements[string(value)]
+	return l.collection(key).find([]byte(value))
 }
 
 // dirty returns the damage of a run that lacks no acknowledged element. e is the subject of the anomaly a, or nil.

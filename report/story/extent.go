@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/timeline"
@@ -19,23 +18,23 @@ const crashNear = time.Second
 // losses has the words for each unit: its noun, and the fate of one and of several.
 var losses = map[extent.Unit]struct{ noun, one, several string }{
 	extent.Elements: {"acknowledged elements", "is missing in the end", "are missing in the end"},
-	extent.Enqueued: {"acknowledged elements", "never came out of the queue", "never came out of the queue"},
+	extent.Enqueued: {"acknowledged elements", "was never returned by the queue", "were never returned by the queue"},
 	extent.Messages: {"acknowledged messages", "is missing from the polls", "are missing from the polls"},
 	extent.Effects:  {"acknowledged effects", "never arrived downstream", "never arrived downstream"},
 	extent.Writes:   {"acknowledged writes", "was undone", "were undone"},
 	extent.Changes:  {"acknowledged changes", "was skipped by a watch", "were skipped by watches"},
 }
 
-// measured returns s with the whole damage of which its anomaly is a part. all are the anomalies of the run.
-func (s *scene) measured(all []checker.Anomaly) *scene {
-	s.harm = extent.Of(s.h, s.Anomaly, all)
+// measured returns s with the whole damage of which its anomaly is a part.
+func (s *scene) measured(damage *extent.Index) *scene {
+	s.harm = damage.Of(s.Anomaly)
 	return s
 }
 
 // inTail returns the index of an anomaly like anomalies[i] that belongs to the tail of its damage, or else i.
 // An earlier, single loss would be a misleading example.
-func inTail(h histories.History, anomalies []checker.Anomaly, i int) int {
-	d := extent.Of(h, anomalies[i], anomalies)
+func inTail(damage *extent.Index, anomalies []checker.Anomaly, i int) int {
+	d := damage.Of(anomalies[i])
 	if d.Shape != extent.Tail {
 		return i
 	}
@@ -65,17 +64,19 @@ func (s *scene) wholeDamage() string {
 		if d.Node != "" {
 			where = ", only at " + s.mention(d.Node, role{})
 		}
-		return fmt.Sprintf("The acknowledged adds sum up to %s, and the final reads lack at least %s of that%s", plural.Number(d.Of), plural.Number(d.Missing), where)
+		return fmt.Sprintf("The acknowledged increments sum up to %s, and the final reads lack at least %s of that%s", plural.Number(d.Of), plural.Number(d.Missing), where)
 	case d.Shape == extent.OneNode:
 		return fmt.Sprintf("In the end, %s lacks %s %s that other nodes have: %s", s.mention(d.Node, role{}), count, words.noun, s.spread())
 	case d.Unit == extent.Writes: // a later write may hide a loss
 		count = "At least " + count
 	}
 	told := count + " " + words.noun + " " + byNumber(d.Missing, words.one, words.several) + ": "
-	switch d.Shape {
-	case extent.Deletes:
+	switch {
+	case d.Backlog:
+		return told + s.tail() + "; this may be a backlog, since it still shrank at the last read"
+	case d.Shape == extent.Deletes:
 		return told + byNumber(d.Missing, "a delete", "only deletes")
-	case extent.Tail:
+	case d.Shape == extent.Tail:
 		return told + s.tail()
 	}
 	told += s.spread()
@@ -85,7 +86,7 @@ func (s *scene) wholeDamage() string {
 		told += "; reads had returned " + plural.Number(d.Seen) + " of them before"
 	}
 	if d.Later > 0 && d.Unit != extent.Writes && d.Unit != extent.Changes {
-		told += "; " + byNumber(d.Later, "the one after that was", "the "+plural.Number(d.Later)+" after that were") + " not lost"
+		told += "; " + byNumber(d.Later, "1 later one was", plural.Number(d.Later)+" later ones were") + " not lost"
 	}
 	return told
 }
@@ -108,7 +109,7 @@ func (s *scene) tail() string {
 	if d.Seen > 0 {
 		fate = "remained"
 	}
-	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept), s.time(tail.From), fate)
+	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept+tail.Unread), s.time(tail.From), fate)
 	if s.between(d.From, d.Progress) > together {
 		told += "; older ones went on appearing until " + s.time(d.Progress)
 	}
@@ -130,9 +131,14 @@ func (s *scene) spread() string {
 	if d.Unit != extent.Changes && !slices.ContainsFunc(d.Stretches, func(st extent.Stretch) bool { return !s.crashFollows(st.To) }) {
 		crash = byNumber(len(d.Stretches), ", just before a crash", ", each just before a crash")
 	}
+	kept := 0
+	for _, st := range d.Stretches {
+		kept += st.Kept
+	}
 	switch n := len(d.Stretches); {
 	case d.Missing == 1:
 		return "the one " + when + crash
+	case 2*kept > d.Missing: // the stretches have too many kept writes for that word
 	case n == 1:
 		return "one stretch, " + when + crash
 	case d.Missing > 2*n:
