@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/targets"
@@ -150,7 +151,9 @@ func (a *app) printShrinking(r hunts.Result) {
 			return
 		}
 	}
-	fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(told))
+	if realsystem.CheckRepeatable(told) == nil { // a shared copy cannot be replayed
+		fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(told))
+	}
 }
 
 // writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The

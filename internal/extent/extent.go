@@ -32,10 +32,12 @@ const (
 	Unacknowledged Shape = "unacknowledged"
 	// Deletes means that a watch skipped only deletes.
 	Deletes Shape = "deletes"
+	// Updates means that a watch skipped writes, and not only deletes. Unlike with Gaps, the store has not undone them.
+	Updates Shape = "updates"
 )
 
 // Shapes returns all shapes except "".
-func Shapes() []Shape { return []Shape{Tail, Gaps, OneNode, Unacknowledged, Deletes} }
+func Shapes() []Shape { return []Shape{Tail, Gaps, OneNode, Unacknowledged, Deletes, Updates} }
 
 // A Unit is the kind of thing that a Damage counts.
 type Unit int

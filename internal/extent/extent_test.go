@@ -240,7 +240,7 @@ func TestRecordedRuns(t *testing.T) {
 		"14370": "lost as gaps",
 		"14685": "applied-twice as one-node, repeated-change as one-node, skipped-change as one-node, version-conflict as one-node, version-order as one-node",
 		"15271": "",
-		"17529": "skipped-change as gaps",
+		"17529": "skipped-change as updates",
 		"18089": "skipped-change as deletes",
 	} {
 		dir := filepath.Join("../testaid/recall/testdata", "etcd-"+bug)
@@ -330,7 +330,7 @@ func TestShrinkingBacklogIsNoTail(t *testing.T) {
 func TestSkipOfAnUnacknowledgedChangeIsNoContradiction(t *testing.T) {
 	var s script
 	watch := s.call("n1", "ok", "watch", map[string]int{"after": 0}, []map[string]int{{"revision": 2}})
-	if d := s.expect(t, "gaps 0/0", "skipped-change", watch); d.Unit != Changes {
+	if d := s.expect(t, "updates 0/0", "skipped-change", watch); d.Unit != Changes {
 		t.Errorf("got %+v, want the unit Changes", d)
 	}
 }

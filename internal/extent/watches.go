@@ -45,7 +45,7 @@ func readSkips(h histories.History, changes []change) skips {
 		}
 	}
 	s.deletes, s.others = lossOf(Changes, deletes), lossOf(Changes, others)
-	s.deletes.Shape, s.others.Shape = Deletes, Gaps
+	s.deletes.Shape, s.others.Shape = Deletes, Updates
 	return s
 }
 

@@ -26,10 +26,16 @@ func (k Key) Compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Story, other.Story), cmp.Compare(k.Cause, other.Cause), cmp.Compare(k.Shape, other.Shape), cmp.Compare(k.Service, other.Service))
 }
 
-// Story returns the kind that stands for all kinds that tell the same story about damage of that shape. A register
-// that loses a write has a stale read or no linearization, depending on the calls around the loss.
+// undoing are the kinds by which checkers report that acknowledged writes were undone. The workload decides among them.
+var undoing = []string{"lost", "lost-write", "stale-read", kinds.Nonlinearizable, "version-conflict", "version-order"}
+
+// Story returns the kind that stands for all kinds that tell the same story about damage of that shape. For example, a register
+// with a dirty read has a stale read or no linearization, depending on the calls around it.
 func Story(kind, shape string) string {
-	if kind == "stale-read" && shape != "" {
+	switch {
+	case shape == string(extent.Gaps) && slices.Contains(undoing, kind):
+		return undoing[0]
+	case shape != "" && kind == "stale-read":
 		return kinds.Nonlinearizable
 	}
 	return kind
@@ -54,13 +60,14 @@ func Announces(line, crash checker.Anomaly) bool {
 
 // FormerCause returns the cause that earlier revisions gave a, if that is a crash or a fatal log line. Otherwise it returns "".
 func FormerCause(a checker.Anomaly) string {
-	if !mayHaveName(a) {
+	if !IsFatal(a) {
 		return ""
 	}
 	return generalized(message(a))
 }
 
-func mayHaveName(a checker.Anomaly) bool {
+// IsFatal reports whether a is a crash or a fatal log line.
+func IsFatal(a checker.Anomaly) bool {
 	_, logged := fact.Logged.In(a.Facts)
 	return logged || IsCrash(a.Kind)
 }
@@ -113,7 +120,7 @@ func (r Run) With(k Key) (found []checker.Anomaly) {
 			continue
 		}
 		own := r.Of(a)
-		sameCause := own.Cause == k.Cause || mayHaveName(a) && FormerCause(a) == k.Cause
+		sameCause := own.Cause == k.Cause || IsFatal(a) && FormerCause(a) == k.Cause
 		if own.Shape == k.Shape && sameCause && (k.Service == "" || own.Service == k.Service) {
 			found = append(found, a)
 		}

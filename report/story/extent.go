@@ -109,6 +109,9 @@ func (s *scene) tail() string {
 	if d.Seen > 0 {
 		fate = "remained"
 	}
+	if d.Seen > 0 && tail.Unread > 0 {
+		fate = "is known to have remained"
+	}
 	told := fmt.Sprintf("%s of the %s that were acknowledged from %s on %s", share, plural.Number(tail.Missing+tail.Kept+tail.Unread), s.time(tail.From), fate)
 	if s.between(d.From, d.Progress) > together {
 		told += "; older ones went on appearing until " + s.time(d.Progress)

@@ -70,7 +70,7 @@ func (l *nodeLog) lastLine() int {
 func (l *nodeLog) silenceAfter(t histories.Time) []fact.Quote {
 	last, writes := l.lastLine(), l.writes()
 	split := slices.IndexFunc(writes, func(w calmWrite) bool { return w.at >= t })
-	if last < 0 || split <= 0 || len(writes)-split < steadyLines || !l.steady(writes[:split], pauseMax) || l.steady(writes[split:], pauseMax) {
+	if last < 0 || split <= 0 || len(writes)-split < steadyLines || !l.steady(writes[:split], pauseMax) || often(l.followers(writes[split:], pauseMax), writes[split:]) {
 		return nil
 	}
 	return []fact.Quote{l.quoteLine(last, fact.SignSilence)}
@@ -102,13 +102,23 @@ func (l *nodeLog) findSilence() []fact.Quote {
 
 // steady reports whether enough of the writes were followed by a line within that time, and before the next fault.
 func (l *nodeLog) steady(writes []calmWrite, within histories.Time) bool {
-	var followers []int
+	followers := l.followers(writes, within)
+	return often(followers, writes) && len(slices.Compact(followers)) >= steadyLines
+}
+
+// often reports whether enough of the writes have a follower.
+func often(followers []int, writes []calmWrite) bool {
+	return float64(len(followers)) >= steadyShare*float64(len(writes))
+}
+
+// followers returns the next line after each write, if it came within that time and before the next fault.
+func (l *nodeLog) followers(writes []calmWrite, within histories.Time) (followers []int) {
 	for _, w := range writes {
 		if next := l.until(w.at); next < len(l.lines) && l.lines[next].Time <= min(w.at+within, w.until) {
 			followers = append(followers, next)
 		}
 	}
-	return float64(len(followers)) >= steadyShare*float64(len(writes)) && len(slices.Compact(followers)) >= steadyLines
+	return followers
 }
 
 // relieved reports whether another replica of the node's service has logged steadily after the time t. It may

@@ -24,8 +24,8 @@ type Symptom struct {
 	Shape string `json:"shape,omitempty"`
 	// Service is the service that crashed or does not recover, in a system with different services.
 	Service string `json:"service,omitempty"`
-	// Crash is true if a process has ended by itself. If it has logged a fatal line as its reason, only the symptom
-	// of that line has Crash, and the symptom of the exit follows it.
+	// Crash is true if a process has ended by itself, or has logged a fatal line. If that line announces the
+	// exit, only its symptom has Crash, and the symptom of the exit follows it.
 	Crash bool `json:"crash,omitempty"`
 	// Cause is the name of a crash, such as "SIGSEGV in apply". Without such a name, it is the message of a panic, a crash
 	// or a fatal log line, with N in place of each number. It is "" for other anomalies.
@@ -36,8 +36,8 @@ type Symptom struct {
 	Faults []string `json:"faults,omitempty"` // sorted kinds of the faults that began before the anomaly's last operation
 	// Sentence is the checker's description of the anomaly in this run.
 	Sentence string `json:"sentence,omitempty"`
-	// Follows is the symptom of the run's first anomaly, of which this one may be a consequence. It is nil for
-	// that symptom itself.
+	// Follows is the symptom of which this one may be a consequence. That is the run's first one, or the first one
+	// with this shape. It is nil for the run's first symptom.
 	Follows *Symptom `json:"follows,omitempty"`
 }
 
@@ -59,18 +59,27 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	}
 	of := func(a checker.Anomaly) Symptom {
 		key := keys.Of(a)
-		_, announces := keys.Announced(a)
 		return Symptom{
 			Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Shape: key.Shape, Service: key.Service,
-			Crash: announces || symptom.IsCrash(a.Kind) && announcer(a) < 0,
+			Crash: symptom.IsFatal(a) && announcer(a) < 0,
 			Cause: key.Cause, FormerCause: symptom.FormerCause(a), Faults: faultsBefore(a, faults),
 		}
 	}
 	first := new(of(anomalies[max(0, announcer(anomalies[0]))]))
+	leads := map[string]Symptom{} // of the damage that has another shape than the first, and so is no part of it
+	for _, a := range anomalies {
+		shape := keys.Of(a).Shape
+		if _, seen := leads[shape]; !seen && shape != "" && first.Shape != "" && shape != first.Shape {
+			same := slices.DeleteFunc(slices.Clone(anomalies), func(other checker.Anomaly) bool { return keys.Of(other).Shape != shape })
+			leads[shape] = of(story.ExplainedFirst(story.Run{History: h, Checker: r.Checker}, same)[0])
+		}
+	}
 	for _, a := range anomalies {
 		s := of(a)
 		if i := announcer(a); i >= 0 {
 			s.Follows = new(of(anomalies[i]))
+		} else if lead, ok := leads[s.Shape]; ok && !slices.Equal(lead.identity(), s.identity()) {
+			s.Follows = new(lead)
 		}
 		s.Sentence = report.Plain(a.Why, sentenceMax)
 		all = append(all, s)

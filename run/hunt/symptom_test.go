@@ -74,13 +74,13 @@ func TestAFatalLineAndItsExitAreOneCrash(t *testing.T) {
 		want      []string
 	}{
 		{[]checker.Anomaly{exit(7), line}, []string{"crash log-pattern", "unplanned-crash after log-pattern"}},
-		{[]checker.Anomaly{exit(8), line}, []string{"log-pattern", "crash unplanned-crash after log-pattern"}},
+		{[]checker.Anomaly{exit(8), line}, []string{"crash log-pattern", "crash unplanned-crash after log-pattern"}},
 		{[]checker.Anomaly{exit(7), line, anomaly("lost", 0)}, []string{"crash log-pattern after lost", "lost", "unplanned-crash after log-pattern"}},
 	} {
 		var got []string
 		for _, s := range Symptoms(b.History(), checker.Result{Verdict: checker.Invalid, Anomalies: c.anomalies}) {
 			text := map[bool]string{true: "crash "}[s.Crash] + s.Anomaly
-			if s.Crash && s.Cause != "panic in seek" || s.Anomaly == "log-pattern" && s.FormerCause != "panic: closed" {
+			if announced := c.anomalies[0].Facts; s.Crash && string(announced["quotes"]) == string(exit(7).Facts["quotes"]) && s.Cause != "panic in seek" || s.Anomaly == "log-pattern" && s.FormerCause != "panic: closed" {
 				t.Errorf("%s has the cause %q, and formerly %q", text, s.Cause, s.FormerCause)
 			}
 			if s.Follows != nil {

@@ -71,7 +71,7 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	heads, followers := map[class][]sighting{}, map[class][]sighting{}
 	leads := func(s sighting) bool {
 		own := classOf(s.Symptom, known)
-		return s.Follows == nil || s.Crash && own.entry == "" && own != classOf(*s.Follows, known)
+		return s.Follows == nil || standsAlone(s.Symptom) && own.entry == "" && own != classOf(*s.Follows, known)
 	}
 	for _, s := range seen {
 		if leads(s) {
@@ -108,6 +108,12 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 		return cmp.Or(rank[a.Known]-rank[b.Known], b.Seeds-a.Seeds, cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Anomaly, b.Anomaly), a.Key().Compare(b.Key()))
 	})
 	return groups
+}
+
+// standsAlone reports whether s is no mere consequence, even after another symptom. That is true of a crash, and of
+// damage in another shape than that of the symptom before it.
+func standsAlone(s hunt.Symptom) bool {
+	return s.Crash || s.Follows != nil && s.Shape != "" && s.Follows.Shape != "" && s.Shape != s.Follows.Shape
 }
 
 // absorb lets a new group take each smaller one whose seeds all have its anomaly too. The anomalies of one defect
@@ -246,10 +252,10 @@ func newEntry(g Group, members []sighting, known Known, seen []sighting) Entry {
 }
 
 // extendedEntry returns the index of the entry whose anomaly all members follow, or -1. It returns -1 for members
-// with a message or a crash too, since a line of their own is more precise.
+// that have a message or stand alone too, since a line of their own is more precise.
 func extendedEntry(members []sighting, known Known) int {
 	entryOfFirst := func(s sighting) int {
-		if s.Follows == nil || s.Cause != "" || s.Crash {
+		if s.Follows == nil || s.Cause != "" || standsAlone(s.Symptom) {
 			return -1
 		}
 		return slices.IndexFunc(known, func(e Entry) bool { return e.matches(*s.Follows) })

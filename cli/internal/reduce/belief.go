@@ -95,8 +95,17 @@ type belief struct {
 // newBelief returns the belief about parts, after that number of failed replays and these passed ones.
 func newBelief(parts selection, prior map[int]float64, failures int, passed []selection) belief {
 	b, odds := belief{parts: parts, needs: map[int]float64{}}, map[int]float64{}
+	// Most failures need some fault, so the suspects that are left inherit the suspicion of the removed ones.
+	suspects, sum := slices.DeleteFunc(parts.without(selection{idle}), func(part int) bool { return prior[part] == latePrior }), 0.0
+	for _, part := range suspects {
+		sum += prior[part]
+	}
 	for _, part := range parts {
-		odds[part] = prior[part] / (1 - prior[part])
+		p := prior[part]
+		if slices.Contains(suspects, part) {
+			p *= max(1, priorMax/sum)
+		}
+		odds[part] = p / (1 - p)
 	}
 	fair := failures // the replays that had all needed parts
 	for _, s := range passed {

@@ -60,7 +60,7 @@ var ErrNotRepeated = errors.New("no replay has shown the anomaly again")
 const (
 	// confirmations is the number of replays that measure how often the result fails.
 	confirmations = 5
-	// The search gives up if none of its first hopeMax replays fails, or after as many without a clear result.
+	// The search gives up if none of its first hopeMax replays fails. After as many without a clear result, it only measures its result.
 	hopeMax = 12
 	// errorsMax is the number of replays in a row that may fail to start.
 	errorsMax = 3
@@ -189,7 +189,7 @@ func (s *state) belief(assumed []*trial) belief {
 // next returns the parts for the next replay. wanted is false if no replay should start now.
 func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 	begun := len(s.done) + len(s.running)
-	if !hasTime(ctx, s.took*3/4) || s.err != nil || s.unclear >= hopeMax || s.kept == nil && begun >= hopeMax {
+	if !hasTime(ctx, s.took*3/4) || s.err != nil || s.unclear >= hopeMax+confirmations || s.kept == nil && begun >= hopeMax {
 		return nil, false
 	}
 	if len(s.planned) > 0 {
@@ -206,7 +206,7 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 			repeats++
 		}
 	}
-	if hurried := !hasTime(ctx, 2*s.took) && repeats < 2; open && !hurried {
+	if hurried := !hasTime(ctx, 2*s.took) && repeats < 2; open && !hurried && s.unclear < hopeMax {
 		return smaller, true
 	}
 	return s.smallest, repeats < confirmations

@@ -190,6 +190,8 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 		return small, conduct.ErrInterrupted
 	case err != ErrNotRepeated:
 		return small, err
+	case res.Replays > 0 && res.Before.Replays == 0:
+		return small, Unrepeated(fmt.Sprintf("%s: no replay of its faults had a clear result. Try again on an idle machine, or raise --limit", dir))
 	case res.Replays < hopeMax:
 		return small, Unrepeated(fmt.Sprintf("%s: the time was up after %s, and none had shown the anomaly. Raise --limit", dir, plural.Count(res.Replays, "replay")))
 	default:
