@@ -49,7 +49,7 @@ type Result struct {
 func (r Result) String() string {
 	verb := "shrunk to"
 	if r.Removed == 0 {
-		verb = "not shrunk in its faults: it has"
+		verb = "the result still has"
 	}
 	return fmt.Sprintf("%s %v, after %s. %v", verb, r.Schedule, plural.Count(r.Replays, "replay"), r.Examination)
 }
