@@ -49,6 +49,7 @@ func TestBrowser(t *testing.T) {
 		{"search", testSearch}, {"keyboard", testKeyboard}, {"pointers", testPointers}, {"hostile texts", testHostileTexts}, {"colours", testColours},
 		{"names", testNames}, {"common names", testCommonNames}, {"keys of transactions", testTransactionKeys}, {"messages", testMessages},
 		{"link of a kind", testLinkOfAKind}, {"scales", testScales}, {"selected fault", testSelectedFault}, {"copy button", testCopyButton},
+		{"labels", testLabels},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b.In(t).Screen(1280, 800, "light")

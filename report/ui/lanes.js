@@ -16,6 +16,9 @@ let canvasWidth = 0;
 /** @type {[number, number] | null} see findRecovery */
 let recovery = null;
 
+/** @type {{ x: number, y: number, width: number, height: number }[]} the boxes of the labels that are drawn so far */
+let taken = [];
+
 /**
  * @param {string} name of a variable in page.css
  * @returns {string}
@@ -62,12 +65,26 @@ function layOut() {
 }
 
 /**
+ * Takes a box for a label, unless it overlaps that of an earlier label.
+ * @param {number} x
+ * @param {number} y
+ * @param {number} width
+ * @param {number} height
+ * @returns {boolean} whether the box was free
+ */
+function take(x, y, width, height) {
+  const isFree = !taken.some(box => box.y < y + height && y < box.y + box.height && box.x < x + width && x < box.x + box.width);
+  if (isFree) taken.push({ x, y, width, height });
+  return isFree;
+}
+
+/**
  * Fills a period of a row. It is at least a pixel wide.
  * @param {number} from
  * @param {number} to
  * @param {number} y
  * @param {number} height
- * @param {string} [label] written if the period has room
+ * @param {string} [label] written if the period has room, and no other label is there
  * @param {string} [ink]
  */
 function bar(from, to, y, height, label, ink) {
@@ -75,6 +92,7 @@ function bar(from, to, y, height, label, ink) {
   const left = Math.max(xOf(from), NAMES), width = Math.max(Math.min(xOf(to), canvasWidth) - left, 1);
   pen.fillRect(left, y, width, height);
   if (!label || !ink || height < 11 || width < 24) return;
+  if (!take(left, y, Math.min(pen.measureText(label).width + 3, width - 2), height)) return;
   pen.save();
   pen.beginPath();
   pen.rect(left, y, width - 2, height);
@@ -239,9 +257,28 @@ function drawEvents() {
       from = x;
     }
   }
-  pen.fillStyle = "transparent";
-  const ink = colour("on");
-  for (const i of wide) bar(time[i], time[i] + took[i], rowOf(i)[0], rowOf(i)[1], describe(i), ink);
+  drawMarksAndLabels(wide);
+}
+
+/**
+ * Frames the marked events and the selected one, and labels events. The framed ones get their labels first.
+ * Of the others, later ones go first, since they are drawn above an open call.
+ * @param {number[]} wide the events whose bars have room for a label
+ */
+function drawMarksAndLabels(wide) {
+  const marked = new Set(state.marked.slice(0, 200)), framed = new Set(marked), ink = colour("on");
+  for (const i of marked) frame(i, "bad", 2);
+  if (state.selected >= 0) {
+    frame(state.selected, "ink", 4);
+    framed.add(state.selected);
+  }
+  const labelInside = (/** @type {number} */ i) => {
+    pen.fillStyle = "transparent";
+    bar(events.time[i], events.time[i] + events.took[i], ...rowOf(i), describe(i), ink);
+  };
+  wide.filter(i => framed.has(i)).forEach(labelInside);
+  if (state.marked.length <= 12) framed.forEach(i => labelBeside(i, marked.has(i) ? "bad" : "ink"));
+  wide.filter(i => !framed.has(i)).reverse().forEach(labelInside);
 }
 
 /** Draws a dot for each matching call, at the logarithm of its latency. */
@@ -323,28 +360,44 @@ function drawRecovery() {
 }
 
 /**
- * Draws a frame around an event, with a label beside it if the frame is narrow and no other label is there.
+ * @param {number} i an event
+ * @returns {DOMRect | null} its part in the window, if it has one
+ */
+function boxOf(i) {
+  const [y, height] = rowOf(i), left = Math.max(xOf(events.time[i]), NAMES), right = Math.min(xOf(events.time[i] + events.took[i]), canvasWidth);
+  return right < NAMES || left > canvasWidth || !height ? null : new DOMRect(left, y, right - left, height);
+}
+
+/**
+ * Draws a frame around an event.
  * @param {number} i
  * @param {string} name of the colour
  * @param {number} margin
- * @param {DOMRect[]} labels of earlier frames; the new one is added
  */
-function frame(i, name, margin, labels) {
-  const [y, height] = rowOf(i), left = Math.max(xOf(events.time[i]), NAMES), right = Math.min(xOf(events.time[i] + events.took[i]), canvasWidth);
-  if (right < NAMES || left > canvasWidth || !height) return;
+function frame(i, name, margin) {
+  const box = boxOf(i);
+  if (!box) return;
   pen.strokeStyle = colour(name);
   pen.lineWidth = 2;
-  pen.strokeRect(left - margin, y - margin + 1, right - left + 2 * margin, height + 2 * margin - 2);
-  if (right - left > 60 || state.marked.length > 12 || (name !== "bad" && state.marked.includes(i))) return;
+  pen.strokeRect(box.x - margin, box.y - margin + 1, box.width + 2 * margin, box.height + 2 * margin - 2);
+}
+
+/**
+ * Writes a label beside an event, if the event is narrow and one of its sides is free.
+ * @param {number} i
+ * @param {string} name of the colour
+ */
+function labelBeside(i, name) {
+  const box = boxOf(i);
+  if (!box || box.width > 60) return;
   const label = (events.op[i] < 0 ? "" : `op ${opOf(i)}: `) + describe(i).slice(0, 40), width = pen.measureText(label).width + 6;
-  const top = y + height / 2 - 7, near = labels.filter(other => Math.abs(other.top - top) < 14);
-  const x = [right + 6, left - width - 6].find(x => x >= NAMES && x + width < canvasWidth && !near.some(other => other.left < x + width && x < other.right));
+  const top = box.y + box.height / 2 - 7;
+  const x = [box.right + 6, box.left - width - 6].find(x => x >= NAMES && x + width < canvasWidth && take(x, top, width, 14));
   if (x === undefined) return;
-  labels.push(new DOMRect(x, top, width, 14));
   pen.fillStyle = colour("paper");
   pen.fillRect(x, top, width, 14);
   pen.fillStyle = colour(name);
-  pen.fillText(label, x + 3, y + height / 2);
+  pen.fillText(label, x + 3, top + 7);
 }
 
 function drawLanes() {
@@ -353,6 +406,7 @@ function drawLanes() {
   pen.font = "11px system-ui, sans-serif";
   pen.textBaseline = "middle";
   pen.globalAlpha = 1;
+  taken = [];
   drawAxis();
   drawFaults();
   drawNodes();
@@ -362,9 +416,6 @@ function drawLanes() {
     drawRecovery();
     drawRate();
   }
-  const labels = /** @type {DOMRect[]} */ ([]);
-  state.marked.slice(0, 200).forEach(i => frame(i, "bad", 2, labels));
-  if (state.selected >= 0) frame(state.selected, "ink", 4, labels);
   pen.fillStyle = colour("ink");
   if (state.cursor >= state.from) pen.fillRect(xOf(state.cursor), 6, 1, canvas.height);
 }
