@@ -113,10 +113,12 @@ func (g *submissions) Update(_ gen.Context, ev gen.Op) gen.Generator {
 }
 
 const (
-	// waitingMax limits the requests that await a retry. The oldest ones stay, since those were in
-	// flight when a fault began. Later ones may never have arrived.
+	// waitingMax limits the interrupted requests that await a retry, and separately the other ones. The oldest
+	// ones stay, since those were in flight when a fault began. Later ones may never have arrived.
 	waitingMax = 128
 	// The first retry is immediate. The pause then doubles, so that triesMax attempts outlast most faults.
+	// A request whose attempts have all failed gets the longest pause at once. A service may store a refusal,
+	// such as a declined card, and quick retries of those would crowd out new requests.
 	retryPauseMin, retryPauseMax = 50 * time.Millisecond, 4 * time.Second
 	triesMax                     = 16
 
@@ -138,6 +140,15 @@ type openAttempt struct {
 type retry struct {
 	request, tries int
 	due            histories.Time // or inFlight
+	interrupted    bool           // an attempt has had an unknown outcome
+}
+
+// pause returns the time from the end of an unsuccessful retry to the next one.
+func (r retry) pause() time.Duration {
+	if !r.interrupted {
+		return retryPauseMax
+	}
+	return min(retryPauseMin<<(r.tries-1), retryPauseMax)
 }
 
 // keyOf returns the idempotency key of the attempt that the process has in flight, or "".
@@ -165,12 +176,13 @@ func (p progress) after(ev gen.Op) progress {
 	if ev.Type == histories.OK {
 		p.succeeded = n
 	}
+	interrupted := ev.Type == histories.Info
 	i := slices.IndexFunc(p.waiting, func(r retry) bool { return r.request == n })
 	if i < 0 {
 		// Some services refuse every repeat as key-in-use. Retries of those would crowd out the interrupted requests.
-		needsRetry := ev.Type == histories.Info || ev.Type == histories.Fail && ev.Error != idempotent.KeyInUse
-		if needsRetry && repeatable(n) && len(p.waiting) < waitingMax {
-			p.waiting = append(slices.Clip(p.waiting), retry{n, 1, ev.Time})
+		needsRetry := interrupted || ev.Type == histories.Fail && ev.Error != idempotent.KeyInUse
+		if needsRetry && repeatable(n) && p.countWaiting(interrupted) < waitingMax {
+			p.waiting = append(slices.Clip(p.waiting), retry{n, 1, ev.Time, interrupted})
 		}
 		return p
 	}
@@ -181,10 +193,21 @@ func (p progress) after(ev gen.Op) progress {
 	case ev.Type == histories.OK, r.tries+1 >= triesMax:
 		p.waiting = slices.Delete(p.waiting, i, i+1)
 	default:
-		r.due = ev.Time.Add(min(retryPauseMin<<(r.tries-1), retryPauseMax))
+		r.interrupted = r.interrupted || interrupted
+		r.due = ev.Time.Add(r.pause())
 		r.tries++
 	}
 	return p
+}
+
+// countWaiting returns the number of the requests that await a retry and were interrupted, or were not.
+func (p progress) countWaiting(interrupted bool) (n int) {
+	for _, r := range p.waiting {
+		if r.interrupted == interrupted {
+			n++
+		}
+	}
+	return n
 }
 
 // dueRetry returns the oldest request whose pause is over.

@@ -218,19 +218,51 @@ func TestKeysThatStayInUseAreNoOutage(t *testing.T) {
 	}
 }
 
+// requests returns the requests of all accounts.
+func (o outcome) requests(t *testing.T) (all []*idempotent.Request) {
+	t.Helper()
+	log, err := idempotent.LogOf(o.history)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, account := range log.Accounts {
+		all = append(all, account.Requests...)
+	}
+	return all
+}
+
+// Quick retries of stored refusals would leave few new requests. Those of unknown outcomes must stay quick.
+func TestOnlyInterruptedRequestsAreRetriedQuickly(t *testing.T) {
+	earlyAttempts := func(outcome histories.Type) float64 {
+		unlucky := func(key string) bool { return strings.HasSuffix(key, "0") }
+		o := application{}.run(t, applicationSubject(1), behaviour{answer: answering(outcome, "declined", func(op histories.Op) bool {
+			return op.F == idempotent.Submit && unlucky(idempotent.KeyOf(op.Value))
+		})})
+		requests, attempts := 0, 0
+		for _, r := range o.requests(t) {
+			if !unlucky(r.Key) {
+				continue
+			}
+			requests++
+			for _, a := range r.Attempts {
+				if o.history.Time(a.Begin) < o.history.Time(r.Attempts[0].Begin).Add(3*time.Second) {
+					attempts++
+				}
+			}
+		}
+		return float64(attempts) / float64(requests)
+	}
+	if declined, interrupted := earlyAttempts(histories.Fail), earlyAttempts(histories.Info); declined < 2 || declined > 3 || interrupted < 4 {
+		t.Errorf("within 3 s, a declined request has %.1f attempts, and an interrupted one %.1f; want 2 to 3, and at least 4", declined, interrupted)
+	}
+}
+
 // Retries of refused repeats would leave no room for those of interrupted requests.
 func TestRefusedRepeatsAreNotRetried(t *testing.T) {
 	shareOfNew := func(a application) float64 {
-		log, err := idempotent.LogOf(a.run(t, applicationSubject(1), behaviour{}).history)
-		if err != nil {
-			t.Fatal(err)
-		}
 		requests, attempts := 0, 0
-		for _, account := range log.Accounts {
-			requests += len(account.Requests)
-			for _, r := range account.Requests {
-				attempts += len(r.Attempts)
-			}
+		for _, r := range a.run(t, applicationSubject(1), behaviour{}).requests(t) {
+			requests, attempts = requests+1, attempts+len(r.Attempts)
 		}
 		return float64(requests) / float64(attempts)
 	}
