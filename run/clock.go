@@ -40,10 +40,10 @@ func (virtualTime) final(g gen.Generator, _ store.Manifest) gen.Generator { retu
 func (virtualTime) checkers() []checker.Checker                           { return nil }
 func (virtualTime) mayBeLate() bool                                       { return false }
 
-// timeLimitMax grants overtime to swarm runs, whose seed may draw too light a load for its faults.
+// timeLimitMax grants overtime, since a seed may draw long outages, or too light a load for its faults.
 // A run with a planted bug gets none, so that the seeds that show the bug stay the same.
 func (virtualTime) timeLimitMax(m store.Manifest) time.Duration {
-	if !m.Swarm || m.Bug != "" {
+	if m.Bug != "" {
 		return 0
 	}
 	return extensionMax * m.TimeLimit

@@ -13,6 +13,15 @@ import (
 )
 
 func TestOvertimeChangesOnlyVacuousSeeds(t *testing.T) {
+	t.Run("drawn settings", func(t *testing.T) {
+		testOvertime(t, func(m store.Manifest) store.Manifest { return run.Draw(total.Target, m) })
+	})
+	t.Run("default settings", func(t *testing.T) {
+		testOvertime(t, func(m store.Manifest) store.Manifest { return m })
+	})
+}
+
+func testOvertime(t *testing.T, complete func(store.Manifest) store.Manifest) {
 	simulate := func(m store.Manifest) (store.Manifest, histories.History, checker.Verdict) {
 		tr, err := run.NewTrial(total.Target, m, nil)
 		if err != nil {
@@ -36,7 +45,7 @@ func TestOvertimeChangesOnlyVacuousSeeds(t *testing.T) {
 	seen := map[[2]checker.Verdict]int{}
 	for seed := range uint64(12) {
 		given := store.Manifest{Seed: seed, Nodes: 3, Nemesis: []string{"kill", "delay"}, Rate: []float64{1, 6, 30}[seed%3]}
-		m, h, verdict := simulate(run.Draw(total.Target, given))
+		m, h, verdict := simulate(complete(given))
 		fixed := m
 		fixed.TimeLimitMax = 0 // as with --time-limit, and in the runs of earlier revisions
 		_, plain, plainVerdict := simulate(fixed)
@@ -65,7 +74,7 @@ func TestOvertimeChangesOnlyVacuousSeeds(t *testing.T) {
 	}
 }
 
-func TestSwarmRunsWithoutOvertime(t *testing.T) {
+func TestRunsWithoutOvertime(t *testing.T) {
 	for name, m := range map[string]store.Manifest{"a time limit": {TimeLimit: time.Minute}, "a planted bug": {Bug: total.Target.Bugs[0].Name}} {
 		m.Nemesis = []string{"kill"}
 		tr, err := run.NewTrial(total.Target, run.Draw(total.Target, m), nil)

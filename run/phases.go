@@ -44,7 +44,7 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 			return drawn.With(gen.Clients(work))
 		}
 		faults = drawn.Generator() // it watches clients' operations
-		if m.Swarm && m.TimeLimitMax > m.TimeLimit {
+		if m.TimeLimitMax > m.TimeLimit {
 			return tr.withOvertime(start, work, faults)
 		}
 	}

@@ -24,7 +24,7 @@ func TestOnlyADefaultTimeLimitIsExtended(t *testing.T) {
 	for _, c := range []struct {
 		place       run.Place
 		limit, want time.Duration
-	}{{realTime(), 0, 3 * time.Minute}, {realTime(), time.Minute, 0}, {run.Simulator(), 0, 0}} {
+	}{{realTime(), 0, 3 * time.Minute}, {realTime(), time.Minute, 0}, {run.Simulator(), 0, 75 * time.Second}, {run.Simulator(), time.Minute, 0}} {
 		tr, err := run.NewTrial(total.Target, store.Manifest{World: c.place.Name, Nemesis: []string{"kill"}, TimeLimit: c.limit}, nil, c.place)
 		if err != nil {
 			t.Fatal(err)
