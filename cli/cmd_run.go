@@ -83,5 +83,5 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	return err
 }
 
-// newSeed returns a random seed.
-func newSeed() uint64 { return uint64(rand.Uint32()) }
+// newSeed returns a random seed. Tests replace it, so that none passes or fails by chance.
+var newSeed = func() uint64 { return uint64(rand.Uint32()) }

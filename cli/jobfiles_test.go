@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -150,7 +151,7 @@ func TestJobFilesOfInterruptedHunt(t *testing.T) {
 	}
 }
 
-// The command in a run's files repeats the run, although its seed was random.
+// The command in a run's files repeats the run, although the user gave no seed.
 func TestJobFilesRepeatARun(t *testing.T) {
 	file, first, second := filepath.Join(t.TempDir(), "junit.xml"), t.TempDir(), t.TempDir()
 	d := do(t, "run", "total", "--world", "sim", "--bug", "local-first", "--time-limit", "5s", "--store", first, "--junit="+file)
@@ -158,8 +159,8 @@ func TestJobFilesRepeatARun(t *testing.T) {
 	f, _ := junit(t, file)
 	text := f.Suite.Cases[0].Failure.Text
 	_, command, ok := strings.Cut(text, "repeat: torture run ")
-	if !ok || !strings.Contains(text, "run: "+onlyRun(t, first)+"\n") {
-		t.Fatalf("no command, or no directory:\n%s", text)
+	if !ok || !strings.Contains(command, "--seed "+strconv.Itoa(seedOfTests)) || !strings.Contains(text, "run: "+onlyRun(t, first)+"\n") {
+		t.Fatalf("no command with the seed, or no directory:\n%s", text)
 	}
 	command, _, _ = strings.Cut(command, "\n")
 	do(t, append([]string{"run"}, strings.Fields(strings.Replace(command, first, second, 1))...)...).want(t, exitInvalid)

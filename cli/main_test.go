@@ -22,6 +22,7 @@ import (
 // TestMain makes the test program torture itself if it is called torture, as in
 // scripts, or if its first argument is a command.
 func TestMain(m *testing.M) {
+	newSeed = func() uint64 { return seedOfTests }
 	if filepath.Base(os.Args[0]) == "torture" {
 		os.Exit(testApp(os.Args[1:]).executeIn(nil)) // without a parent, which takes half of the time
 	}
@@ -42,6 +43,9 @@ func TestMain(m *testing.M) {
 	}
 	os.Exit(code)
 }
+
+// seedOfTests is the seed of each run without --seed. Some random seeds are vacuous, or miss a planted bug.
+const seedOfTests = 1234567
 
 // builtDir is the folder with the torture that the container tests built, or "".
 var builtDir string
