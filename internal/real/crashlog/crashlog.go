@@ -92,7 +92,7 @@ func Cause(lines []string, code int) (r Report, ok bool) {
 			return r, true
 		}
 	}
-	if r, ok := complaint(lines, end-1); ok && (killer == "" || killer == "SIGABRT") {
+	if r, ok := complaint(lines[:end]); ok && (killer == "" || killer == "SIGABRT") {
 		r.what = cmp.Or(killer, r.what)
 		return r, true
 	}

@@ -109,13 +109,20 @@ func fatalMessage(lines []string, i int) (Report, bool) {
 }
 
 // failure matches the words by which a message without a level reports a failure.
-var failure = regexp.MustCompile(`(?i)\b(?:cannot|can't|could not|couldn't|unable|fail(?:s|ed|ure)?|error|fatal|invalid|bad|corrupt\w*|damaged|unexpected|mismatch|no such|not found|denied|in use)\b`)
+var failure = regexp.MustCompile(`(?i)\b(?:cannot|can't|could not|couldn't|unable|fail(?:s|ed|ure)?|\w*(?:error|exception)|fatal|invalid|bad|corrupt\w*|damaged|unexpected|mismatch|no such|not found|denied|in use)\b`)
 
-// complaint returns the report of lines[i], if that line tells of a failure. Go's log.Fatal prints no level.
-func complaint(lines []string, i int) (Report, bool) {
-	line := lineAt(lines, i)
-	e := parseEntry(line)
-	return e.report(i), !isIndented(line) && e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
+// belowMessage matches the lines that follow the message of a crash in an unknown format. Frames are indented, and
+// Node.js adds the fields of the error and its own version.
+var belowMessage = regexp.MustCompile(`^(?:\s|}?$|Node\.js v\d)`)
+
+// complaint returns the report of the last message in lines, if that tells of a failure. Go's log.Fatal prints no level.
+func complaint(lines []string) (Report, bool) {
+	i := len(lines) - 1
+	for i >= 0 && belowMessage.MatchString(lines[i]) {
+		i--
+	}
+	e := parseEntry(lineAt(lines, i))
+	return e.report(i), e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
 }
 
 var (
