@@ -176,11 +176,13 @@ func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
 	suspects := r.withInternal(r.involved(a))
 	for _, node := range suspects {
 		log := r.log(node)
-		last := begunBy(to, log.silence())
-		if last == nil && d.Shape == extent.Tail {
+		last, since := begunBy(to, log.silence()), from
+		if last != nil {
+			since = histories.Time(last[0].Time)
+		} else if d.Shape == extent.Tail {
 			last = log.silenceAfter(from)
 		}
-		if last != nil && !r.relieved(node, histories.Time(last[0].Time)) {
+		if last != nil && !r.relieved(node, since) {
 			return testimony{culprit: node, quotes: append(log.incarnation(r.h.Len()-1).uncaught(), last...)}
 		}
 	}

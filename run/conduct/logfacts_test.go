@@ -175,8 +175,11 @@ func TestOnlyAnUnusualSilenceIsQuoted(t *testing.T) {
 
 func TestAServiceThatOnlyReconnectsDuringATailIsQuoted(t *testing.T) {
 	// The jobs from 5s on are never done. The worker's last line follows the load.
-	for logsUntil, want := range map[int]string{100: "|worker|n2:101 silence", 200: "|", 5: "|"} {
-		s := newStage(t, "web", "worker")
+	// It and its replica n3 log the jobs before some number.
+	for logsUntil, want := range map[[2]int]string{
+		{100, 0}: "|worker|n2:101 silence", {200, 0}: "|", {5, 0}: "|", {100, 100}: "|worker|n2:101 silence", {100, 200}: "|",
+	} {
+		s := newStage(t, "web", "worker", "worker")
 		var done []int
 		pair := func(at float64, f string, value any, final bool) {
 			s.call(at, f)
@@ -188,11 +191,14 @@ func TestAServiceThatOnlyReconnectsDuringATailIsQuoted(t *testing.T) {
 			if pair(float64(i)/20, "add", i, false); i < 100 {
 				done = append(done, i)
 			}
-			if i < logsUntil {
-				s.log(float64(i)/20+0.01, "n2", "job received")
+			for j, node := range []string{"n2", "n3"} {
+				if i < logsUntil[j] {
+					s.log(float64(i)/20+0.01, node, "job received")
+				}
 			}
 		}
 		s.log(10.5, "n2", "connected")
+		s.log(10.5, "n3", "connected")
 		pair(20, "read", done, true)
 		s.expect("lost", 20, want)
 	}

@@ -124,7 +124,6 @@ func (l *nodeLog) followers(writes []calmWrite, within histories.Time) (follower
 // relieved reports whether another replica of the node's service has logged steadily after the time t. It may
 // have taken over the work, as a new leader does.
 func (r *logReader) relieved(node string, t histories.Time) bool {
-	writes := r.writes()
-	writes = writes[max(0, slices.IndexFunc(writes, func(w calmWrite) bool { return w.at > t })):]
+	writes := slices.DeleteFunc(slices.Clone(r.writes()), func(w calmWrite) bool { return w.at <= t })
 	return slices.ContainsFunc(r.roster.replicasOf(node), func(other string) bool { return r.log(other).steady(writes, pauseMax) })
 }
