@@ -27,8 +27,8 @@ type Symptom struct {
 	// Crash is true if a process has ended by itself, or has logged a fatal line. If that line announces the
 	// exit, only its symptom has Crash, and the symptom of the exit follows it.
 	Crash bool `json:"crash,omitempty"`
-	// Cause is the name of a crash, such as "SIGSEGV in apply". Without such a name, it is the message of a panic, a crash
-	// or a fatal log line, with N in place of each number. It is "" for other anomalies.
+	// Cause is the name of a crash, such as "SIGSEGV in apply", or "(no cause in the log)". For a panic or a fatal
+	// log line without such a name, it is the message, with N in place of each number. It is "" for other anomalies.
 	Cause string `json:"cause,omitempty"`
 	// FormerCause is the message of a crash or a fatal log line, which earlier revisions had as Cause.
 	FormerCause string `json:"former-cause,omitempty"`
@@ -98,6 +98,14 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 			first.Faults, all[i].Follows = s.Faults, nil // another anomaly of that symptom may have had fewer
 		} else if s.Follows == nil || same(*s.Follows, *first) {
 			all[i].Follows = first
+		}
+	}
+	// Crashes that differ only in their former causes follow the first of them, so that their find counts the run once.
+	for i, s := range all {
+		twin := all[slices.IndexFunc(all, func(other Symptom) bool { other.FormerCause = s.FormerCause; return same(other, s) })]
+		if s.Crash && s.Follows != nil && twin.Crash && twin.Follows != nil && !same(twin, s) {
+			twin.Sentence, twin.Follows = "", nil
+			all[i].Follows = &twin
 		}
 	}
 	return all

@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -68,6 +71,41 @@ func TestGroupsBySymptom(t *testing.T) {
 			if !g.Known {
 				t.Errorf("%s: the printed lines %q do not cover %s", c.name, lines, g.Entry)
 			}
+		}
+	}
+}
+
+func TestTwoCrashesWithOneNameCountTheirSeedOnce(t *testing.T) {
+	var b histories.Builder
+	for i := range 3 {
+		if err := b.Add(histories.Op{Index: i, Process: histories.Named("n1"), Type: histories.Info, F: "note"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var facts fact.Builder
+	facts.Add(fact.Crash.Is("SIGSEGV"))
+	symptoms := hunt.Symptoms(b.History(), checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
+		{Kind: "stale-read", Ops: []int{0}},
+		{Kind: "unplanned-crash", Ops: []int{1}, Facts: facts.Map, Log: []string{"elected"}},
+		{Kind: "unplanned-crash", Ops: []int{2}, Facts: facts.Map, Log: []string{"voted"}},
+	}})
+	for lines, want := range map[string]string{
+		"":                                "stale-read ×1; unplanned-crash: SIGSEGV ×1",
+		"unplanned-crash: elected":        "stale-read ×1; unplanned-crash: SIGSEGV ×1; unplanned-crash: elected ×1",
+		"unplanned-crash: voted":          "stale-read ×1; unplanned-crash: SIGSEGV ×1; unplanned-crash: voted ×1",
+		"unplanned-crash: SIGSEGV":        "stale-read ×1; unplanned-crash: SIGSEGV ×1",
+		"stale-read with unplanned-crash": "stale-read with unplanned-crash ×1",
+	} {
+		known, all := knownOf(t, lines), sightings{}
+		for _, s := range known.attribute(symptoms) {
+			all.add(sighting{Symptom: s, Seeds: 1})
+		}
+		var got []string
+		for _, g := range all.groups(known, faultCounts{}) {
+			got = append(got, fmt.Sprintf("%s ×%d", g.Entry, g.Seeds))
+		}
+		if strings.Join(got, "; ") != want {
+			t.Errorf("with %q known: %q, want %s", lines, got, want)
 		}
 	}
 }
