@@ -25,7 +25,7 @@ func (in Input) label(name string) string { return in.services().Label(Plain(nam
 // why returns the reason of an anomaly, with the services of its nodes and the name of its crash.
 func (in Input) why(a checker.Anomaly) string {
 	why := in.services().Annotate(whyOf(in.History, a))
-	if name, ok := fact.Crash.In(a.Facts); ok {
+	if name, _ := fact.Crash.In(a.Facts); name != "" {
 		why += " (" + Plain(name, 300) + ")"
 	}
 	return why

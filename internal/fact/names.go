@@ -108,6 +108,7 @@ type LogLine struct {
 const (
 	// Crash is the name of a crash: its signal or exception and the innermost function of the system's own code, as in
 	// "SIGSEGV in txn_limbo_ack". It has no addresses and no line numbers, so one defect has one name in all runs.
+	// It is empty if neither the log nor the exit code names a cause.
 	Crash Value[string] = "crash"
 	// Service is the service that crashed, fell silent or does not recover. Replicas have the name that they share, such as
 	// "db" for db1 and db2. The fact is absent if all nodes are replicas of one service.

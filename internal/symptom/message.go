@@ -12,7 +12,8 @@ import (
 // lastWords matches the line with which a program reports its end.
 var lastWords = regexp.MustCompile(`(?i)\b(panic|fatal|assert(ion)?|abort(ed|ing)?)\b|Exception\b|Error:`)
 
-// message returns the text that a node gave for the anomaly a, or "".
+// message returns the text that a node gave for the anomaly a, or "". For an Exit, that is the line by which earlier
+// revisions named it. Their results and their lines of --known depend on this choice.
 func message(a checker.Anomaly) string {
 	if text, ok := fact.Panic.In(a.Facts); ok {
 		return text

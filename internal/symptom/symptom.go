@@ -95,6 +95,9 @@ func (r Run) Announced(line checker.Anomaly) (crash checker.Anomaly, ok bool) {
 	return r.anomalies[i], true
 }
 
+// unnamed is the cause of a crash without a name. It is not empty, since a line of --known without a text covers all crashes.
+const unnamed = "(no cause in the log)"
+
 // Of returns the key of a, which is an anomaly of r. A fatal log line has the name and the service of the crash that it announces.
 func (r Run) Of(a checker.Anomaly) Key {
 	facts := a.Facts
@@ -103,8 +106,11 @@ func (r Run) Of(a checker.Anomaly) Key {
 	}
 	shape := string(r.Damage(a).Shape)
 	k := Key{Story: Story(a.Kind, shape), Shape: shape}
-	name, _ := fact.Crash.In(facts)
-	k.Cause = cmp.Or(name, generalized(message(a)))
+	if name, ok := fact.Crash.In(facts); ok {
+		k.Cause = cmp.Or(name, unnamed)
+	} else {
+		k.Cause = generalized(message(a))
+	}
 	if shape == "" { // beside damage, a silent service shows in only some runs of a defect
 		k.Service, _ = fact.Service.In(facts)
 	}

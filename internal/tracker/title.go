@@ -20,7 +20,7 @@ func (r Report) title(faults []string) string {
 		subject += " (" + service + ")"
 	}
 	title := subject + ": " + symptom(path.Base(a.Part), a.Kind)
-	if crash, ok := fact.Crash.In(a.Facts); ok {
+	if crash, _ := fact.Crash.In(a.Facts); crash != "" {
 		title += " (" + crash + ")"
 	}
 	if len(faults) == 0 || len(faults) > titleFaults {

@@ -43,7 +43,7 @@ func ended(s *scene) []string {
 	how := "ended by itself (" + exit + ")"
 	if text, ok := fact.Panic.In(s.Facts); ok {
 		how = "panicked with “" + clip(text, 200) + "”"
-	} else if name, ok := fact.Crash.In(s.Facts); ok {
+	} else if name, _ := fact.Crash.In(s.Facts); name != "" {
 		how = "crashed with “" + clip(name, 250) + "” (" + exit + ")"
 	}
 	told := []string{fmt.Sprintf("The process of %s %s %s", s.mention(n, s.roleAt(n, s.last-1)), how, s.at(s.last))}

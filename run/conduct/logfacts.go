@@ -57,7 +57,7 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 		case h.Process(a.Ops[0]).Client():
 			t = r.ofDamage(a, damage.Of(a))
 		}
-		if t.crash != "" {
+		if a.Kind == "unplanned-crash" { // an empty name tells this result from those of earlier revisions, which have none
 			facts.Add(fact.Crash.Is(t.crash))
 		}
 		if service := r.roster.distinctService(t.culprit); service != "" {

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -64,8 +65,8 @@ func (s *stage) log(at float64, node, text string) {
 	}
 }
 
-// told returns the facts that an anomaly gets, whose op is the first at that time.
-func (s *stage) told(kind string, at float64) string {
+// quoted returns the history, and an anomaly with its facts from the logs. Its op is the first at that time.
+func (s *stage) quoted(kind string, at float64) (histories.History, checker.Anomaly) {
 	slices.SortStableFunc(s.ops, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
 	var b histories.Builder
 	for i, op := range s.ops {
@@ -77,9 +78,15 @@ func (s *stage) told(kind string, at float64) string {
 	anomalies := []checker.Anomaly{{Kind: kind, Ops: []int{slices.IndexFunc(s.ops, func(op histories.Op) bool { return op.Time >= atSecond(at) })}}}
 	tr := &run.Trial{System: &system.System{Nodes: s.nodes}}
 	quoteLogs(s.dir, tr, b.History(), anomalies, s.secrets)
-	crash, _ := fact.Crash.In(anomalies[0].Facts)
-	service, _ := fact.Service.In(anomalies[0].Facts)
-	quotes, _ := fact.Quotes.In(anomalies[0].Facts)
+	return b.History(), anomalies[0]
+}
+
+// told returns the facts of that anomaly as text.
+func (s *stage) told(kind string, at float64) string {
+	_, a := s.quoted(kind, at)
+	crash, _ := fact.Crash.In(a.Facts)
+	service, _ := fact.Service.In(a.Facts)
+	quotes, _ := fact.Quotes.In(a.Facts)
 	words := []string{crash, service}
 	for _, q := range quotes {
 		words = append(words, fmt.Sprintf("%s:%d %s", q.Node, q.Number, q.Shows))
@@ -118,6 +125,22 @@ func TestEachCrashIsNamedByItsOwnIncarnation(t *testing.T) {
 	}
 	s.expect("unplanned-crash", 1.1, "|db")
 	s.expect("unplanned-crash", 30, "KeyError in handled|db|n1:6 frame|n1:7 crash")
+}
+
+func TestAHarmlessLastLineIsOnlyTheFormerCauseOfACrash(t *testing.T) {
+	for _, line := range []string{"became follower", "INFO the transaction is aborted"} {
+		s := newStage(t, "db")
+		s.log(1, "n1", line)
+		s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
+		h, a := s.quoted("unplanned-crash", 1.1)
+		symptoms := symptom.In(h, []checker.Anomaly{a})
+		if cause, former := symptoms.Of(a).Cause, symptom.FormerCause(a); cause != "(no cause in the log)" || former != line {
+			t.Errorf("after %q, the cause is %q, and was %q", line, cause, former)
+		}
+		if symptoms.With(symptom.Key{Story: a.Kind, Cause: line}) == nil {
+			t.Errorf("the key of an earlier revision does not find the crash after %q", line)
+		}
+	}
 }
 
 func TestReplicasOfOneServiceStateNone(t *testing.T) {
