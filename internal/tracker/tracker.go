@@ -56,6 +56,9 @@ func (r Report) Markdown() string {
 		declared, _ = realsystem.Load(store.Dir(r.Dir)) // without it, the report has no images
 	}
 	d := &document{secrets: realsystem.SecretsIn(r.Dir)}
+	if d.secrets == nil && r.Manifest.System { // without the declaration, a secret still shows by its position
+		d.secrets = realsystem.Secrets(nil, r.Manifest.Args)
+	}
 	faults := r.faultKinds()
 	d.title(r.title(faults))
 	d.paragraph(introduction(r.Manifest))

@@ -123,9 +123,11 @@ func TestCommandsHaveNoSecretsAndNoOutputPaths(t *testing.T) {
 	r := filled(t, "x", 1)
 	r.Command, r.Manifest.Seed = "", 7
 	r.Manifest.Args = []string{"run", "--store", "/home/me/runs", "--image", "db", "--junit=out.xml", "--env", "DB_PASSWORD=abc"}
-	_, got, _ := strings.Cut(r.Markdown(), "torture run ")
-	if want := "--image db --env DB_PASSWORD=*** --seed 7\n```\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	for _, r.Dir = range []string{r.Dir, t.TempDir()} { // the second has no declaration
+		_, got, _ := strings.Cut(r.Markdown(), "torture run ")
+		if want := "--image db --env DB_PASSWORD=*** --seed 7\n```\n"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 
