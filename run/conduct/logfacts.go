@@ -57,7 +57,7 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 		case h.Process(a.Ops[0]).Client():
 			t = r.ofDamage(a, damage.Of(a))
 		}
-		if t.crash != "" {
+		if a.Kind == "unplanned-crash" { // an empty name tells this result from those of earlier revisions, which have none
 			facts.Add(fact.Crash.Is(t.crash))
 		}
 		if service := r.roster.distinctService(t.culprit); service != "" {
@@ -176,11 +176,13 @@ func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
 	suspects := r.withInternal(r.involved(a))
 	for _, node := range suspects {
 		log := r.log(node)
-		last := begunBy(to, log.silence())
-		if last == nil && d.Shape == extent.Tail {
+		last, since := begunBy(to, log.silence()), from
+		if last != nil {
+			since = histories.Time(last[0].Time)
+		} else if d.Shape == extent.Tail {
 			last = log.silenceAfter(from)
 		}
-		if last != nil && !r.relieved(node, histories.Time(last[0].Time)) {
+		if last != nil && !r.relieved(node, since) {
 			return testimony{culprit: node, quotes: append(log.incarnation(r.h.Len()-1).uncaught(), last...)}
 		}
 	}
