@@ -24,6 +24,20 @@ func victims(f nemesis.Fault) []string {
 	return sorted(all)
 }
 
+// mostCutOff returns the nodes that lose the most links in the partition f, or nil if f is no partition.
+func mostCutOff(f nemesis.Fault) []string {
+	lost, most := map[string]int{}, 0
+	for n, peers := range f.Params.Drop {
+		for _, peer := range peers {
+			lost[n]++
+			lost[peer]++
+			most = max(most, lost[n], lost[peer])
+		}
+	}
+	maps.DeleteFunc(lost, func(_ string, links int) bool { return links < most })
+	return slices.Sorted(maps.Keys(lost))
+}
+
 func sorted(nodes []string) []string { return nodename.Sorted(nodes) }
 
 // names returns a list of nodes. Those that stand out have their role at op i.

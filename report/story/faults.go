@@ -24,9 +24,10 @@ const (
 type disturbance struct {
 	from, to int // the ops between which it may have had an effect; to may be histories.Never
 	nodes    []string
-	mild     bool // it keeps no node from working, or was not verified
-	lasting  bool // a node lost its memory, which can show much later
-	crash    bool // it is an outage
+	cutOff   []string // of a partition: the nodes that have lost the most links
+	mild     bool     // it keeps no node from working, or was not verified
+	lasting  bool     // a node lost its memory, which can show much later
+	crash    bool     // it is an outage
 	kind     string
 	text     func() string // a clause with its times
 	effect   func() string // a clause without them
@@ -100,7 +101,7 @@ func (s *scene) injected() (all []disturbance) {
 			continue
 		}
 		f := specOf(iv)
-		d := disturbance{from: iv.Possibly.From, to: iv.Possibly.To, nodes: victims(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) + s.broken(iv) }}
+		d := disturbance{from: iv.Possibly.From, to: iv.Possibly.To, nodes: victims(f), cutOff: mostCutOff(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) + s.broken(iv) }}
 		d.kind, d.effect = iv.Kind, func() string {
 			if !iv.Verified {
 				return fmt.Sprintf("a %s fault was requested, but not verified", clip(iv.Kind, 30))

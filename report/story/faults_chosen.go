@@ -130,7 +130,11 @@ func (s *scene) nearAnomaly(all []disturbance) []disturbance {
 }
 
 // struck reports whether d has hit a node of the anomaly. A mild fault counts only while the anomaly's ops go on.
+// Most partitions touch all nodes, so a partition counts only for the nodes that it has cut off.
 func (s *scene) struck(d disturbance) bool {
+	if d.cutOff != nil {
+		d.nodes = d.cutOff
+	}
 	return s.atNode(d) && (!d.mild || d.to >= s.first)
 }
 
