@@ -93,9 +93,12 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool) (Outcome, e
 	if troubled { // the end of an interrupted run can fail too, and leave containers
 		r.say(o.Error)
 	}
+	named := troubled || o != nil && o.RemovalError != "" // the remedy in the message needs the run's directory
 	if o != nil {
 		if found := symptom.In(o.History, o.Result.Anomalies).With(r.wanted); len(found) > 0 && violates(o.Result, found[0]) {
-			r.failed.Store(c.Store, true)
+			if !named {
+				r.failed.Store(c.Store, true)
+			}
 			return Outcome{Run: o.Run, Injected: injectedBefore(o.History, found[0]), Cut: o.Cut() != ""}, nil
 		}
 	}
@@ -103,10 +106,11 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool) (Outcome, e
 		if w.wasCut { // another anomaly of the same kind has ended it, or the symptom shows only later
 			r.uncut.Store(true)
 		}
-		if troubled { // the message names its directory
-			return Outcome{Unclear: true}, nil
+		outcome := Outcome{Unclear: o == nil || troubled || r.unclear(s, o)}
+		if named {
+			return outcome, nil
 		}
-		return Outcome{Unclear: o == nil || r.unclear(s, o)}, os.RemoveAll(c.Store)
+		return outcome, os.RemoveAll(c.Store)
 	}
 	_, unrecorded := os.Stat(c.Store)
 	if unrecorded != nil || o != nil && !report.Worked(o.History) {

@@ -65,7 +65,7 @@ type Run struct {
 	admitted chan admitted // from admit to replay
 	replays  int           // that admit has counted
 	scratch  string        // folder with a store for each replay
-	failed   sync.Map      // has the stores of the replays that have shown the anomaly
+	failed   sync.Map      // has the stores of the replays that have shown the anomaly, unless a message has named them
 	uncut    atomic.Bool   // replays must reach their end
 	saying   sync.Mutex
 }

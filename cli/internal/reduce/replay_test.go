@@ -1,0 +1,52 @@
+package reduce
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/cli/internal/clusters"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/targets/all"
+)
+
+// A closing world returns err after its removal.
+type closing struct {
+	run.World
+	err error
+}
+
+func (w closing) Close() error { return errors.Join(w.World.Close(), w.err) }
+
+type leftovers struct{}
+
+func (leftovers) Error() string { return "a container is left" }
+func (leftovers) Left() bool    { return true }
+
+func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
+	total := all.Targets()[slices.IndexFunc(all.Targets(), func(t targets.Target) bool { return t.Name == "total" })]
+	for closed, want := range map[error]int{nil: 0, leftovers{}: 1} {
+		place := run.Simulator()
+		place.Name = "elsewhere"
+		place.Launch = func(_ context.Context, tr *run.Trial, _ run.Setting) (run.World, error) {
+			return closing{tr.Simulated(), closed}, nil
+		}
+		r := &Run{
+			conductor: &conduct.Conductor{Targets: all.Targets(), Places: []run.Place{place}}, target: total,
+			manifest: store.Manifest{ID: "run", World: place.Name, Seed: 1}, scratch: t.TempDir(),
+			gate: clusters.NewGate(nil, 1), admitted: make(chan admitted, 1),
+		}
+		r.admit()
+		o, err := r.replay(t.Context(), Schedule{Limit: 5 * time.Second}, true)
+		r.clean()
+		if kept, _ := filepath.Glob(filepath.Join(r.scratch, "*", "run-1")); err != nil || o != (Outcome{}) || len(kept) != want {
+			t.Errorf("after the error %v of the removal: %+v, %v, with the runs %q", closed, o, err, kept)
+		}
+	}
+}
