@@ -190,19 +190,26 @@ func (b belief) settled(parts selection) bool {
 	return !slices.ContainsFunc(parts, func(part int) bool { return b.needs[part] < certain })
 }
 
-// best returns the smaller selection with the greatest expected gain. ok is false if all parts are probably needed.
-func (b belief) best() (s selection, ok bool) {
+// best returns the smaller selection that is expected to remove the most in a second of its replay. duration returns the
+// time of a replay, which must not exceed limit. ok is false if all parts are probably needed, or no replay is short enough.
+func (b belief) best(duration func(selection) time.Duration, limit time.Duration) (s selection, ok bool) {
 	if b.settled(b.parts) {
 		return nil, false
 	}
-	order := slices.SortedStableFunc(slices.Values(b.parts), func(x, y int) int { return cmp.Compare(b.needs[y], b.needs[x]) })
+	faults := b.parts.without(selection{idle})
+	slices.SortStableFunc(faults, func(x, y int) int { return cmp.Compare(b.needs[y], b.needs[x]) })
 	most := -1.0
-	for k := range order {
-		// The gain is a ratio, so that a step from two faults to one counts as much as one from twenty to ten.
-		some := selection(order[:k])
-		if gain := b.suffices(some) * math.Log((b.parts.size()+0.5)/(some.size()+0.5)); gain > most {
-			s, most = slices.Sorted(slices.Values(some)), gain
+	for k := range len(faults) + 1 {
+		brief := selection(slices.Sorted(slices.Values(faults[:k])))
+		for _, some := range []selection{brief, append(selection{idle}, brief...)} {
+			if !some.within(b.parts) || b.parts.within(some) {
+				continue
+			}
+			d := duration(some)
+			if gain := b.suffices(some) * (b.parts.size() - some.size()) / max(1, d.Seconds()); gain > most && d <= limit {
+				s, most, ok = some, gain, true
+			}
 		}
 	}
-	return s, true
+	return s, ok
 }

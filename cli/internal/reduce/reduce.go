@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -89,9 +90,11 @@ type state struct {
 	longest  Schedule  // of all parts that may matter
 	kept     *trial    // a failed replay of smallest, or nil
 
+	loads map[string]time.Duration // the results of load so far, since each choice of a replay compares many
+
 	planned       []selection // come before all other trials
 	running, done []*trial
-	took          time.Duration // by the latest replay that has passed or failed
+	overhead      time.Duration // the time beside the load of the latest whole replay
 	failedStarts  int           // in a row
 	secondTries   int
 	unclear       int // the number of replays without a clear result
@@ -103,11 +106,11 @@ type state struct {
 //
 // The counts of the result are valid with any error, and its schedule is valid if it names a run.
 func (search Search) Shrink(ctx context.Context) (Result, error) {
-	s := &state{Search: search}
+	s := &state{Search: search, loads: map[string]time.Duration{}}
 	s.smallest, s.likely, s.prior = s.Clues.suspects(s.Whole)
 	s.planned, s.longest = []selection{s.likely}, s.Whole.only(s.smallest).until(s.Clues.Shown)
 	if s.Control && s.likely.faults() > 0 {
-		if small, ok := s.belief(nil).best(); ok && small.faults() > 0 {
+		if small, ok := s.belief(nil).best(s.duration, timeLeft(ctx)); ok && small.faults() > 0 {
 			s.planned = append(s.planned, small)
 		}
 		s.planned = append(s.planned, selection{idle})
@@ -136,7 +139,7 @@ func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t 
 	if !wanted {
 		return <-ended, false
 	}
-	for hasTime(ctx, s.took*3/4) {
+	for timeLeft(ctx) > s.overhead {
 		if s.Admit() {
 			return nil, true
 		}
@@ -149,10 +152,27 @@ func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t 
 	return nil, false
 }
 
-// hasTime reports whether ctx lasts for at least the time d.
-func hasTime(ctx context.Context, d time.Duration) bool {
-	deadline, limited := ctx.Deadline()
-	return ctx.Err() == nil && (!limited || time.Until(deadline) >= d)
+// timeLeft returns the time until ctx ends.
+func timeLeft(ctx context.Context) time.Duration {
+	if ctx.Err() != nil {
+		return 0
+	}
+	if deadline, limited := ctx.Deadline(); limited {
+		return time.Until(deadline)
+	}
+	return math.MaxInt64
+}
+
+// duration returns the expected time of a whole replay of these parts.
+func (s *state) duration(parts selection) time.Duration { return s.load(parts) + s.overhead }
+
+// load returns the duration of the load in the schedule of these parts.
+func (s *state) load(parts selection) time.Duration {
+	key := fmt.Sprint(parts)
+	if _, known := s.loads[key]; !known {
+		s.loads[key] = s.schedule(parts).Limit
+	}
+	return s.loads[key]
 }
 
 // schedule returns the schedule that has only these parts.
@@ -172,6 +192,7 @@ func (s *state) belief(assumed []*trial) belief {
 	failures, passed := 0, []selection(nil)
 	for _, t := range slices.Concat(s.done, assumed) {
 		switch inProgress := slices.Contains(assumed, t); {
+		case inProgress && t.dropped: // it will have no result
 		case inProgress && s.smallest.within(t.parts): // it tests no removal, so its pass would only suggest that the failure is rare
 		case !inProgress && t.Run != "":
 			failures++
@@ -180,7 +201,7 @@ func (s *state) belief(assumed []*trial) belief {
 		}
 	}
 	parts := s.smallest
-	if s.schedule(parts).Limit-s.schedule(parts.without(selection{idle})).Limit < margin { // a load that is hardly shorter is not worth a replay
+	if s.load(parts)-s.load(parts.without(selection{idle})) < margin { // a load that is hardly shorter is not worth a replay
 		parts = parts.without(selection{idle})
 	}
 	return newBelief(parts, s.prior, failures, passed)
@@ -188,15 +209,15 @@ func (s *state) belief(assumed []*trial) belief {
 
 // next returns the parts for the next replay. wanted is false if no replay should start now.
 func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
-	begun := len(s.done) + len(s.running)
-	if !hasTime(ctx, s.took*3/4) || s.err != nil || s.unclear >= hopeMax+confirmations || s.kept == nil && begun >= hopeMax {
+	begun, left := len(s.done)+len(s.running), timeLeft(ctx)
+	if left <= s.overhead || s.err != nil || s.unclear >= hopeMax+confirmations || s.kept == nil && begun >= hopeMax {
 		return nil, false
 	}
 	if len(s.planned) > 0 {
 		return s.planned[0], true
 	}
 	// Replays in progress count as passed, so that those beside them try other parts.
-	smaller, open := s.belief(s.running).best()
+	smaller, open := s.belief(s.running).best(s.duration, left)
 	if s.kept == nil {
 		return s.hopeful(smaller, open, begun), true
 	}
@@ -206,10 +227,12 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 			repeats++
 		}
 	}
-	if hurried := !hasTime(ctx, 2*s.took) && repeats < 2; open && !hurried && s.unclear < hopeMax {
+	spare := left - s.duration(s.smallest) // after a replay that measures the result
+	if hurried := repeats < 2 && spare >= 0 && spare < s.duration(smaller); open && !hurried && s.unclear < hopeMax {
 		return smaller, true
 	}
-	return s.smallest, repeats < confirmations
+	// A replay that fails may end early, so it is worth a start even if a whole one is a little too long.
+	return s.smallest, repeats < confirmations && left >= s.duration(s.smallest)*3/4
 }
 
 // hopeful returns the parts for the next replay while none has failed. begun is the number of replays so far.
@@ -249,7 +272,10 @@ func (s *state) end(ctx context.Context, t *trial) {
 		s.fail(t)
 		return
 	}
-	s.done, s.took, s.failedStarts = append(s.done, t), t.took, 0
+	s.done, s.failedStarts = append(s.done, t), 0
+	if !t.Cut {
+		s.overhead = max(0, t.took-s.load(t.parts))
+	}
 	result := "passed"
 	if t.Run != "" {
 		result = "failed"
@@ -319,7 +345,7 @@ func (s *state) result() Result {
 		Replays: len(s.done), SecondTries: s.secondTries,
 		Before: s.frequency(func(t *trial) bool { return s.likely.within(t.parts) }),
 		Control: s.frequency(func(t *trial) bool {
-			return t.parts.faults() == 0 && s.schedule(t.parts).Limit >= s.schedule(s.smallest).Limit
+			return t.parts.faults() == 0 && s.load(t.parts) >= s.load(s.smallest)
 		}),
 	}}
 	if s.kept == nil {

@@ -49,6 +49,7 @@ type defect struct {
 type bench struct {
 	defect
 	clusters int
+	pauses   *rand.Rand
 
 	mu            sync.Mutex
 	random        *rand.Rand
@@ -57,6 +58,7 @@ type bench struct {
 }
 
 func (b *bench) admit() bool {
+	time.Sleep(time.Duration(1 + b.pauses.IntN(1e6))) // replays that began or ended at the same instant would do so in any order
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.running == b.clusters {
@@ -90,7 +92,7 @@ func (b *bench) replay(ctx context.Context, s Schedule, whole bool) (Outcome, er
 
 // search returns the search of twelve() on the bench. The damage begins at the time edge, and shows in the final reads.
 func (b *bench) search(seed uint64, edge time.Duration) Search {
-	b.random, b.clusters = rand.New(rand.NewPCG(seed, 2)), cmp.Or(b.clusters, 3)
+	b.random, b.pauses, b.clusters = rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)), cmp.Or(b.clusters, 3)
 	return Search{Whole: twelve(), Clues: Clues{Shown: 70 * time.Second, Edges: []time.Duration{edge}}, Replay: b.replay, Admit: b.admit, Say: func(string) {}}
 }
 
@@ -132,9 +134,10 @@ func TestUncertainFailuresShrinkTooMostOfTheTime(t *testing.T) {
 		{defect{faults: []string{"f3", "f7"}, rate: 0.5}, 30 * time.Minute},
 		{defect{faults: []string{"f7"}, rate: 0.5}, 5 * time.Minute},
 		{defect{faults: []string{"f6", "f7"}, rate: 0.7}, 5 * time.Minute},
+		{defect{faults: []string{"f6", "f7"}, rate: 0.5}, 5 * time.Minute},
 	} {
 		small := 0
-		for seed := range uint64(50) {
+		for seed := range uint64(100) {
 			res, took, err := shrink(t, (&bench{defect: c.defect}).search(seed, 37*time.Second), c.limit)
 			if took > c.limit {
 				t.Fatalf("the search took %v", took)
@@ -143,8 +146,8 @@ func TestUncertainFailuresShrinkTooMostOfTheTime(t *testing.T) {
 				small++
 			}
 		}
-		if small < 40 {
-			t.Errorf("%+v: only %d of 50 results have just its faults", c, small)
+		if small < 80 {
+			t.Errorf("%+v: only %d of 100 results have just its faults", c, small)
 		}
 	}
 }
@@ -158,6 +161,14 @@ func TestTheFirstMinutePays(t *testing.T) {
 	b = &bench{defect: b.defect, clusters: 1}
 	if _, _, _ = shrink(t, b.search(1, 17*time.Second), time.Minute); !slices.Equal(ids(b.played[0]), []string{"f0", "f1", "f2", "f3", "f4"}) {
 		t.Errorf("the first replay has %v; want the faults up to the first one after the damage", ids(b.played[0]))
+	}
+}
+
+func TestAShortReplayStartsWhenALongOneWouldNotEnd(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}, clusters: 1}
+	// The first replay takes 70 s, and one with a single fault 19 s.
+	if res, _, err := shrink(t, b.search(1, 17*time.Second), 110*time.Second); err != nil || !slices.Equal(ids(res.Schedule), b.faults) {
+		t.Errorf("%v, %v", res, err)
 	}
 }
 
