@@ -83,12 +83,10 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 		if leads(s) {
 			continue
 		}
-		switch own, first := classOf(s.Symptom, known), classOf(*s.Follows, known); {
-		case own == first && own.entry == "": // another checker has told the same story
 		// A known find takes only the anomalies that its line lists, and a new one takes no known anomalies.
-		case first.entry == own.entry && heads[first] != nil:
+		if own, first := classOf(s.Symptom, known), classOf(*s.Follows, known); first.entry == own.entry && heads[first] != nil {
 			followers[first] = append(followers[first], s)
-		default:
+		} else {
 			heads[own] = append(heads[own], s)
 		}
 	}
@@ -96,7 +94,9 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	separate(heads, followers)
 	joinExtensions(heads, followers, known)
 	for c, members := range heads {
-		g := groupOf(members, followers[c], faults)
+		// If another checker has told the same story, the line of a new find covers that without listing it.
+		retold := func(s sighting) bool { return c.entry == "" && classOf(s.Symptom, known) == c }
+		g := groupOf(members, slices.DeleteFunc(slices.Clone(followers[c]), retold), faults)
 		g.Known, g.Entry = c.entry != "", cmp.Or(c.entry, newEntry(g, members, known, seen).String())
 		if g.Known {
 			g.Note = spellingNote(known, slices.Concat(members, followers[c]), seen)
@@ -113,11 +113,15 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 // standsAlone reports whether s is no mere consequence, even after another symptom. That is true of a crash, and of
 // damage in another shape than that of the symptom before it.
 func standsAlone(s hunt.Symptom) bool {
-	return s.Crash || s.Follows != nil && s.Shape != "" && s.Follows.Shape != "" && s.Shape != s.Follows.Shape
+	return s.Crash || s.Follows != nil && twoShapes(s.Shape, s.Follows.Shape)
 }
 
+// twoShapes reports whether a and b are different shapes. "" is none.
+func twoShapes(a, b string) bool { return a != "" && b != "" && a != b }
+
 // absorb lets a new group take each smaller one whose seeds all have its anomaly too. The anomalies of one defect
-// often swap their order. A crash keeps its group. heads has the members of each group, and followers has the other sightings of their seeds.
+// often swap their order. A crash keeps its group, and so does a group with damage in another shape than that of the larger one.
+// heads has the members of each group, and followers has the other sightings of their seeds.
 func absorb(heads, followers map[class][]sighting) {
 	classes := newClasses(heads)
 	for i, small := range classes {
@@ -133,7 +137,8 @@ func absorb(heads, followers map[class][]sighting) {
 					others = append(others, s)
 				}
 			}
-			if heads[large] != nil && seedsOf(shared) == seedsOf(heads[small]) {
+			secondShape := slices.ContainsFunc(others, func(s sighting) bool { return twoShapes(s.Shape, large.Shape) })
+			if heads[large] != nil && !secondShape && seedsOf(shared) == seedsOf(heads[small]) {
 				heads[large] = append(heads[large], shared...)
 				followers[large] = slices.Concat(followers[large], heads[small], others)
 				delete(heads, small)

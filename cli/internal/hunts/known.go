@@ -103,9 +103,9 @@ func (e Entry) names(kind string, s hunt.Symptom) bool {
 	return kind == s.Anomaly || s.Former != "" && kind == s.Former && e.Without != s.Anomaly
 }
 
-// lists reports whether e has the anomaly of s as a consequence.
+// lists reports whether e has the anomaly of s as a consequence. Damage in a second shape is no consequence.
 func (e Entry) lists(s hunt.Symptom) bool {
-	return slices.ContainsFunc(e.With, func(kind string) bool { return e.names(kind, s) })
+	return (e.Shape == otherShape || !twoShapes(e.Shape, s.Shape)) && slices.ContainsFunc(e.With, func(kind string) bool { return e.names(kind, s) })
 }
 
 // exact returns e so that it covers only the kinds that it names.

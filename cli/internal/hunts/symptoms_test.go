@@ -13,6 +13,7 @@ func TestGroupsBySymptom(t *testing.T) {
 	var (
 		tail, gaps   = hunt.Symptom{Anomaly: "lost", Shape: "tail"}, hunt.Symptom{Anomaly: "lost", Shape: "gaps"}
 		shapeless    = hunt.Symptom{Anomaly: "lost"}
+		conflict     = hunt.Symptom{Anomaly: "version-conflict", Shape: "gaps"}
 		stale, dirty = hunt.Symptom{Anomaly: "stale-read", Shape: "unacknowledged"}, hunt.Symptom{Anomaly: "nonlinearizable", Shape: "unacknowledged"}
 		segfault     = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGSEGV in ack", FormerCause: "in coro_initN"}
 		abort        = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGABRT in apply", FormerCause: "in coro_initN"}
@@ -27,7 +28,7 @@ func TestGroupsBySymptom(t *testing.T) {
 		{"two shapes", []seed{{tail}, {gaps}, {gaps}}, "", "lost as gaps ×2; lost as tail ×1"},
 		{"no shape beside a shape", []seed{{tail}, {shapeless}}, "", "lost as other ×1; lost as tail ×1"},
 		{"two kinds with one story", []seed{{stale}, {stale, dirty}, {dirty}}, "", "nonlinearizable as unacknowledged without unexpected ×3"},
-		{"one loss in two workloads", []seed{{gaps}, {{Anomaly: "version-conflict", Shape: "gaps"}}}, "", "lost as gaps ×2"},
+		{"one loss in two workloads", []seed{{gaps}, {conflict}}, "", "lost as gaps ×2"},
 		{"two services", []seed{{web}, {worker}}, "", `no-recovery at "my worker" ×1; no-recovery at web ×1`},
 		{"two crashes", []seed{{segfault}, {abort}}, "", "unplanned-crash: SIGABRT in apply ×1; unplanned-crash: SIGSEGV in ack ×1"},
 		{"a crash is no consequence", []seed{{gaps, segfault}, {gaps}}, "", "lost as gaps ×2; unplanned-crash: SIGSEGV in ack ×1"},
@@ -35,10 +36,14 @@ func TestGroupsBySymptom(t *testing.T) {
 		{"a crash has consequences", []seed{{segfault, web}}, "", "unplanned-crash with no-recovery: SIGSEGV in ack ×1"},
 		{"two shapes in one run", []seed{{stale, tail}}, "", "lost as tail ×1; stale-read as unacknowledged ×1"},
 		{"another shape beside a known find", []seed{{stale, tail}}, "stale-read", "lost as tail ×1; known stale-read ×1"},
+		{"an absorbed find keeps all its kinds", []seed{{shapeless}, {shapeless}, {conflict, shapeless, gaps}}, "", "lost as other with lost,version-conflict ×3"},
+		{"a find absorbs no second shape", []seed{{gaps}, {gaps}, {web, gaps, stale}}, "", "lost as gaps ×3; no-recovery at web with stale-read ×1"},
 		{"two defects in one run", []seed{{stale, tail}, {stale}, {tail}}, "", "lost as tail ×2; stale-read as unacknowledged ×2"},
 
 		{"a line without a shape covers all", []seed{{tail}, {gaps}}, "lost", "known lost ×1; known lost ×1"},
 		{"a line with a shape covers no other", []seed{{tail}, {gaps}, {shapeless}}, "lost as gaps", "lost as other ×1; lost as tail ×1; known lost as gaps ×1"},
+		{"a line with a shape lists no other", []seed{{stale, shapeless, tail}}, "stale-read as unacknowledged with lost", "lost as tail ×1; known stale-read as unacknowledged with lost ×1"},
+		{"a line without a shape lists all", []seed{{stale, tail}}, "stale-read with lost", "known stale-read with lost ×1"},
 		{"a line without a shape covers one kind", []seed{{stale, dirty}}, "stale-read", "stale-read with nonlinearizable without unexpected ×1; known stale-read ×1"},
 		{"a line with a service covers no other", []seed{{web}, {worker}}, "no-recovery at web", `no-recovery at "my worker" ×1; known no-recovery at web ×1`},
 		{"a crash's former name", []seed{{segfault}}, "unplanned-crash: in coro_initN", "known unplanned-crash: in coro_initN ×1"},
