@@ -5,6 +5,7 @@ package stall
 
 import (
 	"encoding/json"
+	"math"
 	"slices"
 	"strings"
 
@@ -20,14 +21,26 @@ const (
 	operationsMin = 100 // for a round that needs 20 successes, or 20 committed transactions with writes
 )
 
-// A Baseline has the kinds of operations that have succeeded in earlier rounds.
-type Baseline map[string]bool
+// luckMax is the greatest probability at which a series of failures is not put down to bad luck.
+const luckMax = 1e-4
+
+// A Baseline has the outcomes of earlier rounds, by the kind of operation. A round without a success of a kind does not count for it.
+type Baseline map[string]outcomes
 
 // Add adds the result of a round.
 func (b Baseline) Add(r checker.Result) {
 	for f, n := range operations(r) {
-		b[f] = b[f] || n.OK > 0
+		if sum := b[f]; n.OK > 0 {
+			b[f] = outcomes{sum.OK + n.OK, sum.Fail + n.Fail, sum.Info + n.Info}
+		}
 	}
+}
+
+// rulesOutLuck reports whether so many attempts in a row would hardly fail at the earlier rate of failures. A cas, for
+// example, often fails at a healthy store.
+func (earlier outcomes) rulesOutLuck(attempts int) bool {
+	failing := float64(earlier.Fail+earlier.Info) / float64(earlier.attempts())
+	return earlier.OK > 0 && attempts >= ofOneKindMin && math.Pow(failing, float64(attempts)) <= luckMax
 }
 
 // StoodStill reports whether the result of a vacuous round shows that the system stood still. Each reason for that
@@ -35,10 +48,10 @@ func (b Baseline) Add(r checker.Result) {
 func (b Baseline) StoodStill(r checker.Result) bool {
 	all, writes, transactions := 0, 0, 0
 	for f, n := range operations(r) {
-		attempts := n.OK + n.Fail + n.Info
+		attempts := n.attempts()
 		all += attempts
 		switch {
-		case b[f] && n.OK == 0 && attempts >= ofOneKindMin:
+		case n.OK == 0 && b[f].rulesOutLuck(attempts):
 			return true
 		case f == "txn":
 			transactions = attempts
@@ -71,6 +84,8 @@ const statsPart = "stats"
 const recoveryPart = "recovery"
 
 type outcomes struct{ OK, Fail, Info int }
+
+func (n outcomes) attempts() int { return n.OK + n.Fail + n.Info }
 
 // operations returns the counts of statsPart in r, by the kind of operation.
 func operations(r checker.Result) (byKind map[string]outcomes) {

@@ -27,6 +27,8 @@ func TestRoundIsComparedWithEarlierOnes(t *testing.T) {
 	b := Baseline{}
 	b.Add(round(t, 50, "write", 50, 0))
 	b.Add(round(t, 50, "compact", 0, 50))
+	b.Add(round(t, 50, "cas", 10, 30))
+	b.Add(round(t, 50, "cas", 0, 1000))
 	for name, c := range map[string]struct {
 		result checker.Result
 		want   bool
@@ -36,6 +38,8 @@ func TestRoundIsComparedWithEarlierOnes(t *testing.T) {
 		"unlucky":        {round(t, 200, "write", 0, ofOneKindMin-1), false},
 		"never served":   {round(t, 200, "compact", 0, 200), false},
 		"refused":        {round(t, 200, "write", 0, ofOneKindMin), true},
+		"unlucky cas":    {round(t, 200, "cas", 0, 12), false},
+		"refused cas":    {round(t, 200, "cas", 0, 40), true},
 		"nearly refused": {round(t, 5, "write", 5, 200), true},
 	} {
 		if got := b.StoodStill(c.result); got != c.want || c.result.Verdict != checker.Vacuous {
