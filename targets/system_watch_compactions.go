@@ -2,6 +2,7 @@ package targets
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -54,6 +55,16 @@ func (w *variedWatchLoad) endOfRound() (op gen.Op, due bool) {
 		return gen.Op{F: "delete", Key: w.p.nthKey(c.key)}, true
 	}
 	return gen.Op{F: compactBefore, Value: histories.Encode(w.keys[allKeys].greatest)}, true
+}
+
+// drawKey returns the key of a change. After a compaction, the round spares a key whose latest change is older than
+// all retained ones. The final reads thus always show whether a value survives the compaction of its change.
+func (c compactionRound) drawKey(r *rand.Rand) int {
+	if c.number == 0 {
+		return r.IntN(watchedKeys)
+	}
+	spared := c.oldest + 1
+	return (spared + 1 + r.IntN(watchedKeys-1)) % watchedKeys
 }
 
 // watchOfOldest returns a watch whose first event must be the oldest retained change.

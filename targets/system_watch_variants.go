@@ -143,7 +143,7 @@ func (w *variedWatchLoad) update(r *rand.Rand) gen.Op {
 	if op, due := w.endOfRound(); due {
 		return op
 	}
-	key := w.p.nthKey(r.IntN(watchedKeys))
+	key := w.p.nthKey(w.round.drawKey(r))
 	if w.p.has(variant.Deletes) && r.IntN(5) == 0 {
 		return gen.Op{F: "delete", Key: key}
 	}

@@ -106,3 +106,20 @@ func TestVariedWatchesWithAnyNumberOfClients(t *testing.T) {
 		}
 	}
 }
+
+// Only final reads are judged, so each run must leave a key unchanged after its last compaction.
+func TestCompactionThatDropsLiveValuesIsAlwaysFound(t *testing.T) {
+	dropping := behaviour{service: func(tx *transaction, op histories.Op) any {
+		if oldest := as[int64](tx.last(retained)); op.F == "read" && len(tx.data.since(string(op.Key), oldest)) == 0 {
+			return raw("null")
+		}
+		return serveWatches(tx, op)
+	}}
+	for seed := range uint64(20) {
+		s := varied("watch", "compactions")
+		s.Seed = seed
+		if o := s.run(t, dropping); o.Verdict != checker.Invalid {
+			t.Errorf("seed %d: %v", seed, o)
+		}
+	}
+}
