@@ -31,15 +31,19 @@ func (s *scene) measured(damage *extent.Index) *scene {
 	return s
 }
 
-// inTail returns the index of an anomaly like anomalies[i] that belongs to the tail of its damage, or else i.
-// An earlier, single loss would be a misleading example.
-func inTail(damage *extent.Index, anomalies []checker.Anomaly, i int) int {
+// withinDamage returns the index of an anomaly like anomalies[i] that does not precede its damage, or else i. A single loss
+// before a tail would be a misleading example, and so would a dirty read before the first lost write.
+func withinDamage(damage *extent.Index, anomalies []checker.Anomaly, i int) int {
 	d := damage.Of(anomalies[i])
-	if d.Shape != extent.Tail {
-		return i
+	edge := slices.Max[[]int]
+	if d.Shape == extent.Tail {
+		edge = slices.Min[[]int]
 	}
 	within := func(a checker.Anomaly) bool {
-		return a.Kind == anomalies[i].Kind && len(a.Ops) > 0 && slices.Min(a.Ops) >= d.From
+		return a.Kind == anomalies[i].Kind && len(a.Ops) > 0 && edge(a.Ops) >= d.From
+	}
+	if d.Shape != extent.Tail && (d.Shape != extent.Gaps || within(anomalies[i])) {
+		return i
 	}
 	if j := slices.IndexFunc(anomalies, within); j >= 0 {
 		return j
