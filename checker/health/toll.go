@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -65,7 +66,7 @@ func (s *stats) toll(h histories.History) {
 	}
 	if names > 0 {
 		s.Stats["lost-names"] = names
-		s.Looked(fmt.Sprintf("power losses undid %d unsynced changes of directories", names))
+		s.Looked("power losses undid " + plural.Count(names, "unsynced change") + " of directories")
 	}
 	if outages > 0 {
 		s.Stats["lost-bytes"] = lost

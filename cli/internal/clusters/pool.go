@@ -247,11 +247,16 @@ func describe(res hunt.Seed, m store.Manifest) string {
 	return fmt.Sprintf("seed %d, workload %s, %s: %s", res.Seed, m.Workload, describeFaults(m), resultOf(res))
 }
 
-// The phrases for the aims and the triggers that a Plan draws. Any other value is the user's own, and appears as its flag.
+// The phrases for aims and triggers. Any other value appears as its flag.
 var (
 	aimPhrases     = map[string]string{atLeader: "on the leader", atOne: "on one node", atAll: "on all nodes", inHalves: "split into random halves"}
-	triggerPhrases = map[string]string{nemesis.OnDisk: "at a disk operation", nemesis.OnSend: "just after a send"}
+	triggerPhrases = map[string]string{
+		nemesis.OnDisk: "at a disk operation", nemesis.OnSend: "just after a send", nemesis.OnLeader: "just after an election", nemesis.OnLog: "just after a log line",
+	}
 )
+
+// TriggerPhrase returns the moment of a fault that awaits the event on, such as "at a disk operation".
+func TriggerPhrase(on string) string { return triggerPhrases[on] }
 
 // describeFaults returns a phrase about the faults of m, such as "fault power (on all nodes, at a disk operation)".
 func describeFaults(m store.Manifest) string {

@@ -74,7 +74,7 @@ func (e Examination) needs() string {
 	case e.Minimal:
 		return "It needs " + some
 	case e.Removed == 0:
-		return fmt.Sprintf("No fault was removed in the time, so it still has its %s: %s", plural.Count(n, "fault"), names)
+		return fmt.Sprintf("No fault was removed before the time was up. It shows with its %s: %s", plural.Count(n, "fault"), names)
 	case n == 1:
 		return "It shows with " + some
 	default:

@@ -219,7 +219,7 @@ func faultName(f nemesis.Fault) string {
 		name += " of " + plural.List(f.Targets, "and")
 	}
 	if t := f.Params.Trigger; t != nil {
-		name += " on the trigger " + t.On
+		name += " " + clusters.TriggerPhrase(t.On)
 	}
 	return name
 }
