@@ -1,8 +1,6 @@
 package nemesis
 
 import (
-	"slices"
-
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	appoutage "github.com/torture-harness/torture/internal/outage"
@@ -47,13 +45,9 @@ func (s *schedule) noteRequest(ev gen.Op) *schedule {
 // request is in progress. The checker also demands successes after the cure. The load of an application
 // goes on until it has them.
 func (s *schedule) creditOutages() *schedule {
-	for i, l := range s.states {
-		meetsRequest := l.outage && l.phase == inForce && l.tries == 0 && s.progress.open > 0
-		if meetsRequest && s.succeeded[i] < s.rules.minOps {
-			next := *s
-			next.succeeded = slices.Clone(s.succeeded)
-			next.succeeded[i] = s.rules.minOps
-			s = &next
+	for _, l := range s.states {
+		if l.outage && l.phase == inForce && l.tries == 0 && s.progress.open > 0 {
+			s = s.withExposure(s.exposure.Waived(string(l.kind)))
 		}
 	}
 	return s

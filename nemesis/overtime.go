@@ -20,10 +20,8 @@ const (
 
 // progress counts what clients have achieved in a paced schedule.
 type progress struct {
-	oks     int      // successful operations
-	open    int      // operations in progress; only with Pace.Dependencies
-	served  []string // nodes at which one succeeded; only with Pace.Serving
-	outages []outage // only with Pace.Serving
+	oks  int // successful operations
+	open int // operations in progress; only with Pace.Dependencies
 
 	lastOK         histories.Time // time of the last successful operation
 	gapFrom, gapTo histories.Time // the last period of slowMin or more between two of them
@@ -34,12 +32,6 @@ type progress struct {
 // their cure is confirmed.
 func (p progress) unserved(from, now histories.Time) time.Duration {
 	return max(now-max(p.lastOK, from), p.gapTo-max(p.gapFrom, from)).Duration()
-}
-
-// An outage is a verified fault that halted nodes, or broke their connections.
-type outage struct {
-	fault Fault
-	oks   int // successful operations before it
 }
 
 // workEnd returns the time at which clients stop.
@@ -55,37 +47,19 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 	if next.progress.lastOK = ev.Time; ev.Time >= s.progress.lastOK.Add(slowMin) {
 		next.progress.gapFrom, next.progress.gapTo = s.progress.lastOK, ev.Time
 	}
-	if next.progress.oks++; slices.Contains(s.rules.pace.Serving, ev.Node) && !slices.Contains(s.progress.served, ev.Node) {
-		next.progress.served = append(slices.Clip(s.progress.served), ev.Node)
-	}
+	next.progress.oks++
 	return &next
 }
 
-// noteVerified returns s after the fault f was seen in force.
-func (s *schedule) noteVerified(f Fault) *schedule {
-	silences := f.Kind.haltsProcess() || f.Kind.breaksConnections()
-	if s.rules.pace == nil || s.rules.pace.Serving == nil || !silences {
-		return s
-	}
-	next := *s
-	next.progress.outages = append(slices.Clip(s.progress.outages), outage{f, s.progress.oks})
-	return &next
-}
-
-// lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded. It
-// counts as the checker stats does. If there are none, but fewer than Pace.Enough have succeeded
-// in all, it returns all kinds.
-func (s *schedule) lacking() (kinds []Kind) {
-	for i, k := range s.rules.kinds {
-		servedAfter := func(o outage) bool {
-			haltedAll := len(without(s.progress.served, o.fault.extent().Victims())) == 0
-			return o.fault.Kind == k && haltedAll && s.progress.oks-o.oks >= s.rules.minOps
-		}
-		if s.succeeded[i] < s.rules.minOps && !slices.ContainsFunc(s.progress.outages, servedAfter) {
+// Lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded. If there are none,
+// but fewer than Pace.Enough have succeeded in all, it returns all kinds. Package run calls it before Prolong.
+func (s *schedule) Lacking() (kinds []Kind) {
+	for _, k := range s.rules.kinds {
+		if !s.exposure.Enough(string(k)) {
 			kinds = append(kinds, k)
 		}
 	}
-	if len(kinds) == 0 && s.rules.cycle() > 0 && s.progress.oks < s.rules.pace.Enough {
+	if pace := s.rules.pace; len(kinds) == 0 && pace != nil && s.rules.cycle() > 0 && s.progress.oks < pace.Enough {
 		return s.rules.kinds
 	}
 	return kinds
@@ -131,7 +105,7 @@ func (s *schedule) extend(ctx gen.Context) *schedule {
 	if pace.Overtime == 0 || s.overtime == afterOvertime || s.overtime == beforeOvertime && ctx.Time < s.workEnd() {
 		return s
 	}
-	kinds := s.lacking()
+	kinds := s.Lacking()
 	switch goesOn := len(kinds) > 0 && !s.hopeless(ctx); {
 	case !goesOn && s.overtime == beforeOvertime:
 		next := *s

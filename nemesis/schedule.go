@@ -9,6 +9,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/exposure"
 )
 
 const (
@@ -23,14 +24,14 @@ const (
 
 // schedule is the generator of a Plan. It keeps a state for each kind of fault.
 type schedule struct {
-	rules     *rules
-	begun     bool           // the first injections are planned
-	end       histories.Time // time limit for injections, if the plan has one
-	states    []kindState    // state of each of rules.kinds, followed by the spare states; copied before a change
-	succeeded []int          // client operations under faults of each kind, up to rules.minOps; copied before a change
-	failed    *failedAttempt // the last attempt to inject, if it failed; a cache that later schedules share
-	damaged   []string       // nodes that corruptions have struck; copied before a change
-	commands  []string       // administrative commands that have worked; copied before a change
+	rules    *rules
+	begun    bool           // the first injections are planned
+	end      histories.Time // time limit for injections, if the plan has one
+	states   []kindState    // state of each of rules.kinds, followed by the spare states; copied before a change
+	exposure *exposure.Count
+	failed   *failedAttempt // the last attempt to inject, if it failed; a cache that later schedules share
+	damaged  []string       // nodes that corruptions have struck; copied before a change
+	commands []string       // administrative commands that have worked; copied before a change
 
 	// The other fields stay zero unless the plan has a Pace, or Prolong sets them.
 	turn     turn
@@ -69,6 +70,14 @@ type rules struct {
 	brief      [][]term // the same for its brief restarts
 
 	mixesCrashes bool // see Plan.mixesCrashes
+}
+
+// serving returns Pace.Serving, or nil without a Pace.
+func (r *rules) serving() []string {
+	if r.pace == nil {
+		return nil
+	}
+	return r.pace.Serving
 }
 
 // kindState is the state of one kind of fault in a schedule, such as its current fault
@@ -167,7 +176,7 @@ func (s *schedule) begin(ctx gen.Context) *schedule {
 	}
 	next := *s
 	next.begun, next.end = true, s.rules.start.Add(s.rules.limit)
-	next.states, next.failed, next.succeeded = slices.Clone(s.states), &failedAttempt{}, make([]int, len(s.states))
+	next.states, next.failed, next.exposure = slices.Clone(s.states), &failedAttempt{}, exposure.New(s.rules.minOps, s.rules.serving())
 	for i := range next.states {
 		r := s.rand(ctx, i, 0, drawIdle)
 		next.states[i].due = s.rules.start.Add(time.Duration(r.Float64() * float64(s.rules.interval)))
@@ -274,6 +283,7 @@ func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Genera
 				l.firstCure = ctx.Time
 			}
 			next := s.with(i, l)
+			next.exposure = s.exposure.Curing(l.fault.ID)
 			if !over && l.tries == 1 {
 				next = next.awaitService(l.kind, ctx.Time)
 				next.planFollowUp(ctx, i)
@@ -447,27 +457,17 @@ func (s *schedule) lacksOps(ctx gen.Context, i int) bool {
 		return true
 	}
 	half := s.rules.start.Add(s.rules.limit / 2)
-	return s.rules.limit > 0 && ctx.Time >= half && !s.states[i].spare && s.succeeded[i] < s.rules.minOps
+	return s.rules.limit > 0 && ctx.Time >= half && !s.states[i].spare && !s.exposure.EnoughDuring(string(s.states[i].kind))
 }
 
-// countSuccess returns s after the success of a client operation. The operation counts
-// for each kind that has a verified fault in force.
-func (s *schedule) countSuccess() *schedule {
-	next := s
-	for i, l := range s.states {
-		// The checker counts no operations after the first cure, and overtime must agree with it.
-		uncounted := s.rules.pace != nil && l.tries > 0
-		underFault := l.phase == inForce && l.verified && !uncounted || l.kind == Corrupt && l.seen // damage outlasts its cure
-		if !underFault || s.succeeded[i] >= s.rules.minOps {
-			continue
-		}
-		if next == s {
-			changed := *s // the cache stays valid: it depends on idle kinds only
-			next, changed.succeeded = &changed, slices.Clone(s.succeeded)
-		}
-		next.succeeded[i]++
+// withExposure returns s with the count c. The cache of the failed attempt stays valid, since it depends on idle kinds only.
+func (s *schedule) withExposure(c *exposure.Count) *schedule {
+	if c == s.exposure {
+		return s
 	}
-	return next
+	next := *s
+	next.exposure = c
+	return &next
 }
 
 // cluster returns the state of the cluster. Faults that are being injected or cured are in
@@ -490,7 +490,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if ev.Process.Client() {
 		s = s.noteRequest(ev)
 		if ev.Type == histories.OK {
-			return s.countSuccess().noteSuccess(ev)
+			return s.withExposure(s.exposure.Succeeded(ev.Node)).noteSuccess(ev)
 		}
 		return s
 	}
@@ -508,7 +508,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	switch {
 	case l.phase == injecting && ev.F == histories.Inject && ev.Type != histories.Fail:
 		if l.verified = histories.Verified(ev.Value); l.verified {
-			l.seen, s = true, s.noteVerified(l.fault).noteCommand(l.fault)
+			l.seen, s = true, s.withExposure(s.exposure.Verified(l.fault.ID, l.fault.extent())).noteCommand(l.fault)
 		} else if !l.seen && !hiddenByOthers(ev) {
 			l.unseen++
 		}

@@ -43,7 +43,7 @@ func (s *schedule) yieldToStarved(ctx gen.Context) *schedule {
 		starved = starved || s.starves(ctx, i)
 	}
 	for i, k := range s.rules.kinds {
-		if l := &s.states[i]; starved && l.phase == inForce && !l.cut && k.Disabling() && s.succeeded[i] >= s.rules.minOps {
+		if l := &s.states[i]; starved && l.phase == inForce && !l.cut && k.Disabling() && s.exposure.EnoughDuring(string(k)) {
 			s = s.cutShort(i)
 		}
 	}

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
@@ -11,6 +10,7 @@ import (
 
 // A prolongable is the generator of a nemesis.Plan without a Pace.
 type prolongable interface {
+	Lacking() []nemesis.Kind
 	Prolong(ctx gen.Context, kinds []nemesis.Kind, end histories.Time) gen.Generator
 }
 
@@ -25,28 +25,16 @@ type overtime struct {
 	workEnd histories.Time // time at which clients stop
 	latest  histories.Time // upper limit of workEnd
 
-	lacks []lack // copied before a change
-	focus int    // number of the kinds that the overtime injects; 0 before and after it
-}
-
-// A lack is a kind of fault under which too few operations have succeeded so far.
-type lack struct {
-	kind    nemesis.Kind
-	missing int // operations
-	inForce bool
+	focus int // number of the kinds that the overtime injects; 0 before and after it
 }
 
 // withOvertime returns a main phase of work and faults that lasts up to Manifest.TimeLimitMax.
 func (tr *Trial) withOvertime(start histories.Time, work, faults gen.Generator) gen.Generator {
 	m := tr.Manifest
-	o := &overtime{
+	return &overtime{
 		work: gen.Clients(work), faults: faults, order: gen.Any(workFirst, faultsFirst),
 		quiet: m.Quiet, workEnd: start.Add(m.TimeLimit - m.Quiet), latest: start.Add(m.TimeLimitMax - m.Quiet),
 	}
-	for _, k := range tr.kinds {
-		o.lacks = append(o.lacks, lack{kind: k, missing: tr.minOps()})
-	}
-	return o
 }
 
 // A marker is a generator that always returns the same op. The op that a gen.Any of two markers returns
@@ -91,14 +79,11 @@ func (o *overtime) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 }
 
 // lacking returns the kinds that lack operations, or nil if no time or work is left for them.
-func (o *overtime) lacking(now histories.Time) (kinds []nemesis.Kind) {
+func (o *overtime) lacking(now histories.Time) []nemesis.Kind {
 	if now >= o.latest || o.work == nil {
 		return nil
 	}
-	for _, l := range o.lacks {
-		kinds = append(kinds, l.kind)
-	}
-	return kinds
+	return o.faults.(prolongable).Lacking()
 }
 
 // refocus returns o with only the kinds that lack operations. If there are none, the quiet time begins.
@@ -114,29 +99,10 @@ func (o *overtime) refocus(ctx gen.Context) *overtime {
 
 func (o *overtime) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	work, faults := gen.Tell(o.work, ctx.At(0), ev), o.faults.Update(ctx.At(1), ev)
-	counts := len(o.lacks) > 0 && (ev.Type == histories.OK || ev.F == histories.Cure)
-	if !counts && gen.Same(work, o.work) && gen.Same(faults, o.faults) {
+	if gen.Same(work, o.work) && gen.Same(faults, o.faults) {
 		return o
 	}
 	next := *o
 	next.work, next.faults = work, faults
-	if counts {
-		next.lacks = lacksAfter(o.lacks, ev)
-	}
 	return &next
-}
-
-// lacksAfter returns the lacks that remain after ev, which is a success or a cure. Like the checker
-// stats, it counts operations from a verified injection to the first attempt at a cure.
-func lacksAfter(lacks []lack, ev gen.Op) []lack {
-	lacks = slices.Clone(lacks)
-	for i := range lacks {
-		switch l := &lacks[i]; {
-		case ev.Process.Client() && l.inForce:
-			l.missing--
-		case ev.Process.Nemesis() && ev.Process == l.kind.Process():
-			l.inForce = ev.F == histories.Inject && histories.Verified(ev.Value)
-		}
-	}
-	return slices.DeleteFunc(lacks, func(l lack) bool { return l.missing <= 0 })
 }

@@ -6,26 +6,30 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/exposure"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/nemesis"
 )
 
 // coverage counts what the checker stats demands of a run. The steps of rounds ignore it.
 // Single mild faults fill the gaps at the end of the run.
 type coverage struct {
-	uses   map[nemesis.Kind]int     // injections
-	during map[nemesis.Kind]int     // operations under verified faults, up to Plan.MinOps
-	halts  []halt                   // verified faults that halted processes
-	tried  []string                 // commands that were requested
-	took   map[string]time.Duration // shortest duration of each command that has worked
-	aimed  bool                     // a crash has waited for a crash point
-	hit    bool                     // a crash has fallen at one
-	fills  []gap                    // for each fault that was to fill a gap
+	uses     map[nemesis.Kind]int // injections
+	exposure *exposure.Count
+	tried    []string                 // commands that were requested
+	took     map[string]time.Duration // shortest duration of each command that has worked
+	aimed    bool                     // a crash has waited for a crash point
+	hit      bool                     // a crash has fallen at one
+	fills    []gap                    // for each fault that was to fill a gap
 }
 
-type halt struct {
-	nemesis.Fault
-	oks int // successful operations before it
+func (c *Config) newCoverage() coverage {
+	return coverage{exposure: exposure.New(c.MinOps, c.Pace.Serving)}
+}
+
+// extentOf returns the part of f that the count of operations needs. A sequence never aims at a link from clients.
+func extentOf(f nemesis.Fault) outage.Fault {
+	return outage.Fault{Kind: string(f.Kind), Targets: f.Targets}
 }
 
 // A gap is a reason for which the run would be vacuous. With only a kind, that kind lacks operations.
@@ -53,9 +57,7 @@ func (r *runner) noteVerified(f fault, ev gen.Op) {
 	if e, _ := histories.Decode[nemesis.Evidence](ev); e.Point != nil {
 		r.aimed, r.hit = true, r.hit || e.Point.Node != ""
 	}
-	if faultkind.Of(f.Kind).Silences() {
-		r.halts = append(slices.Clip(r.halts), halt{f.Fault, r.oks})
-	}
+	r.exposure = r.exposure.Verified(f.ID, extentOf(f.Fault))
 	took := (ev.Time - f.at).Duration()
 	if f.Kind == nemesis.Maintenance && (!r.worked(f.Params.F) || took < r.took[f.Params.F]) {
 		r.took = with(r.took, f.Params.F, took)
@@ -67,28 +69,11 @@ func (r *runner) worked(command string) bool {
 	return ok
 }
 
-// countSuccess counts a successful operation for each kind that has a verified fault in force.
-func (r *runner) countSuccess() {
-	for _, k := range r.Kinds {
-		inForce := func(f fault) bool { return f.Kind == k && f.verified && f.cures == 0 }
-		if r.during[k] < r.MinOps && slices.ContainsFunc(r.faults, inForce) {
-			r.during = with(r.during, k, r.during[k]+1)
-		}
-	}
-}
-
-// outlasts reports whether the operations after f count for its kind. They do after a corruption, and
-// after a fault that has halted all nodes that serve.
-func (r *runner) outlasts(f nemesis.Fault) bool {
-	return f.Kind == nemesis.Corrupt || faultkind.Of(f.Kind).Silences() && len(except(r.served, f.Targets)) == 0
-}
+// outlasts reports whether the operations after f count for its kind.
+func (r *runner) outlasts(f nemesis.Fault) bool { return r.exposure.CountsAfter(extentOf(f)) }
 
 // covered reports whether enough operations have succeeded under faults of kind k.
-func (r *runner) covered(k nemesis.Kind) bool {
-	return r.uses[k] > 0 && r.during[k] >= r.MinOps || slices.ContainsFunc(r.halts, func(h halt) bool {
-		return h.Kind == k && r.oks-h.oks >= r.MinOps && r.outlasts(h.Fault)
-	})
-}
+func (r *runner) covered(k nemesis.Kind) bool { return r.uses[k] > 0 && r.exposure.Enough(string(k)) }
 
 // faultsCovered reports whether it would add nothing to keep the present faults in force.
 func (r *runner) faultsCovered() bool {

@@ -101,6 +101,7 @@ func (r *runner) cure() {
 		if due && r.emit(nemesis.CureOp(f.Fault), f) {
 			f.busy, f.at, f.cures = true, r.ctx.Time, f.cures+1
 			r.setFault(i, f)
+			r.exposure = r.exposure.Curing(f.ID)
 			return
 		}
 	}

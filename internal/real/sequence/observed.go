@@ -20,8 +20,7 @@ type observed struct {
 	wroteAt   histories.Time // its time
 	calmSince histories.Time // when the latest fault ended
 
-	served  []string // nodes at which an operation has succeeded
-	recent  []string // the same since a step has reset it
+	recent  []string // nodes at which an operation has succeeded since a step has reset it
 	serving []string // the same before the first fault
 	writers []string // nodes at which a write succeeded before the first fault
 
@@ -50,19 +49,19 @@ func (r *runner) noteOperation(ev gen.Op) {
 		return
 	}
 	r.oks++
-	r.served, r.recent = including(r.served, ev.Node), including(r.recent, ev.Node)
+	r.recent = including(r.recent, ev.Node)
 	write := !gen.ReadOnly(ev)
 	r.wrote = r.wrote || write
 	if write || !r.wrote {
 		r.writes, r.writer, r.wroteAt = r.writes+1, ev.Node, ev.Time
 	}
 	if r.injected == 0 {
-		r.serving = r.served
+		r.serving = including(r.serving, ev.Node)
 		if write {
 			r.writers = including(r.writers, ev.Node)
 		}
 	}
-	r.countSuccess()
+	r.exposure = r.exposure.Succeeded(ev.Node)
 }
 
 // noteLine handles the record of a trigger.

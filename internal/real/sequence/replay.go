@@ -30,7 +30,7 @@ func Recorded(script []histories.Op) bool {
 func (c Config) Replay(script []histories.Op, work gen.Generator) gen.Generator {
 	script = slices.Clone(script)
 	slices.SortStableFunc(script, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
-	r := &runner{Config: &c, replicas: c.findReplicas(), work: work, end: c.Start.Add(c.TimeLimit + replayOvertime), filling: true}
+	r := &runner{Config: &c, replicas: c.findReplicas(), coverage: c.newCoverage(), work: work, end: c.Start.Add(c.TimeLimit + replayOvertime), filling: true}
 	r.next = func(r *runner) []step {
 		r.finish()
 		return nil

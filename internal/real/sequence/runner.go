@@ -53,7 +53,7 @@ type runner struct {
 
 // Generator returns the main phase of a run, in which the clients perform work. Check must have accepted c.
 func (c Config) Generator(work gen.Generator) gen.Generator {
-	return &runner{Config: &c, replicas: c.findReplicas(), next: (*runner).nextRound, work: work, end: c.Start.Add(c.TimeLimit + c.Pace.Overtime)}
+	return &runner{Config: &c, replicas: c.findReplicas(), coverage: c.newCoverage(), next: (*runner).nextRound, work: work, end: c.Start.Add(c.TimeLimit + c.Pace.Overtime)}
 }
 
 func (r runner) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {

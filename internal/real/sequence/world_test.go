@@ -58,7 +58,7 @@ func newWorld(t *testing.T, name string, c nemesis.Cluster, given store.Manifest
 	w := &world{T: t, seed: seed, election: time.Second, boot: 800 * ms}
 	w.Config = Config{Name: name, Points: m.Triggers != nil, Plan: nemesis.Plan{
 		Cluster: c, Budget: budget, TimeLimit: m.TimeLimit, MinOps: 5, Interval: time.Second,
-		Pace: &nemesis.Pace{Patience: 10 * time.Second, Overtime: max(0, m.TimeLimitMax-m.TimeLimit), Quiet: m.Quiet},
+		Pace: &nemesis.Pace{Patience: 10 * time.Second, Overtime: max(0, m.TimeLimitMax-m.TimeLimit), Quiet: m.Quiet, Serving: c.Nodes},
 	}}
 	for _, k := range m.Nemesis {
 		w.Kinds = append(w.Kinds, nemesis.Kind(k))
