@@ -36,11 +36,15 @@ func (b Baseline) Add(r checker.Result) {
 	}
 }
 
-// rulesOutLuck reports whether so many attempts in a row would hardly fail at the earlier rate of failures. A cas, for
-// example, often fails at a healthy store.
-func (earlier outcomes) rulesOutLuck(attempts int) bool {
-	failing := float64(earlier.Fail+earlier.Info) / float64(earlier.attempts())
-	return earlier.OK > 0 && attempts >= ofOneKindMin && math.Pow(failing, float64(attempts)) <= luckMax
+// rulesOutLuck reports whether the unsuccessful attempts of a round are unlikely at the earlier rates. A cas, for
+// example, often fails at a healthy store. Earlier failures do not explain a round in which all attempts time out.
+func (earlier outcomes) rulesOutLuck(round outcomes) bool {
+	alike := earlier.Info
+	if round.Fail > 0 {
+		alike += earlier.Fail
+	}
+	luck := math.Pow(float64(alike)/float64(earlier.attempts()), float64(round.attempts()))
+	return earlier.OK > 0 && round.attempts() >= ofOneKindMin && luck <= luckMax
 }
 
 // StoodStill reports whether the result of a vacuous round shows that the system stood still. Each reason for that
@@ -51,7 +55,7 @@ func (b Baseline) StoodStill(r checker.Result) bool {
 		attempts := n.attempts()
 		all += attempts
 		switch {
-		case n.OK == 0 && b[f].rulesOutLuck(attempts):
+		case n.OK == 0 && b[f].rulesOutLuck(n):
 			return true
 		case f == "txn":
 			transactions = attempts

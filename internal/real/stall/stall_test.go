@@ -48,6 +48,13 @@ func TestRoundIsComparedWithEarlierOnes(t *testing.T) {
 	}
 }
 
+func TestEarlierFailuresDoNotExplainTimeouts(t *testing.T) {
+	earlier := outcomes{OK: 10, Fail: 90}
+	if earlier.rulesOutLuck(outcomes{Fail: 7, Info: 1}) || !earlier.rulesOutLuck(outcomes{Info: ofOneKindMin}) {
+		t.Error("want a stall only for the round of timeouts")
+	}
+}
+
 func TestTooFewRequestsForTheTestOfRecoveryAreNoStall(t *testing.T) {
 	for name, want := range map[string]bool{"recovery": false, "register": true} {
 		r := round(t, 100, "write", 100, 0)
