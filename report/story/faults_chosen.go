@@ -119,9 +119,13 @@ func (s *scene) forgetting(all []disturbance, edge timeline.Period[int]) (best d
 func (s *scene) nearAnomaly(all []disturbance) []disturbance {
 	slices.SortStableFunc(all, func(a, b disturbance) int { return cmp.Compare(s.distance(a), s.distance(b)) })
 	told := s.nearest(slices.Clone(all))
-	// A near fault must not hide another kind that has struck a node of the anomaly.
+	// A near fault must not hide another kind that has struck a node of the anomaly. Most partitions touch all nodes,
+	// so one that has cut off such a node counts as another kind.
+	cutsOff := func(d disturbance) bool { return s.atNode(disturbance{nodes: d.cutOff}) }
 	for _, d := range all {
-		sameKind := func(other disturbance) bool { return other.kind == d.kind && s.struck(other) }
+		sameKind := func(other disturbance) bool {
+			return other.kind == d.kind && s.struck(other) && (cutsOff(other) || !cutsOff(d))
+		}
 		if len(told) < linesMax && s.struck(d) && !slices.ContainsFunc(told, sameKind) {
 			told = append(told, d)
 		}
@@ -130,11 +134,7 @@ func (s *scene) nearAnomaly(all []disturbance) []disturbance {
 }
 
 // struck reports whether d has hit a node of the anomaly. A mild fault counts only while the anomaly's ops go on.
-// Most partitions touch all nodes, so a partition counts only for the nodes that it has cut off.
 func (s *scene) struck(d disturbance) bool {
-	if d.cutOff != nil {
-		d.nodes = d.cutOff
-	}
 	return s.atNode(d) && (!d.mild || d.to >= s.first)
 }
 
