@@ -58,7 +58,7 @@ func (w *variedWatchLoad) endOfRound() (op gen.Op, due bool) {
 }
 
 // drawKey returns the key of a change. After a compaction, the round spares a key whose latest change is older than
-// all retained ones. The final reads thus always show whether a value survives the compaction of its change.
+// all retained ones. If that key has a value, the final reads show whether it has survived the compaction.
 func (c compactionRound) drawKey(r *rand.Rand) int {
 	if c.number == 0 {
 		return r.IntN(watchedKeys)

@@ -1,7 +1,8 @@
 // Package exposure counts the operations that succeed under each kind of fault, while a run goes on. Random schedules,
 // sequences and replays all use it to decide whether a kind needs more faults.
 //
-// The checker stats judges the finished history by the same rule. If a Count has enough operations for a kind, so has that checker.
+// The checker stats judges the finished history by the same rule. It also counts the successes during a real system's
+// command of maintenance, so it may be content sooner.
 package exposure
 
 import (

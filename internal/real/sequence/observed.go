@@ -21,7 +21,7 @@ type observed struct {
 	calmSince histories.Time // when the latest fault ended
 
 	recent  []string // nodes at which an operation has succeeded since a step has reset it
-	serving []string // the same before the first fault
+	serving []string // nodes at which an operation succeeded before the first fault
 	writers []string // nodes at which a write succeeded before the first fault
 
 	leaders []string // nodes that pass the probe, the newest last
