@@ -21,11 +21,16 @@ func must(t *testing.T, err error) {
 // wantBugs tries the predicates of all systems on r. want has the ids of those that must hold, sorted.
 func wantBugs(t *testing.T, what string, r *run, want string) {
 	t.Helper()
+	wantBugsOf(t, releases, what, r, want)
+}
+
+func wantBugsOf(t *testing.T, releases []release, what string, r *run, want string) {
+	t.Helper()
 	var ids []string
 	causes := map[string]string{}
 	for _, rel := range releases {
 		for _, b := range rel.bugs {
-			if _, tried := causes[b.id]; tried || rel.aside {
+			if _, tried := causes[b.id]; tried {
 				continue
 			}
 			if causes[b.id] = b.cause(r); causes[b.id] != "" {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,16 +12,21 @@ import (
 	"github.com/torture-harness/torture/system/compose"
 )
 
-func TestAsideComposeFilesLoad(t *testing.T) {
-	for _, r := range filter(releases, func(r release) bool { return r.aside }) {
+// servedReleases returns the releases whose servers are in serversModule.
+func servedReleases() []release {
+	return filter(releases, func(r release) bool { return strings.Contains(strings.Join(r.subject.args, " "), serversModule) })
+}
+
+func TestComposeFilesOfServersLoad(t *testing.T) {
+	for _, r := range servedReleases() {
 		if _, _, err := compose.Read(t.Context(), filepath.Join("../../..", r.subject.args[1])); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-// The logs follow the upstream reports and sources, since these systems must not be run under faults for tuning.
-func TestAsideCauses(t *testing.T) {
+// The logs follow the upstream reports and sources.
+func TestCausesInStores(t *testing.T) {
 	const (
 		exit      = `; crash {"kind":"exit 1"}`
 		segv      = `; crash {"kind":"exit 139"}`
@@ -69,24 +75,13 @@ func TestAsideCauses(t *testing.T) {
 		{"", snapshot + wait + truncated + segment + exit},
 		{"", snapshot + segment + exit},
 	} {
-		r := asideRun(t, c.script)
-		var found []string
-		for _, release := range releases {
-			for _, b := range release.bugs {
-				if release.aside && b.cause(r) != "" {
-					found = append(found, b.id)
-				}
-			}
-		}
-		if got := strings.Join(found, ","); got != c.want {
-			t.Errorf("case %d shows the bugs %q, want %q", i, got, c.want)
-		}
+		wantBugsOf(t, servedReleases(), fmt.Sprint("case ", i), runOfOneNode(t, c.script), c.want)
 	}
 }
 
-// asideRun returns a run of n1. The script has the steps of scripted between semicolons, without the node.
+// runOfOneNode returns a run of n1. The script has the steps of scripted between semicolons, without the node.
 // A script without ops may have one step "crash VALUE". The checker of panics judges that crash.
-func asideRun(t *testing.T, script string) *run {
+func runOfOneNode(t *testing.T, script string) *run {
 	r := scripted(t, "n1 "+strings.NewReplacer("; crash", "\nn1 log crash", "; ", "\nn1 ").Replace(script))
 	for _, l := range r.logged("n1", "^crash ") {
 		value := []byte(strings.TrimPrefix(l.Text, "crash "))
