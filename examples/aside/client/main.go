@@ -1,4 +1,4 @@
-// Command client performs the workloads register, set and list-append at the servers of this module.
+// Command client performs the workloads register, set, list-append and idempotency at the servers of this module.
 package main
 
 import (
@@ -41,9 +41,12 @@ func main() {
 		case "hello":
 			perform = workloads[r.Workload]
 			if perform == nil {
-				log.Fatalf("workload %s: want register, set or list-append", r.Workload)
+				log.Fatalf("workload %s: want register, set, list-append or idempotency", r.Workload)
 			}
 			response = map[string]any{"setup": true, "supports": []string{"deletes", "large-values", "many-keys", "several-sets", "write-once"}}
+			if r.Workload == "idempotency" {
+				response = map[string]any{"supports": []string{"downstream", "stateless"}}
+			}
 		case "setup":
 			response = outcome(r.post("/setup", nil))
 		default:
@@ -98,7 +101,7 @@ func (r request) post(path string, body []byte) ([]byte, error) {
 		return answer, err
 	}
 	err = errors.New(strings.TrimSpace(string(answer)))
-	if response.StatusCode == http.StatusConflict {
+	if response.StatusCode == http.StatusConflict || response.StatusCode == http.StatusMisdirectedRequest {
 		return nil, refusal{err}
 	}
 	return nil, err

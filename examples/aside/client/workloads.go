@@ -9,7 +9,9 @@ import (
 	"example.org/aside/front"
 )
 
-var workloads = map[string]func(request) (any, error){"register": register, "set": set, "list-append": listAppend}
+var workloads = map[string]func(request) (any, error){
+	"register": register, "set": set, "list-append": listAppend, "idempotency": idempotency,
+}
 
 func register(r request) (any, error) {
 	op := map[string]string{"read": "get", "write": "put", "delete": "delete"}[r.F]
@@ -58,6 +60,35 @@ func listAppend(r request) (any, error) {
 		}
 	}
 	return completed, nil
+}
+
+// idempotency names a payment by its account and its idempotency key.
+func idempotency(r request) (any, error) {
+	if r.F == "submit" {
+		var value map[string]any
+		if err := json.Unmarshal(r.Value, &value); err != nil {
+			return nil, refusal{err}
+		}
+		id := fmt.Sprint(r.Key, "/", value["idempotency-key"])
+		_, err := r.post("/pay/"+id, nil)
+		return id, err
+	}
+	ids := []string{}
+	body, err := r.post(map[string]string{"effects": "/payments/", "downstream": "/charges/"}[r.F]+r.Key, nil)
+	if err == nil {
+		err = json.Unmarshal(body, &ids)
+	}
+	if err != nil {
+		return nil, refusal{err}
+	}
+	if r.F == "downstream" {
+		return ids, nil
+	}
+	effects := make([]map[string]string, len(ids))
+	for i, id := range ids {
+		effects[i] = map[string]string{"id": id, "idempotency-key": strings.TrimPrefix(id, r.Key+"/")}
+	}
+	return effects, nil
 }
 
 // decode returns a stored value. A damaged one becomes -1, which no workload writes.

@@ -1,4 +1,4 @@
-// Package front serves an embedded store over HTTP.
+// Package front serves an embedded store or a payment service over HTTP.
 package front
 
 import (
@@ -24,11 +24,16 @@ type Store struct {
 
 // Serve answers requests on port 8000 until SIGTERM. Then it closes the store.
 func Serve(store Store) {
+	http.HandleFunc("POST /txn", store.transaction)
+	Run(store.Admin, store.Close)
+}
+
+// Run serves the default multiplexer and the admin commands on port 8000 until SIGTERM. Then it calls stop.
+func Run(admin map[string]func() error, stop func() error) {
 	ready := func(http.ResponseWriter, *http.Request) {}
 	http.HandleFunc("GET /health", ready)
-	http.HandleFunc("POST /setup", ready) // an embedded store has no schema
-	http.HandleFunc("POST /txn", store.transaction)
-	for name, command := range store.Admin {
+	http.HandleFunc("POST /setup", ready) // a server creates its schema itself
+	for name, command := range admin {
 		http.HandleFunc("POST /admin/"+name, func(w http.ResponseWriter, _ *http.Request) {
 			if err := command(); err != nil {
 				fail(w, name, err)
@@ -45,7 +50,7 @@ func Serve(store Store) {
 		}
 	}()
 	<-terminated
-	if err := errors.Join(server.Shutdown(context.Background()), store.Close()); err != nil {
+	if err := errors.Join(server.Shutdown(context.Background()), stop()); err != nil {
 		log.Fatal("close: ", err)
 	}
 }
@@ -56,14 +61,10 @@ func (s Store) transaction(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	results := make([][]string, len(steps))
+	var results [][]string
 	err := s.Transact(slices.ContainsFunc(steps, Step.Writes), func(tx Tx) (err error) {
-		for i, step := range steps {
-			if results[i], err = step.perform(tx); err != nil {
-				return err
-			}
-		}
-		return nil
+		results, err = Perform(tx, steps)
+		return err
 	})
 	switch {
 	case err == nil:

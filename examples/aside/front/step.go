@@ -21,6 +21,17 @@ type Tx interface {
 	Delete(key string) error
 }
 
+// Perform returns the result of each step.
+func Perform(tx Tx, steps []Step) (results [][]string, err error) {
+	results = make([][]string, len(steps))
+	for i, step := range steps {
+		if results[i], err = step.perform(tx); err != nil {
+			return nil, err
+		}
+	}
+	return results, nil
+}
+
 func (s Step) perform(tx Tx) ([]string, error) {
 	switch s.Op {
 	case "get":

@@ -1,0 +1,2 @@
+CREATE TABLE payments (id text PRIMARY KEY)
+CREATE TABLE charges (id text)

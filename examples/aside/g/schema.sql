@@ -1,0 +1,2 @@
+CREATE TABLE reservations (id text PRIMARY KEY)
+CREATE TABLE charges (id text PRIMARY KEY)
