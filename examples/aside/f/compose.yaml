@@ -8,7 +8,7 @@ services:
     x-torture:
       treat: node
       alive: /health
-      survives: [power, stop]
+      survives: [power, stop, disk]
       recipe: &recipe {suite: bookworm, packages: [postgresql-15]}
   worker:
     command: /server worker

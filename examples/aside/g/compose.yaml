@@ -1,4 +1,4 @@
-# A payment service on DBOS Transact: two replicas and PostgreSQL.
+# A payment service on DBOS Transact: a server and PostgreSQL.
 services:
   app:
     command: /server
@@ -6,13 +6,12 @@ services:
       GRACE_MS: ${GRACE_MS:-1000}
     expose: [8000]
     volumes: ["${BIN:-/tmp/clients}/g:/server:ro"]
-    deploy: {replicas: 2}
     restart: unless-stopped
     depends_on: {db: {condition: service_healthy}}
     x-torture:
       treat: node
       alive: /health
-      survives: [power, stop]
+      survives: [power, stop, disk]
       settings:
         GRACE_MS: [1000, 100, 3000]
       recipe: &recipe {suite: bookworm, packages: [postgresql-15]}
