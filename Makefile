@@ -39,7 +39,7 @@ lint: lint-python lint-page ## gofmt, go vet and staticcheck; flake8 and mypy fo
 	go -C examples vet ./...
 	go -C examples/bbolt vet .
 	go -C examples/orders vet .
-	go -C examples/aside vet ./front ./client
+	go -C examples/aside vet ./front ./client ./postgres
 
 # Each example is a project of its own. That of registers has no annotations.
 lint-python:

@@ -12,21 +12,23 @@ import (
 
 	"example.org/aside/front"
 	"github.com/seaweedfs/raft"
+	"github.com/seaweedfs/raft/protobuf"
 )
 
-const electionTimeout = time.Second
+// The library checks its quorum in whole seconds. With a timeout of one second, a healthy leader may step down.
+const electionTimeout = 2 * time.Second
 
 func main() {
+	log.Print("state: starting")
 	name, members := os.Getenv("TORTURE_NODE"), strings.Split(os.Getenv("TORTURE_NODES"), ",")
 	address := func(member string) string { return "http://" + member + ":9000" }
 	raft.RegisterCommand(new(transaction))
 	transporter, state := raft.NewHTTPTransporter("/raft", electionTimeout), &machine{Values: values{}}
-	server, err := raft.NewServer(name, "/data", transporter, state, nil, address(name))
+	server, err := raft.NewServer(name, "/data", candidate{transporter}, state, nil, address(name))
 	check(err)
 	server.SetElectionTimeout(electionTimeout)
 	server.SetHeartbeatInterval(time.Duration(front.Setting("HEARTBEAT_MS")) * time.Millisecond)
 	server.AddEventListener(raft.StateChangeEventType, func(e raft.Event) { log.Print("state: ", e.Value()) })
-	server.AddEventListener(raft.TermChangeEventType, func(e raft.Event) { log.Print("term: ", e.Value()) })
 	server.AddEventListener(raft.CommitEventType, func(e raft.Event) { state.next = e.Value().(*raft.LogEntry).Index() })
 	check(os.MkdirAll("/data/snapshot", 0o700))
 	check(server.LoadSnapshot())
@@ -35,12 +37,12 @@ func main() {
 		check(server.AddPeer(member, address(member)))
 	}
 	check(server.Start())
-	peers := http.NewServeMux()
-	transporter.Install(server, peers)
-	go func() { log.Fatal(http.ListenAndServe(":9000", peers)) }()
-	if name == members[0] && server.IsLogEmpty() {
-		go server.Do(&raft.DefaultJoinCommand{Name: name, ConnectionString: address(name)}) // it founds the cluster
+	if server.IsLogEmpty() {
+		bootstrap(server)
 	}
+	peers := http.NewServeMux()
+	transporter.Install(voter{server}, peers)
+	go func() { log.Fatal(http.ListenAndServe(":9000", peers)) }()
 
 	http.HandleFunc("POST /txn", func(w http.ResponseWriter, r *http.Request) { propose(server, w, r) })
 	http.HandleFunc("GET /role", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(server.State()) })
@@ -52,6 +54,36 @@ func check(err error) {
 	if err != nil {
 		log.Fatal("open: ", err)
 	}
+}
+
+// bootstrap appends the first entry, without which a node does not campaign. All nodes append the same one.
+// So every leader is elected, and a node that has lost its log cannot found the cluster again.
+func bootstrap(server raft.Server) {
+	first := &protobuf.LogEntry{Index: 1, CommandName: raft.NOPCommand{}.CommandName()}
+	server.AppendEntries(&raft.AppendEntriesRequest{Entries: []*protobuf.LogEntry{first}})
+}
+
+// A voter logs the votes that its node grants to others.
+type voter struct{ raft.Server }
+
+func (v voter) RequestVote(request *raft.RequestVoteRequest) *raft.RequestVoteResponse {
+	response := v.Server.RequestVote(request)
+	if response != nil && response.VoteGranted {
+		logVote(request)
+	}
+	return response
+}
+
+// A candidate logs the votes of its node for itself.
+type candidate struct{ raft.Transporter }
+
+func (c candidate) SendVoteRequest(server raft.Server, peer *raft.Peer, request *raft.RequestVoteRequest) *raft.RequestVoteResponse {
+	logVote(request)
+	return c.Transporter.SendVoteRequest(server, peer, request)
+}
+
+func logVote(request *raft.RequestVoteRequest) {
+	log.Printf("term %d: voted for %s", request.Term, request.CandidateName)
 }
 
 // propose answers a transaction once it is applied. The library's Do has no timeout, so it runs beside the request.

@@ -41,7 +41,7 @@ func serve() {
 		_, err := migrator.Migrate(context.Background(), rivermigrate.DirectionUp, nil)
 		return err
 	})
-	client := open(river.NewClient(riverpgxv5.New(pool), &river.Config{}))
+	client := open(river.NewClient(riverpgxv5.New(pool), &river.Config{MaxAttempts: 1000})) // no job is discarded within a run
 	front.ServePayments(front.Payments{
 		Pay: func(ctx context.Context, id string) error {
 			return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {

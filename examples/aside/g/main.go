@@ -54,7 +54,7 @@ func pay(ctx workflowContext, id string) (string, error) {
 	return id, err
 }
 
-// insert is an idempotent step that never fails.
+// insert is an idempotent step. Its body retries until it succeeds, so any error is the framework's.
 func insert(ctx workflowContext, table, id string) error {
 	_, err := dbos.RunAsStep(ctx, func(context.Context) (string, error) {
 		front.Insist(table, func() error {

@@ -10,8 +10,10 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/nemesis"
 )
+
+// twoLeaders matches the assertion that a leader fails when it hears from another one. Its group is their term.
+const twoLeaders = `leader\.elected\.at\.same\.term\.(\d+)`
 
 func init() {
 	const (
@@ -31,11 +33,12 @@ func init() {
 			cause: exitsAfter(`raft\.\(\*server\)\.TakeSnapshot`, dereferencedNil),
 		}, {
 			// Init in server.go takes the term from the last entry, and nothing stores the vote.
+			// The control cannot fail, since 1.2.1 also drops the assertion. 6070 needs no fault, and may end a run first.
 			id: "9", title: "a restarted node votes twice in one term", url: "https://github.com/seaweedfs/raft/pull/9", fixed: "1.2.1",
-			cause: exitsAfter(`leader\.elected\.at\.same\.term`, followsRestart),
+			cause: exitsAfter(twoLeaders, followsSecondVote),
 		}},
 	}, release{
-		// 1.1.3 has this bug too. But a run in which a node has crashed does not test whether replicas catch up.
+		// 1.1.3 has this bug too, but 6070 crashes its nodes. A run with such a crash does not test whether replicas catch up.
 		subject: seaweed, version: "1.2.1", aside: true,
 		bugs: []bug{{
 			// processSnapshotRecoveryRequest in server.go leaves the node in snapshotLoop, which neither campaigns nor takes a second snapshot.
@@ -46,6 +49,7 @@ func init() {
 		subject: river, version: "0.47.0", aside: true,
 		bugs: []bug{{
 			// The query JobRescueMany updates a job whatever its state has become since JobGetStuck.
+			// A worker's commit must be held up across a pass of the rescuer, which runs every 30 s.
 			id: "1302", title: "the rescuer revives a completed job", url: riverRepo + "issues/1302", fixed: "0.48.0",
 			cause: rescuedJobRepeats, explains: []string{"duplicate-delivery"},
 		}, {
@@ -54,22 +58,25 @@ func init() {
 			cause: completerPanics, explains: []string{"log-pattern", "unplanned-crash"},
 		}},
 	}, release{
+		// Two unlisted bugs have the same symptom, so expect unexplained runs.
+		// After a lost reply, RunWorkflow draws a new ownerXID and skips the start.
+		// IsRetryable omits io.ErrUnexpectedEOF, also in 0.20.0. So a crash of the database can end a workflow, where a reset causes a retry.
 		subject: dbos, version: "0.18.0", aside: true,
 		bugs: []bug{{
 			// sleep in system_database.go draws its step's number within the loop of retries.
 			id: "365", title: "a retry shifts the steps of a workflow, and its recovery fails", url: dbosRepo + "pull/365", fixed: "0.20.0",
-			cause: neverCharged(`payment (\S+): .*function \S+ was recorded when \S+ was expected`), explains: undelivered,
+			cause: neverCharged(`payment (\S+): .*function \S+ was recorded when \S+ was expected`, forGood), explains: undelivered,
 		}, {
 			// A retry of recordOperationResult in system_database.go takes its own first write for that of another execution.
 			id: "392", title: "a lost reply parks a workflow", url: dbosRepo + "pull/392", fixed: "0.20.0",
-			cause: neverCharged(`Workflow ID conflict detected.* workflow_id=(\S+)`), explains: undelivered,
+			cause: neverCharged(`Workflow ID conflict detected.* workflow_id=(\S+)`, untilRestart), explains: undelivered,
 		}},
 	}, release{
 		subject: dbos, version: "0.20.0", aside: true,
 		bugs: []bug{{
 			// RunWorkflow in workflow.go cancels a workflow durably whenever its context ends. The service itself cancels none.
 			id: "423", title: "a shutdown cancels workflows for good", url: dbosRepo + "issues/423", fixed: "1.3.0",
-			cause: neverCharged(`Cancelling workflow.* workflow_id=(\S+)`), explains: undelivered,
+			cause: neverCharged(`Cancelling workflow.* workflow_id=(\S+)`, forGood), explains: undelivered,
 		}},
 	})
 }
@@ -79,9 +86,30 @@ func dereferencedNil(r *run, exit histories.Op) bool {
 	return len(lastLines(r, exit, `panic: .*nil pointer dereference`)) > 0
 }
 
-// followsRestart reports whether a fault has ended the process of any node before the exit.
-func followsRestart(r *run, exit histories.Op) bool {
-	return slices.ContainsFunc(r.struck("", nemesis.Kill, nemesis.Power, nemesis.Stop), func(f fault) bool { return f.from < exit.Time })
+// followsSecondVote reports whether a node has changed its vote across a restart, in the term of the failed assertion.
+// The installation of a snapshot can erase a vote too, which is another bug.
+func followsSecondVote(r *run, exit histories.Op) bool {
+	failed := lastLines(r, exit, twoLeaders)
+	if len(failed) == 0 {
+		return false
+	}
+	vote := "term " + regexp.MustCompile(twoLeaders).FindStringSubmatch(failed[0].Text)[1] + ": voted for "
+	for i := range r.manifest.Nodes {
+		var chosen string
+		var restarted bool
+		for _, l := range between(r.logged(fmt.Sprint("n", i+1), vote+"|state: starting"), 0, exit.Time) {
+			_, candidate, voted := strings.Cut(l.Text, vote)
+			if !voted {
+				restarted = true
+				continue
+			}
+			if restarted && chosen != "" && candidate != chosen {
+				return true
+			}
+			chosen, restarted = candidate, false
+		}
+	}
+	return false
 }
 
 // staysSnapshotting finds nodes that have installed a snapshot, and have kept that state to the end.
@@ -122,35 +150,50 @@ func completerPanics(r *run) string {
 	return fmt.Sprintf("%s logged %q", lines[0].node, lines[0].Text)
 }
 
+// A lifetime reports whether the event of a line still has its effect at a later time.
+type lifetime func(r *run, l line, at histories.Time) bool
+
+func forGood(*run, line, histories.Time) bool { return true }
+
+// untilRestart is the lifetime of a pending workflow's state in memory. The next start of its node recovers the workflow.
+func untilRestart(r *run, l line, at histories.Time) bool {
+	return !slices.ContainsFunc(r.logged(l.node, serving), func(start line) bool { return l.Time < start.Time && start.Time <= at })
+}
+
 // neverCharged returns a predicate for a payment that never arrives downstream. The first group of pattern names it in a log.
-func neverCharged(pattern string) predicate {
+func neverCharged(pattern string, lasts lifetime) predicate {
 	return func(r *run) string {
-		return chargedWrongly(r, "undelivered-effect", pattern, func(times int) bool { return times == 0 })
+		return chargedWrongly(r, "undelivered-effect", pattern, lasts, func(times int) bool { return times == 0 })
 	}
 }
 
 // rescuedJobRepeats finds a rescued payment that was charged twice. A worker charges only as it completes a running job.
 func rescuedJobRepeats(r *run) string {
-	return chargedWrongly(r, "duplicate-delivery", `payment (\S+): attempt \d+ follows: Stuck job rescued`, func(times int) bool { return times > 1 })
+	return chargedWrongly(r, "duplicate-delivery", `payment (\S+): attempt \d+ follows: Stuck job rescued`, forGood, func(times int) bool { return times > 1 })
 }
 
 // chargedWrongly finds a payment that a line of a log names, and whose count in the last read of its account is wrong.
-func chargedWrongly(r *run, kind, pattern string, wrong func(times int) bool) string {
+// The line must precede that read, since the cluster's removal shuts down every workflow that is left.
+func chargedWrongly(r *run, kind, pattern string, lasts lifetime, wrong func(times int) bool) string {
 	if !r.has(kind) {
 		return ""
 	}
-	charges := map[string][]string{} // by account
+	reads := map[string]histories.Op{} // by account
 	for _, op := range r.history.All() {
 		if op.F == "downstream" && op.Type == histories.OK {
-			charges[strings.Trim(string(op.Key), `"`)], _ = histories.Decode[[]string](op)
+			reads[strings.Trim(string(op.Key), `"`)] = op
 		}
 	}
 	named := regexp.MustCompile(pattern)
 	for _, l := range r.logged("", pattern) {
 		id := named.FindStringSubmatch(l.Text)[1]
 		account, _, _ := strings.Cut(id, "/")
-		ids, read := charges[account]
-		if times := len(filter(ids, func(charged string) bool { return charged == id })); read && wrong(times) {
+		read, found := reads[account]
+		if !found || l.Time > read.Time || !lasts(r, l, read.Time) {
+			continue
+		}
+		ids, _ := histories.Decode[[]string](read)
+		if times := len(filter(ids, func(charged string) bool { return charged == id })); wrong(times) {
 			return fmt.Sprintf("payment %s was charged %d times, and %s logged %q", id, times, l.node, l.Text)
 		}
 	}

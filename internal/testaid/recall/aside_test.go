@@ -13,7 +13,11 @@ func TestAsideCauses(t *testing.T) {
 		fatal       = `anomaly {"kind":"log-pattern"}`
 		null        = "log panic: runtime error: invalid memory address or nil pointer dereference; "
 		snapshot    = "log github.com/seaweedfs/raft.(*server).TakeSnapshot(0xc0004e9680)"
-		twoLeaders  = "log panic: assertion failed: leader.elected.at.same.term.3"
+		assertion   = "log panic: assertion failed: leader.elected.at.same.term.3"
+		starts      = "log state: starting; "
+		serves      = "log serving; "
+		forN2       = "log term 3: voted for n2; "
+		forN3       = "log term 3: voted for n3; "
 		installs    = "log state: snapshotting; "
 		restored    = "log restored a snapshot at 9; "
 		lags        = `replica {}; anomaly {"kind":"replica-stuck","facts":{"samples":[{"op":0}]}}`
@@ -31,13 +35,22 @@ func TestAsideCauses(t *testing.T) {
 		{"6070", null + snapshot + exit},
 		{"", "log panic: runtime error: index out of range; " + snapshot + exit},
 		{"", null + "log main.propose()" + exit},
-		{"9", "fault kill; " + twoLeaders + exit},
-		{"", "fault pause; " + twoLeaders + exit},
+		{"9", forN2 + starts + forN3 + assertion + exit},
+		{"9", "log idle\nn2 log term 3: voted for n2\nn2 log state: starting\nn2 log term 3: voted for n1; " + assertion + exit},
+		{"", "fault kill; " + assertion + exit},
+		{"", "fault pause; " + assertion + exit},
+		{"", starts + forN2 + forN3 + assertion + exit},
+		{"", forN2 + starts + forN2 + assertion + exit},
+		{"", forN2 + starts + forN2 + forN3 + assertion + exit},
+		{"", forN2 + starts + forN3 + assertion + "1" + exit},
+		{"", forN2 + starts + "log idle\nn2 log term 3: voted for n3; " + assertion + exit},
+		{"", forN2 + assertion + exit + "; " + starts + forN3 + "log idle"},
 		{"6067", installs + restored + lags},
 		{"6067", installs + restored + restored + lags},
 		{"6067", installs + restored + lags + "; log state: stopped"},
 		{"", installs + restored + "log state: follower; " + lags},
 		{"", installs + restored + "log state: follower; " + installs + lags},
+		{"", installs + starts + restored + lags},
 		{"", second + lags},
 		{"6067", installs + restored + second + unavailable},
 		{"", installs + restored + unavailable},
@@ -48,7 +61,14 @@ func TestAsideCauses(t *testing.T) {
 		{"", "log panic: runtime error; " + fatal},
 		{"365", shifted + lacks + undelivered},
 		{"392", parked + lacks + undelivered},
+		{"392", serves + parked + lacks + serves + undelivered},
+		{"392", parked + "log idle\nn2 log serving; " + lacks + undelivered},
+		{"392", parked + serves + parked + lacks + undelivered},
+		{"", parked + serves + lacks + undelivered},
+		{"365", parked + serves + shifted + serves + lacks + undelivered},
 		{"423", cancelled + lacks + undelivered},
+		{"423", cancelled + serves + lacks + undelivered},
+		{"", lacks + cancelled + undelivered},
 		{"", parked + lacks + "log idle"},
 		{"", parked + lacks + `downstream null ["k/1"]; ` + undelivered},
 		{"", strings.Replace(parked, "k/1", "other/1", 1) + lacks + undelivered},
