@@ -1,103 +1,78 @@
 package main
 
 import (
-	"path/filepath"
+	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/torture-harness/torture/checker/health"
-	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/system/compose"
 )
 
-func TestAsideComposeFilesLoad(t *testing.T) {
-	for _, r := range filter(releases, func(r release) bool { return r.aside }) {
-		if _, _, err := compose.Read(t.Context(), filepath.Join("../../..", r.subject.args[1])); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-// The logs follow the upstream reports and sources, since these systems must not be run under faults for tuning.
+// The logs follow the upstream reports and sources, since these systems must not be hunted for tuning.
 func TestAsideCauses(t *testing.T) {
 	const (
-		exit      = `; crash {"kind":"exit 1"}`
-		segv      = `; crash {"kind":"exit 139"}`
-		started   = "log 12:00:00 serving; "
-		manifest  = "log open: leveldb: manifest corrupted (field 'comparer'): missing"
-		torn      = "log open: unexpected EOF"
-		full      = "log transaction: write /data/store.db: no space left on device; "
-		empty     = "log open: while opening fid: 1 err: Create a new file"
-		collect   = "fault maintenance; log Rewriting fid: 1; "
-		write     = "write 7 7; "
-		remove    = "delete null null; "
-		read      = `read null 7; anomaly {"kind":"stale-read"}`
-		stands    = "log convert to candidate; "
-		restored  = "log restored snapshot with last index 9"
-		snapshot  = "log take snapshot at 8; "
-		truncated = "log log mismatch -> truncate (11); "
-		segment   = "log open: code 1: closed segment 11-14 is past last snapshot snapshot-1-8-9"
+		exit        = `; crash {"kind":"exit 2"}`
+		fatal       = `anomaly {"kind":"log-pattern"}`
+		null        = "log panic: runtime error: invalid memory address or nil pointer dereference; "
+		snapshot    = "log github.com/seaweedfs/raft.(*server).TakeSnapshot(0xc0004e9680)"
+		assertion   = "log panic: assertion failed: leader.elected.at.same.term.3"
+		starts      = "log state: starting; "
+		serves      = "log serving; "
+		forN2       = "log term 3: voted for n2; "
+		forN3       = "log term 3: voted for n3; "
+		installs    = "log state: snapshotting; "
+		restored    = "log restored a snapshot at 9; "
+		lags        = `replica {}; anomaly {"kind":"replica-stuck","facts":{"samples":[{"op":0}]}}`
+		unavailable = `replica {}; anomaly {"kind":"no-recovery"}`
+		second      = "log idle\nn2 log state: snapshotting\nn2 log restored a snapshot at 9; "
+		rescued     = "log payment k/1: attempt 2 follows: Stuck job rescued by JobRescuer; "
+		twice       = `downstream null ["k/1","k/2","k/1"]; anomaly {"kind":"duplicate-delivery"}`
+		shifted     = "log payment k/1: checking: During execution of workflow k/1 step 2, function DBOS.sleep was recorded when charges was expected.; "
+		parked      = `log level=WARN msg="Workflow ID conflict detected. Waiting for existing workflow to complete" workflow_id=k/1; `
+		cancelled   = `log level=INFO msg="Cancelling workflow" workflow_id=k/1; `
+		lacks       = `downstream null ["k/2"]; `
+		undelivered = `anomaly {"kind":"undelivered-effect"}`
 	)
-	wait := strings.Repeat("log idle; ", 6)
 	for i, c := range []struct{ want, script string }{
-		{"335", started + "fault power; " + manifest + exit},
-		{"", "fault power; " + started + "fault disk; " + manifest + exit},
-		{"71", full + started + "fault power; " + torn + exit},
-		{"72", started + full + "fault power; " + torn + exit},
-		{"72", started + "log transaction: write /data/store.db: input/output error; " + torn + exit},
-		{"71", started + "fault kill; " + torn + exit},
-		{"", "fault kill; " + started + "fault stop; " + torn + exit},
-		{"", started + "fault kill; " + manifest + exit},
-		{"2207", empty + exit},
-		{"", empty + `; anomaly {"kind":"no-recovery"}`},
-		{"", empty + "; " + wait + "log panic" + exit},
-		{"", "log panic" + exit + "; " + empty},
-		{"2286", write + collect + remove + read},
-		{"2286", write + "fault power; " + collect + remove + "fault kill; " + read},
-		{"", write + collect + remove + "fault power; " + read},
-		{"", collect + remove + write + read},
-		{"", write + remove + collect + read},
-		{"", write + collect + wait + remove + read},
-		{"", write + "fault maintenance; " + remove + read},
-		{"323", "log membershipRollback: Assertion `entry != NULL' failed." + exit},
-		{"339", stands + restored + segv},
-		{"", stands + restored + exit},
-		{"", stands + "log clear candidate state; " + restored + segv},
-		{"", stands + "log serving; " + restored + segv},
-		{"372", snapshot + truncated + segment + exit},
-		{"", snapshot + wait + truncated + segment + exit},
-		{"", snapshot + segment + exit},
+		{"6070", null + snapshot + exit},
+		{"", "log panic: runtime error: index out of range; " + snapshot + exit},
+		{"", null + "log main.propose()" + exit},
+		{"9", forN2 + starts + forN3 + assertion + exit},
+		{"9", "log idle\nn2 log term 3: voted for n2\nn2 log state: starting\nn2 log term 3: voted for n1; " + assertion + exit},
+		{"", "fault kill; " + assertion + exit},
+		{"", "fault pause; " + assertion + exit},
+		{"", starts + forN2 + forN3 + assertion + exit},
+		{"", forN2 + starts + forN2 + assertion + exit},
+		{"", forN2 + starts + forN2 + forN3 + assertion + exit},
+		{"", forN2 + starts + forN3 + assertion + "1" + exit},
+		{"", forN2 + starts + "log idle\nn2 log term 3: voted for n3; " + assertion + exit},
+		{"", forN2 + assertion + exit + "; " + starts + forN3 + "log idle"},
+		{"6067", installs + restored + lags},
+		{"6067", installs + restored + restored + lags},
+		{"6067", installs + restored + lags + "; log state: stopped"},
+		{"", installs + restored + "log state: follower; " + lags},
+		{"", installs + restored + "log state: follower; " + installs + lags},
+		{"", installs + starts + restored + lags},
+		{"", second + lags},
+		{"6067", installs + restored + second + unavailable},
+		{"", installs + restored + unavailable},
+		{"1302", rescued + twice},
+		{"", strings.Replace(rescued, "k/1", "k/2", 1) + twice},
+		{"", "log payment k/1: attempt 2 follows: context deadline exceeded; " + twice},
+		{"1383", "log panic: completion subscriber received a job that wasn't finalized, river bug; " + fatal},
+		{"", "log panic: runtime error; " + fatal},
+		{"365", shifted + lacks + undelivered},
+		{"392", parked + lacks + undelivered},
+		{"392", serves + parked + lacks + serves + undelivered},
+		{"392", parked + "log idle\nn2 log serving; " + lacks + undelivered},
+		{"392", parked + serves + parked + lacks + undelivered},
+		{"", parked + serves + lacks + undelivered},
+		{"365", parked + serves + shifted + serves + lacks + undelivered},
+		{"423", cancelled + lacks + undelivered},
+		{"423", cancelled + serves + lacks + undelivered},
+		{"", lacks + cancelled + undelivered},
+		{"", parked + lacks + "log idle"},
+		{"", parked + lacks + `downstream null ["k/1"]; ` + undelivered},
+		{"", strings.Replace(parked, "k/1", "other/1", 1) + lacks + undelivered},
 	} {
-		r := asideRun(t, c.script)
-		var found []string
-		for _, release := range releases {
-			for _, b := range release.bugs {
-				if release.aside && b.cause(r) != "" {
-					found = append(found, b.id)
-				}
-			}
-		}
-		if got := strings.Join(found, ","); got != c.want {
-			t.Errorf("case %d shows the bugs %q, want %q", i, got, c.want)
-		}
+		wantBugsOf(t, servedReleases(), fmt.Sprint("case ", i), runOfOneNode(t, c.script), c.want)
 	}
-}
-
-// asideRun returns a run of n1. The script has the steps of scripted between semicolons, without the node.
-// A script without ops may have one step "crash VALUE". The checker of panics judges that crash.
-func asideRun(t *testing.T, script string) *run {
-	r := scripted(t, "n1 "+strings.NewReplacer("; crash", "\nn1 log crash", "; ", "\nn1 ").Replace(script))
-	for _, l := range r.logged("n1", "^crash ") {
-		value := []byte(strings.TrimPrefix(l.Text, "crash "))
-		h, err := histories.Of(histories.Op{Time: l.Time, Process: histories.Named("n1"), Type: histories.Info, F: histories.CrashRecord, Value: value})
-		must(t, err)
-		r.history, r.result = h, health.Panics().Check(t.Context(), h)
-	}
-	for i, f := range r.faults {
-		if f.Kind == nemesis.Maintenance { // its injection completes when the command ends
-			r.faults[i].inForce = f.until
-		}
-	}
-	return r
 }
