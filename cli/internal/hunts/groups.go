@@ -38,13 +38,13 @@ type Group struct {
 // Examples returns the example of g, and one for each element of With. A seed may occur several times.
 func (g Group) Examples() []Example { return append([]Example{g.Example}, g.withExamples...) }
 
-// AnomalyIn returns the anomaly of g among those of a run with the history h. ok is false if the run has none of its kind.
+// AnomalyIn returns the anomaly of g among those of a run with the history h. ok is false if the run has none of its kind
+// and cause. A result has room for only some of its run's messages.
 func (g Group) AnomalyIn(h histories.History, anomalies []checker.Anomaly) (a checker.Anomaly, ok bool) {
 	if found := symptom.In(h, anomalies).With(g.Key()); found != nil {
 		return found[0], true
 	}
-	// The cause of a known group may be a text of its line.
-	if i := slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind == g.Anomaly }); i >= 0 {
+	if i := slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind == g.Anomaly }); i >= 0 && g.Cause == "" {
 		return anomalies[i], true
 	}
 	return a, false

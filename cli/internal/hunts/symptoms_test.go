@@ -1,6 +1,7 @@
 package hunts
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -130,5 +131,16 @@ func TestAnUnknownShapeIsAnError(t *testing.T) {
 	_, err := readKnown("known.txt", strings.NewReader("lost as tial"))
 	if err == nil || !strings.Contains(err.Error(), `known.txt:1: "tial" is no shape: want tail, `) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAFindIsNotExaminedThroughAnotherMessage(t *testing.T) {
+	stored := []checker.Anomaly{{Kind: "node-panic", Why: "n1 panicked", Facts: map[string]json.RawMessage{"panic": json.RawMessage(`"no such key"`)}}}
+	for cause, want := range map[string]bool{"no such key": true, "(further messages)": false} {
+		var g Group
+		g.Anomaly, g.Cause = "node-panic", cause
+		if _, ok := g.AnomalyIn(histories.History{}, stored); ok != want {
+			t.Errorf("the find %q has an example: %t, want %t", cause, ok, want)
+		}
 	}
 }
