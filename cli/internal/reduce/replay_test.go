@@ -50,3 +50,12 @@ func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestAResultMovesUnlessAMessageHasNamedIt(t *testing.T) {
+	r := &Run{dir: filepath.Join(t.TempDir(), "run")}
+	r.failed.Store(filepath.Join("scratch", "1"), true)
+	movable, named := filepath.Join("scratch", "1", "run-1"), filepath.Join("scratch", "2", "run-2")
+	if got, want := []string{r.placeOf(movable), r.placeOf(named)}, []string{r.dir + "-shrunk", named}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

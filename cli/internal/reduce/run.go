@@ -93,9 +93,11 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	}
 	a := story.ExplainedFirst(story.Run{History: h, Checker: stored.Result.Checker, Foreign: tr.Manifest.System}, anomalies)[0]
 	if options.Find != nil {
-		if own, ok := options.Find.AnomalyIn(h, anomalies); ok {
-			a = own
+		own, ok := options.Find.AnomalyIn(h, anomalies)
+		if !ok {
+			return nil, fmt.Errorf("the result of %s has no example of this find, so replays could not recognize it. Read the run's logs", dir)
 		}
+		a = own
 	}
 	m, script := run.RecordedFaults(tr.Manifest, h, tr.Target.Primary)
 	m.ID, m.TimeLimitMax, m.End, m.Done = filepath.Base(dir)+"-shrunk", 0, 0, nil
@@ -197,7 +199,7 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 	default:
 		return small, Unrepeated(fmt.Sprintf("%s failed again in none of %s, which is too rare to shrink it. A hunt with its kinds of faults may find a better run", dir, plural.Count(res.Replays, "replay")))
 	}
-	o, unkept := keep(context.WithoutCancel(ctx), c, failed, unusedName(dir+"-shrunk"))
+	o, unkept := keep(context.WithoutCancel(ctx), c, failed, r.placeOf(failed))
 	if small.Outcome = o; o == nil {
 		small.Shrinking = Result{} // its counts would say that no replay has failed
 	} else {
@@ -224,6 +226,15 @@ func faultName(f nemesis.Fault) string {
 	return name
 }
 
+// placeOf returns the directory in which a failed replay is kept as the result. A replay stays where it is if a
+// message has named its directory, such as the remedy for a cluster that was not removed.
+func (r *Run) placeOf(replay string) string {
+	if _, movable := r.failed.Load(filepath.Dir(replay)); !movable {
+		return replay
+	}
+	return unusedName(r.dir + "-shrunk")
+}
+
 // unusedName returns dir, or a variant of it if dir exists. A run may show several finds, each with its own shrunk run.
 func unusedName(dir string) string {
 	name := dir
@@ -237,8 +248,10 @@ func unusedName(dir string) string {
 
 // keep moves a run, and judges it again, since its reports name its directory.
 func keep(ctx context.Context, c *conduct.Conductor, from, to string) (*conduct.Outcome, error) {
-	if err := os.Rename(from, to); err != nil {
-		return nil, err
+	if from != to {
+		if err := os.Rename(from, to); err != nil {
+			return nil, err
+		}
 	}
 	tr, opened, err := c.Open(to)
 	if err != nil {
