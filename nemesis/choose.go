@@ -17,6 +17,7 @@ type clusterState struct {
 	lasting []Fault  // those of inForce that never end: they stand for damaged nodes that stay down
 	// recovering is a node that can be struck although the cure of its last fault is not complete, or "".
 	recovering string
+	preferred  []string // the victims that the aim "one" takes first, see nextRole
 }
 
 // allows reports whether the budget has room for f.
@@ -141,7 +142,7 @@ func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) can
 	var d candidate
 	switch t.word {
 	case "one":
-		d.pool, d.most, d.least = shuffled(r, s.Nodes), 1, 1
+		d.pool, d.most, d.least = s.preferredFirst(shuffled(r, s.Nodes)), 1, 1
 	case "minority":
 		d.pool, d.most, d.least = shuffled(r, s.Nodes), 1+r.IntN(max(1, minority(n))), 1
 	case "minority-third":

@@ -1,0 +1,38 @@
+package nemesis
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+)
+
+func TestSingleVictimsTakeTurnsByRole(t *testing.T) {
+	roles := []string{"lb", "app", "app", "app", "app", "db"}
+	for kind, want := range map[Kind][]string{Delay: {"app", "db", "lb", "leader"}, Pause: {"app", "db", "lb", "leader"}, Client: {"app", "lb", "leader"}} {
+		firsts := map[string]bool{}
+		for seed := range uint64(30) {
+			p := pacedPlan(len(roles), kind)
+			p.Roles, p.Interval, p.Pace.Serving = roles, time.Second, p.Nodes[:5]
+			p.Aim = must(ParseAim("one", p.Cluster))
+			r := newPacedRun(t, seed, p)
+			r.primaries = func(histories.Time) []string { return []string{"n3"} }
+			faults, _ := r.play()
+			var struck []string
+			for _, f := range faults {
+				role := roles[slices.Index(p.Nodes, f.Targets[0])]
+				if f.Targets[0] == "n3" {
+					role = "leader"
+				}
+				struck = append(struck, role)
+			}
+			if firsts[struck[0]] = true; !slices.Equal(slices.Sorted(slices.Values(struck[:len(want)])), want) {
+				t.Fatalf("seed %d: %s strikes %v, want each of %v first", seed, kind, struck, want)
+			}
+		}
+		if len(firsts) != len(want) {
+			t.Errorf("%s begins only with %v", kind, firsts)
+		}
+	}
+}
