@@ -139,5 +139,9 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 // End completes the record, and returns the result, which is valid even with an error. It may be called again
 // after a change to the tally.
 func (c *Campaign) End(t *hunt.Tally) (hunts.Result, error) {
-	return c.recorder.End(t, c.Source.Coverage())
+	coverage := c.Source.Coverage()
+	if c.given.Given("nemesis") { // a declaration would add no kind of fault
+		coverage.Declare = nil
+	}
+	return c.recorder.End(t, coverage)
 }

@@ -26,6 +26,7 @@ var applicationLeads = []lead{
 	{needs: nemesis.Partition, helps: nemesis.Pause, behind: true, outage: true, weight: 3},
 	{defect: workload.KeyApart, needs: nemesis.Reset, behind: true, brief: true, weight: 2},
 	{defect: workload.DualWrite, needs: nemesis.Kill, sends: true, brief: true, weight: 3},
+	{needs: nemesis.Delay, aim: atOne, brief: true, weight: 3},
 	{needs: nemesis.Blackhole, helps: nemesis.ReplyLoss, behind: true, outage: true, weight: 2},
 	{needs: nemesis.Kill, helps: nemesis.Stop, behind: true, outage: true, weight: 2},
 }
@@ -65,6 +66,7 @@ func (p *Plan) candidateLeads() []lead {
 	}
 	behind := rolesBehind(p.target, p.given)
 	own := slices.Clone(applicationLeads)
+	general := slices.DeleteFunc(slices.Clone(allLeads), func(l lead) bool { return l.needs == nemesis.Delay }) // own has that lead too
 	for i, l := range own {
 		if l.behind {
 			own[i].aim = strings.Join(behind, ",")
@@ -76,11 +78,11 @@ func (p *Plan) candidateLeads() []lead {
 	switch {
 	case p.application:
 		needsReplicas := func(l lead) bool { return l.nodes >= replicated || l.aim == atLeader }
-		return append(own, slices.DeleteFunc(slices.Clone(allLeads), needsReplicas)...)
+		return append(own, slices.DeleteFunc(general, needsReplicas)...)
 	case hasWorkload(p.given, idempotency):
-		return append(own, allLeads...)
+		return append(own, general...)
 	}
-	return slices.Concat(allLeads, own)
+	return slices.Concat(general, own)
 }
 
 func hasWorkload(m store.Manifest, name string) bool {

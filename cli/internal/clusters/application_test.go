@@ -13,12 +13,15 @@ var withConnections = []string{"blackhole", "kill", "partition", "pause", "power
 
 func TestApplicationsBeginBetweenTheirServices(t *testing.T) {
 	p, check := planOfServices(t, store.Manifest{Workload: idempotency, Nemesis: withConnections}, "lb", "app", "app", "db", "bank")
-	q := NewQueue(p, hunts.Share{First: 500, Stride: 1, Seeds: 300})
+	q := NewQueue(p, hunts.Share{Stride: 1, Seeds: 300})
 	for _, want := range []string{
 		"[reply-loss reset] all []", "[partition pause] app,db,bank []", "[reset] app,db,bank []",
 		"[kill]  [send]", "[blackhole reply-loss] app,db,bank []", "[kill stop] app,db,bank []",
 	} {
 		m := p.Manifest(q.Next())
+		if p.leads[p.leadOf(m.Seed)].survey {
+			m = p.Manifest(q.Next())
+		}
 		if got := fmt.Sprint(m.Nemesis, " ", m.Aim, " ", m.Triggers); got != want || m.Budget != "" {
 			t.Errorf("seed %d has %s with the budget %q, want %s", m.Seed, got, m.Budget, want)
 		}

@@ -29,8 +29,16 @@ func planOfServices(t *testing.T, given store.Manifest, roles ...string) (*Plan,
 	for i, role := range roles {
 		s.Nodes = append(s.Nodes, system.Node{Name: fmt.Sprint("n", i+1), Role: role, Internal: role != roles[0], Image: system.Image{Ref: "store"}, Port: 1, Data: []string{"/data"}})
 	}
+	return planOfSystem(t, given, s, Variables{})
+}
+
+// planOfSystem is like planOf for the system s.
+func planOfSystem(t *testing.T, given store.Manifest, s system.System, variables Variables) (*Plan, func(store.Manifest) error) {
 	target, place := targets.OfSystem(s), containers.Options{}.Place()
-	given.World, given.Services = place.Name, roles
+	given.World = place.Name
+	for _, n := range s.Nodes {
+		given.Services = append(given.Services, n.Role)
+	}
 	if given.Nemesis == nil {
 		for _, k := range target.Faults {
 			given.Nemesis = append(given.Nemesis, string(k))
@@ -40,7 +48,7 @@ func planOfServices(t *testing.T, given store.Manifest, roles ...string) (*Plan,
 		_, err := run.NewTrial(target, m, nil, place)
 		return err
 	}
-	p, err := NewPlan(target, Variables{}, given, false, check)
+	p, err := NewPlan(target, variables, given, false, check)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,35 +107,6 @@ func TestDefectThatMayBeFoundIsNotUntried(t *testing.T) {
 			if !slices.Contains(before.Lacked, d.Name()) || slices.Contains(after.Lacked, d.Name()) || after.Had != nil || after.Lacked == nil {
 				t.Errorf("%s: %+v before a find, and %+v after it", d, before, after)
 			}
-		}
-	}
-}
-
-func TestDefectsWithoutAChanceComeFirst(t *testing.T) {
-	p, _ := planOf(t, store.Manifest{})
-	share := hunts.Share{First: 1000, Stride: 3, Seeds: 60}
-	q := NewQueue(p, share)
-	var seeds []uint64
-	var leads []int
-	for range share.Seeds {
-		seed := q.Next()
-		seeds, leads = append(seeds, seed), append(leads, p.leadOf(seed))
-		o := &conduct.Outcome{Verdict: checker.Valid}
-		if l := p.leadOf(seed); l >= 0 && len(seeds) > 1 {
-			o.Exposed = []string{string(p.leads[l].defect)}
-		}
-		q.Done(hunt.Seed{Seed: seed}, o)
-	}
-	if want := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 0}; !slices.Equal(leads[:len(want)], want) {
-		t.Errorf("leads %v, want %v first", leads, want)
-	}
-	if c := q.Coverage(); len(c.Had) != 7 || !slices.Equal(c.Lacked, []string{"answers that race with their fsync"}) {
-		t.Errorf("coverage %+v", c)
-	}
-	slices.Sort(seeds)
-	for i, seed := range seeds {
-		if seed != share.Seed(i) {
-			t.Fatalf("the seeds are %v", seeds)
 		}
 	}
 }

@@ -13,9 +13,10 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// A lead is the aim of a seed: a sequence of faults, or a common defect with the faults that give it a chance to show.
+// A lead is the aim of a seed: a sequence of faults, a common defect with the faults that give it a chance to show, or a survey.
 type lead struct {
 	sequence string // if it is set, only weight and the preferences below apply
+	survey   bool   // see Plan.surveys
 
 	defect workload.Defect
 	needs  nemesis.Kind
@@ -28,23 +29,24 @@ type lead struct {
 	narrow workload.Defect
 
 	// These preferences apply to real systems.
-	weight int  // seeds in each cycle; 0 stands for 1
-	nodes  int  // least number of nodes, if the system can have that many
-	local  bool // the defect lies in the storage of one node. Replicas would hide it, so most runs have a single node
-	loses  bool // the defect loses a few writes, so most runs overwrite nothing
-	rots   bool // the defect damages old data, so each run has the variant write-once if its workload offers it
-	tears  bool // a power loss should keep parts of writes, or undo changes of names
-	lags   bool // a node must miss many writes
-	long   bool // the faults have many shapes or take seconds, so a run lasts twice as long
-	peeks  bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
-	elects bool // the leader must be able to change
-	behind bool // the victims are services behind the entry
-	outage bool // faults are long, and the load does not wait for slow answers
-	sends  bool // crashes fall just after a message
+	weight  int  // seeds in each cycle; 0 stands for 1
+	nodes   int  // least number of nodes, if the system can have that many
+	local   bool // the defect lies in the storage of one node. Replicas would hide it, so most runs have a single node
+	loses   bool // the defect loses a few writes, so most runs overwrite nothing
+	rots    bool // the defect damages old data, so each run has the variant write-once if its workload offers it
+	tears   bool // a power loss should keep parts of writes, or undo changes of names
+	lags    bool // a node must miss many writes
+	long    bool // the faults have many shapes or take seconds, so a run lasts twice as long
+	peeks   bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
+	elects  bool // the leader must be able to change
+	patient bool // a run waits for a new leader as long as a lease may last
+	behind  bool // the victims are services behind the entry
+	outage  bool // faults are long, and the load does not wait for slow answers
+	sends   bool // crashes fall just after a message
 
 	// variants are in each run of the lead. A hunt has such a lead only if one of its workloads offers them all.
 	variants []string
-	// only replaces the kinds of faults that a sequence draws. A hunt has such a lead only if it has them all.
+	// only replaces the kinds of faults that the lead would have otherwise. A hunt has such a lead only if it has them all.
 	only []nemesis.Kind
 }
 
@@ -74,6 +76,8 @@ var allLeads = []lead{
 	// Any two majorities of three nodes overlap, even if a node counts the members wrongly.
 	{defect: workload.BadMembership, needs: nemesis.Membership, helps: nemesis.Partition, aim: inHalves, nodes: replicated + 1, long: true},
 	{defect: workload.NoSync, needs: nemesis.Power, aim: atAll, busy: true, brief: true, local: true, peeks: true, weight: 2},
+	// The requests at a single slow replica are overtaken by later ones at the others.
+	{needs: nemesis.Delay, aim: atOne, brief: true},
 
 	{sequence: "crash-in-maintenance", weight: 3, loses: true},
 	// Crashes interrupt the compactions of clients, whose watches then look for the oldest retained change.
@@ -87,7 +91,7 @@ var allLeads = []lead{
 		variants: []string{variant.FutureWatches, variant.ChangesOnly}},
 	{sequence: "crash-in-recovery", weight: 2, loses: true, tears: true},
 	{sequence: "churn", elects: true, weight: 3, nodes: replicated},
-	{sequence: "failover", elects: true, nodes: replicated, loses: true},
+	{sequence: "failover", elects: true, patient: true, nodes: replicated, loses: true},
 	{sequence: "cut-in-maintenance", weight: 3, nodes: replicated, long: true},
 	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true, rots: true, long: true},
 	{sequence: "crash-in-catch-up", nodes: replicated, lags: true, loses: true, tears: true},
@@ -133,6 +137,18 @@ func (p *Plan) cluster() nemesis.Cluster {
 	return p.target.With(p.target.FlagsOf("", p.given.Flags)).Cluster(p.size())
 }
 
+// clusterOf returns the cluster of the run m, whose seed may have drawn another number of nodes.
+func (p *Plan) clusterOf(m store.Manifest) nemesis.Cluster {
+	drawn := *p
+	drawn.given = m
+	if m.Settings != nil && m.Services != nil && p.variables.Target != nil {
+		if t, err := p.variables.Target(m.Settings); err == nil { // the run has loaded it too
+			drawn.target = t
+		}
+	}
+	return drawn.cluster()
+}
+
 // systemFor returns the plan for the system of a seed that follows l.
 func (p *Plan) systemFor(l lead, seed uint64) *Plan {
 	least := max(l.nodes, nodesFor(l.needs))
@@ -167,7 +183,7 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		}
 		return p.complete(m, l, seed, r)
 	}
-	m.Nemesis = p.givenKinds(l.needs, l.helps)
+	m.Nemesis = p.givenKinds(append([]nemesis.Kind{l.needs, l.helps}, l.only...)...)
 	if m.Aim = cmp.Or(m.Aim, l.aim); l.stopsAll() {
 		m.Budget = atAll
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"hash/fnv"
 	"math"
+	"math/big"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ import (
 )
 
 // A Plan draws the runs of seeds in containers. A run there takes real time, so each must count.
-// At least half of the seeds follow a lead, and the others have at most three kinds of faults.
+// Most seeds follow a lead, and the others have at most three kinds of faults.
 // The draw depends on nothing but the target, the given settings and the seed.
 type Plan struct {
 	target targets.Target
@@ -58,13 +59,19 @@ func NewPlan(t targets.Target, variables Variables, given store.Manifest, steady
 		}
 	}
 	p.application = isPlainApplication(t, given)
-	for _, l := range p.candidateLeads() {
-		if l, ok := p.adapt(l); ok && p.check(p.follow(l, 0)) == nil {
-			p.leads = append(p.leads, l)
-		}
-	}
+	p.leads = alternate(p.possible(p.candidateLeads()), p.possible(p.surveys()))
 	p.cycle = p.newCycle()
 	return p, nil
+}
+
+// possible returns those of the leads that the target and the given settings allow.
+func (p *Plan) possible(leads []lead) (kept []lead) {
+	for _, l := range leads {
+		if l, ok := p.adapt(l); ok && p.check(p.follow(l, 0)) == nil {
+			kept = append(kept, l)
+		}
+	}
+	return kept
 }
 
 // givenWorkloads returns the workloads that the user named, or only "".
@@ -79,27 +86,38 @@ func (p *Plan) First() store.Manifest {
 	return m
 }
 
-// newCycle returns Plan.cycle. It has all leads in turn, and then the seeds without a lead. These are half
-// of the cycle, or a quarter for a real system, whose leads have weights.
+// newCycle returns Plan.cycle. It has all leads in turn, and then the seeds without a lead. Apart from the
+// surveys, these are half of the cycle, or a quarter for a real system, whose leads have weights.
 func (p *Plan) newCycle() (cycle []int) {
 	var rest []int
+	aimed := 0
 	for i, l := range p.leads {
 		cycle = append(cycle, i)
+		if !l.survey {
+			aimed++
+		}
 		if p.real {
 			rest = append(rest, slices.Repeat([]int{i}, max(0, l.weight-1))...)
 		}
 	}
-	free := len(cycle)
+	free := max(1, aimed)
 	switch {
 	case p.given.Sequence != "":
 		free = 0
 	case p.real:
-		free = (len(cycle) + len(rest) + 2) / 3
+		free = max(1, (aimed+len(rest)+2)/3)
+	}
+	for free > 0 && !spreads(len(cycle)+len(rest)+free) {
+		free++
 	}
 	rest = append(rest, slices.Repeat([]int{-1}, free)...)
 	source(0, "cycle", 0).Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
 	return append(cycle, rest...)
 }
+
+// spreads reports whether n is a prime that divides no power of ten. In a cycle of such a length, round values of
+// --first begin with different leads, and each shard meets all leads unless their number is a multiple of n.
+func spreads(n int) bool { return 10%n != 0 && big.NewInt(int64(n)).ProbablyPrime(0) }
 
 // leadOf returns the index of the lead that a seed follows, or -1.
 func (p *Plan) leadOf(seed uint64) int {

@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
@@ -13,20 +14,26 @@ import (
 	"github.com/torture-harness/torture/run/hunt"
 )
 
-// leadTries is the number of runs after which a lead loses its priority, even if its defect has had no chance.
-const leadTries = 2
-
-// lookahead is the number of seeds among which a Queue searches for one that follows a lead.
-const lookahead = 1000
-
-// A Queue hands out each seed of a share once. Seeds come in their order, except that a seed goes
-// first if its lead's defect has had no chance yet, and has none in a run in progress.
+// A Queue hands out each seed of a share once. It chooses only their order, and never changes the run of a
+// seed. So that run can be repeated from its seed, and shards can be merged.
+//
+// Every second seed is a survey, as long as some fault has not run at some role. The other seeds give each
+// lead one run, and then its share of the runs. A lead loses some of that share if its runs tend to show a
+// defect that the hunt knows already. Among the seeds of a lead, a Queue prefers untried pairs of a fault and a situation.
+//
+// The seeds of a plan without leads come in their order.
 type Queue struct {
 	plan  *Plan
 	share hunts.Share
-	next  int          // all earlier positions are taken
-	taken map[int]bool // later positions that are taken
-	leads []leadState  // by the index in plan.leads
+	lanes []*lane // those of plan.leads, and then that of the seeds without a lead
+	begun int
+
+	experience
+	untried []hunts.Fault
+
+	failsOver bool // some run suggests that the leader can change
+	// These are set once a run has waited for a new leader, and once one has waited as long as a lease may last.
+	awaitedElection, awaitedLease bool
 
 	exposed map[workload.Defect]bool // by any run so far
 	reached reach.Counts             // by all runs so far
@@ -35,74 +42,174 @@ type Queue struct {
 	variantsLacking []string // of all runs so far
 }
 
-type leadState struct {
-	tries, running int
-	hadChance      bool // one of its own runs has exposed its defect, or has had its sequence
-}
-
 // NewQueue returns the source of seeds for one hunt.
 func NewQueue(p *Plan, share hunts.Share) *Queue {
-	return &Queue{plan: p, share: share, taken: map[int]bool{}, leads: make([]leadState, len(p.leads)), exposed: map[workload.Defect]bool{}, harmful: map[nemesis.Kind]bool{}}
+	q := &Queue{plan: p, share: share, experience: newExperience(), untried: p.wantedFaults(), exposed: map[workload.Defect]bool{}, harmful: map[nemesis.Kind]bool{}}
+	for i, l := range p.leads {
+		q.lanes = append(q.lanes, &lane{lead: l, index: i})
+	}
+	q.lanes = append(q.lanes, &lane{index: -1})
+	for seed := range p.cycle {
+		q.laneOf(uint64(seed)).weight++
+	}
+	return q
+}
+
+func (q *Queue) laneOf(seed uint64) *lane {
+	if i := q.plan.leadOf(seed); i >= 0 {
+		return q.lanes[i]
+	}
+	return q.lanes[len(q.lanes)-1]
 }
 
 // Next returns the next seed. The caller must not take more seeds than the share has.
 func (q *Queue) Next() uint64 {
-	chosen, urgent := q.next, -1
-	for i := q.next; i < min(q.next+lookahead, q.share.Seeds); i++ {
-		if l := q.plan.leadOf(q.share.Seed(i)); l >= 0 && !q.taken[i] && q.leads[l].due() && (urgent < 0 || q.precedes(l, urgent)) {
-			chosen, urgent = i, l
+	q.begun++
+	if len(q.plan.leads) == 0 {
+		return q.share.Seed(q.begun - 1)
+	}
+	var surveys, others []*lane
+	for _, l := range q.lanes {
+		switch l.refill(q.plan, q.share); {
+		case len(l.offered) == 0:
+		case l.lead.survey:
+			surveys = append(surveys, l)
+		default:
+			others = append(others, l)
 		}
 	}
-	for q.taken[chosen] = true; q.taken[q.next]; q.next++ {
-		delete(q.taken, q.next)
+	l := q.dueSurvey(surveys)
+	switch {
+	case len(others) == 0 && l == nil:
+		l = q.due(surveys)
+	case len(others) > 0 && (l == nil || q.begun%2 == 1):
+		l = q.due(others)
 	}
-	seed := q.share.Seed(chosen)
-	if l := q.plan.leadOf(seed); l >= 0 {
-		q.leads[l].tries++
-		q.leads[l].running++
+	c := q.best(l)
+	l.take(c, func(other *candidate) bool { return q.worth(other) < q.worth(c) })
+	q.begin(q.features(c))
+	return q.share.Seed(c.position)
+}
+
+// dueSurvey returns the survey with the most untried faults, or nil if none is worth a further run.
+func (q *Queue) dueSurvey(surveys []*lane) (due *lane) {
+	most := 0.0
+	for _, l := range byPosition(surveys) {
+		untried := 0.0
+		for _, f := range q.untried {
+			if slices.Contains(l.lead.only, nemesis.Kind(f.Kind)) {
+				untried++
+			}
+		}
+		if untried > most && l.running == 0 && l.tries < leadTries {
+			if gain := untried * q.prospect(q.features(q.best(l))); gain > most {
+				due, most = l, gain
+			}
+		}
 	}
-	return seed
+	return due
+}
+
+// due returns the lane with the earliest turn. The order of the seeds decides between equal turns, so hunts from
+// different seeds begin with different leads.
+func (q *Queue) due(lanes []*lane) (due *lane) {
+	earliest := math.Inf(1)
+	for _, l := range byPosition(lanes) {
+		if l.turn(1) >= earliest { // no draw of its seeds is needed
+			continue
+		}
+		prospect := q.prospect(q.features(q.best(l)))
+		if q.waitsInVain(l.lead) {
+			prospect *= vainProspect
+		}
+		if turn := l.turn(prospect); turn < earliest {
+			due, earliest = l, turn
+		}
+	}
+	return due
+}
+
+// byPosition sorts lanes by their next seeds, and returns them.
+func byPosition(lanes []*lane) []*lane {
+	slices.SortFunc(lanes, func(a, b *lane) int { return cmp.Compare(a.offered[0].position, b.offered[0].position) })
+	return lanes
+}
+
+// vainProspect is the prospect of a run that waits for a failover, in a system that has shown none.
+const vainProspect = 0.05
+
+// waitsInVain reports whether the runs of l wait for a new leader, although earlier runs have waited as long without one.
+func (q *Queue) waitsInVain(l lead) bool {
+	return l.elects && !q.failsOver && (q.awaitedLease || q.awaitedElection && !l.patient)
+}
+
+// best returns the first of the offered seeds of l that have the highest worth.
+func (q *Queue) best(l *lane) *candidate {
+	return slices.MaxFunc(l.offered, func(a, b *candidate) int { return cmp.Compare(q.worth(a), q.worth(b)) })
+}
+
+// worth returns the value of a seed's run. A run without any untried pair still has half the value of one with only such pairs.
+func (q *Queue) worth(c *candidate) float64 {
+	f := q.features(c)
+	return q.prospect(f) * (1 + q.novelty(f))
+}
+
+func (q *Queue) features(c *candidate) features {
+	if c.features == nil {
+		c.features = new(featuresOf(q.plan.Manifest(q.share.Seed(c.position))))
+	}
+	return *c.features
 }
 
 // Manifest returns the run of a seed.
 func (q *Queue) Manifest(seed uint64) store.Manifest { return q.plan.Manifest(seed) }
 
-// precedes reports whether the lead a goes before b. Second tries come after all first ones, since
-// the workload or the cluster may be unable to expose a defect.
-func (q *Queue) precedes(a, b int) bool {
-	return cmp.Or(cmp.Compare(q.leads[a].tries, q.leads[b].tries), cmp.Compare(a, b)) < 0
-}
-
-func (s leadState) due() bool { return !s.hadChance && s.running == 0 && s.tries < leadTries }
-
 // Done notes the end of a seed's run. o is nil if it has no outcome.
 func (q *Queue) Done(s hunt.Seed, o *conduct.Outcome) {
-	var exposed []string
-	if o != nil {
-		exposed = o.Exposed
-		q.reached.Add(o.Reached)
-		q.variantsLacking = append(q.variantsLacking, o.Manifest.VariantsLacking...)
-	}
-	for _, id := range exposed {
-		q.exposed[workload.Defect(id)] = true
-	}
 	for _, symptom := range s.Symptoms {
 		for _, kind := range symptom.Faults {
 			q.harmful[nemesis.Kind(kind)] = true
 		}
 	}
-	if l := q.plan.leadOf(s.Seed); l >= 0 {
-		q.leads[l].running--
-		followed := q.plan.leads[l]
-		q.leads[l].hadChance = q.leads[l].hadChance || followed.sequence != "" || slices.Contains(exposed, string(followed.defect))
+	l := q.laneOf(s.Seed)
+	l.running--
+	if o == nil {
+		return
+	}
+	q.reached.Add(o.Reached)
+	q.variantsLacking = slices.Compact(slices.Sorted(slices.Values(append(q.variantsLacking, o.Manifest.VariantsLacking...))))
+	for _, id := range o.Exposed {
+		q.exposed[workload.Defect(id)] = true
+	}
+	l.hadChance = l.hadChance || l.lead.sequence != "" || slices.Contains(o.Exposed, string(l.lead.defect))
+	if len(o.Manifest.Nemesis) > 0 {
+		q.noteFaults(l.lead, s, o)
 	}
 }
 
-// Coverage divides the defects of the leads into those that some run has exposed, and the others. A defect
-// that no run has exposed is in neither list if an anomaly has followed its kind of fault: that find may be the defect.
+// noteFaults learns from o, a run of the lead l with faults. Only the faults that were verified count.
+func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
+	c := q.plan.clusterOf(o.Manifest)
+	ran := faultsOf(o.History, c)
+	q.untried = slices.DeleteFunc(q.untried, func(f hunts.Fault) bool { return ran[f] })
+
+	f := featuresOf(o.Manifest)
+	f.faults = slices.DeleteFunc(f.faults, func(kind feature) bool { return !ran[hunts.Fault{Kind: kind.value}] })
+	q.end(f, s)
+
+	q.failsOver = q.failsOver || showsFailover(o, c.Nodes, c.Roles)
+	if l.elects && len(ran) > 0 {
+		q.awaitedElection, q.awaitedLease = true, q.awaitedLease || l.patient
+	}
+}
+
+// Coverage returns what the runs have tested so far. It divides the defects of the leads into those that some run has
+// exposed, and the others. A defect that no run has exposed is in neither list if an anomaly has followed its kind of
+// fault: that find may be the defect.
 func (q *Queue) Coverage() (c hunts.Coverage) {
 	c.Reached.Add(q.reached)
-	c.VariantsLacking = slices.Compact(slices.Sorted(slices.Values(q.variantsLacking)))
+	c.VariantsLacking, c.NeverRan = slices.Clone(q.variantsLacking), slices.Clone(q.untried)
+	c.Declare = q.plan.bestDeclaration(q.waitsInVain)
 	for _, l := range q.plan.leads {
 		for _, d := range l.defects() {
 			list := &c.Lacked

@@ -4,13 +4,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
 func TestCoverageNamesEachLackingVariantOnce(t *testing.T) {
-	q := &Queue{plan: &Plan{}}
+	q := NewQueue(&Plan{}, hunts.Share{})
 	for _, lacking := range [][]string{{"large-values", "deletes"}, nil, {"deletes"}} {
 		q.Done(hunt.Seed{}, &conduct.Outcome{Manifest: store.Manifest{VariantsLacking: lacking}})
 	}

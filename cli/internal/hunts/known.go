@@ -123,8 +123,8 @@ func (e Entry) expects(s hunt.Symptom) bool {
 }
 
 // common returns the elements of a that b has too.
-func common(a, b []string) []string {
-	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return !slices.Contains(b, s) })
+func common[T comparable](a, b []T) []T {
+	return slices.DeleteFunc(slices.Clone(a), func(s T) bool { return !slices.Contains(b, s) })
 }
 
 // Known is the content of the file of --known. It is nil without that flag.

@@ -276,15 +276,7 @@ func (m *merger) result(open func(run string) (*conduct.Outcome, error)) Result 
 		for _, s := range r.Sightings {
 			m.seen.add(s)
 		}
-		if i == 0 {
-			res.Lacked = r.Lacked
-		}
-		res.Had, res.Lacked = union(res.Had, r.Had), common(res.Lacked, r.Lacked)
-		res.Reached.Add(r.Reached)
-		res.VariantsLacking = union(res.VariantsLacking, r.VariantsLacking)
-		if res.Stalled == "" {
-			res.Stalled, res.StalledRun, res.StalledRepeat = r.Stalled, r.StalledRun, r.StalledRepeat
-		}
+		res.Coverage.add(r.Coverage, i == 0)
 	}
 	res.Found = m.otherFinds()
 	res.Add(tallies...)

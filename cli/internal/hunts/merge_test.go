@@ -282,6 +282,37 @@ func TestDefectIsUntriedOnlyIfEveryShardSaysSo(t *testing.T) {
 	}
 }
 
+func TestFaultNeverRanOnlyIfEveryShardSaysSo(t *testing.T) {
+	m := merger{model: &record{}, seen: sightings{}}
+	for _, never := range [][]Fault{
+		{{"delay", ""}, {"delay", "app"}, {"delay", "db"}, {"kill", ""}, {"kill", "app"}, {"kill", "db"}, {"kill", "lb"}, {"stop", "db"}},
+		{{"delay", ""}, {"delay", "app"}, {"delay", "db"}, {"kill", "db"}, {"kill", "lb"}, {"pause", ""}},
+	} {
+		m.counted = append(m.counted, &record{Tally: &hunt.Tally{}, Coverage: Coverage{NeverRan: never}})
+	}
+	if r := m.result(nil); !strings.Contains(r.String()+"\n", "\nfaults that never ran: delay; kill at db or lb\n") {
+		t.Errorf("got\n%s", r)
+	}
+}
+
+func TestOnlyAHuntWithoutANewFindAdvisesADeclaration(t *testing.T) {
+	for _, c := range []struct {
+		tally hunt.Tally
+		want  bool
+	}{
+		{hunt.Tally{Verdict: checker.Valid, Valid: 9}, true},
+		{hunt.Tally{Verdict: checker.Valid, Known: 9}, true},
+		{hunt.Tally{Verdict: checker.Invalid, Valid: 8, Invalid: 1}, false},
+		{hunt.Tally{Verdict: checker.Vacuous, Vacuous: 9}, false},
+	} {
+		r := Result{Tally: &c.tally, Coverage: Coverage{Declare: &Declaration{Advice: "declare a probe", Lines: "services:\n  store:"}}}
+		r.conclude()
+		if got := strings.Contains(r.String(), "declare a probe. Add to the compose file:\n    services:\n      store:"); got != c.want {
+			t.Errorf("%+v:\n%s", c.tally, r)
+		}
+	}
+}
+
 func TestStallOfASoak(t *testing.T) {
 	for _, c := range []struct {
 		tally hunt.Tally

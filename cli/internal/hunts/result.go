@@ -7,8 +7,6 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/reach"
-	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -30,22 +28,6 @@ type Result struct {
 	Problems []string `json:"problems,omitempty"` // of a merge: reasons why the shards are not one whole hunt
 
 	Settings Settings `json:"-"`
-}
-
-// Coverage has the common defects that a hunt in containers aims at, and the situations that its runs reached.
-type Coverage struct {
-	Had    []string `json:"had-chance,omitempty"` // those that had a chance to show
-	Lacked []string `json:"no-chance,omitempty"`  // the others, unless a find may be one of them
-
-	Reached reach.Counts `json:"reached,omitzero"`
-
-	VariantsLacking []string `json:"variants-lacking,omitempty"` // variants that the client could add
-
-	// Stalled is the reason to doubt that the system of a soak kept serving, or "".
-	Stalled string `json:"stalled,omitempty"`
-	// StalledRun is the directory of the round that Stalled names, and StalledRepeat the command that repeats it.
-	StalledRun    string `json:"stalled-run,omitempty"`
-	StalledRepeat string `json:"stalled-repeat,omitempty"`
 }
 
 // AcrossRounds names the defects that a soak cannot find.
@@ -78,6 +60,9 @@ func (r *Result) conclude() {
 	}
 	if r.Stalled != "" && r.Verdict != checker.Invalid {
 		r.Verdict = checker.Unknown
+	}
+	if r.Verdict == checker.Invalid || r.Valid+r.Known == 0 {
+		r.Declare = nil
 	}
 	r.Warning = warning(r.Tally)
 }
@@ -118,22 +103,7 @@ func (r Result) String() string {
 		}
 		parts = append(parts, "  incomplete: "+report.Plain(p, 2000))
 	}
-	if len(r.Had) > 0 {
-		parts = append(parts, "defects that some run could have revealed: "+strings.Join(workload.Shown(r.Had), "; "))
-	}
-	if len(r.Lacked) > 0 {
-		parts = append(parts, "defects that no run could have revealed: "+strings.Join(workload.Shown(r.Lacked), "; "))
-	}
-	if len(r.VariantsLacking) > 0 {
-		parts = append(parts, "variants that the client could add (see the command workloads): "+report.Plain(strings.Join(r.VariantsLacking, ", "), 2000))
-	}
-	reached, never := r.Reached.Phrases()
-	if reached != "" {
-		parts = append(parts, "reached: "+report.Plain(reached, 2000))
-	}
-	if never != "" {
-		parts = append(parts, "never reached: "+report.Plain(never, 2000))
-	}
+	parts = append(parts, r.Coverage.lines()...)
 	if groups := r.GroupsText(); groups != "" {
 		parts = append(parts, "\n"+groups)
 	}

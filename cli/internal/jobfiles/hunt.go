@@ -75,6 +75,9 @@ func huntCounts(r hunts.Result) [][2]string {
 	if never != "" {
 		counts = append(counts, [2]string{"never reached", never})
 	}
+	if faults := r.NeverRanText(); faults != "" {
+		counts = append(counts, [2]string{"faults that never ran", faults})
+	}
 	if r.Settings.Soak {
 		counts = append(counts, [2]string{"unchecked", r.Unchecked})
 	}

@@ -1,0 +1,117 @@
+package clusters
+
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// This file makes a hunt try every kind of fault at every role.
+
+// surveys returns leads that together have every kind of fault of the hunt. Their faults are short, and strike
+// one node of each role in turn. A survey has at most one kind that takes nodes out of service, since
+// such faults wait for each other.
+func (p *Plan) surveys() (all []lead) {
+	if p.given.Aim != "" || p.given.Sequence != "" || p.given.Bug != "" {
+		return nil
+	}
+	var disabling, network, others []nemesis.Kind
+	for _, name := range p.given.Nemesis {
+		switch k, traits := nemesis.Kind(name), faultkind.Of(name); {
+		case traits.Disables():
+			disabling = append(disabling, k)
+		case traits.Links, traits.Clients:
+			network = append(network, k)
+		default:
+			others = append(others, k)
+		}
+	}
+	mild := append(network, others...) // few other leads have the faults of the network, so they fill the first surveys
+	for len(disabling)+len(mild) > 0 {
+		first := min(1, len(disabling))
+		rest := min(kindsMax-first, len(mild))
+		kinds := slices.Concat(disabling[:first], mild[:rest])
+		disabling, mild = disabling[first:], mild[rest:]
+		all = append(all, lead{survey: true, needs: kinds[0], only: kinds, aim: atOne, brief: true, rots: kinds[0] == nemesis.Corrupt})
+	}
+	return all
+}
+
+// alternate returns the elements of a and b in turns, and then the rest of the longer list.
+func alternate[T any](a, b []T) (all []T) {
+	for i := range max(len(a), len(b)) {
+		all = slices.Concat(all, a[min(i, len(a)):min(i+1, len(a))], b[min(i, len(b)):min(i+1, len(b))])
+	}
+	return all
+}
+
+// The roles of the replicas of a system with a leader.
+const roleLeader, roleFollower = "leader", "follower"
+
+// wantedFaults returns each kind of fault of the hunt, followed by that kind at each role that it can strike.
+// It has no roles if the user has chosen the victims, or if the system's declaration limits those of the kind.
+func (p *Plan) wantedFaults() (all []hunts.Fault) {
+	if len(p.given.Nemesis) == 0 {
+		return nil
+	}
+	c := p.cluster()
+	roles := slices.Compact(slices.Clone(c.Roles))
+	if len(roles) < 2 {
+		roles = nil
+	}
+	if slices.Contains(c.Plays, c.Primary) && len(c.Nodes) > 1 {
+		if roles == nil {
+			roles = []string{roleFollower}
+		}
+		roles = append([]string{roleLeader}, roles...)
+	}
+	behind := rolesBehind(p.target, p.given)
+	for _, kind := range p.given.Nemesis {
+		all = append(all, hunts.Fault{Kind: kind})
+		traits := faultkind.Of(kind)
+		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Files {
+			continue
+		}
+		for _, role := range roles {
+			if !traits.Clients || !slices.Contains(behind, role) {
+				all = append(all, hunts.Fault{Kind: kind, At: role})
+			}
+		}
+	}
+	return all
+}
+
+// faultsOf returns each kind of fault that was verified in h, and that kind at each role of its victims.
+// c is the cluster of the run.
+func faultsOf(h histories.History, c nemesis.Cluster) map[hunts.Fault]bool {
+	seen, leads, next := map[hunts.Fault]bool{}, map[string]bool{}, 0
+	for _, f := range timeline.Of(h).Faults {
+		for ; next < f.Inject; next++ {
+			if name := h.F(next); !h.Process(next).Client() && (name == histories.SeenRoleRecord || name == histories.RoleRecord) {
+				taken, _ := histories.Decode[histories.Role](h.At(next))
+				leads[h.Process(next).String()] = taken.Role != "" && taken.Role == c.Primary
+			}
+		}
+		if !f.Verified {
+			continue
+		}
+		seen[hunts.Fault{Kind: f.Kind}] = true
+		for _, node := range f.Targets {
+			if i := slices.Index(c.Nodes, node); i >= 0 && i < len(c.Roles) {
+				seen[hunts.Fault{Kind: f.Kind, At: c.Roles[i]}] = true
+			}
+			role := roleFollower
+			if leads[node] {
+				role = roleLeader
+			}
+			if c.Primary != "" {
+				seen[hunts.Fault{Kind: f.Kind, At: role}] = true
+			}
+		}
+	}
+	return seen
+}

@@ -1,0 +1,110 @@
+package clusters
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+// A declaration is a key of x-torture that lets a hunt reach more.
+type declaration struct {
+	key   string
+	what  string // completes "declare …"
+	gain  string // a sentence about its effect
+	lines string // its value in YAML, with placeholders in capitals
+
+	lacking bool            // the system does not have it, and could
+	serves  func(lead) bool // reports whether a lead needs it, or aims better with it
+	at      system.Node     // the node whose service gets it
+}
+
+// uses returns a function that reports whether a lead injects faults of one of these kinds.
+func uses(kinds ...nemesis.Kind) func(lead) bool {
+	return func(l lead) bool {
+		if l.sequence == "" {
+			return slices.Contains(kinds, l.needs)
+		}
+		usable := sequence.Usable(l.sequence, kinds)
+		return slices.ContainsFunc(usable, func(k nemesis.Kind) bool { return l.only == nil || slices.Contains(l.only, k) })
+	}
+}
+
+// declarations returns the declarations for the user's system s.
+func (p *Plan) declarations(s system.System) []declaration {
+	replicas := func(n system.Node) int {
+		return len(slices.DeleteFunc(slices.Clone(s.Nodes), func(other system.Node) bool { return other.Role != n.Role }))
+	}
+	stateful := slices.MaxFunc(s.Nodes, func(a, b system.Node) int {
+		return cmp.Or(cmp.Compare(min(1, len(a.Data)), min(1, len(b.Data))), cmp.Compare(replicas(a), replicas(b)))
+	})
+	entry := s.Nodes[max(0, slices.IndexFunc(s.Nodes, func(n system.Node) bool { return !n.Internal }))]
+	lacks := func(k nemesis.Kind) bool { return !slices.Contains(p.given.Nemesis, string(k)) }
+	offers := func(k nemesis.Kind) bool { return slices.Contains(p.target.Offered(), k) }
+	mayElect := !p.application && replicas(stateful) > 1
+	return []declaration{{
+		key: "data", what: "the directory in which the service keeps its state",
+		gain:    "The hunt then tests power losses, which discard unsynced writes there",
+		lines:   " [/THE/DIRECTORY]",
+		lacking: lacks(nemesis.Power) && len(stateful.Data) == 0, serves: uses(nemesis.Power), at: stateful,
+	}, {
+		key: "admin", what: "a command that takes a snapshot or compacts the log",
+		gain:    "The hunt then crashes and isolates nodes during that command, and restarts them from its result",
+		lines:   "\n  snapshot: COMMAND # runs in the container",
+		lacking: !offers(nemesis.Maintenance), serves: uses(nemesis.Maintenance), at: stateful,
+	}, {
+		key: "leader", what: "a probe that succeeds only at the leader",
+		gain:    "The hunt then aims at the leader, and times faults to elections",
+		lines:   " {exec: COMMAND} # or {path: /status, want: leader}",
+		lacking: mayElect && p.target.Primary == "", serves: func(l lead) bool { return l.aim == atLeader || l.elects }, at: stateful,
+	}, {
+		key: "answers-within", what: "the time within which the service promises to answer or refuse a request",
+		gain:    "The hunt then finds missing timeouts, while the services behind it are away",
+		lines:   " 1s",
+		lacking: p.application && entry.AnswersWithin == 0, serves: func(l lead) bool { return l.outage }, at: entry,
+	}, {
+		key: "settings", what: "short intervals of snapshots, and give the service ${SNAPSHOT_EVERY:-10000} as its interval",
+		gain:    "Short runs then reach snapshots, and lagging nodes must install them",
+		lines:   "\n  SNAPSHOT_EVERY: [10000, 100, 10]",
+		lacking: len(p.variables.Combinations) < 2, serves: func(l lead) bool { return l.lags }, at: stateful,
+	}, {
+		key: "survives", what: "that the system survives errors of its disk, if it promises that",
+		gain:    "The hunt then makes writes and syncs fail, and fills the disk",
+		lines:   " [disk] # and the kinds that are listed already",
+		lacking: lacks(nemesis.Disk) && !lacks(nemesis.Power), serves: uses(nemesis.Disk), at: stateful,
+	}, {
+		key: "members", what: "the commands that list, remove and add a member",
+		gain:    "The hunt then changes the members under load, and under partitions",
+		lines:   "\n  list: COMMAND\n  remove: COMMAND $$TORTURE_TARGET\n  add: COMMAND $$TORTURE_TARGET",
+		lacking: mayElect && replicas(stateful) >= replicated && !offers(nemesis.Membership), serves: uses(nemesis.Membership), at: stateful,
+	}}
+}
+
+// bestDeclaration returns the missing declaration that would serve the largest share of a hunt's seeds. Leads for which
+// futile is true do not count. It returns nil unless the system is the user's own, and the hunt chooses its own aims.
+func (p *Plan) bestDeclaration(futile func(lead) bool) (best *hunts.Declaration) {
+	if p.given.Services == nil || len(p.leads) == 0 || p.given.Aim != "" || p.given.Sequence != "" {
+		return nil
+	}
+	most := 0
+	for _, d := range p.declarations(p.target.System(targets.Params{})) {
+		seeds := 0
+		for _, l := range p.candidateLeads() {
+			possible := l.nodes <= p.size() && (l.variants == nil || len(p.workloadsWith(l.variants, p.given)) > 0)
+			if d.lacking && d.serves(l) && possible && !futile(l) {
+				seeds += max(1, l.weight)
+			}
+		}
+		if seeds > most {
+			const indent = "\n      "
+			lines := "services:\n  " + cmp.Or(d.at.Service, d.at.Role) + ":\n    x-torture:" + indent + d.key + ":" + strings.ReplaceAll(d.lines, "\n", indent)
+			best, most = &hunts.Declaration{Key: d.key, Advice: "declare " + d.what + ". " + d.gain, Lines: lines}, seeds
+		}
+	}
+	return best
+}

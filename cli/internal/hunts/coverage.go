@@ -1,0 +1,106 @@
+package hunts
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reach"
+	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/report"
+)
+
+// Coverage has the common defects that a hunt in containers aims at, and the situations that its runs reached.
+type Coverage struct {
+	Had    []string `json:"had-chance,omitempty"` // those that had a chance to show
+	Lacked []string `json:"no-chance,omitempty"`  // the others, unless a find may be one of them
+
+	Reached  reach.Counts `json:"reached,omitzero"`
+	NeverRan []Fault      `json:"never-ran,omitempty"` // the faults of the hunt that no run has verified
+
+	VariantsLacking []string `json:"variants-lacking,omitempty"` // variants that the client could add
+	// Declare is the missing declaration that would let the hunt reach most. A result has it only if there is no new find.
+	Declare *Declaration `json:"declare,omitempty"`
+
+	// Stalled is the reason to doubt that the system of a soak kept serving, or "".
+	Stalled string `json:"stalled,omitempty"`
+	// StalledRun is the directory of the round that Stalled names, and StalledRepeat the command that repeats it.
+	StalledRun    string `json:"stalled-run,omitempty"`
+	StalledRepeat string `json:"stalled-repeat,omitempty"`
+}
+
+// A Fault is a kind of fault, at any node or at those of one role.
+type Fault struct {
+	Kind string `json:"kind"`
+	At   string `json:"at,omitempty"` // a declared role or a service, "leader" or "follower"
+}
+
+// A Declaration is an addition to a compose file.
+type Declaration struct {
+	Key    string `json:"key"` // under x-torture
+	Advice string `json:"advice"`
+	Lines  string `json:"lines"` // an override file, with placeholders in capitals
+}
+
+// add adds the coverage of another shard. first means that c has none yet.
+func (c *Coverage) add(other Coverage, first bool) {
+	if first {
+		c.Lacked, c.NeverRan, c.Declare = other.Lacked, other.NeverRan, other.Declare
+	}
+	c.Had, c.Lacked, c.NeverRan = union(c.Had, other.Had), common(c.Lacked, other.Lacked), common(c.NeverRan, other.NeverRan)
+	c.Reached.Add(other.Reached)
+	c.VariantsLacking = union(c.VariantsLacking, other.VariantsLacking)
+	if c.Stalled == "" {
+		c.Stalled, c.StalledRun, c.StalledRepeat = other.Stalled, other.StalledRun, other.StalledRepeat
+	}
+}
+
+// NeverRanText returns a phrase about NeverRan, such as "delay, loss; kill at db or worker". It is "" if all faults ran.
+func (c Coverage) NeverRanText() string {
+	var anywhere, kinds, phrases []string
+	roles := map[string][]string{}
+	for _, f := range c.NeverRan {
+		if f.At == "" {
+			anywhere = append(anywhere, f.Kind)
+		} else if !slices.Contains(c.NeverRan, Fault{Kind: f.Kind}) {
+			kinds, roles[f.Kind] = union(kinds, []string{f.Kind}), append(roles[f.Kind], f.At)
+		}
+	}
+	if anywhere != nil {
+		phrases = append(phrases, strings.Join(anywhere, ", "))
+	}
+	for _, kind := range kinds {
+		phrases = append(phrases, kind+" at "+plural.List(roles[kind], "or"))
+	}
+	return strings.Join(phrases, "; ")
+}
+
+// lines returns the lines of the terminal about c, without its stall.
+func (c Coverage) lines() (lines []string) {
+	add := func(label, text string) {
+		if text != "" {
+			lines = append(lines, label+": "+report.Plain(text, 2000))
+		}
+	}
+	reached, never := c.Reached.Phrases()
+	add("defects that some run could have revealed", strings.Join(workload.Shown(c.Had), "; "))
+	add("defects that no run could have revealed", strings.Join(workload.Shown(c.Lacked), "; "))
+	add("faults that never ran", c.NeverRanText())
+	add("variants that the client could add (see the command workloads)", strings.Join(c.VariantsLacking, ", "))
+	add("reached", reached)
+	add("never reached", never)
+	if c.Declare != nil {
+		lines = append(lines, c.Declare.text()...)
+	}
+	return lines
+}
+
+// text returns the advice, and then the lines to paste with an indent.
+func (d Declaration) text() []string {
+	lines := []string{"to reach more, " + report.Plain(d.Advice, 2000) + ". Add to the compose file:"}
+	for line := range strings.SplitSeq(d.Lines, "\n") {
+		text := strings.TrimLeft(line, " ")
+		lines = append(lines, strings.Repeat(" ", 4+len(line)-len(text))+report.Plain(text, 200))
+	}
+	return lines
+}
