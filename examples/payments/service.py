@@ -8,6 +8,7 @@ BUG plants one defect. None has a sleep that would widen its window.
   stuck-breaker   a failed trial call leaves the breaker of the database half open for ever
   no-keys         ignores the key, so that a retry by nginx pays twice
   stale-pool      returns broken connections to the pool
+  late-commit     relays only ids above the highest delivered one, and so skips a lower id that commits later
 """
 import contextlib, http.server, json, os, signal, sys, threading, time, urllib.request
 from collections.abc import Callable, Iterator
@@ -16,7 +17,8 @@ from typing import Any
 import psycopg2
 
 BUG = os.environ["BUG"]
-if BUG not in ("none", "check-then-act", "key-outside", "blind-retry", "dual-write", "stuck-breaker", "no-keys", "stale-pool"):
+if BUG not in ("none", "check-then-act", "key-outside", "blind-retry", "dual-write", "stuck-breaker", "no-keys", "stale-pool",
+               "late-commit"):
     sys.exit(f"BUG={BUG}: want none, or one of the defects at the top of service.py")
 DATABASE = "host=db user=postgres connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1"
 signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
@@ -135,11 +137,17 @@ if sys.argv[1] == "app":
 while True:
     try:
         with transaction() as sql:
-            rows = sql("SELECT payment, account FROM outbox ORDER BY payment LIMIT 100")
+            if BUG == "late-commit":
+                rows = sql("SELECT payment, account FROM outbox WHERE payment > (SELECT delivered FROM relay) ORDER BY payment LIMIT 100")
+            else:
+                rows = sql("SELECT payment, account FROM outbox ORDER BY payment LIMIT 100")
         for payment, account in rows:
             bank(account, {"payment": payment, "key": None if BUG == "blind-retry" else payment})
             with transaction() as sql:
-                sql("DELETE FROM outbox WHERE payment = %s", payment)
+                if BUG == "late-commit":
+                    sql("UPDATE relay SET delivered = %s", payment)
+                else:
+                    sql("DELETE FROM outbox WHERE payment = %s", payment)
     except Exception as error:
         print("worker:", repr(error), flush=True)
     time.sleep(0.05)
