@@ -55,7 +55,7 @@ func (s strangers) hunt(t *testing.T, file string, flags ...string) (done, hunts
 }
 
 // TestHuntsFindDefects expects a hunt without flags to find each defect of both test stores within ten minutes.
-// It leaves out no-stop, which no client can show.
+// It leaves out no-stop, which no client can show, and the two defects of TestHuntsFindAMaskedDefect.
 func TestHuntsFindDefects(t *testing.T) {
 	v := nightlyVaults(t)
 	s := strangersBeside(t, v)

@@ -2,7 +2,7 @@
 // of a user's system: it has its own protocol, log and client program, and imports no
 // package of torture.
 //
-//	stranger [-defect NAME] [-log FILE]    a node; -damaged HOW makes it refuse a damaged log
+//	stranger [-defect LIST] [-log FILE]    a node; -damaged HOW makes it refuse a damaged log
 //	stranger client                        the client program
 //	stranger ready                         exits with 0 if the local node has a quorum
 //
@@ -36,10 +36,13 @@ const (
 	noSync      = "no-sync"      // a node does not sync its log
 	renameOnly  = "rename-only"  // a node replaces its log by a rename, and syncs nothing
 	noStop      = "no-stop"      // a node ignores SIGTERM
+
+	uncheckedDial = "unchecked-dial" // a node uses a connection to a peer although the dial has failed
+	emptyAnswer   = "empty-answer"   // a node skips a merge whose deadline has passed by its own clock, and answers without an error
 )
 
 var (
-	defect  = flag.String("defect", "", "the defect to introduce")
+	defect  = flag.String("defect", "", "the defects to introduce, separated by commas")
 	logPath = flag.String("log", "/data/log", "the file of the data")
 	syncAll = flag.Bool("syncfs", false, "sync the log by syncfs, and never by fsync")
 	tell    = flag.String("tell", "", "a file that a node prints at its start, with its arguments and its environment")
@@ -48,8 +51,11 @@ var (
 
 func main() {
 	flag.Parse()
-	if !slices.Contains([]string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, renameOnly, noStop}, *defect) {
-		log.Fatalf("unknown defect %q", *defect)
+	known := []string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, renameOnly, noStop, uncheckedDial, emptyAnswer}
+	for name := range strings.SplitSeq(*defect, ",") {
+		if !slices.Contains(known, name) {
+			log.Fatalf("unknown defect %q", name)
+		}
 	}
 	switch flag.Arg(0) {
 	case "client":
@@ -62,9 +68,12 @@ func main() {
 	}
 }
 
+// has reports whether the flag -defect lists name.
+func has(name string) bool { return slices.Contains(strings.Split(*defect, ","), name) }
+
 func runNode() {
 	const lock = "/data/lock"
-	if _, err := os.Stat(lock); err == nil && *defect == staleLock {
+	if _, err := os.Stat(lock); err == nil && has(staleLock) {
 		log.Fatal(lock, " exists")
 	}
 	check(os.WriteFile(lock, []byte(strconv.Itoa(os.Getpid())), 0o644))
@@ -81,7 +90,7 @@ func runNode() {
 	log.Print("listening; corruption checks are off") // a word that must alarm no checker
 	go s.serve(l)
 	for range stop {
-		if *defect != noStop {
+		if !has(noStop) {
 			check(os.Remove(lock))
 			return
 		}

@@ -25,7 +25,7 @@ func openReplica(path string) *replica {
 	check(err)
 	r := &replica{log: f, sets: map[string]map[int64]bool{}}
 	var end int64
-	for d := json.NewDecoder(f); *defect != noDisk; end = d.InputOffset() {
+	for d := json.NewDecoder(f); !has(noDisk); end = d.InputOffset() {
 		var m message
 		if err := d.Decode(&m); err != nil {
 			if errors.As(err, new(*json.SyntaxError)) {
@@ -73,12 +73,12 @@ func (r *replica) merge(m message) []int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if m.Elements = r.insert(m); len(m.Elements) > 0 {
-		if *defect == renameOnly {
+		if has(renameOnly) {
 			r.replaceLog()
 		} else {
 			check(json.NewEncoder(r.log).Encode(m))
 		}
-		if *defect != noSync {
+		if !has(noSync) {
 			r.sync()
 		}
 	}
@@ -88,7 +88,7 @@ func (r *replica) merge(m message) []int64 {
 // sync makes the log durable.
 func (r *replica) sync() {
 	switch {
-	case *defect == renameOnly:
+	case has(renameOnly):
 	case *syncAll:
 		check(syncfs(r.log))
 	default:

@@ -20,12 +20,17 @@ type message struct {
 	Key      string  `json:"key,omitempty"`
 	Elements []int64 `json:"elements,omitempty"`
 	Error    string  `json:"error,omitempty"`
+
+	Deadline time.Time `json:"deadline,omitzero"` // when the caller gives up, with the defect emptyAnswer
 }
 
 func call(address string, m message, timeout time.Duration) ([]int64, error) {
 	deadline := time.Now().Add(timeout)
+	if has(emptyAnswer) {
+		m.Deadline = deadline
+	}
 	conn, err := (&net.Dialer{Deadline: deadline}).Dial("tcp4", address)
-	if err != nil {
+	if err != nil && !has(uncheckedDial) {
 		return nil, err
 	}
 	defer conn.Close()
@@ -67,15 +72,18 @@ func (s *server) answer(m message) message {
 	case "exit":
 		os.Exit(3)
 	case "merge":
+		if has(emptyAnswer) && time.Now().After(m.Deadline) {
+			return message{} // on the assumption that the caller no longer waits
+		}
 		m.Elements = s.merge(m)
 	case "add":
 		_, ok = s.quorum(m)
-		ok = ok || *defect == earlyAck
+		ok = ok || has(earlyAck)
 	case "read":
 		if m.Elements, ok = s.quorum(m); ok {
 			_, ok = s.quorum(m)
 		}
-		ok = ok || *defect == localReads
+		ok = ok || has(localReads)
 	}
 	if !ok {
 		return message{Error: "no quorum"}
@@ -110,7 +118,7 @@ func (s *server) ask(node string, m message) *[]int64 {
 		return nil
 	}
 	set, err := call(node+".:"+port, m, peerTimeout)
-	if os.IsTimeout(err) && *defect == noReconnect {
+	if os.IsTimeout(err) && has(noReconnect) {
 		s.givenUp.Store(node, true)
 	}
 	if err != nil {
