@@ -54,7 +54,7 @@ of membership and maintenance.
 --aim selects the victims. Without it, each fault has random victims.
 
 `+help.Table(
-		help.Row{"one", "a random node"},
+		help.Row{"one", "a random node; in containers, the leader and each service take turns"},
 		help.Row{"minority", "from 1 to just under half of the nodes; minority-third: up to a third"},
 		help.Row{"majority, all", "just over half of the nodes; every node"},
 		help.Row{"primaries", "the nodes last known to lead"},

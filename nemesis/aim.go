@@ -14,7 +14,7 @@ import (
 //
 // An aim is one of
 //
-//	one              a random node; with a Pace, the leader and each declared role take turns
+//	one              a random node; with a Pace, the leader and each service take turns
 //	minority         1 to just under half of the nodes
 //	minority-third   1 to just under a third of the nodes
 //	majority         just over half of the nodes

@@ -17,7 +17,7 @@ type clusterState struct {
 	lasting []Fault  // those of inForce that never end: they stand for damaged nodes that stay down
 	// recovering is a node that can be struck although the cure of its last fault is not complete, or "".
 	recovering string
-	preferred  []string // the victims that the aim "one" takes first, see nextRole
+	preferred  []string // the victims that the aim "one" takes first, see preferredVictims
 }
 
 // allows reports whether the budget has room for f.

@@ -90,6 +90,7 @@ func (s *schedule) hopeless(ctx gen.Context) bool {
 		case l.unseen >= unseenMax:
 			return true
 		case l.phase == idle:
+			calm.preferred = s.preferredVictims(ctx, i, calm)
 			if _, out := choose(s.rand(ctx, i, l.n, drawFault), k, s.rules.terms[i], calm); out == impossible {
 				return true
 			}

@@ -2,14 +2,15 @@ package nemesis
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
 )
 
-func TestSingleVictimsTakeTurnsByRole(t *testing.T) {
-	roles := []string{"lb", "app", "app", "app", "app", "db"}
+func TestSingleVictimsTakeTurnsByService(t *testing.T) {
+	roles := []string{"lb", "app1", "app2", "app3", "app4", "db"}
 	for kind, want := range map[Kind][]string{Delay: {"app", "db", "lb", "leader"}, Pause: {"app", "db", "lb", "leader"}, Client: {"app", "lb", "leader"}} {
 		firsts := map[string]bool{}
 		for seed := range uint64(30) {
@@ -21,7 +22,7 @@ func TestSingleVictimsTakeTurnsByRole(t *testing.T) {
 			faults, _ := r.play()
 			var struck []string
 			for _, f := range faults {
-				role := roles[slices.Index(p.Nodes, f.Targets[0])]
+				role := strings.TrimRight(roles[slices.Index(p.Nodes, f.Targets[0])], "1234")
 				if f.Targets[0] == "n3" {
 					role = "leader"
 				}
@@ -33,6 +34,18 @@ func TestSingleVictimsTakeTurnsByRole(t *testing.T) {
 		}
 		if len(firsts) != len(want) {
 			t.Errorf("%s begins only with %v", kind, firsts)
+		}
+	}
+}
+
+func TestTurnsSkipAServiceThatTheBudgetProtects(t *testing.T) {
+	for seed := range uint64(30) {
+		p := pacedPlan(5, Partition)
+		p.Roles, p.Interval = []string{"app", "app", "app", "db", "worker"}, time.Second
+		p.Aim, p.Budget = must(ParseAim("one", p.Cluster)), must(ParseBudget("minority; db=none", p.Cluster))
+		faults, _ := newPacedRun(t, seed, p).play()
+		if len(faults) < 10 || slices.ContainsFunc(faults, func(l lease) bool { return l.Targets[0] == "n4" }) {
+			t.Fatalf("seed %d has the faults %v", seed, faults)
 		}
 	}
 }

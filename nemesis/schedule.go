@@ -139,7 +139,7 @@ const (
 	drawSeries        // part of the seed; it decides which crashes begin a series of crashes
 	drawShape         // part of the seed; it decides with which shape the turns of a kind begin
 	drawSeverity      // part of the seed for the parameters of a shape
-	drawFirstRole     // part of the seed; it decides which role the faults of a kind strike first
+	drawFirstService  // part of the seed; it decides which service the faults of a kind strike first
 )
 
 func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
@@ -369,7 +369,7 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		if s.provokes(ctx, i) {
 			terms = s.provocationTerms
 		}
-		sc.preferred = s.nextRole(ctx, i, sc)
+		sc.preferred = s.preferredVictims(ctx, i, sc)
 		f, out := choose(s.rand(ctx, i, l.n, drawFault), l.kind, terms(ctx, i), sc)
 		switch {
 		case out == blocked && l.kind.Disabling():

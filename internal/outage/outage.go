@@ -25,32 +25,33 @@ type Application struct {
 }
 
 // Dependencies returns the nodes of each service that has no node in entry, or nil if there is no such
-// service. roles has the role of each of nodes. Roles that differ only in their digits are one service,
-// since compose files declare the members of a cluster as db1, db2 and db3.
+// service. roles has the role of each of nodes.
 func Dependencies(nodes, roles, entry []string) map[string][]string {
-	var services map[string][]string
-	for i, role := range roles {
-		var members []string
-		name := role
-		for j, other := range roles {
-			if stem(other) != stem(role) {
-				continue
-			}
-			members = append(members, nodes[j])
-			if other != role {
-				name = stem(role) + "*"
-			}
+	names, services := Services(roles), map[string][]string{}
+	for i, name := range names {
+		services[name] = append(services[name], nodes[i])
+	}
+	for i, name := range names {
+		if slices.Contains(entry, nodes[i]) {
+			delete(services, name)
 		}
-		takesClients := slices.ContainsFunc(members, func(n string) bool { return slices.Contains(entry, n) })
-		if takesClients || members[0] != nodes[i] {
-			continue
-		}
-		if services == nil {
-			services = map[string][]string{}
-		}
-		services[name] = members
+	}
+	if len(services) == 0 {
+		return nil
 	}
 	return services
+}
+
+// Services returns the name of the service of each role. Roles that differ only in their digits are one service,
+// such as "db*", since compose files declare the members of a cluster as db1, db2 and db3.
+func Services(roles []string) []string {
+	names := slices.Clone(roles)
+	for i, role := range roles {
+		if slices.ContainsFunc(roles, func(other string) bool { return other != role && stem(other) == stem(role) }) {
+			names[i] = stem(role) + "*"
+		}
+	}
+	return names
 }
 
 // stem returns a role without its digits, and without separators at its end.

@@ -27,7 +27,7 @@ type Source interface {
 	Manifest(seed uint64) store.Manifest
 	// Done gets the result of each seed that counts. o is nil if the Executor has no outcome of it.
 	Done(s hunt.Seed, o *conduct.Outcome)
-	// Coverage returns the common defects that have had a chance so far, and the others.
+	// Coverage returns what the runs have tested so far, and what they have not.
 	Coverage() hunts.Coverage
 }
 
@@ -140,7 +140,7 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 // after a change to the tally.
 func (c *Campaign) End(t *hunt.Tally) (hunts.Result, error) {
 	coverage := c.Source.Coverage()
-	if c.given.Given("nemesis") { // a declaration would add no kind of fault
+	if c.given.Compose == nil || c.given.Given("nemesis") { // no file could take a declaration, or it would add no kind of fault
 		coverage.Declare = nil
 	}
 	return c.recorder.End(t, coverage)

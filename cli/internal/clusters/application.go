@@ -57,7 +57,7 @@ func isPlainApplication(t targets.Target, given store.Manifest) bool {
 	return given.Services != nil && t.Primary == "" && realsystem.IsPlainApplication(t.System(targets.Params{}))
 }
 
-// candidateLeads returns the leads that suit the system, in the order of their priority. A cluster that
+// candidateLeads returns the leads that suit the system, in the order of their first seeds. A cluster that
 // merely relies on another service keeps its own leads first. A plain application has no use for the leads
 // about leaders and laggards.
 func (p *Plan) candidateLeads() []lead {

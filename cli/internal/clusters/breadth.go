@@ -6,14 +6,15 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// This file makes a hunt try every kind of fault at every role.
+// This file makes a hunt try every kind of fault at every service and role.
 
 // surveys returns leads that together have every kind of fault of the hunt. Their faults are short, and strike
-// one node of each role in turn. A survey has at most one kind that takes nodes out of service, since
+// the leader and one node of each service in turn. A survey has at most one kind that takes nodes out of service, since
 // such faults wait for each other.
 func (p *Plan) surveys() (all []lead) {
 	if p.given.Aim != "" || p.given.Sequence != "" || p.given.Bug != "" {
@@ -52,14 +53,15 @@ func alternate[T any](a, b []T) (all []T) {
 // The roles of the replicas of a system with a leader.
 const roleLeader, roleFollower = "leader", "follower"
 
-// wantedFaults returns each kind of fault of the hunt, followed by that kind at each role that it can strike.
-// It has no roles if the user has chosen the victims, or if the system's declaration limits those of the kind.
+// wantedFaults returns each kind of fault of the hunt, followed by that kind at each service or role. It omits
+// these if the user has chosen the victims. It also omits them for faults of commands and of disks, which suit only some services.
 func (p *Plan) wantedFaults() (all []hunts.Fault) {
 	if len(p.given.Nemesis) == 0 {
 		return nil
 	}
 	c := p.cluster()
-	roles := slices.Compact(slices.Clone(c.Roles))
+	services := outage.Services(c.Roles)
+	roles := slices.Compact(slices.Sorted(slices.Values(services)))
 	if len(roles) < 2 {
 		roles = nil
 	}
@@ -70,14 +72,18 @@ func (p *Plan) wantedFaults() (all []hunts.Fault) {
 		roles = append([]string{roleLeader}, roles...)
 	}
 	behind := rolesBehind(p.target, p.given)
+	takesClients := func(role string) bool {
+		i := slices.Index(services, role)
+		return behind == nil || i >= 0 && !slices.Contains(behind, c.Roles[i])
+	}
 	for _, kind := range p.given.Nemesis {
 		all = append(all, hunts.Fault{Kind: kind})
 		traits := faultkind.Of(kind)
-		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Files {
+		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Files || kind == string(nemesis.Power) {
 			continue
 		}
 		for _, role := range roles {
-			if !traits.Clients || !slices.Contains(behind, role) {
+			if !traits.Clients || takesClients(role) {
 				all = append(all, hunts.Fault{Kind: kind, At: role})
 			}
 		}
@@ -85,15 +91,19 @@ func (p *Plan) wantedFaults() (all []hunts.Fault) {
 	return all
 }
 
-// faultsOf returns each kind of fault that was verified in h, and that kind at each role of its victims.
+// faultsOf returns each kind of fault that was verified in h, and that kind at the service and the role of each victim.
 // c is the cluster of the run.
 func faultsOf(h histories.History, c nemesis.Cluster) map[hunts.Fault]bool {
-	seen, leads, next := map[hunts.Fault]bool{}, map[string]bool{}, 0
+	seen, leads, services, next := map[hunts.Fault]bool{}, map[string]bool{}, outage.Services(c.Roles), 0
 	for _, f := range timeline.Of(h).Faults {
 		for ; next < f.Inject; next++ {
-			if name := h.F(next); !h.Process(next).Client() && (name == histories.SeenRoleRecord || name == histories.RoleRecord) {
+			switch node, name := h.Process(next), h.F(next); {
+			case node.Client():
+			case name == histories.CrashRecord:
+				delete(leads, node.String())
+			case name == histories.SeenRoleRecord, name == histories.RoleRecord:
 				taken, _ := histories.Decode[histories.Role](h.At(next))
-				leads[h.Process(next).String()] = taken.Role != "" && taken.Role == c.Primary
+				leads[node.String()] = taken.Role == c.Primary
 			}
 		}
 		if !f.Verified {
@@ -101,8 +111,8 @@ func faultsOf(h histories.History, c nemesis.Cluster) map[hunts.Fault]bool {
 		}
 		seen[hunts.Fault{Kind: f.Kind}] = true
 		for _, node := range f.Targets {
-			if i := slices.Index(c.Nodes, node); i >= 0 && i < len(c.Roles) {
-				seen[hunts.Fault{Kind: f.Kind, At: c.Roles[i]}] = true
+			if i := slices.Index(c.Nodes, node); i >= 0 && i < len(services) {
+				seen[hunts.Fault{Kind: f.Kind, At: services[i]}] = true
 			}
 			role := roleFollower
 			if leads[node] {

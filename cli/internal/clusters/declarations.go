@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/real/sequence"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -21,7 +22,7 @@ type declaration struct {
 
 	lacking bool            // the system does not have it, and could
 	serves  func(lead) bool // reports whether a lead needs it, or aims better with it
-	at      system.Node     // the node whose service gets it
+	at      []system.Node   // the nodes whose services get it
 }
 
 // uses returns a function that reports whether a lead injects faults of one of these kinds.
@@ -35,23 +36,63 @@ func uses(kinds ...nemesis.Kind) func(lead) bool {
 	}
 }
 
+// overrideFile returns the lines of a compose file that add d to its services.
+func (d declaration) overrideFile() string {
+	const indent = "\n      "
+	text := "services:"
+	for _, n := range slices.CompactFunc(slices.Clone(d.at), func(a, b system.Node) bool { return a.Role == b.Role }) {
+		text += "\n  " + cmp.Or(n.Service, n.Role) + ":\n    x-torture:" + indent + d.key + ":" + strings.ReplaceAll(d.lines, "\n", indent)
+	}
+	return text
+}
+
+// membersOf returns the nodes of s that form a service with the node at index i.
+func membersOf(s system.System, i int) (members []system.Node) {
+	var roles []string
+	for _, n := range s.Nodes {
+		roles = append(roles, n.Role)
+	}
+	services := outage.Services(roles)
+	for j, n := range s.Nodes {
+		if services[j] == services[max(0, i)] {
+			members = append(members, n)
+		}
+	}
+	return members
+}
+
+// statefulService returns the nodes of the service that most likely keeps the state of s. Its signs are a data directory,
+// then a port that only other services use, and then its size.
+func statefulService(s system.System) (best []system.Node) {
+	signs := func(members []system.Node) []int {
+		n, behind := members[0], 0
+		if n.Internal && !n.Portless {
+			behind = 1
+		}
+		if len(n.Data) > 0 {
+			return []int{1, len(members)}
+		}
+		return []int{0, behind, len(members)}
+	}
+	for i := range s.Nodes {
+		if members := membersOf(s, i); best == nil || slices.Compare(signs(members), signs(best)) > 0 {
+			best = members
+		}
+	}
+	return best
+}
+
 // declarations returns the declarations for the user's system s.
 func (p *Plan) declarations(s system.System) []declaration {
-	replicas := func(n system.Node) int {
-		return len(slices.DeleteFunc(slices.Clone(s.Nodes), func(other system.Node) bool { return other.Role != n.Role }))
-	}
-	stateful := slices.MaxFunc(s.Nodes, func(a, b system.Node) int {
-		return cmp.Or(cmp.Compare(min(1, len(a.Data)), min(1, len(b.Data))), cmp.Compare(replicas(a), replicas(b)))
-	})
-	entry := s.Nodes[max(0, slices.IndexFunc(s.Nodes, func(n system.Node) bool { return !n.Internal }))]
+	stateful, entry := statefulService(s), membersOf(s, slices.IndexFunc(s.Nodes, func(n system.Node) bool { return !n.Internal }))
 	lacks := func(k nemesis.Kind) bool { return !slices.Contains(p.given.Nemesis, string(k)) }
 	offers := func(k nemesis.Kind) bool { return slices.Contains(p.target.Offered(), k) }
-	mayElect := !p.application && replicas(stateful) > 1
+	mayElect := !p.application && len(stateful) > 1
 	return []declaration{{
 		key: "data", what: "the directory in which the service keeps its state",
 		gain:    "The hunt then tests power losses, which discard unsynced writes there",
 		lines:   " [/THE/DIRECTORY]",
-		lacking: lacks(nemesis.Power) && len(stateful.Data) == 0, serves: uses(nemesis.Power), at: stateful,
+		lacking: lacks(nemesis.Power) && len(stateful[0].Data) == 0, serves: uses(nemesis.Power), at: stateful,
 	}, {
 		key: "admin", what: "a command that takes a snapshot or compacts the log",
 		gain:    "The hunt then crashes and isolates nodes during that command, and restarts them from its result",
@@ -65,8 +106,8 @@ func (p *Plan) declarations(s system.System) []declaration {
 	}, {
 		key: "answers-within", what: "the time within which the service promises to answer or refuse a request",
 		gain:    "The hunt then finds missing timeouts, while the services behind it are away",
-		lines:   " 1s",
-		lacking: p.application && entry.AnswersWithin == 0, serves: func(l lead) bool { return l.outage }, at: entry,
+		lines:   " 1s # replace it by the promise of your service",
+		lacking: p.application && entry[0].AnswersWithin == 0, serves: func(l lead) bool { return l.outage }, at: entry,
 	}, {
 		key: "settings", what: "short intervals of snapshots, and give the service ${SNAPSHOT_EVERY:-10000} as its interval",
 		gain:    "Short runs then reach snapshots, and lagging nodes must install them",
@@ -81,7 +122,7 @@ func (p *Plan) declarations(s system.System) []declaration {
 		key: "members", what: "the commands that list, remove and add a member",
 		gain:    "The hunt then changes the members under load, and under partitions",
 		lines:   "\n  list: COMMAND\n  remove: COMMAND $$TORTURE_TARGET\n  add: COMMAND $$TORTURE_TARGET",
-		lacking: mayElect && replicas(stateful) >= replicated && !offers(nemesis.Membership), serves: uses(nemesis.Membership), at: stateful,
+		lacking: mayElect && len(stateful) >= replicated && !offers(nemesis.Membership), serves: uses(nemesis.Membership), at: stateful,
 	}}
 }
 
@@ -101,9 +142,7 @@ func (p *Plan) bestDeclaration(futile func(lead) bool) (best *hunts.Declaration)
 			}
 		}
 		if seeds > most {
-			const indent = "\n      "
-			lines := "services:\n  " + cmp.Or(d.at.Service, d.at.Role) + ":\n    x-torture:" + indent + d.key + ":" + strings.ReplaceAll(d.lines, "\n", indent)
-			best, most = &hunts.Declaration{Key: d.key, Advice: "declare " + d.what + ". " + d.gain, Lines: lines}, seeds
+			best, most = &hunts.Declaration{Key: d.key, Advice: "declare " + d.what + ". " + d.gain, Lines: d.overrideFile()}, seeds
 		}
 	}
 	return best

@@ -24,6 +24,12 @@ func TestPastedDeclarationsLoadAndLeadOn(t *testing.T) {
 services:
   my_store: {image: store, command: "serve ${SNAPSHOT_EVERY:-10000}", expose: [1], deploy: {replicas: 3}}`,
 			[]string{"data", "admin", "leader", "settings", "survives", "members"}},
+		{"numbered members", `
+services:
+  db1: &member {image: store, command: "serve ${SNAPSHOT_EVERY:-10000}", expose: [1], volumes: [/data]}
+  db2: *member
+  db3: *member`,
+			[]string{"admin", "leader", "settings", "survives", "members"}},
 		{"application", `
 services:
   api: {image: api, expose: [80], deploy: {replicas: 2}, depends_on: [db]}

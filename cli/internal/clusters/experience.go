@@ -7,6 +7,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -67,7 +68,7 @@ func (f features) pairs() (all []pair) {
 type experience struct {
 	pairs map[pair]bool // of all runs that have begun
 
-	// A rediscovery is a run that begins with a known anomaly, or with a symptom that another run has too.
+	// A rediscovery is a run with only known anomalies, or one whose first symptom is that of another run too.
 	runs, rediscoveries map[feature]int // by the features of these runs; the zero feature counts them all
 	// firstSightings has the features of the only run with each symptom, and nil from its second run on.
 	firstSightings map[symptom.Key][]feature
@@ -130,8 +131,8 @@ func (e experience) prospect(f features) float64 {
 	return (1 - worst) / (1 - average)
 }
 
-// showsFailover reports whether the run o shows or suggests that the system can change its leader. Without a probe,
-// only a sole writer among several replicas speaks against that.
+// showsFailover reports whether the run o suggests that the system can change its leader. Without a probe, it does if
+// several nodes took writes. It also does if the only such node is alone in its service, since a proxy hides a failover.
 func showsFailover(o *conduct.Outcome, nodes, roles []string) bool {
 	if changes := o.Reached.LeaderChanges; changes != nil {
 		return *changes > 0
@@ -152,5 +153,6 @@ func showsFailover(o *conduct.Outcome, nodes, roles []string) bool {
 	if i < 0 || len(nodes) == 1 || len(roles) != len(nodes) {
 		return false
 	}
-	return !slices.Contains(slices.Delete(slices.Clone(roles), i, i+1), roles[i]) // the writer may be a proxy
+	services := outage.Services(roles)
+	return !slices.Contains(slices.Concat(services[:i], services[i+1:]), services[i])
 }

@@ -35,7 +35,7 @@ func (l *lane) refill(p *Plan, share hunts.Share) {
 	for gap := 0; len(l.offered) < choices && l.scanned < share.Seeds; l.scanned++ {
 		if gap++; p.leadOf(share.Seed(l.scanned)) == l.index {
 			l.offered, gap = append(l.offered, &candidate{position: l.scanned}), 0
-		} else if gap > len(p.cycle) { // the stride of the share skips this lead
+		} else if gap > 2*len(p.cycle) { // the share's stride skips this lead; the seeds may overflow once in that gap
 			l.scanned = share.Seeds - 1
 		}
 	}

@@ -59,7 +59,7 @@ const busyRate = 400
 // slowSync is the time of a sync on a busy hard disk.
 const slowSync = 30 * time.Millisecond
 
-// allLeads has the most common defects first.
+// allLeads has the most common defects first. A hunt from the seed 0 tries them in this order.
 var allLeads = []lead{
 	{defect: workload.CutOffAnswers, needs: nemesis.Partition, aim: atLeader},
 	{defect: workload.NoSync, narrow: workload.LateSync, needs: nemesis.Power, aim: atAll, busy: true, local: true, loses: true, weight: 2},

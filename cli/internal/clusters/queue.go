@@ -5,8 +5,10 @@ import (
 	"math"
 	"slices"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/reach"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
@@ -151,6 +153,9 @@ func (q *Queue) best(l *lane) *candidate {
 // worth returns the value of a seed's run. A run without any untried pair still has half the value of one with only such pairs.
 func (q *Queue) worth(c *candidate) float64 {
 	f := q.features(c)
+	if f.sequence != q.laneOf(q.share.Seed(c.position)).lead.sequence { // the seed's system has ruled out its lead
+		return 0
+	}
 	return q.prospect(f) * (1 + q.novelty(f))
 }
 
@@ -181,7 +186,7 @@ func (q *Queue) Done(s hunt.Seed, o *conduct.Outcome) {
 	for _, id := range o.Exposed {
 		q.exposed[workload.Defect(id)] = true
 	}
-	l.hadChance = l.hadChance || l.lead.sequence != "" || slices.Contains(o.Exposed, string(l.lead.defect))
+	l.hadChance = l.hadChance || l.lead.sequence != "" && l.lead.sequence == o.Manifest.Sequence || slices.Contains(o.Exposed, string(l.lead.defect))
 	if len(o.Manifest.Nemesis) > 0 {
 		q.noteFaults(l.lead, s, o)
 	}
@@ -198,7 +203,9 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 	q.end(f, s)
 
 	q.failsOver = q.failsOver || showsFailover(o, c.Nodes, c.Roles)
-	if l.elects && len(ran) > 0 {
+	mayDepose := slices.ContainsFunc(f.faults, func(kind feature) bool { return faultkind.Of(kind.value).Disables() })
+	ranInFull := s.Error == "" && (s.Verdict != checker.Invalid || s.Known)
+	if l.elects && l.sequence == f.sequence && mayDepose && ranInFull {
 		q.awaitedElection, q.awaitedLease = true, q.awaitedLease || l.patient
 	}
 }

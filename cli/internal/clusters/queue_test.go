@@ -134,7 +134,7 @@ func TestVictimsCountByTheirRoleAtTheInjection(t *testing.T) {
 		return []histories.Op{{Type: histories.Info, Process: histories.Named(node), F: histories.SeenRoleRecord, Value: histories.Encode(histories.Role{Role: role})}}
 	}
 	h := historyOf(t, slices.Concat(seen("n1", "leader"), injection("kill", "n1", true), injection("stop", "n2", true),
-		seen("n1", ""), injection("pause", "n1", true), injection("power", "n1", false)))
+		[]histories.Op{{Type: histories.Info, Process: histories.Named("n1"), F: histories.CrashRecord}}, injection("pause", "n1", true), injection("power", "n1", false)))
 	got := faultsOf(h, nemesis.Cluster{Nodes: []string{"n1", "n2"}, Primary: "leader"})
 	want := map[hunts.Fault]bool{}
 	for kind, role := range map[string]string{"kill": roleLeader, "stop": roleFollower, "pause": roleFollower} {

@@ -32,7 +32,7 @@ type Coverage struct {
 // A Fault is a kind of fault, at any node or at those of one role.
 type Fault struct {
 	Kind string `json:"kind"`
-	At   string `json:"at,omitempty"` // a declared role or a service, "leader" or "follower"
+	At   string `json:"at,omitempty"` // a service or a declared role, "leader" or "follower"
 }
 
 // A Declaration is an addition to a compose file.
@@ -97,7 +97,7 @@ func (c Coverage) lines() (lines []string) {
 
 // text returns the advice, and then the lines to paste with an indent.
 func (d Declaration) text() []string {
-	lines := []string{"to reach more, " + report.Plain(d.Advice, 2000) + ". Add to the compose file:"}
+	lines := []string{"to reach more, " + report.Plain(d.Advice, 2000) + ". Merge these lines into the compose file, and replace the words in capitals:"}
 	for line := range strings.SplitSeq(d.Lines, "\n") {
 		text := strings.TrimLeft(line, " ")
 		lines = append(lines, strings.Repeat(" ", 4+len(line)-len(text))+report.Plain(text, 200))

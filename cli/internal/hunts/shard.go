@@ -10,8 +10,8 @@ import (
 // ShardsMax is the largest number of shards of a hunt. It is also the limit of an indexed Job in Kubernetes.
 const ShardsMax = 100_000
 
-// A Shard is one part of a hunt. It has every Of-th seed, so that shards that end at a time limit
-// have still tried the lowest seeds between them. The zero Shard is a whole hunt.
+// A Shard is one part of a hunt. It has every Of-th seed, so that simulated shards that end at a
+// time limit have still tried the lowest seeds between them. The zero Shard is a whole hunt.
 // A *Shard is the value of a flag.
 type Shard struct {
 	Index int `json:"index"` // from 1
