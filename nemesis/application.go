@@ -46,7 +46,7 @@ func (s *schedule) noteRequest(ev gen.Op) *schedule {
 // goes on until it has them.
 func (s *schedule) creditOutages() *schedule {
 	for _, l := range s.states {
-		if l.outage && l.phase == inForce && l.tries == 0 && s.progress.open > 0 {
+		if l.outage && l.Active() && s.progress.open > 0 {
 			s = s.withExposure(s.exposure.Waived(string(l.kind)))
 		}
 	}

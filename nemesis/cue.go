@@ -88,7 +88,7 @@ func (s *schedule) awaitsEvent(ctx gen.Context, i int) bool {
 		return false
 	case s.rules.pace != nil && (ctx.Time < s.warmUpEnd() || s.owesService(ctx, i)):
 		return false
-	case l.phase != idle:
+	case l.Open:
 		return l.cause == provocation
 	}
 	return l.due <= ctx.Time && (!s.turn.excludes(l.kind) || s.trigger(l.kind).On == OnLeader)
@@ -96,7 +96,7 @@ func (s *schedule) awaitsEvent(ctx gen.Context, i int) bool {
 
 // makeRoom returns s with an early cure for each fault that keeps kind i from falling on its cue.
 func (s *schedule) makeRoom(ctx gen.Context, i int) *schedule {
-	if s.states[i].phase != idle {
+	if s.states[i].Open {
 		s = s.cutShort(i).moveAside(ctx, i)
 	}
 	if _, out := s.onCue(ctx, i); out != blocked {
@@ -105,7 +105,7 @@ func (s *schedule) makeRoom(ctx gen.Context, i int) *schedule {
 	elected := s.trigger(s.states[i].kind).On == OnLeader
 	for j, o := range s.states {
 		deposing := elected && o.cause == byTime && !o.mild && slices.Contains(provoking, o.kind)
-		if o.phase != idle && (deposing || o.cause == provocation) {
+		if o.Open && (deposing || o.cause == provocation) {
 			s = s.cutShort(j)
 		}
 	}
@@ -115,8 +115,8 @@ func (s *schedule) makeRoom(ctx gen.Context, i int) *schedule {
 // cutShort returns s in which the current fault of state i ends as soon as it has been observed.
 func (s *schedule) cutShort(i int) *schedule {
 	l := s.states[i]
-	if l.cut = true; l.phase == inForce && l.tries == 0 {
-		l.due = min(l.due, l.observed)
+	if l.cut = true; l.Active() {
+		l.Release(l.observed)
 	}
 	return s.with(i, l)
 }
@@ -131,8 +131,8 @@ func (s *schedule) onCue(ctx gen.Context, i int) (Fault, outcome) {
 		terms = s.rules.terms[i]
 	}
 	keepsDown := func(o kindState) bool {
-		recovers := o.phase == curing && slices.Contains(provoking, o.kind)
-		return o.phase != idle && o.kind.halting() && !recovers && slices.Contains(o.fault.Targets, c.node)
+		recovers := o.Healing() && slices.Contains(provoking, o.kind)
+		return o.Open && o.kind.halting() && !recovers && slices.Contains(o.fault.Targets, c.node)
 	}
 	if !slices.ContainsFunc(s.states, keepsDown) {
 		sc.recovering = c.node
@@ -158,7 +158,7 @@ func (s *schedule) injectOnCue(ctx gen.Context) (op *gen.Op, rest gen.Generator,
 	for _, i := range cued {
 		l := s.states[i]
 		f, out := s.onCue(ctx, i)
-		if l.phase != idle || out != chosen {
+		if l.Open || out != chosen {
 			waits = waits || l.kind.Disabling() && out != impossible
 			continue
 		}

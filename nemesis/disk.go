@@ -87,6 +87,6 @@ func (s *schedule) planPowerLoss(ctx gen.Context, l kindState, now histories.Tim
 	}
 	power := s.states[i]
 	power.victim = l.fault.Targets[s.rand(ctx, i, l.n, drawVictims).IntN(len(l.fault.Targets))]
-	power.due = now.Add(time.Duration(powerLossAt * float64((l.due - now).Duration())))
+	power.due = now.Add(time.Duration(powerLossAt * float64((l.HealAt - now).Duration())))
 	return s.with(i, power)
 }

@@ -44,7 +44,7 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 	}
 	var able []int
 	for j, other := range s.states {
-		if other.phase == idle && !other.spare && other.victim == "" && !s.trigger(other.kind).recorded() && slices.Contains(followUps[l.kind], other.kind) {
+		if !other.Open && !other.spare && other.victim == "" && !s.trigger(other.kind).recorded() && slices.Contains(followUps[l.kind], other.kind) {
 			able = append(able, j)
 		}
 	}
@@ -75,7 +75,7 @@ func (s *schedule) dueFollowUp(l kindState, c clusterState) (Fault, bool) {
 	}
 	for _, o := range s.states {
 		keepsDown := o.kind.halting() && !(l.kind == Power && holdsSyncs(o.fault))
-		if o.phase != idle && o.phase != curing && keepsDown && slices.Contains(o.fault.Targets, l.victim) {
+		if o.Open && !o.Healing() && keepsDown && slices.Contains(o.fault.Targets, l.victim) {
 			return f, false
 		}
 	}
@@ -88,5 +88,5 @@ func (s *schedule) follower(first, then Kind) int {
 	if s.trigger(then) != nil || s.overtime == inOvertime || !s.rules.aim.sharesVictims(first, then) {
 		return -1
 	}
-	return slices.IndexFunc(s.states, func(o kindState) bool { return o.kind == then && o.phase == idle && !o.spare })
+	return slices.IndexFunc(s.states, func(o kindState) bool { return o.kind == then && !o.Open && !o.spare })
 }

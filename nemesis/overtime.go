@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/heal"
 )
 
 // overtime is the stage of a paced schedule with respect to its time limit, see Pace.Overtime.
@@ -78,18 +79,18 @@ func hiddenByOthers(ev gen.Op) bool {
 // hopeless reports whether the run lacks more than operations under some kinds, so that more
 // time would not lead to a verdict.
 func (s *schedule) hopeless(ctx gen.Context) bool {
-	if s.progress.oks == 0 || anyFailed(ctx) {
+	if s.progress.oks == 0 || slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Failed }) {
 		return true
 	}
 	calm := clusterState{Cluster: s.rules.cluster, playing: ctx.Playing, budget: s.rules.budget}
 	for i, k := range s.rules.kinds {
 		switch l := s.states[i]; {
-		case l.phase != idle && l.tries >= curesMax:
+		case l.Attempts >= heal.AttemptsMax:
 			return true // its fault does not end
 		case l.seen:
 		case l.unseen >= unseenMax:
 			return true
-		case l.phase == idle:
+		case !l.Open:
 			if _, out := choose(s.rand(ctx, i, l.n, drawFault), k, s.rules.terms[i], calm); out == impossible {
 				return true
 			}

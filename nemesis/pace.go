@@ -167,7 +167,7 @@ func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool)
 		return 0, false
 	case l.spare, s.turn.excludes(l.kind) && l.victim == "" && !s.starves(ctx, i):
 		return 0, false
-	case s.overtime == inOvertime && slices.ContainsFunc(s.states, func(o kindState) bool { return o.phase != idle && !o.slow }):
+	case s.overtime == inOvertime && slices.ContainsFunc(s.states, func(o kindState) bool { return o.Open && !o.slow }):
 		return 0, false
 	case s.rules.pace == nil:
 		return l.due, true
@@ -175,10 +175,4 @@ func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool)
 		return max(l.due, s.recovery.until, s.recovery.respiteTo), true
 	}
 	return max(l.due, s.warmUpEnd()), true
-}
-
-// anyFailed reports whether some node will not serve again. Waiting for the cluster is then of
-// no use.
-func anyFailed(ctx gen.Context) bool {
-	return slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Failed })
 }

@@ -8,6 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/heal"
 )
 
 // A pacedRun is a world with a client, for a plan with a Pace.
@@ -325,7 +326,7 @@ func TestFailedNodeEndsTheCures(t *testing.T) {
 			cures++
 			return histories.Info
 		}
-		if r.play(); cures != map[bool]int{false: curesMax, true: 1}[failed] {
+		if r.play(); cures != map[bool]int{false: heal.AttemptsMax, true: 1}[failed] {
 			t.Errorf("failed %v: %d attempts to cure", failed, cures)
 		}
 	}

@@ -35,12 +35,12 @@ func (s *schedule) planCommand(ctx gen.Context, i int, f Fault) (_ *schedule, du
 	if len(able) == 0 || s.states[j].victim != "" {
 		return s, ""
 	}
-	if s.states[j].phase != idle {
+	if s.states[j].Open {
 		s = s.cutShort(j)
 	}
 	a, l := able[int(n/2)%len(able)], s.states[j]
 	l.victim, l.command = victim[0], &Params{F: a.F, Undo: a.Undo, Value: histories.Encode(victim[0])}
-	if l.phase == idle {
+	if !l.Open {
 		l.due = ctx.Time
 	}
 	next := s.with(j, l)

@@ -10,17 +10,11 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/exposure"
+	"github.com/torture-harness/torture/internal/heal"
 )
 
-const (
-	// retryAfter is the pause before an unconfirmed cure is repeated. It is also the
-	// pause before a kind of fault that found no possible victims looks for them
-	// again.
-	retryAfter = time.Second
-	// curesMax is the number of attempts after which an unconfirmed cure is given up.
-	// Before the time limit, a cure is never given up.
-	curesMax = 5
-)
+// retryAfter is the pause before a kind of fault that found no possible victims looks for them again.
+const retryAfter = time.Second
 
 // schedule is the generator of a Plan. It keeps a state for each kind of fault.
 type schedule struct {
@@ -83,21 +77,20 @@ func (r *rules) serving() []string {
 // kindState is the state of one kind of fault in a schedule, such as its current fault
 // and the time of the cure.
 type kindState struct {
-	kind     Kind
-	process  histories.Process
-	phase    phase
-	due      histories.Time // time of the next injection if idle, or of the cure if inForce
-	victim   string         // victim of the next injection, if that is a follow-up
-	command  *Params        // of that follow-up, if the kind is maintenance
-	n        uint64         // number of faults that are over, without brief restarts
-	briefs   uint64         // number of brief restarts so far
-	briefAt  uint64         // value of n+1 at the last brief restart; 0: there was none
-	fault    Fault          // the current fault, unless idle
-	verified bool           // the current fault was seen to be in force
-	outage   bool           // the current fault is verified, and takes away a whole service
-	mild     bool           // the current fault is mild, see Plan.MinOps
-	brief    bool           // the current fault is a brief restart
-	tries    int            // attempts to cure the current fault
+	heal.State // of the current fault; the kind is idle unless that is open
+
+	kind    Kind
+	process histories.Process
+	due     histories.Time // time of the next injection if idle
+	victim  string         // victim of the next injection, if that is a follow-up
+	command *Params        // of that follow-up, if the kind is maintenance
+	n       uint64         // number of faults that are over, without brief restarts
+	briefs  uint64         // number of brief restarts so far
+	briefAt uint64         // value of n+1 at the last brief restart; 0: there was none
+	fault   Fault          // the current fault, unless idle
+	outage  bool           // the current fault is verified, and takes away a whole service
+	mild    bool           // the current fault is mild, see Plan.MinOps
+	brief   bool           // the current fault is a brief restart
 
 	seen      bool           // some fault of the kind was seen in force
 	unseen    int            // faults before that which had no visible effect, although no other fault hid them
@@ -111,15 +104,6 @@ type kindState struct {
 	cut   bool          // the current fault ends as soon as it has been observed
 	long  time.Duration // duration of the current fault, if it is a provocation
 }
-
-type phase uint8
-
-const (
-	idle phase = iota
-	injecting
-	inForce
-	curing
-)
 
 // Each random draw for a fault has a number, which is part of its seed.
 const (
@@ -193,7 +177,7 @@ func (s *schedule) with(i int, l kindState) *schedule {
 	next := *s
 	next.states = slices.Clone(s.states)
 	next.states[i] = l
-	if s.states[i].phase == idle || l.phase == idle || slices.ContainsFunc(s.states, func(l kindState) bool { return l.victim != "" }) {
+	if !s.states[i].Open || !l.Open || slices.ContainsFunc(s.states, func(l kindState) bool { return l.victim != "" }) {
 		next.failed = &failedAttempt{}
 	}
 	return &next
@@ -204,14 +188,12 @@ func (s *schedule) expired(now histories.Time) bool { return s.rules.limit > 0 &
 
 // allCured reports whether no fault is left to cure, apart from those given up.
 func (s *schedule) allCured(ctx gen.Context) bool {
-	return !slices.ContainsFunc(s.states, func(l kindState) bool { return l.phase != idle && !l.givenUp(ctx) })
+	return !slices.ContainsFunc(s.states, func(l kindState) bool { return l.Open && !l.givenUp(ctx) })
 }
 
-// givenUp reports whether too many attempts to cure the current fault have failed. One
-// is enough if a node has failed for good.
-func (l kindState) givenUp(ctx gen.Context) bool {
-	return l.phase == inForce && (l.tries >= curesMax || l.tries > 0 && anyFailed(ctx))
-}
+// givenUp reports whether the current fault gets no further cure after the time limit. Before that
+// limit, a cure is never given up.
+func (l kindState) givenUp(ctx gen.Context) bool { return l.Exhausted(ctx.Roles(), 1) }
 
 // rand returns the random generator for one draw of the n-th fault of kind i, such as
 // that of its duration. The numbers do not depend on the other kinds of the plan.
@@ -259,32 +241,25 @@ func (s *schedule) idleTime(ctx gen.Context, i int, n uint64) time.Duration {
 // it. If no cure is due, op is nil, and wake is the time of the next one. The argument
 // over means that the time limit has passed: then all faults are due.
 func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Generator, wake histories.Time) {
-	var due []int
-	at := func(i int) histories.Time {
-		if l := s.states[i]; !over || l.tries > 0 {
-			return l.due
+	due, wake := heal.Due(ctx.Time, len(s.states), func(i int) heal.State {
+		state := s.states[i].State
+		if over {
+			if s.states[i].givenUp(ctx) {
+				return heal.State{}
+			}
+			state.Release(s.end)
 		}
-		return min(s.states[i].due, s.end)
-	}
-	for i, l := range s.states {
-		switch {
-		case l.phase != inForce || over && l.givenUp(ctx):
-		case at(i) > ctx.Time:
-			wake = gen.Sooner(wake, at(i))
-		default:
-			due = append(due, i)
-		}
-	}
-	slices.SortStableFunc(due, func(i, j int) int { return cmp.Compare(at(i), at(j)) })
+		return state
+	})
 	for _, i := range due {
 		l := s.states[i]
 		if op := ctx.FillFor(CureOp(l.fault), l.process); op != nil {
-			if l.phase, l.tries = curing, l.tries+1; l.tries == 1 {
+			if l.Attempt(); l.Attempts == 1 {
 				l.firstCure = ctx.Time
 			}
 			next := s.with(i, l)
 			next.exposure = s.exposure.Curing(l.fault.ID)
-			if !over && l.tries == 1 {
+			if !over && l.Attempts == 1 {
 				next = next.awaitService(l.kind, ctx.Time)
 				next.planFollowUp(ctx, i)
 			}
@@ -303,7 +278,7 @@ func (s *schedule) cure(ctx gen.Context, over bool) (op *gen.Op, rest gen.Genera
 func (s *schedule) inject(ctx gen.Context, cueWaits bool) (op *gen.Op, rest gen.Generator, wake histories.Time) {
 	var due []int
 	for i, l := range s.states {
-		if l.phase != idle || cueWaits && l.kind.Disabling() {
+		if l.Open || cueWaits && l.kind.Disabling() {
 			continue
 		}
 		switch at, ok := s.earliest(ctx, i); {
@@ -385,7 +360,7 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief bool) (*gen.Op, *schedule) {
 	l := s.states[i]
 	f.ID = fmt.Sprintf("%s-%d", l.kind, l.n+l.briefs+1)
-	l.verified, l.brief, l.mild = false, brief, l.victim == "" && (s.lacksOps(ctx, i) || s.starves(ctx, i) && !brief)
+	l.brief, l.mild = brief, l.victim == "" && (s.lacksOps(ctx, i) || s.starves(ctx, i) && !brief)
 	if l.cause, l.cut = why, false; why == provocation {
 		l.long = s.provocationTime(l.kind, l.vigil.ignored)
 		l.vigil = vigil{since: cmp.Or(l.vigil.since, ctx.Time), ignored: true}
@@ -407,7 +382,7 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 		}
 		f.Params.Trigger = t
 	}
-	l.phase, l.fault, l.tries, l.victim = injecting, f, 0, ""
+	l.State, l.fault, l.victim = heal.Injecting(), f, ""
 	next := s.with(i, l).planSetBack(ctx, f)
 	if l.kind == Corrupt {
 		next.damaged = slices.Concat(s.damaged, without(f.Targets, s.damaged))
@@ -475,7 +450,7 @@ func (s *schedule) withExposure(c *exposure.Count) *schedule {
 func (s *schedule) cluster(ctx gen.Context) clusterState {
 	c := clusterState{Cluster: s.rules.cluster, playing: ctx.Playing, budget: s.rules.budget}
 	for _, l := range s.states {
-		if l.phase != idle {
+		if l.Open {
 			c.inForce = append(c.inForce, l.fault)
 			if !l.brief {
 				c.counted = append(c.counted, l.fault)
@@ -497,34 +472,31 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if ev.Process == histories.World {
 		return s.noteEvent(ctx, ev)
 	}
-	if ev.Type < histories.OK || ev.Type > histories.Info {
+	if ev.Type < histories.OK || ev.Type > histories.Info || ev.F != histories.Inject && ev.F != histories.Cure {
 		return s
 	}
-	i := slices.IndexFunc(s.states, func(l kindState) bool { return l.process == ev.Process })
+	i := slices.IndexFunc(s.states, func(l kindState) bool { return l.Busy && l.process == ev.Process })
 	if i < 0 {
 		return s
 	}
 	l := s.states[i]
-	switch {
-	case l.phase == injecting && ev.F == histories.Inject && ev.Type != histories.Fail:
-		if l.verified = histories.Verified(ev.Value); l.verified {
+	switch l.Complete(ev); {
+	case ev.F == histories.Inject && l.Open:
+		verified := histories.Verified(ev.Value)
+		if verified {
 			l.seen, s = true, s.withExposure(s.exposure.Verified(l.fault.ID, l.fault.extent())).noteCommand(l.fault)
 		} else if !l.seen && !hiddenByOthers(ev) {
 			l.unseen++
 		}
-		l.outage = l.verified && s.takesServiceAway(l.fault)
-		l.phase, l.due = inForce, ev.Time.Add(s.faultDuration(ctx, i))
+		l.outage = verified && s.takesServiceAway(l.fault)
+		l.Release(ev.Time.Add(s.faultDuration(ctx, i)))
 		l.observed = ev.Time.Add(minDuration(l.fault, s.rules.containers))
 		s = s.planPowerLoss(ctx, l, ev.Time)
-	case l.phase == curing && ev.F == histories.Cure && ev.Type != histories.OK:
-		l.phase, l.due = inForce, ev.Time.Add(retryAfter)
-	case l.phase == curing && ev.F == histories.Cure:
-		l, s = s.over(ctx, i, ev.Time), s.awaitService(l.kind, ev.Time).grantRespite(l, ev.Time)
-	case l.phase == injecting && ev.F == histories.Inject:
+	case ev.F == histories.Inject:
 		l = s.over(ctx, i, ev.Time)
 		l.unseen++
-	default:
-		return s
+	case !l.Open:
+		l, s = s.over(ctx, i, ev.Time), s.awaitService(l.kind, ev.Time).grantRespite(l, ev.Time)
 	}
 	return s.with(i, l).creditOutages()
 }
@@ -532,7 +504,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 // over returns the state of kind i after its current fault has ended at the time now.
 func (s *schedule) over(ctx gen.Context, i int, now histories.Time) kindState {
 	l := s.states[i]
-	l.phase, l.fault, l.slow = idle, Fault{}, false
+	l.State, l.fault, l.slow = heal.State{}, Fault{}, false
 	if l.brief {
 		l.brief, l.briefs, l.briefAt = false, l.briefs+1, l.n+1
 		l.due = now.Add(time.Duration(shortestIdle * float64(s.rules.interval)))

@@ -12,6 +12,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/heal"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 )
@@ -316,8 +317,8 @@ func TestScheduleGivesUp(t *testing.T) {
 			cures++
 		}
 	}
-	if last := ops[len(ops)-1]; cures != 2*curesMax || last.Time > histories.Time(20*time.Second) {
-		t.Errorf("%d cures of 2 faults until %s, want %d", cures, last.Time, 2*curesMax)
+	if last := ops[len(ops)-1]; cures != 2*heal.AttemptsMax || last.Time > histories.Time(20*time.Second) {
+		t.Errorf("%d cures of 2 faults until %s, want %d", cures, last.Time, 2*heal.AttemptsMax)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/heal"
 )
 
 // injected returns the faults of 20 schedules.
@@ -55,7 +56,7 @@ func TestContainersFollowUpWithTheOtherCrash(t *testing.T) {
 	for seed := range uint64(100) {
 		ctx := gen.NewContext(seed, p.Nodes, 1, p.Processes(), nil)
 		s := p.Generator().(*schedule).begin(ctx)
-		s.states[0].phase, s.states[0].fault = curing, Fault{Kind: Kill, Targets: []string{"n2"}}
+		s.states[0].State, s.states[0].fault = heal.State{Open: true, Busy: true, Attempts: 1}, Fault{Kind: Kill, Targets: []string{"n2"}}
 		s.planFollowUp(ctx, 0)
 		if s.states[1].victim != "" {
 			t.Fatalf("seed %d: a pause follows the kill", seed)

@@ -39,7 +39,7 @@ func (k Kind) secondProcess() histories.Process {
 func (s *schedule) setSlowAside(ctx gen.Context) (next *schedule, wake histories.Time) {
 	for i, k := range s.rules.kinds {
 		l := s.states[i]
-		if !k.haltsProcess() || l.phase == idle || l.tries == 0 {
+		if !k.haltsProcess() || l.Attempts == 0 {
 			continue
 		}
 		if at := l.firstCure.Add(max(slowMin, s.rules.interval)); ctx.Time < at {
@@ -61,7 +61,7 @@ func (s *schedule) setSlowAside(ctx gen.Context) (next *schedule, wake histories
 func (s *schedule) moveAside(ctx gen.Context, i int) *schedule {
 	l := s.states[i]
 	j := slices.IndexFunc(s.states, func(o kindState) bool { return o.spare && o.kind == l.kind })
-	if j < 0 || s.states[j].phase != idle {
+	if j < 0 || s.states[j].Open {
 		return s
 	}
 	free := s.over(ctx, i, ctx.Time)

@@ -16,7 +16,7 @@ func (s *schedule) starves(ctx gen.Context, i int) bool {
 	if r.pace == nil || r.minOps == 0 || r.limit == 0 || len(r.kinds) <= groupMax || ctx.Time < r.start.Add(r.limit/3) {
 		return false
 	}
-	return l.n == 0 && l.phase == idle && !l.spare && l.kind.Disabling() && !s.trigger(l.kind).recorded()
+	return l.n == 0 && !l.Open && !l.spare && l.kind.Disabling() && !s.trigger(l.kind).recorded()
 }
 
 // starvedFirst returns the kinds in due, with those that starve moved to the front.
@@ -43,7 +43,7 @@ func (s *schedule) yieldToStarved(ctx gen.Context) *schedule {
 		starved = starved || s.starves(ctx, i)
 	}
 	for i, k := range s.rules.kinds {
-		if l := &s.states[i]; starved && l.phase == inForce && !l.cut && k.Disabling() && s.exposure.EnoughDuring(string(k)) {
+		if l := &s.states[i]; starved && l.Open && !l.Busy && !l.cut && k.Disabling() && s.exposure.EnoughDuring(string(k)) {
 			s = s.cutShort(i)
 		}
 	}

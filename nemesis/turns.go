@@ -124,9 +124,9 @@ func (s *schedule) withTurn(ctx gen.Context, t turn) *schedule {
 	next.turn, next.states, next.failed = t, slices.Clone(s.states), &failedAttempt{}
 	for i := range next.states {
 		switch l := &next.states[i]; {
-		case l.phase == inForce && l.tries == 0 && t.excludes(l.kind):
-			l.due = min(l.due, l.observed)
-		case l.phase == idle && l.victim == "" && s.turn.excludes(l.kind):
+		case l.Active() && t.excludes(l.kind):
+			l.Release(l.observed)
+		case !l.Open && l.victim == "" && s.turn.excludes(l.kind):
 			l.due = max(l.due, ctx.Time.Add(s.idleTime(ctx, i, l.n)/staggerShare))
 		}
 	}

@@ -6,14 +6,12 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/heal"
 	"github.com/torture-harness/torture/nemesis"
 )
 
-const (
-	cureEvery = time.Second     // pause before an unconfirmed cure is repeated
-	curesMax  = 5               // attempts after which a cure is given up
-	hushMax   = 2 * time.Second // longest time for which a command holds the clients back; patience is the limit while it runs
-)
+// hushMax is the longest time for which a command holds the clients back. While it runs, the limit is patience.
+const hushMax = 2 * time.Second
 
 // A fault is a nemesis.Fault with its progress.
 type fault struct {
@@ -24,12 +22,10 @@ type fault struct {
 	// inCompaction says how far a client's compaction had got at the injection, in percent. 0: the fault has not waited for one.
 	inCompaction int
 
-	busy      bool           // its injection or cure is in flight
-	at        histories.Time // when the latest of these began
+	heal.State
+	at        histories.Time // when its injection or its latest cure began
 	verified  bool
 	overtaken bool // its injection has overlapped with that of a disabling fault
-	released  bool // it is to be healed
-	cures     int  // attempts so far
 }
 
 func anyFault(fault) bool { return true }
@@ -52,9 +48,9 @@ func (r *runner) inject(f fault) status {
 	if !r.emit(nemesis.InjectOp(f.Fault), f) {
 		return waiting
 	}
-	f.busy, f.at = true, r.ctx.Time
+	f.State, f.at = heal.Injecting(), r.ctx.Time
 	for i, other := range r.faults {
-		if other.busy && other.cures == 0 {
+		if other.Busy && other.Attempts == 0 {
 			f.overtaken = f.overtaken || other.Kind.Disabling()
 			other.overtaken = other.overtaken || f.Kind.Disabling()
 			r.setFault(i, other)
@@ -87,8 +83,8 @@ func (r *runner) allows(f nemesis.Fault) bool {
 // release marks the matching faults for healing.
 func (r *runner) release(match func(fault) bool) {
 	for i, f := range r.faults {
-		if !f.released && match(f) {
-			f.released = true
+		if !f.Released && match(f) {
+			f.Release(r.ctx.Time)
 			r.setFault(i, f)
 		}
 	}
@@ -96,10 +92,17 @@ func (r *runner) release(match func(fault) bool) {
 
 // cure begins the cure of a released fault, if one is due.
 func (r *runner) cure() {
-	for i, f := range r.faults {
-		due := f.released && !f.busy && !r.givenUp(f) && (f.cures == 0 || r.reached(f.at.Add(cureEvery)))
-		if due && r.emit(nemesis.CureOp(f.Fault), f) {
-			f.busy, f.at, f.cures = true, r.ctx.Time, f.cures+1
+	due, wake := heal.Due(r.ctx.Time, len(r.faults), func(i int) heal.State {
+		if r.givenUp(r.faults[i]) {
+			return heal.State{}
+		}
+		return r.faults[i].State
+	})
+	r.wake = gen.Sooner(r.wake, wake)
+	for _, i := range due {
+		if f := r.faults[i]; r.emit(nemesis.CureOp(f.Fault), f) {
+			f.Attempt()
+			f.at = r.ctx.Time
 			r.setFault(i, f)
 			r.exposure = r.exposure.Curing(f.ID)
 			return
@@ -108,21 +111,21 @@ func (r *runner) cure() {
 }
 
 // givenUp reports whether the cure of f has failed too often. Attempts are never given up while
-// another fault is in force, since it may be their obstacle.
+// another fault is in force, since it may be their obstacle. A node may even count as failed because
+// of such a fault, so a second attempt is always made.
 func (r *runner) givenUp(f fault) bool {
-	hopeless := f.cures >= curesMax || f.cures > 1 && len(r.failed()) > 0
-	return hopeless && !f.busy && !slices.ContainsFunc(r.faults, func(o fault) bool { return o.cures == 0 })
+	return f.Exhausted(r.ctx.Roles(), 2) && !slices.ContainsFunc(r.faults, func(o fault) bool { return o.Attempts == 0 })
 }
 
 // healed reports whether all released faults are over, or given up.
 func (r *runner) healed() bool {
-	return !slices.ContainsFunc(r.faults, func(f fault) bool { return f.released && !r.givenUp(f) })
+	return !slices.ContainsFunc(r.faults, func(f fault) bool { return f.Released && !r.givenUp(f) })
 }
 
 // struck reports whether a fault keeps the node out of service, and its healing has not begun.
 func (r *runner) struck(node string) bool {
 	return slices.ContainsFunc(r.faults, func(f fault) bool {
-		return f.cures == 0 && slices.Contains(f.Targets, node) && f.Kind.Disabling()
+		return f.Attempts == 0 && slices.Contains(f.Targets, node) && f.Kind.Disabling()
 	})
 }
 
@@ -130,28 +133,29 @@ func (r *runner) struck(node string) bool {
 func (r *runner) hushed() bool {
 	return slices.ContainsFunc(r.faults, func(f fault) bool {
 		limit := hushMax
-		if f.busy { // a busy engine takes seconds to start a command
+		if f.Busy { // a busy engine takes seconds to start a command
 			limit = patience
 		}
-		return f.hush && f.cures == 0 && !r.reached(f.at.Add(limit))
+		return f.hush && f.Attempts == 0 && !r.reached(f.at.Add(limit))
 	})
 }
 
 // noteCompletion handles the completion of an injection or a cure, and ignores any other.
 func (r *runner) noteCompletion(ev gen.Op) {
-	i := slices.IndexFunc(r.faults, func(f fault) bool { return f.busy && f.process == ev.Process })
+	i := slices.IndexFunc(r.faults, func(f fault) bool { return f.Busy && f.process == ev.Process })
 	if i < 0 {
 		return
 	}
-	f, cured := r.faults[i], ev.F == histories.Cure && ev.Type == histories.OK
+	f := r.faults[i]
+	f.Complete(ev)
 	interrupted := isCommand(f) && f.overtaken
 	if ev.F == histories.Inject && !histories.Verified(ev.Value) && !interrupted {
 		r.doubt()
 	}
-	if cured && slices.Contains(restarts, f.Kind) {
+	if !f.Open && ev.F == histories.Cure && slices.Contains(restarts, f.Kind) {
 		r.restart = max((ev.Time - f.at).Duration(), r.restart/2)
 	}
-	if cured || ev.F == histories.Inject && ev.Type == histories.Fail {
+	if !f.Open {
 		r.faults, r.calmSince = slices.Delete(slices.Clone(r.faults), i, i+1), ev.Time
 		return
 	}
@@ -159,6 +163,5 @@ func (r *runner) noteCompletion(ev gen.Op) {
 		f.verified = true
 		r.noteVerified(f, ev)
 	}
-	f.busy = false
 	r.setFault(i, f)
 }

@@ -36,7 +36,7 @@ func (r *runner) noteFor(f fault) note {
 	return n
 }
 
-func (f fault) pending() bool { return f.busy || f.cures > 0 }
+func (f fault) pending() bool { return f.Busy || f.Attempts > 0 }
 
 func (n note) ext() map[string]json.RawMessage {
 	return map[string]json.RawMessage{noteField: histories.Encode(n)}

@@ -7,6 +7,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/heal"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -64,11 +65,11 @@ func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histori
 	recorded, _ := nemesis.Decode(op)
 	n, _ := noteOf(op)
 	awaited := func(f fault) bool {
-		needsThisCure := op.F == histories.Cure && f.cures > 1
+		needsThisCure := op.F == histories.Cure && f.Attempts > 1
 		return f.pending() && !slices.Contains(n.Pending, f.ID) && !needsThisCure
 	}
 	stuck := func(r *runner) bool {
-		return slices.ContainsFunc(r.faults, func(f fault) bool { return r.givenUp(f) || f.cures > curesMax })
+		return slices.ContainsFunc(r.faults, func(f fault) bool { return r.givenUp(f) || f.Attempts > heal.AttemptsMax })
 	}
 	due, inCompaction := op.Time, op.F == histories.Inject && n.InCompaction > 0
 	if inCompaction { // the original began its wait before the compaction

@@ -158,7 +158,7 @@ func (b *builder) awaitSuccessor(limit time.Duration) {
 // awaitInjections waits until the matching faults are in force. The world limits that time.
 func (b *builder) awaitInjections(match func(fault) bool) {
 	b.add(until(func(r *runner) bool {
-		return !slices.ContainsFunc(r.faults, func(f fault) bool { return f.busy && f.cures == 0 && match(f) })
+		return !slices.ContainsFunc(r.faults, func(f fault) bool { return f.Busy && f.Attempts == 0 && match(f) })
 	}))
 }
 
