@@ -51,7 +51,8 @@ func TestReplayKeepsItsDamagedNode(t *testing.T) {
 		ctx.Time = due.Time
 		op, rest, _ := gen.Ask(g, ctx)
 		f, _ := nemesis.Decode(*op)
-		victims, g = append(victims, f.Targets...), rest
+		op.Type = histories.OK
+		victims, g = append(victims, f.Targets...), gen.Tell(rest, ctx, *op)
 	}
 	if want := []string{"n3", "n3"}; !slices.Equal(victims, want) {
 		t.Errorf("victims %v, want %v", victims, want)

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/follow"
 	"github.com/torture-harness/torture/internal/real/sequence"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
@@ -47,19 +48,24 @@ func sequenceLength(m store.Manifest, h histories.History, script []histories.Op
 	return limit
 }
 
-// following runs recorded faults, and exchanges the original leader with the present one. It
-// keeps an exchange while faults are in force, so that overlapping ones stay within their budget.
+// following plays a script, in which nodes that lead now take the names of the recorded leaders. Unhealed
+// faults and damaged files hold nodes to their names, so that faults stay within their budget.
 type following struct {
-	faults  gen.Generator
+	script  gen.Generator
 	primary string
-	led     map[string]string // the newest leader at the original injection, by the fault's id
-	inForce []string          // ids of faults whose cure has not begun
-	a, b    string            // the exchanged nodes
+	led     func(gen.Op) []string // returns the recorded leaders that an operation follows
+	// whole means that the script repeats a whole simulated run, whose failure depends on the past of each node.
+	// Clients' operations and all faults that leave traces then hold nodes to their names too.
+	whole bool
+
+	names  follow.Names
+	faults []nemesis.Fault // those that hold nodes to their names
+	used   []string        // nodes that clients have used
 }
 
-// followLeaders returns faults, the generator of script, with victims that follow the leader.
+// followLeaders returns faults, the generator of a real system's script, with victims that follow the leader.
 func followLeaders(faults gen.Generator, script []histories.Op, reigns []store.Reign, primary string) gen.Generator {
-	f := following{faults: faults, primary: primary, led: map[string]string{}}
+	led := map[string][]string{} // the newest leader at the original injection, by the fault's id
 	for _, op := range script {
 		var before []string
 		for _, r := range reigns {
@@ -68,50 +74,61 @@ func followLeaders(faults gen.Generator, script []histories.Op, reigns []store.R
 			}
 			for _, n := range r.Leaders {
 				if len(r.Leaders) == 1 || !slices.Contains(before, n) {
-					f.led[faultID(op)] = n
+					led[faultID(op)] = []string{n}
 				}
 			}
 			before = r.Leaders
 		}
 	}
-	if len(f.led) == 0 {
+	if len(led) == 0 {
 		return faults
 	}
-	return &f
+	return &following{script: faults, primary: primary, led: func(op gen.Op) []string { return led[faultID(op)] }}
 }
 
 func (f *following) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
-	op, rest, at := gen.Ask(f.faults, ctx)
+	op, rest, at := gen.Ask(f.script, ctx)
 	next := *f
-	next.faults = rest
+	next.script = rest
 	switch {
 	case op == nil && rest == nil:
 		return nil, nil, 0
 	case op == nil:
 		return nil, &next, at
 	}
-	fault, err := nemesis.Decode(*op)
-	if faultkind.Of(fault.Kind).Damages && op.F != histories.Inject {
-		return op, &next, at // the damage lasts, and another exchange could spread it to a majority
+	// Among several nodes that pass a real system's probe, the newest leader is unknown.
+	if leading := ctx.Playing(f.primary); f.whole || op.F == histories.Inject && len(leading) == 1 {
+		next.names = f.names.Following(ctx.Nodes, f.led(*op), leading, f.faults, f.used...)
 	}
-	if err != nil || op.F != histories.Inject {
-		next.inForce = slices.DeleteFunc(slices.Clone(f.inForce), func(id string) bool { return id == fault.ID })
-		return op, &next, at
+	return next.rename(*op), &next, at
+}
+
+// rename returns op with the names of the replay, and updates f.faults and f.used.
+func (f *following) rename(op gen.Op) *gen.Op {
+	switch {
+	case op.Process.Client():
+		if op.Node = f.names.Of(op.Node); !slices.Contains(f.used, op.Node) {
+			f.used = append(slices.Clip(f.used), op.Node)
+		}
+	case op.F == histories.Inject:
+		fault, _ := nemesis.Decode(op) // the script was checked
+		// nemesis.Script has already aimed a triggered fault at the node of its event.
+		if t := fault.Params.Trigger; f.whole || t == nil || t.Node == "" {
+			fault = fault.Renamed(f.names.Of)
+		}
+		op.Value, f.faults = histories.Encode(fault), append(slices.Clip(f.faults), fault)
 	}
-	if leading := ctx.Playing(f.primary); len(f.inForce) == 0 && len(leading) == 1 && f.led[fault.ID] != "" {
-		next.a, next.b = f.led[fault.ID], leading[0]
-	}
-	next.inForce = append(slices.Clip(f.inForce), fault.ID)
-	if t := fault.Params.Trigger; t != nil && t.Node != "" { // it has followed its event
-		return op, &next, at
-	}
-	aimed := *op
-	aimed.Value = histories.Encode(fault.Renamed(exchanging(next.a, next.b)))
-	return &aimed, &next, at
+	return &op
 }
 
 func (f *following) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next := *f
-	next.faults = gen.Tell(f.faults, ctx, ev)
+	next.script = gen.Tell(f.script, ctx, ev)
+	if ev.Process.Nemesis() && ev.F == histories.Cure && ev.Type == histories.OK {
+		next.faults = slices.DeleteFunc(slices.Clone(f.faults), func(fault nemesis.Fault) bool {
+			traits := faultkind.Of(fault.Kind)
+			return fault.ID == doneID(ev) && !traits.Damages && !(f.whole && traits.LeavesTraces())
+		})
+	}
 	return &next
 }

@@ -35,3 +35,30 @@ func TestFaultsFollowTheLeader(t *testing.T) {
 		t.Errorf("victims %v, want %v", victims, want)
 	}
 }
+
+// If a crash followed the leader while an earlier victim restarts, two nodes would be down.
+func TestRestartingNodeKeepsItsName(t *testing.T) {
+	kill := nemesis.Fault{ID: "a", Kind: nemesis.Kill, Targets: []string{"n1"}}
+	power := nemesis.Fault{ID: "b", Kind: nemesis.Power, Targets: []string{"n1"}}
+	script := []histories.Op{nemesis.InjectOp(kill), nemesis.CureOp(kill), nemesis.InjectOp(power)}
+	for i := range script {
+		script[i].Time = histories.Time(10 * (i + 1))
+	}
+	for cure, want := range map[histories.Type]string{histories.Invoke: "n1", histories.Info: "n1", histories.OK: "n3"} {
+		g := followLeaders(nemesis.Script(script, 100), script, []store.Reign{{From: 1, Leaders: []string{"n1"}}}, "leader")
+		ctx := gen.NewContext(1, []string{"n1", "n2", "n3"}, 1, nemesis.ScriptProcesses(script), nil)
+		var last nemesis.Fault
+		for _, due := range script {
+			ctx.Time = due.Time
+			op, rest, _ := gen.Ask(g, ctx)
+			last, _ = nemesis.Decode(*op)
+			if g = rest; op.F == histories.Cure {
+				op.Type = cure
+				g, ctx = gen.Tell(g, ctx, *op), ctx.WithRoles([]histories.Player{{Node: "n3", Plays: "leader"}})
+			}
+		}
+		if last.Targets[0] != want {
+			t.Errorf("after a cure of the type %v, the victims are %v: want %s", cure, last.Targets, want)
+		}
+	}
+}

@@ -5,14 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -22,23 +20,20 @@ import (
 //   - An operation that began under a leader waits until there is a leader.
 //   - A fault that struck the leader n2 strikes n4 if n4 leads now. The two nodes
 //     exchange their names for the rest of the schedule, provided that it has treated
-//     both alike so far.
+//     both alike so far. See following.
 //   - The schedule's clock stops at the completion of each injection and cure until that
 //     has completed here too. A container takes longer to start and to end than a
 //     simulated node.
 type recast struct {
-	schedule gen.Generator // with the times and names of the original run
+	schedule gen.Generator // with the times of the original run
 	primary  string        // the role of a leader
 	reigns   []store.Reign
 	undone   []store.Done // injections and cures that have not completed here, by original time
 
-	late   time.Duration     // the delay relative to the original run
-	naps   time.Duration     // the part of late spent on waiting for leaders
-	look   histories.Time    // when to look for leaders again
-	missed int               // the index in reigns of leaders that were not found in time; -1: none
-	actor  map[string]string // the node that plays a node of the schedule, if it is another
-	past   []nemesis.Fault   // faults that make nodes different, with the schedule's names
-	known  []string          // nodes that clients have used, with the schedule's names
+	late   time.Duration  // the delay relative to the original run
+	naps   time.Duration  // the part of late spent on waiting for leaders
+	look   histories.Time // when to look for leaders again
+	missed int            // the index in reigns of leaders that were not found in time; -1: none
 }
 
 const (
@@ -59,7 +54,13 @@ func newRecast(script []histories.Op, m store.Manifest, primary string) gen.Gene
 	if len(undone) > 0 {
 		end = max(end, undone[len(undone)-1].At)
 	}
-	schedule := gen.Any(gen.Replay(script), lasting{end.Add(recastLinger)})
+	schedule := &following{
+		script: gen.Any(gen.Replay(script), lasting{end.Add(recastLinger)}), primary: primary, whole: true,
+		led: func(op gen.Op) []string {
+			_, leaders := leadersAt(m.Reigns, op.Time)
+			return leaders
+		},
+	}
 	return &recast{schedule: schedule, primary: primary, reigns: m.Reigns, undone: undone, missed: -1}
 }
 
@@ -100,14 +101,12 @@ func (r *recast) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	case op == nil:
 		return nil, &next, at.Add(r.late)
 	}
-	reign, leaders := r.leaders(op.Time)
-	leading := ctx.Playing(r.primary)
-	if len(leading) < len(leaders) && r.missed != reign {
+	reign, leaders := leadersAt(r.reigns, op.Time)
+	if len(ctx.Playing(r.primary)) < len(leaders) && r.missed != reign {
 		return r.wait(ctx.Time, reign)
 	}
-	next.cast(ctx.Nodes, leaders, leading)
 	op.Time = ctx.Time
-	return next.translate(op), &next, 0
+	return op, &next, 0
 }
 
 // then returns ctx with the schedule's time in place of the world's.
@@ -119,14 +118,14 @@ func (r *recast) then(ctx gen.Context) gen.Context {
 	return ctx
 }
 
-// leaders returns the leaders at time t of the schedule, and their index in r.reigns; -1
+// leadersAt returns the leaders at time t of the schedule, and their index in reigns; -1
 // if there were none yet.
-func (r *recast) leaders(t histories.Time) (reign int, names []string) {
-	n, _ := slices.BinarySearchFunc(r.reigns, t, func(r store.Reign, t histories.Time) int { return cmp.Compare(r.From, t) })
+func leadersAt(reigns []store.Reign, t histories.Time) (reign int, names []string) {
+	n, _ := slices.BinarySearchFunc(reigns, t, func(r store.Reign, t histories.Time) int { return cmp.Compare(r.From, t) })
 	if n == 0 {
 		return -1, nil
 	}
-	return n - 1, r.reigns[n-1].Leaders
+	return n - 1, reigns[n-1].Leaders
 }
 
 // wait stops the schedule's clock for recastNap, after which it looks for leaders again.
@@ -138,79 +137,6 @@ func (r *recast) wait(now histories.Time, reign int) (*gen.Op, gen.Generator, hi
 		next.missed = reign
 	}
 	return nil, &next, next.look
-}
-
-// cast exchanges names so that nodes that lead now play the schedule's leaders. Only
-// nodes that the schedule has treated alike are exchanged.
-func (r *recast) cast(nodes, leaders, leading []string) {
-	for _, part := range leaders {
-		if slices.Contains(leading, r.plays(part)) {
-			continue
-		}
-		for _, other := range nodes {
-			if !slices.Contains(leaders, other) && slices.Contains(leading, r.plays(other)) && r.alike(part, other) {
-				actor := maps.Clone(r.actor)
-				if actor == nil {
-					actor = map[string]string{}
-				}
-				actor[part], actor[other] = r.plays(other), r.plays(part)
-				r.actor = actor
-				break
-			}
-		}
-	}
-}
-
-func (r *recast) plays(part string) string {
-	if a, ok := r.actor[part]; ok {
-		return a
-	}
-	return part
-}
-
-// alike reports whether the schedule has treated a and b alike: no client used either,
-// and past faults would be the same with their names exchanged.
-func (r *recast) alike(a, b string) bool {
-	return !slices.Contains(r.known, a) && !slices.Contains(r.known, b) &&
-		!slices.ContainsFunc(r.past, func(f nemesis.Fault) bool { return !f.Same(f.Renamed(exchanging(a, b))) })
-}
-
-// exchanging returns a function that exchanges the names a and b.
-func exchanging(a, b string) func(string) string {
-	return func(name string) string {
-		switch name {
-		case a:
-			return b
-		case b:
-			return a
-		}
-		return name
-	}
-}
-
-// translate returns op with the names of the nodes that play it, and updates r.known and
-// r.past.
-func (r *recast) translate(op *gen.Op) *gen.Op {
-	now := *op
-	switch {
-	case op.Process.Client():
-		if !slices.Contains(r.known, op.Node) {
-			r.known = append(slices.Clone(r.known), op.Node)
-		}
-		now.Node = r.plays(op.Node)
-	case op.F == histories.Inject:
-		f, err := nemesis.Decode(*op)
-		if err != nil {
-			panic(fmt.Sprintf("run: a script that was checked: %v", err))
-		}
-		r.past = append(slices.Clone(r.past), f)
-		now.Value = histories.Encode(f.Renamed(r.plays))
-	case op.F == histories.Cure:
-		r.past = slices.DeleteFunc(slices.Clone(r.past), func(f nemesis.Fault) bool {
-			return f.ID == faultID(*op) && !faultkind.Of(f.Kind).LeavesTraces()
-		})
-	}
-	return &now
 }
 
 func (r *recast) Update(ctx gen.Context, ev gen.Op) gen.Generator {

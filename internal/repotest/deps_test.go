@@ -59,7 +59,7 @@ var layers = [][]selector{
 	{"internal"},
 	{"generators", "checker internal/recovery", "system/.", "host", "node"},
 	{"nemesis/.", "internal/extent", "internal/registers", "internal/rounds"},
-	{"nemesis", "internal/symptom"},
+	{"nemesis", "internal/symptom", "internal/follow"},
 	{"sim", "targets", "internal/workload"},
 	{"system internal/real"},
 	{"internal/verdict"},

@@ -7,14 +7,15 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/follow"
 	"github.com/torture-harness/torture/internal/heal"
 	"github.com/torture-harness/torture/nemesis"
 )
 
 // replayed relates a replay to its original run.
 type replayed struct {
-	behind time.Duration     // by which waits have delayed the script
-	names  map[string]string // the node that stands for each node of the script; no entry: itself
+	behind time.Duration // by which waits have delayed the script
+	names  follow.Names
 }
 
 // replayOvertime is the longest time by which waits prolong a replay.
@@ -93,7 +94,7 @@ func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histori
 			return done
 		}
 		r.follow(n.Leader)
-		f := fault{Fault: recorded.Renamed(r.name), hush: n.Hush, inCompaction: n.InCompaction, process: op.Process}
+		f := fault{Fault: recorded.Renamed(r.names.Of), hush: n.Hush, inCompaction: n.InCompaction, process: op.Process}
 		if !slices.Contains(processes, f.process) {
 			f.process = f.Kind.Process()
 		}
@@ -101,20 +102,16 @@ func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histori
 	})
 }
 
-func (r *runner) name(recorded string) string { return cmp.Or(r.names[recorded], recorded) }
-
-// follow lets the present leader stand for the recorded one. A node under a fault keeps its part, so
-// that faults strike no more nodes than in the original run.
+// follow lets the present leader stand for the recorded one. Only disabling faults and damage hold nodes
+// to their names, since a round may keep a delay in force under several leaders.
 func (r *runner) follow(recorded string) {
-	a, b := r.name(recorded), r.leader()
-	fixed := func(node string) bool {
-		return !slices.Contains(r.Nodes, node) || node == r.damaged || slices.ContainsFunc(r.faults, func(f fault) bool {
-			return f.Kind.Disabling() && slices.Contains(f.Targets, node)
-		})
+	var disabling []nemesis.Fault
+	for _, f := range r.faults {
+		if f.Kind.Disabling() {
+			disabling = append(disabling, f.Fault)
+		}
 	}
-	if r.blind() || fixed(a) || fixed(b) {
-		return
+	if !r.blind() {
+		r.names = r.names.Following(r.Nodes, []string{recorded}, []string{r.leader()}, disabling, r.damaged)
 	}
-	other := r.Nodes[slices.IndexFunc(r.Nodes, func(n string) bool { return r.name(n) == b })]
-	r.names = with(with(r.names, other, a), recorded, b)
 }
