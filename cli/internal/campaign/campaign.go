@@ -140,7 +140,7 @@ func (c *Campaign) Run(ctx context.Context, progress Progress) (*hunt.Tally, err
 // after a change to the tally.
 func (c *Campaign) End(t *hunt.Tally) (hunts.Result, error) {
 	coverage := c.Source.Coverage()
-	if c.given.Compose == nil || c.given.Given("nemesis") { // no file could take a declaration, or it would add no kind of fault
+	if !c.given.Given("compose") || c.given.Given("nemesis") { // no file could take a declaration, or it would add no kind of fault
 		coverage.Declare = nil
 	}
 	return c.recorder.End(t, coverage)
