@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime/debug"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -65,19 +64,14 @@ type interimChecks struct {
 // begin implements Conductor.Meanwhile. The checks end with the first final operation.
 func (k *interimChecks) begin(ctx context.Context, tr *run.Trial, s run.Setting) (note func(histories.Op), stop func()) {
 	k.trial, k.setting = tr, s
-	ctx, cancel := context.WithCancel(ctx)
-	var checking sync.WaitGroup
-	checking.Go(func() { k.announce(interim.Await(ctx, k.check)) })
+	noteChecks, stopChecks := interim.Long.Watch(ctx, k.check, k.announce)
 	note = func(op histories.Op) {
-		if op.Final {
-			cancel() // before op is recorded
-		} else if op.Process.Client() && op.Type == histories.Invoke {
+		if noteChecks(op); !op.Final && op.Process.Client() && op.Type == histories.Invoke {
 			k.operations.Add(1)
 		}
 	}
 	return note, func() {
-		cancel()
-		checking.Wait()
+		stopChecks()
 		if k.savesMemory() { // in the check at the end
 			usual := debug.SetGCPercent(garbagePercent)
 			k.restoreGC = func() { debug.SetGCPercent(usual) }
@@ -90,11 +84,8 @@ func (k *interimChecks) savesMemory() bool {
 	return k.operations.Load() >= longHistory && os.Getenv("GOGC") == ""
 }
 
-// announce tells the user of the violation v, unless that is nil.
+// announce tells the user of the violation v.
 func (k *interimChecks) announce(v *checker.Anomaly) {
-	if v == nil {
-		return
-	}
 	k.violation.Store(v)
 	k.setting.Log.Info("an interim check found a violation", zap.String("kind", v.Kind), zap.String("why", v.Why))
 	k.setting.Say("violation: " + report.Plain(v.Kind+": "+v.Why, 1000))

@@ -9,6 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/outage"
 )
 
@@ -31,8 +32,20 @@ func Slow(m store.Manifest, h histories.History) (rate float64, slow bool) {
 		requests = len(cs)
 	}
 	span := min(m.TimeLimit+m.Extension(h)-m.Quiet, time.Duration(h.Time(h.Len()-1)))
+	if end, early := loadend.Of(h); early {
+		span = min(span, end.At)
+	}
 	rate = float64(requests) / span.Seconds()
 	return rate, rate <= 0.9*m.Rate
+}
+
+// shorter returns a sentence about the early end of the load, or "" if the load had its whole time.
+func shorter(h histories.History) string {
+	end, early := loadend.Of(h)
+	if !early {
+		return ""
+	}
+	return fmt.Sprintf("the hunt ended the load and the faults after %s, once the anomaly %s was certain", brief(end.At), plain(clip(end.Anomaly, 100)))
 }
 
 // startsPeriod is the length of the periods in which starts compares the load with the rate.

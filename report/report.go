@@ -161,11 +161,11 @@ func (in Input) facts() [][2]string {
 	return facts
 }
 
-// troubles returns the circumstances that may explain failed or slow operations, each with
-// its name: stalls of the harness, an overloaded machine, jumps of its clock, and outages and exits of nodes.
+// troubles returns the circumstances that may explain few, failed or slow operations, each with
+// its name: an early end of the load, stalls of the harness, an overloaded machine, jumps of its clock, and outages and exits of nodes.
 func (in Input) troubles() (all [][2]string) {
 	h := in.History
-	for _, t := range [][2]string{{"stalls", stalls(h)}, {"load", load(h)}, {"starts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"damage", plain(damages(h))}} {
+	for _, t := range [][2]string{{"shorter", shorter(h)}, {"stalls", stalls(h)}, {"load", load(h)}, {"starts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"damage", plain(damages(h))}} {
 		if t[1] != "" {
 			all = append(all, [2]string{t[0], in.services().Annotate(t[1])})
 		}

@@ -41,13 +41,6 @@ func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canarie
 	if tr.underLoad() == 0 {
 		return []gen.Generator{main}
 	}
-	m := tr.Manifest
-	l := canary.Load{Shape: tr.rationed}
-	l.Begins = func(main gen.Generator, now histories.Time) bool {
-		if paced, ok := main.(interface{ Expired(histories.Time) bool }); ok {
-			return paced.Expired(now)
-		}
-		return m.Sequence == "" && now >= start.Add(m.TimeLimit) // a sequence may outlast the time limit
-	}
+	l := canary.Load{Shape: tr.rationed, Begins: func(main gen.Generator, now histories.Time) bool { return tr.expired(start, main, now) }}
 	return []gen.Generator{canaries.Prolong(main, l), canaries.Pause()}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/replica"
 )
@@ -29,6 +30,8 @@ type Plan struct {
 	grace time.Duration
 	// canaries is the phase that follows the end of Generator; nil: there is none.
 	canaries *canary.Phase
+	// load ends the main phase early; nil: that phase always has its whole time.
+	load *loadSwitch
 	// replicas decides when the probed replicas have caught up; nil: no node is probed.
 	replicas *replica.Account
 }
@@ -53,7 +56,7 @@ const forever = histories.Time(math.MaxInt64)
 //
 // A panic in a generator or in p.Route becomes an error that names the place in the code.
 func Loop(ctx context.Context, p Plan, w World, record func(histories.Op) error) (err error) {
-	l := loop{Plan: p, world: w, record: record, open: map[histories.Process]histories.Op{}}
+	l := loop{Plan: p, world: w, record: record, endDue: loadend.DueIn(ctx), open: map[histories.Process]histories.Op{}}
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("op %d: panic: %v, at %s", l.events, p, checker.Where())
@@ -75,6 +78,7 @@ type loop struct {
 	Plan
 	world   World
 	record  func(histories.Op) error
+	endDue  loadend.Due // may be nil
 	view    gen.Context
 	events  int                                // index of the next op
 	open    map[histories.Process]histories.Op // invocations of the operations in flight
@@ -108,6 +112,9 @@ func (l *loop) step(ctx context.Context) (done bool, err error) {
 		return false, errors.Join(err, l.happened(op, ok))
 	}
 	if err := ctx.Err(); err != nil {
+		return false, err
+	}
+	if err := l.endLoad(); err != nil {
 		return false, err
 	}
 

@@ -87,9 +87,9 @@ func (tr *Trial) extendedPatience() time.Duration {
 }
 
 // phases returns the generator of a whole run that replays no operations of clients, up to the
-// canaries. These may be nil.
-func (tr *Trial) phases(start histories.Time, canaries *canary.Phase) gen.Generator {
-	load := tr.withAftermath(start, tr.mainPhase(start, canaries), canaries)
+// canaries. These may be nil. main is the main phase.
+func (tr *Trial) phases(start histories.Time, main gen.Generator, canaries *canary.Phase) gen.Generator {
+	load := tr.withAftermath(start, main, canaries)
 	g := gen.Phases(append(load, tr.finalPhases(canaries)...)...)
 	if reads := tr.finalReads(); reads != nil {
 		g = rounds.After(g, tr.readBack(reads))

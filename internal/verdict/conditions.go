@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/overload"
 	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/internal/timeline"
@@ -48,6 +49,22 @@ func (e *evidence) incomplete() bool { return e.h.Completeness().Incomplete() }
 func (e *evidence) waited() time.Duration {
 	t := e.timeline()
 	return max(0, t.Time(e.h.Len())-max(t.Time(checker.EndingOf(e.h).From), recovery.End(e.h))).Duration()
+}
+
+// endedLoad reports whether the run has ended its load for a violation, and still has one. Without a violation, as under
+// a weaker model, the run is vacuous for all that it has left out.
+func (e *evidence) endedLoad() bool {
+	if !e.RealTime || e.r.Verdict != checker.Invalid {
+		return false
+	}
+	_, early := loadend.Of(e.h)
+	return early
+}
+
+// lacksTime reports whether a says that too little happened under load, so that a longer load might have prevented it.
+func (e *evidence) lacksTime(a anomaly, _ bool) bool {
+	family, _, _ := strings.Cut(a.Kind, ":")
+	return a.Part == "stats" && family != "fault-not-cured" && family != "final-never-ok"
 }
 
 // overloaded reports whether overload explains a. After an overload, a node gets its time to recover once

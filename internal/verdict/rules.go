@@ -58,6 +58,10 @@ var rules = []rule{
 			return timely || e.Manifest.System && a.Part == "idempotency"
 		},
 		says: fixed("the run goes on")},
+	{code: "load-ended", effect: vacuous,
+		when:   (*evidence).endedLoad,
+		covers: (*evidence).lacksTime,
+		says:   fixed("the load and the faults ended early, since a violation was certain")},
 	{code: "overload", effect: excuse,
 		when:   func(e *evidence) bool { return e.RealTime && len(e.r.Anomalies) > 0 && health.Late(e.h) != "" },
 		covers: (*evidence).overloaded,

@@ -244,13 +244,15 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	announce, traced := c.announceExtension(tr.Manifest), c.startTracing(world)
 	var toHunt hunted.Reporter
 	noteMeanwhile, stopMeanwhile := c.meanwhile(ctx, tr, setting)
+	looping, noteForEnd, stopEnding := c.endingLoad(ctx, tr, setting.Dir)
 
-	stuck, err := c.Loop(ctx, tr.Plan(world.Now()), world, func(op histories.Op) error {
+	stuck, err := c.Loop(looping, tr.Plan(world.Now()), world, func(op histories.Op) error {
 		if showsProgress(op) {
 			dog.pat()
 		}
 		note(op)
 		noteMeanwhile(op)
+		noteForEnd(op)
 		announce(op)
 		if report, ok := toHunt.Note(op); ok {
 			hunted.Send(report)
@@ -262,6 +264,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 		return r.Record(secrets.Op(op))
 	})
 	stopMeanwhile()
+	stopEnding()
 	if stuck != "" {
 		c.say(secrets.Text(stuck))
 	} else if err == nil {

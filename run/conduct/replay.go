@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
@@ -50,6 +51,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 		// Where the seed does not decide everything, what happened is played.
 		if script == nil && m.System {
 			m, script = run.RecordedFaults(m, opened.History, tr.Target.Primary)
+			if _, early := loadend.Of(opened.History); early { // the kinds that never had their turn would make it vacuous
+				m = realsystem.WithOnly(m, script)
+			}
 		} else if script == nil && !exact {
 			script = run.Schedule(opened.History)
 			m = run.Recorded(m, opened.History, tr.Target.Primary)

@@ -25,17 +25,26 @@ func (c *Conductor) meanwhile(ctx context.Context, tr *run.Trial, s run.Setting)
 // JudgeSoFar returns a violation of safety in the run in dir, or nil. The run may still go on, but its final
 // operations must not have begun. JudgeSoFar writes no file, reads no logs, and executes no judge program.
 func (c *Conductor) JudgeSoFar(ctx context.Context, dir string) (*checker.Anomaly, error) {
+	_, violations, err := c.violationsSoFar(ctx, dir)
+	if len(violations) == 0 {
+		return nil, err
+	}
+	return &violations[0], err
+}
+
+// violationsSoFar is like JudgeSoFar, but returns all violations, and the history that has them.
+func (c *Conductor) violationsSoFar(ctx context.Context, dir string) (h histories.History, _ []checker.Anomaly, _ error) {
 	quiet := *c
 	quiet.Say = nil // the last line of a growing file is often incomplete
 	tr, opened, err := quiet.Open(dir)
 	if err != nil {
-		return nil, err
+		return h, nil, err
 	}
-	h := opened.History
+	h = opened.History
 	if !tr.Manifest.System {
 		h = prefix(h, min(knownLength(h, tr.Nodes), settledLength(h)))
 	}
-	return interim.Violation(ctx, tr, h), ctx.Err()
+	return h, interim.Violations(ctx, tr, h), ctx.Err()
 }
 
 // settledLength returns the number of ops up to the last one of a client that is older than restartMargin. Since the

@@ -60,7 +60,7 @@ func (e Engine) Plan(env Env, t targets.Target, s spec.Spec) (*Campaign, error) 
 func (c *Campaign) poolConfig(env Env) clusters.Config {
 	s, search := c.Spec, c.Spec.Search
 	return clusters.Config{
-		Clusters: search.Workers, Limit: search.SeedLimit, KeepGoing: search.KeepGoing, Known: env.Known.Covers,
+		Clusters: search.Workers, Limit: search.SeedLimit, KeepGoing: search.KeepGoing, Known: env.Known.Covers, KnownKinds: env.Known.Kinds(),
 		Store: s.Common.Store, Limits: s.Common.Limits, Program: c.program, Say: env.Warn,
 		Args: func(seed uint64) []string { return c.Spec.OfChild(seed).Args() },
 	}

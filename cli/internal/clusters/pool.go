@@ -44,6 +44,8 @@ type Config struct {
 	Limits  store.Limits
 	Known   func(hunt.Seed) bool // see hunt.Hunt.Known
 	Say     func(string)         // gets a line about each run; it is not called concurrently
+
+	KnownKinds []string // the kinds of anomalies that Known may accept; a run ends its load only for others
 }
 
 // A Pool performs the runs of a hunt in containers. It keeps each run that is not proven valid.
@@ -363,7 +365,7 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	if err != nil {
 		return nil, err
 	}
-	cmd.Env = append(cmd.Environ(), pinned.Env(ctx), hunted.Variable+"=1")
+	cmd.Env = append(cmd.Environ(), pinned.Env(ctx), hunted.Variable+"=1", hunted.KnownEnv(p.cfg.KnownKinds))
 	if p.keys != nil {
 		cmd.Env = append(cmd.Env, p.keys.Env())
 	}

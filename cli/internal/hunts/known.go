@@ -147,6 +147,14 @@ func (k Known) Covers(s hunt.Seed) bool {
 	return len(s.Symptoms) > 0 && !slices.ContainsFunc(k.attribute(s.Symptoms), func(s hunt.Symptom) bool { return k.entry(s) == "" })
 }
 
+// Kinds returns the sorted kinds of anomalies that the lines name, also as consequences.
+func (k Known) Kinds() (names []string) {
+	for _, e := range k {
+		names = append(append(names, e.Anomaly), e.With...)
+	}
+	return sortedSet(names)
+}
+
 // attribute returns the symptoms of a seed, in which each one follows a known symptom whose entry lists it, if there
 // is one. The order in time then no longer matters, since the anomalies of one defect may show in any order.
 func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {

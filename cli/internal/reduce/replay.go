@@ -7,23 +7,20 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clusters"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/adapter/interim"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/runfile"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/internal/symptom"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 )
-
-// watchEvery is the shortest pause between two checks of a replay in progress.
-const watchEvery = time.Second
 
 // errHung is the error of a replay that has stopped recording.
 var errHung = errors.New("a replay hangs")
@@ -49,17 +46,10 @@ func (r *Run) trial(c *conduct.Conductor, s Schedule, number int) (*run.Trial, e
 	m := r.manifest
 	m.ID = fmt.Sprint(m.ID, "-", number) // the names of containers derive from it
 	m.TimeLimit, m.Quiet, m.Reigns = s.Limit, s.Quiet, s.Reigns
-	m.Nemesis, m.Schedule, m.Triggers = s.Kinds(), len(s.Ops) > 0, nil // the faults name their triggers
 	if m.Quiet >= m.TimeLimit {
 		m.Quiet = 0
 	}
-	if !slices.Contains(m.Nemesis, string(nemesis.Power)) {
-		m.Writeback = ""
-	}
-	if !m.Schedule {
-		m.Aim, m.Sequence = "", ""
-	}
-	return c.Trial(r.target, m, s.Ops)
+	return c.Trial(r.target, realsystem.WithOnly(m, s.Ops), s.Ops)
 }
 
 // replay implements Search.Replay.
@@ -157,39 +147,21 @@ type watch struct {
 
 // begin implements Conductor.Meanwhile. The checks end with the first final operation.
 func (w *watch) begin(ctx context.Context, _ *run.Trial, s run.Setting) (note func(histories.Op), stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var checking sync.WaitGroup
+	noteChecks, stopChecks := func(histories.Op) {}, func() {}
 	if w.cut != nil {
-		checking.Go(func() { w.check(ctx, s.Dir) })
+		noteChecks, stopChecks = interim.Shrinking.Watch(ctx, func(ctx context.Context) (*checker.Anomaly, time.Duration) {
+			began := time.Now()
+			a, _ := w.run.conductor.JudgeSoFar(ctx, s.Dir) // the check at the end reports a history that cannot be read
+			return a, time.Since(began)
+		}, w.found)
 	}
-	note = func(op histories.Op) {
-		if w.pass.Note(op); op.Final {
-			cancel()
-		}
-	}
-	return note, func() {
-		cancel()
-		checking.Wait()
-		w.pass.Over()
-	}
+	return func(op histories.Op) { w.pass.Note(op); noteChecks(op) }, func() { stopChecks(); w.pass.Over() }
 }
 
-// check judges the run in dir again and again, with at most a tenth of a processor.
-func (w *watch) check(ctx context.Context, dir string) {
-	for pause := watchEvery; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-		began := time.Now()
-		a, err := w.run.conductor.JudgeSoFar(ctx, dir)
-		if wanted := w.run.wanted; err == nil && a != nil {
-			if w.wasCut = symptom.Story(a.Kind, wanted.Shape) == wanted.Story; w.wasCut {
-				w.cut()
-			}
-			return // later checks would return the same first violation
-		}
-		pause = max(watchEvery, 9*time.Since(began))
+// found takes the first violation of the replay. Later checks would return the same one.
+func (w *watch) found(a *checker.Anomaly) {
+	wanted := w.run.wanted
+	if w.wasCut = symptom.Story(a.Kind, wanted.Shape) == wanted.Story; w.wasCut {
+		w.cut()
 	}
 }

@@ -29,15 +29,6 @@ func (s Schedule) Faults() (faults []nemesis.Fault) {
 	return faults
 }
 
-// Kinds returns the sorted kinds of the faults of s.
-func (s Schedule) Kinds() (kinds []string) {
-	for _, f := range s.Faults() {
-		kinds = append(kinds, string(f.Kind))
-	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
-}
-
 // String returns a phrase such as "2 faults in 12s".
 func (s Schedule) String() string {
 	return fmt.Sprintf("%s in %v", plural.Count(len(s.Faults()), "fault"), s.Limit.Round(100*time.Millisecond))

@@ -14,13 +14,13 @@ import (
 	"github.com/torture-harness/torture/run"
 )
 
-// The tests of Await run in virtual time.
+// The tests of await run in virtual time.
 
 func TestChecksBecomeRarerAndEndAtAViolation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, stale := time.Now(), &checker.Anomaly{Kind: "stale-read"}
 		var at []float64
-		got := Await(t.Context(), func(context.Context) (*checker.Anomaly, time.Duration) {
+		got := Long.await(t.Context(), func(context.Context) (*checker.Anomaly, time.Duration) {
 			if at = append(at, time.Since(began).Seconds()); len(at) < 6 {
 				return nil, 0
 			}
@@ -40,7 +40,7 @@ func TestEndlessChecksAreCancelledAndRationed(t *testing.T) {
 		defer cancel()
 		var spent time.Duration
 		checks := 0
-		Await(ctx, func(ctx context.Context) (*checker.Anomaly, time.Duration) {
+		Long.await(ctx, func(ctx context.Context) (*checker.Anomaly, time.Duration) {
 			start := time.Now()
 			if spent > start.Sub(began)/10 {
 				t.Errorf("checks have taken %v of %v", spent, start.Sub(began))
@@ -55,11 +55,11 @@ func TestEndlessChecksAreCancelledAndRationed(t *testing.T) {
 	})
 }
 
-// A check that outlasts the load may have read final operations, which Violation is not meant for.
+// A check that outlasts the load may have read final operations, which Violations is not meant for.
 func TestViolationAfterTheEndIsDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		late := Await(ctx, func(context.Context) (*checker.Anomaly, time.Duration) {
+		late := Long.await(ctx, func(context.Context) (*checker.Anomaly, time.Duration) {
 			cancel()
 			return &checker.Anomaly{Kind: "lost"}, 0
 		})

@@ -12,16 +12,12 @@ import (
 	"github.com/torture-harness/torture/run"
 )
 
-// Violation returns the first violation of safety in h, or nil. h is a prefix of the history of tr, and has
+// Violations returns the violations of safety in h. h is a prefix of the history of tr, and has
 // the cause of each of its events.
-func Violation(ctx context.Context, tr *run.Trial, h histories.History) *checker.Anomaly {
+func Violations(ctx context.Context, tr *run.Trial, h histories.History) []checker.Anomaly {
 	safety := tr.Checker().(verdict.Judge)
 	safety.Ongoing = true
 	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
 	kinds := run.Kinds(r) // without those that only make a run vacuous
-	i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(kinds, a.Kind) })
-	if i < 0 {
-		return nil
-	}
-	return &r.Anomalies[i]
+	return slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool { return !slices.Contains(kinds, a.Kind) })
 }

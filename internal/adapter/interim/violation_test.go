@@ -36,7 +36,7 @@ func TestOnlySafetyCounts(t *testing.T) {
 				return f.Result()
 			})
 		}
-		if v := Violation(t.Context(), tr, h); (v != nil) != counts || counts && v.Kind != kind {
+		if v := Violations(t.Context(), tr, h); (len(v) > 0) != counts || counts && v[0].Kind != kind {
 			t.Errorf("the anomaly %s yields the violation %v", kind, v)
 		}
 	}

@@ -1,6 +1,6 @@
 // Package hunted connects a run in containers to the hunt that has started its process. The run reports the
-// load of the engine's machine on its stderr, since the hunt may be on another machine. The round
-// of a soak gets its first key from the hunt.
+// load of the engine's machine on its stderr, since the hunt may be on another machine. The run gets
+// the kinds of the known finds from the hunt, and the round of a soak gets its first key.
 package hunted
 
 import (
@@ -21,6 +21,18 @@ const Variable = "TORTURE_HUNTED"
 
 // Is reports whether a hunt has started this process.
 func Is() bool { return os.Getenv(Variable) != "" }
+
+// knownVariable has the argument of KnownEnv as JSON.
+const knownVariable = "TORTURE_KNOWN_KINDS"
+
+// KnownEnv returns the entry of the environment that gives a run the kinds of anomalies that the lines of --known name.
+func KnownEnv(kinds []string) string { return knownVariable + "=" + string(histories.Encode(kinds)) }
+
+// KnownKinds returns the kinds that a hunt has passed to this process with KnownEnv.
+func KnownKinds() (kinds []string) {
+	_ = json.Unmarshal([]byte(os.Getenv(knownVariable)), &kinds) // there are none without the variable
+	return kinds
+}
 
 // prefix begins the line of a Report.
 const prefix = "to the hunt: "

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/nemesis"
 )
 
 // CheckRepeatable returns an error if the run in dir lacks the files with which its system starts.
@@ -16,6 +18,25 @@ func CheckRepeatable(dir string) error {
 		return fmt.Errorf("%s is a shared copy, without the variables and files of its system. Use the original run, or the command line in the copy's run.json", dir)
 	}
 	return nil
+}
+
+// WithOnly returns m for a replay that has only the faults of script, which may be none. Its verdict asks for no other
+// kinds of faults, and for no other triggers.
+func WithOnly(m store.Manifest, script []histories.Op) store.Manifest {
+	m.Nemesis, m.Schedule, m.Triggers = nil, len(script) > 0, nil // the faults name their triggers
+	for _, op := range script {
+		if f, err := nemesis.Decode(op); err == nil && op.F == histories.Inject {
+			m.Nemesis = append(m.Nemesis, string(f.Kind))
+		}
+	}
+	m.Nemesis = slices.Compact(slices.Sorted(slices.Values(m.Nemesis)))
+	if !slices.Contains(m.Nemesis, string(nemesis.Power)) {
+		m.Writeback = ""
+	}
+	if !m.Schedule {
+		m.Aim, m.Sequence = "", ""
+	}
+	return m
 }
 
 // RepeatCommand returns the command that repeats the run in dir. A shared copy cannot be replayed, so it gets the

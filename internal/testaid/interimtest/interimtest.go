@@ -21,7 +21,7 @@ func NoFalseAlarm(t testing.TB, tr *run.Trial, h histories.History, verdict chec
 	}
 	load := checker.EndingOf(h).From
 	n := load - rand.New(rand.NewPCG(tr.Manifest.Seed, uint64(h.Len()))).IntN(load/2+1)
-	if v := interim.Violation(t.Context(), tr, lawtest.Prefix(h, n)); v != nil {
-		t.Errorf("the run is %s, but its first %d of %d ops show %s: %s", verdict, n, h.Len(), v.Kind, v.Why)
+	if v := interim.Violations(t.Context(), tr, lawtest.Prefix(h, n)); len(v) > 0 {
+		t.Errorf("the run is %s, but its first %d of %d ops show %s: %s", verdict, n, h.Len(), v[0].Kind, v[0].Why)
 	}
 }
