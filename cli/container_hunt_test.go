@@ -14,9 +14,12 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/image"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/reduce"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -188,5 +191,36 @@ func (s strangers) examination(t *testing.T) {
 	}
 	if text := read(t, filepath.Dir(summary), "summary.md"); !strings.Contains(text, "That schedule") {
 		t.Errorf("the summary lacks the examination: %s", text)
+	}
+}
+
+// earlyEnd expects a crash and a stale read to end the load of a hunt's run, unless they may be known.
+func (s strangers) earlyEnd(t *testing.T) {
+	for _, c := range []struct {
+		defect, faults, known, limit string
+		ends                         string // the checker whose anomaly ends the load, or ""
+	}{
+		{"stale-lock", "kill", "lost", "1h", "panics"},
+		{"local-reads", "partition", "unplanned-crash", "1h", "set-full"},
+		{"stale-lock", "kill", "unplanned-crash: another cause", "6s", ""},
+	} {
+		d, r := s.hunt(t, s.file(t, c.defect), "--steady", "--nemesis", c.faults, "--seeds", "1", "--for", "1m", "--no-shrink",
+			"--workload", "set", "--rate", "50", "--time-limit", c.limit, "--interval", "1s", "--timeout", "600ms", "--recovery", "500ms", "--known", write(t, "known", c.known))
+		if d.want(t, exitInvalid); len(r.Groups) == 0 {
+			t.FailNow()
+		}
+		dir := r.Groups[0].Run
+		checked := decode[conduct.Outcome](t, do(t, "check", dir, "--json"))
+		opened, err := store.Open(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		end, early := loadend.Of(opened.History)
+		if early != (c.ends != "") || early && !slices.Contains(kinds.Names(c.ends), end.Anomaly) || checked.State != store.Complete || checked.Verdict != checker.Invalid {
+			t.Errorf("%s, with the line %q: the run is %s and %s, and its load has ended for %q", c.defect, c.known, checked.State, checked.Verdict, end.Anomaly)
+		}
+		if early {
+			do(t, "check", dir).want(t, exitInvalid, "ended the load and the faults after")
+		}
 	}
 }

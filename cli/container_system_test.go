@@ -192,6 +192,7 @@ func TestContainerStranger(t *testing.T) {
 		})
 	}
 	s.part(t, "a hunt examines its find", s.examination)
+	s.part(t, "a hunt ends the load", s.earlyEnd)
 	s.part(t, "wrong leader probe", func(t *testing.T) {
 		file := write(t, "compose.yaml", fmt.Sprintf(`services:
   store:

@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/damage"
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -200,5 +200,5 @@ func (cf *corruptFaults) endedError(m *cluster.Member) string {
 	if cf.staysDown(m) {
 		return corruption.StaysDown
 	}
-	return histories.NotReceived + ": the node ended by itself"
+	return outage.EndedByItself
 }

@@ -35,7 +35,8 @@ func (rc *recoveries) awaitCured(ctx context.Context, m *cluster.Member, f nemes
 // take. After that the node counts as failed, until it answers.
 //
 // victims are all nodes of the cure. If one of them has ended for good, the cure cannot succeed, and
-// the node may wait for that peer for ever. It then gets only twice the time of its first start.
+// the node may wait for that peer for ever. It then gets only twice the time of its first start. It does
+// not count as failed after that, and the run's recovery time still follows.
 func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...string) {
 	rc.mu.Lock()
 	since := rc.since[m.Name]
@@ -43,7 +44,7 @@ func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...s
 		*since = time.Now()
 	}
 	giveUp := since.Add(recoveryLimit(m.Guest.Traits().Recovery))
-	giveUpAlone := since.Add(max(cluster.DefaultRecovery, 2*m.FirstBoot))
+	giveUpAlone := since.Add(2 * m.FirstBoot)
 	rc.mu.Unlock()
 
 	limited, cancel := context.WithTimeout(ctx, max(time.Until(giveUp), cluster.CallTimeout))

@@ -13,6 +13,9 @@ type loadSwitch struct {
 	ahead   histories.Time // by which its clock is ahead; 0: the loop has not ended it
 }
 
+// ended reports whether the loop has ended the main phase. s may be nil.
+func (s *loadSwitch) ended() bool { return s != nil && s.ahead > 0 }
+
 // endLoad ends the main phase and records that, if the context of the loop asks for it.
 func (l *loop) endLoad() error {
 	if l.endDue == nil || l.load == nil || !l.load.running {
@@ -65,7 +68,7 @@ func (s switched) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 func (tr *Trial) expired(start histories.Time, main gen.Generator, now histories.Time) bool {
 	switch g := main.(type) {
 	case *switched:
-		return g.ahead > 0 || tr.expired(start, g.main, now)
+		return g.ended() || tr.expired(start, g.main, now)
 	case interface{ Expired(histories.Time) bool }:
 		return g.Expired(now)
 	}

@@ -61,14 +61,14 @@ func (tr *Trial) rationed(work gen.Generator) gen.Generator {
 
 // finalPhases returns the pause for recovery and the final operations, or nil if the workload has
 // none.
-func (tr *Trial) finalPhases(canaries *canary.Phase) []gen.Generator {
+func (tr *Trial) finalPhases(canaries *canary.Phase, load *loadSwitch) []gen.Generator {
 	m := tr.Manifest
 	final := tr.Workload.FinalPhase(tr.params)
 	if final == nil {
 		return nil
 	}
 	if reads := tr.recoveryReads(); reads != nil {
-		return []gen.Generator{&earlyRecovery{system: realSystem{tr}, canaries: canaries, reads: reads, final: final}}
+		return []gen.Generator{&earlyRecovery{system: realSystem{tr}, canaries: canaries, load: load, reads: reads, final: final}}
 	}
 	final = tr.subject().final(tr.provisional(final))
 	return []gen.Generator{gen.Sleep(m.Recovery), gen.Clients(gen.TimeLimit(tr.finalPatience(), final))}
@@ -87,10 +87,13 @@ func (tr *Trial) extendedPatience() time.Duration {
 }
 
 // phases returns the generator of a whole run that replays no operations of clients, up to the
-// canaries. These may be nil. main is the main phase.
-func (tr *Trial) phases(start histories.Time, main gen.Generator, canaries *canary.Phase) gen.Generator {
-	load := tr.withAftermath(start, main, canaries)
-	g := gen.Phases(append(load, tr.finalPhases(canaries)...)...)
+// canaries. These may be nil. The loop can end the main phase with load, unless that is nil.
+func (tr *Trial) phases(start histories.Time, canaries *canary.Phase, load *loadSwitch) gen.Generator {
+	main := tr.mainPhase(start, canaries)
+	if main != nil && load != nil {
+		main = &switched{load, tr, start, main}
+	}
+	g := gen.Phases(append(tr.withAftermath(start, main, canaries), tr.finalPhases(canaries, load)...)...)
 	if reads := tr.finalReads(); reads != nil {
 		g = rounds.After(g, tr.readBack(reads))
 	}

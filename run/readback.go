@@ -13,6 +13,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/rounds"
@@ -275,7 +276,7 @@ func (p *readBackPlan) reader(read targets.FinalOp, keys []string, skips int) ge
 				return p.reader(read, keys[n:], skips)
 			case read.AnsweredBy(done) && skips > 0:
 				return p.reader(read, keys[n:], skips-1)
-			case read.AnsweredBy(done), done.Error == corruption.StaysDown, first > 0 && done.Time >= first.Add(p.patience):
+			case read.AnsweredBy(done), done.Error == corruption.StaysDown, done.Error == outage.EndedByItself, first > 0 && done.Time >= first.Add(p.patience):
 				return nil
 			}
 			return &afterPause{done.Time.Add(gap), attempt(cmp.Or(first, done.Time))}

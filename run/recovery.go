@@ -8,9 +8,11 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -63,11 +65,13 @@ func (tr *Trial) recoveryReads() (reads []gen.Op) {
 	return reads
 }
 
-// earlyRecovery is a recovery that ends as soon as all serving nodes answer reads, and agree on the result.
+// earlyRecovery is a recovery that ends as soon as all serving nodes answer reads, and agree on the result. It
+// does not wait for a node that has crashed for good.
 // The final operations follow. Their time limits still count from the end of the whole recovery time.
 type earlyRecovery struct {
 	system   realSystem
 	canaries *canary.Phase
+	load     *loadSwitch
 	reads    []gen.Op
 	final    gen.Generator
 
@@ -83,7 +87,7 @@ func (r *earlyRecovery) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.T
 		next.reading = gen.Reserve(nil, gen.Share{Threads: 1, Generator: next.read(0, nil, false)})
 	}
 	if ctx.Time < next.until {
-		if !r.canaries.Healed(ctx) {
+		if !r.canaries.Healed(ctx) && !failedUndamaged(ctx) {
 			return nil, &next, min(ctx.Time.Add(roundPause), next.until) // no event tells a generator of the heal
 		}
 		op, rest, at := gen.Ask(next.reading, ctx)
@@ -97,7 +101,23 @@ func (r *earlyRecovery) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.T
 	}
 	from := max(ctx.Time, next.until)
 	limit := (from - ctx.Time).Duration() + tr.finalPatience()
-	return gen.Clients(gen.TimeLimit(limit, r.system.finalFrom(from, r.final))).Op(ctx)
+	var final gen.Generator = &untilServed{final: r.final, round: r.final}
+	if r.load.ended() && failedUndamaged(ctx) && ctx.Time >= next.until {
+		// The hunt has its find, and the other nodes have had the recovery time. They get more only where no-recovery
+		// may rest on it. With a failed node, the wait for a leader is too short for that. Without a heal, the
+		// checker judges no node at all, unless only a change of membership remains.
+		if final = r.final; r.canaries.Faulty() && !slices.Contains(tr.kinds, nemesis.Membership) {
+			from = from.Add(-tr.Manifest.Recovery)
+		}
+	}
+	return gen.Clients(gen.TimeLimit(limit, r.system.limited(from, final))).Op(ctx)
+}
+
+// failedUndamaged reports whether some node has failed, and none has a damaged file. The cure of a fault at the failed
+// node is never verified, so the recovery must not wait for the heal.
+func failedUndamaged(ctx gen.Context) bool {
+	return slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Failed }) &&
+		!slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Damaged })
 }
 
 func (r *earlyRecovery) Update(ctx gen.Context, ev gen.Op) gen.Generator {
@@ -112,6 +132,12 @@ func (r earlyRecovery) read(n int, agreed []string, reconnect bool) gen.Generato
 	return gen.Then(canary.RecoveryRead(r.reads[n%nodes], r.until, reconnect), func(done gen.Op) gen.Generator {
 		result := sortedElements(done.Value)
 		switch {
+		case done.Error == outage.EndedByItself && nodes == 1:
+			return nil
+		case done.Error == outage.EndedByItself:
+			others := r
+			others.reads = slices.Delete(slices.Clone(r.reads), n%nodes, n%nodes+1)
+			return others.read(0, nil, false)
 		case done.Type != histories.OK, n > 0 && !slices.Equal(result, agreed):
 			mayBeDisconnected := done.Type == histories.Fail && done.Error != string(system.NotLeader)
 			return &afterPause{done.Time.Add(failurePause), r.read(0, nil, mayBeDisconnected)}

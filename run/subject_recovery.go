@@ -17,12 +17,14 @@ func (s ownNodes) final(g gen.Generator) gen.Generator { return s.tr.clock().fin
 func (ownNodes) canaries() *canary.Phase { return nil }
 
 // final gives a silent cluster the whole time, since a real system may need that long for an election.
-func (s realSystem) final(g gen.Generator) gen.Generator { return s.finalFrom(0, g) }
+func (s realSystem) final(g gen.Generator) gen.Generator {
+	return s.limited(0, &untilServed{final: g, round: g})
+}
 
-// finalFrom is like final, with limits that count from the given time. With 0, they count from the first operation.
-func (s realSystem) finalFrom(began histories.Time, g gen.Generator) gen.Generator {
+// limited returns the final operations g, with limits that count from the given time. With 0, they count from the first operation.
+func (s realSystem) limited(began histories.Time, g gen.Generator) gen.Generator {
 	m := s.tr.Manifest
-	return &givingUp{final: &untilServed{final: g, round: g}, failed: m.Recovery + m.Timeout, silent: s.tr.finalPatience(), began: began}
+	return &givingUp{final: g, failed: m.Recovery + m.Timeout, silent: s.tr.finalPatience(), began: began}
 }
 
 // canaries sends no more requests than the first phase of the load, since the baseline may have had no more.

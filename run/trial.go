@@ -244,12 +244,10 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		limit = max(limit, histories.Time(m.End))
 	} else {
 		p.canaries = tr.subject().canaries()
-		main := tr.mainPhase(start, p.canaries)
-		if main != nil && tr.clock().mayBeLate() {
+		if !tr.Place.InProcess() {
 			p.load = &loadSwitch{}
-			main = &switched{p.load, tr, start, main}
 		}
-		p.Generator = tr.phases(start, main, p.canaries)
+		p.Generator = tr.phases(start, p.canaries, p.load)
 	}
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start

@@ -6,10 +6,12 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/outage"
 )
 
 // unlessDeclined is the generator of one node's final operations. A node with a damaged file need not
-// answer them. So they end if such a node stays down, or has answered none for some time.
+// answer them. So they end if such a node stays down, or has answered none for some time. They also end
+// at a node that has crashed for good.
 type unlessDeclined struct {
 	final    gen.Generator
 	node     string
@@ -38,6 +40,8 @@ func (g *unlessDeclined) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next := *g
 	if next.final = gen.Tell(g.final, ctx, ev); ev.Type == histories.OK && ev.Node == g.node {
 		next.since = ev.Time
+	} else if ev.Error == outage.EndedByItself && ev.Node == g.node {
+		next.final = nil
 	}
 	return &next
 }

@@ -108,7 +108,7 @@ func leasedLocks(serving int) Workload {
 // lastAcquires returns the next round of final acquires, or nil in the end. A last acquire of each
 // lock shows tokens that the last fault has undone, and a lease that never ends. Each lock has one of
 // the first n clients for that, so no other client keeps it waiting. If that client's node answers
-// not-leader, the lock passes to the next client.
+// not-leader or stays down, the lock passes to the next client.
 func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) gen.Generator {
 	acquired, refusals := map[string]bool{}, map[string]int{} // by key
 	for _, op := range finals {
@@ -120,7 +120,7 @@ func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) 
 			refusals[string(op.Key)]++
 		}
 	}
-	answered := FinalOp{Refusal: string(system.NotLeader)}.AnsweredBy
+	answered := func(done gen.Op) bool { return done.Type == histories.OK || refused(done) }
 	clients, open := slices.Repeat([]gen.Share{{Threads: 1}}, n), false
 	for i := range objects {
 		key := p.nthKey(i)

@@ -6,6 +6,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/system"
 )
@@ -53,7 +54,7 @@ func awaitsService(finals []gen.Op) bool {
 }
 
 // refused reports whether a completion is the answer of a node that leaves the operation to another one.
-// A damaged node that stays down does so too.
+// A damaged node that stays down does so too, and so does a node that has crashed for good.
 func refused(done gen.Op) bool {
-	return done.Type == histories.Fail && (done.Error == string(system.NotLeader) || done.Error == corruption.StaysDown)
+	return done.Type == histories.Fail && (done.Error == string(system.NotLeader) || done.Error == corruption.StaysDown || done.Error == outage.EndedByItself)
 }

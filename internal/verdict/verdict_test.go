@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
@@ -83,6 +84,8 @@ func examples() []example {
 	system := Circumstances{Nodes: []string{"n1"}, Manifest: store.Manifest{System: true}}
 	reread := histories.Op{F: "read", Node: "n1", Final: true}
 	rereads := [][]histories.Op{read, call(catchup.With(reread, catchup.Overdue, false), histories.OK, ""), call(catchup.With(reread, catchup.Overdue, true), histories.OK, "")}
+	ended := [][]histories.Op{read, {{Process: histories.World, Type: histories.Info, F: loadend.Record, Value: histories.Encode("lost")}}}
+	noKill := health.Stats(health.StatsOptions{Faults: []string{"kill"}})
 	var late []int
 	for op := 4; op < 80; op++ {
 		late = append(late, op)
@@ -99,6 +102,8 @@ func examples() []example {
 		{name: "not served", c: external, health: stuck, want: checker.Unknown, rule: "external"},
 		{name: "an object is gone", c: external, health: finds("recovery", "lost-object", "", 0), want: checker.Invalid},
 		{name: "still running", c: Circumstances{Ongoing: true}, health: stuck, want: checker.Unknown, rule: "ongoing"},
+		{name: "the load ended for a violation", c: real, ops: ended, workload: finds("work", "lost", "", 1), health: noKill, want: checker.Invalid, rule: "load-ended"},
+		{name: "the violation is gone", c: real, ops: ended, health: noKill, want: checker.Vacuous, says: "no kill fault was injected"},
 		{name: "overloaded", c: real, ops: [][]histories.Op{read, busy}, health: stuck, want: checker.Unknown, rule: "overload"},
 		{name: "the seventeenth outlasts the overload", c: real, ops: [][]histories.Op{slices.Repeat(read, 10), busy, slices.Repeat(read, 10)},
 			health: finds("recovery", "no-recovery", "", append(late[:checker.CasesMax:checker.CasesMax], 40)...), want: checker.Invalid, rule: "overload", says: "op 40"},

@@ -19,10 +19,6 @@ import (
 	"github.com/torture-harness/torture/run"
 )
 
-// shapeTime is the time for which the load outlasts an anomaly of clients. The shape of its damage depends on
-// the writes after it: only these tell a tail from a gap.
-const shapeTime = 3 * time.Second
-
 // A loadEnder ends the load of a hunt's run once a new violation is certain.
 type loadEnder struct {
 	known   []string                    // the kinds of anomalies that the lines of --known name
@@ -73,7 +69,7 @@ func (e *loadEnder) consider(h histories.History, violations []checker.Anomaly) 
 	a := &violations[i]
 	end := loadend.End{Anomaly: a.Kind}
 	if !symptom.IsCrash(a.Kind) && len(a.Ops) > 0 {
-		end.At = h.Time(slices.Max(a.Ops)).Duration() + shapeTime
+		end.At = h.Time(slices.Max(a.Ops)).Duration() + loadend.ShapeTime
 	}
 	e.end.CompareAndSwap(nil, &end)
 	return a

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -118,6 +119,7 @@ type applicationRun struct {
 	system system.System
 	store.Manifest
 	script []histories.Op
+	due    loadend.Due // may be nil
 }
 
 // newApplicationRun returns a run of 10 s in which fault lasts from 3 s to the end. Without a fault, the seed draws them.
@@ -152,7 +154,7 @@ func (r applicationRun) at(t *testing.T, d design) outcome {
 		w.replicas[node], w.roles = replica{}, append(w.roles, histories.Player{Node: node, Declared: tr.Cast[i].Role})
 	}
 	var ops histories.Builder
-	if err := run.Loop(t.Context(), tr.Plan(0), &applicationWorld{world: w, design: d}, ops.Add); err != nil {
+	if err := run.Loop(loadend.When(t.Context(), r.due), tr.Plan(0), &applicationWorld{world: w, design: d}, ops.Add); err != nil {
 		t.Fatal(err)
 	}
 	h := ops.History()

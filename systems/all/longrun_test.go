@@ -66,7 +66,7 @@ func (s subject) memoryOfLoop(t *testing.T, operations int) int {
 func TestInventedValuesShowDuringTheLoad(t *testing.T) {
 	for _, workload := range []string{"register", "set", "list-append", "queue", "kafka"} {
 		o := subjectOf(anySystem(), workload, "", 1).run(t, behaviour{invents: true})
-		if interim.Violation(t.Context(), o.trial, lawtest.Prefix(o.history, checker.EndingOf(o.history).From/2)) == nil {
+		if len(interim.Violations(t.Context(), o.trial, lawtest.Prefix(o.history, checker.EndingOf(o.history).From/2))) == 0 {
 			t.Errorf("%s: %v, but half of the load shows no violation", workload, o)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 // A behaviour says how a store differs from a correct and fast one. Each field may be zero.
 type behaviour struct {
 	faultless bool // no node is killed
+	incurable bool // the end of the kill is not verified
 
 	// answer decides the outcome of an operation that arrives at op.Node at op.Time. With OK, the
 	// store performs it. With Fail, the node refuses it with the error. With Info, the client times
@@ -148,6 +149,11 @@ func (w *world) enact(op histories.Op) {
 			record(histories.Named(node), histories.CrashRecord, histories.Crash{Kind: string(fault.Kind)})
 		}
 		w.down, w.ready = fault.Targets, append(w.ready, op)
+		return
+	}
+	if w.incurable {
+		op.Type, op.Value = histories.Info, histories.Encode(nemesis.Evidence{ID: fault.ID, Kind: fault.Kind})
+		w.ready = append(w.ready, op)
 		return
 	}
 	for _, node := range w.down {

@@ -107,6 +107,9 @@ func (p *Phase) Note(ctx gen.Context, ev histories.Op) (op histories.Op, recorde
 	return ev, true
 }
 
+// Faulty reports whether the end of some fault has not been verified.
+func (p *Phase) Faulty() bool { return p.account.Faulty() }
+
 // Healed reports whether all faults have ended, and no node has failed or has damaged data.
 func (p *Phase) Healed(ctx gen.Context) bool {
 	impaired := func(node histories.Player) bool { return node.Failed || node.Damaged }
