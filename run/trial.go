@@ -244,7 +244,10 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		limit = max(limit, histories.Time(m.End))
 	} else {
 		p.canaries = tr.subject().canaries()
-		p.Generator = tr.phases(start, p.canaries)
+		if !tr.Place.InProcess() {
+			p.load = &loadSwitch{}
+		}
+		p.Generator = tr.phases(start, p.canaries, p.load)
 	}
 	p.Generator = nemesis.Administered(p.Generator, tr.faults.Cluster)
 	limit += start
