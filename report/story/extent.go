@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/timeline"
@@ -29,6 +30,21 @@ var losses = map[extent.Unit]struct{ noun, one, several string }{
 func (s *scene) measured(damage *extent.Index) *scene {
 	s.harm = damage.Of(s.Anomaly)
 	return s
+}
+
+// acknowledgedLoss returns the index of an anomaly like anomalies[i] that begins with an acknowledged request, or else i.
+// The whole damage counts only acknowledged writes, so a request of unknown outcome would be no example of it.
+func acknowledgedLoss(h histories.History, damage *extent.Index, anomalies []checker.Anomaly, i int) int {
+	beginsWith := func(a checker.Anomaly, t histories.Type) bool {
+		return len(a.Ops) > 0 && h.Process(slices.Min(a.Ops)).Client() && h.Type(slices.Min(a.Ops)) == t
+	}
+	if d := damage.Of(anomalies[i]); d.Missing == 0 || d.Shape == extent.Unacknowledged || !beginsWith(anomalies[i], histories.Info) {
+		return i
+	}
+	if j := slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind == anomalies[i].Kind && beginsWith(a, histories.OK) }); j >= 0 {
+		return j
+	}
+	return i
 }
 
 // withinDamage returns the index of an anomaly like anomalies[i] that does not precede its damage, or else i. A single loss
