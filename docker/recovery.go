@@ -34,9 +34,10 @@ func (rc *recoveries) awaitCured(ctx context.Context, m *cluster.Member, f nemes
 // The wait has one limit for all attempts to cure: one and a half times the time that the guest may
 // take. After that the node counts as failed, until it answers.
 //
-// victims are all nodes of the cure. If one of them has ended for good, the cure cannot succeed, and
-// the node may wait for that peer for ever. It then gets only twice the time of its first start. It does
-// not count as failed after that, and the run's recovery time still follows.
+// victims are all nodes of the cure. If one of them has ended for good, the node may wait for that peer
+// for ever. It then gets only twice the time of its first start. It does not count as failed after that, and
+// the run's recovery time still follows. Only beside a damaged peer can the cure still succeed, so there the
+// node gets at least the default recovery time.
 func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...string) {
 	rc.mu.Lock()
 	since := rc.since[m.Name]
@@ -44,7 +45,11 @@ func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...s
 		*since = time.Now()
 	}
 	giveUp := since.Add(recoveryLimit(m.Guest.Traits().Recovery))
-	giveUpAlone := since.Add(2 * m.FirstBoot)
+	alone := 2 * m.FirstBoot
+	if slices.ContainsFunc(victims, func(name string) bool { return rc.cluster.Roster.Player(name).Damaged }) {
+		alone = max(alone, cluster.DefaultRecovery)
+	}
+	giveUpAlone := since.Add(alone)
 	rc.mu.Unlock()
 
 	limited, cancel := context.WithTimeout(ctx, max(time.Until(giveUp), cluster.CallTimeout))

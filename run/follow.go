@@ -60,6 +60,7 @@ type following struct {
 
 	names  follow.Names
 	faults []nemesis.Fault // those that hold nodes to their names
+	curing []string        // IDs of the faults whose cure has begun
 	used   []string        // nodes that clients have used
 }
 
@@ -98,12 +99,28 @@ func (f *following) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 	}
 	// Among several nodes that pass a real system's probe, the newest leader is unknown.
 	if leading := ctx.Playing(f.primary); f.whole || op.F == histories.Inject && len(leading) == 1 {
-		next.names = f.names.Following(ctx.Nodes, f.led(*op), leading, f.faults, f.used...)
+		next.names = f.names.Following(ctx.Nodes, f.led(*op), leading, f.holding(*op), f.used...)
 	}
 	return next.rename(*op), &next, at
 }
 
-// rename returns op with the names of the replay, and updates f.faults and f.used.
+// holding returns the faults that hold nodes to their names when op begins. A triggered fault strikes the node of its
+// event in any case, so later faults must follow it there. Only a fault whose cure has not begun prevents that.
+func (f *following) holding(op gen.Op) []nemesis.Fault {
+	if fault, _ := nemesis.Decode(op); f.whole || !followsEvent(fault) {
+		return f.faults
+	}
+	return slices.DeleteFunc(slices.Clone(f.faults), func(earlier nemesis.Fault) bool {
+		return slices.Contains(f.curing, earlier.ID) && !faultkind.Of(earlier.Kind).Damages
+	})
+}
+
+// followsEvent reports whether nemesis.Script has aimed f at the node of its event.
+func followsEvent(f nemesis.Fault) bool {
+	return f.Params.Trigger != nil && f.Params.Trigger.Node != ""
+}
+
+// rename returns op with the names of the replay, and notes its fault or its node.
 func (f *following) rename(op gen.Op) *gen.Op {
 	switch {
 	case op.Process.Client():
@@ -112,11 +129,12 @@ func (f *following) rename(op gen.Op) *gen.Op {
 		}
 	case op.F == histories.Inject:
 		fault, _ := nemesis.Decode(op) // the script was checked
-		// nemesis.Script has already aimed a triggered fault at the node of its event.
-		if t := fault.Params.Trigger; f.whole || t == nil || t.Node == "" {
+		if f.whole || !followsEvent(fault) {
 			fault = fault.Renamed(f.names.Of)
 		}
 		op.Value, f.faults = histories.Encode(fault), append(slices.Clip(f.faults), fault)
+	case op.F == histories.Cure:
+		f.curing = append(slices.Clip(f.curing), faultID(op))
 	}
 	return &op
 }

@@ -62,3 +62,18 @@ func TestRestartingNodeKeepsItsName(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise a fault that overlapped the triggered one would strike a second node.
+func TestNamesFollowATriggeredFaultDuringACure(t *testing.T) {
+	kill := nemesis.Fault{ID: "a", Kind: nemesis.Kill, Targets: []string{"n1"}}
+	cued := nemesis.Fault{ID: "b", Kind: nemesis.Pause, Targets: []string{"n3"}, Params: nemesis.Params{Trigger: &nemesis.Trigger{On: nemesis.OnLeader, Node: "n3"}}}
+	f := &following{}
+	f.rename(nemesis.InjectOp(kill))
+	if held := f.holding(nemesis.InjectOp(cued)); len(held) != 1 {
+		t.Errorf("before the cure, the faults %v hold their nodes", held)
+	}
+	f.rename(nemesis.CureOp(kill))
+	if held, usual := f.holding(nemesis.InjectOp(cued)), f.holding(nemesis.InjectOp(kill)); len(held) != 0 || len(usual) != 1 {
+		t.Errorf("during the cure, %v hold their nodes against a triggered fault, and %v against another", held, usual)
+	}
+}

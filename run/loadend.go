@@ -43,7 +43,8 @@ func (s switched) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	ctx.Time += s.ahead
 	op, main, wake := gen.Ask(s.main, ctx)
 	s.main = main
-	s.running = main != nil && !s.tr.expired(s.start, &s, ctx.Time)
+	rounds, isSequence := main.(interface{ Finished(histories.Time) bool })
+	s.running = main != nil && !s.tr.expired(s.start, &s, ctx.Time) && !(isSequence && rounds.Finished(ctx.Time))
 	if op != nil && s.ahead > 0 {
 		op = new(*op)
 		op.Time -= s.ahead
@@ -54,8 +55,8 @@ func (s switched) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	return op, &s, max(0, wake-s.ahead)
 }
 
-// Update hides the events of clients from a phase that has ended. The canaries continue its workload, which must
-// not see the wrong time.
+// Update passes no event of a client to a phase that has ended. The test of recovery goes on with the same
+// workload, so that workload must never see the time that was set ahead.
 func (s switched) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if s.ahead == 0 || !ev.Process.Client() {
 		ctx.Time, ev.Time = ctx.Time+s.ahead, ev.Time+s.ahead

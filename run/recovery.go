@@ -103,10 +103,12 @@ func (r *earlyRecovery) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.T
 	limit := (from - ctx.Time).Duration() + tr.finalPatience()
 	var final gen.Generator = &untilServed{final: r.final, round: r.final}
 	if r.load.ended() && failedUndamaged(ctx) && ctx.Time >= next.until {
-		// The hunt has its find, and the other nodes have had the recovery time. They get more only where no-recovery
-		// may rest on it. With a failed node, the wait for a leader is too short for that. Without a heal, the
-		// checker judges no node at all, unless only a change of membership remains.
-		if final = r.final; r.canaries.Faulty() && !slices.Contains(tr.kinds, nemesis.Membership) {
+		// The hunt has its find, and the other nodes have had the recovery time. A further wait for a leader would be
+		// too short to prove no-recovery.
+		final = r.final
+		// Before the heal, the checker judges no node's recovery, so the final operations need no recovery time. A change
+		// of membership is the exception, since it may stay in force.
+		if r.canaries.Faulty() && !slices.Contains(tr.kinds, nemesis.Membership) {
 			from = from.Add(-tr.Manifest.Recovery)
 		}
 	}

@@ -12,9 +12,12 @@ import (
 // Record is the name of the world's record of an early end. Its value is the kind of the anomaly, as a string.
 const Record = "load-ended"
 
-// ShapeTime is the time for which the load outlasts an anomaly of clients. The shape of its damage depends on
-// the writes after it: only these tell a tail from a gap.
-const ShapeTime = 3 * time.Second
+// The load outlasts an anomaly of clients by ShapeTime, and by ShapeWrites acknowledged writes. The shape of
+// its damage depends on the writes after it: only these tell a tail from a gap.
+const (
+	ShapeTime   = 3 * time.Second
+	ShapeWrites = 24
+)
 
 // A Due function returns the kind of the anomaly for which the load must end at the time now, or "". The loop
 // calls it before each operation, so it must not block.

@@ -51,14 +51,13 @@ func (e *evidence) waited() time.Duration {
 	return max(0, t.Time(e.h.Len())-max(t.Time(checker.EndingOf(e.h).From), recovery.End(e.h))).Duration()
 }
 
-// endedLoad reports whether the run has ended its load for a violation, and still has one. Without a violation, as under
-// a weaker model, the run is vacuous for all that it has left out.
-func (e *evidence) endedLoad() bool {
-	if !e.RealTime || e.r.Verdict != checker.Invalid {
-		return false
+// endedFor returns the kind of the anomaly for which a hunt has ended the run's load, or "".
+func (e *evidence) endedFor() string {
+	if !e.RealTime {
+		return ""
 	}
-	_, early := loadend.Of(e.h)
-	return early
+	end, _ := loadend.Of(e.h)
+	return end.Anomaly
 }
 
 // lacksTime reports whether a says that too little happened under load, so that a longer load might have prevented it.

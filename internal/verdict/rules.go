@@ -59,7 +59,7 @@ var rules = []rule{
 		},
 		says: fixed("the run goes on")},
 	{code: "load-ended", effect: vacuous,
-		when:   (*evidence).endedLoad,
+		when:   func(e *evidence) bool { return e.r.Verdict == checker.Invalid && e.endedFor() != "" },
 		covers: (*evidence).lacksTime,
 		says:   fixed("the load and the faults ended early, since a violation was certain")},
 	{code: "overload", effect: excuse,
@@ -120,6 +120,11 @@ var rules = []rule{
 			}
 			return which + " began and succeeded while all nodes were paused or down, so the client talks to something else than these nodes. " +
 				"Make it connect only to the addresses in its requests, and not to one that the system advertises. Turn its cache off"
+		}},
+	{code: "violation-gone", effect: vacuous,
+		when: func(e *evidence) bool { return e.r.Verdict == checker.Valid && e.endedFor() != "" },
+		says: func(e *evidence, _ anomaly) string {
+			return fmt.Sprintf("the load ended early for the anomaly %.100s, which this check does not report", e.endedFor())
 		}},
 	{code: "incomplete", effect: unknown,
 		when: (*evidence).incomplete,

@@ -9,9 +9,11 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
+	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/adapter/interim"
 	"github.com/torture-harness/torture/internal/extent"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/real/hunted"
@@ -21,15 +23,27 @@ import (
 
 // A loadEnder ends the load of a hunt's run once a new violation is certain.
 type loadEnder struct {
-	known   []string                    // the kinds of anomalies that the lines of --known name
-	records []histories.Op              // the ops so far, without those of clients
-	grown   atomic.Bool                 // the load has gone on since the latest check
-	end     atomic.Pointer[loadend.End] // nil: no new violation is certain
+	known   []string                   // the kinds of anomalies that the lines of --known name
+	records []histories.Op             // the ops so far, without those of clients
+	grown   atomic.Bool                // the load has gone on since the latest check
+	writes  int                        // acknowledged so far
+	end     atomic.Pointer[plannedEnd] // nil: no new violation is certain
+}
+
+// A plannedEnd is the end of a load, which also waits until the run has that number of acknowledged writes.
+type plannedEnd struct {
+	loadend.End
+	writes int
+}
+
+// isWrite reports whether op acknowledges a write.
+func isWrite(op histories.Op) bool {
+	return op.Process.Client() && op.Type == histories.OK && !gen.ReadOnly(op)
 }
 
 // endingLoad returns the context for the loop of the run tr in dir, which ends its load early if a hunt has started it.
-// note and stop are as for Conductor.Meanwhile. The round of a soak keeps its length, since the next round would only
-// take its place, with the same load at the same system.
+// note and stop are as for Conductor.Meanwhile. The round of a soak keeps its length. The next round would
+// only continue the same load at the same system.
 func (c *Conductor) endingLoad(ctx context.Context, tr *run.Trial, dir string) (_ context.Context, note func(histories.Op), stop func()) {
 	if !hunted.Is() || tr.Place.InProcess() || tr.Place.External {
 		return ctx, func(histories.Op) {}, func() {}
@@ -49,10 +63,15 @@ func (c *Conductor) endingLoad(ctx context.Context, tr *run.Trial, dir string) (
 // note takes the run's next op. It judges a crash at once, which needs no op of a client.
 func (e *loadEnder) note(ctx context.Context, op histories.Op) {
 	if op.Process.Client() {
-		e.grown.Store(op.Ext[histories.Aftermath] == nil)
+		if e.grown.Store(op.Ext[histories.Aftermath] == nil); isWrite(op) {
+			e.writes++
+		}
 		return
 	}
-	if e.records = append(e.records, op); op.F != histories.CrashRecord {
+	if e.records = append(e.records, op); op.F != histories.CrashRecord || e.end.Load() != nil {
+		return
+	}
+	if crash, _ := histories.Decode[histories.Crash](op); faultkind.Of(crash.Kind).Ends { // a fault has caused it
 		return
 	}
 	if h, err := histories.Of(e.records...); err == nil {
@@ -67,9 +86,15 @@ func (e *loadEnder) consider(h histories.History, violations []checker.Anomaly) 
 		return nil
 	}
 	a := &violations[i]
-	end := loadend.End{Anomaly: a.Kind}
+	end := plannedEnd{End: loadend.End{Anomaly: a.Kind}}
 	if !symptom.IsCrash(a.Kind) && len(a.Ops) > 0 {
-		end.At = h.Time(slices.Max(a.Ops)).Duration() + loadend.ShapeTime
+		last := slices.Max(a.Ops)
+		end.At, end.writes = h.Time(last).Duration()+loadend.ShapeTime, loadend.ShapeWrites
+		for i := range last {
+			if isWrite(h.At(i)) {
+				end.writes++
+			}
+		}
 	}
 	e.end.CompareAndSwap(nil, &end)
 	return a
@@ -77,7 +102,7 @@ func (e *loadEnder) consider(h histories.History, violations []checker.Anomaly) 
 
 // due implements loadend.Due.
 func (e *loadEnder) due(now histories.Time) string {
-	if end := e.end.Load(); end != nil && now.Duration() >= end.At {
+	if end := e.end.Load(); end != nil && now.Duration() >= end.At && e.writes >= end.writes {
 		return end.Anomaly
 	}
 	return ""
@@ -90,7 +115,7 @@ func mayBeKnown(a checker.Anomaly, known []string) bool {
 	if len(possible) == 0 { // the checker of another module may have any kind
 		return len(known) > 0
 	}
-	story := func(kind string) string { return symptom.Story(kind, string(extent.Gaps)) } // no shape joins more kinds
+	story := func(kind string) string { return symptom.Story(kind, string(extent.Gaps)) } // gaps is the shape that joins the most kinds
 	return slices.ContainsFunc(append(possible, a.Kind), func(kind string) bool {
 		return slices.ContainsFunc(known, func(k string) bool { return story(k) == story(kind) })
 	})

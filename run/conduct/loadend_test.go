@@ -45,6 +45,12 @@ func TestTheLoadOutlastsTheFirstNewAnomalyOfClients(t *testing.T) {
 	}
 	e := &loadEnder{known: []string{"lost"}}
 	e.consider(h, []checker.Anomaly{{Kind: "lost", Part: "set-full", Ops: []int{0}}, {Kind: "G1c", Part: "list-append", Ops: []int{0, 1}}})
+	for range loadend.ShapeWrites {
+		if got := e.due(read.Add(time.Hour)); got != "" {
+			t.Fatalf("after %d writes, the load ends for %q", e.writes, got)
+		}
+		e.note(t.Context(), histories.Op{Type: histories.OK, F: "write"})
+	}
 	if before, at := e.due(read.Add(loadend.ShapeTime)-1), e.due(read.Add(loadend.ShapeTime)); before != "" || at != "G1c" {
 		t.Errorf("the load ends for %q, and then for %q", before, at)
 	}

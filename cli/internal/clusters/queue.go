@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/reach"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
@@ -186,7 +187,9 @@ func (q *Queue) Done(s hunt.Seed, o *conduct.Outcome) {
 	for _, id := range o.Exposed {
 		q.exposed[workload.Defect(id)] = true
 	}
-	l.hadChance = l.hadChance || l.lead.sequence != "" && l.lead.sequence == o.Manifest.Sequence || slices.Contains(o.Exposed, string(l.lead.defect))
+	_, endedEarly := loadend.Of(o.History)
+	hadSequence := l.lead.sequence != "" && l.lead.sequence == o.Manifest.Sequence && !endedEarly
+	l.hadChance = l.hadChance || hadSequence || slices.Contains(o.Exposed, string(l.lead.defect))
 	if len(o.Manifest.Nemesis) > 0 {
 		q.noteFaults(l.lead, s, o)
 	}

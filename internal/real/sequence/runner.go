@@ -89,6 +89,9 @@ func (r runner) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	return &r
 }
 
+// Finished reports whether the load is over at the time now, so that only cures remain.
+func (r runner) Finished(now histories.Time) bool { return r.work == nil && now >= r.end }
+
 // advance performs steps until one of them waits, or until r.op is set.
 func (r *runner) advance() {
 	for r.op == nil {
