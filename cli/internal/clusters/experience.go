@@ -64,72 +64,113 @@ func (f features) pairs() (all []pair) {
 	return all
 }
 
+func (f features) all() []feature { return slices.Concat(f.faults, f.situation) }
+
 // experience has the settings and the results of a hunt's runs so far.
 type experience struct {
 	pairs map[pair]bool // of all runs that have begun
 
-	// A rediscovery is a run with only known anomalies, or one whose first symptom is that of another run too.
-	runs, rediscoveries map[feature]int // by the features of these runs; the zero feature counts them all
-	// firstSightings has the features of the only run with each symptom, and nil from its second run on.
-	firstSightings map[symptom.Key][]feature
+	draws    int             // seeds whose features are known
+	drawn    map[feature]int // those of them with each feature
+	runs     []endedRun      // the latest ones
+	symptoms map[symptom.Key]int
+	blame    map[feature]float64 // the chance that a feature alone leads to a rediscovery
 }
 
-func newExperience() experience {
-	return experience{pairs: map[pair]bool{}, runs: map[feature]int{}, rediscoveries: map[feature]int{}, firstSightings: map[symptom.Key][]feature{}}
+// An endedRun is a run with the faults that it has really had.
+type endedRun struct {
+	features []feature
+	symptom  symptom.Key // its first one; zero: it has none
+	known    bool
 }
 
-func (e experience) begin(f features) {
+func newExperience() *experience {
+	return &experience{pairs: map[pair]bool{}, drawn: map[feature]int{}, symptoms: map[symptom.Key]int{}}
+}
+
+// draw notes the features of a seed that may or may not run.
+func (e *experience) draw(f features) {
+	e.draws++
+	for _, x := range f.all() {
+		e.drawn[x]++
+	}
+}
+
+func (e *experience) begin(f features) {
 	for _, p := range f.pairs() {
 		e.pairs[p] = true
 	}
 }
 
 // novelty returns the share of the pairs of f that no run has had.
-func (e experience) novelty(f features) float64 {
+func (e *experience) novelty(f features) float64 {
 	all := f.pairs()
 	count := max(1, len(all))
 	return float64(len(slices.DeleteFunc(all, func(p pair) bool { return e.pairs[p] }))) / float64(count)
 }
 
+// runsRemembered bounds the time and the memory of an estimate.
+const runsRemembered = 300
+
 // end adds the result s of a run with the features f.
-func (e experience) end(f features, s hunt.Seed) {
-	all := slices.Concat([]feature{{}}, f.faults, f.situation)
-	count := func(counts map[feature]int, features []feature) {
-		for _, f := range features {
-			counts[f]++
+func (e *experience) end(f features, s hunt.Seed) {
+	r := endedRun{features: f.all(), known: s.Known}
+	if i := slices.IndexFunc(s.Symptoms, func(s hunt.Symptom) bool { return s.Follows == nil }); i >= 0 {
+		first := s.Symptoms[i]
+		r.symptom = symptom.Key{Story: symptom.Story(first.Anomaly, first.Shape), Shape: first.Shape, Cause: first.Cause, Service: first.Service}
+		e.symptoms[r.symptom]++
+	}
+	e.runs = append(e.runs[max(0, len(e.runs)+1-runsRemembered):], r)
+	e.estimate()
+}
+
+// isRediscovery reports whether r has only known anomalies, or the same first symptom as another run.
+func (e *experience) isRediscovery(r endedRun) bool { return r.known || e.symptoms[r.symptom] > 1 }
+
+// estimateRounds is the number of iterations of an estimate. Further ones hardly change it.
+const estimateRounds = 30
+
+// estimate sets e.blame. It fits a noisy-OR model by expectation maximization: each rediscovery is shared among the
+// features of its run, by their blame so far. So a feature that only occurs beside the real cause loses its blame.
+//
+// Each feature gets one further run without a rediscovery, which keeps its blame below 1. A feature of all seeds gets no
+// blame. It could explain every rediscovery, but no choice of a seed avoids it.
+func (e *experience) estimate() {
+	runs := map[feature]float64{}
+	e.blame = map[feature]float64{}
+	for _, r := range e.runs {
+		for _, f := range r.features {
+			if runs[f]++; e.isRediscovery(r) && e.drawn[f] < e.draws {
+				e.blame[f] = 0.5
+			}
 		}
 	}
-	count(e.runs, all)
-	i := slices.IndexFunc(s.Symptoms, func(s hunt.Symptom) bool { return s.Follows == nil })
-	if i < 0 {
-		return
+	for range estimateRounds {
+		shares := map[feature]float64{}
+		for _, r := range e.runs {
+			if chance := 1 - e.spares(r.features); chance > 0 && e.isRediscovery(r) {
+				for _, f := range r.features {
+					shares[f] += e.blame[f] / chance
+				}
+			}
+		}
+		for f := range e.blame {
+			e.blame[f] = shares[f] / (runs[f] + 1)
+		}
 	}
-	first := s.Symptoms[i]
-	key := symptom.Key{Story: symptom.Story(first.Anomaly, first.Shape), Shape: first.Shape, Cause: first.Cause, Service: first.Service}
-	earlier, seen := e.firstSightings[key]
-	if !seen && !s.Known {
-		e.firstSightings[key] = all
-		return
-	}
-	count(e.rediscoveries, earlier)
-	count(e.rediscoveries, all)
-	e.firstSightings[key] = nil
 }
 
-// priorRuns is the number of average runs with which the rate of each feature begins. Without them, one rediscovery
-// would blame all the rare features of its run.
-const priorRuns = 2
-
-// prospect returns the chance that a run with the features f is no rediscovery, relative to the hunt's average run.
-// The worst feature decides. The result is above 0, and at most 1.
-func (e experience) prospect(f features) float64 {
-	average := float64(e.rediscoveries[feature{}]) / float64(e.runs[feature{}]+1)
-	worst := average
-	for _, f := range slices.Concat(f.faults, f.situation) {
-		worst = max(worst, (float64(e.rediscoveries[f])+priorRuns*average)/float64(e.runs[f]+priorRuns))
+// spares returns the chance that none of the features leads to a rediscovery.
+func (e *experience) spares(features []feature) float64 {
+	chance := 1.0
+	for _, f := range features {
+		chance *= 1 - e.blame[f]
 	}
-	return (1 - worst) / (1 - average)
+	return chance
 }
+
+// prospect returns the chance that a run with the features f is no rediscovery. It is above 0.
+func (e *experience) prospect(f features) float64 { return e.spares(f.all()) }
 
 // showsFailover reports whether the run o suggests that the system can change its leader. Without a probe, it does if
 // several nodes took writes. It also does if the only such node is alone in its service, since a proxy hides a failover.

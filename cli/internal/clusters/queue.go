@@ -31,7 +31,7 @@ type Queue struct {
 	lanes []*lane // those of plan.leads, and then that of the seeds without a lead
 	begun int
 
-	experience
+	*experience
 	untried []hunts.Fault
 
 	failsOver bool // some run suggests that the leader can change
@@ -105,8 +105,9 @@ func (q *Queue) dueSurvey(surveys []*lane) (due *lane) {
 			}
 		}
 		if untried > most && l.running == 0 && l.tries < leadTries {
-			if gain := untried * q.prospect(q.features(q.best(l))); gain > most {
-				due, most = l, gain
+			prospect := q.prospect(q.features(q.best(l)))
+			if untried*prospect > most && (l.tries == 0 || prospect > 0.5) { // a rediscovery would cut a second run short too
+				due, most = l, untried*prospect
 			}
 		}
 	}
@@ -163,6 +164,7 @@ func (q *Queue) worth(c *candidate) float64 {
 func (q *Queue) features(c *candidate) features {
 	if c.features == nil {
 		c.features = new(featuresOf(q.plan.Manifest(q.share.Seed(c.position))))
+		q.draw(*c.features)
 	}
 	return *c.features
 }

@@ -212,8 +212,11 @@ func TestLaterRunsPreferUntriedPairs(t *testing.T) {
 func TestHuntMovesOnAfterAFind(t *testing.T) {
 	p, _ := planOf(t, store.Manifest{Workload: "register,set"})
 	for name, fails := range map[string]func(store.Manifest) bool{
-		"power":    hasPower,
-		"crash":    func(m store.Manifest) bool { return hasPower(m) || slices.Contains(m.Nemesis, "kill") },
+		"power": hasPower,
+		"crash": func(m store.Manifest) bool { return hasPower(m) || slices.Contains(m.Nemesis, "kill") },
+		"any outage": func(m store.Manifest) bool {
+			return slices.ContainsFunc(m.Nemesis, func(k string) bool { return nemesis.Kind(k).Disabling() })
+		},
 		"workload": func(m store.Manifest) bool { return m.Workload == "set" },
 		"variant":  func(m store.Manifest) bool { return slices.Contains(m.Variants, variant.ManyKeys) },
 	} {
@@ -221,7 +224,8 @@ func TestHuntMovesOnAfterAFind(t *testing.T) {
 			t.Run(fmt.Sprint(name, " known ", known), func(t *testing.T) {
 				usual := count(model{}.hunt(t, NewQueue(p, shareFrom(0)), 60), fails)
 				found := count(model{fails: fails, known: known}.hunt(t, NewQueue(p, shareFrom(0)), 60), fails)
-				if t.Logf("%d of 60 runs, against %d", found, usual); found > usual*3/5 {
+				odds := func(n int) float64 { return float64(n) / float64(60-n) }
+				if t.Logf("%d of 60 runs, against %d", found, usual); odds(found) > odds(usual)/3 {
 					t.Errorf("%d runs show the defect, and %d would without moving on", found, usual)
 				}
 			})
