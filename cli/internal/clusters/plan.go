@@ -116,7 +116,7 @@ func (p *Plan) newCycle() (cycle []int) {
 }
 
 // spreads reports whether n is a prime that divides no power of ten. In a cycle of such a length, round values of
-// --first begin with different leads, and each shard meets all leads unless the number of shards is a multiple of n.
+// --first begin with different leads. Each shard meets all leads unless the number of shards is a multiple of n.
 func spreads(n int) bool { return 10%n != 0 && big.NewInt(int64(n)).ProbablyPrime(0) }
 
 // leadOf returns the index of the lead that a seed follows, or -1.
