@@ -32,24 +32,10 @@ func (s *scene) measured(damage *extent.Index) *scene {
 	return s
 }
 
-// acknowledgedLoss returns the index of an anomaly like anomalies[i] that begins with an acknowledged request, or else i.
-// The whole damage counts only acknowledged writes, so a request of unknown outcome would be no example of it.
-func acknowledgedLoss(h histories.History, damage *extent.Index, anomalies []checker.Anomaly, i int) int {
-	beginsWith := func(a checker.Anomaly, t histories.Type) bool {
-		return len(a.Ops) > 0 && h.Process(slices.Min(a.Ops)).Client() && h.Type(slices.Min(a.Ops)) == t
-	}
-	if d := damage.Of(anomalies[i]); d.Missing == 0 || d.Shape == extent.Unacknowledged || !beginsWith(anomalies[i], histories.Info) {
-		return i
-	}
-	if j := slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind == anomalies[i].Kind && beginsWith(a, histories.OK) }); j >= 0 {
-		return j
-	}
-	return i
-}
-
 // withinDamage returns the index of an anomaly like anomalies[i] that does not precede its damage, or else i. A single loss
-// before a tail would be a misleading example, and so would a dirty read before the first lost write.
-func withinDamage(damage *extent.Index, anomalies []checker.Anomaly, i int) int {
+// before a tail would be a misleading example, and so would a dirty read before the first lost write. If possible, the
+// example does not begin with a request of unknown outcome, since the damage counts only acknowledged writes.
+func withinDamage(h histories.History, damage *extent.Index, anomalies []checker.Anomaly, i int) int {
 	d := damage.Of(anomalies[i])
 	edge := slices.Max[[]int]
 	if d.Shape == extent.Tail {
@@ -58,13 +44,19 @@ func withinDamage(damage *extent.Index, anomalies []checker.Anomaly, i int) int 
 	within := func(a checker.Anomaly) bool {
 		return a.Kind == anomalies[i].Kind && len(a.Ops) > 0 && edge(a.Ops) >= d.From
 	}
-	if d.Shape != extent.Tail && (d.Shape != extent.Gaps || within(anomalies[i])) {
-		return i
+	beginsWith := func(a checker.Anomaly, t histories.Type) bool {
+		return len(a.Ops) > 0 && h.Process(slices.Min(a.Ops)).Client() && h.Type(slices.Min(a.Ops)) == t
 	}
-	if j := slices.IndexFunc(anomalies, within); j >= 0 {
-		return j
+	best := i
+	if j := slices.IndexFunc(anomalies, within); j >= 0 && (d.Shape == extent.Tail || d.Shape == extent.Gaps && !within(anomalies[i])) {
+		best = j
 	}
-	return i
+	if d.Missing > 0 && d.Shape != extent.Unacknowledged && beginsWith(anomalies[best], histories.Info) {
+		if j := slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return within(a) && beginsWith(a, histories.OK) }); j >= 0 {
+			return j
+		}
+	}
+	return best
 }
 
 // wholeDamage returns a sentence about the size and the shape of the whole damage, or "".

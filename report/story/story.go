@@ -120,7 +120,7 @@ func explainedFirst(r Run, anomalies []checker.Anomaly, damage *extent.Index) []
 		best = i
 	}
 	if r.Foreign && len(anomalies) > 1 {
-		best = withinDamage(damage, anomalies, acknowledgedLoss(r.History, damage, anomalies, best))
+		best = withinDamage(r.History, damage, anomalies, best)
 	}
 	return slices.Concat(anomalies[best:best+1], anomalies[:best], anomalies[best+1:])
 }
