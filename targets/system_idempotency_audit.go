@@ -9,6 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
 )
@@ -241,7 +242,8 @@ func (b *books) addAttempt(t *idempotent.Tally, done auditEvent) {
 // addRead adds a final read. It ignores a result of the wrong shape, which the checker reports.
 func (b *books) addRead(account int, done gen.Op) {
 	t, succeeded := b.tallies[account], done.Type == histories.OK
-	if succeeded || refused(done) {
+	// A node that had crashed for good before its first answer gets no further operation.
+	if _, answered := b.served[done.Node]; succeeded || refused(done) && (answered || done.Error != outage.EndedByItself) {
 		b.served[done.Node], b.refused[accountAt{account, done.Node}] = b.served[done.Node] || succeeded, !succeeded
 	}
 	if !succeeded {

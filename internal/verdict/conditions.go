@@ -53,7 +53,7 @@ func (e *evidence) waited() time.Duration {
 
 // endedFor returns the kind of the anomaly for which a hunt has ended the run's load, or "".
 func (e *evidence) endedFor() string {
-	if !e.RealTime {
+	if !e.RealTime && !e.File {
 		return ""
 	}
 	end, _ := loadend.Of(e.h)

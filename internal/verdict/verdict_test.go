@@ -104,6 +104,7 @@ func examples() []example {
 		{name: "still running", c: Circumstances{Ongoing: true}, health: stuck, want: checker.Unknown, rule: "ongoing"},
 		{name: "the load ended for a violation", c: real, ops: ended, workload: finds("work", "lost", "", 1), health: noKill, want: checker.Invalid, rule: "load-ended"},
 		{name: "nothing else is amiss", c: real, ops: ended, want: checker.Vacuous, rule: "violation-gone"},
+		{name: "the file of such a run", c: Circumstances{File: true}, ops: ended, want: checker.Vacuous, rule: "violation-gone"},
 		{name: "the violation is gone", c: real, ops: ended, health: noKill, want: checker.Vacuous, says: "no kill fault was injected"},
 		{name: "overloaded", c: real, ops: [][]histories.Op{read, busy}, health: stuck, want: checker.Unknown, rule: "overload"},
 		{name: "the seventeenth outlasts the overload", c: real, ops: [][]histories.Op{slices.Repeat(read, 10), busy, slices.Repeat(read, 10)},

@@ -68,7 +68,7 @@ func (e *loadEnder) note(ctx context.Context, op histories.Op) {
 		}
 		return
 	}
-	if e.records = append(e.records, op); op.F != histories.CrashRecord || e.end.Load() != nil {
+	if e.records = append(e.records, op); op.F != histories.CrashRecord {
 		return
 	}
 	if crash, _ := histories.Decode[histories.Crash](op); faultkind.Of(crash.Kind).Ends { // a fault has caused it
@@ -96,7 +96,11 @@ func (e *loadEnder) consider(h histories.History, violations []checker.Anomaly) 
 			}
 		}
 	}
-	e.end.CompareAndSwap(nil, &end)
+	if symptom.IsCrash(a.Kind) { // an earlier end may wait for writes that now never come
+		e.end.Store(&end)
+	} else {
+		e.end.CompareAndSwap(nil, &end)
+	}
 	return a
 }
 

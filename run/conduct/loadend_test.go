@@ -56,6 +56,15 @@ func TestTheLoadOutlastsTheFirstNewAnomalyOfClients(t *testing.T) {
 	}
 }
 
+func TestACrashEndsALoadThatAwaitsWrites(t *testing.T) {
+	e := &loadEnder{}
+	e.end.Store(&plannedEnd{End: loadend.End{Anomaly: "lost"}, writes: loadend.ShapeWrites})
+	e.note(t.Context(), histories.Op{Process: histories.Named("n1"), Type: histories.Info, F: histories.CrashRecord, Value: histories.Encode(histories.Crash{Kind: "exit 139"})})
+	if got := e.due(1); got != "unplanned-crash" {
+		t.Errorf("the load ends for %q", got)
+	}
+}
+
 func TestMayBeKnown(t *testing.T) {
 	for _, c := range []struct {
 		part, kind, known string

@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/targets"
 )
 
 // dueAt ends the load at a time.
@@ -162,6 +163,15 @@ func TestNothingWaitsForACrashedNode(t *testing.T) {
 			t.Errorf("%v, with %q, after %v; a healthy store takes %v", o, run.Kinds(o.Result), o.lasted(), healthy.lasted())
 		}
 	})
+}
+
+func TestAuditEndsIfItsOnlyNodeHasCrashed(t *testing.T) {
+	o := subjectOf(targets.OfSystem(systemOf("app", "worker", "db")), "idempotency", "", 1).withDefaultRecovery().afterCrash(t, behaviour{}, nil)
+	for _, op := range o.history.All() {
+		if op.Final && op.F == "submit" {
+			t.Fatalf("op %d sends a request to the crashed node", op.Index)
+		}
+	}
 }
 
 func TestSurvivorsOfACrashHaveTheirTime(t *testing.T) {
