@@ -23,7 +23,7 @@ import (
 
 // A loadEnder ends the load of a hunt's run once a new violation is certain.
 type loadEnder struct {
-	known   []string                   // the kinds of anomalies that the lines of --known name
+	known   []string                   // the kinds of anomalies that --known names, or that earlier runs have shown
 	records []histories.Op             // the ops so far, without those of clients
 	grown   atomic.Bool                // the load has gone on since the latest check
 	writes  int                        // acknowledged so far

@@ -25,6 +25,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -58,6 +59,7 @@ type Pool struct {
 	mu       sync.Mutex
 	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
 	first    *conduct.Outcome            // of the lowest seed with a find, without its history
+	found    []string                    // the kinds of anomalies that runs have shown, except for crashes
 	pace     *pacer
 	peak     int  // greatest number of runs at once so far
 	verdicts bool // some run has reached its end
@@ -97,12 +99,25 @@ func (p *Pool) Judged(s hunt.Seed) (o *conduct.Outcome, abort bool) {
 	defer p.mu.Unlock()
 	o = p.outcomes[s.Seed]
 	delete(p.outcomes, s.Seed)
+	for _, kind := range s.Kinds {
+		if s.Verdict == checker.Invalid && !symptom.IsCrash(kind) && !slices.Contains(p.found, kind) {
+			p.found = append(p.found, kind)
+		}
+	}
 	found := s.Verdict == checker.Invalid && !s.Known
 	if found && o != nil && (p.first == nil || s.Seed < p.first.Manifest.Seed) {
 		p.first = new(*o)
 		p.first.History = histories.History{}
 	}
 	return o, (found || s.Error != "") && !p.cfg.KeepGoing || p.hopeless
+}
+
+// familiarKinds returns the kinds of anomalies for which a run keeps its load. If a rediscovery ended the load, a frequent defect
+// would hide the rarer ones that need the same settings. A crash still ends it, since the run lacks a node from then on.
+func (p *Pool) familiarKinds() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Concat(p.cfg.KnownKinds, p.found)
 }
 
 // Finish adds the run of the first find to t.
@@ -365,7 +380,7 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	if err != nil {
 		return nil, err
 	}
-	cmd.Env = append(cmd.Environ(), pinned.Env(ctx), hunted.Variable+"=1", hunted.KnownEnv(p.cfg.KnownKinds))
+	cmd.Env = append(cmd.Environ(), pinned.Env(ctx), hunted.Variable+"=1", hunted.KnownEnv(p.familiarKinds()))
 	if p.keys != nil {
 		cmd.Env = append(cmd.Env, p.keys.Env())
 	}

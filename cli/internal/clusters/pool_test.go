@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -190,5 +191,15 @@ func TestPoolRunsTheRequestedSeed(t *testing.T) {
 	}
 	if _, abort := p.Judged(hunt.Seed{Verdict: checker.Invalid}); !abort {
 		t.Error("a find does not end the other runs")
+	}
+}
+
+func TestRediscoveryEndsNoLoadUnlessItIsACrash(t *testing.T) {
+	p := NewPool(Config{KeepGoing: true, KnownKinds: []string{"lost-write"}})
+	p.Judged(hunt.Seed{Seed: 1, Verdict: checker.Invalid, Kinds: []string{"stale-read", "unplanned-crash"}})
+	p.Judged(hunt.Seed{Seed: 2, Verdict: checker.Invalid, Kinds: []string{"stale-read"}})
+	p.Judged(hunt.Seed{Seed: 3, Verdict: checker.Unknown, Kinds: []string{"no-recovery"}})
+	if got, want := p.familiarKinds(), []string{"lost-write", "stale-read"}; !slices.Equal(got, want) {
+		t.Errorf("later runs keep their load for %v; want %v", got, want)
 	}
 }

@@ -25,7 +25,7 @@ func Is() bool { return os.Getenv(Variable) != "" }
 // knownVariable has the argument of KnownEnv as JSON.
 const knownVariable = "TORTURE_KNOWN_KINDS"
 
-// KnownEnv returns the entry of the environment that gives a run the kinds of anomalies that the lines of --known name.
+// KnownEnv returns the entry of the environment that gives a run the kinds of anomalies that its hunt knows already.
 func KnownEnv(kinds []string) string { return knownVariable + "=" + string(histories.Encode(kinds)) }
 
 // KnownKinds returns the kinds that a hunt has passed to this process with KnownEnv.
