@@ -96,7 +96,7 @@ func (e *evidence) readCut(partition fault, node string, from, to int) cut {
 // credited reports whether the requests of the cut c were those of its node to serve.
 func (e *evidence) credited(c cut) bool {
 	resumed := c.from > c.partition.InForce // after another fault
-	deposed := resumed && e.Leader != "" && !slices.Contains(e.leadersAt(c.from), c.node)
+	deposed := resumed && e.Leader != "" && !slices.Contains(e.reigns.LeadersAt(c.from), c.node)
 	return !c.bypassed && !deposed && e.inCharge(c.node, c.partition.Inject)
 }
 
@@ -141,7 +141,7 @@ func (e *evidence) riskedDirtyRead(c cut) bool {
 // cutAdvice returns the reason why the cuts of the run fell short, or flags if none met the right node.
 func (e *evidence) cutAdvice(flags string) string {
 	for _, c := range e.cuts() {
-		switch leaders := e.leadersAt(c.partition.Inject); {
+		switch leaders := e.reigns.LeadersAt(c.partition.Inject); {
 		case e.Leader != "" && !slices.Contains(leaders, c.node):
 		case c.bypassed:
 			return "clients of " + c.node + " succeeded while it was cut off, so another node may have served them"

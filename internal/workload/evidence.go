@@ -27,7 +27,7 @@ type evidence struct {
 	h      histories.History
 	traits Traits
 	faults []fault // in the order of their injection
-	reigns []reign // in the order of their beginning
+	reigns timeline.Reigns
 	// refuted means that an anomaly involves a successful operation. Without one, the checker has
 	// accepted every result.
 	refuted  bool
@@ -48,15 +48,9 @@ type fault struct {
 	seen nemesis.Evidence // of its injection and its cure together
 }
 
-// A reign is a range of indices in which a node was recorded as a leader.
-type reign struct {
-	node     string
-	from, to int
-}
-
 func newEvidence(r Run) *evidence {
 	h := r.History
-	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: reignsIn(h, r.Leader), violated: map[guarantee]bool{}}
+	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: timeline.ReignsIn(h, r.Leader), violated: map[guarantee]bool{}}
 	succeeded := func(i int) bool {
 		return i >= 0 && i < h.Len() && h.Process(i).Client() && h.Type(max(i, h.Pair(i))) == histories.OK
 	}
@@ -101,47 +95,10 @@ func faultsIn(h histories.History) (all []fault) {
 	return all
 }
 
-// reignsIn returns the times in which nodes had the role of a leader.
-func reignsIn(h histories.History, leader string) (all []reign) {
-	if leader == "" {
-		return nil
-	}
-	current := map[string]int{} // index in all, by node
-	for i := range h.Len() {
-		f := h.F(i)
-		changesRole := f == histories.RoleRecord || f == histories.SeenRoleRecord || f == histories.CrashRecord
-		if !changesRole || h.Process(i).Client() {
-			continue
-		}
-		var now histories.Role
-		_ = json.Unmarshal(h.Value(i), &now) // a crash has no role
-		node := h.Process(i).String()
-		switch at, led := current[node]; {
-		case now.Role == leader && !led:
-			current[node] = len(all)
-			all = append(all, reign{node, i, h.Len()})
-		case now.Role != leader && led:
-			all[at].to = i
-			delete(current, node)
-		}
-	}
-	return all
-}
-
-// leadersAt returns the nodes that were last recorded as leaders before the op with index i.
-func (e *evidence) leadersAt(i int) (nodes []string) {
-	for _, r := range e.reigns {
-		if r.from <= i && i < r.to {
-			nodes = append(nodes, r.node)
-		}
-	}
-	return nodes
-}
-
 // inCharge reports whether node was the only leader at the index i, or the system has no known leader.
 // A follower may just forward a request, and one of several leaders need not own the key.
 func (e *evidence) inCharge(node string, i int) bool {
-	return e.Leader == "" || slices.Equal(e.leadersAt(i), []string{node})
+	return e.Leader == "" || slices.Equal(e.reigns.LeadersAt(i), []string{node})
 }
 
 // aim returns the flag that directs faults at a node in charge.

@@ -81,8 +81,8 @@ func (e *evidence) lossyFailover() (bool, string) {
 	}
 	failedOver := func(f fault) bool {
 		hitLeader := slices.ContainsFunc(f.spec.Targets, func(node string) bool { return e.inCharge(node, f.Inject) })
-		next := slices.IndexFunc(e.reigns, func(r reign) bool { return r.from > f.Inject })
-		return hitLeader && next >= 0 && !slices.Contains(f.spec.Targets, e.reigns[next].node) && e.recentReadBack(f)
+		next := slices.IndexFunc(e.reigns, func(r timeline.Reign) bool { return r.From > f.Inject })
+		return hitLeader && next >= 0 && !slices.Contains(f.spec.Targets, e.reigns[next].Node) && e.recentReadBack(f)
 	}
 	return e.bySymptom(lostWrites, "--nemesis kill --aim leader --interval 10s", func() bool {
 		return slices.ContainsFunc(e.verified(outages...), failedOver)

@@ -132,6 +132,7 @@ func (e Engine) possibleFaults(env Env, tr run.Trial, kinds []string, open bool)
 // --steady in s, the seeds draw nothing.
 func Draws(c *conduct.Conductor, t targets.Target, s spec.Spec, given store.Manifest) (*clusters.Plan, *run.Trial, error) {
 	variables := clusters.Variables{
+		Declared:     len(s.Declared().Open)+len(s.Declared().Given) > 0,
 		Combinations: s.Declared().Combinations(),
 		Target:       func(values map[string]string) (targets.Target, error) { return s.WithSettings(t, values) },
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 // This file makes a hunt try every kind of fault at every service and role.
@@ -54,7 +56,7 @@ func alternate[T any](a, b []T) (all []T) {
 const roleLeader, roleFollower = "leader", "follower"
 
 // wantedFaults returns each kind of fault of the hunt, followed by that kind at each service or role. It omits
-// these if the user has chosen the victims. It also omits them for faults of commands and of disks, which suit only some services.
+// these if the user has chosen the victims. It also omits them for commands and corruptions, which choose victims by rules of their own.
 func (p *Plan) wantedFaults() (all []hunts.Fault) {
 	if len(p.given.Nemesis) == 0 {
 		return nil
@@ -76,14 +78,21 @@ func (p *Plan) wantedFaults() (all []hunts.Fault) {
 		i := slices.Index(services, role)
 		return behind == nil || i >= 0 && !slices.Contains(behind, c.Roles[i])
 	}
+	hasData := func(role string) bool {
+		if !p.real || !slices.Contains(services, role) {
+			return true
+		}
+		return slices.ContainsFunc(membersOf(p.target.System(targets.Params{}), slices.Index(services, role)), func(n system.Node) bool { return len(n.Data) > 0 })
+	}
 	for _, kind := range p.given.Nemesis {
 		all = append(all, hunts.Fault{Kind: kind})
 		traits := faultkind.Of(kind)
-		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Files || kind == string(nemesis.Power) {
+		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Damages {
 			continue
 		}
 		for _, role := range roles {
-			if !traits.Clients || takesClients(role) {
+			needsData := traits.Files || kind == string(nemesis.Power)
+			if (!traits.Clients || takesClients(role)) && (!needsData || hasData(role)) {
 				all = append(all, hunts.Fault{Kind: kind, At: role})
 			}
 		}
@@ -94,18 +103,8 @@ func (p *Plan) wantedFaults() (all []hunts.Fault) {
 // faultsOf returns each kind of fault that was verified in h, and that kind at the service and the role of each victim.
 // c is the cluster of the run.
 func faultsOf(h histories.History, c nemesis.Cluster) map[hunts.Fault]bool {
-	seen, leads, services, next := map[hunts.Fault]bool{}, map[string]bool{}, outage.Services(c.Roles), 0
+	seen, reigns, services := map[hunts.Fault]bool{}, timeline.ReignsIn(h, c.Primary), outage.Services(c.Roles)
 	for _, f := range timeline.Of(h).Faults {
-		for ; next < f.Inject; next++ {
-			switch node, name := h.Process(next), h.F(next); {
-			case node.Client():
-			case name == histories.CrashRecord:
-				delete(leads, node.String())
-			case name == histories.SeenRoleRecord, name == histories.RoleRecord:
-				taken, _ := histories.Decode[histories.Role](h.At(next))
-				leads[node.String()] = taken.Role == c.Primary
-			}
-		}
 		if !f.Verified {
 			continue
 		}
@@ -115,7 +114,7 @@ func faultsOf(h histories.History, c nemesis.Cluster) map[hunts.Fault]bool {
 				seen[hunts.Fault{Kind: f.Kind, At: services[i]}] = true
 			}
 			role := roleFollower
-			if leads[node] {
+			if slices.Contains(reigns.LeadersAt(f.Inject), node) {
 				role = roleLeader
 			}
 			if c.Primary != "" {

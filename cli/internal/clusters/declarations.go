@@ -18,7 +18,7 @@ type declaration struct {
 	key   string
 	what  string // completes "declare …"
 	gain  string // a sentence about its effect
-	lines string // its value in YAML, with placeholders in capitals
+	lines string // its value in YAML, with placeholders in angle brackets
 
 	lacking bool            // the system does not have it, and could
 	serves  func(lead) bool // reports whether a lead needs it, or aims better with it
@@ -91,17 +91,17 @@ func (p *Plan) declarations(s system.System) []declaration {
 	return []declaration{{
 		key: "data", what: "the directory in which the service keeps its state",
 		gain:    "The hunt then tests power losses, which discard unsynced writes there",
-		lines:   " [/THE/DIRECTORY]",
+		lines:   " [/<directory>]",
 		lacking: lacks(nemesis.Power) && len(stateful[0].Data) == 0, serves: uses(nemesis.Power), at: stateful,
 	}, {
 		key: "admin", what: "a command that takes a snapshot or compacts the log",
 		gain:    "The hunt then crashes and isolates nodes during that command, and restarts them from its result",
-		lines:   "\n  snapshot: COMMAND # runs in the container",
+		lines:   "\n  snapshot: <command> # runs in the container",
 		lacking: !offers(nemesis.Maintenance), serves: uses(nemesis.Maintenance), at: stateful,
 	}, {
 		key: "leader", what: "a probe that succeeds only at the leader",
 		gain:    "The hunt then aims at the leader, and times faults to elections",
-		lines:   " {exec: COMMAND} # or {path: /status, want: leader}",
+		lines:   " {exec: <command>} # or {path: /status, want: leader}",
 		lacking: mayElect && p.target.Primary == "", serves: func(l lead) bool { return l.aim == atLeader || l.elects }, at: stateful,
 	}, {
 		key: "answers-within", what: "the time within which the service promises to answer or refuse a request",
@@ -112,7 +112,7 @@ func (p *Plan) declarations(s system.System) []declaration {
 		key: "settings", what: "short intervals of snapshots, and give the service ${SNAPSHOT_EVERY:-10000} as its interval",
 		gain:    "Short runs then reach snapshots, and lagging nodes must install them",
 		lines:   "\n  SNAPSHOT_EVERY: [10000, 100, 10]",
-		lacking: len(p.variables.Combinations) < 2, serves: func(l lead) bool { return l.lags }, at: stateful,
+		lacking: !p.variables.Declared, serves: func(l lead) bool { return l.lags }, at: stateful,
 	}, {
 		key: "survives", what: "that the system survives errors of its disk, if it promises that",
 		gain:    "The hunt then makes writes and syncs fail, and fills the disk",
@@ -121,7 +121,7 @@ func (p *Plan) declarations(s system.System) []declaration {
 	}, {
 		key: "members", what: "the commands that list, remove and add a member",
 		gain:    "The hunt then changes the members under load, and under partitions",
-		lines:   "\n  list: COMMAND\n  remove: COMMAND $$TORTURE_TARGET\n  add: COMMAND $$TORTURE_TARGET",
+		lines:   "\n  list: <command>\n  remove: <command> $$TORTURE_TARGET\n  add: <command> $$TORTURE_TARGET",
 		lacking: mayElect && len(stateful) >= replicated && !offers(nemesis.Membership), serves: uses(nemesis.Membership), at: stateful,
 	}}
 }

@@ -77,6 +77,7 @@ func declarationFor(t *testing.T, files []string) *hunts.Declaration {
 	}
 	variables := Variables{Target: func(map[string]string) (targets.Target, error) { return target, nil }}
 	for name, values := range project.Settings {
+		variables.Declared = true
 		for _, v := range values {
 			variables.Combinations = append(variables.Combinations, map[string]string{name: v})
 		}

@@ -20,6 +20,7 @@ import (
 
 // Variables are the settings of a compose file. The zero value has none.
 type Variables struct {
+	Declared     bool // the file lists settings, even if the environment has fixed them all
 	Combinations []map[string]string
 	// Target returns the system for one of the Combinations.
 	Target func(values map[string]string) (targets.Target, error)

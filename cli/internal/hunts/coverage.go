@@ -39,7 +39,7 @@ type Fault struct {
 type Declaration struct {
 	Key    string `json:"key"` // under x-torture
 	Advice string `json:"advice"`
-	Lines  string `json:"lines"` // an override file, with placeholders in capitals
+	Lines  string `json:"lines"` // an override file, with placeholders in angle brackets
 }
 
 // add adds the coverage of another shard. first means that c has none yet.
@@ -97,7 +97,7 @@ func (c Coverage) lines() (lines []string) {
 
 // text returns the advice, and then the lines to paste with an indent.
 func (d Declaration) text() []string {
-	lines := []string{"to reach more, " + report.Plain(d.Advice, 2000) + ". Merge these lines into the compose file, and replace the words in capitals:"}
+	lines := []string{"to reach more, " + report.Plain(d.Advice, 2000) + ". Merge these lines into the compose file, and fill in the parts in angle brackets:"}
 	for line := range strings.SplitSeq(d.Lines, "\n") {
 		text := strings.TrimLeft(line, " ")
 		lines = append(lines, strings.Repeat(" ", 4+len(line)-len(text))+report.Plain(text, 200))

@@ -61,9 +61,12 @@ type class struct {
 	entry string
 }
 
-func classOf(s hunt.Symptom, known Known) class {
-	return class{Group{Anomaly: s.Anomaly, Shape: s.Shape, Service: s.Service, Cause: s.Cause}.Key(), known.entry(s)}
+// KeyOf returns the part of s by which a hunt groups its seeds.
+func KeyOf(s hunt.Symptom) symptom.Key {
+	return Group{Anomaly: s.Anomaly, Shape: s.Shape, Service: s.Service, Cause: s.Cause}.Key()
 }
+
+func classOf(s hunt.Symptom, known Known) class { return class{KeyOf(s), known.entry(s)} }
 
 // groups returns the groups of the sightings: new ones before known ones, and the most frequent first.
 func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
