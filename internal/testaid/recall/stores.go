@@ -51,7 +51,7 @@ func init() {
 		bugs: []bug{{
 			id: "323", title: "a change of members cannot be rolled back", url: "https://github.com/canonical/raft/issues/323",
 			fixed: "trixie",
-			cause: exitsAfter(`membershipRollback: Assertion .entry != NULL`),
+			cause: exitsAfter(`roll back membership`, faultedInRollback),
 		}, {
 			id: "339", title: "a candidate crashes as it installs a snapshot", url: "https://github.com/canonical/raft/issues/339",
 			fixed: "trixie",
@@ -80,13 +80,22 @@ func truncatedInSnapshot(r *run, exit histories.Op) bool {
 	})
 }
 
+// faultedInRollback reports whether the exit is a segmentation fault, and the node's last event is the rollback of a change of
+// members. Debian builds the library without assertions, so the entry that it lacks is a null pointer there.
+func faultedInRollback(r *run, exit histories.Op) bool {
+	lines := lastLines(r, exit, `^LIBRAFT`)
+	return len(lines) > 0 && strings.Contains(lines[len(lines)-1].Text, "roll back membership") && segfaulted(exit)
+}
+
+func segfaulted(exit histories.Op) bool { return bytes.Contains(exit.Value, []byte("exit 139")) }
+
 // candidateFaulted reports whether the exit is a segmentation fault of a node that has restored a snapshot as a candidate.
 func candidateFaulted(r *run, exit histories.Op) bool {
 	const stands, restored = "convert to candidate", "restored snapshot"
 	lines := lastLines(r, exit, stands+"|clear candidate state|"+restored)
 	n := len(lines)
 	asCandidate := n >= 2 && strings.Contains(lines[n-2].Text, stands) && strings.Contains(lines[n-1].Text, restored)
-	return asCandidate && bytes.Contains(exit.Value, []byte("exit 139"))
+	return asCandidate && segfaulted(exit)
 }
 
 // deletedKeyReturns finds a read of a value that was deleted during a garbage collection.

@@ -43,6 +43,7 @@ func TestCausesInStores(t *testing.T) {
 		restored  = "log restored snapshot with last index 9"
 		snapshot  = "log take snapshot at 8; "
 		truncated = "log log mismatch -> truncate (11); "
+		rollback  = "log LIBRAFT roll back membership"
 		segment   = "log open: code 1: closed segment 11-14 is past last snapshot snapshot-1-8-9"
 	)
 	wait := strings.Repeat("log idle; ", 6)
@@ -66,7 +67,9 @@ func TestCausesInStores(t *testing.T) {
 		{"", write + remove + collect + read},
 		{"", write + collect + wait + remove + read},
 		{"", write + "fault maintenance; " + remove + read},
-		{"323", "log membershipRollback: Assertion `entry != NULL' failed." + exit},
+		{"323", rollback + segv},
+		{"", rollback + exit},
+		{"", rollback + "; log LIBRAFT take snapshot at 8" + segv},
 		{"339", stands + restored + segv},
 		{"", stands + restored + exit},
 		{"", stands + "log clear candidate state; " + restored + segv},
