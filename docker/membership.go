@@ -71,6 +71,17 @@ func (mf *membershipFaults) stayers(name string) []string {
 	return slices.DeleteFunc(mf.cluster.System().Group(), func(n string) bool { return n == name })
 }
 
+// waitUntil returns the end of the wait for a change of the named member. That is giveUp, or now if so many
+// other members have ended for good that their lists can confirm nothing.
+func (mf *membershipFaults) waitUntil(name string, giveUp time.Time) time.Time {
+	stayers := mf.stayers(name)
+	left := slices.DeleteFunc(slices.Clone(stayers), func(n string) bool { return mf.cluster.Foreigner(n).State() == cluster.Broken })
+	if len(left) <= len(stayers)/2 {
+		return time.Now()
+	}
+	return giveUp
+}
+
 // refuseRemoval returns an error unless the target may be removed now. A schedule file knows no budget,
 // and a node may have failed by itself. The caller must hold mf.group.mu.
 func (mf *membershipFaults) refuseRemoval(fault string, target *cluster.ForeignNode) error {
@@ -145,7 +156,7 @@ func (mf *membershipFaults) checkRemoval(ctx context.Context, f nemesis.Fault, _
 	if !tried.accepted {
 		check.Got = tried.failure()
 	}
-	return check, tried.hopeless(giveUp) || c != nil && mf.cluster.Rest(ctx, listEvery) != nil
+	return check, tried.hopeless(mf.waitUntil(victim.Name, giveUp)) || c != nil && mf.cluster.Rest(ctx, listEvery) != nil
 }
 
 // resolve finds out whether an unconfirmed removal has happened. It returns an error as long as that
@@ -218,7 +229,7 @@ func (mf *membershipFaults) checkReturn(ctx context.Context, f nemesis.Fault, _ 
 	}
 	check.Got, check.OK = mf.advanceReturn(ctx, c)
 	tried := mf.w.admin.count(f.ID, system.AddMember, nil)
-	if final = tried.hopeless(giveUp); !c.admitted.IsZero() {
+	if final = tried.hopeless(mf.waitUntil(c.node.Name, giveUp)); !c.admitted.IsZero() {
 		final = time.Since(c.admitted) > recoveryLimit(c.node.Node.BootTime()) && time.Now().After(giveUp)
 	}
 	if check.OK {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -25,6 +26,9 @@ type features struct {
 	sequence  string
 }
 
+// settingPrefix begins the name of a feature that is a setting of the system.
+const settingPrefix = "setting "
+
 func featuresOf(m store.Manifest) features {
 	f := features{sequence: m.Sequence}
 	add := func(name string, values ...string) {
@@ -44,7 +48,7 @@ func featuresOf(m store.Manifest) features {
 	add("trigger", m.Triggers...)
 	add("variant", m.Variants...)
 	for _, name := range slices.Sorted(maps.Keys(m.Settings)) {
-		add("setting "+name, m.Settings[name])
+		add(settingPrefix+name, m.Settings[name])
 	}
 	return f
 }
@@ -116,8 +120,7 @@ const runsRemembered = 300
 func (e *experience) end(f features, s hunt.Seed) {
 	r := endedRun{features: f.all(), known: s.Known}
 	if i := slices.IndexFunc(s.Symptoms, func(s hunt.Symptom) bool { return s.Follows == nil }); i >= 0 {
-		first := s.Symptoms[i]
-		r.symptom = symptom.Key{Story: symptom.Story(first.Anomaly, first.Shape), Shape: first.Shape, Cause: first.Cause, Service: first.Service}
+		r.symptom = hunts.KeyOf(s.Symptoms[i])
 		e.symptoms[r.symptom]++
 	}
 	e.runs = append(e.runs[max(0, len(e.runs)+1-runsRemembered):], r)

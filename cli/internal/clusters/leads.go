@@ -29,20 +29,23 @@ type lead struct {
 	narrow workload.Defect
 
 	// These preferences apply to real systems.
-	weight  int  // seeds in each cycle; 0 stands for 1
-	nodes   int  // least number of nodes, if the system can have that many
-	local   bool // the defect lies in the storage of one node. Replicas would hide it, so most runs have a single node
-	loses   bool // the defect loses a few writes, so most runs overwrite nothing
-	rots    bool // the defect damages old data, so each run has the variant write-once if its workload offers it
-	tears   bool // a power loss should keep parts of writes, or undo changes of names
-	lags    bool // a node must miss many writes
-	long    bool // the faults have many shapes or take seconds, so a run lasts twice as long
-	peeks   bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
-	elects  bool // the leader must be able to change
-	patient bool // a run waits for a new leader as long as a lease may last
-	behind  bool // the victims are services behind the entry
-	outage  bool // faults are long, and the load does not wait for slow answers
-	sends   bool // crashes fall just after a message
+	weight      int  // seeds in each cycle; 0 stands for 1
+	nodes       int  // least number of nodes, if the system can have that many
+	local       bool // the defect lies in the storage of one node. Replicas would hide it, so most runs have a single node
+	loses       bool // the defect loses a few writes, so most runs overwrite nothing
+	rots        bool // the defect damages old data, so each run has the variant write-once if its workload offers it
+	tears       bool // a power loss should keep parts of writes, or undo changes of names
+	lags        bool // a node must miss many writes
+	long        bool // the faults have many shapes or take seconds, so a run lasts twice as long
+	peeks       bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
+	crowded     bool // a leader that is cut off must take many writes
+	elects      bool // the leader must be able to change
+	awaitsLease bool // a run waits for a new leader as long as a lease may last
+	behind      bool // the victims are services behind the entry
+	outage      bool // faults are long, and the load does not wait for slow answers
+	sends       bool // crashes fall just after a message
+
+	snapshots snapshotNeed // 0: any number suits the lead
 
 	// variants are in each run of the lead. A hunt has such a lead only if one of its workloads offers them all.
 	variants []string
@@ -83,19 +86,22 @@ var allLeads = []lead{
 	// Crashes interrupt the compactions of clients, whose watches then look for the oldest retained change.
 	{sequence: "crash-in-maintenance", weight: 5, nodes: replicated, long: true,
 		variants: []string{variant.Deletes, variant.Compactions, variant.ChangesOnly}},
-	{sequence: "lag", weight: 2, nodes: replicated, lags: true},
+	{sequence: "lag", weight: 2, nodes: replicated, lags: true, snapshots: manySnapshots},
 	// A leader that is cut off keeps divergent entries, while a command shortens its successor's log.
-	{sequence: "lag", weight: 3, nodes: replicated, elects: true, only: []nemesis.Kind{nemesis.Partition, nemesis.Maintenance}},
+	{sequence: "lag", weight: 3, nodes: replicated, elects: true, crowded: true, snapshots: fewSnapshots,
+		only: []nemesis.Kind{nemesis.Partition, nemesis.Maintenance}},
 	// Watches stay open at a laggard that is cut off. The run has no maintenance, since a compaction would end them.
-	{sequence: "lag", weight: 2, nodes: replicated, lags: true, only: []nemesis.Kind{nemesis.Partition, nemesis.Kill},
+	{sequence: "lag", weight: 2, nodes: replicated, lags: true, snapshots: manySnapshots, only: []nemesis.Kind{nemesis.Partition, nemesis.Kill},
 		variants: []string{variant.FutureWatches, variant.ChangesOnly}},
+	{sequence: "cut-in-catch-up", weight: 2, nodes: replicated, lags: true, snapshots: manySnapshots},
+	{sequence: "cut-in-membership", weight: 2, nodes: replicated, elects: true, snapshots: manySnapshots},
 	{sequence: "crash-in-recovery", weight: 2, loses: true, tears: true},
 	{sequence: "churn", elects: true, weight: 3, nodes: replicated},
-	{sequence: "failover", elects: true, patient: true, nodes: replicated, loses: true},
+	{sequence: "failover", elects: true, awaitsLease: true, nodes: replicated, loses: true},
 	{sequence: "cut-in-maintenance", weight: 3, nodes: replicated, long: true},
 	{sequence: "damaged-leads", elects: true, weight: 4, nodes: replicated, loses: true, rots: true, long: true},
-	{sequence: "crash-in-catch-up", nodes: replicated, lags: true, loses: true, tears: true},
-	{sequence: "laggard-leads", elects: true, nodes: replicated, lags: true, loses: true},
+	{sequence: "crash-in-catch-up", nodes: replicated, lags: true, snapshots: manySnapshots, loses: true, tears: true},
+	{sequence: "laggard-leads", elects: true, nodes: replicated, lags: true, snapshots: manySnapshots, loses: true},
 	{sequence: "amnesia", elects: true, nodes: replicated, loses: true},
 	{sequence: "leader-returns", elects: true, nodes: replicated},
 }
@@ -181,7 +187,11 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		if l.only != nil {
 			m.Nemesis = p.givenKinds(l.only...)
 		}
-		return p.complete(m, l, seed, r)
+		m = p.complete(m, l, seed, r)
+		if l.crowded && p.given.Clients == 0 && bearsManyClients(m) && m.Workload != "watch" {
+			m.Clients = pick(r, 16, 32) * replicated
+		}
+		return m
 	}
 	m.Nemesis = p.givenKinds(append([]nemesis.Kind{l.needs, l.helps}, l.only...)...)
 	if m.Aim = cmp.Or(m.Aim, l.aim); l.stopsAll() {

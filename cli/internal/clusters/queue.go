@@ -22,7 +22,8 @@ import (
 //
 // Every second seed is a survey, as long as some fault has not run at some role. The other seeds give each
 // lead one run, and then its share of the runs. A lead loses some of that share if its runs tend to show a
-// defect that the hunt knows already. Among the seeds of a lead, a Queue prefers untried pairs of a fault and a situation.
+// defect that the hunt knows already. Among the seeds of a lead, a Queue prefers untried pairs of a fault and a situation,
+// and settings that give the lead the snapshots that it needs.
 //
 // The seeds of a plan without leads come in their order.
 type Queue struct {
@@ -32,7 +33,8 @@ type Queue struct {
 	begun int
 
 	*experience
-	untried []hunts.Fault
+	untried   []hunts.Fault
+	snapshots snapshotRates
 
 	failsOver bool // some run suggests that the leader can change
 	// These are set once a run has waited for a new leader, and once one has waited as long as a lease may last.
@@ -144,7 +146,7 @@ const vainProspect = 0.05
 
 // waitsInVain reports whether the runs of l wait for a new leader, although earlier runs have waited as long without one.
 func (q *Queue) waitsInVain(l lead) bool {
-	return l.elects && !q.failsOver && (q.awaitedLease || q.awaitedElection && !l.patient)
+	return l.elects && !q.failsOver && (q.awaitedLease || q.awaitedElection && !l.awaitsLease)
 }
 
 // best returns the first of the offered seeds of l that have the highest worth.
@@ -154,11 +156,11 @@ func (q *Queue) best(l *lane) *candidate {
 
 // worth returns the value of a seed's run. A run without any untried pair still has half the value of one with only such pairs.
 func (q *Queue) worth(c *candidate) float64 {
-	f := q.features(c)
-	if f.sequence != q.laneOf(q.share.Seed(c.position)).lead.sequence { // the seed's system has ruled out its lead
+	f, l := q.features(c), q.laneOf(q.share.Seed(c.position)).lead
+	if f.sequence != l.sequence { // the seed's system has ruled out its lead
 		return 0
 	}
-	return q.prospect(f) * (1 + q.novelty(f))
+	return q.prospect(f) * (1 + q.novelty(f)) * q.snapshots.suitability(f, l.snapshots)
 }
 
 func (q *Queue) features(c *candidate) features {
@@ -206,12 +208,13 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 	f := featuresOf(o.Manifest)
 	f.faults = slices.DeleteFunc(f.faults, func(kind feature) bool { return !ran[hunts.Fault{Kind: kind.value}] })
 	q.end(f, s)
+	q.snapshots.add(f, o.Reached)
 
 	q.failsOver = q.failsOver || showsFailover(o, c.Nodes, c.Roles)
 	mayDepose := slices.ContainsFunc(f.faults, func(kind feature) bool { return faultkind.Of(kind.value).Disables() })
 	ranInFull := s.Error == "" && (s.Verdict != checker.Invalid || s.Known)
 	if l.elects && l.sequence == f.sequence && mayDepose && ranInFull {
-		q.awaitedElection, q.awaitedLease = true, q.awaitedLease || l.patient
+		q.awaitedElection, q.awaitedLease = true, q.awaitedLease || l.awaitsLease
 	}
 }
 

@@ -14,14 +14,16 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/system"
 )
 
 // A model decides the results of a hunt's runs. With the zero value, all runs are valid, and all nodes take writes.
 type model struct {
-	unseen  string                    // a kind of fault that is never verified
-	fails   func(store.Manifest) bool // reports whether the run loses a write
-	known   bool                      // --known lists that loss
-	writers []string
+	unseen    string                    // a kind of fault that is never verified
+	fails     func(store.Manifest) bool // reports whether the run loses a write
+	known     bool                      // --known lists that loss
+	writers   []string
+	snapshots func(store.Manifest) int // returns how many the run takes
 }
 
 // hunt returns the first runs of q. The faults of a survey strike each node, and all others only the first one.
@@ -49,7 +51,11 @@ func (w model) hunt(t *testing.T, q *Queue, runs int) (all []store.Manifest) {
 		if w.fails != nil && w.fails(m) {
 			s.Verdict, s.Known, s.Symptoms = checker.Invalid, w.known, []hunt.Symptom{{Anomaly: "lost"}}
 		}
-		q.Done(s, &conduct.Outcome{Manifest: m, History: historyOf(t, ops), Exposed: []string{string(l.defect)}})
+		o := &conduct.Outcome{Manifest: m, History: historyOf(t, ops), Exposed: []string{string(l.defect)}}
+		if w.snapshots != nil {
+			o.Reached.Events = map[string]int{"snapshot": w.snapshots(m)}
+		}
+		q.Done(s, o)
 		all = append(all, m)
 	}
 	return all
@@ -114,6 +120,17 @@ func TestEarlyRunsTryEachFaultAtEachService(t *testing.T) {
 		if (model{}).hunt(t, q, 2*len(p.surveys())); q.Coverage().NeverRanText() != "" {
 			t.Errorf("from seed %d, these faults never ran: %s", first, q.Coverage().NeverRanText())
 		}
+	}
+}
+
+func TestPowerLossesAreWantedOnlyWhereDataIs(t *testing.T) {
+	s := system.System{Name: "store", Client: &system.Program{Command: "client", Dir: t.TempDir()}, Nodes: []system.Node{
+		{Name: "n1", Role: "api", Image: system.Image{Ref: "api"}, Port: 1},
+		{Name: "n2", Role: "db", Image: system.Image{Ref: "db"}, Port: 1, Internal: true, Data: []string{"/data"}},
+	}}
+	p, _ := planOfSystem(t, store.Manifest{Nemesis: []string{"power"}, Budget: "1"}, s, Variables{})
+	if got, want := p.wantedFaults(), []hunts.Fault{{Kind: "power"}, {Kind: "power", At: "db"}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
@@ -246,7 +263,7 @@ func TestHuntStopsWaitingForAFailoverThatNeverComes(t *testing.T) {
 		q := NewQueue(p, shareFrom(0))
 		model{writers: writers}.hunt(t, q, 100)
 		for _, l := range q.lanes {
-			if l.lead.patient {
+			if l.lead.awaitsLease {
 				leases += l.tries
 			} else if l.lead.elects {
 				elections += l.tries

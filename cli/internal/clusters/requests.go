@@ -117,8 +117,9 @@ func drawVariants[T any](r *rand.Rand, offered map[string]T, l lead) (chosen []s
 	for _, name := range variant.Names(offered) {
 		throttles := l.lags && name == variant.Compactions // its writers take turns, so a laggard misses little
 		wanted := slices.Contains(drawn, name) || helps[name] && r.IntN(2) == 0
-		thinsReads := l.peeks && (variant.Named(name).OwnKeys || name == variant.Deletes) // deletes allow only few clients
-		if wanted && !throttles && !thinsReads && variant.Named(name).Conflict(chosen) == "" {
+		thinsReads := l.peeks && variant.Named(name).OwnKeys
+		limitsClients := (l.peeks || l.crowded) && name == variant.Deletes
+		if wanted && !throttles && !thinsReads && !limitsClients && variant.Named(name).Conflict(chosen) == "" {
 			chosen = append(chosen, name)
 		}
 	}

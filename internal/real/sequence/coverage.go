@@ -129,6 +129,9 @@ func (b *builder) fill(g gap) {
 	case g.kind == nemesis.Corrupt:
 		b.castDamaged(victim)
 		b.strike(g.kind, victim)
+	case g.kind == nemesis.Membership:
+		b.castMember(victim)
+		b.strike(g.kind, victim)
 	case g.point:
 		b.castAny(victim)
 		b.begin(g.kind, victim, atCall("write", "after", 3*time.Second))

@@ -19,6 +19,7 @@ const (
 	rest           // the replicas that no fault had struck when they were cast
 	voters         // lag behind the node that they are to elect
 	target         // of a command
+	slowed         // has a slow disk
 	victim         // of any other fault
 	roleCount
 )
@@ -84,6 +85,21 @@ func (b *builder) castTarget(a nemesis.Admin) {
 	b.castAs(target, 1, func(r *runner) []string {
 		pool := where(r.Nodes, func(n string) bool { return r.accepts(a, n) })
 		return preferring(pool, func(n string) bool { return atTarget(a) || n != r.leader() })
+	})
+}
+
+// castLike gives a role to the nodes of another one, so that their faults can be healed apart.
+func (b *builder) castLike(ro, other role) {
+	b.do(func(r *runner) { r.cast[ro] = r.cast[other] })
+}
+
+// castMember gives a role to a follower that may be removed from the members.
+func (b *builder) castMember(ro role) {
+	b.castAs(ro, 1, func(r *runner) []string {
+		removable := func(n string) bool {
+			return slices.ContainsFunc(r.Admin, func(a nemesis.Admin) bool { return a.Leaves && r.accepts(a, n) })
+		}
+		return preferring(where(r.Nodes, removable), func(n string) bool { return n != r.leader() })
 	})
 }
 

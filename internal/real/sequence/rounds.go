@@ -269,11 +269,7 @@ var lagLengths = []int{150, 1100, 5500}
 // lag takes the role laggard out of service until the others have presumably discarded the log that it
 // lacks. With deposed, the laggard is the leader, whose log then ends in entries that no other node has.
 func (b *builder) lag(deposed bool) {
-	if b.lags > 0 && !b.caughtUp {
-		b.shortLags++
-	}
-	b.lags++
-	b.snapshot, b.caughtUp = false, false
+	b.beginLag()
 	k := b.kind(outages)
 	if deposed || b.oneIn(2) {
 		k = b.kind(kinds{nemesis.Partition}, interruptions, outages)
@@ -290,6 +286,20 @@ func (b *builder) lag(deposed bool) {
 		b.castFollowers(laggard, 1)
 		b.strike(k, laggard)
 	}
+	b.awaitCompactedLog()
+}
+
+// beginLag counts a new lag. If the previous one needed no snapshot, it gets the next length.
+func (b *builder) beginLag() {
+	if b.lags > 0 && !b.caughtUp {
+		b.shortLags++
+	}
+	b.lags++
+	b.snapshot, b.caughtUp = false, false
+}
+
+// awaitCompactedLog waits until the other replicas have presumably discarded the log that a laggard lacks.
+func (b *builder) awaitCompactedLog() {
 	writes, limit := lagLengths[b.shortLags%len(lagLengths)], 4*time.Second
 	if b.Rate >= floodRate {
 		limit = 25 * time.Second

@@ -2,7 +2,7 @@
 // name nodes by their roles and wait for events. It leads to a situation that independent random
 // faults seldom reach, such as a crash while a node installs a snapshot.
 //
-// rounds.go describes the sequences in the steps of steps.go. runner.go interprets the steps.
+// rounds.go and cuts.go describe the sequences in the steps of steps.go. runner.go interprets the steps.
 package sequence
 
 import (
@@ -25,6 +25,7 @@ var (
 	outages       = slices.Concat(interruptions, restarts)
 	maintenance   = kinds{nemesis.Maintenance}
 	delay         = kinds{nemesis.Delay}
+	disk          = kinds{nemesis.Disk}
 )
 
 // A sequence is a way to draw rounds, with its demands on a run.
@@ -53,6 +54,8 @@ var sequences = []sequence{
 	{name: "crash-in-maintenance", round: crashInMaintenance, nodes: 1, needs: []kinds{maintenance, crashes}, reach: mayStopAll},
 	{name: "cut-in-maintenance", round: cutInMaintenance, nodes: 2, needs: []kinds{maintenance, interruptions}, helps: []kinds{interruptions}, reach: mayStopAll},
 	{name: "crash-in-catch-up", round: crashInCatchUp, nodes: 2, needs: []kinds{crashes}, helps: []kinds{interruptions, maintenance}, reach: mayStopAll, lags: true},
+	{name: "cut-in-catch-up", round: cutInCatchUp, nodes: 2, needs: []kinds{interruptions, restarts}, helps: []kinds{{nemesis.Partition}, disk, maintenance}, lags: true},
+	{name: "cut-in-membership", round: cutInMembership, nodes: 3, needs: []kinds{{nemesis.Membership}, abrupt}, helps: []kinds{{nemesis.Partition}}, reach: mustStopAll, hasty: true},
 	{name: "crash-in-recovery", round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
 	{name: "lag", round: lagBehind, nodes: 2, needs: []kinds{outages}, helps: []kinds{{nemesis.Partition}, restarts, maintenance}, reach: mayStopAll, lags: true},
 	{name: "laggard-leads", round: laggardLeads, nodes: 3, needs: []kinds{outages}, helps: []kinds{outages, maintenance}, reach: mayStopAll, lags: true},

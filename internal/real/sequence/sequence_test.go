@@ -21,7 +21,7 @@ func TestEverySequence(t *testing.T) {
 		c := clusterOf([]int{3, 1, 5, 2, 4}[seed%5])
 		given := store.Manifest{Nemesis: allKinds, Budget: []string{"", "minority", "", "1; last=none"}[seed%4]}
 		if seed%3 == 1 {
-			c.Primary, c.Admin = "", c.Admin[:1]
+			c.Primary, c.Admin = "", c.Admin[:2]
 		}
 		if seed%7 == 1 {
 			given.TimeLimit, given.Quiet = 30*time.Second, 3*time.Second
@@ -113,6 +113,47 @@ func TestDamagedNodeLeadsWithoutAProbe(t *testing.T) {
 	}
 	if restarted < 20 {
 		t.Errorf("%d of 30 damaged nodes had a graceful restart first: want most", restarted)
+	}
+}
+
+func TestLaggardIsCutOffWhileItsDiskIsSlow(t *testing.T) {
+	for seed := range uint64(10) {
+		w := newWorld(t, "cut-in-catch-up", clusterOf(3), store.Manifest{Nemesis: allKinds}, seed)
+		w.Kinds, w.TimeLimit = kinds{nemesis.Disk, nemesis.Kill, nemesis.Partition}, 2*time.Second // one round
+		var steps, victims []string
+		for _, op := range scriptOf(w.play())[:8] {
+			f, _ := nemesis.Decode(op)
+			steps, victims = append(steps, op.F+" "+string(f.Kind)), append(victims, f.Targets...)
+		}
+		want := "inject kill, inject partition, cure kill, inject disk, cure partition, inject partition, cure disk, cure partition"
+		if got := strings.Join(steps, ", "); got != want || len(slices.Compact(victims)) != 1 {
+			t.Errorf("%s: %s, at %v", w, got, victims)
+		}
+	}
+}
+
+func TestLeaderIsCutOffWhileTheMembersChange(t *testing.T) {
+	interrupted := map[string]int{}
+	for seed := range uint64(20) {
+		w := newWorld(t, "cut-in-membership", clusterOf(5), store.Manifest{Nemesis: []string{"membership", "partition"}}, seed)
+		w.TimeLimit, w.command = 2*time.Second, time.Second // one round
+		change := ""
+		for _, op := range w.play().All() {
+			if op.Process == nemesis.Membership.Process() {
+				if change = ""; op.Type == histories.Invoke {
+					change = op.F
+				}
+			} else if op.F == histories.Inject {
+				interrupted[change]++
+				break
+			}
+		}
+		if w.struck[1] != "partitiontrue" {
+			t.Errorf("%s: the faults and whether they struck the leader: %v", w, w.struck)
+		}
+	}
+	if interrupted[histories.Inject] < 3 || interrupted[histories.Cure] < 3 || interrupted[""] > 0 {
+		t.Errorf("the partitions fell in these steps of the membership faults: %v", interrupted)
 	}
 }
 

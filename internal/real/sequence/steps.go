@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -199,6 +200,8 @@ func (b *builder) fault(k nemesis.Kind, ro role, point *nemesis.Trigger) fault {
 	switch {
 	case k == nemesis.Delay:
 		f.Params.Delay = histories.Duration(between(b, 10*ms, 200*ms).Round(ms))
+	case k == nemesis.Disk:
+		f.Params.Shape, f.Params.Delay = diskfault.Slow, histories.Duration(between(b, time.Second, 1500*ms).Round(ms))
 	case k == nemesis.Corrupt:
 		f.Params.Shape = oneOf(b.rand, corruption.Flip, corruption.Flip, corruption.Truncate, corruption.Older, corruption.Misplace)
 	case b.Points:

@@ -41,10 +41,10 @@ type world struct {
 	struck  []string // for each injection, its kind and whether it struck the leader
 }
 
-var allKinds = []string{"clock", "corrupt", "delay", "kill", "maintenance", "partition", "pause", "power", "stop"}
+var allKinds = []string{"clock", "corrupt", "delay", "disk", "kill", "maintenance", "membership", "partition", "pause", "power", "stop"}
 
 func clusterOf(n int) nemesis.Cluster {
-	c := nemesis.Cluster{Primary: "leader", Admin: []nemesis.Admin{{F: "compact", At: system.AtTarget}, {F: "transfer", At: system.AtLeader}}}
+	c := nemesis.Cluster{Primary: "leader", Admin: []nemesis.Admin{{F: "compact", At: system.AtTarget}, {F: "remove", Undo: "add", Leaves: true}, {F: "transfer", At: system.AtLeader}}}
 	for i := range n {
 		c.Nodes, c.Roles = append(c.Nodes, fmt.Sprint("n", i+1)), append(c.Roles, "member")
 	}
@@ -136,6 +136,9 @@ func (w *world) invoke(op histories.Op) histories.Op {
 	}
 	f, err := nemesis.Decode(op)
 	w.must(errors.Join(err, f.On(w.Nodes)))
+	if f.Kind == nemesis.Membership {
+		took += w.command
+	}
 	switch {
 	case op.F == histories.Inject:
 		w.active, w.struck = append(w.active, f), append(w.struck, fmt.Sprint(f.Kind, slices.Contains(f.Targets, w.leader)))
