@@ -93,8 +93,8 @@ var allLeads = []lead{
 	// Watches stay open at a laggard that is cut off. The run has no maintenance, since a compaction would end them.
 	{sequence: "lag", weight: 2, nodes: replicated, lags: true, snapshots: manySnapshots, only: []nemesis.Kind{nemesis.Partition, nemesis.Kill},
 		variants: []string{variant.FutureWatches, variant.ChangesOnly}},
-	{sequence: "cut-in-catch-up", weight: 2, nodes: replicated, lags: true, snapshots: manySnapshots},
-	{sequence: "cut-in-membership", weight: 2, nodes: replicated, elects: true, snapshots: manySnapshots},
+	{sequence: "cut-in-catch-up", weight: 3, nodes: replicated, lags: true, snapshots: manySnapshots},
+	{sequence: "cut-in-membership", weight: 3, nodes: replicated, snapshots: manySnapshots},
 	{sequence: "crash-in-recovery", weight: 2, loses: true, tears: true},
 	{sequence: "churn", elects: true, weight: 3, nodes: replicated},
 	{sequence: "failover", elects: true, awaitsLease: true, nodes: replicated, loses: true},
@@ -189,7 +189,7 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		}
 		m = p.complete(m, l, seed, r)
 		if l.crowded && p.given.Clients == 0 && bearsManyClients(m) && m.Workload != "watch" {
-			m.Clients = pick(r, 16, 32) * replicated
+			m.Clients = p.crowd()
 		}
 		return m
 	}

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
@@ -108,7 +107,7 @@ func (q *Queue) dueSurvey(surveys []*lane) (due *lane) {
 		}
 		if untried > most && l.running == 0 && l.tries < leadTries {
 			prospect := q.prospect(q.features(q.best(l)))
-			if untried*prospect > most && (l.tries == 0 || prospect > 0.5) { // a rediscovery would cut a second run short too
+			if untried*prospect > most && (l.tries == 0 || prospect > 0.5) { // a second run would probably be a rediscovery too
 				due, most = l, untried*prospect
 			}
 		}
@@ -212,7 +211,8 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 
 	q.failsOver = q.failsOver || showsFailover(o, c.Nodes, c.Roles)
 	mayDepose := slices.ContainsFunc(f.faults, func(kind feature) bool { return faultkind.Of(kind.value).Disables() })
-	ranInFull := s.Error == "" && (s.Verdict != checker.Invalid || s.Known)
+	_, endedEarly := loadend.Of(o.History)
+	ranInFull := s.Error == "" && !endedEarly
 	if l.elects && l.sequence == f.sequence && mayDepose && ranInFull {
 		q.awaitedElection, q.awaitedLease = true, q.awaitedLease || l.awaitsLease
 	}

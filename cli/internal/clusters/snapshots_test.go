@@ -57,7 +57,7 @@ func TestIsolatedLeaderGetsManyWriters(t *testing.T) {
 			clients[p.Manifest(seed).Clients/replicated] = true
 		}
 	}
-	if len(clients) != 2 || !clients[16] || !clients[32] {
+	if len(clients) != 1 || !clients[16] {
 		t.Errorf("each node has one of these numbers of clients: %v", clients)
 	}
 }

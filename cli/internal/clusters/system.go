@@ -169,6 +169,15 @@ const clientsMin = 6
 // The largest numbers of clients that a seed draws. Each client program is a process.
 const clientsMax, programsMax = 36, 18
 
+// crowd returns the number of clients of a lead that needs many writers at the leader. It exceeds the usual limits, since
+// only a third of the clients are at that node.
+func (p *Plan) crowd() int {
+	if p.target.Connect == nil {
+		return 16 * replicated
+	}
+	return 32 * replicated
+}
+
 // withClientsAndSyncs returns m with a number of clients and a time of a sync, as far as they are open. m must have
 // its seed, its workload and its faults.
 func (p *Plan) withClientsAndSyncs(m store.Manifest) store.Manifest {

@@ -307,7 +307,7 @@ func TestOnlyAHuntWithoutANewFindAdvisesADeclaration(t *testing.T) {
 	} {
 		r := Result{Tally: &c.tally, Coverage: Coverage{Declare: &Declaration{Advice: "declare a probe", Lines: "services:\n  store:"}}}
 		r.conclude()
-		if got := strings.Contains(r.String(), "in capitals:\n    services:\n      store:"); got != c.want {
+		if got := strings.Contains(r.String(), "in angle brackets:\n    services:\n      store:"); got != c.want {
 			t.Errorf("%+v:\n%s", c.tally, r)
 		}
 	}

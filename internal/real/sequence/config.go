@@ -47,6 +47,11 @@ func hasProbe(n system.Node) bool { return n.Leader != nil }
 // probed reports whether the system has a probe for the leader.
 func (c Config) probed() bool { return slices.ContainsFunc(c.System.Nodes, hasProbe) }
 
+// lacksData reports whether the node has no data directory, which a fault of its disk would need.
+func (c Config) lacksData(node string) bool {
+	return len(c.System.Nodes[slices.Index(c.Nodes, node)].Data) == 0
+}
+
 // findReplicas returns the nodes that can have the roles of leader and follower. It leaves out proxies and
 // coordinators, as far as the declaration shows them and enough nodes remain.
 func (c Config) findReplicas() (names []string) {

@@ -132,6 +132,9 @@ func (b *builder) fill(g gap) {
 	case g.kind == nemesis.Membership:
 		b.castMember(victim)
 		b.strike(g.kind, victim)
+	case g.kind == nemesis.Disk:
+		b.castAs(victim, 1, func(r *runner) []string { return except(r.Nodes, where(r.Nodes, r.lacksData)) })
+		b.strike(g.kind, victim)
 	case g.point:
 		b.castAny(victim)
 		b.begin(g.kind, victim, atCall("write", "after", 3*time.Second))

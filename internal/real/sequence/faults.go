@@ -148,7 +148,7 @@ func (r *runner) noteCompletion(ev gen.Op) {
 	}
 	f := r.faults[i]
 	f.Complete(ev)
-	interrupted := f.Kind.Petitions() && f.overtaken
+	interrupted := isCommand(f) && f.overtaken
 	if ev.F == histories.Inject && !histories.Verified(ev.Value) && !interrupted {
 		r.doubt()
 	}

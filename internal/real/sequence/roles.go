@@ -99,7 +99,7 @@ func (b *builder) castMember(ro role) {
 		removable := func(n string) bool {
 			return slices.ContainsFunc(r.Admin, func(a nemesis.Admin) bool { return a.Leaves && r.accepts(a, n) })
 		}
-		return preferring(where(r.Nodes, removable), func(n string) bool { return n != r.leader() })
+		return preferring(where(r.Nodes, removable), func(n string) bool { return n != r.leader() && !slices.Contains(r.cast[former], n) })
 	})
 }
 

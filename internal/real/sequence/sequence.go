@@ -47,15 +47,16 @@ type reach int
 const (
 	minorityOnly reach = iota
 	mayStopAll         // some variations need the budget all
-	mustStopAll        // every round does
+	mustStopTwo        // every round takes two nodes out of service
+	mustStopAll        // every round needs the budget all
 )
 
 var sequences = []sequence{
 	{name: "crash-in-maintenance", round: crashInMaintenance, nodes: 1, needs: []kinds{maintenance, crashes}, reach: mayStopAll},
 	{name: "cut-in-maintenance", round: cutInMaintenance, nodes: 2, needs: []kinds{maintenance, interruptions}, helps: []kinds{interruptions}, reach: mayStopAll},
 	{name: "crash-in-catch-up", round: crashInCatchUp, nodes: 2, needs: []kinds{crashes}, helps: []kinds{interruptions, maintenance}, reach: mayStopAll, lags: true},
-	{name: "cut-in-catch-up", round: cutInCatchUp, nodes: 2, needs: []kinds{interruptions, restarts}, helps: []kinds{{nemesis.Partition}, disk, maintenance}, lags: true},
-	{name: "cut-in-membership", round: cutInMembership, nodes: 3, needs: []kinds{{nemesis.Membership}, abrupt}, helps: []kinds{{nemesis.Partition}}, reach: mustStopAll, hasty: true},
+	{name: "cut-in-catch-up", round: cutInCatchUp, nodes: 2, needs: []kinds{{nemesis.Partition}, restarts}, helps: []kinds{interruptions, disk, maintenance}, reach: mayStopAll, lags: true},
+	{name: "cut-in-membership", round: cutInMembership, nodes: 3, needs: []kinds{{nemesis.Membership}, abrupt}, helps: []kinds{{nemesis.Partition}}, reach: mustStopTwo, hasty: true},
 	{name: "crash-in-recovery", round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
 	{name: "lag", round: lagBehind, nodes: 2, needs: []kinds{outages}, helps: []kinds{{nemesis.Partition}, restarts, maintenance}, reach: mayStopAll, lags: true},
 	{name: "laggard-leads", round: laggardLeads, nodes: 3, needs: []kinds{outages}, helps: []kinds{outages, maintenance}, reach: mayStopAll, lags: true},
@@ -93,7 +94,7 @@ func Usable(name string, all []nemesis.Kind) []nemesis.Kind {
 
 // DefaultBudget returns the node budget of a run with the named sequence, unless the user gives one.
 func DefaultBudget(name string) string {
-	if s, _ := lookup(name); s.reach == mustStopAll {
+	if s, _ := lookup(name); s.reach >= mustStopTwo {
 		return "all"
 	}
 	return "minority"
@@ -142,6 +143,8 @@ func (s sequence) obstacle(p nemesis.Plan) string {
 		return "chooses its own victims: leave out --aim"
 	case s.reach == mustStopAll && !mayStop(p, p.Nodes...):
 		return fmt.Sprintf("takes all nodes out of service, which --budget %s forbids: pass --budget all", p.Budget)
+	case s.reach == mustStopTwo && !mayStopTwo(p):
+		return fmt.Sprintf("takes two nodes out of service, which --budget %s forbids: raise it", p.Budget)
 	case !slices.ContainsFunc(p.Nodes, func(n string) bool { return mayStop(p, n) }):
 		return fmt.Sprintf("takes a node out of service, which --budget %s forbids: raise it", p.Budget)
 	case slices.Contains(p.Kinds, nemesis.Maintenance) && len(commandsOf(p.Cluster)) == 0:
@@ -153,6 +156,12 @@ func (s sequence) obstacle(p nemesis.Plan) string {
 // mayStop reports whether the budget of p lets all these nodes be down at once.
 func mayStop(p nemesis.Plan, nodes ...string) bool {
 	return p.Budget.Allows(p.Cluster, nemesis.Fault{Kind: nemesis.Kill, Targets: nodes})
+}
+
+func mayStopTwo(p nemesis.Plan) bool {
+	return slices.ContainsFunc(p.Nodes, func(a string) bool {
+		return slices.ContainsFunc(p.Nodes, func(b string) bool { return a != b && mayStop(p, a, b) })
+	})
 }
 
 func either(ks kinds) string {

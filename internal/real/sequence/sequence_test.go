@@ -118,7 +118,7 @@ func TestDamagedNodeLeadsWithoutAProbe(t *testing.T) {
 
 func TestLaggardIsCutOffWhileItsDiskIsSlow(t *testing.T) {
 	for seed := range uint64(10) {
-		w := newWorld(t, "cut-in-catch-up", clusterOf(3), store.Manifest{Nemesis: allKinds}, seed)
+		w := newWorld(t, "cut-in-catch-up", clusterOf(3), store.Manifest{Nemesis: allKinds, Budget: "minority"}, seed)
 		w.Kinds, w.TimeLimit = kinds{nemesis.Disk, nemesis.Kill, nemesis.Partition}, 2*time.Second // one round
 		var steps, victims []string
 		for _, op := range scriptOf(w.play())[:8] {
@@ -256,6 +256,7 @@ func TestCheck(t *testing.T) {
 		{"lag", 2, crashes, "--budget minority forbids"},
 		{"churn", 3, crashes, "needs the fault partition or pause"},
 		{"churn", 3, abrupt, "never injects kill or power"},
+		{"cut-in-membership", 3, kinds{nemesis.Membership, nemesis.Partition}, "takes two nodes out of service"},
 		{"amnesia", 3, abrupt, "pass --budget all"},
 	} {
 		if err := Check(c.name, nemesis.Plan{Cluster: clusterOf(c.nodes), Kinds: c.kinds}); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -64,7 +64,7 @@ func newWorld(t *testing.T, name string, c nemesis.Cluster, given store.Manifest
 		w.Kinds = append(w.Kinds, nemesis.Kind(k))
 	}
 	for _, name := range c.Nodes {
-		n := system.Node{Name: name}
+		n := system.Node{Name: name, Data: []string{"/data"}}
 		if c.Primary != "" {
 			n.Leader = new(system.Probe)
 		}
