@@ -191,6 +191,9 @@ func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) can
 		leave, _ := s.leaveOperation()
 		d.pool = s.eligible(leave, d.pool)
 	}
+	if k == Disk && s.Replicas != nil { // the other nodes have no data, so the fault could never be verified there
+		d.pool, d.least = without(d.pool, without(s.Nodes, slices.Concat(s.Replicas...))), 1
+	}
 	if len(d.pool) == 0 {
 		return candidate{}
 	}

@@ -24,7 +24,7 @@ type Cluster struct {
 	// once. Restarts up to this length do not count against the budget. 0: there are none.
 	BriefRestart time.Duration
 	// Replicas are the groups of nodes that hold copies of the same data. Corruptions strike a
-	// minority of each group, and no other node. nil: all nodes are one group.
+	// minority of each group, and faults of disks any of these nodes. Neither strikes another node. nil: all nodes are one group.
 	Replicas [][]string
 	// JumpsOnly means that the nodes' clocks can neither strobe nor drift, as in real systems.
 	JumpsOnly bool

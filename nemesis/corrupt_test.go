@@ -65,6 +65,22 @@ func TestNodeThatStaysDownCountsAgainstTheBudget(t *testing.T) {
 	}
 }
 
+func TestDiskFaultsStrikeOnlyNodesWithData(t *testing.T) {
+	for seed := range uint64(12) {
+		p := Plan{Kinds: []Kind{Disk}, Interval: time.Second, Cluster: group(5), TimeLimit: 20 * time.Second}
+		p.Replicas = [][]string{{"n2"}, {"n4"}}
+		p.Aim = must(ParseAim([]string{"", "all", "one", "majority"}[seed%4], p.Cluster))
+		p.Budget = must(ParseBudget("all", p.Cluster))
+		var victims []string
+		for _, f := range injectedIn(newWorld(t, seed, p).run(p.Generator(), time.Hour), 0) {
+			victims = append(victims, f.Targets...)
+		}
+		if len(victims) == 0 || len(without(victims, []string{"n2", "n4"})) > 0 {
+			t.Errorf("seed %d: the victims are %v", seed, victims)
+		}
+	}
+}
+
 func TestCorruptNeedsAMinority(t *testing.T) {
 	p := Plan{Kinds: []Kind{Corrupt}, Interval: time.Second, Cluster: group(4)}
 	p.Replicas = [][]string{p.Nodes[:2], p.Nodes[2:]}

@@ -14,7 +14,7 @@ import (
 // an error if the trial's faults are impossible in s.
 func (tr *Trial) Resolved(s system.System) error {
 	tr.System = &s
-	if tr.Script != nil || !slices.Contains(tr.kinds, nemesis.Corrupt) {
+	if tr.Script != nil || !slices.Contains(tr.kinds, nemesis.Corrupt) && !slices.Contains(tr.kinds, nemesis.Disk) {
 		return nil
 	}
 	tr.faults.Replicas = realsystem.Replicas(s)
