@@ -40,41 +40,45 @@ func cutInCatchUp(b *builder) {
 	b.sleep(100*ms, 500*ms) // the installation ends while the laggard is still alone
 }
 
-// cutInMembership removes a follower from the members, and adds it again. It takes the leader out of service at the beginning
-// of one of these changes. That leader then has an uncommitted configuration, which its successor may overwrite.
+// cutInMembership removes a follower from the members, and adds it again. It cuts the leader off just before one of these
+// requests arrives. That leader then has an uncommitted configuration, which its successor may overwrite.
 func cutInMembership(b *builder) {
-	k := b.kind(abrupt)
-	if b.round == 1 || b.oneIn(2) { // only a leader that is cut off still takes the request
-		k = b.kind(kinds{nemesis.Partition}, abrupt)
+	change := b.Admin[slices.IndexFunc(b.Admin, func(a nemesis.Admin) bool { return a.Leaves })]
+	if _, rehearsed := b.answeredIn[change.F]; !rehearsed {
+		b.castMember(target)
+		b.strike(nemesis.Membership, target)
+		b.awaitWrites(b.MinOps, time.Second)
+		b.healAll()
 	}
-	b.awaitWrites(between(b, 20, 500), 3*time.Second) // a snapshot may cover the latest configuration
+	b.awaitWrites(between(b, 20, 500), 2*time.Second) // a snapshot may cover the latest configuration
 	b.castLeader(former)
 	b.castMember(target)
 	b.begin(nemesis.Membership, target, nil)
-	// Most rounds in a cluster of three interrupt the removal, since the leader's only peer during the join can
-	// elect no successor. No crash interrupts a join, whose time limit a slow restart would exceed.
-	if inJoin := len(b.replicas) > 3 && b.oneIn(2) || b.oneIn(4); inJoin && slices.Contains(interruptions, k) {
+	// Most rounds in a cluster of three interrupt the removal, since the leader's only peer during the join can elect no successor.
+	request := change.F
+	if len(b.replicas) > 3 && b.oneIn(2) || b.oneIn(4) {
+		request = change.Undo
 		b.awaitInjections(anyFault)
-		b.awaitWrites(between(b, 20, 500), 3*time.Second)
+		b.awaitWrites(between(b, 20, 500), 2*time.Second)
 		b.beginHealing(target)
 	}
-	b.sleep(5*ms, 200*ms)
-	b.deposeBriefly(k, former)
+	// Most of a command's time passes before its request arrives. After an earlier cut, the leader may have stepped down by then.
+	share := 0.2 + 0.5*b.rand.Float64()
+	b.await(patience, func(r *runner) bool { return r.lasted(time.Duration(share * float64(r.answeredIn[request]))) })
+	b.deposeBriefly(former)
 	// The request for a removal never goes to its target, and other nodes may refuse it while that target leads.
 	b.unless(func(r *runner) bool { return !slices.Contains(r.leaders, r.cast[target][0]) }, func() {
 		b.castLike(leader, target)
-		b.deposeBriefly(k, leader)
+		b.deposeBriefly(leader)
 	})
 }
 
-// deposeBriefly takes the leader with a role out of service until it has a successor, but for at most 3 s. After a longer time, it would
-// get a snapshot, and truncate nothing. The steps end once that node is back, and a write shows which of its entries are committed.
-func (b *builder) deposeBriefly(k nemesis.Kind, ro role) {
-	itsFault := func(f fault) bool { return f.role == ro }
-	b.begin(k, ro, nil)
-	b.awaitInjections(itsFault)
+// deposeBriefly cuts off the leader with a role until it has a successor, but for at most 3 s. After a longer time, it would
+// get a snapshot, and truncate nothing. The steps end once a write shows which of its entries are committed.
+func (b *builder) deposeBriefly(ro role) {
+	b.begin(nemesis.Partition, ro, nil)
+	b.awaitInjections(func(f fault) bool { return f.role == ro })
 	b.await(3*time.Second, func(r *runner) bool { return !r.blind() && r.leader() != "" })
-	b.beginHealing(ro)
-	b.await(leaseMax, func(r *runner) bool { return !slices.ContainsFunc(r.faults, itsFault) || len(r.failed()) > 0 })
+	b.heal(ro)
 	b.awaitWrites(1, patience)
 }

@@ -39,6 +39,9 @@ type observed struct {
 	caughtUp  bool           // the same for the event catch-up
 	catchUpAt histories.Time // of the latest event catch-up
 
+	requestedAt histories.Time           // of the administrator's latest request
+	answeredIn  map[string]time.Duration // duration of the latest successful request for each operation
+
 	writesOfVoters int // value of writes when the role voters was taken out of service
 	compactions    compactions
 }
@@ -62,6 +65,16 @@ func (r *runner) noteOperation(ev gen.Op) {
 		}
 	}
 	r.exposure = r.exposure.Succeeded(ev.Node)
+}
+
+// noteRequest handles an op of the administrator, which has one request at a time.
+func (r *runner) noteRequest(ev gen.Op) {
+	switch ev.Type {
+	case histories.Invoke:
+		r.requestedAt = ev.Time
+	case histories.OK:
+		r.answeredIn = with(r.answeredIn, ev.F, (ev.Time - r.requestedAt).Duration())
+	}
 }
 
 // noteLine handles the record of a trigger.

@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/nemesis"
 )
 
 // A step is one instruction of a round. The runner repeats it while it returns waiting.
@@ -83,6 +84,8 @@ func (r runner) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		r.noteOperation(ev)
 	case ev.Process == histories.World:
 		r.noteLine(ev)
+	case ev.Process == nemesis.Administrator:
+		r.noteRequest(ev)
 	case ev.Type != histories.Invoke:
 		r.noteCompletion(ev)
 	}

@@ -136,23 +136,24 @@ func TestLeaderIsCutOffWhileTheMembersChange(t *testing.T) {
 	interrupted := map[string]int{}
 	for seed := range uint64(20) {
 		w := newWorld(t, "cut-in-membership", clusterOf(5), store.Manifest{Nemesis: []string{"membership", "partition"}}, seed)
-		w.TimeLimit, w.command = 2*time.Second, time.Second // one round
-		change := ""
+		w.TimeLimit, w.command = 2*time.Second, time.Second // one round, with its rehearsal
+		var request histories.Op                            // the step of a membership fault that is in progress
 		for _, op := range w.play().All() {
 			if op.Process == nemesis.Membership.Process() {
-				if change = ""; op.Type == histories.Invoke {
-					change = op.F
-				}
+				request = op
 			} else if op.F == histories.Inject {
-				interrupted[change]++
+				if request.Type != histories.Invoke || op.Time < request.Time.Add(w.command/5) {
+					t.Errorf("%s: the partition at %v follows %+v", w, op.Time, request)
+				}
+				interrupted[request.F]++
 				break
 			}
 		}
-		if w.struck[1] != "partitiontrue" {
+		if w.struck[2] != "partitiontrue" {
 			t.Errorf("%s: the faults and whether they struck the leader: %v", w, w.struck)
 		}
 	}
-	if interrupted[histories.Inject] < 3 || interrupted[histories.Cure] < 3 || interrupted[""] > 0 {
+	if interrupted[histories.Inject] < 3 || interrupted[histories.Cure] < 3 {
 		t.Errorf("the partitions fell in these steps of the membership faults: %v", interrupted)
 	}
 }

@@ -173,6 +173,10 @@ func (w *world) run(g gen.Generator) histories.History {
 		ctx = ctx.After(op)
 		g = gen.Tell(g, ctx, op)
 		w.must(b.Add(op))
+		if op.Process == nemesis.Membership.Process() { // its request takes as long as the whole step
+			f := map[string]string{histories.Inject: "remove", histories.Cure: "add"}[op.F]
+			g = gen.Tell(g, ctx, histories.Op{Time: op.Time, Process: nemesis.Administrator, Type: op.Type, F: f})
+		}
 		if w.logs != "" && op.Process.Client() {
 			g = gen.Tell(g, ctx, histories.Op{Time: op.Time, Process: histories.World, Type: histories.Info, Value: histories.Encode(histories.Trigger{On: w.logs})})
 		}
