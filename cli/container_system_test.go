@@ -141,6 +141,30 @@ func (s strangers) judge(t *testing.T, args ...string) (done, conduct.Outcome, s
 	return d, o, dir
 }
 
+func TestContainerFirstStart(t *testing.T) {
+	engine(t)
+	program, err := static()
+	if err != nil {
+		t.Fatal(err)
+	}
+	executable, image := strangertest.Build(t)
+	s := strangers{program, executable + " client", image, make(chan struct{}, 1)}
+	run := func(t *testing.T, defect string) (done, conduct.Outcome, string) {
+		file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, command: [-defect=%s], x-torture: {boot: 2s}}}", image, defect))
+		return s.judge(t, "--compose", file, "--sequence", "crash-in-first-start", "--time-limit", "15s", "--json")
+	}
+	s.part(t, "correct", func(t *testing.T) {
+		d, _, dir := run(t, "")
+		d.want(t, exitValid)
+		do(t, "check", dir).want(t, exitValid, "the sequence crash-in-first-start completed")
+	})
+	s.part(t, "alive, but never serves", func(t *testing.T) {
+		d, _, dir := run(t, "empty-name")
+		d.want(t, exitInvalid, "no-recovery")
+		do(t, "check", dir).want(t, exitInvalid, "this node has no name")
+	})
+}
+
 func TestContainerStranger(t *testing.T) {
 	engine(t)
 	program, err := static()

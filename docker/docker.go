@@ -54,6 +54,8 @@ type World struct {
 	points   *crashPoints
 	recovery *recoveries
 
+	firstStarts *firstStarts
+
 	mu       sync.Mutex
 	faults   *ledger.Ledger
 	version  uint64        // counts changes of faults
@@ -115,6 +117,7 @@ func (w *World) prepare(ctx context.Context) error {
 	if err := w.cluster.StartClients(ctx); err != nil {
 		return err
 	}
+	w.firstStarts.survey(ctx)
 	return parallel.Each(w.cluster.Foreigners(), func(m *cluster.ForeignNode) error {
 		return errors.Join(w.corrupt.noteFiles(ctx, m), w.power.syncDisks(ctx, m))
 	})
@@ -148,7 +151,7 @@ func (w *World) invoke(ctx context.Context, m *cluster.Member, op histories.Op) 
 	switch state, refusal := m.State(), w.membership.refuseFinal(m, op); {
 	case refusal != "":
 		op.Error = refusal
-	case state == cluster.Down:
+	case !w.firstStarts.admitsClient(), state == cluster.Down:
 		op.Error = histories.NotReceived
 	case state == cluster.Broken:
 		op.Error = w.corrupt.endedError(m)

@@ -45,6 +45,7 @@ type tollCounter interface {
 func (w *World) addFamilies() {
 	in := inWorld{w, w.cluster}
 	w.admin, w.points, w.recovery = newAdministrator(in), newCrashPoints(in), &recoveries{inWorld: in, since: newPerNode[time.Time](in)}
+	w.firstStarts = &firstStarts{inWorld: in, refusal: errNoFirstStarts}
 
 	w.families = map[nemesis.Kind]family{}
 	w.network = addFamily(w, newNetworkFaults(in),

@@ -63,6 +63,9 @@ func (w *World) nemesis(op histories.Op) {
 			w.points.addStrike(ctx, struck, &e)
 			err = w.countToll(ctx, f, inject, &e)
 		}
+		if !inject && erases(f) {
+			w.firstStarts.resume(err == nil && e.Conclude().Verified)
+		}
 		err = errors.Join(unstruck, err)
 		e.TimedOut = err != nil && (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded))
 		w.mu.Lock()
@@ -80,7 +83,7 @@ func (w *World) nemesis(op histories.Op) {
 func (w *World) begin(op histories.Op) (nemesis.Fault, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	f, err := w.faults.Begin(op)
+	f, err := w.firstStarts.admit(op, w.faults.Begin)
 	if err != nil {
 		return f, err
 	}

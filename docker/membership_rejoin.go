@@ -40,8 +40,14 @@ func rejoining(n system.Node) system.Node {
 // m.WithContainer.
 func (mf *membershipFaults) renew(ctx context.Context, m *cluster.ForeignNode) error {
 	mf.seats[m.Name].parked.Store(true)
+	return mf.replace(ctx, m, histories.CrashRemoved, rejoining)
+}
+
+// replace is like renew, for any node that is Renewable. cause is the kind of the recorded crash, and adapt
+// returns the settings of the new container.
+func (mf *membershipFaults) replace(ctx context.Context, m *cluster.ForeignNode, cause string, adapt func(system.Node) system.Node) error {
 	if s := m.State(); s == cluster.Running || s == cluster.Paused {
-		if err := m.Kill(ctx, histories.CrashRemoved); err != nil {
+		if err := m.Kill(ctx, cause); err != nil {
 			return err
 		}
 	}
@@ -61,7 +67,7 @@ func (mf *membershipFaults) renew(ctx context.Context, m *cluster.ForeignNode) e
 	if err != nil {
 		return m.Errorf("%w", err)
 	}
-	return m.Create(ctx, rejoining(n))
+	return m.Create(ctx, adapt(n))
 }
 
 // unpark starts the process of a node that is out of its group, if it has none.

@@ -58,6 +58,9 @@ func (t *pointTurns) note(c volatile.Census) {
 	for _, s := range c.Restarts {
 		t.activity(crashpoint.Start).calls[s.Site] = s.Calls
 	}
+	for _, s := range c.First {
+		t.activity(crashpoint.FirstStart).calls[s.Site] = s.Calls
+	}
 }
 
 // points returns the number of crash points that were seen.

@@ -142,6 +142,11 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 	if command != nil {
 		cp.outwait(ctx, f, victims, command.due, nil, pointWaitMin)
 	}
+	if erases(f) {
+		if limit, err = cp.w.firstStarts.erase(ctx, limit); err != nil {
+			return nil, err
+		}
+	}
 	s := &strike{point: nemesis.Point{Call: p.Call, File: p.File, Side: sideOf(p), Within: histories.Duration(limit)}}
 
 	begun := time.Now()
@@ -168,7 +173,13 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 		return nil
 	})
 	command.proceed()
+	if erases(f) && unarmed == nil {
+		unarmed = parallel.Each(cp.cluster.Members, func(m *cluster.Member) error { return cp.w.settle(ctx, m) })
+	}
 	cutShort := unarmed != nil || !cp.outwait(ctx, f, victims, reached, command.over(), limit)
+	if erases(f) && !cutShort {
+		cp.outwait(ctx, f, victims, whenDone(&watching), nil, stragglersMax)
+	}
 	waited := time.Since(begun)
 	unfrozen := parallel.Each(victims, func(m *cluster.Member) error {
 		state, err := m.AskGate(ctx, volatile.GateRequest{Fault: f.ID, Freeze: true})

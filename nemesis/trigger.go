@@ -31,6 +31,7 @@ type Trigger struct {
 	Side string `json:"side,omitempty"`
 	// During restricts the crash points to those of one activity of the victim. It is "start", or
 	// "command:" and the name of an administrative command. Another fault must cause that activity.
+	// Only the sequence crash-in-first-start may use "first-start", with which the fault erases and starts its victims.
 	During string `json:"during,omitempty"`
 	// Pattern is the regular expression that the line of the log must match.
 	Pattern string `json:"pattern,omitempty"`
@@ -89,8 +90,8 @@ func (t Trigger) validate(k Kind) error {
 		return fmt.Errorf("call, file and side belong to the event disk, not to %s", t.On)
 	case t.On != OnDisk && t.During != "":
 		return fmt.Errorf("during belongs to the event disk, not to %s", t.On)
-	case t.During != "" && t.During != crashpoint.Start && !crashpoint.IsCommand(t.During):
-		return fmt.Errorf("during is %q: want start or command:NAME", t.During)
+	case t.During != "" && t.During != crashpoint.Start && t.During != crashpoint.FirstStart && !crashpoint.IsCommand(t.During):
+		return fmt.Errorf("during is %q: want start, first-start or command:NAME", t.During)
 	case t.AtVictim() && (t.Node != "" || t.Waited != 0 || t.Late != 0):
 		return fmt.Errorf("node, waited and late belong to the events leader and log, not to %s", t.On)
 	case t.On != OnLog && t.Pattern != "":

@@ -140,7 +140,7 @@ func (tr *Trial) declare(isNew bool) error {
 		return err
 	}
 	tr.System, tr.faults.Pace.Serving = &s, s.Serving()
-	if err := errors.Join(tr.checkAddresses(), tr.checkAnswers()); err != nil {
+	if err := errors.Join(tr.checkAddresses(), tr.checkAnswers(), tr.sequence(0).CheckSystem()); err != nil {
 		return err
 	}
 	tr.faults.JumpsOnly = true
@@ -149,7 +149,7 @@ func (tr *Trial) declare(isNew bool) error {
 		return err
 	}
 	tr.Target, tr.Workload = realsystem.Route(tr.Target, tr.Workload, s)
-	tr.Manifest.Writeback, err = realsystem.Writeback(tr.Manifest.Writeback, tr.Manifest.SyncTime > 0, tr.kinds, tr.triggers)
+	tr.Manifest.Writeback, err = realsystem.Writeback(tr.Manifest.Writeback, tr.Manifest.SyncTime > 0, tr.kinds, tr.Triggers())
 	return err
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Triggers returns the events at which the trial's faults fall, each once. They come from the flag
-// --trigger, from the script and from the sequence. Only the fields On, Pattern and To are set.
+// --trigger, from the script and from the sequence. Only the fields On, Pattern, To and During are set.
 func (tr *Trial) Triggers() []nemesis.Trigger {
 	listed := func(t nemesis.Trigger) bool { return slices.Contains(tr.triggers, t) }
 	return slices.Concat(tr.triggers, slices.DeleteFunc(tr.sequenceTriggers(), listed))

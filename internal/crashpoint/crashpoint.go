@@ -7,6 +7,9 @@ import "strings"
 // Start is the start of a node's process, until the node answers.
 const Start = "start"
 
+// FirstStart is a start with empty data directories, until the system serves. The fault itself erases and starts its victims.
+const FirstStart = "first-start"
+
 const commandPrefix = "command:"
 
 // Command returns the activity of the administrative command with that name.

@@ -126,6 +126,9 @@ func (a *Account) Add(op histories.Op) {
 		a.active--
 	case injects && op.Type == histories.Fail, op.Process == histories.World && op.F == histories.HealRecord:
 		a.active = 0
+		if a.calls+len(a.open)+len(a.finals) == 0 { // the baseline follows faults that have preceded all requests
+			a.faults = 0
+		}
 		if a.UnderLoad > 0 && a.faults > 0 && len(a.finals) == 0 {
 			a.Aftermath = a.newProbe(op.Time, a.UnderLoad)
 			a.Aftermath.leastOKs, a.Aftermath.leastEnd = a.MinOps, op.Time.Add(aftermathMin)

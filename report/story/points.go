@@ -3,6 +3,7 @@ package story
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -24,6 +25,9 @@ func (s *scene) point(group []outage) string {
 		phrase := clip(p.String(), 120)
 		if len(group) > 1 || group[0].node != p.Node {
 			phrase += " on " + clip(p.Node, 30)
+		}
+		if t := decode[nemesis.Fault](iv.Value).Params.Trigger; t != nil && t.During == crashpoint.FirstStart {
+			phrase += " in a first start with empty data directories"
 		}
 		return phrase
 	}

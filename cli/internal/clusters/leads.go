@@ -15,7 +15,7 @@ import (
 
 // A lead is the aim of a seed: a sequence of faults, a common defect with the faults that give it a chance to show, or a survey.
 type lead struct {
-	sequence string // if it is set, only weight and the preferences below apply
+	sequence string // if it is set, only points and the preferences below apply
 	survey   bool   // see Plan.surveys
 
 	defect workload.Defect
@@ -98,6 +98,7 @@ var allLeads = []lead{
 	{sequence: "laggard-leads", elects: true, nodes: replicated, lags: true, loses: true},
 	{sequence: "amnesia", elects: true, nodes: replicated, loses: true},
 	{sequence: "leader-returns", elects: true, nodes: replicated},
+	{sequence: "crash-in-first-start", points: true, long: true},
 }
 
 // adapt returns l for the target and the given settings, and reports whether they allow it. A planted
@@ -113,6 +114,7 @@ func (p *Plan) adapt(l lead) (lead, bool) {
 		_, fixedLeader := p.target.Role(p.target.Primary)
 		fixedLeader = fixedLeader && p.given.Services == nil // a service may just be named so
 		futile := l.elects && fixedLeader && p.given.Sequence == ""
+		futile = futile || l.points && !p.ownsDisks() && p.given.Sequence == ""
 		return l, p.real && !futile && slices.Contains(sequence.Possible(p.cluster(), p.given), l.sequence)
 	}
 	if !has(l.helps) {

@@ -48,6 +48,7 @@ type Cluster struct {
 	Working sync.WaitGroup  // operations and faults in progress; Close waits for them
 
 	DiscardsDisks atomic.Bool // Close does not save the nodes' disks
+	InUse         atomic.Bool // a client's operation has been sent, so no first start is repeated any more
 
 	supervisor  Supervisor
 	info        engine.Info

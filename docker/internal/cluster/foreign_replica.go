@@ -63,6 +63,9 @@ func (cl *Cluster) BeginFinalSamples() {
 // sampleReplica performs the probe Replica, records the answer, and reports whether there was one. Faults
 // make probes fail, so only the failure of a final sample is recorded.
 func (m *ForeignNode) sampleReplica(final bool) (answered bool) {
+	if !final && m.cl.RepeatsFirstStart() && !m.cl.InUse.Load() {
+		return false // an erasure may follow, after which positions and digests begin anew
+	}
 	p, life := *m.Node.Replica, m.Life()
 	s := replica.Sample{Began: m.cl.Now(), Final: final, Group: p.Group, Rewinds: p.Rewinds}
 	answer, err := m.askReplica(p)

@@ -270,8 +270,8 @@ func (m *Member) WithContainer(ctx context.Context, do func() error) error {
 	return do()
 }
 
-// Renewable reports whether the node gets a new container after each removal from its group.
+// Renewable reports whether the node gets a new container after each removal from its group, or for each first start.
 func (m *Member) Renewable() bool {
 	n, _ := m.cl.System().Node(m.Name)
-	return n.Members != nil && n.Members.Rejoin != nil
+	return n.Members != nil && n.Members.Rejoin != nil || m.cl.RepeatsFirstStart()
 }

@@ -24,6 +24,7 @@ type census struct {
 	siblings map[string]int // number of kinds, by their directory
 	calls    map[Site]int64
 	restarts map[Site]int64 // calls while the count was suspended, except those of the first start
+	first    map[Site]int64 // calls of the first start
 	since    time.Time      // when the count was last resumed; zero: it is suspended
 	before   time.Duration  // how long it had lasted until then
 }
@@ -68,13 +69,15 @@ func (c *census) counting() bool { return !c.since.IsZero() }
 
 func (c *census) add(s Site) {
 	if c.calls == nil {
-		c.calls, c.restarts = map[Site]int64{}, map[Site]int64{}
+		c.calls, c.restarts, c.first = map[Site]int64{}, map[Site]int64{}, map[Site]int64{}
 	}
 	switch {
 	case c.counting():
 		c.calls[s]++
 	case c.before > 0:
 		c.restarts[s]++
+	default:
+		c.first[s]++
 	}
 }
 
@@ -94,7 +97,7 @@ func (c *census) duration() time.Duration {
 }
 
 func (c *census) report() Census {
-	return Census{Sites: sortedCounts(c.calls), For: c.duration(), Restarts: sortedCounts(c.restarts)}
+	return Census{Sites: sortedCounts(c.calls), For: c.duration(), Restarts: sortedCounts(c.restarts), First: sortedCounts(c.first)}
 }
 
 func sortedCounts(calls map[Site]int64) (all []Count) {

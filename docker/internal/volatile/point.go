@@ -36,6 +36,8 @@ type Census struct {
 	For   time.Duration `json:"for"` // how long calls were counted, ns
 	// Restarts has the calls between two periods of service.
 	Restarts []Count `json:"restarts,omitempty"`
+	// First has the calls before the first period of service.
+	First []Count `json:"first,omitempty"`
 }
 
 // A Count is the number of calls at a site.

@@ -14,7 +14,8 @@ import (
 
 // setUp lets a client prepare the system. It asks the writable nodes in turn, since only the leader
 // may be able to do that. Each attempt may take the whole time limit, and none begins after it.
-func (g *Group) setUp(ctx context.Context) error {
+// If none succeeds, the error passes through fail.
+func (g *Group) setUp(ctx context.Context, fail func(error) error) error {
 	writable := g.writable()
 	if len(writable) == 0 {
 		return nil
@@ -29,7 +30,7 @@ func (g *Group) setUp(ctx context.Context) error {
 			return err
 		}
 		if answers[i] = g.describe(done); time.Now().After(giveUp) {
-			return g.fail(fmt.Errorf("the client's setup did not succeed within %v%s. Its last answers:\n%w",
+			return fail(fmt.Errorf("the client's setup did not succeed within %v%s. Its last answers:\n%w",
 				limit, g.advise("Check the client, or declare a longer boot time"), errors.Join(answers...)))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -29,7 +30,7 @@ var defaultPatience = patience{setup: system.DefaultBoot, member: 10 * time.Seco
 // clients. So neither a broken client nor a slow start counts against the system. The nodes must be up.
 func (g *Group) Start(ctx context.Context) error {
 	serving := g.cfg.System.Serving()
-	if err := g.setUp(ctx); err != nil {
+	if err := g.setUp(ctx, g.fail); err != nil {
 		return err
 	}
 	first, err := g.awaitFirst(ctx, serving)
@@ -42,8 +43,48 @@ func (g *Group) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return g.open(ctx, serving)
+}
+
+// Serving returns the number of nodes at which Config.First succeeds now.
+func (g *Group) Serving(ctx context.Context) int {
+	var n atomic.Int64
+	_ = each(g.cfg.System.Serving(), func(node string) error {
+		op := g.cfg.First
+		if op.Type, op.Node = histories.Invoke, node; g.Invoke(ctx, op).Type == histories.OK {
+			n.Add(1)
+		}
+		return nil
+	})
+	return int(n.Load())
+}
+
+// Restart is like Start, for a system that has been erased. It waits until that many nodes serve. If they
+// do not, it returns an error, but the run goes on.
+func (g *Group) Restart(ctx context.Context, nodes int) error {
+	defer func(declared []string) { g.supports = declared }(g.supports)
+	_ = g.Close() // a client need not cope with an erasure
+	if err := g.setUp(ctx, func(err error) error { return err }); err != nil {
+		return err
+	}
+	for giveUp := time.Now().Add(g.bootTime()); g.Serving(ctx) < nodes; {
+		if time.Now().After(giveUp) {
+			return fmt.Errorf("fewer nodes than before have served a %s within %v", g.cfg.First.F, g.bootTime())
+		}
+		if err := g.rest(ctx); err != nil {
+			return err
+		}
+	}
+	if broken := g.Close(); broken != nil {
+		return g.fail(broken)
+	}
+	return g.open(ctx, g.cfg.System.Serving())
+}
+
+// open connects the clients of the serving nodes, and opens the reserve.
+func (g *Group) open(ctx context.Context, serving []string) error {
 	begun := time.Now()
-	err = g.connectAll(ctx, serving)
+	err := g.connectAll(ctx, serving)
 	if err == nil {
 		inTurn := max(1, g.cfg.Clients/len(serving)) // the nodes' clients start side by side
 		g.reserve.open(len(serving), time.Since(begun)/time.Duration(inTurn))

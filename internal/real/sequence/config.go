@@ -3,6 +3,7 @@ package sequence
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/internal/logevent"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -24,6 +25,8 @@ func (c Config) Triggers() []nemesis.Trigger {
 	switch s, known := lookup(c.Name); {
 	case !known: // the run has no sequence
 		return nil
+	case c.Name == firstStart:
+		return append(c.lines(logevent.CatchUp), *during(crashpoint.FirstStart, 0))
 	case s.lags:
 		return append(catchUps, c.lines(logevent.Snapshot)...)
 	case s.hasty && c.probed():

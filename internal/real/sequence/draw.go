@@ -65,7 +65,7 @@ func Draw(name string, c nemesis.Cluster, given store.Manifest, r *rand.Rand) st
 	}
 	// A system that may lose power runs on torture's disks, which crash points need.
 	aimsCrashes := slices.ContainsFunc(s.needs, func(need kinds) bool { return slices.Equal(need, crashes) })
-	if aimsCrashes && slices.Contains(given.Nemesis, string(nemesis.Power)) {
+	if (aimsCrashes || name == firstStart) && slices.Contains(given.Nemesis, string(nemesis.Power)) {
 		m.Triggers = []string{nemesis.OnDisk}
 	}
 	// A client waits at a node that is cut off. So each node needs enough clients for the whole load.

@@ -148,6 +148,9 @@ func (r *runner) noteCompletion(ev gen.Op) {
 	}
 	f := r.faults[i]
 	f.Complete(ev)
+	if erases(f.Fault) && ev.F == histories.Inject {
+		r.noteTry(&f, ev)
+	}
 	interrupted := isCommand(f) && f.overtaken
 	if ev.F == histories.Inject && !histories.Verified(ev.Value) && !interrupted {
 		r.doubt()

@@ -53,6 +53,9 @@ func (c Config) Replay(script []histories.Op, work gen.Generator) gen.Generator 
 			stopAt(workEnd, stopClients)
 		}
 		b.repeat(op, (op.Time - previous).Duration(), processes)
+		if f, _ := nemesis.Decode(op); op.F == histories.Inject && erases(f) {
+			r.triesAhead++
+		}
 		previous = op.Time
 	}
 	stopAt(workEnd, stopClients)

@@ -44,6 +44,7 @@ type runner struct {
 	observed
 	coverage
 	replayed
+	tries
 
 	// These fields are valid during one call of Op.
 	ctx  gen.Context
@@ -68,7 +69,7 @@ func (r runner) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 		return r.op, &r, 0
 	case r.reached(r.end) && r.healed():
 		return nil, nil, 0
-	case r.hushed():
+	case r.hushed(), r.erasing():
 		return nil, &r, r.wake
 	}
 	op, work, at := gen.Ask(r.work, ctx.At(0))
@@ -146,7 +147,7 @@ const outageMax = 30 * time.Second
 func (r *runner) nextRound() []step {
 	late := r.reached(r.Start.Add(r.TimeLimit - r.Pace.Quiet))
 	broken := len(r.faults) > 0 || slices.ContainsFunc(r.ctx.Roles(), func(p histories.Player) bool { return p.Failed && !p.Damaged })
-	serves := r.serves()
+	serves := r.serves() || r.Name == firstStart && r.round == 0
 	gap, lacks := r.gap()
 	if late && (!lacks || broken || !serves && r.reached(r.calmSince.Add(outageMax))) {
 		r.finish()

@@ -54,6 +54,7 @@ var sequences = []sequence{
 	{name: "cut-in-maintenance", round: cutInMaintenance, nodes: 2, needs: []kinds{maintenance, interruptions}, helps: []kinds{interruptions}, reach: mayStopAll},
 	{name: "crash-in-catch-up", round: crashInCatchUp, nodes: 2, needs: []kinds{crashes}, helps: []kinds{interruptions, maintenance}, reach: mayStopAll, lags: true},
 	{name: "crash-in-recovery", round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
+	{name: firstStart, round: crashInFirstStart, nodes: 1, needs: []kinds{{nemesis.Kill}}, reach: mustStopAll},
 	{name: "lag", round: lagBehind, nodes: 2, needs: []kinds{outages}, helps: []kinds{{nemesis.Partition}, restarts, maintenance}, reach: mayStopAll, lags: true},
 	{name: "laggard-leads", round: laggardLeads, nodes: 3, needs: []kinds{outages}, helps: []kinds{outages, maintenance}, reach: mayStopAll, lags: true},
 	{name: "damaged-leads", round: damagedLeads, nodes: 3, needs: []kinds{{nemesis.Corrupt}, outages}, helps: []kinds{{nemesis.Stop}, maintenance}, reach: mayStopAll},

@@ -32,6 +32,8 @@ type world struct {
 	logs       string        // a trigger that fires with each operation of a client; "": none
 	unhealed   bool          // no cure is confirmed
 
+	firstPoints int // crash points of the first start; 0: crashes there are refused
+
 	rand    *rand.Rand
 	active  []nemesis.Fault
 	leader  string
@@ -55,7 +57,7 @@ func clusterOf(n int) nemesis.Cluster {
 func newWorld(t *testing.T, name string, c nemesis.Cluster, given store.Manifest, seed uint64) *world {
 	m := Draw(name, c, given, rand.New(rand.NewPCG(seed, 0)))
 	budget, err := nemesis.ParseBudget(m.Budget, c)
-	w := &world{T: t, seed: seed, election: time.Second, boot: 800 * ms}
+	w := &world{T: t, seed: seed, election: time.Second, boot: 800 * ms, firstPoints: 4}
 	w.Config = Config{Name: name, Points: m.Triggers != nil, Plan: nemesis.Plan{
 		Cluster: c, Budget: budget, TimeLimit: m.TimeLimit, MinOps: 5, Interval: time.Second,
 		Pace: &nemesis.Pace{Patience: 10 * time.Second, Overtime: max(0, m.TimeLimitMax-m.TimeLimit), Quiet: m.Quiet, Serving: c.Nodes},
@@ -137,6 +139,9 @@ func (w *world) invoke(op histories.Op) histories.Op {
 	f, err := nemesis.Decode(op)
 	w.must(errors.Join(err, f.On(w.Nodes)))
 	switch {
+	case op.F == histories.Inject && erases(f) && w.firstPoints == 0:
+		done.Type, done.Time = histories.Fail, op.Time.Add(ms)
+		return done
 	case op.F == histories.Inject:
 		w.active, w.struck = append(w.active, f), append(w.struck, fmt.Sprint(f.Kind, slices.Contains(f.Targets, w.leader)))
 		if f.Kind == nemesis.Maintenance {
@@ -151,7 +156,11 @@ func (w *world) invoke(op histories.Op) histories.Op {
 		took = w.boot
 	}
 	done.Time = op.Time.Add(took + time.Duration(w.rand.IntN(100))*ms)
-	done.Value = histories.Encode(nemesis.Evidence{ID: f.ID, Kind: f.Kind, Verified: done.Type == histories.OK && !w.unverified})
+	e := nemesis.Evidence{ID: f.ID, Kind: f.Kind, Verified: done.Type == histories.OK && !w.unverified}
+	if op.F == histories.Inject && erases(f) {
+		e.Point = &nemesis.Point{Call: "write", File: fmt.Sprint(len(w.struck) % w.firstPoints), Side: "before", Node: f.Targets[0]}
+	}
+	done.Value = histories.Encode(e)
 	return done
 }
 

@@ -39,6 +39,7 @@ const (
 
 	uncheckedDial = "unchecked-dial" // a node uses a connection to a peer although the dial has failed
 	emptyAnswer   = "empty-answer"   // a node skips a merge whose deadline has passed by its own clock, and answers without an error
+	emptyName     = "empty-name"     // a node records its name at its first start, but not atomically, and serves nothing without it
 )
 
 var (
@@ -51,7 +52,7 @@ var (
 
 func main() {
 	flag.Parse()
-	known := []string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, renameOnly, noStop, uncheckedDial, emptyAnswer}
+	known := []string{"", localReads, earlyAck, noReconnect, staleLock, noDisk, noSync, renameOnly, noStop, uncheckedDial, emptyAnswer, emptyName}
 	for name := range strings.SplitSeq(*defect, ",") {
 		if !slices.Contains(known, name) {
 			log.Fatalf("unknown defect %q", name)
@@ -85,6 +86,7 @@ func runNode() {
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	s := &server{replica: openReplica(*logPath), nodes: strings.Split(os.Getenv("TORTURE_NODES"), ",")}
+	s.nameless = has(emptyName) && recordedName() == ""
 	l, err := net.Listen("tcp", ":"+port)
 	check(err)
 	log.Print("listening; corruption checks are off") // a word that must alarm no checker
@@ -95,6 +97,17 @@ func runNode() {
 			return
 		}
 	}
+}
+
+// recordedName returns the node's name from its data directory. The first start writes it there.
+func recordedName() string {
+	const file = "/data/name"
+	if _, err := os.Stat(file); err != nil {
+		check(os.WriteFile(file, []byte(os.Getenv("TORTURE_NODE")), 0o644))
+	}
+	name, err := os.ReadFile(file)
+	check(err)
+	return string(name)
 }
 
 func check(err error) {

@@ -46,6 +46,8 @@ type server struct {
 	*replica
 	nodes   []string
 	givenUp sync.Map // peers, with the defect noReconnect
+
+	nameless bool // see the defect emptyName
 }
 
 func (s *server) serve(l net.Listener) {
@@ -63,6 +65,9 @@ func (s *server) serve(l net.Listener) {
 }
 
 func (s *server) answer(m message) message {
+	if s.nameless && m.Do != "ping" {
+		return message{Error: "this node has no name"}
+	}
 	ok := true
 	switch m.Do {
 	case "ping":

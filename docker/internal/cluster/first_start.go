@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/docker/internal/parallel"
+	"github.com/torture-harness/torture/internal/crashpoint"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+// RepeatsFirstStart reports whether faults may erase all nodes before the clients' first operation.
+func (cl *Cluster) RepeatsFirstStart() bool {
+	return slices.ContainsFunc(cl.Config.Triggers, func(t nemesis.Trigger) bool { return t.During == crashpoint.FirstStart })
+}
+
+// Serving returns the number of nodes that serve a client now.
+func (cl *Cluster) Serving(ctx context.Context) int { return cl.clients.Serving(ctx) }
+
+// RestartClients waits until the erased nodes are ready, sets the system up again, and waits until that many nodes serve.
+func (cl *Cluster) RestartClients(ctx context.Context, nodes int) error {
+	if err := parallel.Each(cl.Foreigners(), func(m *ForeignNode) error {
+		if m.Node.Ready == nil {
+			return nil
+		}
+		return m.awaitProbe(ctx, "ready", *m.Node.Ready)
+	}); err != nil {
+		return err
+	}
+	return cl.clients.Restart(ctx, nodes)
+}
+
+// printStats is a script that prints /proc/PID/stat of each process. It needs nothing but a shell.
+const printStats = `for p in /proc/[0-9]*; do read -r l < "$p/stat" && echo "$l"; done; true`
+
+// RanHelpers reports whether a process of the node has waited for the end of another one, as a script does
+// for its commands. A node without a shell has run no script.
+func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
+	_, stats, err := m.cl.Commands.execute(ctx, m.NodeID, m.enter, []string{"/bin/sh", "-c", printStats})
+	if exit := (exitError{}); errors.As(err, &exit) && exit.notFound() {
+		return false, nil
+	}
+	return reapedChild(stats), err
+}
+
+// reapedChild reports whether one of the lines of /proc/PID/stat counts page faults of ended children. That
+// count survives an exec. Commands of the engine, such as probes, have no parent in the container, and are ignored.
+func reapedChild(stats string) bool {
+	const ppid, cminflt = 1, 8 // among the fields after the program's name
+	for line := range strings.Lines(stats) {
+		f := strings.Fields(line[strings.LastIndex(line, ")")+1:])
+		if len(f) > cminflt && f[cminflt] != "0" && (f[ppid] != "0" || strings.HasPrefix(line, "1 ")) {
+			return true
+		}
+	}
+	return false
+}
