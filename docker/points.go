@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 )
@@ -136,6 +137,11 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 		return nil, err
 	}
 	cp.mu.Lock()
+	if erases(f) {
+		for site := range cp.turns.activity(crashpoint.FirstStart).calls {
+			cp.turns.seen[site] = true
+		}
+	}
 	p, limit := cp.turns.next(f, censuses, time.Duration(cp.cluster.Now()))
 	command := cp.rendezvous[f.ID]
 	cp.mu.Unlock()

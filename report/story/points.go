@@ -18,6 +18,11 @@ func (s *scene) point(group []outage) string {
 		if e.Sent != nil && e.Sent.Node != "" {
 			return s.afterSend(*e.Sent, group, iv.Inject)
 		}
+		t := decode[nemesis.Fault](iv.Value).Params.Trigger
+		first := t != nil && t.During == crashpoint.FirstStart
+		if first && group[0].restart < iv.InForce {
+			return "then erased for a new first start"
+		}
 		p := e.Point
 		if p == nil || p.Node == "" {
 			continue
@@ -26,8 +31,8 @@ func (s *scene) point(group []outage) string {
 		if len(group) > 1 || group[0].node != p.Node {
 			phrase += " on " + clip(p.Node, 30)
 		}
-		if t := decode[nemesis.Fault](iv.Value).Params.Trigger; t != nil && t.During == crashpoint.FirstStart {
-			phrase += " in a first start with empty data directories"
+		if first {
+			phrase += " during the first start"
 		}
 		return phrase
 	}

@@ -26,7 +26,7 @@ func (c Config) Triggers() []nemesis.Trigger {
 	case !known: // the run has no sequence
 		return nil
 	case c.Name == firstStart:
-		return append(c.lines(logevent.CatchUp), *during(crashpoint.FirstStart, 0))
+		return append(catchUps, *during(crashpoint.FirstStart, 0))
 	case s.lags:
 		return append(catchUps, c.lines(logevent.Snapshot)...)
 	case s.hasty && c.probed():

@@ -45,6 +45,7 @@ func crashInFirstStart(b *builder) {
 		b.unless(over, func() {
 			b.add(injection(try))
 			b.healAll()
+			b.do((*runner).complete) // the round may be cut short, since the clients need the remaining time
 		})
 	}
 	b.sleep(warmUp, warmUp)

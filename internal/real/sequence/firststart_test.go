@@ -41,7 +41,7 @@ func (w *world) triesOf(h histories.History) (n int) {
 func TestTriesPrecedeTheClients(t *testing.T) {
 	for _, c := range []struct{ points, least, most int }{{3, 4, 4}, {100, 10, 14}} {
 		w := newWorld(t, firstStart, clusterOf(3), store.Manifest{Nemesis: allKinds}, 0)
-		w.firstPoints = c.points
+		w.firstPoints, w.Pace.Overtime = c.points, 0
 		h := w.play()
 		n := w.triesOf(h)
 		if s := Summarize(firstStart, h); n < c.least || n > c.most || s.Completed == 0 {

@@ -179,7 +179,7 @@ func (r *runner) nextRound() []step {
 
 // complete counts the current round, unless it lacks evidence.
 func (r *runner) complete() {
-	if !r.doubted {
+	if !r.doubted && !r.counted {
 		r.completed++
 		r.counted = true
 	}
