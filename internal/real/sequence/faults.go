@@ -151,7 +151,7 @@ func (r *runner) noteCompletion(ev gen.Op) {
 	if erases(f.Fault) && ev.F == histories.Inject {
 		r.noteTry(&f, ev)
 	}
-	interrupted := f.Kind.Petitions() && f.overtaken
+	interrupted := isCommand(f) && f.overtaken
 	if ev.F == histories.Inject && !histories.Verified(ev.Value) && !interrupted {
 		r.doubt()
 	}
