@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 )
@@ -136,11 +137,21 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 		return nil, err
 	}
 	cp.mu.Lock()
+	if erases(f) {
+		for site := range cp.turns.activity(crashpoint.FirstStart).calls {
+			cp.turns.seen[site] = true
+		}
+	}
 	p, limit := cp.turns.next(f, censuses, time.Duration(cp.cluster.Now()))
 	command := cp.rendezvous[f.ID]
 	cp.mu.Unlock()
 	if command != nil {
 		cp.outwait(ctx, f, victims, command.due, nil, pointWaitMin)
+	}
+	if erases(f) {
+		if limit, err = cp.w.firstStarts.erase(ctx, limit); err != nil {
+			return nil, err
+		}
 	}
 	s := &strike{point: nemesis.Point{Call: p.Call, File: p.File, Side: sideOf(p), Within: histories.Duration(limit)}}
 
@@ -168,7 +179,13 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 		return nil
 	})
 	command.proceed()
+	if erases(f) && unarmed == nil {
+		unarmed = parallel.Each(cp.cluster.Members, func(m *cluster.Member) error { return cp.w.settle(ctx, m) })
+	}
 	cutShort := unarmed != nil || !cp.outwait(ctx, f, victims, reached, command.over(), limit)
+	if erases(f) && !cutShort {
+		cp.outwait(ctx, f, victims, whenDone(&watching), nil, stragglersMax)
+	}
 	waited := time.Since(begun)
 	unfrozen := parallel.Each(victims, func(m *cluster.Member) error {
 		state, err := m.AskGate(ctx, volatile.GateRequest{Fault: f.ID, Freeze: true})

@@ -3,6 +3,7 @@ package story
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -17,6 +18,11 @@ func (s *scene) point(group []outage) string {
 		if e.Sent != nil && e.Sent.Node != "" {
 			return s.afterSend(*e.Sent, group, iv.Inject)
 		}
+		t := decode[nemesis.Fault](iv.Value).Params.Trigger
+		first := t != nil && t.During == crashpoint.FirstStart
+		if first && group[0].restart < iv.InForce {
+			return "then erased for a new first start"
+		}
 		p := e.Point
 		if p == nil || p.Node == "" {
 			continue
@@ -24,6 +30,9 @@ func (s *scene) point(group []outage) string {
 		phrase := clip(p.String(), 120)
 		if len(group) > 1 || group[0].node != p.Node {
 			phrase += " on " + clip(p.Node, 30)
+		}
+		if first {
+			phrase += " during the first start"
 		}
 		return phrase
 	}

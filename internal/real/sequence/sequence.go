@@ -58,6 +58,7 @@ var sequences = []sequence{
 	{name: "cut-in-catch-up", round: cutInCatchUp, nodes: 2, needs: []kinds{{nemesis.Partition}, restarts}, helps: []kinds{interruptions, disk, maintenance}, reach: mayStopAll, lags: true},
 	{name: "cut-in-membership", round: cutInMembership, nodes: 3, needs: []kinds{{nemesis.Membership}, {nemesis.Partition}}, reach: mustStopTwo, hasty: true},
 	{name: "crash-in-recovery", round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
+	{name: firstStart, round: crashInFirstStart, nodes: 1, needs: []kinds{{nemesis.Kill}}, reach: mustStopAll},
 	{name: "lag", round: lagBehind, nodes: 2, needs: []kinds{outages}, helps: []kinds{{nemesis.Partition}, restarts, maintenance}, reach: mayStopAll, lags: true},
 	{name: "laggard-leads", round: laggardLeads, nodes: 3, needs: []kinds{outages}, helps: []kinds{outages, maintenance}, reach: mayStopAll, lags: true},
 	{name: "damaged-leads", round: damagedLeads, nodes: 3, needs: []kinds{{nemesis.Corrupt}, outages}, helps: []kinds{{nemesis.Stop}, maintenance}, reach: mayStopAll},
