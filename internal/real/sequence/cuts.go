@@ -78,7 +78,9 @@ func cutInMembership(b *builder) {
 func (b *builder) deposeBriefly(ro role) {
 	b.begin(nemesis.Partition, ro, nil)
 	b.awaitInjections(func(f fault) bool { return f.role == ro })
-	b.await(3*time.Second, func(r *runner) bool { return !r.blind() && r.leader() != "" })
+	b.await(3*time.Second, func(r *runner) bool { // r.leader would overlook a successor that is being removed
+		return len(except(r.leaders, slices.Concat(r.cast[ro], r.rivals))) > 0 || !r.blind() && r.leader() != ""
+	})
 	b.heal(ro)
 	b.awaitWrites(1, patience)
 }
