@@ -120,6 +120,9 @@ func (fs *firstStarts) resume(up bool) {
 	err := errors.New("a node has not restarted")
 	if busy && up {
 		err = fs.cluster.RestartClients(fs.cluster.Ctx, fs.serving)
+		if err != nil && fs.cluster.Ctx.Err() == nil {
+			fs.cluster.Config.Say(fmt.Sprintf("the system has not come up after a crash in its first start: %v", err))
+		}
 	}
 	fs.mu.Lock()
 	defer fs.mu.Unlock()

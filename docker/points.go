@@ -97,7 +97,11 @@ func (cp *crashPoints) awaitPoint(f nemesis.Fault, inject bool) (s *strike, err 
 	}
 	cp.w.enacted() // other faults can be observed meanwhile
 	victims := slices.DeleteFunc(cp.w.victims(f), func(m *cluster.Member) bool { return !m.HasGate() })
-	ctx, cancel := context.WithTimeout(cp.cluster.Ctx, engine.Timeout+surveyMax+max(pointWaitMax, time.Duration(f.Params.Trigger.Within)))
+	limit := engine.Timeout + surveyMax + max(pointWaitMax, time.Duration(f.Params.Trigger.Within))
+	if erases(f) { // the engine replaces the container of each victim
+		limit += time.Duration(len(victims)) * engine.Timeout
+	}
+	ctx, cancel := context.WithTimeout(cp.cluster.Ctx, limit)
 	defer cancel()
 	if afterSend(f) {
 		s, err = cp.stopAfterSend(ctx, f)

@@ -81,6 +81,14 @@ func TestDiskFaultsStrikeOnlyNodesWithData(t *testing.T) {
 	}
 }
 
+func TestDiskFaultMayAimAtALeaderBehindAProxy(t *testing.T) {
+	p := Plan{Kinds: []Kind{Disk}, Interval: time.Second, Cluster: group(4)}
+	p.Replicas, p.Aim = [][]string{p.Nodes[1:]}, must(ParseAim("primaries", p.Cluster))
+	if err := p.Validate(); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestCorruptNeedsAMinority(t *testing.T) {
 	p := Plan{Kinds: []Kind{Corrupt}, Interval: time.Second, Cluster: group(4)}
 	p.Replicas = [][]string{p.Nodes[:2], p.Nodes[2:]}

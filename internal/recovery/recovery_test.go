@@ -65,7 +65,7 @@ type course struct {
 
 // verdict returns the result of a run whose probe ends when its Account says so. The system serves as before
 // between the heal and the probe, unless the probe is the aftermath.
-func (c course) verdict(t *testing.T, o Options, seed uint64) checker.Result {
+func (c course) verdict(t *testing.T, o Options, seed uint64, prelude ...histories.Op) checker.Result {
 	o.Patience, o.ReadOnly = 8*time.Second, gen.ReadOnly
 	o.Declares = func(_, err string) bool { return err == "held" }
 	a, r := NewAccount(o), rand.New(rand.NewPCG(seed, 0))
@@ -101,6 +101,9 @@ func (c course) verdict(t *testing.T, o Options, seed uint64) checker.Result {
 		}
 	}
 	write := histories.Op{F: "write"}
+	for _, op := range prelude {
+		add(op)
+	}
 	perform(c.calm, write, c.before)
 	perform(1, histories.Op{Process: histories.Named("nemesis/kill"), F: histories.Inject}, healthy)
 	perform(100, write, c.during)
@@ -198,6 +201,21 @@ func TestShortBaseline(t *testing.T) {
 		}
 		if r := (course{0, down, down, down}).verdict(t, Options{}, seed); r.Verdict != checker.Vacuous {
 			t.Errorf("seed %d, a node never served: %v %v", seed, r.Verdict, r.Anomalies)
+		}
+	}
+}
+
+func TestBaselineFollowsFaultsBeforeTheFirstRequest(t *testing.T) {
+	kill := histories.Named("nemesis/kill")
+	prelude := []histories.Op{
+		{Process: kill, Type: histories.Invoke, F: histories.Inject}, {Process: kill, Type: histories.OK, F: histories.Inject},
+		{Process: histories.World, Type: histories.Info, F: histories.HealRecord},
+	}
+	flaky := failing("", 0.3, "busy")
+	for _, c := range []course{{200, flaky, flaky, flaky}, {200, healthy, flaky, flaky}} {
+		want, got := c.verdict(t, Options{}, 0), c.verdict(t, Options{}, 0, prelude...)
+		if got.Verdict != want.Verdict || len(got.Anomalies) > 0 && !strings.Contains(got.Anomalies[0].Why, "of 200 before the first fault") {
+			t.Errorf("the verdict is %v %v, and %v without the first fault", got.Verdict, got.Anomalies, want.Verdict)
 		}
 	}
 }

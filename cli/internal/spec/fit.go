@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/real/sequence"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -36,6 +37,9 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ s
 	}
 	if m.Nodes == 1 && mayHaltSingle {
 		m.Budget, m.Nemesis = "all", slices.DeleteFunc(m.Nemesis, func(k string) bool { return !named && !suitsSingleNode(nemesis.Kind(k)) })
+		return m, "", nil
+	}
+	if sequence.DefaultBudget(m.Sequence) == "all" {
 		return m, "", nil
 	}
 	harmful := func(kind string) bool {

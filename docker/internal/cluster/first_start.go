@@ -20,24 +20,27 @@ func (cl *Cluster) RepeatsFirstStart() bool {
 func (cl *Cluster) Serving(ctx context.Context) int { return cl.clients.Serving(ctx) }
 
 // RestartClients waits until the erased nodes are ready, sets the system up again, and waits until that many nodes serve.
+// The setup follows even if a node is not ready, so that the other nodes can serve the load.
 func (cl *Cluster) RestartClients(ctx context.Context, nodes int) error {
-	if err := parallel.Each(cl.Foreigners(), func(m *ForeignNode) error {
+	unready := parallel.Each(cl.Foreigners(), func(m *ForeignNode) error {
 		if m.Node.Ready == nil {
 			return nil
 		}
 		return m.awaitProbe(ctx, "ready", *m.Node.Ready)
-	}); err != nil {
-		return err
-	}
-	return cl.clients.Restart(ctx, nodes)
+	})
+	return errors.Join(unready, cl.clients.Restart(ctx, nodes))
 }
 
 // printStats is a script that prints /proc/PID/stat of each process. It needs nothing but a shell.
 const printStats = `for p in /proc/[0-9]*; do read -r l < "$p/stat" && echo "$l"; done; true`
 
 // RanHelpers reports whether a process of the node has waited for the end of another one, as a script does
-// for its commands. A node without a shell has run no script.
+// for its commands. It also reports true if the node's command has a redirection, by which a shell writes
+// a file without another process. A node without a shell has run no script.
 func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
+	if slices.ContainsFunc(slices.Concat(m.Node.Entrypoint, m.Node.Command), func(word string) bool { return strings.Contains(word, ">") }) {
+		return true, nil
+	}
 	_, stats, err := m.cl.Commands.execute(ctx, m.NodeID, m.enter, []string{"/bin/sh", "-c", printStats})
 	if exit := (exitError{}); errors.As(err, &exit) && exit.notFound() {
 		return false, nil

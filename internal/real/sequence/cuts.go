@@ -49,6 +49,7 @@ func cutInMembership(b *builder) {
 		b.strike(nemesis.Membership, target)
 		b.awaitWrites(b.MinOps, time.Second)
 		b.healAll()
+		b.require(func(r *runner) bool { return len(r.faults) == 0 })
 	}
 	b.awaitWrites(between(b, 20, 500), 2*time.Second) // a snapshot may cover the latest configuration
 	b.castLeader(former)

@@ -3,6 +3,7 @@ package sequence
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -18,6 +19,7 @@ const triesMax = 64
 
 // tries is the progress of the faults that erase all nodes, and crash them in their first start. Each such fault is a try.
 type tries struct {
+	triesMade   int
 	triedPoints []string
 	triesOver   bool // a try has been refused, has no evidence, or has had the point of an earlier one
 	triesAhead  int  // in the script of a replay
@@ -38,7 +40,9 @@ func crashInFirstStart(b *builder) {
 		return
 	}
 	over := func(r *runner) bool {
-		return r.triesOver || len(r.faults)+len(r.failed()) > 0 || r.reached(r.Start.Add((r.TimeLimit-r.Pace.Quiet)*2/3))
+		spent := (r.ctx.Time - r.Start).Duration()
+		nextEnd := spent + spent/time.Duration(max(1, r.triesMade))
+		return r.triesOver || len(r.faults)+len(r.failed()) > 0 || r.triesMade > 0 && nextEnd > (r.TimeLimit-r.Pace.Quiet)*2/3
 	}
 	try := fault{Fault: nemesis.Fault{Kind: nemesis.Kill, Params: nemesis.Params{Trigger: during(crashpoint.FirstStart, 0)}}, role: everyone}
 	for range triesMax {
@@ -55,6 +59,7 @@ func crashInFirstStart(b *builder) {
 // the original run.
 func (r *runner) noteTry(f *fault, ev gen.Op) {
 	f.Release(ev.Time)
+	r.triesMade++
 	r.triesAhead--
 	e, _ := histories.Decode[nemesis.Evidence](ev)
 	r.triesOver = !e.Verified || e.Point != nil && slices.Contains(r.triedPoints, e.Point.String())

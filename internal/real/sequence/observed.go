@@ -58,7 +58,7 @@ func (r *runner) noteOperation(ev gen.Op) {
 	if write || !r.wrote {
 		r.writes, r.writer, r.wroteAt = r.writes+1, ev.Node, ev.Time
 	}
-	if r.injected == 0 {
+	if r.injected == r.triesMade { // tries precede all operations
 		r.serving = including(r.serving, ev.Node)
 		if write {
 			r.writers = including(r.writers, ev.Node)
