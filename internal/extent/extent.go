@@ -34,10 +34,16 @@ const (
 	Deletes Shape = "deletes"
 	// Updates means that a watch skipped writes, and not only deletes. Unlike with Gaps, the store has not undone them.
 	Updates Shape = "updates"
+	// Duplicates means that a watch returned changes that it had passed already.
+	Duplicates Shape = "duplicates"
+	// Future means that a watch returned changes, although it was to begin at a revision that the store had not reached.
+	Future Shape = "future"
 )
 
 // Shapes returns all shapes except "".
-func Shapes() []Shape { return []Shape{Tail, Gaps, OneNode, Unacknowledged, Deletes, Updates} }
+func Shapes() []Shape {
+	return []Shape{Tail, Gaps, OneNode, Unacknowledged, Deletes, Updates, Duplicates, Future}
+}
 
 // A Unit is the kind of thing that a Damage counts.
 type Unit int
@@ -50,7 +56,7 @@ const (
 	Messages              // messages of logs that no poll returned, or that final polls left out
 	Effects               // effects of requests that did not arrive downstream
 	Writes                // writes of registers that were undone
-	Changes               // changes that a watch skipped
+	Changes               // changes that a watch skipped or repeated
 	Amount                // the sum that counters lack
 )
 
@@ -168,7 +174,9 @@ func (x *Index) measure(a checker.Anomaly) (d Damage, followsRifts bool) {
 		return x.registers().damage(a), true
 	case "skipped-change":
 		return x.skips().damage(a), true
-	case "early-progress", "repeated-change", "reordered-change":
+	case "repeated-change":
+		return x.repetition(a), true
+	case "early-progress", "reordered-change":
 		return Damage{}, true
 	case "out-of-bounds":
 		return x.counters(), false

@@ -334,3 +334,21 @@ func TestSkipOfAnUnacknowledgedChangeIsNoContradiction(t *testing.T) {
 		t.Errorf("got %+v, want the unit Changes", d)
 	}
 }
+
+func TestShapesOfRepeatedChanges(t *testing.T) {
+	var s script
+	change := []map[string]int{{"revision": 2}}
+	resumed := s.call("n1", "ok", "watch", map[string]any{"after": 2}, change)
+	future := s.call("n1", "ok", "watch", map[string]any{"after": 1000, "future": true}, change)
+	s.expect(t, "duplicates 0/0", "repeated-change", resumed)
+	s.expect(t, "future 0/0", "repeated-change", future)
+
+	h, _, err := store.Read(strings.NewReader(strings.Join(s.lines, "\n")+"\n"), "history.jsonl", histories.ReadOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := []checker.Anomaly{{Kind: "repeated-change", Ops: []int{resumed}}, {Kind: "early-progress", Ops: []int{resumed}}}
+	if d := NewIndex(h, all).Of(all[0]); d.Shape != "" {
+		t.Errorf("after an early progress event, the shape is %s", d.Shape)
+	}
+}

@@ -92,3 +92,17 @@ func (s skips) damage(a checker.Anomaly) Damage {
 	}
 	return d
 }
+
+// repetition returns the damage of a, an anomaly repeated-change. In a run with an early progress event, a repetition has no
+// shape. The watch resumes after that event, so the changes that it was still owed only seem to be duplicates.
+func (x *Index) repetition(a checker.Anomaly) Damage {
+	op := slices.Max(a.Ops)
+	d := Damage{Shape: Duplicates, Unit: Changes, From: op, To: op}
+	switch invoked := x.h.Pair(op); {
+	case invoked >= 0 && string(jsontext.Field(x.h.Value(invoked), "future")) == "true":
+		d.Shape = Future
+	case slices.ContainsFunc(x.all, func(other checker.Anomaly) bool { return other.Kind == "early-progress" }):
+		return Damage{}
+	}
+	return d
+}
