@@ -211,10 +211,14 @@ func (df *diskFaults) excuses(ctx context.Context, m *cluster.Member, life int) 
 }
 
 // checkTrouble tests whether the node's disks are under f, and counts the calls that f has affected. If
-// inForce is false, the disks must work and the node must answer. A node without a disk has no check.
+// inForce is false, the disks must work and the node must answer. A node without a disk
+// gives no evidence of f, and only has to answer after the cure.
 func (df *diskFaults) checkTrouble(ctx context.Context, m *cluster.Member, f nemesis.Fault, inForce bool) []nemesis.Check {
 	if guest, ok := m.Guest.(*cluster.ForeignNode); !ok || len(guest.Node.Data) == 0 {
-		return nil
+		if inForce {
+			return nil
+		}
+		return df.w.process.checkDown(ctx, m, f, false)
 	}
 	want := "a faulty disk (" + f.Params.Shape + ")"
 	state, calls, err := df.awaitAffected(ctx, m, inForce)
