@@ -121,6 +121,12 @@ func Check(name string, p nemesis.Plan) error {
 	return nil
 }
 
+// declarations has a sentence for each kind of fault that a system must declare.
+var declarations = map[nemesis.Kind]string{
+	nemesis.Membership:  ". A compose file must declare it in x-torture.members",
+	nemesis.Maintenance: ". A compose file must declare it in x-torture.admin",
+}
+
 // obstacle returns the reason why s is impossible under p, or "".
 func (s sequence) obstacle(p nemesis.Plan) string {
 	if len(p.Nodes) < s.nodes {
@@ -128,7 +134,7 @@ func (s sequence) obstacle(p nemesis.Plan) string {
 	}
 	for _, need := range s.needs {
 		if len(among(p.Kinds, need)) == 0 {
-			return fmt.Sprintf("needs the fault %s: add it to --nemesis", either(need))
+			return fmt.Sprintf("needs the fault %s: add it to --nemesis%s", either(need), declarations[need[0]])
 		}
 	}
 	for _, k := range p.Kinds {
