@@ -63,7 +63,7 @@ func (w *World) nemesis(op histories.Op) {
 			w.points.addStrike(ctx, struck, &e)
 			err = w.countToll(ctx, f, inject, &e)
 		}
-		if !inject && erases(f) {
+		if !inject && f.Erases() {
 			w.firstStarts.resume(err == nil && e.Conclude().Verified)
 		}
 		err = errors.Join(unstruck, err)

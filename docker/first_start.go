@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -32,10 +31,6 @@ type firstStarts struct {
 	busy    bool  // such a fault has begun, and the system has not been set up again
 }
 
-func erases(f nemesis.Fault) bool {
-	return f.Params.Trigger != nil && f.Params.Trigger.During == crashpoint.FirstStart
-}
-
 // survey examines the system after its undisturbed first start. A script such as "[ -d dir ] || initdb" promises no atomic
 // initialization, so its failure after a crash would be a false alarm.
 func (fs *firstStarts) survey(ctx context.Context) {
@@ -47,7 +42,7 @@ func (fs *firstStarts) survey(ctx context.Context) {
 		if err != nil {
 			err = m.Errorf("list the processes: %w", err)
 		} else if helpers {
-			err = fmt.Errorf("%s has run a script or a helper process at its first start, which need not survive a crash", m.Name)
+			err = fmt.Errorf("%s starts with a script, a helper process or a redirection to a file, which need not survive a crash", m.Name)
 		}
 		if fs.refusal = err; err != nil {
 			fs.cluster.Config.Say(fmt.Sprintf("no first start is crashed: %v. The run has only the rounds of crash-in-recovery", err))
@@ -66,7 +61,7 @@ func (fs *firstStarts) admit(op histories.Op, begin func(histories.Op) (nemesis.
 		return begin(op)
 	case fs.busy:
 		return f, errors.New("a crash in the first start is in progress")
-	case !erases(f):
+	case !f.Erases():
 		fs.refusal = errors.New("a crash in the first start must precede all other faults")
 	case fs.cluster.InUse.Load():
 		return f, errors.New("a crash in the first start erases the nodes, so it must precede all operations of clients")
@@ -76,7 +71,7 @@ func (fs *firstStarts) admit(op histories.Op, begin func(histories.Op) (nemesis.
 		return f, errors.New("a crash in the first start must be a kill of all nodes")
 	}
 	f, err = begin(op)
-	fs.busy = err == nil && erases(f)
+	fs.busy = err == nil && f.Erases()
 	return f, err
 }
 

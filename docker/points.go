@@ -98,7 +98,7 @@ func (cp *crashPoints) awaitPoint(f nemesis.Fault, inject bool) (s *strike, err 
 	cp.w.enacted() // other faults can be observed meanwhile
 	victims := slices.DeleteFunc(cp.w.victims(f), func(m *cluster.Member) bool { return !m.HasGate() })
 	limit := engine.Timeout + surveyMax + max(pointWaitMax, time.Duration(f.Params.Trigger.Within))
-	if erases(f) { // the engine replaces the container of each victim
+	if f.Erases() { // the engine replaces the container of each victim
 		limit += time.Duration(len(victims)) * engine.Timeout
 	}
 	ctx, cancel := context.WithTimeout(cp.cluster.Ctx, limit)
@@ -141,7 +141,7 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 		return nil, err
 	}
 	cp.mu.Lock()
-	if erases(f) {
+	if f.Erases() {
 		for site := range cp.turns.activity(crashpoint.FirstStart).calls {
 			cp.turns.seen[site] = true
 		}
@@ -152,7 +152,7 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 	if command != nil {
 		cp.outwait(ctx, f, victims, command.due, nil, pointWaitMin)
 	}
-	if erases(f) {
+	if f.Erases() {
 		if limit, err = cp.w.firstStarts.erase(ctx, limit); err != nil {
 			return nil, err
 		}
@@ -183,11 +183,11 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 		return nil
 	})
 	command.proceed()
-	if erases(f) && unarmed == nil {
+	if f.Erases() && unarmed == nil {
 		unarmed = parallel.Each(cp.cluster.Members, func(m *cluster.Member) error { return cp.w.settle(ctx, m) })
 	}
 	cutShort := unarmed != nil || !cp.outwait(ctx, f, victims, reached, command.over(), limit)
-	if erases(f) && !cutShort {
+	if f.Erases() && !cutShort {
 		cp.outwait(ctx, f, victims, whenDone(&watching), nil, stragglersMax)
 	}
 	waited := time.Since(begun)

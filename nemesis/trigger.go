@@ -65,6 +65,11 @@ func (t Trigger) String() string {
 // precedes the injection.
 func (t Trigger) AtVictim() bool { return t.On == OnDisk || t.On == OnSend }
 
+// Erases reports whether f erases its victims' data and starts them, in order to fall in their first start.
+func (f Fault) Erases() bool {
+	return f.Params.Trigger != nil && f.Params.Trigger.During == crashpoint.FirstStart
+}
+
 // suits reports whether a fault of kind k can fall at t. Only crashes can fall between two steps
 // of their victim.
 func (t Trigger) suits(k Kind) bool { return !t.AtVictim() || k == Kill || k == Power }

@@ -3,7 +3,6 @@ package story
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -18,8 +17,7 @@ func (s *scene) point(group []outage) string {
 		if e.Sent != nil && e.Sent.Node != "" {
 			return s.afterSend(*e.Sent, group, iv.Inject)
 		}
-		t := decode[nemesis.Fault](iv.Value).Params.Trigger
-		first := t != nil && t.During == crashpoint.FirstStart
+		first := decode[nemesis.Fault](iv.Value).Erases()
 		if first && group[0].restart < iv.InForce {
 			return "then erased for a new first start"
 		}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,10 +36,10 @@ func (cl *Cluster) RestartClients(ctx context.Context, nodes int) error {
 const printStats = `for p in /proc/[0-9]*; do read -r l < "$p/stat" && echo "$l"; done; true`
 
 // RanHelpers reports whether a process of the node has waited for the end of another one, as a script does
-// for its commands. It also reports true if the node's command has a redirection, by which a shell writes
-// a file without another process. A node without a shell has run no script.
+// for its commands. It also reports true if the node's command has a redirection to a file, which a shell
+// writes without another process. A node without a shell has run no script.
 func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
-	if slices.ContainsFunc(slices.Concat(m.Node.Entrypoint, m.Node.Command), func(word string) bool { return strings.Contains(word, ">") }) {
+	if slices.ContainsFunc(slices.Concat(m.Node.Entrypoint, m.Node.Command), redirectsToFile) {
 		return true, nil
 	}
 	_, stats, err := m.cl.Commands.execute(ctx, m.NodeID, m.enter, []string{"/bin/sh", "-c", printStats})
@@ -46,6 +47,14 @@ func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return reapedChild(stats), err
+}
+
+// outputRedirection matches a redirection of output. Its group is empty unless the output goes to a descriptor or a device.
+var outputRedirection = regexp.MustCompile(`>+(&[0-9-]|\s*/dev/(?:null|stdout|stderr)\b)?`)
+
+// redirectsToFile reports whether a shell's script may redirect output to a file.
+func redirectsToFile(script string) bool {
+	return slices.ContainsFunc(outputRedirection.FindAllStringSubmatch(script, -1), func(match []string) bool { return match[1] == "" })
 }
 
 // reapedChild reports whether one of the lines of /proc/PID/stat counts page faults of ended children. That

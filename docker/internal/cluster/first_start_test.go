@@ -15,3 +15,18 @@ func TestReapedChild(t *testing.T) {
 		}
 	}
 }
+
+func TestRedirectsToFile(t *testing.T) {
+	for script, want := range map[string]bool{
+		"exec server":                         false,
+		"exec server 2>&1":                    false,
+		"exec server > /dev/null 2>&-":        false,
+		"echo 1 >/data/id; exec server":       true,
+		"exec server 2>&1 >> /data/log":       true,
+		"echo 1 > /dev/shm/id && exec server": true,
+	} {
+		if got := redirectsToFile(script); got != want {
+			t.Errorf("%q: got %v", script, got)
+		}
+	}
+}

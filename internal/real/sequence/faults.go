@@ -148,7 +148,7 @@ func (r *runner) noteCompletion(ev gen.Op) {
 	}
 	f := r.faults[i]
 	f.Complete(ev)
-	if erases(f.Fault) && ev.F == histories.Inject {
+	if f.Erases() && ev.F == histories.Inject {
 		r.noteTry(&f, ev)
 	}
 	interrupted := isCommand(f) && f.overtaken

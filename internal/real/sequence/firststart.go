@@ -25,10 +25,6 @@ type tries struct {
 	triesAhead  int  // in the script of a replay
 }
 
-func erases(f nemesis.Fault) bool {
-	return f.Params.Trigger != nil && f.Params.Trigger.During == crashpoint.FirstStart
-}
-
 // crashInFirstStart makes all tries in its first round, for up to two thirds of the time limit. The later rounds are those of
 // crashInRecovery. They count only if the first round does.
 func crashInFirstStart(b *builder) {
@@ -70,7 +66,7 @@ func (r *runner) noteTry(f *fault, ev gen.Op) {
 
 // erasing reports whether the clients must wait for a try.
 func (r *runner) erasing() bool {
-	return r.triesAhead > 0 || slices.ContainsFunc(r.faults, func(f fault) bool { return erases(f.Fault) && !r.givenUp(f) })
+	return r.triesAhead > 0 || slices.ContainsFunc(r.faults, func(f fault) bool { return f.Erases() && !r.givenUp(f) })
 }
 
 // CheckSystem returns an error if the sequence must repeat the first start of the system, and erasing the nodes would not suffice for that.

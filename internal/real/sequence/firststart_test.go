@@ -22,7 +22,7 @@ func (w *world) triesOf(h histories.History) (n int) {
 		switch {
 		case op.Process.Client():
 			used = true
-		case op.Type == histories.Invoke && op.F == histories.Inject && erases(f):
+		case op.Type == histories.Invoke && op.F == histories.Inject && f.Erases():
 			n, erasing = n+1, true
 		case op.Type == histories.Fail, op.Type == histories.OK && op.F == histories.Cure:
 			erasing = false

@@ -53,7 +53,7 @@ func (c Config) Replay(script []histories.Op, work gen.Generator) gen.Generator 
 			stopAt(workEnd, stopClients)
 		}
 		b.repeat(op, (op.Time - previous).Duration(), processes)
-		if f, _ := nemesis.Decode(op); op.F == histories.Inject && erases(f) {
+		if f, _ := nemesis.Decode(op); op.F == histories.Inject && f.Erases() {
 			r.triesAhead++
 		}
 		previous = op.Time

@@ -142,7 +142,7 @@ func (w *world) invoke(op histories.Op) histories.Op {
 		took += w.command
 	}
 	switch {
-	case op.F == histories.Inject && erases(f) && w.firstPoints == 0:
+	case op.F == histories.Inject && f.Erases() && w.firstPoints == 0:
 		done.Type, done.Time = histories.Fail, op.Time.Add(ms)
 		return done
 	case op.F == histories.Inject:
@@ -160,7 +160,7 @@ func (w *world) invoke(op histories.Op) histories.Op {
 	}
 	done.Time = op.Time.Add(took + time.Duration(w.rand.IntN(100))*ms)
 	e := nemesis.Evidence{ID: f.ID, Kind: f.Kind, Verified: done.Type == histories.OK && !w.unverified}
-	if op.F == histories.Inject && erases(f) {
+	if op.F == histories.Inject && f.Erases() {
 		e.Point = &nemesis.Point{Call: "write", File: fmt.Sprint(len(w.struck) % w.firstPoints), Side: "before", Node: f.Targets[0]}
 	}
 	done.Value = histories.Encode(e)
