@@ -239,7 +239,7 @@ func TestRecordedRuns(t *testing.T) {
 		"13766": "replica-divergence as one-node, stale as one-node",
 		"14370": "lost as gaps",
 		"14685": "applied-twice as one-node, repeated-change as one-node, skipped-change as one-node, version-conflict as one-node, version-order as one-node",
-		"15271": "",
+		"15271": "repeated-change as duplicates",
 		"17529": "skipped-change as updates",
 		"18089": "skipped-change as deletes",
 	} {
@@ -336,19 +336,23 @@ func TestSkipOfAnUnacknowledgedChangeIsNoContradiction(t *testing.T) {
 }
 
 func TestShapesOfRepeatedChanges(t *testing.T) {
+	type event = map[string]int
 	var s script
-	change := []map[string]int{{"revision": 2}}
-	resumed := s.call("n1", "ok", "watch", map[string]any{"after": 2}, change)
-	future := s.call("n1", "ok", "watch", map[string]any{"after": 1000, "future": true}, change)
-	s.expect(t, "duplicates 0/0", "repeated-change", resumed)
-	s.expect(t, "future 0/0", "repeated-change", future)
+	watch := func(after int, future bool, events ...event) int {
+		s.process = 0 // one client makes all calls
+		return s.call("n1", "ok", "watch", map[string]any{"after": after, "future": future}, events)
+	}
+	watch(1, false, event{"revision": 2}, event{"progress": 9})
+	watch(9, false, event{"progress": 12})
+	owed := watch(12, false, event{"revision": 3})
+	again := watch(12, false, event{"revision": 3})
+	otherStream := watch(5, false, event{"revision": 3})
+	early := watch(1000, true, event{"revision": 2})
+	twice := watch(10, true, event{"revision": 11}, event{"revision": 11})
 
-	h, _, err := store.Read(strings.NewReader(strings.Join(s.lines, "\n")+"\n"), "history.jsonl", histories.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
+	s.expect(t, "future 0/0", "repeated-change", early)
+	for _, op := range []int{again, otherStream, twice} {
+		s.expect(t, "duplicates 0/0", "repeated-change", op)
 	}
-	all := []checker.Anomaly{{Kind: "repeated-change", Ops: []int{resumed}}, {Kind: "early-progress", Ops: []int{resumed}}}
-	if d := NewIndex(h, all).Of(all[0]); d.Shape != "" {
-		t.Errorf("after an early progress event, the shape is %s", d.Shape)
-	}
+	s.expect(t, "0/0", "repeated-change", owed)
 }

@@ -3,6 +3,7 @@ package extent
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 
@@ -93,16 +94,62 @@ func (s skips) damage(a checker.Anomaly) Damage {
 	return d
 }
 
-// repetition returns the damage of a, an anomaly repeated-change. In a run with an early progress event, a repetition has no
-// shape. The watch resumes after that event, so the changes that it was still owed only seem to be duplicates.
+// repetition returns the damage of a, an anomaly repeated-change. It has no shape if the watch resumed after an early
+// progress event. The changes that the watch was still owed then only seem to be duplicates.
 func (x *Index) repetition(a checker.Anomaly) Damage {
 	op := slices.Max(a.Ops)
 	d := Damage{Shape: Duplicates, Unit: Changes, From: op, To: op}
-	switch invoked := x.h.Pair(op); {
-	case invoked >= 0 && string(jsontext.Field(x.h.Value(invoked), "future")) == "true":
+	invoked := x.h.Pair(op)
+	if invoked < 0 {
+		return d
+	}
+	w := readWatch(x.h, invoked, op)
+	switch {
+	case w.least > w.after: // the answer itself has a change twice
+	case string(jsontext.Field(x.h.Value(invoked), "future")) == "true":
 		d.Shape = Future
-	case slices.ContainsFunc(x.all, func(other checker.Anomaly) bool { return other.Kind == "early-progress" }):
+	case passedByProgress(x.h, invoked, w):
 		return Damage{}
 	}
 	return d
+}
+
+// A watchRange has the revisions of a successful watch.
+type watchRange struct {
+	after    int64 // the watch had to begin after this revision
+	least    int64 // of its changes
+	latest   int64 // of its changes; 0: it has none
+	progress int64 // of its last progress event
+}
+
+func readWatch(h histories.History, begin, end int) watchRange {
+	after, _ := jsontext.Integer(jsontext.Field(h.Value(begin), "after"))
+	w := watchRange{after: after, least: math.MaxInt64}
+	jsontext.Elements(h.Value(end), func(event []byte) {
+		if revision, ok := jsontext.Integer(jsontext.Field(event, "revision")); ok {
+			w.least, w.latest = min(w.least, revision), max(w.latest, revision)
+		} else if revision, ok := jsontext.Integer(jsontext.Field(event, "progress")); ok {
+			w.progress = revision
+		}
+	})
+	return w
+}
+
+// passedByProgress reports whether only progress events have passed the changes of w, which was invoked at that op.
+// It follows the stream of w: the client's watches of that key, of which each began where the one before it ended.
+func passedByProgress(h histories.History, invoked int, w watchRange) bool {
+	reached, delivered := int64(-1), int64(0) // the stream's position with and without its progress events
+	for c := range h.Spans() {
+		sameStream := h.Process(c.Begin) == h.Process(invoked) && h.KeyID(c.Begin) == h.KeyID(invoked)
+		if !sameStream || h.F(c.Begin) != "watch" || c.Outcome != histories.OK || c.End > invoked {
+			continue
+		}
+		earlier := readWatch(h, c.Begin, c.End)
+		if earlier.after != reached {
+			delivered = earlier.after
+		}
+		delivered = max(delivered, earlier.latest)
+		reached = max(earlier.after, earlier.latest, earlier.progress)
+	}
+	return reached == w.after && delivered < w.least
 }
