@@ -81,11 +81,13 @@ func TestDiskFaultsStrikeOnlyNodesWithData(t *testing.T) {
 	}
 }
 
-func TestDiskFaultMayAimAtALeaderBehindAProxy(t *testing.T) {
-	p := Plan{Kinds: []Kind{Disk}, Interval: time.Second, Cluster: group(4)}
-	p.Replicas, p.Aim = [][]string{p.Nodes[1:]}, must(ParseAim("primaries", p.Cluster))
-	if err := p.Validate(); err != nil {
-		t.Error(err)
+func TestFaultsOfFilesMayAimAtALeaderBehindAProxy(t *testing.T) {
+	for _, k := range []Kind{Disk, Corrupt} {
+		p := Plan{Kinds: []Kind{k}, Interval: time.Second, Cluster: group(4)}
+		p.Replicas, p.Aim = [][]string{p.Nodes[1:]}, must(ParseAim("primaries", p.Cluster))
+		if err := p.Validate(); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

@@ -150,13 +150,13 @@ var unlimited = Budget{"all", []limit{{amount: "all"}}}
 // budget limits how many nodes may be out of service. terms assumes that no other fault
 // is in force. It also assumes that the first node plays every role, so that an aim at a
 // role has a victim. Groups get the other nodes in turn, since the first may be a group of its own.
-// So do faults of disks, since the first node may have no data.
+// So do faults of files, since the first node may have no data.
 func (p Plan) terms(k Kind, budget Budget) []term {
 	calm := clusterState{Cluster: p.Cluster, playing: func(string) []string { return p.Nodes[:1] }, budget: budget}
 	r := rand.New(rand.NewPCG(0, 0))
 	return slices.DeleteFunc(p.Aim.termsFor(k), func(t term) bool {
 		_, out := choose(r, k, []term{t}, calm)
-		for i := 1; out != chosen && (len(t.groups) > 0 || k == Disk) && i < len(p.Nodes); i++ {
+		for i := 1; out != chosen && (len(t.groups) > 0 || faultkind.Of(k).Files) && i < len(p.Nodes); i++ {
 			other := calm
 			other.playing = func(string) []string { return p.Nodes[i : i+1] }
 			_, out = choose(r, k, []term{t}, other)
