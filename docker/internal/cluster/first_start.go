@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/internal/crashpoint"
@@ -23,13 +24,21 @@ func (cl *Cluster) Serving(ctx context.Context) int { return cl.clients.Serving(
 // RestartClients waits until the erased nodes are ready, sets the system up again, and waits until that many nodes serve.
 // The setup follows even if a node is not ready, so that the other nodes can serve the load.
 func (cl *Cluster) RestartClients(ctx context.Context, nodes int) error {
-	unready := parallel.Each(cl.Foreigners(), func(m *ForeignNode) error {
+	var unready sync.Map // has the names of such nodes
+	probed := parallel.Each(cl.Foreigners(), func(m *ForeignNode) error {
 		if m.Node.Ready == nil {
 			return nil
 		}
-		return m.awaitProbe(ctx, "ready", *m.Node.Ready)
+		err := m.awaitProbe(ctx, "ready", *m.Node.Ready)
+		if err != nil {
+			unready.Store(m.Name, true)
+		}
+		return err
 	})
-	return errors.Join(unready, cl.clients.Restart(ctx, nodes))
+	return errors.Join(probed, cl.clients.Restart(ctx, nodes, func(node string) bool {
+		_, is := unready.Load(node)
+		return is
+	}))
 }
 
 // printStats is a script that prints /proc/PID/stat of each process. It needs nothing but a shell.
@@ -39,7 +48,7 @@ const printStats = `for p in /proc/[0-9]*; do read -r l < "$p/stat" && echo "$l"
 // for its commands. It also reports true if the node's command has a redirection to a file, which a shell
 // writes without another process. A node without a shell has run no script.
 func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
-	if slices.ContainsFunc(slices.Concat(m.Node.Entrypoint, m.Node.Command), redirectsToFile) {
+	if redirectsToFile(slices.Concat(m.Node.Entrypoint, m.Node.Command)) {
 		return true, nil
 	}
 	_, stats, err := m.cl.Commands.execute(ctx, m.NodeID, m.enter, []string{"/bin/sh", "-c", printStats})
@@ -52,8 +61,16 @@ func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
 // outputRedirection matches a redirection of output. Its group is empty unless the output goes to a descriptor or a device.
 var outputRedirection = regexp.MustCompile(`>+(&[0-9-]|\s*/dev/(?:null|stdout|stderr)\b)?`)
 
-// redirectsToFile reports whether a shell's script may redirect output to a file.
-func redirectsToFile(script string) bool {
+// scriptOption matches the option before a shell's script, such as -c or -ec.
+var scriptOption = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+
+// redirectsToFile reports whether the command has a script that may redirect output to a file.
+func redirectsToFile(command []string) bool {
+	i := slices.IndexFunc(command, scriptOption.MatchString)
+	if i < 0 {
+		return false
+	}
+	script := strings.Join(command[i+1:], " ")
 	return slices.ContainsFunc(outputRedirection.FindAllStringSubmatch(script, -1), func(match []string) bool { return match[1] == "" })
 }
 

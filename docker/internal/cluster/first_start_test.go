@@ -25,8 +25,11 @@ func TestRedirectsToFile(t *testing.T) {
 		"exec server 2>&1 >> /data/log":       true,
 		"echo 1 > /dev/shm/id && exec server": true,
 	} {
-		if got := redirectsToFile(script); got != want {
+		if got := redirectsToFile([]string{"sh", "-ec", script}); got != want {
 			t.Errorf("%q: got %v", script, got)
 		}
+	}
+	if redirectsToFile([]string{"server", "--user", ">password"}) {
+		t.Error("an argument outside a script counts as a redirection")
 	}
 }

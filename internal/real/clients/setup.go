@@ -15,8 +15,7 @@ import (
 // setUp lets a client prepare the system. It asks the writable nodes in turn, since only the leader
 // may be able to do that. Each attempt may take the whole time limit, and none begins after it.
 // If none succeeds, the error passes through fail.
-func (g *Group) setUp(ctx context.Context, fail func(error) error) error {
-	writable := g.writable()
+func (g *Group) setUp(ctx context.Context, writable []string, fail func(error) error) error {
 	if len(writable) == 0 {
 		return nil
 	}

@@ -30,7 +30,7 @@ var defaultPatience = patience{setup: system.DefaultBoot, member: 10 * time.Seco
 // clients. So neither a broken client nor a slow start counts against the system. The nodes must be up.
 func (g *Group) Start(ctx context.Context) error {
 	serving := g.cfg.System.Serving()
-	if err := g.setUp(ctx, g.fail); err != nil {
+	if err := g.setUp(ctx, g.writable(), g.fail); err != nil {
 		return err
 	}
 	first, err := g.awaitFirst(ctx, serving)
@@ -60,11 +60,11 @@ func (g *Group) Serving(ctx context.Context) int {
 }
 
 // Restart is like Start, for a system that has been erased. It waits until that many nodes serve. If they
-// do not, it returns an error, but the run goes on.
-func (g *Group) Restart(ctx context.Context, nodes int) error {
+// do not, it returns an error, but the run goes on. The setup avoids unready nodes, since one attempt may take all its time.
+func (g *Group) Restart(ctx context.Context, nodes int, unready func(node string) bool) error {
 	defer func(declared []string) { g.supports = declared }(g.supports)
 	_ = g.Close() // a client need not cope with an erasure
-	if err := g.setUp(ctx, func(err error) error { return err }); err != nil {
+	if err := g.setUp(ctx, slices.DeleteFunc(g.writable(), unready), func(err error) error { return err }); err != nil {
 		return err
 	}
 	for giveUp := time.Now().Add(g.bootTime()); g.Serving(ctx) < nodes; {

@@ -73,6 +73,14 @@ func TestSetupIsRepeatedAtWritableNodesBeforeTheFirstRead(t *testing.T) {
 	}
 }
 
+func TestSetupAfterAnErasureAvoidsUnreadyNodes(t *testing.T) {
+	s := &start{answer: func(string, string) error { return nil }}
+	err := s.group(t, system.Node{}, system.Node{}).Restart(t.Context(), 1, func(node string) bool { return node == "n1" })
+	if err != nil || s.calls[0] != "setup7 n2" {
+		t.Errorf("%q: %v", s.calls, err)
+	}
+}
+
 func TestFailedSetupEndsTheRun(t *testing.T) {
 	for want, answer := range map[string]error{"n1 at n1:1: fail: no such database": system.NoEffect("no such database"), "broken": system.ErrBroken} {
 		s := &start{answer: func(string, string) error { return answer }}
