@@ -343,6 +343,7 @@ func TestShapesOfRepeatedChanges(t *testing.T) {
 		return s.call("n1", "ok", "watch", map[string]any{"after": after, "future": future}, events)
 	}
 	watch(1, false, event{"revision": 2}, event{"progress": 9})
+	watch(1000, true, event{"progress": 10})
 	watch(9, false, event{"progress": 12})
 	owed := watch(12, false, event{"revision": 3})
 	again := watch(12, false, event{"revision": 3})

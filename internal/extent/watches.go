@@ -136,20 +136,21 @@ func readWatch(h histories.History, begin, end int) watchRange {
 }
 
 // passedByProgress reports whether only progress events have passed the changes of w, which was invoked at that op.
-// It follows the stream of w: the client's watches of that key, of which each began where the one before it ended.
+// It follows the streams of the client's watches of that key. A watch continues the stream that has ended where it begins.
 func passedByProgress(h histories.History, invoked int, w watchRange) bool {
-	reached, delivered := int64(-1), int64(0) // the stream's position with and without its progress events
+	delivered := map[int64]int64{} // by a stream's position: its position without the progress events
 	for c := range h.Spans() {
-		sameStream := h.Process(c.Begin) == h.Process(invoked) && h.KeyID(c.Begin) == h.KeyID(invoked)
-		if !sameStream || h.F(c.Begin) != "watch" || c.Outcome != histories.OK || c.End > invoked {
+		same := h.Process(c.Begin) == h.Process(invoked) && h.KeyID(c.Begin) == h.KeyID(invoked)
+		if !same || h.F(c.Begin) != "watch" || c.Outcome != histories.OK || c.End > invoked {
 			continue
 		}
 		earlier := readWatch(h, c.Begin, c.End)
-		if earlier.after != reached {
-			delivered = earlier.after
+		before, continues := delivered[earlier.after]
+		if !continues {
+			before = earlier.after
 		}
-		delivered = max(delivered, earlier.latest)
-		reached = max(earlier.after, earlier.latest, earlier.progress)
+		delivered[max(earlier.after, earlier.latest, earlier.progress)] = max(before, earlier.latest)
 	}
-	return reached == w.after && delivered < w.least
+	last, continues := delivered[w.after]
+	return continues && last < w.least
 }
