@@ -5,6 +5,7 @@ package symptom
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -48,14 +49,19 @@ const Exit = "unplanned-crash"
 func IsCrash(kind string) bool { return kind == Exit || kind == "node-panic" }
 
 // Announces reports whether the anomaly line is a fatal line in the log of a process, and crash is the end of
-// that process for this reason. The two then tell the same story.
+// that process for this reason. The two then tell the same story. The crash either quotes that line, or a later one
+// with its message, as when a logger writes a fatal line and then panics.
 func Announces(line, crash checker.Anomaly) bool {
 	if !IsCrash(crash.Kind) {
 		return false
 	}
 	logged, ok := fact.Logged.In(line.Facts)
 	quotes, _ := fact.Quotes.In(crash.Facts)
-	return ok && slices.ContainsFunc(quotes, func(q fact.Quote) bool { return q.Node == line.Key && q.Number == logged.Number })
+	return ok && slices.ContainsFunc(quotes, func(q fact.Quote) bool {
+		_, message, _ := strings.Cut(q.Text, ": ")
+		repeats := message != "" && logged.Number < q.Number && strings.Contains(logged.Text, message)
+		return q.Node == line.Key && (q.Number == logged.Number || repeats)
+	})
 }
 
 // FormerCause returns the cause that earlier revisions gave a, if that is a crash or a fatal log line. Otherwise it returns "".

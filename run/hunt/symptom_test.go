@@ -93,3 +93,25 @@ func TestAFatalLineAndItsExitAreOneCrash(t *testing.T) {
 		}
 	}
 }
+
+func TestALoggersFatalLineHasTheCauseOfItsPanic(t *testing.T) {
+	var b histories.Builder
+	for i := range 3 {
+		if err := b.Add(histories.Op{Index: i, Process: histories.Named("n1"), Type: histories.Info, F: "note"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var exit fact.Builder
+	exit.Add(fact.Crash.Is("panic in seek"))
+	exit.Add(fact.Quotes.Is([]fact.Quote{{Node: "n1", Number: 7, Text: "panic: bad offset"}}))
+	for text, sameCause := range map[string]bool{`{"level":"panic","msg":"bad offset"}`: true, `{"level":"panic","msg":"disk full"}`: false} {
+		var line fact.Builder
+		line.Add(fact.Logged.Is(fact.LogLine{Number: 5, Text: text}))
+		got := Symptoms(b.History(), checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
+			{Kind: "log-pattern", Key: "n1", Ops: []int{1}, Facts: line.Map}, {Kind: "unplanned-crash", Ops: []int{2}, Facts: exit.Map},
+		}})
+		if len(got) != 2 || (got[0].Cause == got[1].Cause) != sameCause {
+			t.Errorf("%s: got %+v", text, got)
+		}
+	}
+}
