@@ -274,8 +274,11 @@ func (s *scene) outage(group []outage, d disturbance) string {
 	if len(group) == 1 && o.again {
 		text = strings.TrimSuffix(text, ",") + ", and again during its next start,"
 	}
-	if !s.back(d.to) {
-		return text + " and had not restarted yet"
+	switch {
+	case s.back(d.to):
+		return text + " and restarted " + by + " " + s.time(d.to)
+	case !slices.ContainsFunc(group, func(o outage) bool { return o.restart != histories.Never }):
+		return text + " and did not restart in the run"
 	}
-	return text + " and restarted " + by + " " + s.time(d.to)
+	return text + " and had not restarted before the anomaly"
 }

@@ -59,7 +59,7 @@ func nearestHeading(told int, what string, total int, until string) string {
 }
 
 // atEdges returns the disturbances that are nearest to the edges of the damage. The crash that explains a
-// forgetting comes first. Each edge gets its nearest one before any gets a second.
+// forgetting comes first, and then one that closely follows the missing writes. Each edge gets its nearest one before any gets a second.
 // A disturbance that is much farther away than the nearest of all is left out.
 func (s *scene) atEdges(all []disturbance, edges []timeline.Period[int]) (told []disturbance) {
 	distance := func(d disturbance, edge timeline.Period[int]) time.Duration {
@@ -87,6 +87,11 @@ func (s *scene) atEdges(all []disturbance, edges []timeline.Period[int]) (told [
 	}
 	if d, ok := s.forgetting(all, edges[0]); ok {
 		tell(d)
+	}
+	if end := edges[0].To; s.harm.Stretches != nil && s.crashFollows(end) { // the writes may have been lost at another node
+		if i := slices.IndexFunc(all, func(d disturbance) bool { return d.crash && d.from >= end }); i >= 0 {
+			tell(all[i])
+		}
 	}
 	for rank := range min(len(all), faultsMax) {
 		for i, edge := range edges {
