@@ -61,10 +61,15 @@ func (g *Group) Serving(ctx context.Context) int {
 
 // Restart is like Start, for a system that has been erased. It waits until that many nodes serve. If they
 // do not, it returns an error, but the run goes on. The setup avoids unready nodes, since one attempt may take all its time.
+// If no writable node is ready, it asks all of them, so that no load meets a system without a setup.
 func (g *Group) Restart(ctx context.Context, nodes int, unready func(node string) bool) error {
 	defer func(declared []string) { g.supports = declared }(g.supports)
 	_ = g.Close() // a client need not cope with an erasure
-	if err := g.setUp(ctx, slices.DeleteFunc(g.writable(), unready), func(err error) error { return err }); err != nil {
+	asked := slices.DeleteFunc(g.writable(), unready)
+	if len(asked) == 0 {
+		asked = g.writable()
+	}
+	if err := g.setUp(ctx, asked, func(err error) error { return err }); err != nil {
 		return err
 	}
 	for giveUp := time.Now().Add(g.bootTime()); g.Serving(ctx) < nodes; {

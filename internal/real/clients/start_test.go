@@ -73,11 +73,13 @@ func TestSetupIsRepeatedAtWritableNodesBeforeTheFirstRead(t *testing.T) {
 	}
 }
 
-func TestSetupAfterAnErasureAvoidsUnreadyNodes(t *testing.T) {
-	s := &start{answer: func(string, string) error { return nil }}
-	err := s.group(t, system.Node{}, system.Node{}).Restart(t.Context(), 1, func(node string) bool { return node == "n1" })
-	if err != nil || s.calls[0] != "setup7 n2" {
-		t.Errorf("%q: %v", s.calls, err)
+func TestSetupAfterAnErasurePrefersReadyNodes(t *testing.T) {
+	for unready, first := range map[string]string{"n1": "setup7 n2", "n1 n2": "setup7 n1"} {
+		s := &start{answer: func(string, string) error { return nil }}
+		err := s.group(t, system.Node{}, system.Node{}).Restart(t.Context(), 1, func(node string) bool { return strings.Contains(unready, node) })
+		if err != nil || s.calls[0] != first {
+			t.Errorf("unready %s: %q: %v", unready, s.calls, err)
+		}
 	}
 }
 
