@@ -103,15 +103,19 @@ func TestALoggersFatalLineHasTheCauseOfItsPanic(t *testing.T) {
 	}
 	var exit fact.Builder
 	exit.Add(fact.Crash.Is("panic in seek"))
-	exit.Add(fact.Quotes.Is([]fact.Quote{{Node: "n1", Number: 7, Text: "panic: bad offset"}}))
-	for text, sameCause := range map[string]bool{`{"level":"panic","msg":"bad offset"}`: true, `{"level":"panic","msg":"disk full"}`: false} {
+	exit.Add(fact.Quotes.Is([]fact.Quote{{Node: "n1", Number: 70, Text: "panic: bad offset"}}))
+	for logged, sameCause := range map[fact.LogLine]bool{
+		{Number: 68, Text: `{"level":"panic","msg":"bad offset"}`}: true,
+		{Number: 68, Text: `{"level":"panic","msg":"disk full"}`}:  false,
+		{Number: 5, Text: `{"level":"panic","msg":"bad offset"}`}:  false,
+	} {
 		var line fact.Builder
-		line.Add(fact.Logged.Is(fact.LogLine{Number: 5, Text: text}))
+		line.Add(fact.Logged.Is(logged))
 		got := Symptoms(b.History(), checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
 			{Kind: "log-pattern", Key: "n1", Ops: []int{1}, Facts: line.Map}, {Kind: "unplanned-crash", Ops: []int{2}, Facts: exit.Map},
 		}})
 		if len(got) != 2 || (got[0].Cause == got[1].Cause) != sameCause {
-			t.Errorf("%s: got %+v", text, got)
+			t.Errorf("%+v: got %+v", logged, got)
 		}
 	}
 }
