@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -58,6 +59,7 @@ const (
 	Writes                // writes of registers that were undone
 	Changes               // changes that a watch skipped or repeated
 	Amount                // the sum that counters lack
+	Requests              // requests that no node has served; only From and To are set
 )
 
 // Damage is the extent of a defect in one run. The zero Damage means that it could not be measured.
@@ -74,7 +76,8 @@ type Damage struct {
 	// Node is the node that differs from the others, if the shape is OneNode and the history shows which one it is.
 	Node string
 	// From and To are the ops at the edges of the damage. For a loss, they acknowledge the first and the last
-	// missing write. For a Tail, From is its first write, and To is histories.Never.
+	// missing write. For a Tail, From is its first write, and To is histories.Never. For Requests, From is the
+	// last one that succeeded, and To is the first one that proves the anomaly.
 	From, To int
 	// Progress is the last op that returned a write from before a Tail for the first time. It is 0 if that
 	// op is a node's first final read, whose time says nothing.
@@ -180,8 +183,23 @@ func (x *Index) measure(a checker.Anomaly) (d Damage, followsRifts bool) {
 		return Damage{}, true
 	case "out-of-bounds":
 		return x.counters(), false
+	case "no-recovery":
+		return x.outage(a), false
 	}
 	return Damage{}, false
+}
+
+// outage returns the damage of a system that has stopped serving requests. It returns none if the
+// anomaly a is about one node, or if a request has succeeded during a, or none before it.
+func (x *Index) outage(a checker.Anomaly) Damage {
+	first, served := slices.Min(a.Ops), slices.Max(a.Ops)
+	for served >= 0 && (x.h.Type(served) != histories.OK || !x.h.Process(served).Client()) {
+		served--
+	}
+	if !fact.WholeSystem.In(a.Facts) || served < 0 || served >= first {
+		return Damage{}
+	}
+	return Damage{Unit: Requests, From: served, To: first}
 }
 
 // inHistory reports whether a has ops, and all of them are in h.

@@ -69,6 +69,8 @@ func (s *scene) wholeDamage() string {
 		return fmt.Sprintf("The run has dirty reads of at least %s values, and shows no loss of an acknowledged write", plural.Number(d.Missing))
 	case d.Unit == extent.Uncounted && d.Node != "":
 		return fmt.Sprintf("%s contradicts other nodes or its own earlier answers, for the first time %s", s.mention(d.Node, role{}), s.at(d.To))
+	case d.Unit == extent.Requests:
+		return "The last request before the outage succeeded " + s.at(d.From)
 	case d.Missing == 0 || d.Of < 2: // the example is all there is to say
 		return ""
 	case d.Unit == extent.Amount:
@@ -194,6 +196,8 @@ func (s *scene) edges() (edges []timeline.Period[int], phrase string) {
 	d := s.harm
 	around := func(i int) timeline.Period[int] { return timeline.Period[int]{From: s.begin(i), To: i} }
 	switch {
+	case d.Unit == extent.Requests && s.timed():
+		return append(edges, around(d.From)), "that last success"
 	case d.Shape == "" || !s.timed() || d.Unit == extent.Changes || d.Unit == extent.Amount:
 		return nil, ""
 	case d.Shape == extent.Tail && d.Progress > d.From: // the writes in between were waiting in a backlog

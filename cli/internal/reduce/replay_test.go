@@ -8,8 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clusters"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
@@ -57,5 +61,23 @@ func TestAResultMovesUnlessAMessageHasNamedIt(t *testing.T) {
 	movable, named := filepath.Join("scratch", "1", "run-1"), filepath.Join("scratch", "2", "run-2")
 	if got, want := []string{r.placeOf(movable), r.placeOf(named)}, []string{r.dir + "-shrunk", named}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTheCluesOfAnOutageBeginAtTheLastSuccess(t *testing.T) {
+	var b histories.Builder
+	for i, outcome := range []histories.Type{histories.OK, histories.Fail, histories.Fail, histories.Fail} {
+		for j, typ := range []histories.Type{histories.Invoke, outcome} {
+			op := histories.Op{Index: 2*i + j, Time: histories.Time(time.Duration(10*i+j) * time.Second), Process: histories.Process(i), Type: typ, F: "read"}
+			if err := b.Add(op); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	var facts fact.Builder
+	facts.Add(fact.WholeSystem.Holds())
+	h, a := b.History(), checker.Anomaly{Kind: "no-recovery", Ops: []int{5, 7}, Facts: facts.Map}
+	if got := cluesOf(h, symptom.In(h, []checker.Anomaly{a}), a).Edges; !slices.Equal(got, []time.Duration{time.Second, 21 * time.Second}) {
+		t.Errorf("got the edges %v", got)
 	}
 }

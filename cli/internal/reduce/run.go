@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/plural"
@@ -142,7 +143,7 @@ func cluesOf(h histories.History, symptoms symptom.Run, a checker.Anomaly) Clues
 	switch d := symptoms.Damage(a); {
 	case d.Shape != "" && d.To == histories.Never:
 		edges, node = []int{d.From}, d.Node
-	case d.Shape != "":
+	case d.Shape != "" || d.Unit == extent.Requests:
 		edges, node = []int{d.From, d.To}, d.Node
 	case symptom.IsCrash(a.Kind) && len(a.Ops) > 0: // the further ops are crashes after restarts
 		last = slices.Min(a.Ops)
