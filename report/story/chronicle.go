@@ -15,6 +15,9 @@ const eventsMax = 24 // events in a lead-up
 type chronicle struct {
 	*scene
 	events []event
+	// relayed reports that the nodes of the events pass requests on to other services. Their own outages
+	// would then hide those of the services, so the chronicle omits them.
+	relayed bool
 }
 
 // event is something that nodes did, in the ops from op to until.
@@ -163,7 +166,9 @@ func (t *chronicle) sentence(about string, remarks ...string) []Sentence {
 	if len(t.events) == 0 {
 		return nil
 	}
-	t.addOutages()
+	if !t.relayed {
+		t.addOutages()
+	}
 	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Compare(a.op, b.op) })
 	all := t.merged()
 	if len(all) < 2 {

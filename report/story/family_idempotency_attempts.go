@@ -101,7 +101,7 @@ func attemptsLeadUp(s *scene) []Sentence {
 	if !ok {
 		return nil
 	}
-	t := chronicle{scene: s}
+	t := chronicle{scene: s, relayed: len(sorted(s.Services)) > 1}
 	attempts := slices.DeleteFunc(slices.Clone(r.Attempts), func(a idempotent.Attempt) bool { return a.Begin > s.last })
 	shown := 0
 	for i, a := range attempts {
@@ -133,7 +133,11 @@ func attemptsLeadUp(s *scene) []Sentence {
 func (r submitted) outcome(a idempotent.Attempt, name string) string {
 	switch a.Outcome {
 	case histories.OK:
-		return "answered " + name + " with " + value(r.h.Value(a.End))
+		reply := value(r.h.Value(a.End))
+		if bare(r.h.Value(a.End)) == a.ID { // a number alone would read like a status code
+			reply = "the id " + reply
+		}
+		return "answered " + name + " with " + reply
 	case histories.Fail:
 		return "refused " + name + r.quotedError(a.End)
 	}

@@ -159,6 +159,10 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 	if as := occasion(f); as != "" {
 		what += ", " + as + ","
 	}
+	since := iv.InForce
+	if faultkind.Of(f.Kind).Connections { // such a fault breaks connections before its verification has ended
+		since = iv.Inject
+	}
 	early := slices.ContainsFunc(s.ops, func(i int) bool { return iv.Inject < i && i < iv.InForce })
 	switch {
 	case f.Kind == nemesis.Maintenance:
@@ -166,11 +170,11 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 	case late:
 		return fmt.Sprintf("%s (injected %s, verified %s)", what, s.at(iv.Inject), s.at(iv.InForce))
 	case iv.Cure < 0 || !s.matters(iv.Cure):
-		what += " since " + s.time(iv.InForce)
+		what += " since " + s.time(since)
 	default:
-		what += " between " + s.time(iv.InForce) + " and " + s.time(iv.Cure)
+		what += " between " + s.time(since) + " and " + s.time(iv.Cure)
 	}
-	if early || ended {
+	if since != iv.Inject && (early || ended) {
 		what += " (injected " + s.at(iv.Inject) + ")"
 	}
 	if iv.Cure >= 0 && s.matters(iv.Cure) && !iv.CuredWell {
