@@ -77,7 +77,7 @@ type Damage struct {
 	Node string
 	// From and To are the ops at the edges of the damage. For a loss, they acknowledge the first and the last
 	// missing write. For a Tail, From is its first write, and To is histories.Never. For Requests, From is the
-	// last one that succeeded, and To is the first one that proves the anomaly.
+	// last one that succeeded, and To is the anomaly's last op.
 	From, To int
 	// Progress is the last op that returned a write from before a Tail for the first time. It is 0 if that
 	// op is a node's first final read, whose time says nothing.
@@ -189,17 +189,18 @@ func (x *Index) measure(a checker.Anomaly) (d Damage, followsRifts bool) {
 	return Damage{}, false
 }
 
-// outage returns the damage of a system that has stopped serving requests. It returns none if the
-// anomaly a is about one node, or if a request has succeeded during a, or none before it.
+// outage returns the damage of a system that has stopped serving requests. It returns none unless the anomaly a is about
+// all nodes, and the last success is a request of the load before a. The time of a final request says nothing.
 func (x *Index) outage(a checker.Anomaly) Damage {
-	first, served := slices.Min(a.Ops), slices.Max(a.Ops)
+	first, last := slices.Min(a.Ops), slices.Max(a.Ops)
+	served := last
 	for served >= 0 && (x.h.Type(served) != histories.OK || !x.h.Process(served).Client()) {
 		served--
 	}
-	if !fact.WholeSystem.In(a.Facts) || served < 0 || served >= first {
+	if !fact.WholeSystem.In(a.Facts) || served < 0 || served >= first || x.h.Final(served) {
 		return Damage{}
 	}
-	return Damage{Unit: Requests, From: served, To: first}
+	return Damage{Unit: Requests, From: served, To: last}
 }
 
 // inHistory reports whether a has ops, and all of them are in h.

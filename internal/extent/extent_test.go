@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/fact"
 )
 
 // A script writes a history of calls that follow each other.
@@ -47,15 +48,20 @@ func (s *script) crash(nodes ...string) {
 	}
 }
 
-// expect fails the test unless the damage of the anomaly of a kind with these ops is summed up as want.
-func (s *script) expect(t *testing.T, want, kind string, ops ...int) Damage {
+func (s *script) history(t *testing.T) histories.History {
 	t.Helper()
 	h, _, err := store.Read(strings.NewReader(strings.Join(s.lines, "\n")+"\n"), "history.jsonl", histories.ReadOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return h
+}
+
+// expect fails the test unless the damage of the anomaly of a kind with these ops is summed up as want.
+func (s *script) expect(t *testing.T, want, kind string, ops ...int) Damage {
+	t.Helper()
 	a := checker.Anomaly{Kind: kind, Ops: ops}
-	d := NewIndex(h, []checker.Anomaly{a}).Of(a)
+	d := NewIndex(s.history(t), []checker.Anomaly{a}).Of(a)
 	if got := strings.TrimSpace(fmt.Sprintf("%s %d/%d %s", d.Shape, d.Missing, d.Of, d.Node)); got != want {
 		t.Errorf("%s: got %q, want %q: %+v", kind, got, want, d)
 	}
@@ -356,4 +362,31 @@ func TestShapesOfRepeatedChanges(t *testing.T) {
 		s.expect(t, "duplicates 0/0", "repeated-change", op)
 	}
 	s.expect(t, "0/0", "repeated-change", owed)
+}
+
+func TestAnOutageBeginsAtTheLastSuccessOfTheLoad(t *testing.T) {
+	for _, c := range []struct {
+		outcomes    string // of the calls; the anomaly lasts from the second to the last
+		final, node bool   // the calls are final; the anomaly is about one node
+		want        Unit
+	}{
+		{outcomes: "ok fail fail", want: Requests},
+		{outcomes: "ok fail fail", final: true},
+		{outcomes: "ok fail fail", node: true},
+		{outcomes: "ok fail ok fail"},
+		{outcomes: "fail fail fail"},
+	} {
+		s, last := script{final: c.final}, 0
+		for outcome := range strings.FieldsSeq(c.outcomes) {
+			last = s.call("n1", outcome, "read", nil, nil)
+		}
+		var facts fact.Builder
+		if !c.node {
+			facts.Add(fact.WholeSystem.Holds())
+		}
+		a := checker.Anomaly{Kind: "no-recovery", Ops: []int{3, last}, Facts: facts.Map}
+		if d := NewIndex(s.history(t), []checker.Anomaly{a}).Of(a); d.Unit != c.want || d.Unit == Requests && (d.From != 1 || d.To != last) {
+			t.Errorf("%+v: got %+v", c, d)
+		}
+	}
 }

@@ -48,12 +48,12 @@ const Exit = "unplanned-crash"
 // IsCrash reports whether an anomaly of this kind means that a process has ended by itself.
 func IsCrash(kind string) bool { return kind == Exit || kind == "node-panic" }
 
-// panicFollows is the greatest number of lines from a logger's fatal line to its panic. Other threads may write a few
-// between them. A line further back may belong to another defect, or to an earlier process.
-const panicFollows = 10
+// panicFollows is the greatest number of lines from a logger's fatal line to its panic. The logger may write a stack
+// between them. A line further back probably belongs to another defect.
+const panicFollows = 100
 
 // Announces reports whether the anomaly line is a fatal line in the log of a process, and crash is the end of
-// that process for this reason. The two then tell the same story. The crash either quotes that line, or a close later one
+// that process for this reason. The two then tell the same story. The crash either quotes that line, or a line soon after it
 // with its message, as when a logger writes a fatal line and then panics.
 func Announces(line, crash checker.Anomaly) bool {
 	if !IsCrash(crash.Kind) {

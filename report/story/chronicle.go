@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 const eventsMax = 24 // events in a lead-up
@@ -15,9 +16,6 @@ const eventsMax = 24 // events in a lead-up
 type chronicle struct {
 	*scene
 	events []event
-	// relayed reports that the nodes of the events pass requests on to other services. Their own outages
-	// would then hide those of the services, so the chronicle omits them.
-	relayed bool
 }
 
 // event is something that nodes did, in the ops from op to until.
@@ -103,15 +101,32 @@ func (t *chronicle) addOutages() {
 	for _, e := range t.events {
 		nodes = append(nodes, e.who...)
 	}
-	for _, o := range t.downtimes() {
+	all := t.downtimes()
+	for _, o := range all {
 		if o.restart < start || t.crashed(o.node, o.restart, t.first) || !slices.Contains(nodes, o.node) {
 			continue
 		}
-		t.add(o.crash, "%s", t.crash(o))
+		t.add(o.crash, "%s%s", t.crash(o), t.company(o, all, nodes))
 		if t.back(o.restart) {
 			t.add(o.restart, "restarted")
 		}
 	}
+}
+
+// company returns a phrase about the services that went down together with the node of o, or "". It leaves out the
+// nodes that the chronicle tells. Without it, the outage of a proxy would hide that of the services behind it.
+func (t *chronicle) company(o outage, all []outage, told []string) string {
+	var others []string
+	for _, other := range all {
+		near := max(t.between(o.crash, other.crash), t.between(other.crash, o.crash)) <= together
+		if near && other.Kind == o.Kind && !slices.Contains(told, other.node) {
+			others = append(others, other.node)
+		}
+	}
+	if others == nil || !t.timed() || len(sorted(t.Services)) < 2 {
+		return ""
+	}
+	return ", together with " + plural.Count(len(sorted(others)), "other node")
 }
 
 // crash returns what happened to a node in a crash, and to its disk if that is recorded.
@@ -166,9 +181,7 @@ func (t *chronicle) sentence(about string, remarks ...string) []Sentence {
 	if len(t.events) == 0 {
 		return nil
 	}
-	if !t.relayed {
-		t.addOutages()
-	}
+	t.addOutages()
 	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Compare(a.op, b.op) })
 	all := t.merged()
 	if len(all) < 2 {

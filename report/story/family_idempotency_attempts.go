@@ -101,7 +101,7 @@ func attemptsLeadUp(s *scene) []Sentence {
 	if !ok {
 		return nil
 	}
-	t := chronicle{scene: s, relayed: len(sorted(s.Services)) > 1}
+	t := chronicle{scene: s}
 	attempts := slices.DeleteFunc(slices.Clone(r.Attempts), func(a idempotent.Attempt) bool { return a.Begin > s.last })
 	shown := 0
 	for i, a := range attempts {

@@ -138,6 +138,7 @@ func specOf(f timeline.Fault) nemesis.Fault {
 }
 
 // fault returns a clause about f. Its times are those in which f is known to have been in force.
+// A fault of connections is told from its injection on.
 func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 	if !iv.Verified {
 		on := ""
@@ -151,17 +152,17 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 		return s.roleAt(n, iv.Inject).leads() && !s.roleAt(n, iv.InForce).leads()
 	})
 	late := !s.matters(iv.InForce) || iv.Cure >= 0 && iv.Cure < iv.InForce
-	from := iv.InForce
+	since := iv.InForce
+	if faultkind.Of(f.Kind).Connections { // such a fault breaks connections before its verification has ended
+		since = iv.Inject
+	}
+	from := since
 	if ended || late {
 		from = iv.Inject
 	}
 	what := s.effect(f, from)
 	if as := occasion(f); as != "" {
 		what += ", " + as + ","
-	}
-	since := iv.InForce
-	if faultkind.Of(f.Kind).Connections { // such a fault breaks connections before its verification has ended
-		since = iv.Inject
 	}
 	early := slices.ContainsFunc(s.ops, func(i int) bool { return iv.Inject < i && i < iv.InForce })
 	switch {

@@ -64,7 +64,7 @@ func nearestHeading(told int, what string, total int, until string) string {
 func (s *scene) atEdges(all []disturbance, edges []timeline.Period[int]) (told []disturbance) {
 	distance := func(d disturbance, edge timeline.Period[int]) time.Duration {
 		near := max(0, s.between(edge.To, d.from), s.between(min(d.to, s.h.Len()-1), edge.From))
-		if d.to < edge.From && s.harm.Shape != extent.Tail { // a system may hang after a fault is over
+		if d.to < edge.From && s.harm.Shape != extent.Tail && s.harm.Unit != extent.Requests { // a system may hang after a fault is over
 			near = 2*near + time.Second
 		}
 		if d.mild {

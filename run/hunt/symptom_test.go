@@ -103,11 +103,11 @@ func TestALoggersFatalLineHasTheCauseOfItsPanic(t *testing.T) {
 	}
 	var exit fact.Builder
 	exit.Add(fact.Crash.Is("panic in seek"))
-	exit.Add(fact.Quotes.Is([]fact.Quote{{Node: "n1", Number: 70, Text: "panic: bad offset"}}))
+	exit.Add(fact.Quotes.Is([]fact.Quote{{Node: "n1", Number: 170, Text: "panic: bad offset"}}))
 	for logged, sameCause := range map[fact.LogLine]bool{
-		{Number: 68, Text: `{"level":"panic","msg":"bad offset"}`}: true,
-		{Number: 68, Text: `{"level":"panic","msg":"disk full"}`}:  false,
-		{Number: 5, Text: `{"level":"panic","msg":"bad offset"}`}:  false,
+		{Number: 70, Text: `{"level":"panic","msg":"bad offset"}`}: true,
+		{Number: 70, Text: `{"level":"panic","msg":"disk full"}`}:  false,
+		{Number: 69, Text: `{"level":"panic","msg":"bad offset"}`}: false,
 	} {
 		var line fact.Builder
 		line.Add(fact.Logged.Is(logged))

@@ -77,7 +77,7 @@ func TestTheCluesOfAnOutageBeginAtTheLastSuccess(t *testing.T) {
 	var facts fact.Builder
 	facts.Add(fact.WholeSystem.Holds())
 	h, a := b.History(), checker.Anomaly{Kind: "no-recovery", Ops: []int{5, 7}, Facts: facts.Map}
-	if got := cluesOf(h, symptom.In(h, []checker.Anomaly{a}), a).Edges; !slices.Equal(got, []time.Duration{time.Second, 21 * time.Second}) {
+	if got := cluesOf(h, symptom.In(h, []checker.Anomaly{a}), a).Edges; !slices.Equal(got, []time.Duration{time.Second, 31 * time.Second}) {
 		t.Errorf("got the edges %v", got)
 	}
 }

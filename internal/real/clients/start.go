@@ -61,7 +61,7 @@ func (g *Group) Serving(ctx context.Context) int {
 
 // Restart is like Start, for a system that has been erased. It waits until that many nodes serve. If they
 // do not, it returns an error, but the run goes on. The setup avoids unready nodes, since one attempt may take all its time.
-// If no writable node is ready, it asks all of them, so that no load meets a system without a setup.
+// If no writable node is ready, it asks them all the same, since one may still become ready.
 func (g *Group) Restart(ctx context.Context, nodes int, unready func(node string) bool) error {
 	defer func(declared []string) { g.supports = declared }(g.supports)
 	_ = g.Close() // a client need not cope with an erasure
