@@ -113,7 +113,7 @@ func (t *chronicle) addOutages() {
 	}
 }
 
-// company returns a phrase about the services that went down together with the node of o, or "". It leaves out the
+// company returns a phrase about the other nodes that went down together with the node of o, or "". It leaves out the
 // nodes that the chronicle tells. Without it, the outage of a proxy would hide that of the services behind it.
 func (t *chronicle) company(o outage, all []outage, told []string) string {
 	var others []string
