@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
@@ -34,7 +35,8 @@ type Search struct {
 	// Control asks for a replay without faults, even if the search does not expect that to fail.
 	Control bool
 	// Replay plays a schedule once. Unless whole is set, it may end once the anomaly is certain. It is called concurrently.
-	Replay func(ctx context.Context, s Schedule, whole bool) (Outcome, error)
+	// It calls overdue, from any goroutine, once the system is late with its recovery or a delivery.
+	Replay func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error)
 	// Admit reports whether the machine bears another replay. If so, a call of Replay follows at once.
 	Admit func() bool
 	Say   func(string) // gets a line after each replay
@@ -72,9 +74,12 @@ const (
 // A trial is a replay of the search.
 type trial struct {
 	parts    selection
-	confirms bool // its parts had failed before it began
+	began    time.Time
+	confirms bool // its parts had failed or were overdue before it began
 	cancel   context.CancelFunc
 	dropped  bool // the search has cancelled it, since a smaller schedule has failed
+	// overdue reports that the replay waits for a late system. It will probably fail, but only after minutes.
+	overdue atomic.Bool
 
 	Outcome
 	err  error
@@ -94,7 +99,10 @@ type state struct {
 
 	planned       []selection // come before all other trials
 	running, done []*trial
-	overhead      time.Duration // the time beside the load of the latest whole replay
+	changed       chan struct{} // gets a value when a trial becomes overdue
+	slow          bool          // an overdue replay has passed, so being overdue says nothing about this system
+	unfinished    []selection   // of the overdue replays that the time limit has ended
+	overhead      time.Duration // the time beside the load of the latest whole replay, if possible of a failed one
 	failedStarts  int           // in a row
 	secondTries   int
 	unclear       int // the number of replays without a clear result
@@ -106,7 +114,7 @@ type state struct {
 //
 // The counts of the result are valid with any error, and its schedule is valid if it names a run.
 func (search Search) Shrink(ctx context.Context) (Result, error) {
-	s := &state{Search: search, loads: map[string]time.Duration{}}
+	s := &state{Search: search, loads: map[string]time.Duration{}, changed: make(chan struct{}, 1)}
 	s.smallest, s.likely, s.prior = s.Clues.suspects(s.Whole)
 	s.planned, s.longest = []selection{s.likely}, s.Whole.only(s.smallest).until(s.Clues.Shown)
 	if s.Control && s.likely.faults() > 0 {
@@ -134,10 +142,14 @@ func (search Search) Shrink(ctx context.Context) (Result, error) {
 }
 
 // await returns the next trial that ends. If a further replay is wanted, it also returns as soon as one is admitted, or
-// it has become too late for one.
+// it has become too late for one. It returns nil and false if a trial becomes overdue.
 func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t *trial, admitted bool) {
 	if !wanted {
-		return <-ended, false
+		select {
+		case t = <-ended:
+		case <-s.changed:
+		}
+		return t, false
 	}
 	for timeLeft(ctx) > s.overhead {
 		if s.Admit() {
@@ -146,6 +158,8 @@ func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t 
 		select {
 		case t := <-ended:
 			return t, false
+		case <-s.changed:
+			return nil, false
 		case <-time.After(admitEvery):
 		}
 	}
@@ -187,20 +201,35 @@ func (s *state) schedule(parts selection) Schedule {
 	return long.brief()
 }
 
-// belief returns the belief about the smallest selection. It takes the trials in assumed as passed.
+// failing reports whether t, a trial in progress, will probably fail.
+func (s *state) failing(t *trial) bool { return t.overdue.Load() && !t.dropped && !s.slow }
+
+// presumed returns the smallest selection that has failed, or that will probably fail in one of these trials.
+// ok is false if there is none, and parts are then those of the original run.
+func (s *state) presumed(running []*trial) (parts selection, ok bool) {
+	parts, ok = s.smallest, s.kept != nil
+	for _, t := range running {
+		if s.failing(t) && t.parts.within(s.smallest) && (!ok || t.parts.size() < parts.size()) {
+			parts, ok = t.parts, true
+		}
+	}
+	return parts, ok
+}
+
+// belief returns the belief about the presumed selection. It takes the trials in assumed as passed, unless they will probably fail.
 func (s *state) belief(assumed []*trial) belief {
+	parts, _ := s.presumed(assumed)
 	failures, passed := 0, []selection(nil)
 	for _, t := range slices.Concat(s.done, assumed) {
 		switch inProgress := slices.Contains(assumed, t); {
 		case inProgress && t.dropped: // it will have no result
-		case inProgress && s.smallest.within(t.parts): // it tests no removal, so its pass would only suggest that the failure is rare
-		case !inProgress && t.Run != "":
+		case inProgress && s.failing(t), !inProgress && t.Run != "":
 			failures++
+		case inProgress && parts.within(t.parts): // it tests no removal, so its pass would only suggest that the failure is rare
 		case inProgress || !t.Unclear:
 			passed = append(passed, t.parts)
 		}
 	}
-	parts := s.smallest
 	if s.load(parts)-s.load(parts.without(selection{idle})) < margin { // a load that is hardly shorter is not worth a replay
 		parts = parts.without(selection{idle})
 	}
@@ -216,23 +245,25 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 	if len(s.planned) > 0 {
 		return s.planned[0], true
 	}
-	// Replays in progress count as passed, so that those beside them try other parts.
+	// Replays in progress count as passed unless they are overdue, so that those beside them try other parts.
 	smaller, open := s.belief(s.running).best(s.duration, left)
-	if s.kept == nil {
+	result, failed := s.presumed(s.running)
+	if !failed {
 		return s.hopeful(smaller, open, begun), true
 	}
-	repeats := s.frequency(func(t *trial) bool { return t.confirms && slices.Equal(t.parts, s.smallest) }).Replays
+	repeat := func(t *trial) bool { return t.confirms && slices.Equal(t.parts, result) }
+	repeats := s.frequency(repeat).Replays
 	for _, t := range s.running {
-		if t.confirms && !t.dropped {
+		if repeat(t) && !t.dropped {
 			repeats++
 		}
 	}
-	spare := left - s.duration(s.smallest) // after a replay that measures the result
+	spare := left - s.duration(result) // after a replay that measures the result
 	if hurried := repeats < 2 && spare >= 0 && spare < s.duration(smaller); open && !hurried && s.unclear < hopeMax {
 		return smaller, true
 	}
 	// A replay that fails may end early, so it is worth a start even if a whole one is a little too long.
-	return s.smallest, repeats < confirmations && left >= s.duration(s.smallest)*3/4
+	return result, repeats < confirmations && left >= s.duration(result)*3/4
 }
 
 // hopeful returns the parts for the next replay while none has failed. begun is the number of replays so far.
@@ -248,16 +279,22 @@ func (s *state) hopeful(smaller selection, open bool, begun int) selection {
 
 func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial) {
 	s.planned = s.planned[min(1, len(s.planned)):]
-	t := &trial{parts: parts, confirms: s.kept != nil && slices.Equal(parts, s.smallest)}
+	result, failed := s.presumed(s.running)
+	t := &trial{parts: parts, began: time.Now(), confirms: failed && slices.Equal(parts, result)}
 	ctx, t.cancel = context.WithCancel(ctx)
 	s.running = append(s.running, t)
 	// One whole replay of the result is the better evidence, and shows how long a replay takes.
-	schedule, whole := s.schedule(parts), t.confirms && s.kept.Cut
+	schedule, whole := s.schedule(parts), t.confirms && (s.kept == nil || s.kept.Cut)
 	go func() {
 		defer t.cancel()
-		began := time.Now()
-		outcome, err := s.Replay(ctx, schedule, whole)
-		t.Outcome, t.err, t.took = outcome, err, time.Since(began)
+		outcome, err := s.Replay(ctx, schedule, whole, func() {
+			t.overdue.Store(true)
+			select {
+			case s.changed <- struct{}{}:
+			default:
+			}
+		})
+		t.Outcome, t.err, t.took = outcome, err, time.Since(t.began)
 		ended <- t
 	}()
 }
@@ -266,6 +303,9 @@ func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial)
 func (s *state) end(ctx context.Context, t *trial) {
 	s.running = slices.DeleteFunc(s.running, func(other *trial) bool { return other == t })
 	switch {
+	case t.Run == "" && ctx.Err() != nil && s.failing(t):
+		s.interrupt(t)
+		return
 	case t.Run == "" && (t.dropped || ctx.Err() != nil):
 		return
 	case t.Run == "" && t.err != nil:
@@ -273,7 +313,8 @@ func (s *state) end(ctx context.Context, t *trial) {
 		return
 	}
 	s.done, s.failedStarts = append(s.done, t), 0
-	if !t.Cut {
+	s.slow = s.slow || t.overdue.Load() && t.Run == "" && !t.Unclear
+	if !t.Cut && (t.Run != "" || s.kept == nil || s.kept.Cut) { // a failed replay may last minutes longer than a passed one
 		s.overhead = max(0, t.took-s.load(t.parts))
 	}
 	result := "passed"
@@ -284,6 +325,15 @@ func (s *state) end(ctx context.Context, t *trial) {
 		result, s.unclear = "had no clear result", s.unclear+1
 	}
 	s.Say(fmt.Sprintf("replay %d, with %v: %s", len(s.done), s.schedule(t.parts), result))
+}
+
+// interrupt takes an overdue trial that the time limit has ended. A later trial had the time to pass, but not
+// to fail, so its pass would distort the rates.
+func (s *state) interrupt(t *trial) {
+	s.unfinished = append(s.unfinished, t.parts)
+	for _, other := range s.done {
+		other.Unclear = other.Unclear || other.Run == "" && other.began.After(t.began)
+	}
 }
 
 // fail takes the error of a trial. Any error but a rare failed start ends the search.
@@ -303,6 +353,11 @@ func (s *state) accept(t *trial) {
 	same := slices.Equal(t.parts, s.smallest)
 	if s.kept != nil && t.parts.size() >= s.smallest.size() && !(same && s.kept.Cut) {
 		return
+	}
+	if s.kept == nil || !same { // the first failure of a schedule is no repeat, even if an overdue replay has preceded it
+		for _, other := range s.done {
+			other.confirms = other.confirms && !slices.Equal(other.parts, t.parts)
+		}
 	}
 	s.smallest, s.kept = t.parts, t
 	for _, late := range t.parts.without(selection{idle})[min(t.Injected, t.parts.faults()):] {
@@ -353,7 +408,8 @@ func (s *state) result() Result {
 	}
 	r.Run, r.Schedule = s.kept.Run, s.schedule(s.smallest)
 	r.Removed = len(s.Whole.Faults()) - s.smallest.faults()
-	r.Minimal = s.belief(nil).settled(s.smallest.without(selection{idle}))
+	fewer := func(parts selection) bool { return parts.faults() < s.smallest.faults() }
+	r.Minimal = s.belief(nil).settled(s.smallest.without(selection{idle})) && !slices.ContainsFunc(s.unfinished, fewer)
 	r.After = s.frequency(func(t *trial) bool { return t.confirms && slices.Equal(t.parts, s.smallest) })
 	if !s.kept.Cut {
 		r.Duration = s.kept.took

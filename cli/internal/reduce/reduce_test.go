@@ -43,12 +43,15 @@ type defect struct {
 	faults []string
 	rate   float64
 	load   time.Duration
+	wait   time.Duration // for which a failed replay is overdue
 }
 
 // A bench plays schedules against a defect, in the virtual time of package synctest. A replay takes 10 s more than its load.
 type bench struct {
 	defect
 	clusters int
+	gap      time.Duration // the least time between two starts
+	started  time.Time
 	pauses   *rand.Rand
 
 	mu            sync.Mutex
@@ -61,15 +64,15 @@ func (b *bench) admit() bool {
 	time.Sleep(time.Duration(1 + b.pauses.IntN(1e6))) // replays that began or ended at the same instant would do so in any order
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.running == b.clusters {
+	if b.running == b.clusters || time.Since(b.started) < b.gap {
 		return false
 	}
-	b.running++
+	b.running, b.started = b.running+1, time.Now()
 	b.peak = max(b.peak, b.running)
 	return true
 }
 
-func (b *bench) replay(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
+func (b *bench) replay(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
 	b.mu.Lock()
 	b.played = append(b.played, s)
 	lucky := b.random.Float64() < b.rate
@@ -87,7 +90,15 @@ func (b *bench) replay(ctx context.Context, s Schedule, whole bool) (Outcome, er
 	if !lucky || s.Limit < b.load || slices.ContainsFunc(b.faults, func(id string) bool { return !slices.Contains(ids(s), id) }) {
 		return Outcome{}, nil
 	}
-	return Outcome{Run: s.String() + ": " + strings.Join(ids(s), " "), Injected: len(s.Faults()), Cut: !whole}, nil
+	if b.wait > 0 {
+		overdue()
+		select {
+		case <-ctx.Done():
+			return Outcome{Unclear: true}, nil
+		case <-time.After(b.wait):
+		}
+	}
+	return Outcome{Run: s.String() + ": " + strings.Join(ids(s), " "), Injected: len(s.Faults()), Cut: !whole && b.wait == 0}, nil
 }
 
 // search returns the search of twelve() on the bench. The damage begins at the time edge, and shows in the final reads.
@@ -149,6 +160,56 @@ func TestUncertainFailuresShrinkTooMostOfTheTime(t *testing.T) {
 		if small < 80 {
 			t.Errorf("%+v: only %d of 100 results have just its faults", c, small)
 		}
+	}
+}
+
+func TestTheSearchGoesOnWhileFailingReplaysWait(t *testing.T) {
+	small := map[bool]int{}
+	for _, told := range []bool{false, true} {
+		for seed := range uint64(100) {
+			b := &bench{defect: defect{faults: []string{fmt.Sprint("f", 5+seed%3)}, rate: 0.9, wait: 110 * time.Second}, clusters: 6, gap: 20 * time.Second}
+			s := b.search(seed, 37*time.Second)
+			if !told {
+				s.Replay = func(ctx context.Context, s Schedule, whole bool, _ func()) (Outcome, error) {
+					return b.replay(ctx, s, whole, func() {})
+				}
+			}
+			if res, _, err := shrink(t, s, 5*time.Minute); err == nil && slices.Equal(ids(res.Schedule), b.faults) {
+				small[told]++
+			}
+		}
+	}
+	if small[true] < 50 || 2*small[true] < 3*small[false] {
+		t.Errorf("of 100 results, %d have just the needed fault, and %d if no replay is ever overdue", small[true], small[false])
+	}
+}
+
+func TestOverdueReplaysDistortNoFigure(t *testing.T) {
+	for seed := range uint64(200) {
+		b := &bench{defect: defect{faults: []string{"f6"}, rate: 0.6, wait: 110 * time.Second}, clusters: 6, gap: 10 * time.Second}
+		s, failures := b.search(seed, 37*time.Second), map[string]int{}
+		s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
+			o, err := b.replay(ctx, s, whole, overdue)
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			if o.Run != "" && b.random.IntN(3) == 0 { // as on an overloaded machine
+				return Outcome{Unclear: true}, nil
+			}
+			failures[o.Run]++
+			return o, err
+		}
+		if res, _, err := shrink(t, s, 5*time.Minute); err == nil && res.After.Failed >= failures[res.Run] {
+			t.Fatalf("seed %d: the result has failed %d times in all: %v", seed, failures[res.Run], res)
+		}
+	}
+}
+
+func TestAPassCountsOnlyIfItsReplayHadTheTimeToFail(t *testing.T) {
+	early, late := &trial{began: time.Unix(1, 0)}, &trial{began: time.Unix(3, 0)}
+	s := &state{done: []*trial{early, late}}
+	s.interrupt(&trial{began: time.Unix(2, 0)})
+	if early.Unclear || !late.Unclear {
+		t.Errorf("unclear: the earlier pass %v, the later one %v", early.Unclear, late.Unclear)
 	}
 }
 
@@ -222,8 +283,8 @@ func TestOnlyAFailedStartIsRepeated(t *testing.T) {
 	}{{failedStart{broken}, nil, 1, 1}, {failedStart{broken}, failedStart{broken}, errorsMax, errorsMax - 1}, {broken, broken, 1, 0}} {
 		b := &bench{defect: defect{faults: []string{"f5"}, rate: 1}, clusters: 1}
 		s, n := b.search(1, 27*time.Second), 0
-		s.Replay = func(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
-			o, _ := b.replay(ctx, s, whole)
+		s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
+			o, _ := b.replay(ctx, s, whole, overdue)
 			if n++; n > 1 && n <= 1+c.times {
 				return Outcome{}, c.failure
 			}
@@ -238,8 +299,8 @@ func TestOnlyAFailedStartIsRepeated(t *testing.T) {
 func TestUnclearReplaysProveNothing(t *testing.T) {
 	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}}
 	s := b.search(1, 17*time.Second)
-	s.Replay = func(ctx context.Context, s Schedule, whole bool) (Outcome, error) {
-		o, err := b.replay(ctx, s, whole)
+	s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
+		o, err := b.replay(ctx, s, whole, overdue)
 		o.Unclear = o.Run == ""
 		return o, err
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -24,6 +25,12 @@ import (
 
 // errHung is the error of a replay that has stopped recording.
 var errHung = errors.New("a replay hangs")
+
+// lateness is the time after the load and the recovery time at which a replay that still runs is overdue.
+const lateness = 5 * time.Second
+
+// due returns the time in the history by which a passed replay of s has usually ended.
+func (r *Run) due(s Schedule) time.Duration { return s.Limit + r.manifest.Recovery + lateness }
 
 // An admitted replay has its place on the machine, and a number of its own.
 type admitted struct {
@@ -53,7 +60,7 @@ func (r *Run) trial(c *conduct.Conductor, s Schedule, number int) (*run.Trial, e
 }
 
 // replay implements Search.Replay.
-func (r *Run) replay(search context.Context, s Schedule, whole bool) (Outcome, error) {
+func (r *Run) replay(search context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
 	a := <-r.admitted
 	defer a.pass.Leave()
 	// The search's deadline must reach the run as an interrupt. A run takes any other end of its context for a failure.
@@ -62,7 +69,10 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool) (Outcome, e
 	defer context.AfterFunc(search, cut)()
 	c := *r.conductor
 	c.Store, c.Say, c.Watch, c.Logger, c.Leaves = filepath.Join(r.scratch, fmt.Sprint(a.number)), nil, nil, nil, nil
-	w := &watch{run: r, pass: a.pass}
+	w := &watch{run: r, pass: a.pass, due: r.due(s), overdue: func() {}}
+	if r.search.Clues.Shown > r.due(r.search.Whole) { // lateness says nothing about an anomaly that shows earlier
+		w.overdue = sync.OnceFunc(overdue)
+	}
 	if !whole && !r.uncut.Load() {
 		w.cut = cut
 	}
@@ -143,6 +153,9 @@ type watch struct {
 	pass   *clusters.Pass
 	cut    func() // ends the replay; nil: it must reach its end
 	wasCut bool
+
+	due     time.Duration
+	overdue func() // is called for each op after the time due
 }
 
 // begin implements Conductor.Meanwhile. The checks end with the first final operation.
@@ -155,7 +168,14 @@ func (w *watch) begin(ctx context.Context, _ *run.Trial, s run.Setting) (note fu
 			return a, time.Since(began)
 		}, w.found)
 	}
-	return func(op histories.Op) { w.pass.Note(op); noteChecks(op) }, func() { stopChecks(); w.pass.Over() }
+	note = func(op histories.Op) {
+		w.pass.Note(op)
+		noteChecks(op)
+		if op.Time.Duration() > w.due {
+			w.overdue()
+		}
+	}
+	return note, func() { stopChecks(); w.pass.Over() }
 }
 
 // found takes the first violation of the replay. Later checks would return the same one.

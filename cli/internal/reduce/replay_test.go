@@ -47,7 +47,7 @@ func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
 			gate: clusters.NewGate(nil, 1), admitted: make(chan admitted, 1),
 		}
 		r.admit()
-		o, err := r.replay(t.Context(), Schedule{Limit: 5 * time.Second}, true)
+		o, err := r.replay(t.Context(), Schedule{Limit: 5 * time.Second}, true, func() {})
 		r.clean()
 		if kept, _ := filepath.Glob(filepath.Join(r.scratch, "*", "run-1")); err != nil || o != (Outcome{}) || len(kept) != want {
 			t.Errorf("after the error %v of the removal: %+v, %v, with the runs %q", closed, o, err, kept)
