@@ -137,6 +137,8 @@ func (search Search) Shrink(ctx context.Context) (Result, error) {
 	}
 	if s.kept == nil {
 		s.err = cmp.Or(s.err, ErrNotRepeated)
+	} else if deadline, limited := ctx.Deadline(); limited && s.kept.overdue.Load() {
+		s.discount(deadline)
 	}
 	return s.result(), s.err
 }
@@ -303,8 +305,8 @@ func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial)
 func (s *state) end(ctx context.Context, t *trial) {
 	s.running = slices.DeleteFunc(s.running, func(other *trial) bool { return other == t })
 	switch {
-	case t.Run == "" && ctx.Err() != nil && s.failing(t):
-		s.interrupt(t)
+	case t.Run == "" && ctx.Err() != nil && t.overdue.Load() && !t.dropped:
+		s.unfinished = append(s.unfinished, t.parts)
 		return
 	case t.Run == "" && (t.dropped || ctx.Err() != nil):
 		return
@@ -327,12 +329,11 @@ func (s *state) end(ctx context.Context, t *trial) {
 	s.Say(fmt.Sprintf("replay %d, with %v: %s", len(s.done), s.schedule(t.parts), result))
 }
 
-// interrupt takes an overdue trial that the time limit has ended. A later trial had the time to pass, but not
-// to fail, so its pass would distort the rates.
-func (s *state) interrupt(t *trial) {
-	s.unfinished = append(s.unfinished, t.parts)
-	for _, other := range s.done {
-		other.Unclear = other.Unclear || other.Run == "" && other.began.After(t.began)
+// discount takes the result from the passed replays that began too late to fail before the deadline. If a failure takes
+// much longer than a pass, these would lower the rates.
+func (s *state) discount(deadline time.Time) {
+	for _, t := range s.done {
+		t.Unclear = t.Unclear || t.Run == "" && t.began.Add(s.duration(t.parts)).After(deadline)
 	}
 }
 
@@ -355,8 +356,8 @@ func (s *state) accept(t *trial) {
 		return
 	}
 	if s.kept == nil || !same { // the first failure of a schedule is no repeat, even if an overdue replay has preceded it
-		for _, other := range s.done {
-			other.confirms = other.confirms && !slices.Equal(other.parts, t.parts)
+		for _, other := range slices.Concat(s.done, s.running) {
+			other.confirms = other.confirms && (other.began.After(t.began) || !slices.Equal(other.parts, t.parts))
 		}
 	}
 	s.smallest, s.kept = t.parts, t

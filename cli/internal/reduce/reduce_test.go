@@ -184,32 +184,42 @@ func TestTheSearchGoesOnWhileFailingReplaysWait(t *testing.T) {
 	}
 }
 
-func TestOverdueReplaysDistortNoFigure(t *testing.T) {
-	for seed := range uint64(200) {
-		b := &bench{defect: defect{faults: []string{"f6"}, rate: 0.6, wait: 110 * time.Second}, clusters: 6, gap: 10 * time.Second}
-		s, failures := b.search(seed, 37*time.Second), map[string]int{}
-		s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
-			o, err := b.replay(ctx, s, whole, overdue)
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			if o.Run != "" && b.random.IntN(3) == 0 { // as on an overloaded machine
-				return Outcome{Unclear: true}, nil
-			}
-			failures[o.Run]++
-			return o, err
-		}
-		if res, _, err := shrink(t, s, 5*time.Minute); err == nil && res.After.Failed >= failures[res.Run] {
-			t.Fatalf("seed %d: the result has failed %d times in all: %v", seed, failures[res.Run], res)
-		}
+func TestOverdueReplaysDoNotDistortTheRate(t *testing.T) {
+	var failed, replays int
+	for seed := range uint64(300) {
+		b := &bench{defect: defect{faults: []string{"f6"}, rate: 0.6, wait: 110 * time.Second}, clusters: 12, gap: 10 * time.Second}
+		res, _, _ := shrink(t, b.search(seed, 33*time.Second), 4*time.Minute)
+		failed, replays = failed+res.After.Failed, replays+res.After.Replays
+	}
+	if rate := float64(failed) / float64(replays); replays < 300 || rate < 0.53 || rate > 0.67 {
+		t.Errorf("%d of %d repeats have failed; want six in ten", failed, replays)
 	}
 }
 
 func TestAPassCountsOnlyIfItsReplayHadTheTimeToFail(t *testing.T) {
-	early, late := &trial{began: time.Unix(1, 0)}, &trial{began: time.Unix(3, 0)}
-	s := &state{done: []*trial{early, late}}
-	s.interrupt(&trial{began: time.Unix(2, 0)})
-	if early.Unclear || !late.Unclear {
-		t.Errorf("unclear: the earlier pass %v, the later one %v", early.Unclear, late.Unclear)
+	early, late := &trial{began: time.Unix(0, 0)}, &trial{began: time.Unix(100, 0)}
+	s := &state{done: []*trial{early, late}, loads: map[string]time.Duration{}, overhead: 2 * time.Minute}
+	if s.discount(time.Unix(200, 0)); early.Unclear || !late.Unclear {
+		t.Errorf("unclear: the early pass %v, the late one %v", early.Unclear, late.Unclear)
+	}
+}
+
+func TestNoFaultIsNeededWhileAReplayWithoutItIsOverdue(t *testing.T) {
+	for hangs, minimal := range map[bool]bool{false: true, true: false} {
+		b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}}
+		s := b.search(1, 17*time.Second)
+		s.Control = true
+		s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
+			o, err := b.replay(ctx, s, whole, overdue)
+			if hangs && len(s.Ops) == 0 && s.Limit == time.Minute { // the control
+				overdue()
+				<-ctx.Done()
+			}
+			return o, err
+		}
+		if res, _, err := shrink(t, s, 5*time.Minute); err != nil || res.Minimal != minimal {
+			t.Errorf("the control hangs: %v; got %+v, %v", hangs, res.Examination, err)
+		}
 	}
 }
 

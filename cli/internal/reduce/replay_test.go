@@ -55,6 +55,19 @@ func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
 	}
 }
 
+func TestAReplayIsOverdueOnlyAfterItsTime(t *testing.T) {
+	r := &Run{manifest: store.Manifest{Recovery: 10 * time.Second}, gate: clusters.NewGate(nil, 1)}
+	overdue := false
+	w := &watch{run: r, pass: r.gate.Enter(), due: r.due(Schedule{Limit: 20 * time.Second}), overdue: func() { overdue = true }}
+	note, stop := w.begin(t.Context(), nil, run.Setting{})
+	defer stop()
+	for _, at := range []time.Duration{34 * time.Second, 36 * time.Second} {
+		if note(histories.Op{Time: histories.Time(at)}); overdue != (at > 35*time.Second) {
+			t.Errorf("overdue after %v: %v", at, overdue)
+		}
+	}
+}
+
 func TestAResultMovesUnlessAMessageHasNamedIt(t *testing.T) {
 	r := &Run{dir: filepath.Join(t.TempDir(), "run")}
 	r.failed.Store(filepath.Join("scratch", "1"), true)
