@@ -116,6 +116,9 @@ func (t *chronicle) addOutages() {
 // company returns a phrase about the other nodes that went down together with the node of o, or "". It leaves out the
 // nodes that the chronicle tells. Without it, the outage of a proxy would hide that of the services behind it.
 func (t *chronicle) company(o outage, all []outage, told []string) string {
+	if !t.timed() || len(sorted(t.Services)) < 2 {
+		return ""
+	}
 	var others []string
 	for _, other := range all {
 		near := max(t.between(o.crash, other.crash), t.between(other.crash, o.crash)) <= together
@@ -123,7 +126,7 @@ func (t *chronicle) company(o outage, all []outage, told []string) string {
 			others = append(others, other.node)
 		}
 	}
-	if others == nil || !t.timed() || len(sorted(t.Services)) < 2 {
+	if others == nil {
 		return ""
 	}
 	return ", together with " + plural.Count(len(sorted(others)), "other node")

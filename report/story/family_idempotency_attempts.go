@@ -134,7 +134,7 @@ func (r submitted) outcome(a idempotent.Attempt, name string) string {
 	switch a.Outcome {
 	case histories.OK:
 		reply := value(r.h.Value(a.End))
-		if bare(r.h.Value(a.End)) == a.ID { // a number alone would read like a status code
+		if a.ID != "" && bare(r.h.Value(a.End)) == a.ID { // a number alone would read like a status code
 			reply = "the id " + reply
 		}
 		return "answered " + name + " with " + reply

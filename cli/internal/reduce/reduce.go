@@ -329,7 +329,7 @@ func (s *state) end(ctx context.Context, t *trial) {
 	s.Say(fmt.Sprintf("replay %d, with %v: %s", len(s.done), s.schedule(t.parts), result))
 }
 
-// discount takes the result from the passed replays that began too late to fail before the deadline. If a failure takes
+// discount marks as unclear the passed replays that began too late to fail before the deadline. If a failure takes
 // much longer than a pass, these would lower the rates.
 func (s *state) discount(deadline time.Time) {
 	for _, t := range s.done {
