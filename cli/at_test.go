@@ -5,6 +5,7 @@ package cli
 import (
 	"bufio"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -27,7 +28,7 @@ type runningDepot struct{ address, client string }
 // depotAt starts the depot with a defect, or with none for "". It ends with the test.
 func depotAt(t *testing.T, executable, defect string, flags ...string) runningDepot {
 	t.Helper()
-	cmd := exec.Command(executable, append(flags, "-listen=127.0.0.1:0", "-log="+filepath.Join(t.TempDir(), "log"), "-defect="+defect)...)
+	cmd := exec.Command(executable, append(flags, "-listen=127.0.0.1:0", "-log="+filepath.Join(memoryDir(t), "log"), "-defect="+defect)...)
 	log, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -42,6 +43,17 @@ func depotAt(t *testing.T, executable, defect string, flags ...string) runningDe
 		t.Fatalf("the depot says %q", line)
 	}
 	return runningDepot{address, executable + " client"}
+}
+
+// memoryDir returns a temporary directory, in memory if possible. The depot syncs each write, so on a
+// disk that other tests keep busy, a short run could have too few operations for a verdict.
+func memoryDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("/dev/shm", "torture-test-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
 }
 
 // run performs a short run at d. Later flags replace earlier ones.
