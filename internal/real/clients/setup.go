@@ -13,15 +13,15 @@ import (
 )
 
 // setUp lets a client prepare the system. It asks the writable nodes in turn, since only the leader
-// may be able to do that. Each attempt may take the whole time limit, and none begins after it.
+// may be able to do that. The time limit suffices for turns attempts, and none begins after it.
 // If none succeeds, the error passes through fail.
-func (g *Group) setUp(ctx context.Context, writable []string, fail func(error) error) error {
+func (g *Group) setUp(ctx context.Context, writable []string, turns int, fail func(error) error) error {
 	if len(writable) == 0 {
 		return nil
 	}
 	limit, answers := max(g.bootTime(), g.patience.setup), make([]error, len(writable))
 	for i, giveUp := 0, time.Now().Add(limit); ; i = (i + 1) % len(writable) {
-		done := g.setUpAt(ctx, writable[i], limit)
+		done := g.setUpAt(ctx, writable[i], limit/time.Duration(turns))
 		if done.Type == histories.OK {
 			return g.cfg.Failure()
 		}

@@ -30,7 +30,7 @@ var defaultPatience = patience{setup: system.DefaultBoot, member: 10 * time.Seco
 // clients. So neither a broken client nor a slow start counts against the system. The nodes must be up.
 func (g *Group) Start(ctx context.Context) error {
 	serving := g.cfg.System.Serving()
-	if err := g.setUp(ctx, g.writable(), g.fail); err != nil {
+	if err := g.setUp(ctx, g.writable(), 1, g.fail); err != nil {
 		return err
 	}
 	first, err := g.awaitFirst(ctx, serving)
@@ -61,15 +61,16 @@ func (g *Group) Serving(ctx context.Context) int {
 
 // Restart is like Start, for a system that has been erased. It waits until that many nodes serve. If they
 // do not, it returns an error, but the run goes on. The setup avoids unready nodes, since one attempt may take all its time.
-// If no writable node is ready, it asks them all the same, since one may still become ready.
+// If no writable node is ready, each gets an equal share of that time, since one may still become ready.
 func (g *Group) Restart(ctx context.Context, nodes int, unready func(node string) bool) error {
 	defer func(declared []string) { g.supports = declared }(g.supports)
 	_ = g.Close() // a client need not cope with an erasure
-	asked := slices.DeleteFunc(g.writable(), unready)
+	asked, turns := slices.DeleteFunc(g.writable(), unready), 1
 	if len(asked) == 0 {
 		asked = g.writable()
+		turns = len(asked)
 	}
-	if err := g.setUp(ctx, asked, func(err error) error { return err }); err != nil {
+	if err := g.setUp(ctx, asked, turns, func(err error) error { return err }); err != nil {
 		return err
 	}
 	for giveUp := time.Now().Add(g.bootTime()); g.Serving(ctx) < nodes; {

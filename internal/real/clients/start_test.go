@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -81,6 +82,30 @@ func TestSetupAfterAnErasurePrefersReadyNodes(t *testing.T) {
 			t.Errorf("unready %s: %q: %v", unready, s.calls, err)
 		}
 	}
+}
+
+// A hangingClient never completes its setup.
+type hangingClient struct{ startClient }
+
+func (hangingClient) Setup(ctx context.Context, _ int) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestAHangingSetupLeavesTimeForOtherUnreadyNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &start{answer: func(string, string) error { return nil }}
+		g := s.group(t, system.Node{}, system.Node{})
+		g.cfg.Connect = func(_ context.Context, e system.Endpoint) (system.Client, error) {
+			if e.Node == "n1" {
+				return hangingClient{startClient{s, e.Node}}, nil
+			}
+			return startClient{s, e.Node}, nil
+		}
+		if err := g.Restart(t.Context(), 1, func(string) bool { return true }); err != nil || s.calls[0] != "setup7 n2" {
+			t.Errorf("%q: %v", s.calls, err)
+		}
+	})
 }
 
 func TestFailedSetupEndsTheRun(t *testing.T) {
