@@ -29,6 +29,7 @@ type Examination struct {
 	Minimal  bool          `json:"minimal"`            // the replays without any one of Faults have passed often enough
 	Duration time.Duration `json:"duration,omitempty"` // of a whole replay, with the start of the cluster; 0: unknown
 
+	// The frequencies leave out the replays that a smaller failure has cancelled. So Before may be too low.
 	Before  Frequency `json:"before"`  // of the schedule with all faults up to the end of the damage
 	After   Frequency `json:"after"`   // of the smallest one, without the replay that accepted it
 	Control Frequency `json:"control"` // of a load without faults that lasts at least as long
@@ -85,7 +86,7 @@ func (e Examination) needs() string {
 func (e Examination) rate() string {
 	text := "That schedule failed again in " + e.After.String()
 	if e.After.Replays == 0 {
-		text = "That schedule has failed once, and no time was left to repeat it"
+		text = "That schedule has failed once, and no repeat has had a clear result in time"
 	}
 	if e.Duration > 0 {
 		text += fmt.Sprintf(". A replay takes %v", e.Duration.Round(time.Second))

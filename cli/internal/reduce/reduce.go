@@ -32,11 +32,14 @@ type failedStart struct{ error }
 type Search struct {
 	Whole Schedule
 	Clues Clues
+	// Wait is the time from the end of the load until the anomaly showed in the original run. It is 0 unless that was
+	// longer than a passed replay takes.
+	Wait time.Duration
 	// Control asks for a replay without faults, even if the search does not expect that to fail.
 	Control bool
 	// Replay plays a schedule once. Unless whole is set, it may end once the anomaly is certain. It is called concurrently.
-	// It calls overdue, from any goroutine, once the system is late with its recovery or a delivery.
-	Replay func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error)
+	// It calls lingers, from any goroutine, once the replay lasts longer than a passed one.
+	Replay func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error)
 	// Admit reports whether the machine bears another replay. If so, a call of Replay follows at once.
 	Admit func() bool
 	Say   func(string) // gets a line after each replay
@@ -75,11 +78,11 @@ const (
 type trial struct {
 	parts    selection
 	began    time.Time
-	confirms bool // its parts had failed or were overdue before it began
+	confirms bool // its parts had failed or were lingering before it began
 	cancel   context.CancelFunc
 	dropped  bool // the search has cancelled it, since a smaller schedule has failed
-	// overdue reports that the replay waits for a late system. It will probably fail, but only after minutes.
-	overdue atomic.Bool
+	// lingers reports that the replay waits for a late system. It will probably fail, but only after minutes.
+	lingers atomic.Bool
 
 	Outcome
 	err  error
@@ -99,10 +102,10 @@ type state struct {
 
 	planned       []selection // come before all other trials
 	running, done []*trial
-	changed       chan struct{} // gets a value when a trial becomes overdue
-	slow          bool          // an overdue replay has passed, so being overdue says nothing about this system
-	unfinished    []selection   // of the overdue replays that the time limit has ended
-	overhead      time.Duration // the time beside the load of the latest whole replay, if possible of a failed one
+	changed       chan struct{} // gets a value when a trial begins to linger
+	slow          bool          // a lingering replay has passed, so lingering says nothing about this system
+	unfinished    []selection   // of the lingering replays that the time limit has ended
+	overhead      time.Duration // the expected time of a whole replay beside its load, if possible of a failed one
 	failedStarts  int           // in a row
 	secondTries   int
 	unclear       int // the number of replays without a clear result
@@ -115,6 +118,8 @@ type state struct {
 // The counts of the result are valid with any error, and its schedule is valid if it names a run.
 func (search Search) Shrink(ctx context.Context) (Result, error) {
 	s := &state{Search: search, loads: map[string]time.Duration{}, changed: make(chan struct{}, 1)}
+	s.Wait = min(s.Wait, timeLeft(ctx)/2) // a replay may show the anomaly sooner, so some must start
+	s.overhead = s.Wait
 	s.smallest, s.likely, s.prior = s.Clues.suspects(s.Whole)
 	s.planned, s.longest = []selection{s.likely}, s.Whole.only(s.smallest).until(s.Clues.Shown)
 	if s.Control && s.likely.faults() > 0 {
@@ -137,14 +142,14 @@ func (search Search) Shrink(ctx context.Context) (Result, error) {
 	}
 	if s.kept == nil {
 		s.err = cmp.Or(s.err, ErrNotRepeated)
-	} else if deadline, limited := ctx.Deadline(); limited && s.kept.overdue.Load() {
+	} else if deadline, limited := ctx.Deadline(); limited && s.kept.lingers.Load() {
 		s.discount(deadline)
 	}
 	return s.result(), s.err
 }
 
 // await returns the next trial that ends. If a further replay is wanted, it also returns as soon as one is admitted, or
-// it has become too late for one. It returns nil and false if a trial becomes overdue.
+// it has become too late for one. It returns nil and false if a trial begins to linger.
 func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t *trial, admitted bool) {
 	if !wanted {
 		select {
@@ -204,7 +209,7 @@ func (s *state) schedule(parts selection) Schedule {
 }
 
 // failing reports whether t, a trial in progress, will probably fail.
-func (s *state) failing(t *trial) bool { return t.overdue.Load() && !t.dropped && !s.slow }
+func (s *state) failing(t *trial) bool { return t.lingers.Load() && !t.dropped && !s.slow }
 
 // presumed returns the smallest selection that has failed, or that will probably fail in one of these trials.
 // ok is false if there is none, and parts are then those of the original run.
@@ -247,7 +252,7 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 	if len(s.planned) > 0 {
 		return s.planned[0], true
 	}
-	// Replays in progress count as passed unless they are overdue, so that those beside them try other parts.
+	// Replays in progress count as passed unless they linger, so that those beside them try other parts.
 	smaller, open := s.belief(s.running).best(s.duration, left)
 	result, failed := s.presumed(s.running)
 	if !failed {
@@ -261,7 +266,9 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 		}
 	}
 	spare := left - s.duration(result) // after a replay that measures the result
-	if hurried := repeats < 2 && spare >= 0 && spare < s.duration(smaller); open && !hurried && s.unclear < hopeMax {
+	// The search goes on during the wait of a lingering replay, so that part of its duration delays no repeat.
+	busy := s.duration(smaller) - min(s.Wait, s.overhead)
+	if hurried := repeats < 2 && spare >= 0 && spare < busy; open && !hurried && s.unclear < hopeMax {
 		return smaller, true
 	}
 	// A replay that fails may end early, so it is worth a start even if a whole one is a little too long.
@@ -290,7 +297,7 @@ func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial)
 	go func() {
 		defer t.cancel()
 		outcome, err := s.Replay(ctx, schedule, whole, func() {
-			t.overdue.Store(true)
+			t.lingers.Store(true)
 			select {
 			case s.changed <- struct{}{}:
 			default:
@@ -305,7 +312,7 @@ func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial)
 func (s *state) end(ctx context.Context, t *trial) {
 	s.running = slices.DeleteFunc(s.running, func(other *trial) bool { return other == t })
 	switch {
-	case t.Run == "" && ctx.Err() != nil && t.overdue.Load() && !t.dropped:
+	case t.Run == "" && ctx.Err() != nil && t.lingers.Load() && !t.dropped:
 		s.unfinished = append(s.unfinished, t.parts)
 		return
 	case t.Run == "" && (t.dropped || ctx.Err() != nil):
@@ -315,10 +322,8 @@ func (s *state) end(ctx context.Context, t *trial) {
 		return
 	}
 	s.done, s.failedStarts = append(s.done, t), 0
-	s.slow = s.slow || t.overdue.Load() && t.Run == "" && !t.Unclear
-	if !t.Cut && (t.Run != "" || s.kept == nil || s.kept.Cut) { // a failed replay may last minutes longer than a passed one
-		s.overhead = max(0, t.took-s.load(t.parts))
-	}
+	s.slow = s.slow || t.lingers.Load() && t.Run == "" && !t.Unclear
+	s.learnOverhead(t)
 	result := "passed"
 	if t.Run != "" {
 		result = "failed"
@@ -327,6 +332,18 @@ func (s *state) end(ctx context.Context, t *trial) {
 		result, s.unclear = "had no clear result", s.unclear+1
 	}
 	s.Say(fmt.Sprintf("replay %d, with %v: %s", len(s.done), s.schedule(t.parts), result))
+}
+
+// learnOverhead takes the duration of a trial that has ended. A failed replay may last minutes longer than a passed one,
+// so a pass counts only until the duration of a failure is known.
+func (s *state) learnOverhead(t *trial) {
+	switch measured := max(0, t.took-s.load(t.parts)); {
+	case t.Cut:
+	case t.Run != "", s.kept != nil && s.kept.Cut, s.kept == nil && s.slow:
+		s.overhead = measured
+	case s.kept == nil:
+		s.overhead = max(measured, s.Wait)
+	}
 }
 
 // discount marks as unclear the passed replays that began too late to fail before the deadline. If a failure takes
@@ -355,7 +372,7 @@ func (s *state) accept(t *trial) {
 	if s.kept != nil && t.parts.size() >= s.smallest.size() && !(same && s.kept.Cut) {
 		return
 	}
-	if s.kept == nil || !same { // the first failure of a schedule is no repeat, even if an overdue replay has preceded it
+	if s.kept == nil || !same { // the first failure of a schedule is no repeat, even if a lingering replay has preceded it
 		for _, other := range slices.Concat(s.done, s.running) {
 			other.confirms = other.confirms && (other.began.After(t.began) || !slices.Equal(other.parts, t.parts))
 		}

@@ -43,7 +43,7 @@ type defect struct {
 	faults []string
 	rate   float64
 	load   time.Duration
-	wait   time.Duration // for which a failed replay is overdue
+	wait   time.Duration // for which a failed replay lingers
 }
 
 // A bench plays schedules against a defect, in the virtual time of package synctest. A replay takes 10 s more than its load.
@@ -72,7 +72,7 @@ func (b *bench) admit() bool {
 	return true
 }
 
-func (b *bench) replay(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
+func (b *bench) replay(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
 	b.mu.Lock()
 	b.played = append(b.played, s)
 	lucky := b.random.Float64() < b.rate
@@ -91,7 +91,7 @@ func (b *bench) replay(ctx context.Context, s Schedule, whole bool, overdue func
 		return Outcome{}, nil
 	}
 	if b.wait > 0 {
-		overdue()
+		lingers()
 		select {
 		case <-ctx.Done():
 			return Outcome{Unclear: true}, nil
@@ -104,7 +104,7 @@ func (b *bench) replay(ctx context.Context, s Schedule, whole bool, overdue func
 // search returns the search of twelve() on the bench. The damage begins at the time edge, and shows in the final reads.
 func (b *bench) search(seed uint64, edge time.Duration) Search {
 	b.random, b.pauses, b.clusters = rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)), cmp.Or(b.clusters, 3)
-	return Search{Whole: twelve(), Clues: Clues{Shown: 70 * time.Second, Edges: []time.Duration{edge}}, Replay: b.replay, Admit: b.admit, Say: func(string) {}}
+	return Search{Whole: twelve(), Clues: Clues{Shown: 70 * time.Second, Edges: []time.Duration{edge}}, Wait: b.wait, Replay: b.replay, Admit: b.admit, Say: func(string) {}}
 }
 
 // shrink performs a search within a time limit, and returns the time that it took too.
@@ -180,11 +180,29 @@ func TestTheSearchGoesOnWhileFailingReplaysWait(t *testing.T) {
 		}
 	}
 	if small[true] < 50 || 2*small[true] < 3*small[false] {
-		t.Errorf("of 100 results, %d have just the needed fault, and %d if no replay is ever overdue", small[true], small[false])
+		t.Errorf("of 100 results, %d have just the needed fault, and %d if no replay ever lingers", small[true], small[false])
 	}
 }
 
-func TestOverdueReplaysDoNotDistortTheRate(t *testing.T) {
+func TestTheWaitOfTheOriginalRunLeavesTimeForRepeats(t *testing.T) {
+	repeats := map[bool]int{}
+	for _, known := range []bool{false, true} {
+		for seed := range uint64(40) {
+			b := &bench{defect: defect{faults: []string{"f6"}, rate: 0.9, wait: 110 * time.Second}, clusters: 6, gap: 8 * time.Second}
+			s := b.search(seed, 37*time.Second)
+			if !known {
+				s.Wait = 0
+			}
+			res, _, _ := shrink(t, s, 5*time.Minute)
+			repeats[known] += res.After.Replays
+		}
+	}
+	if 4*repeats[true] < 5*repeats[false] {
+		t.Errorf("40 results have %d repeats, and %d if the wait is unknown", repeats[true], repeats[false])
+	}
+}
+
+func TestLingeringReplaysDoNotDistortTheRate(t *testing.T) {
 	var failed, replays int
 	for seed := range uint64(300) {
 		b := &bench{defect: defect{faults: []string{"f6"}, rate: 0.6, wait: 110 * time.Second}, clusters: 12, gap: 10 * time.Second}
@@ -196,6 +214,17 @@ func TestOverdueReplaysDoNotDistortTheRate(t *testing.T) {
 	}
 }
 
+func TestLingeringSaysNothingOnceSuchAReplayHasPassed(t *testing.T) {
+	passed, next := new(trial), new(trial)
+	passed.lingers.Store(true)
+	next.lingers.Store(true)
+	s := &state{Search: Search{Wait: time.Minute, Say: func(string) {}}, loads: map[string]time.Duration{}, overhead: time.Minute}
+	before := s.failing(next)
+	if s.end(t.Context(), passed); !before || s.failing(next) || s.overhead != 0 {
+		t.Errorf("a failure is presumed before the pass: %v, after it: %v; the overhead is %v", before, s.failing(next), s.overhead)
+	}
+}
+
 func TestAPassCountsOnlyIfItsReplayHadTheTimeToFail(t *testing.T) {
 	early, late := &trial{began: time.Unix(0, 0)}, &trial{began: time.Unix(100, 0)}
 	s := &state{done: []*trial{early, late}, loads: map[string]time.Duration{}, overhead: 2 * time.Minute}
@@ -204,15 +233,15 @@ func TestAPassCountsOnlyIfItsReplayHadTheTimeToFail(t *testing.T) {
 	}
 }
 
-func TestNoFaultIsNeededWhileAReplayWithoutItIsOverdue(t *testing.T) {
+func TestNoFaultIsNeededWhileAReplayWithoutItLingers(t *testing.T) {
 	for hangs, minimal := range map[bool]bool{false: true, true: false} {
 		b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}}
 		s := b.search(1, 17*time.Second)
 		s.Control = true
-		s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
-			o, err := b.replay(ctx, s, whole, overdue)
+		s.Replay = func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
+			o, err := b.replay(ctx, s, whole, lingers)
 			if hangs && len(s.Ops) == 0 && s.Limit == time.Minute { // the control
-				overdue()
+				lingers()
 				<-ctx.Done()
 			}
 			return o, err
@@ -293,8 +322,8 @@ func TestOnlyAFailedStartIsRepeated(t *testing.T) {
 	}{{failedStart{broken}, nil, 1, 1}, {failedStart{broken}, failedStart{broken}, errorsMax, errorsMax - 1}, {broken, broken, 1, 0}} {
 		b := &bench{defect: defect{faults: []string{"f5"}, rate: 1}, clusters: 1}
 		s, n := b.search(1, 27*time.Second), 0
-		s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
-			o, _ := b.replay(ctx, s, whole, overdue)
+		s.Replay = func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
+			o, _ := b.replay(ctx, s, whole, lingers)
 			if n++; n > 1 && n <= 1+c.times {
 				return Outcome{}, c.failure
 			}
@@ -309,8 +338,8 @@ func TestOnlyAFailedStartIsRepeated(t *testing.T) {
 func TestUnclearReplaysProveNothing(t *testing.T) {
 	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1}}
 	s := b.search(1, 17*time.Second)
-	s.Replay = func(ctx context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
-		o, err := b.replay(ctx, s, whole, overdue)
+	s.Replay = func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
+		o, err := b.replay(ctx, s, whole, lingers)
 		o.Unclear = o.Run == ""
 		return o, err
 	}

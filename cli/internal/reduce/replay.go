@@ -26,11 +26,19 @@ import (
 // errHung is the error of a replay that has stopped recording.
 var errHung = errors.New("a replay hangs")
 
-// lateness is the time after the load and the recovery time at which a replay that still runs is overdue.
+// lateness is the time after the load and the recovery time from which a replay that still runs lingers.
 const lateness = 5 * time.Second
 
 // due returns the time in the history by which a passed replay of s has usually ended.
 func (r *Run) due(s Schedule) time.Duration { return s.Limit + r.manifest.Recovery + lateness }
+
+// wait returns Search.Wait for a run with the schedule s, whose anomaly showed at that time.
+func (r *Run) wait(s Schedule, shown time.Duration) time.Duration {
+	if shown <= r.due(s) {
+		return 0
+	}
+	return shown - s.Limit
+}
 
 // An admitted replay has its place on the machine, and a number of its own.
 type admitted struct {
@@ -60,7 +68,7 @@ func (r *Run) trial(c *conduct.Conductor, s Schedule, number int) (*run.Trial, e
 }
 
 // replay implements Search.Replay.
-func (r *Run) replay(search context.Context, s Schedule, whole bool, overdue func()) (Outcome, error) {
+func (r *Run) replay(search context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
 	a := <-r.admitted
 	defer a.pass.Leave()
 	// The search's deadline must reach the run as an interrupt. A run takes any other end of its context for a failure.
@@ -69,9 +77,9 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool, overdue fun
 	defer context.AfterFunc(search, cut)()
 	c := *r.conductor
 	c.Store, c.Say, c.Watch, c.Logger, c.Leaves = filepath.Join(r.scratch, fmt.Sprint(a.number)), nil, nil, nil, nil
-	w := &watch{run: r, pass: a.pass, due: r.due(s), overdue: func() {}}
-	if r.search.Clues.Shown > r.due(r.search.Whole) { // lateness says nothing about an anomaly that shows earlier
-		w.overdue = sync.OnceFunc(overdue)
+	w := &watch{run: r, pass: a.pass, due: r.due(s), lingers: func() {}}
+	if r.search.Wait > 0 { // lingering says nothing about an anomaly that needs no wait
+		w.lingers = sync.OnceFunc(lingers)
 	}
 	if !whole && !r.uncut.Load() {
 		w.cut = cut
@@ -155,7 +163,7 @@ type watch struct {
 	wasCut bool
 
 	due     time.Duration
-	overdue func() // is called for each op after the time due
+	lingers func() // is called for each op after the time due
 }
 
 // begin implements Conductor.Meanwhile. The checks end with the first final operation.
@@ -172,7 +180,7 @@ func (w *watch) begin(ctx context.Context, _ *run.Trial, s run.Setting) (note fu
 		w.pass.Note(op)
 		noteChecks(op)
 		if op.Time.Duration() > w.due {
-			w.overdue()
+			w.lingers()
 		}
 	}
 	return note, func() { stopChecks(); w.pass.Over() }

@@ -55,16 +55,23 @@ func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
 	}
 }
 
-func TestAReplayIsOverdueOnlyAfterItsTime(t *testing.T) {
+func TestAReplayLingersOnlyAfterItsTime(t *testing.T) {
 	r := &Run{manifest: store.Manifest{Recovery: 10 * time.Second}, gate: clusters.NewGate(nil, 1)}
-	overdue := false
-	w := &watch{run: r, pass: r.gate.Enter(), due: r.due(Schedule{Limit: 20 * time.Second}), overdue: func() { overdue = true }}
+	lingers := false
+	w := &watch{run: r, pass: r.gate.Enter(), due: r.due(Schedule{Limit: 20 * time.Second}), lingers: func() { lingers = true }}
 	note, stop := w.begin(t.Context(), nil, run.Setting{})
 	defer stop()
 	for _, at := range []time.Duration{34 * time.Second, 36 * time.Second} {
-		if note(histories.Op{Time: histories.Time(at)}); overdue != (at > 35*time.Second) {
-			t.Errorf("overdue after %v: %v", at, overdue)
+		if note(histories.Op{Time: histories.Time(at)}); lingers != (at > 35*time.Second) {
+			t.Errorf("lingers after %v: %v", at, lingers)
 		}
+	}
+}
+
+func TestOnlyALateAnomalyHasAWait(t *testing.T) {
+	r, s := &Run{manifest: store.Manifest{Recovery: 10 * time.Second}}, Schedule{Limit: 20 * time.Second}
+	if early, late := r.wait(s, 34*time.Second), r.wait(s, 90*time.Second); early != 0 || late != 70*time.Second {
+		t.Errorf("the waits are %v and %v", early, late)
 	}
 }
 

@@ -111,6 +111,7 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 		Whole: Schedule{script, m.TimeLimit, m.Quiet, m.Reigns}, Clues: cluesOf(h, symptoms, a), Control: options.Find != nil,
 		Replay: r.replay, Admit: r.admit, Say: r.say,
 	}
+	r.search.Wait = r.wait(r.search.Whole, r.search.Clues.Shown)
 	return r, nil
 }
 
