@@ -17,7 +17,11 @@ type Gate struct {
 	mu    sync.Mutex
 	pace  *pacer
 	begun uint64
+	heavy bool // the load for each working cluster has exceeded heavyLoad
 }
+
+// heavyLoad is a number of runnable threads for each processor. A cluster with that load overloads the machine by itself.
+const heavyLoad = 2 * spareLoad
 
 // NewGate returns a Gate for runs of the system s, which may be nil. It admits as many clusters as the machine bears,
 // and at most most, unless that is 0.
@@ -38,12 +42,23 @@ func (g *Gate) Enter() *Pass {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now := time.Now()
-	if g.most > 0 && len(g.pace.runs) >= g.most || !g.pace.admits(now) {
+	if g.most > 0 && len(g.pace.runs) >= g.most || g.heavy && g.unmeasured() || !g.pace.admits(now) {
 		return nil
 	}
 	g.begun++
 	g.pace.begin(g.begun, now)
 	return &Pass{gate: g, run: g.begun}
+}
+
+// unmeasured reports whether a run is too young for the averaged load to include it. The pacer then expects about the
+// load of the other runs. That is far too little if these only wait for their final reads.
+func (g *Gate) unmeasured() bool {
+	for _, r := range g.pace.runs {
+		if !r.over && r.measured < loadMemory {
+			return true
+		}
+	}
+	return false
 }
 
 // A Pass belongs to one run that a Gate has admitted.
@@ -64,10 +79,16 @@ func (p *Pass) Note(op histories.Op) {
 func (p *Pass) Over() { p.report(hunted.Report{Over: true}) }
 
 func (p *Pass) report(r hunted.Report) {
-	p.gate.mu.Lock()
-	defer p.gate.mu.Unlock()
-	if p.gate.pace.runs[p.run] != nil { // a run that hangs has left already
-		p.gate.pace.note(p.run, r)
+	g := p.gate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	run := g.pace.runs[p.run]
+	if run == nil { // a run that hangs has left already
+		return
+	}
+	g.pace.note(p.run, r)
+	if _, working := g.pace.count(); run.working() && run.measured >= loadMemory && g.pace.load > heavyLoad*float64(working) {
+		g.heavy = true
 	}
 }
 
