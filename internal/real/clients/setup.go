@@ -13,7 +13,7 @@ import (
 )
 
 // setUp lets a client prepare the system. It asks the writable nodes in turn, since only the leader
-// may be able to do that. The time limit suffices for turns attempts, and none begins after it.
+// may be able to do that. Each attempt gets 1/turns of the time limit, and none begins after that limit.
 // If none succeeds, the error passes through fail.
 func (g *Group) setUp(ctx context.Context, writable []string, turns int, fail func(error) error) error {
 	if len(writable) == 0 {

@@ -62,6 +62,7 @@ func (g *Group) Serving(ctx context.Context) int {
 // Restart is like Start, for a system that has been erased. It waits until that many nodes serve. If they
 // do not, it returns an error, but the run goes on. The setup avoids unready nodes, since one attempt may take all its time.
 // If no writable node is ready, each gets an equal share of that time, since one may still become ready.
+// A setup that needs more than its share then fails.
 func (g *Group) Restart(ctx context.Context, nodes int, unready func(node string) bool) error {
 	defer func(declared []string) { g.supports = declared }(g.supports)
 	_ = g.Close() // a client need not cope with an erasure
