@@ -29,7 +29,8 @@ type Examination struct {
 	Minimal  bool          `json:"minimal"`            // the replays without any one of Faults have passed often enough
 	Duration time.Duration `json:"duration,omitempty"` // of a whole replay, with the start of the cluster; 0: unknown
 
-	// The frequencies leave out the replays that a smaller failure has cancelled. So Before may be too low.
+	// The frequencies leave out the replays that a smaller failure has cancelled. Failing replays may last longer, and
+	// are then cancelled more often. So Before may be too low.
 	Before  Frequency `json:"before"`  // of the schedule with all faults up to the end of the damage
 	After   Frequency `json:"after"`   // of the smallest one, without the replay that accepted it
 	Control Frequency `json:"control"` // of a load without faults that lasts at least as long

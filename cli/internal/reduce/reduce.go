@@ -32,8 +32,8 @@ type failedStart struct{ error }
 type Search struct {
 	Whole Schedule
 	Clues Clues
-	// Wait is the time from the end of the load until the anomaly showed in the original run. It is 0 unless that was
-	// longer than a passed replay takes.
+	// Wait is the time from the end of the load until the anomaly showed in the original run. It is 0 if the anomaly showed
+	// before a replay would linger.
 	Wait time.Duration
 	// Control asks for a replay without faults, even if the search does not expect that to fail.
 	Control bool
@@ -72,6 +72,8 @@ const (
 	errorsMax = 3
 	// admitEvery is the interval at which the search asks whether another replay may start.
 	admitEvery = 250 * time.Millisecond
+	// chooseEvery is the interval at which the search chooses anew while no replay is admitted. The choice depends on the time left.
+	chooseEvery = 3 * time.Second
 )
 
 // A trial is a replay of the search.
@@ -104,6 +106,7 @@ type state struct {
 	running, done []*trial
 	changed       chan struct{} // gets a value when a trial begins to linger
 	slow          bool          // a lingering replay has passed, so lingering says nothing about this system
+	concurrent    bool          // two replays have run at once
 	unfinished    []selection   // of the lingering replays that the time limit has ended
 	overhead      time.Duration // the expected time of a whole replay beside its load, if possible of a failed one
 	failedStarts  int           // in a row
@@ -140,16 +143,19 @@ func (search Search) Shrink(ctx context.Context) (Result, error) {
 			s.start(ctx, parts, ended)
 		}
 	}
+	waited := s.kept != nil && s.kept.lingers.Load()
 	if s.kept == nil {
 		s.err = cmp.Or(s.err, ErrNotRepeated)
-	} else if deadline, limited := ctx.Deadline(); limited && s.kept.lingers.Load() {
+		s.overhead, waited = max(s.overhead, search.Wait), len(s.unfinished) > 0
+	}
+	if deadline, limited := ctx.Deadline(); limited && waited {
 		s.discount(deadline)
 	}
 	return s.result(), s.err
 }
 
 // await returns the next trial that ends. If a further replay is wanted, it also returns as soon as one is admitted, or
-// it has become too late for one. It returns nil and false if a trial begins to linger.
+// it has become too late for one. It returns nil and false if a trial begins to linger, or after chooseEvery.
 func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t *trial, admitted bool) {
 	if !wanted {
 		select {
@@ -158,7 +164,7 @@ func (s *state) await(ctx context.Context, wanted bool, ended <-chan *trial) (t 
 		}
 		return t, false
 	}
-	for timeLeft(ctx) > s.overhead {
+	for chosen := time.Now(); timeLeft(ctx) > s.overhead && time.Since(chosen) < chooseEvery; {
 		if s.Admit() {
 			return nil, true
 		}
@@ -266,8 +272,10 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 		}
 	}
 	spare := left - s.duration(result) // after a replay that measures the result
-	// The search goes on during the wait of a lingering replay, so that part of its duration delays no repeat.
-	busy := s.duration(smaller) - min(s.Wait, s.overhead)
+	busy := s.duration(smaller)
+	if s.concurrent { // a repeat can start while another replay lingers
+		busy -= min(s.Wait, s.overhead)
+	}
 	if hurried := repeats < 2 && spare >= 0 && spare < busy; open && !hurried && s.unclear < hopeMax {
 		return smaller, true
 	}
@@ -292,6 +300,7 @@ func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial)
 	t := &trial{parts: parts, began: time.Now(), confirms: failed && slices.Equal(parts, result)}
 	ctx, t.cancel = context.WithCancel(ctx)
 	s.running = append(s.running, t)
+	s.concurrent = s.concurrent || len(s.running) > 1
 	// One whole replay of the result is the better evidence, and shows how long a replay takes.
 	schedule, whole := s.schedule(parts), t.confirms && (s.kept == nil || s.kept.Cut)
 	go func() {
@@ -338,11 +347,15 @@ func (s *state) end(ctx context.Context, t *trial) {
 // so a pass counts only until the duration of a failure is known.
 func (s *state) learnOverhead(t *trial) {
 	switch measured := max(0, t.took-s.load(t.parts)); {
+	case t.Cut && s.kept == nil: // the anomaly can show without the wait
+		s.overhead, s.Wait = s.overhead-s.Wait, 0
 	case t.Cut:
-	case t.Run != "", s.kept != nil && s.kept.Cut, s.kept == nil && s.slow:
+	case t.Run != "", s.kept != nil && s.kept.Cut:
 		s.overhead = measured
-	case s.kept == nil:
+	case s.kept == nil && t.lingers.Load():
 		s.overhead = max(measured, s.Wait)
+	case s.kept == nil:
+		s.overhead = measured + s.Wait
 	}
 }
 

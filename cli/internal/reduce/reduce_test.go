@@ -197,8 +197,24 @@ func TestTheWaitOfTheOriginalRunLeavesTimeForRepeats(t *testing.T) {
 			repeats[known] += res.After.Replays
 		}
 	}
-	if 4*repeats[true] < 5*repeats[false] {
+	if repeats[true] < 40 || 4*repeats[true] < 5*repeats[false] {
 		t.Errorf("40 results have %d repeats, and %d if the wait is unknown", repeats[true], repeats[false])
+	}
+}
+
+func TestASingleClusterKeepsTimeForARepeat(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1, wait: 110 * time.Second}, clusters: 1}
+	// The first replay takes 180 s. Any further one that fails takes at least 129 s.
+	if res, _, err := shrink(t, b.search(1, 17*time.Second), 380*time.Second); err != nil || res.After.Failed != 1 {
+		t.Errorf("%v, %v", res, err)
+	}
+}
+
+func TestNoPassCountsIfNoReplayHadTheTimeToFail(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f3"}, rate: 0.5, wait: 4 * time.Minute}, clusters: 6}
+	res, _, err := shrink(t, b.search(1, 17*time.Second), 3*time.Minute)
+	if err != ErrNotRepeated || res.Replays == 0 || res.Before.Replays+res.Control.Replays > 0 {
+		t.Errorf("%+v, %v", res.Examination, err)
 	}
 }
 
@@ -218,10 +234,10 @@ func TestLingeringSaysNothingOnceSuchAReplayHasPassed(t *testing.T) {
 	passed, next := new(trial), new(trial)
 	passed.lingers.Store(true)
 	next.lingers.Store(true)
-	s := &state{Search: Search{Wait: time.Minute, Say: func(string) {}}, loads: map[string]time.Duration{}, overhead: time.Minute}
+	s := &state{Search: Search{Say: func(string) {}}, loads: map[string]time.Duration{}}
 	before := s.failing(next)
-	if s.end(t.Context(), passed); !before || s.failing(next) || s.overhead != 0 {
-		t.Errorf("a failure is presumed before the pass: %v, after it: %v; the overhead is %v", before, s.failing(next), s.overhead)
+	if s.end(t.Context(), passed); !before || s.failing(next) {
+		t.Errorf("a failure is presumed before the pass: %v, after it: %v", before, s.failing(next))
 	}
 }
 
