@@ -130,7 +130,7 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool, lingers fun
 // unclear reports whether o, a replay of s without the wanted symptom, is no evidence against that symptom either. A replay
 // without faults is none if it has the wanted kind of anomaly in another shape.
 func (r *Run) unclear(s Schedule, o *conduct.Outcome) bool {
-	wanted := func(kind string) bool { return symptom.Story(kind, r.wanted.Shape) == r.wanted.Story }
+	wanted := r.wanted.Includes
 	return o.Cut() != "" || o.Verdict == checker.Unknown || slices.ContainsFunc(o.Result.ExcusedKinds, wanted) ||
 		len(s.Ops) == 0 && slices.ContainsFunc(run.Kinds(o.Result), wanted)
 }
@@ -188,8 +188,7 @@ func (w *watch) begin(ctx context.Context, _ *run.Trial, s run.Setting) (note fu
 
 // found takes the first violation of the replay. Later checks would return the same one.
 func (w *watch) found(a *checker.Anomaly) {
-	wanted := w.run.wanted
-	if w.wasCut = symptom.Story(a.Kind, wanted.Shape) == wanted.Story; w.wasCut {
+	if w.wasCut = w.run.wanted.Includes(a.Kind); w.wasCut {
 		w.cut()
 	}
 }
