@@ -27,16 +27,8 @@ func (k Key) Compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Story, other.Story), cmp.Compare(k.Cause, other.Cause), cmp.Compare(k.Shape, other.Shape), cmp.Compare(k.Service, other.Service))
 }
 
-// Includes reports whether an anomaly of this kind may show k. A stale read is one way to have no linearization, so
-// it shows that story too.
-func (k Key) Includes(kind string) bool {
-	return Story(kind, k.Shape) == k.Story || k.Story == kinds.Nonlinearizable && kind == staleRead
-}
-
-const staleRead = "stale-read"
-
 // undoing are the kinds by which checkers report that acknowledged writes were undone. The workload decides among them.
-var undoing = []string{"lost", "lost-write", staleRead, kinds.Nonlinearizable, "version-conflict", "version-order"}
+var undoing = []string{"lost", "lost-write", "stale-read", kinds.Nonlinearizable, "version-conflict", "version-order"}
 
 // Story returns the kind that stands for all kinds that tell the same story about damage of that shape. For example, a register
 // with a dirty read has a stale read or no linearization, depending on the calls around it.
@@ -44,7 +36,7 @@ func Story(kind, shape string) string {
 	switch {
 	case shape == string(extent.Gaps) && slices.Contains(undoing, kind):
 		return undoing[0]
-	case shape != "" && kind == staleRead:
+	case shape != "" && kind == "stale-read":
 		return kinds.Nonlinearizable
 	}
 	return kind
@@ -137,8 +129,7 @@ func (r Run) Of(a checker.Anomaly) Key {
 }
 
 // With returns the anomalies of r that have the key k. k may be from a result of an earlier revision, which had neither
-// services nor names of crashes, and a former kind for some anomalies. If r has no anomaly with the key, but k includes
-// stale reads, With returns those.
+// services nor names of crashes, and a former kind for some anomalies.
 func (r Run) With(k Key) (found []checker.Anomaly) {
 	for _, a := range r.anomalies {
 		former := kinds.Former(a.Kind, a.Facts)
@@ -150,10 +141,6 @@ func (r Run) With(k Key) (found []checker.Anomaly) {
 		if own.Shape == k.Shape && sameCause && (k.Service == "" || own.Service == k.Service) {
 			found = append(found, a)
 		}
-	}
-	if found == nil && Story(staleRead, k.Shape) != k.Story && k.Includes(staleRead) {
-		k.Story = staleRead
-		return r.With(k)
 	}
 	return found
 }

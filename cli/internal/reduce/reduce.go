@@ -350,6 +350,8 @@ func (s *state) learnOverhead(t *trial) {
 	case t.Cut && s.kept == nil: // the anomaly can show without the wait
 		s.overhead, s.Wait = s.overhead-s.Wait, 0
 	case t.Cut:
+	case t.Run != "" && s.kept == nil && !t.lingers.Load():
+		s.overhead, s.Wait = measured, 0
 	case t.Run != "", s.kept != nil && s.kept.Cut:
 		s.overhead = measured
 	case s.kept == nil && t.lingers.Load():

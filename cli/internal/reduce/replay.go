@@ -103,11 +103,11 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool, lingers fun
 	}
 	named := troubled || o != nil && o.RemovalError != "" // the remedy in the message needs the run's directory
 	if o != nil {
-		if found := symptom.In(o.History, o.Result.Anomalies).With(r.wanted); len(found) > 0 && violates(o.Result, found[0]) {
+		if found, ok := r.shownIn(o); ok {
 			if !named {
 				r.failed.Store(c.Store, true)
 			}
-			return Outcome{Run: o.Run, Injected: injectedBefore(o.History, found[0]), Cut: o.Cut() != ""}, nil
+			return Outcome{Run: o.Run, Injected: injectedBefore(o.History, found), Cut: o.Cut() != ""}, nil
 		}
 	}
 	if err == nil || interrupted {
@@ -127,12 +127,27 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool, lingers fun
 	return Outcome{}, err
 }
 
+// shownIn returns an anomaly of the replay o that has a wanted symptom. ok is false if there is none.
+func (r *Run) shownIn(o *conduct.Outcome) (a checker.Anomaly, ok bool) {
+	symptoms := symptom.In(o.History, o.Result.Anomalies)
+	for _, k := range r.wanted {
+		if found := symptoms.With(k); len(found) > 0 && violates(o.Result, found[0]) {
+			return found[0], true
+		}
+	}
+	return a, false
+}
+
+// wants reports whether an anomaly of this kind may have a wanted symptom.
+func (r *Run) wants(kind string) bool {
+	return slices.ContainsFunc(r.wanted, func(k symptom.Key) bool { return symptom.Story(kind, k.Shape) == k.Story })
+}
+
 // unclear reports whether o, a replay of s without the wanted symptom, is no evidence against that symptom either. A replay
 // without faults is none if it has the wanted kind of anomaly in another shape.
 func (r *Run) unclear(s Schedule, o *conduct.Outcome) bool {
-	wanted := r.wanted.Includes
-	return o.Cut() != "" || o.Verdict == checker.Unknown || slices.ContainsFunc(o.Result.ExcusedKinds, wanted) ||
-		len(s.Ops) == 0 && slices.ContainsFunc(run.Kinds(o.Result), wanted)
+	return o.Cut() != "" || o.Verdict == checker.Unknown || slices.ContainsFunc(o.Result.ExcusedKinds, r.wants) ||
+		len(s.Ops) == 0 && slices.ContainsFunc(run.Kinds(o.Result), r.wants)
 }
 
 // perform is like c.Do, but returns errHung where that would end the process.
@@ -188,7 +203,7 @@ func (w *watch) begin(ctx context.Context, _ *run.Trial, s run.Setting) (note fu
 
 // found takes the first violation of the replay. Later checks would return the same one.
 func (w *watch) found(a *checker.Anomaly) {
-	if w.wasCut = w.run.wanted.Includes(a.Kind); w.wasCut {
+	if w.wasCut = w.run.wants(a.Kind); w.wasCut {
 		w.cut()
 	}
 }

@@ -75,6 +75,28 @@ func TestOnlyALateAnomalyHasAWait(t *testing.T) {
 	}
 }
 
+func TestAStaleReadCountsOnlyIfTheOriginalRunHadOneToo(t *testing.T) {
+	stale, general := checker.Anomaly{Kind: "stale-read"}, checker.Anomaly{Kind: "nonlinearizable"}
+	for _, c := range []struct {
+		original []checker.Anomaly // the first is wanted
+		replay   checker.Anomaly
+		want     bool
+	}{
+		{[]checker.Anomaly{general, stale}, stale, true},
+		{[]checker.Anomaly{general, stale}, general, true},
+		{[]checker.Anomaly{general}, stale, false},
+		{[]checker.Anomaly{stale, general}, general, false},
+	} {
+		symptoms := symptom.In(histories.History{}, c.original)
+		k := symptoms.Of(c.original[0])
+		r, o := &Run{wanted: append(specialCases(symptoms, k), k)}, new(conduct.Outcome)
+		o.Result = checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{c.replay}}
+		if _, got := r.shownIn(o); got != c.want || r.wants(c.replay.Kind) != c.want {
+			t.Errorf("%s after a run with %v: got %v, want %v", c.replay.Kind, c.original, got, c.want)
+		}
+	}
+}
+
 func TestAResultMovesUnlessAMessageHasNamedIt(t *testing.T) {
 	r := &Run{dir: filepath.Join(t.TempDir(), "run")}
 	r.failed.Store(filepath.Join("scratch", "1"), true)

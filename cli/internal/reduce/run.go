@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/nodename"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
@@ -60,7 +61,7 @@ type Run struct {
 	dir       string
 	manifest  store.Manifest // of a replay
 	search    Search
-	wanted    symptom.Key
+	wanted    []symptom.Key // a replay fails if it shows one of them
 
 	gate     *clusters.Gate
 	admitted chan admitted // from admit to replay
@@ -104,8 +105,11 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	m.ID, m.TimeLimitMax, m.End, m.Done = filepath.Base(dir)+"-shrunk", 0, 0, nil
 	symptoms := symptom.In(h, anomalies)
 	r := &Run{
-		conductor: c, target: tr.Target, dir: dir, manifest: m, wanted: symptoms.Of(a),
+		conductor: c, target: tr.Target, dir: dir, manifest: m, wanted: []symptom.Key{symptoms.Of(a)},
 		gate: clusters.NewGate(tr.System, options.Clusters), admitted: make(chan admitted, clusters.Most),
+	}
+	if options.Find == nil { // a hunt has a separate find for stale reads, which may be known
+		r.wanted = append(r.wanted, specialCases(symptoms, r.wanted[0])...)
 	}
 	r.search = Search{
 		Whole: Schedule{script, m.TimeLimit, m.Quiet, m.Reigns}, Clues: cluesOf(h, symptoms, a), Control: options.Find != nil,
@@ -113,6 +117,16 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	}
 	r.search.Wait = r.wait(r.search.Whole, r.search.Clues.Shown)
 	return r, nil
+}
+
+// specialCases returns the other symptoms of a run that prove the symptom k too. A stale read is one way to have no
+// linearization, and the timing decides which of the two a replay shows.
+func specialCases(symptoms symptom.Run, k symptom.Key) []symptom.Key {
+	stale := symptom.Key{Story: "stale-read"}
+	if k == (symptom.Key{Story: kinds.Nonlinearizable}) && symptoms.With(stale) != nil {
+		return []symptom.Key{stale}
+	}
+	return nil
 }
 
 // violates reports whether a is among the anomalies that make the result r invalid.
