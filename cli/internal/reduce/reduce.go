@@ -74,6 +74,9 @@ const (
 	admitEvery = 250 * time.Millisecond
 	// chooseEvery is the interval at which the search chooses anew while no replay is admitted. The choice depends on the time left.
 	chooseEvery = 3 * time.Second
+	// handover is the time for which two replays may overlap on a machine that bears only one cluster. The second starts
+	// while the first is judged and removed.
+	handover = 10 * time.Second
 )
 
 // A trial is a replay of the search.
@@ -106,7 +109,7 @@ type state struct {
 	running, done []*trial
 	changed       chan struct{} // gets a value when a trial begins to linger
 	slow          bool          // a lingering replay has passed, so lingering says nothing about this system
-	concurrent    bool          // two replays have run at once
+	concurrent    bool          // two replays have run at once for longer than handover
 	unfinished    []selection   // of the lingering replays that the time limit has ended
 	overhead      time.Duration // the expected time of a whole replay beside its load, if possible of a failed one
 	failedStarts  int           // in a row
@@ -137,7 +140,9 @@ func (search Search) Shrink(ctx context.Context) (Result, error) {
 		if !wanted && len(s.running) == 0 {
 			break
 		}
-		if t, admitted := s.await(ctx, wanted, ended); t != nil {
+		t, admitted := s.await(ctx, wanted, ended)
+		s.concurrent = s.concurrent || len(s.running) > 1 && time.Since(s.running[1].began) > handover
+		if t != nil {
 			s.end(ctx, t)
 		} else if admitted {
 			s.start(ctx, parts, ended)
@@ -300,7 +305,6 @@ func (s *state) start(ctx context.Context, parts selection, ended chan<- *trial)
 	t := &trial{parts: parts, began: time.Now(), confirms: failed && slices.Equal(parts, result)}
 	ctx, t.cancel = context.WithCancel(ctx)
 	s.running = append(s.running, t)
-	s.concurrent = s.concurrent || len(s.running) > 1
 	// One whole replay of the result is the better evidence, and shows how long a replay takes.
 	schedule, whole := s.schedule(parts), t.confirms && (s.kept == nil || s.kept.Cut)
 	go func() {
@@ -346,12 +350,11 @@ func (s *state) end(ctx context.Context, t *trial) {
 // learnOverhead takes the duration of a trial that has ended. A failed replay may last minutes longer than a passed one,
 // so a pass counts only until the duration of a failure is known.
 func (s *state) learnOverhead(t *trial) {
-	switch measured := max(0, t.took-s.load(t.parts)); {
-	case t.Cut && s.kept == nil: // the anomaly can show without the wait
+	if s.kept == nil && t.Run != "" && (t.Cut || !t.lingers.Load()) { // the anomaly can show without the wait
 		s.overhead, s.Wait = s.overhead-s.Wait, 0
+	}
+	switch measured := max(0, t.took-s.load(t.parts)); {
 	case t.Cut:
-	case t.Run != "" && s.kept == nil && !t.lingers.Load():
-		s.overhead, s.Wait = measured, 0
 	case t.Run != "", s.kept != nil && s.kept.Cut:
 		s.overhead = measured
 	case s.kept == nil && t.lingers.Load():

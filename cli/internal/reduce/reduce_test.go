@@ -210,6 +210,42 @@ func TestASingleClusterKeepsTimeForARepeat(t *testing.T) {
 	}
 }
 
+func TestAHandoverDoesNotMakeRoomForASecondCluster(t *testing.T) {
+	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1, wait: 110 * time.Second}, clusters: 1}
+	s := b.search(1, 17*time.Second)
+	s.Replay = func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
+		defer time.Sleep(3 * time.Second) // the bench admits the next replay during this removal
+		return b.replay(ctx, s, whole, lingers)
+	}
+	// A search that counts on a second cluster spends the time of its last repeat on another removal.
+	if res, _, err := shrink(t, s, 590*time.Second); err != nil || res.After.Failed != 2 {
+		t.Errorf("%v, %v", res, err)
+	}
+}
+
+func TestOnlyAFirstFailureWithoutTheWaitEndsItsExpectation(t *testing.T) {
+	const wait, took = time.Minute, 20 * time.Second
+	for name, c := range map[string]struct {
+		Outcome
+		lingers        bool
+		kept           *trial
+		overhead, wait time.Duration
+	}{
+		"cut":               {Outcome{Run: "run", Cut: true}, false, nil, 5 * time.Second, 0},
+		"prompt failure":    {Outcome{Run: "run"}, false, nil, took, 0},
+		"lingering failure": {Outcome{Run: "run"}, true, nil, took, wait},
+		"later failure":     {Outcome{Run: "run"}, false, new(trial), took, wait},
+		"pass":              {Outcome{}, false, nil, took + wait, wait},
+	} {
+		s := &state{Search: Search{Wait: wait}, loads: map[string]time.Duration{}, overhead: wait + 5*time.Second, kept: c.kept}
+		ended := &trial{Outcome: c.Outcome, took: took}
+		ended.lingers.Store(c.lingers)
+		if s.learnOverhead(ended); s.overhead != c.overhead || s.Wait != c.wait {
+			t.Errorf("%s: the overhead is %v with a wait of %v; want %v with %v", name, s.overhead, s.Wait, c.overhead, c.wait)
+		}
+	}
+}
+
 func TestNoPassCountsIfNoReplayHadTheTimeToFail(t *testing.T) {
 	b := &bench{defect: defect{faults: []string{"f3"}, rate: 0.5, wait: 4 * time.Minute}, clusters: 6}
 	res, _, err := shrink(t, b.search(1, 17*time.Second), 3*time.Minute)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clusters"
+	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
@@ -79,20 +80,22 @@ func TestAStaleReadCountsOnlyIfTheOriginalRunHadOneToo(t *testing.T) {
 	stale, general := checker.Anomaly{Kind: "stale-read"}, checker.Anomaly{Kind: "nonlinearizable"}
 	for _, c := range []struct {
 		original []checker.Anomaly // the first is wanted
+		find     *hunts.Group
 		replay   checker.Anomaly
 		want     bool
 	}{
-		{[]checker.Anomaly{general, stale}, stale, true},
-		{[]checker.Anomaly{general, stale}, general, true},
-		{[]checker.Anomaly{general}, stale, false},
-		{[]checker.Anomaly{stale, general}, general, false},
+		{[]checker.Anomaly{general, stale}, nil, stale, true},
+		{[]checker.Anomaly{general, stale}, nil, general, true},
+		{[]checker.Anomaly{general}, nil, stale, false},
+		{[]checker.Anomaly{stale, general}, nil, general, false},
+		{[]checker.Anomaly{general, stale}, new(hunts.Group), stale, false},
+		{[]checker.Anomaly{general, stale}, new(hunts.Group), general, true},
 	} {
 		symptoms := symptom.In(histories.History{}, c.original)
-		k := symptoms.Of(c.original[0])
-		r, o := &Run{wanted: append(specialCases(symptoms, k), k)}, new(conduct.Outcome)
+		r, o := &Run{wanted: Options{Find: c.find}.wanted(symptoms, c.original[0])}, new(conduct.Outcome)
 		o.Result = checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{c.replay}}
 		if _, got := r.shownIn(o); got != c.want || r.wants(c.replay.Kind) != c.want {
-			t.Errorf("%s after a run with %v: got %v, want %v", c.replay.Kind, c.original, got, c.want)
+			t.Errorf("%s after a run with %v, in a hunt %v: got %v, want %v", c.replay.Kind, c.original, c.find != nil, got, c.want)
 		}
 	}
 }

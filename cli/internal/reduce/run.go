@@ -105,11 +105,8 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	m.ID, m.TimeLimitMax, m.End, m.Done = filepath.Base(dir)+"-shrunk", 0, 0, nil
 	symptoms := symptom.In(h, anomalies)
 	r := &Run{
-		conductor: c, target: tr.Target, dir: dir, manifest: m, wanted: []symptom.Key{symptoms.Of(a)},
+		conductor: c, target: tr.Target, dir: dir, manifest: m, wanted: options.wanted(symptoms, a),
 		gate: clusters.NewGate(tr.System, options.Clusters), admitted: make(chan admitted, clusters.Most),
-	}
-	if options.Find == nil { // a hunt has a separate find for stale reads, which may be known
-		r.wanted = append(r.wanted, specialCases(symptoms, r.wanted[0])...)
 	}
 	r.search = Search{
 		Whole: Schedule{script, m.TimeLimit, m.Quiet, m.Reigns}, Clues: cluesOf(h, symptoms, a), Control: options.Find != nil,
@@ -119,14 +116,16 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	return r, nil
 }
 
-// specialCases returns the other symptoms of a run that prove the symptom k too. A stale read is one way to have no
-// linearization, and the timing decides which of the two a replay shows.
-func specialCases(symptoms symptom.Run, k symptom.Key) []symptom.Key {
-	stale := symptom.Key{Story: "stale-read"}
-	if k == (symptom.Key{Story: kinds.Nonlinearizable}) && symptoms.With(stale) != nil {
-		return []symptom.Key{stale}
+// wanted returns the symptoms by which a replay repeats the anomaly a of a run with these symptoms.
+//
+// A stale read is one way to have no linearization, and the timing decides which of the two a replay shows. So it counts
+// too if the run has both. A hunt's find needs its own symptom, since stale reads are another find, which may be known.
+func (o Options) wanted(symptoms symptom.Run, a checker.Anomaly) []symptom.Key {
+	own, stale := symptoms.Of(a), symptom.Key{Story: "stale-read"}
+	if o.Find == nil && own == (symptom.Key{Story: kinds.Nonlinearizable}) && symptoms.With(stale) != nil {
+		return []symptom.Key{own, stale}
 	}
-	return nil
+	return []symptom.Key{own}
 }
 
 // violates reports whether a is among the anomalies that make the result r invalid.
