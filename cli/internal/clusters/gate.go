@@ -14,10 +14,11 @@ import (
 type Gate struct {
 	most int
 
-	mu    sync.Mutex
-	pace  *pacer
-	begun uint64
-	heavy bool // the load for each working cluster has exceeded heavyLoad
+	mu      sync.Mutex
+	pace    *pacer
+	begun   uint64
+	heavy   bool // the load for each working cluster has exceeded heavyLoad
+	crowded bool // see Crowded
 }
 
 // heavyLoad is a number of runnable threads for each processor. A cluster with that load overloads the machine by itself.
@@ -47,7 +48,16 @@ func (g *Gate) Enter() *Pass {
 	}
 	g.begun++
 	g.pace.begin(g.begun, now)
+	g.crowded = g.crowded || g.pace.runs[g.begun].crowded
 	return &Pass{gate: g, run: g.begun}
+}
+
+// Crowded reports whether g has ever admitted a run before the last operation of another. A run that starts during
+// another's teardown does not count, since that also happens on a machine that bears only one cluster.
+func (g *Gate) Crowded() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.crowded
 }
 
 // unmeasured reports whether a run is too young for the averaged load to include it. The pacer then expects about the

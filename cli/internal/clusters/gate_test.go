@@ -43,3 +43,20 @@ func TestAHeavyClusterIsMeasuredBeforeTheNextStarts(t *testing.T) {
 		})
 	}
 }
+
+func TestAStartDuringATeardownDoesNotCrowdTheMachine(t *testing.T) {
+	for _, over := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			g := NewGate(nil, 0)
+			first := g.Enter()
+			time.Sleep(time.Minute)
+			first.report(hunted.Report{Load: histories.Load{Processors: 2, Ready: 1, For: time.Minute}})
+			if over {
+				first.Over()
+			}
+			if second := g.Enter(); second == nil || g.Crowded() == over {
+				t.Errorf("the first run is over: %v; the second is admitted: %v; crowded: %v", over, second != nil, g.Crowded())
+			}
+		})
+	}
+}

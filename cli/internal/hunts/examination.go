@@ -87,7 +87,7 @@ func (e Examination) needs() string {
 func (e Examination) rate() string {
 	text := "That schedule failed again in " + e.After.String()
 	if e.After.Replays == 0 {
-		text = "That schedule has failed once, and no repeat has had a clear result in time"
+		text = "That schedule has failed, but no repeat has had a clear result in time"
 	}
 	if e.Duration > 0 {
 		text += fmt.Sprintf(". A replay takes %v", e.Duration.Round(time.Second))

@@ -42,7 +42,9 @@ type Search struct {
 	Replay func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error)
 	// Admit reports whether the machine bears another replay. If so, a call of Replay follows at once.
 	Admit func() bool
-	Say   func(string) // gets a line after each replay
+	// Crowded reports whether the clusters of two replays have worked at once.
+	Crowded func() bool
+	Say     func(string) // gets a line after each replay
 }
 
 // Result is the smallest schedule that a search has seen failing. Its Faults are the caller's to fill in.
@@ -74,9 +76,6 @@ const (
 	admitEvery = 250 * time.Millisecond
 	// chooseEvery is the interval at which the search chooses anew while no replay is admitted. The choice depends on the time left.
 	chooseEvery = 3 * time.Second
-	// handover is the time for which two replays may overlap on a machine that bears only one cluster. The second starts
-	// while the first is judged and removed.
-	handover = 10 * time.Second
 )
 
 // A trial is a replay of the search.
@@ -109,7 +108,6 @@ type state struct {
 	running, done []*trial
 	changed       chan struct{} // gets a value when a trial begins to linger
 	slow          bool          // a lingering replay has passed, so lingering says nothing about this system
-	concurrent    bool          // two replays have run at once for longer than handover
 	unfinished    []selection   // of the lingering replays that the time limit has ended
 	overhead      time.Duration // the expected time of a whole replay beside its load, if possible of a failed one
 	failedStarts  int           // in a row
@@ -140,9 +138,7 @@ func (search Search) Shrink(ctx context.Context) (Result, error) {
 		if !wanted && len(s.running) == 0 {
 			break
 		}
-		t, admitted := s.await(ctx, wanted, ended)
-		s.concurrent = s.concurrent || len(s.running) > 1 && time.Since(s.running[1].began) > handover
-		if t != nil {
+		if t, admitted := s.await(ctx, wanted, ended); t != nil {
 			s.end(ctx, t)
 		} else if admitted {
 			s.start(ctx, parts, ended)
@@ -278,7 +274,7 @@ func (s *state) next(ctx context.Context) (parts selection, wanted bool) {
 	}
 	spare := left - s.duration(result) // after a replay that measures the result
 	busy := s.duration(smaller)
-	if s.concurrent { // a repeat can start while another replay lingers
+	if s.Crowded() { // a repeat can start while another replay lingers
 		busy -= min(s.Wait, s.overhead)
 	}
 	if hurried := repeats < 2 && spare >= 0 && spare < busy; open && !hurried && s.unclear < hopeMax {

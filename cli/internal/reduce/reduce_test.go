@@ -72,6 +72,12 @@ func (b *bench) admit() bool {
 	return true
 }
 
+func (b *bench) crowded() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.peak > 1
+}
+
 func (b *bench) replay(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
 	b.mu.Lock()
 	b.played = append(b.played, s)
@@ -104,7 +110,7 @@ func (b *bench) replay(ctx context.Context, s Schedule, whole bool, lingers func
 // search returns the search of twelve() on the bench. The damage begins at the time edge, and shows in the final reads.
 func (b *bench) search(seed uint64, edge time.Duration) Search {
 	b.random, b.pauses, b.clusters = rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)), cmp.Or(b.clusters, 3)
-	return Search{Whole: twelve(), Clues: Clues{Shown: 70 * time.Second, Edges: []time.Duration{edge}}, Wait: b.wait, Replay: b.replay, Admit: b.admit, Say: func(string) {}}
+	return Search{Whole: twelve(), Clues: Clues{Shown: 70 * time.Second, Edges: []time.Duration{edge}}, Wait: b.wait, Replay: b.replay, Admit: b.admit, Crowded: b.crowded, Say: func(string) {}}
 }
 
 // shrink performs a search within a time limit, and returns the time that it took too.
@@ -210,20 +216,7 @@ func TestASingleClusterKeepsTimeForARepeat(t *testing.T) {
 	}
 }
 
-func TestAHandoverDoesNotMakeRoomForASecondCluster(t *testing.T) {
-	b := &bench{defect: defect{faults: []string{"f3"}, rate: 1, wait: 110 * time.Second}, clusters: 1}
-	s := b.search(1, 17*time.Second)
-	s.Replay = func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
-		defer time.Sleep(3 * time.Second) // the bench admits the next replay during this removal
-		return b.replay(ctx, s, whole, lingers)
-	}
-	// A search that counts on a second cluster spends the time of its last repeat on another removal.
-	if res, _, err := shrink(t, s, 590*time.Second); err != nil || res.After.Failed != 2 {
-		t.Errorf("%v, %v", res, err)
-	}
-}
-
-func TestOnlyAFirstFailureWithoutTheWaitEndsItsExpectation(t *testing.T) {
+func TestAPromptFirstFailureDropsTheExpectedWait(t *testing.T) {
 	const wait, took = time.Minute, 20 * time.Second
 	for name, c := range map[string]struct {
 		Outcome
@@ -232,6 +225,7 @@ func TestOnlyAFirstFailureWithoutTheWaitEndsItsExpectation(t *testing.T) {
 		overhead, wait time.Duration
 	}{
 		"cut":               {Outcome{Run: "run", Cut: true}, false, nil, 5 * time.Second, 0},
+		"late cut":          {Outcome{Run: "run", Cut: true}, true, nil, 5 * time.Second, 0},
 		"prompt failure":    {Outcome{Run: "run"}, false, nil, took, 0},
 		"lingering failure": {Outcome{Run: "run"}, true, nil, took, wait},
 		"later failure":     {Outcome{Run: "run"}, false, new(trial), took, wait},

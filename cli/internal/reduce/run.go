@@ -110,7 +110,7 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	}
 	r.search = Search{
 		Whole: Schedule{script, m.TimeLimit, m.Quiet, m.Reigns}, Clues: cluesOf(h, symptoms, a), Control: options.Find != nil,
-		Replay: r.replay, Admit: r.admit, Say: r.say,
+		Replay: r.replay, Admit: r.admit, Crowded: r.gate.Crowded, Say: r.say,
 	}
 	r.search.Wait = r.wait(r.search.Whole, r.search.Clues.Shown)
 	return r, nil
@@ -118,8 +118,8 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 
 // wanted returns the symptoms by which a replay repeats the anomaly a of a run with these symptoms.
 //
-// A stale read is one way to have no linearization, and the timing decides which of the two a replay shows. So it counts
-// too if the run has both. A hunt's find needs its own symptom, since stale reads are another find, which may be known.
+// A stale read is one way to have no linearization, and the timing decides which of the two a replay shows. Without a shape,
+// they are different symptoms, so either counts if the run has both. A hunt's find needs its own symptom, since the other may be known.
 func (o Options) wanted(symptoms symptom.Run, a checker.Anomaly) []symptom.Key {
 	own, stale := symptoms.Of(a), symptom.Key{Story: "stale-read"}
 	if o.Find == nil && own == (symptom.Key{Story: kinds.Nonlinearizable}) && symptoms.With(stale) != nil {
