@@ -42,7 +42,7 @@ type Search struct {
 	Replay func(ctx context.Context, s Schedule, whole bool, lingers func()) (Outcome, error)
 	// Admit reports whether the machine bears another replay. If so, a call of Replay follows at once.
 	Admit func() bool
-	// Crowded reports whether the clusters of two replays have worked at once.
+	// Crowded reports whether a replay has ever been admitted before the last operation of another.
 	Crowded func() bool
 	Say     func(string) // gets a line after each replay
 }

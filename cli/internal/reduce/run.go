@@ -119,7 +119,8 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 // wanted returns the symptoms by which a replay repeats the anomaly a of a run with these symptoms.
 //
 // A stale read is one way to have no linearization, and the timing decides which of the two a replay shows. Without a shape,
-// they are different symptoms, so either counts if the run has both. A hunt's find needs its own symptom, since the other may be known.
+// they are different symptoms. A stale read then repeats a missing linearization too, if the run has both.
+// A hunt's find needs its own symptom, since the other may be known.
 func (o Options) wanted(symptoms symptom.Run, a checker.Anomaly) []symptom.Key {
 	own, stale := symptoms.Of(a), symptom.Key{Story: "stale-read"}
 	if o.Find == nil && own == (symptom.Key{Story: kinds.Nonlinearizable}) && symptoms.With(stale) != nil {
