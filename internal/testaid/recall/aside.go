@@ -1,6 +1,6 @@
 package main
 
-// This file and aside_test.go are the blind test set. If you tune hunts, do not read on.
+// This file has the bugs that the flag -aside selects. No hunt was tuned on them.
 
 import (
 	"fmt"

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The logs follow the upstream reports and sources, since these systems must not be hunted for tuning.
+// The logs follow the upstream reports and sources, so that no predicate is fitted to the runs that it judges.
 func TestAsideCauses(t *testing.T) {
 	const (
 		exit        = `; crash {"kind":"exit 2"}`
