@@ -166,11 +166,11 @@ func TestAnomaliesInFull(t *testing.T) {
 		{"total-queue", "", "0 enqueue 1; 0 enqueue? 1; 1 dequeue 1; 1 dequeue 1; 2 dequeue 1; 3 dequeue 1; 4 dequeue 1", "invalid" +
 			"|two-consumers [0 1 2 4 5] 1 was enqueued 2 times, but op 5 gave it to another client than op 4 did (--option exactly-once=false permits that) = 1 1 1 1 1" +
 			"|duplicated [0 1 2 3 4] 1 was enqueued 2 times, but had come out 3 times with op 4 = 1 1 1 1 1"},
-		{"total-queue", "", "0 enqueue 1; 0 enqueue 1; 0 drain []", "invalid|lost [0 2] op 0 enqueued 1, but it never came out, although op 2 drained the queue = 1 []"},
+		{"total-queue", "", "0 enqueue 1; 0 enqueue 1; 0 drain []", "invalid|lost [0 2] op 0 enqueued 1, but it did not come out, although op 2 drained the queue = 1 []"},
 		{"total-queue", "", "0 enqueue 1; 0 enqueue 1; 0 enqueue 1; 0 enqueue 2; 0 dequeue 1; 0 drain [2]", "invalid" +
 			"|lost [0 1 4 5] op 1 enqueued 1 again, but it came out only once, although op 5 drained the queue = 1 1 1 []"},
 		{"total-queue", "", "0 enqueue 1; 0 enqueue 1; 0 enqueue 2; 0 enqueue 2; 0 enqueue 2; 0 enqueue 3; 0 enqueue 4; 1 dequeue?; 2 dequeue?; 0 drain [1,4]", "invalid" +
-			"|lost [0 1 2 3 7 8 9] 3 enqueued elements (1, 2) never came out, although op 9 drained the queue; dequeues of unknown outcome, such as op 7, explain at most 2 = 1 1 2 2   [1]"},
+			"|lost [0 1 2 3 7 8 9] 3 enqueued elements (1, 2) did not come out, although op 9 drained the queue; dequeues of unknown outcome, such as op 7, explain at most 2 = 1 1 2 2   [1]"},
 		{"unique-ids", "", "0 generate 1; 0 generate 1; 0 generate 1", "invalid|duplicated [0 1] op 0 and op 1 both got the id 1"},
 		{"g2", "", `0 insert ["k",[1,null]]; 0 insert ["l",[2,null]]; 0 insert ["k",[null,3]]; 0 insert ["k",[4,null]]`, "invalid" +
 			"|G2 [0 2] k: op 0 and op 2 both inserted a row, although each does so only if there is none" +

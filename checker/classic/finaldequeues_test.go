@@ -16,10 +16,10 @@ func TestFinalDequeues(t *testing.T) {
 		says        string
 	}{
 		{"n1 1; n2 2", false, "valid"},
-		{"n1 1; n1 null; n2 null", false, "invalid: op 1 enqueued 2, but it never came out, although op 4 found the queue empty in the end"},
+		{"n1 1; n1 null; n2 null", false, "invalid: op 1 enqueued 2, but it did not come out, although op 4 found the queue empty in the end"},
 		{"n1 1; n1 null; n1 1", false, "invalid"},
 		{"n1 1; n1 null; n2 not-leader", false, "invalid"},
-		{"n1 null; n1 timeout", false, "invalid: 2 enqueued elements (1, 2) never came out"},
+		{"n1 null; n1 timeout", false, "invalid: 2 enqueued elements (1, 2) did not come out"},
 		{"n1 1; n1 null; n2 refused", false, "unknown: possibly lost: 2; the final dequeues never found the queue empty at n2"},
 		{"n2 null; n1 1; n1 null", false, "unknown: possibly lost: 2; the final dequeues never found the queue empty at n2"},
 		{"n1 not-leader", false, "unknown: possibly lost: 1, 2; the final dequeues never"},

@@ -203,7 +203,7 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 					"%s is an initial element, but it did not come out, %s", s.name, end)
 			} else if n == 0 {
 				t.Reportf("lost", sorted(s.due[:1], drain), t.Only(s.name).With(fact.AtEnd.Holds()),
-					"op %d enqueued %s, but it never came out, %s", s.due[0], s.name, end)
+					"op %d enqueued %s, but it did not come out, %s", s.due[0], s.name, end)
 			} else {
 				t.Reportf("lost", sorted(s.due[:n+1], s.out, drain), t.Only(s.name).With(fact.AtEnd.Holds()),
 					"op %d enqueued %s again, but it came out only %s, %s", s.due[n], s.name, times(n), end)
@@ -226,7 +226,7 @@ func (t *totalQueue) lost(q *queue, short []shortfall) bool {
 				}
 			}
 			t.Reportf("lost", sorted(ops, q.unknown, drain), t.Keep(func(_ int, e []byte) bool { return isShort[string(e)] }).With(fact.AtEnd.Holds()),
-				"%d enqueued elements (%s) never came out, %s; dequeues of unknown outcome, such as op %d, explain at most %d", count, some(names), end, q.unknown[0], len(q.unknown))
+				"%d enqueued elements (%s) did not come out, %s; dequeues of unknown outcome, such as op %d, explain at most %d", count, some(names), end, q.unknown[0], len(q.unknown))
 			return true
 		}
 	}

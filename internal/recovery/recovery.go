@@ -18,6 +18,7 @@
 package recovery
 
 import (
+	"encoding/json"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -72,6 +73,9 @@ type Request struct {
 	Outcome  string         `json:"outcome"` // ok, fail or info
 	// Until is the end of the whole recovery time. Only a recovery read has it.
 	Until histories.Time `json:"until,omitempty"`
+	// Dequeued is the element that a successful dequeue has returned. Other results are not recorded,
+	// since the nodes' disks still show them after the run.
+	Dequeued json.RawMessage `json:"dequeued,omitempty"`
 }
 
 // IsCanary reports whether op is the record of a canary.

@@ -3,6 +3,7 @@ package verdict
 // This file has the conditions of the rules that need more than a line.
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/overload"
@@ -170,6 +172,27 @@ func (e *evidence) missedByOverdueRead(a anomaly, _ bool) bool {
 	}
 	read := e.h.Pair(slices.Max(a.Ops))
 	return read >= 0 && catchup.IsOverdue(e.h, read)
+}
+
+// dequeuedByCanary returns an element that a calls lost, but that a canary has dequeued afterwards.
+// It returns "" if there is none. Some brokers release a stuck element only when they get new ones.
+func (e *evidence) dequeuedByCanary(a anomaly) string {
+	if a.Kind != "lost" || len(a.Ops) == 0 {
+		return ""
+	}
+	lost := map[string]bool{}
+	for _, i := range a.Ops {
+		if e.h.F(i) == "enqueue" && e.h.Pair(i) >= 0 {
+			lost[jsontext.Text(e.h.Value(min(i, e.h.Pair(i))))] = true
+		}
+	}
+	for i := slices.Max(a.Ops); i < e.h.Len(); i++ {
+		var r recovery.Request
+		if op := e.h.At(i); recovery.IsCanary(op) && json.Unmarshal(op.Value, &r) == nil && r.Dequeued != nil && lost[jsontext.Text(r.Dequeued)] {
+			return jsontext.Text(r.Dequeued)
+		}
+	}
+	return ""
 }
 
 // finalReadsUntil returns the time from the first final operation to op i.

@@ -91,6 +91,12 @@ var rules = []rule{
 		says: func(e *evidence, a anomaly) string {
 			return fmt.Sprintf("%s answered nothing in the whole run: if it is no part of the cluster, pass --treat %[1]s=bystander", e.muteService(a))
 		}},
+	{code: "stuck-element", effect: note,
+		when:   func(e *evidence) bool { return e.Manifest.System && e.Manifest.Workload == "queue" },
+		covers: func(e *evidence, a anomaly, _ bool) bool { return e.dequeuedByCanary(a) != "" },
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("%s was stuck, not gone: the queue delivered it when the load resumed after the final reads", e.dequeuedByCanary(a))
+		}},
 	{code: "overdue", effect: note,
 		when:   func(e *evidence) bool { return e.Manifest.System },
 		covers: (*evidence).missedByOverdueRead,

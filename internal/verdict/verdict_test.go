@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/loadend"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
@@ -39,6 +40,15 @@ func step(f, kind string, verified bool, evidence string) []histories.Op {
 		return call(op, histories.OK, "")
 	}
 	return call(op, histories.Info, "some error")
+}
+
+// enqueueThenCanary returns an enqueue, and the record of a canary that dequeues.
+func enqueueThenCanary(enqueued, dequeued int) [][]histories.Op {
+	request := recovery.Request{F: "dequeue", Outcome: "ok", Dequeued: histories.Encode(dequeued)}
+	return [][]histories.Op{
+		call(histories.Op{F: "enqueue", Node: "n1", Value: histories.Encode(enqueued)}, histories.OK, ""),
+		{{Process: histories.World, Type: histories.Info, F: recovery.CanaryRecord, Value: histories.Encode(request)}},
+	}
 }
 
 // finds returns a checker that reports anomalies of a kind at these ops. Only lost-object and stale-read are not timely.
@@ -90,6 +100,7 @@ func examples() []example {
 	for op := 4; op < 80; op++ {
 		late = append(late, op)
 	}
+	queue := Circumstances{Nodes: []string{"n1"}, Manifest: store.Manifest{System: true, Workload: "queue"}}
 	return []example{
 		{name: "after the fault", c: underKill, ops: killed, workload: finds("work", "stale-read", "", late...), want: checker.Valid, rule: "permitted"},
 		{name: "before the fault", c: underKill, ops: killed, workload: finds("work", "stale-read", "", 1), want: checker.Invalid},
@@ -126,6 +137,10 @@ func examples() []example {
 			workload: finds("work", "lost", "", 5), want: checker.Invalid, rule: "overdue", says: "the final reads waited 3s for it"},
 		{name: "missing before the limit", c: system, ops: rereads,
 			workload: finds("work", "lost", "", 3), want: checker.Invalid},
+		{name: "a canary gets the lost element", c: queue, ops: enqueueThenCanary(7, 7),
+			workload: finds("work", "lost", "", 1), want: checker.Invalid, rule: "stuck-element", says: "7 was stuck, not gone"},
+		{name: "a canary gets another element", c: queue, ops: enqueueThenCanary(7, 8),
+			workload: finds("work", "lost", "", 1), want: checker.Invalid},
 		{name: "fixed keys", c: Circumstances{RealTime: true, Manifest: store.Manifest{Workload: "register", Variants: []string{variant.WriteOnce}}},
 			ops:    [][]histories.Op{call(histories.Op{F: "read", Key: histories.Encode("k4"), Value: histories.Encode(1)}, histories.OK, "")},
 			health: stuck, want: checker.Invalid, rule: "fixed-keys", says: "--variants none"},

@@ -19,7 +19,7 @@ const crashNear = time.Second
 // losses has the words for each unit: its noun, and the fate of one and of several.
 var losses = map[extent.Unit]struct{ noun, one, several string }{
 	extent.Elements: {"acknowledged elements", "is missing in the end", "are missing in the end"},
-	extent.Enqueued: {"acknowledged elements", "was never returned by the queue", "were never returned by the queue"},
+	extent.Enqueued: {"acknowledged elements", "was missing after the queue was drained", "were missing after the queue was drained"},
 	extent.Messages: {"acknowledged messages", "is missing from the polls", "are missing from the polls"},
 	extent.Effects:  {"acknowledged effects", "never arrived downstream", "never arrived downstream"},
 	extent.Writes:   {"acknowledged writes", "was undone", "were undone"},

@@ -144,6 +144,27 @@ func TestLossIsReportedWithoutTheBacklog(t *testing.T) {
 	})
 }
 
+// The queue withholds its newest element until it gets another one, which only a canary sends.
+func TestStuckElementIsToldFromALostOne(t *testing.T) {
+	withholds := func(tx *transaction, op histories.Op) any {
+		if waiting := len(tx.data[string(op.Key)]) - len(tx.data["dequeues of "+string(op.Key)]); op.F == "dequeue" && waiting == 1 {
+			return raw("null")
+		}
+		return serveQueue(tx, op)
+	}
+	stuck := func(a checker.Anomaly) bool { return strings.Contains(a.Why, "was stuck, not gone") }
+	for _, s := range []subject{subjectOf(anySystem(), "queue", "", 1), varied("queue", variant.LargeValues)} {
+		for s.Seed = 1; s.Seed <= 10; s.Seed++ {
+			if o := s.run(t, behaviour{service: withholds}); !o.has("lost") || !slices.ContainsFunc(o.Anomalies, stuck) {
+				t.Errorf("a stuck element, seed %d: %v", s.Seed, o)
+			}
+		}
+		if o := s.run(t, behaviour{replica: atView}.withLoss()); !o.has("lost") || slices.ContainsFunc(o.Anomalies, stuck) {
+			t.Errorf("lost elements: %v", o)
+		}
+	}
+}
+
 func TestChosenRecoveryIsADeadline(t *testing.T) {
 	eachLagging(t, outlastsRecovery, func(t *testing.T, s subject, b behaviour) {
 		s.Recovery = defaultRecovery

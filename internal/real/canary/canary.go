@@ -15,6 +15,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/recovery"
 )
 
@@ -52,6 +53,9 @@ func recordOf(invoked, done histories.Op) histories.Op {
 	name, r := recovery.CanaryRecord, recovery.Request{F: invoked.F, ReadOnly: gen.ReadOnly(invoked), Began: invoked.Time, Outcome: done.Type.String()}
 	if json.Unmarshal(invoked.Ext[untilField], &r.Until) == nil {
 		name = recovery.ReadRecord
+	}
+	if invoked.F == "dequeue" && done.Type == histories.OK && !jsontext.Null(done.Value) {
+		r.Dequeued = done.Value
 	}
 	return histories.Op{
 		Index: done.Index, Time: done.Time, Process: histories.World, Type: histories.Info, F: name,
