@@ -230,9 +230,22 @@ func TestContainerStranger(t *testing.T) {
 			t.Errorf("misleading advice, or the log lacks the answer: %s", d)
 		}
 	})
+	s.part(t, "writes before a graceful stop count", s.powerAfterStop)
 	s.disks(t)
 	s.withoutFsync(t)
 	s.failures(t)
+}
+
+// powerAfterStop cuts the power while a stopped node restarts, so that only its first process has served.
+func (s strangers) powerAfterStop(t *testing.T) {
+	schedule := write(t, "faults.jsonl", `{"time":"2s","process":"nemesis/stop","f":"inject","value":{"id":"a","kind":"stop","targets":["n1"]}}
+{"time":"4s","process":"nemesis/stop","f":"cure","value":{"id":"a","kind":"stop"}}
+{"time":"4.15s","process":"nemesis/power","f":"inject","value":{"id":"b","kind":"power","targets":["n1"]}}
+{"time":"4.5s","process":"nemesis/power","f":"cure","value":{"id":"b","kind":"power"}}
+`)
+	file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q}}", s.image))
+	d, _ := s.run(t, "--compose", file, "--schedule", schedule, "--time-limit", "7s")
+	d.want(t, exitValid, "power losses discarded")
 }
 
 // disks tests one node whose data is not where torture expects it.

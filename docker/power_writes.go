@@ -35,6 +35,7 @@ type writeCount struct {
 	mu        sync.Mutex
 	bytes     int64
 	counting  bool      // the latest process has served
+	nextLife  int       // processes with a lower number were told to stop, so their writes no longer count
 	seen      int64     // the agent's counter at the latest reading
 	since     time.Time // when the latest process that has served began to, by the engine's clock
 	sinceHere time.Time // the same by the harness's clock
@@ -47,7 +48,7 @@ func (pw *powerFaults) countWrites(ctx context.Context, m *cluster.ForeignNode, 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, err := m.Link.Ask(ctx, agent.Request{Disk: true})
-	if err == nil && m.Life() == life {
+	if err == nil && m.Life() == life && life >= c.nextLife {
 		c.counting, c.seen, c.since, c.sinceHere = true, r.Disk.Written, r.Disk.Time, time.Now()
 		m.CountCalls(ctx, true)
 	}
@@ -67,6 +68,22 @@ func (pw *powerFaults) written(ctx context.Context, m *cluster.ForeignNode) (int
 		c.bytes, c.seen = c.bytes+r.Disk.Written-c.seen, r.Disk.Written
 	}
 	return c.bytes, nil
+}
+
+// stopping is called before the signal of a graceful stop. It counts the writes that the process has made
+// so far, and suspends the count, so that the writes of its shutdown are left out.
+func (pw *powerFaults) stopping(ctx context.Context, m *cluster.Member) {
+	f, ok := m.Guest.(*cluster.ForeignNode)
+	if !ok {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, cluster.CallTimeout)
+	defer cancel()
+	_, _ = pw.written(ctx, f) // after an error, the writes of the next process will do
+	c, life := &pw.nodes[m.Name].writes, m.Life()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counting, c.nextLife = false, life+1
 }
 
 // restarting suspends the count of writes until the next process serves.

@@ -50,6 +50,7 @@ func (w *World) settleLocked(ctx context.Context, m *cluster.Member) error {
 		case w.power.due(m):
 			err = w.power.cut(ctx, m)
 		case want.down && s != cluster.Down && want.gently:
+			w.power.stopping(ctx, m)
 			err = w.process.stop(ctx, m, changed)
 		case want.down && s != cluster.Down:
 			err = m.Kill(ctx, "kill")
