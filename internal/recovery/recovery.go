@@ -73,8 +73,8 @@ type Request struct {
 	Outcome  string         `json:"outcome"` // ok, fail or info
 	// Until is the end of the whole recovery time. Only a recovery read has it.
 	Until histories.Time `json:"until,omitempty"`
-	// Dequeued is the element that a successful dequeue has returned. Other results are not recorded,
-	// since the nodes' disks still show them after the run.
+	// Dequeued is the element that a successful dequeue has returned. Only this result is recorded,
+	// since a dequeue removes the evidence that the system still had the element.
 	Dequeued json.RawMessage `json:"dequeued,omitempty"`
 }
 

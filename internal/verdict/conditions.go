@@ -174,22 +174,28 @@ func (e *evidence) missedByOverdueRead(a anomaly, _ bool) bool {
 	return read >= 0 && catchup.IsOverdue(e.h, read)
 }
 
-// dequeuedByCanary returns an element that a calls lost, but that a canary has dequeued afterwards.
+// dequeuedByCanary returns a lost element among the ops of a that a canary has dequeued afterwards.
 // It returns "" if there is none. Some brokers release a stuck element only when they get new ones.
 func (e *evidence) dequeuedByCanary(a anomaly) string {
 	if a.Kind != "lost" || len(a.Ops) == 0 {
 		return ""
 	}
-	lost := map[string]bool{}
+	type element struct{ queue, value string }
+	lost := map[element]bool{}
 	for _, i := range a.Ops {
 		if e.h.F(i) == "enqueue" && e.h.Pair(i) >= 0 {
-			lost[jsontext.Text(e.h.Value(min(i, e.h.Pair(i))))] = true
+			invoked := e.h.At(min(i, e.h.Pair(i)))
+			lost[element{string(invoked.Key), jsontext.Text(invoked.Value)}] = true
 		}
 	}
 	for i := slices.Max(a.Ops); i < e.h.Len(); i++ {
 		var r recovery.Request
-		if op := e.h.At(i); recovery.IsCanary(op) && json.Unmarshal(op.Value, &r) == nil && r.Dequeued != nil && lost[jsontext.Text(r.Dequeued)] {
-			return jsontext.Text(r.Dequeued)
+		op := e.h.At(i)
+		if !recovery.IsCanary(op) || json.Unmarshal(op.Value, &r) != nil || r.Dequeued == nil {
+			continue
+		}
+		if value := jsontext.Text(r.Dequeued); lost[element{string(op.Key), value}] {
+			return value
 		}
 	}
 	return ""

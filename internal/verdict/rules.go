@@ -95,7 +95,7 @@ var rules = []rule{
 		when:   func(e *evidence) bool { return e.Manifest.System && e.Manifest.Workload == "queue" },
 		covers: func(e *evidence, a anomaly, _ bool) bool { return e.dequeuedByCanary(a) != "" },
 		says: func(e *evidence, a anomaly) string {
-			return fmt.Sprintf("%s was stuck, not gone: the queue delivered it when the load resumed after the final reads", e.dequeuedByCanary(a))
+			return fmt.Sprintf("at least the element %s was only stuck or late: the queue delivered it when the load resumed after the final reads", e.dequeuedByCanary(a))
 		}},
 	{code: "overdue", effect: note,
 		when:   func(e *evidence) bool { return e.Manifest.System },

@@ -42,12 +42,12 @@ func step(f, kind string, verified bool, evidence string) []histories.Op {
 	return call(op, histories.Info, "some error")
 }
 
-// enqueueThenCanary returns an enqueue, and the record of a canary that dequeues.
-func enqueueThenCanary(enqueued, dequeued int) [][]histories.Op {
+// enqueueThenCanary returns an enqueue of 7 into k0, and the record of a canary that dequeues.
+func enqueueThenCanary(queue string, dequeued int) [][]histories.Op {
 	request := recovery.Request{F: "dequeue", Outcome: "ok", Dequeued: histories.Encode(dequeued)}
 	return [][]histories.Op{
-		call(histories.Op{F: "enqueue", Node: "n1", Value: histories.Encode(enqueued)}, histories.OK, ""),
-		{{Process: histories.World, Type: histories.Info, F: recovery.CanaryRecord, Value: histories.Encode(request)}},
+		call(histories.Op{F: "enqueue", Node: "n1", Key: histories.Encode("k0"), Value: histories.Encode(7)}, histories.OK, ""),
+		{{Process: histories.World, Type: histories.Info, F: recovery.CanaryRecord, Key: histories.Encode(queue), Value: histories.Encode(request)}},
 	}
 }
 
@@ -137,9 +137,11 @@ func examples() []example {
 			workload: finds("work", "lost", "", 5), want: checker.Invalid, rule: "overdue", says: "the final reads waited 3s for it"},
 		{name: "missing before the limit", c: system, ops: rereads,
 			workload: finds("work", "lost", "", 3), want: checker.Invalid},
-		{name: "a canary gets the lost element", c: queue, ops: enqueueThenCanary(7, 7),
-			workload: finds("work", "lost", "", 1), want: checker.Invalid, rule: "stuck-element", says: "7 was stuck, not gone"},
-		{name: "a canary gets another element", c: queue, ops: enqueueThenCanary(7, 8),
+		{name: "a canary gets the lost element", c: queue, ops: enqueueThenCanary("k0", 7),
+			workload: finds("work", "lost", "", 1), want: checker.Invalid, rule: "stuck-element", says: "7 was only stuck or late"},
+		{name: "a canary gets another element", c: queue, ops: enqueueThenCanary("k0", 8),
+			workload: finds("work", "lost", "", 1), want: checker.Invalid},
+		{name: "a canary gets it from another queue", c: queue, ops: enqueueThenCanary("k1", 7),
 			workload: finds("work", "lost", "", 1), want: checker.Invalid},
 		{name: "fixed keys", c: Circumstances{RealTime: true, Manifest: store.Manifest{Workload: "register", Variants: []string{variant.WriteOnce}}},
 			ops:    [][]histories.Op{call(histories.Op{F: "read", Key: histories.Encode("k4"), Value: histories.Encode(1)}, histories.OK, "")},

@@ -152,7 +152,7 @@ func TestStuckElementIsToldFromALostOne(t *testing.T) {
 		}
 		return serveQueue(tx, op)
 	}
-	stuck := func(a checker.Anomaly) bool { return strings.Contains(a.Why, "was stuck, not gone") }
+	stuck := func(a checker.Anomaly) bool { return strings.Contains(a.Why, "was only stuck or late") }
 	for _, s := range []subject{subjectOf(anySystem(), "queue", "", 1), varied("queue", variant.LargeValues)} {
 		for s.Seed = 1; s.Seed <= 10; s.Seed++ {
 			if o := s.run(t, behaviour{service: withholds}); !o.has("lost") || !slices.ContainsFunc(o.Anomalies, stuck) {
