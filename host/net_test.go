@@ -70,6 +70,14 @@ func TestLamport(t *testing.T) {
 		}
 	}
 	wg.Wait()
+	// An answer needs only a majority, so messages to the third node may still be under way.
+	for _, id := range c.ids {
+		eventually(t, fmt.Sprintf("%s has all 60 messages of the others", id), func() bool {
+			b, err := os.ReadFile(filepath.Join(c.nodes[id].cfg.Dir, wire.RecordsFile))
+			must(t, err)
+			return bytes.Count(b, []byte(`"f":"got"`)) == 60
+		})
+	}
 	// What each node recorded of each message, by (origin, number).
 	type name struct {
 		f  string
