@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system/compose"
@@ -99,8 +100,10 @@ func (a *app) checkWithoutEngine(t targets.Target, s spec.Spec, project compose.
 	}
 	if tr.System != nil {
 		d.Services = dryRunRows(*tr.System, project)
-		if line := realsystem.SharedNotice(*tr.System, m.Nemesis, tr.Triggers()); line != "" {
-			note(line)
+		for _, line := range []string{realsystem.SharedNotice(*tr.System, m.Nemesis, tr.Triggers()), upgrade.Notice(*tr.System)} {
+			if line != "" {
+				note(line)
+			}
 		}
 	}
 	d.Unchecked = unchecked(s, tr)

@@ -49,7 +49,7 @@ target's faults and roles, and torture doctor the faults that this machine suppo
 `+realOnly+` are for real systems. These get them, and clock,
 only by name, or if a compose file lists them in x-torture.survives. Hunts of an application also
 draw blackhole, reply-loss and reset. x-torture.members and x-torture.admin declare the commands
-of membership and maintenance.
+of membership and maintenance. --upgrade or x-torture.upgrade names a next version, and adds upgrade.
 
 --aim selects the victims. Without it, each fault has random victims.
 

@@ -84,6 +84,7 @@ func New(ctx context.Context, cfg Config) (*World, error) {
 		return nil, err
 	}
 	w.network.guardRules()
+	w.cluster.RecordVersions()
 	return w, nil
 }
 

@@ -58,6 +58,7 @@ func (w *World) addFamilies() {
 	w.clock = addFamily(w, &clockFaults{in, newPerNode[nodeClock](in)}, nemesis.Clock)
 	w.membership = addFamily(w, &membershipFaults{inWorld: in, seats: newPerNode[seat](in)}, nemesis.Membership)
 	w.maintenance = addFamily(w, &maintenanceFaults{in}, nemesis.Maintenance)
+	addFamily(w, &upgradeFaults{inWorld: in}, nemesis.Upgrade)
 }
 
 // addFamily makes f the family of the kinds, and returns f.

@@ -47,6 +47,9 @@ func (w *World) nemesis(op histories.Op) {
 	if inject {
 		timeout = injectTimeout + w.slack
 	}
+	if f.Kind == nemesis.Upgrade && inject {
+		timeout += w.cluster.Companions.MigrationTime()
+	}
 	if faultkind.Of(f.Kind).Damages && !inject {
 		timeout += recoveryLimit(w.slack) // a victim that refuses to start is started once more
 	}

@@ -28,7 +28,7 @@ func (ls leases) intent(node string) intent {
 	ending := len(ledger.On(ls, node, ledger.Ending...))
 	return intent{
 		down:   ending > 0,
-		gently: ending == len(ledger.On(ls, node, nemesis.Stop)),
+		gently: ending == len(ledger.On(ls, node, nemesis.Stop, nemesis.Upgrade)),
 		paused: len(ledger.On(ls, node, nemesis.Pause)) > 0,
 	}
 }

@@ -3,15 +3,13 @@ package docker
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 
 	"github.com/docker/docker/api/types/container"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/control"
-	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -24,15 +22,7 @@ func (mf *membershipFaults) equip(m *cluster.ForeignNode, host *container.HostCo
 
 // rejoining returns n with the settings with which it rejoins its group.
 func rejoining(n system.Node) system.Node {
-	r := n.Members.Rejoin
-	if r.Command != nil {
-		n.Command = r.Command
-	}
-	n.Env = append(slices.DeleteFunc(slices.Clone(n.Env), func(old string) bool {
-		name, _, _ := strings.Cut(old, "=")
-		return slices.ContainsFunc(r.Env, func(given string) bool { return strings.HasPrefix(given, name+"=") })
-	}), r.Env...)
-	return n
+	return upgrade.Override(n, n.Members.Rejoin.Command, n.Members.Rejoin.Env)
 }
 
 // renew ends the process of a removed node, erases its data, and replaces its container, since the
@@ -51,11 +41,8 @@ func (mf *membershipFaults) replace(ctx context.Context, m *cluster.ForeignNode,
 			return err
 		}
 	}
-	if err := cluster.Retry(ctx, func() error { return mf.w.clock.clocks[m.Name].agent.remove(ctx, mf.cluster) }); err != nil {
-		return m.Errorf("remove the clock's agent: %w", err)
-	}
-	if err := cluster.Retry(ctx, func() error { return engine.RemoveContainer(ctx, mf.cluster.Engine, m.NodeID) }); err != nil {
-		return m.Errorf("remove the container: %w", err)
+	if err := mf.w.removeContainer(ctx, m); err != nil {
+		return err
 	}
 	if len(m.Node.Data) > 0 {
 		if _, err := m.Link.Control(ctx, control.Request{Erase: cluster.DisksDir}); err != nil {
@@ -63,7 +50,7 @@ func (mf *membershipFaults) replace(ctx context.Context, m *cluster.ForeignNode,
 		}
 		mf.w.corrupt.noteErasure(m.Member)
 	}
-	n, err := mf.cluster.Companions.Inherit(ctx, m.Node)
+	n, err := mf.cluster.Companions.Inherit(ctx, m.Current())
 	if err != nil {
 		return m.Errorf("%w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
@@ -84,4 +85,16 @@ func (w *World) restart(m *cluster.Member) {
 	if err := w.settle(w.cluster.Ctx, m); err != nil && w.cluster.Ctx.Err() == nil {
 		w.cluster.Fail(err)
 	}
+}
+
+// removeContainer removes the container of a node that is down, and leaves its volumes. The caller runs within
+// m.WithContainer, and must create another one.
+func (w *World) removeContainer(ctx context.Context, m *cluster.ForeignNode) error {
+	if err := cluster.Retry(ctx, func() error { return w.clock.clocks[m.Name].agent.remove(ctx, w.cluster) }); err != nil {
+		return m.Errorf("remove the clock's agent: %w", err)
+	}
+	if err := cluster.Retry(ctx, func() error { return engine.RemoveContainer(ctx, w.cluster.Engine, m.NodeID) }); err != nil {
+		return m.Errorf("remove the container: %w", err)
+	}
+	return nil
 }

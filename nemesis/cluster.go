@@ -28,6 +28,8 @@ type Cluster struct {
 	Replicas [][]string
 	// JumpsOnly means that the nodes' clocks can neither strobe nor drift, as in real systems.
 	JumpsOnly bool
+	// Upgrades has the names of the nodes and the jobs that have a next version.
+	Upgrades []string
 }
 
 // declaredRoles returns the declared roles in the order of the nodes, each once.

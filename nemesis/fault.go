@@ -29,7 +29,7 @@ type Params struct {
 	// Shape is jump, strobe or drift for a clock fault. For disk it is slow, stall, fail-write,
 	// fail-sync or full, and for corrupt it is flip, truncate, older or misplace. For a partition
 	// it only documents how Drop was chosen, for example as halves. For reply-loss it may be
-	// silent. Other kinds have no shape.
+	// silent, and for upgrade migrate or restart. Other kinds have no shape.
 	Shape string `json:"shape,omitempty"`
 	// Drop describes a partition: it maps a node to the peers that it does not hear.
 	// Jepsen calls this a grudge.

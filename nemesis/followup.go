@@ -15,11 +15,13 @@ import (
 //     Then it loses power before its next sync.
 //   - A node restarts after any crash, and is paused before it is ready.
 //   - A node continues after a pause, answers the messages that have arrived, and crashes.
+//   - A node starts in its next version, and crashes while it converts its data.
 var followUps = map[Kind][]Kind{
-	Kill:  {Power, Pause},
-	Stop:  {Power, Pause},
-	Power: {Kill, Pause},
-	Pause: {Kill, Power},
+	Kill:    {Power, Pause},
+	Stop:    {Power, Pause},
+	Power:   {Kill, Pause},
+	Pause:   {Kill, Power},
+	Upgrade: {Kill, Power, Pause},
 }
 
 const (

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/rollout"
 )
 
 // Kind is the name of a kind of fault, as it appears in flags, schedules and histories.
@@ -42,6 +43,11 @@ const (
 	Reset     Kind = "reset"      // with Params.Probability, a message resets its connection instead of arriving
 	ReplyLoss Kind = "reply-loss" // with Params.Probability, a reply is lost, although its request has arrived
 	Blackhole Kind = "blackhole"  // connections that are open at the injection carry no packet; new ones work
+
+	// Upgrade is one step of a rolling upgrade. Without Params.Shape, the targets are shut down, and start in their
+	// next version at the cure. With the shape restart, they keep their version. With the shape migrate, the
+	// fault has no targets, and the jobs run in their next version.
+	Upgrade Kind = rollout.Kind
 )
 
 // traits say how faults of one kind are drawn and validated. Package faultkind has their effects.
@@ -90,6 +96,7 @@ var table = map[Kind]traits{
 	Reset:      resetTraits,
 	ReplyLoss:  replyLossTraits,
 	Blackhole:  blackholeTraits,
+	Upgrade:    upgradeTraits,
 	Maintenance: {
 		params: []string{"f", "undo", "value"},
 		aims:   []string{"one"},
@@ -173,7 +180,7 @@ var table = map[Kind]traits{
 var Kinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return faultkind.Of(k).RealOnly })
 
 // RealKinds lists the kinds of faults that only real systems in containers can be given, sorted by
-// name. They act on files or on TCP connections, and torture's own nodes have neither in the simulator.
+// name. They act on files, TCP connections or images, which torture's own nodes lack in the simulator.
 var RealKinds = slices.DeleteFunc(slices.Clone(allKinds), func(k Kind) bool { return !faultkind.Of(k).RealOnly })
 
 // StorageKinds lists those of RealKinds that act on files.
@@ -187,7 +194,7 @@ var allKinds = slices.Sorted(maps.Keys(table))
 // existing seeds still draw the same faults.
 var drawOrder = []Kind{
 	Bandwidth, Client, Clock, Delay, Duplicate, Kill, Loss, Membership, Partition, Pause, Power, Reorder, Stop,
-	Maintenance, Disk, Corrupt, Reset, ReplyLoss, Blackhole,
+	Maintenance, Disk, Corrupt, Reset, ReplyLoss, Blackhole, Upgrade,
 }
 
 // ParseKind returns the kind with the name s, or an error if there is none.

@@ -39,7 +39,9 @@ func (f Fault) checkExtent() error {
 		return fmt.Errorf("%s has targets %v, but also params.links. Keep only one of the two", f.Kind, f.Targets)
 	case several:
 		return checkLinks(p.Links)
-	case one, len(f.Targets) > 0, f.Kind == Partition:
+	case f.migrates() && len(f.Targets) > 0:
+		return fmt.Errorf("a migration runs the jobs, and strikes no node. Remove the targets %v", f.Targets)
+	case one, len(f.Targets) > 0, f.Kind == Partition, f.migrates():
 		return nil
 	case linked:
 		return fmt.Errorf("%s needs targets, or params.from and params.to, or params.links", f.Kind)

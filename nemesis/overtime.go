@@ -49,14 +49,15 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 		next.progress.gapFrom, next.progress.gapTo = s.progress.lastOK, ev.Time
 	}
 	next.progress.oks++
+	next.upgrade = s.upgrade.succeeded(ev)
 	return &next
 }
 
-// Lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded. If there are none,
+// Lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded, and an unfinished upgrade. If there are none,
 // but fewer than Pace.Enough have succeeded in all, it returns all kinds. Package run calls it before Prolong.
 func (s *schedule) Lacking() (kinds []Kind) {
 	for _, k := range s.rules.kinds {
-		if !s.exposure.Enough(string(k)) {
+		if !s.exposure.Enough(string(k)) || k == Upgrade && !s.upgradeIsTested() {
 			kinds = append(kinds, k)
 		}
 	}
@@ -87,7 +88,9 @@ func (s *schedule) hopeless(ctx gen.Context) bool {
 		switch l := s.states[i]; {
 		case l.Attempts >= heal.AttemptsMax:
 			return true // its fault does not end
-		case l.seen:
+		case k == Upgrade && s.upgradeIsStuck(ctx):
+			return true
+		case l.seen, k == Upgrade:
 		case l.unseen >= unseenMax:
 			return true
 		case !l.Open:

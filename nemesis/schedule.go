@@ -32,6 +32,7 @@ type schedule struct {
 	recovery recovery
 	progress progress
 	overtime overtime
+	upgrade  upgradeState
 }
 
 // failedAttempt records that no fault could be injected. Without this cache, every event
@@ -136,7 +137,7 @@ func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	op, rest, wake := s.cure(ctx, over)
 	wake = gen.Sooner(gen.Sooner(wake, change), forgotten)
 	cueWaits := false
-	if op == nil && !over {
+	if op == nil && !over && !s.upgradeNeedsCalm(ctx) {
 		op, rest, cueWaits = s.injectOnCue(ctx)
 	}
 	if op == nil && !over {
@@ -169,6 +170,7 @@ func (s *schedule) begin(ctx gen.Context) *schedule {
 	if s.rules.pace != nil && s.rules.cycle() > 0 {
 		next.turn = s.rules.turn(ctx, 0)
 	}
+	next.planUpgrade(ctx)
 	return &next
 }
 
@@ -215,7 +217,7 @@ func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 	}
 	starved := s.rules.pace != nil && l.mild && l.n == 0
 	switch {
-	case l.cut, s.turn.excludes(l.kind) && !starved:
+	case l.cut, l.kind == Upgrade, s.turn.excludes(l.kind) && !starved:
 		return shortest
 	case l.cause == provocation:
 		return max(shortest, l.long)
@@ -326,6 +328,13 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 		l := s.states[i]
 		sc := s.clusterFor(l.kind, state)
 		if s.separated(ctx, l.kind, sc) {
+			queue = true
+			continue
+		}
+		if l.kind == Upgrade {
+			if f, ok := s.upgradeStep(ctx, i, sc); ok && !queue {
+				return inject(i, f, false)
+			}
 			queue = true
 			continue
 		}
@@ -500,7 +509,7 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	case !l.Open:
 		l, s = s.over(ctx, i, ev.Time), s.awaitService(l.kind, ev.Time).grantRespite(l, ev.Time)
 	}
-	return s.with(i, l).creditOutages()
+	return s.with(i, l).creditOutages().noteUpgrade(s.states[i].fault, ev)
 }
 
 // over returns the state of kind i after its current fault has ended at the time now.

@@ -57,11 +57,11 @@ func (s *schedule) setSlowAside(ctx gen.Context) (next *schedule, wake histories
 }
 
 // moveAside moves the current fault of kind i to the spare state of its kind, so that the kind can
-// inject the next one. It does nothing if there is no idle spare state.
+// inject the next one. It does nothing if there is no idle spare state. The steps of an upgrade never overlap.
 func (s *schedule) moveAside(ctx gen.Context, i int) *schedule {
 	l := s.states[i]
 	j := slices.IndexFunc(s.states, func(o kindState) bool { return o.spare && o.kind == l.kind })
-	if j < 0 || s.states[j].Open {
+	if j < 0 || s.states[j].Open || l.kind == Upgrade {
 		return s
 	}
 	free := s.over(ctx, i, ctx.Time)

@@ -72,7 +72,7 @@ func (f Fault) Erases() bool {
 
 // suits reports whether a fault of kind k can fall at t. Only crashes can fall between two steps
 // of their victim.
-func (t Trigger) suits(k Kind) bool { return !t.AtVictim() || k == Kill || k == Power }
+func (t Trigger) suits(k Kind) bool { return !t.AtVictim() && k != Upgrade || k == Kill || k == Power }
 
 // moment returns a phrase for the event of t, which must be AtVictim.
 func (t Trigger) moment() string {
@@ -87,6 +87,8 @@ func (t Trigger) validate(k Kind) error {
 	switch {
 	case t.On != OnDisk && t.On != OnLeader && t.On != OnLog && t.On != OnSend:
 		return fmt.Errorf("the event %q is unknown: want disk, leader, log or send", t.On)
+	case k == Upgrade:
+		return errors.New("the steps of an upgrade follow each other, so they have no trigger")
 	case !t.suits(k):
 		return fmt.Errorf("only kill and power can fall %s, and %s cannot", t.moment(), k)
 	case t.On != OnSend && t.To != "":

@@ -32,7 +32,10 @@ type turn struct {
 	scale time.Duration
 }
 
-func (t turn) excludes(k Kind) bool { return t.kinds != nil && !slices.Contains(t.kinds, k) }
+// excludes reports whether faults of kind k must wait for another turn. An upgrade goes on in all turns.
+func (t turn) excludes(k Kind) bool {
+	return t.kinds != nil && k != Upgrade && !slices.Contains(t.kinds, k)
+}
 
 // scaleOf returns the typical duration of a fault of kind k in the current turn. Kinds outside the
 // budget are in force most of the time if there are no turns. Their faults are shorter in a turn,

@@ -8,7 +8,7 @@ import (
 )
 
 // kindColours is the number of colours for kinds of faults, --k0 and so on in page.css.
-const kindColours = 20
+const kindColours = 21
 
 // fixedKinds are the kinds of faults that have the first colours, in that order.
 var fixedKinds = []string{

@@ -49,7 +49,7 @@ func sequenceLength(m store.Manifest, h histories.History, script []histories.Op
 }
 
 // following plays a script, in which nodes that lead now take the names of the recorded leaders. Unhealed
-// faults and damaged files hold nodes to their names, so that faults stay within their budget.
+// faults, damaged files and upgrades hold nodes to their names, so that faults stay within their budget.
 type following struct {
 	script  gen.Generator
 	primary string
@@ -111,7 +111,7 @@ func (f *following) holding(op gen.Op) []nemesis.Fault {
 		return f.faults
 	}
 	return slices.DeleteFunc(slices.Clone(f.faults), func(earlier nemesis.Fault) bool {
-		return slices.Contains(f.curing, earlier.ID) && !faultkind.Of(earlier.Kind).Damages
+		return slices.Contains(f.curing, earlier.ID) && !faultkind.Of(earlier.Kind).Lasts
 	})
 }
 
@@ -145,7 +145,7 @@ func (f *following) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	if ev.Process.Nemesis() && ev.F == histories.Cure && ev.Type == histories.OK {
 		next.faults = slices.DeleteFunc(slices.Clone(f.faults), func(fault nemesis.Fault) bool {
 			traits := faultkind.Of(fault.Kind)
-			return fault.ID == doneID(ev) && !traits.Damages && !(f.whole && traits.LeavesTraces())
+			return fault.ID == doneID(ev) && !traits.Lasts && !(f.whole && traits.LeavesTraces())
 		})
 	}
 	return &next

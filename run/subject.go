@@ -96,6 +96,9 @@ func (s realSystem) enough(o health.StatsOptions) health.StatsOptions {
 }
 
 func (s realSystem) aim(faults gen.Generator) gen.Generator {
+	if s.tr.upgradesPartOfGroup() {
+		return faults
+	}
 	return followLeaders(faults, s.tr.Script, s.tr.Manifest.Reigns, s.tr.Target.Primary)
 }
 
@@ -140,7 +143,7 @@ func (tr *Trial) declare(isNew bool) error {
 		return err
 	}
 	tr.System, tr.faults.Pace.Serving = &s, s.Serving()
-	if err := errors.Join(tr.checkAddresses(), tr.checkAnswers(), tr.sequence(0).CheckSystem()); err != nil {
+	if err := errors.Join(tr.checkAddresses(), tr.checkAnswers(), tr.planUpgrade(), tr.sequence(0).CheckSystem()); err != nil {
 		return err
 	}
 	tr.faults.JumpsOnly = true

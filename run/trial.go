@@ -285,7 +285,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	parts = append(parts, tr.variantCheckers()...)
 	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {
-		parts = append(parts, tr.countingRounds(tr.Stats()))
+		parts = append(parts, tr.countingPhases(tr.countingRounds(tr.Stats())))
 		if reads := tr.finalReads(); reads != nil && tr.Manifest.ReadsBack {
 			parts = append(parts, readBackChecker(reads[0].F))
 		}

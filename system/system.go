@@ -123,6 +123,8 @@ type Node struct {
 	// Members and Admin have the commands of the faults membership and maintenance.
 	Members *Members `json:"members,omitempty"`
 	Admin   []Admin  `json:"admin,omitempty"`
+	// Upgrade is the next version of a node or a job, for the fault upgrade. nil: it keeps its version.
+	Upgrade *Upgrade `json:"upgrade,omitempty"`
 
 	After []Dependency `json:"after,omitempty"` // conditions for the first start
 	// Restart means that the process may end by itself, and is started again. Otherwise
@@ -146,6 +148,14 @@ func (n Node) GraceTime() time.Duration { return cmp.Or(time.Duration(n.Grace), 
 
 // BootTime returns Boot or its default.
 func (n Node) BootTime() time.Duration { return cmp.Or(time.Duration(n.Boot), DefaultBoot) }
+
+// Upgrade describes the container that replaces a node in a rolling upgrade. That container has the node's data,
+// names, addresses and other settings. A job with an Upgrade runs once more, before the first node is replaced.
+type Upgrade struct {
+	Image   Image    `json:"image,omitzero"`    // zero: Node.Image
+	Command []string `json:"command,omitempty"` // nil: Node.Command
+	Env     []string `json:"env,omitempty"`     // NAME=value; each replaces the entry of Node.Env with that name
+}
 
 // Dependency is a node, job or bystander that must have started before another one starts.
 type Dependency struct {

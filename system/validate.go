@@ -40,7 +40,11 @@ func (s System) Validate() error {
 		report("job", n, s.companionMistakes(n))
 	}
 	for _, n := range s.Bystanders {
-		report("bystander", n, s.companionMistakes(n))
+		wrong := s.companionMistakes(n)
+		if n.Upgrade != nil {
+			wrong = append(wrong, "only nodes and jobs can be upgraded")
+		}
+		report("bystander", n, wrong)
 	}
 	if s.Client != nil && s.Client.In != nil {
 		n := *s.Client.In

@@ -59,7 +59,9 @@ func (t Target) Guarantees(workload string, flags map[string]string, kinds []str
 			continue
 		}
 		for _, k := range kinds {
-			if !slices.Contains(p.Under, nemesis.Kind(k)) {
+			// The user who names a next version claims that it is compatible. An upgrade then asks no more than a shutdown.
+			likeStop := k == string(nemesis.Upgrade) && slices.Contains(p.Under, nemesis.Stop)
+			if !slices.Contains(p.Under, nemesis.Kind(k)) && !likeStop {
 				return nil
 			}
 		}

@@ -3,12 +3,13 @@ package targets
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
 
 // Offered returns the kinds of faults that a user can ask for by name. These are t.Faults. A real
-// system is also offered faults of clocks, files and connections, and those that request an operation of t.Admin.
+// system is also offered faults of clocks, files and connections, upgrades, and the faults that request an operation of t.Admin.
 func (t Target) Offered() []nemesis.Kind {
 	if t.System == nil {
 		return slices.DeleteFunc(slices.Clone(t.Faults), func(k nemesis.Kind) bool { return slices.Contains(nemesis.RealKinds, k) })
@@ -17,9 +18,12 @@ func (t Target) Offered() []nemesis.Kind {
 }
 
 // promisedBy returns the kinds of faults that a user's system promises to survive. The declaration
-// of an administrative operation is such a promise.
+// of an administrative operation or of a next version is such a promise.
 func promisedBy(s system.System, admin []nemesis.Admin) []nemesis.Kind {
 	kinds := sortedKinds(SystemFaults, requesting(admin))
+	if upgrade.Declared(s) {
+		kinds = sortedKinds(kinds, []nemesis.Kind{nemesis.Upgrade})
+	}
 	for _, n := range s.Nodes {
 		for _, k := range n.Survives {
 			kinds = sortedKinds(kinds, []nemesis.Kind{nemesis.Kind(k)})

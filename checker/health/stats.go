@@ -229,7 +229,7 @@ func (s *stats) faults(h histories.History) {
 			}
 			verified++
 			p := v.Certainly
-			if s.blackout(v) || v.Traits().Damages { // damage outlasts its cure
+			if s.blackout(v) || v.Traits().Lasts {
 				p.To = histories.Never
 			}
 			if kind == "maintenance" && len(s.o.Serving) > 0 { // a real system's command is confirmed only when it has ended

@@ -20,6 +20,7 @@ BUG = os.environ["BUG"]
 if BUG not in ("none", "check-then-act", "key-outside", "blind-retry", "dual-write", "stuck-breaker", "no-keys", "stale-pool",
                "late-commit"):
     sys.exit(f"BUG={BUG}: want none, or one of the defects at the top of service.py")
+AMOUNT = "cents" if os.environ.get("VERSION") == "2" else "amount"  # the name of a column, see migrate.sh
 DATABASE = "host=db user=postgres connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1"
 signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
 
@@ -90,7 +91,7 @@ def pay(account: str, key: str, amount: int) -> Any:
             sql("SELECT pg_advisory_xact_lock(hashtext(%s))", key)
         if (known := sql("SELECT payment FROM keys WHERE key = %s", key)) and BUG != "no-keys":
             return known[0][0]
-        [[payment]] = sql("INSERT INTO payments VALUES (DEFAULT, %s, %s, %s) RETURNING id", account, key, amount)
+        [[payment]] = sql(f"INSERT INTO payments (account, key, {AMOUNT}) VALUES (%s, %s, %s) RETURNING id", account, key, amount)
         if BUG != "dual-write":
             sql("INSERT INTO outbox VALUES (%s, %s)", payment, account)
         if BUG == "key-outside":  # the lock is kept, so that only a fault shows the defect
@@ -108,7 +109,7 @@ def statement(account: str, what: str) -> Any:
     if what == "charges":
         return bank(account)
     with transaction() as sql:
-        return sql("SELECT id, key, amount FROM payments WHERE account = %s", account)
+        return sql(f"SELECT id, key, {AMOUNT} FROM payments WHERE account = %s", account)
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

@@ -49,10 +49,10 @@ func (c *Count) Verified(id string, f outage.Fault) *Count {
 	return next
 }
 
-// Curing returns c after an attempt to cure the fault with that id has begun. A damaged file outlasts its cure.
+// Curing returns c after an attempt to cure the fault with that id has begun. A damaged file or a new version outlasts its cure.
 func (c *Count) Curing(id string) *Count {
 	for _, k := range c.kinds {
-		if i := slices.Index(k.inForce, id); i >= 0 && !faultkind.Of(k.name).Damages {
+		if i := slices.Index(k.inForce, id); i >= 0 && !faultkind.Of(k.name).Lasts {
 			return c.changed(k.name, func(k *kind) { k.inForce = slices.Delete(slices.Clone(k.inForce), i, i+1) })
 		}
 	}
@@ -107,12 +107,12 @@ func (c *Count) Enough(name string) bool {
 	})
 }
 
-// CountsAfter reports whether the successes after the cure of f count for its kind. They do if f damages a file. They also
+// CountsAfter reports whether the successes after the cure of f count for its kind. They do if its effect lasts. They also
 // do if f silences all nodes that have served, since no operation can succeed during such a fault.
 func (c *Count) CountsAfter(f outage.Fault) bool {
 	victims := f.Victims()
 	spared := slices.ContainsFunc(c.served, func(node string) bool { return !slices.Contains(victims, node) })
-	return faultkind.Of(f.Kind).Damages || len(c.serving) > 0 && silences(f) && !spared
+	return faultkind.Of(f.Kind).Lasts || len(c.serving) > 0 && silences(f) && !spared
 }
 
 func silences(f outage.Fault) bool {

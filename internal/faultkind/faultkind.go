@@ -9,6 +9,8 @@ type Traits struct {
 	Halts bool
 	// Ends means that the victims' processes end, and restart at the cure.
 	Ends bool
+	// Graceful means that the victims get their stop signal, and time to end by themselves.
+	Graceful bool
 	// Links means that the fault acts on messages between nodes.
 	Links bool
 	// Cuts means that no message passes the affected links.
@@ -28,6 +30,8 @@ type Traits struct {
 	Files bool
 	// Damages means that the fault leaves damaged data, which its cure does not repair.
 	Damages bool
+	// Lasts means that the fault changes its victims for good, so that operations after its cure still test it.
+	Lasts bool
 	// RealOnly means that only real systems in containers can be given the fault, and only by name.
 	RealOnly bool
 
@@ -44,17 +48,18 @@ var table = map[string]Traits{
 	"reorder":     {Links: true, Help: "later messages overtake some messages to the node"},
 	"client":      {Clients: true, Help: "the node is cut off from clients only"},
 	"kill":        {Halts: true, Ends: true, Help: "the process crashes by SIGKILL, and restarts later; the page cache survives"},
-	"stop":        {Halts: true, Ends: true, Help: "the process is asked to end, may finish its step, and restarts later"},
+	"stop":        {Halts: true, Ends: true, Graceful: true, Help: "the process is asked to end, may finish its step, and restarts later"},
 	"power":       {Halts: true, Ends: true, Help: "a power loss: the node is killed, and loses all unsynced writes"},
 	"pause":       {Halts: true, Help: "the process is suspended, and keeps its memory"},
 	"clock":       {Skews: true, Help: "the node's clocks jump, strobe or drift; in a real system the time of day jumps"},
 	"membership":  {Halts: true, Admin: true, Help: "the node leaves the group, and joins it again"},
 	"maintenance": {Admin: true, Help: "an administrator requests an operation, such as a leadership transfer or a shard split"},
 	"disk":        {Halts: true, Files: true, RealOnly: true, Help: "syncs are slow or stall, writes or syncs fail, or the disk is full"},
-	"corrupt":     {Halts: true, Ends: true, Files: true, Damages: true, RealOnly: true, Help: "the node is killed, and one of its files is damaged; always in the same minority"},
+	"corrupt":     {Halts: true, Ends: true, Files: true, Damages: true, Lasts: true, RealOnly: true, Help: "the node is killed, and one of its files is damaged; always in the same minority"},
 	"reset":       {Connections: true, RealOnly: true, Help: "some messages reset their TCP connection instead of arriving"},
 	"reply-loss":  {Connections: true, RealOnly: true, Help: "some requests arrive, but their replies are lost"},
 	"blackhole":   {Connections: true, RealOnly: true, Help: "open TCP connections are silently dead, while new ones work"},
+	"upgrade":     {Halts: true, Ends: true, Graceful: true, Lasts: true, RealOnly: true, Help: "one node after the other is shut down, and starts in its next version"},
 }
 
 // Of returns the traits of a kind. An unknown kind, as in the history of another tool, has none.

@@ -107,7 +107,7 @@ func (t *Timeline) Halted(node string) Periods[int] {
 		for _, other := range faults {
 			switch {
 			case f.Traits().Ends || !other.Traits().Ends || other.Possibly.To < f.Inject:
-			case other.Kind == "stop":
+			case other.Traits().Graceful:
 				halt.To = min(halt.To, other.Inject)
 			default:
 				halt.To = min(halt.To, orNever(other.Cure))

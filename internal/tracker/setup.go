@@ -25,6 +25,9 @@ func versions(m store.Manifest, declared system.System) (lines []string) {
 	nodes := map[string][]system.Node{}
 	for _, n := range declared.Nodes {
 		text := image(n.Image)
+		if n.Upgrade != nil {
+			text += ". Next version: " + cmp.Or(image(n.Upgrade.Image), "the same image")
+		}
 		if nodes[text] == nil && text != "" {
 			images = append(images, text)
 		}

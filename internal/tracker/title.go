@@ -69,5 +69,6 @@ var faultWords = map[string]struct{ noun, note string }{
 	"reset":       {"connection resets", ""},
 	"reply-loss":  {"lost replies", ""},
 	"blackhole":   {"silently dead connections", ""},
+	"upgrade":     {"a rolling upgrade", "An upgraded node gets its stop signal, and then a new container with the same volumes, names and addresses."},
 	"asynchrony":  {"lost, late or repeated messages", ""},
 }

@@ -82,7 +82,7 @@ func (e *evidence) verifiedWith(fits func(nemesis.Kind, faultkind.Traits) bool) 
 func (e *evidence) keyApart() (bool, string) {
 	const advice = "--nemesis reset,kill"
 	faults := e.verifiedWith(func(k nemesis.Kind, t faultkind.Traits) bool {
-		endsAbruptly := t.Ends && k != nemesis.Stop // a stop lets the node finish its requests
+		endsAbruptly := t.Ends && !t.Graceful // a stop lets the node finish its requests
 		return endsAbruptly || t.Cuts || t.Connections
 	})
 	for repeat := range e.repeats(idempotent.AfterUnknown) {

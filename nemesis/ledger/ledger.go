@@ -133,7 +133,7 @@ func Except(faults []nemesis.Fault, id string) []nemesis.Fault {
 }
 
 // Ending lists the kinds of faults that end the processes of their victims.
-var Ending = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.Corrupt}
+var Ending = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.Corrupt, nemesis.Upgrade}
 
 // TakesDown reports whether faults of kind k end the processes of their victims.
 func TakesDown(k nemesis.Kind) bool { return slices.Contains(Ending, k) }

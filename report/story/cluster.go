@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/rollout"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -17,9 +18,10 @@ type cluster struct {
 	Run
 	h        histories.History
 	line     *timeline.Timeline
-	known    map[string]bool   // names of the nodes
-	roles    []role            // in the order of the history
-	outages  []outage          // in the order of the history
+	known    map[string]bool // names of the nodes
+	roles    []role          // in the order of the history
+	outages  []outage        // in the order of the history
+	versions rollout.Versions
 	nemesis  []int             // ops of the nemesis
 	failed   []int             // clients' completions of the type fail
 	named    map[string]string // nodes that the explanation has mentioned, with the role that it gave them
@@ -45,7 +47,7 @@ type outage struct {
 
 func newCluster(r Run) *cluster {
 	h := r.History
-	c := &cluster{Run: r, h: h, line: timeline.Of(h), known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]string{}}
+	c := &cluster{Run: r, h: h, line: timeline.Of(h), versions: rollout.In(h), known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]string{}}
 	for _, crash := range c.line.Crashes {
 		c.outages = append(c.outages, outage{decode[histories.Crash](h.Value(crash.From)), crash.Node, crash.From, crash.To, false})
 		c.roles = append(c.roles, role{node: crash.Node, op: crash.From})

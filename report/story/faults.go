@@ -94,7 +94,7 @@ func (s *scene) calm() string {
 	return "No fault had been injected until then"
 }
 
-// injected returns the faults, except those that failed and those that crash records tell better.
+// injected returns the faults, except those that failed and those that records of crashes or versions tell better.
 func (s *scene) injected() (all []disturbance) {
 	for _, iv := range s.line.Faults {
 		if !s.matters(iv.Inject) || iv.Failed {
@@ -113,7 +113,7 @@ func (s *scene) injected() (all []disturbance) {
 			s.outages[next].Kind == iv.Kind && s.outages[next].crash <= d.to && slices.Contains(f.Targets, s.outages[next].node)) {
 			continue
 		}
-		if toldAsDamage(iv) {
+		if toldAsDamage(iv) || f.Kind == nemesis.Upgrade && iv.Verified {
 			continue
 		}
 		d.mild = !iv.Verified || f.Kind != nemesis.Partition && f.Kind != nemesis.Pause && !faultkind.Of(f.Kind).Connections
@@ -128,7 +128,7 @@ func (s *scene) injected() (all []disturbance) {
 		}
 		all = append(all, d)
 	}
-	return all
+	return append(all, s.migrations()...)
 }
 
 // specOf returns as much of the description of f as is well-formed.
@@ -241,7 +241,7 @@ func (s *scene) downtimes() (all []outage) {
 func (s *scene) joins(group []outage, o outage) bool {
 	return len(group) < opsMax && !slices.ContainsFunc(group, func(g outage) bool {
 		return g.Kind != o.Kind || g.node == o.node || g.restart < o.crash || s.between(g.crash, o.crash) > together ||
-			s.back(g.restart) != s.back(o.restart)
+			s.back(g.restart) != s.back(o.restart) || s.upgradedIn(g) != s.upgradedIn(o)
 	})
 }
 
@@ -252,6 +252,9 @@ func (s *scene) back(restart int) bool { return restart != histories.Never && s.
 func (s *scene) crashVerb(o outage) string {
 	if s.exitedDamaged(o) {
 		return "refused to run with a damaged file (" + clip(o.Kind, 30) + ")"
+	}
+	if version := s.upgradedIn(o); version != "" {
+		return cmp.Or(crashVerbs[o.Kind], "was down") + " for the upgrade to " + version
 	}
 	return cmp.Or(crashVerbs[o.Kind], strings.TrimSuffix("crashed ("+clip(o.Kind, 30)+")", " ()"))
 }

@@ -74,7 +74,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	whole, explained := sentences(s.measured(damage).wholeDamage()), s.toldAs()
 	told := s.events(templates[explained.Kind])
 	told = append(told, s.fromLogs()...)
-	told = append(told, slices.Concat(sentences(s.damages()), s.faults())...)
+	told = append(told, slices.Concat(sentences(s.damages()), s.faults(), sentences(s.versionsThen()))...)
 	rule := r.rule(explained)
 	if rule != "" {
 		rule = "The broken rule (" + clip(s.Kind, 60) + "): " + rule

@@ -145,6 +145,8 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			more.add(longer)
 		case fact.NoTraffic.In(a.Facts):
 			more.say("the nodes' logs, which may show why they do not talk to each other")
+		case a.Kind == "fault-not-verified:upgrade":
+			more = slices.Insert(more, 0, tip{text: "the logs of the jobs and nodes, which may show why the first step of the upgrade failed"})
 		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
 			more.say("init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
 		case family == "fault-not-verified" && !tr.Place.InProcess():

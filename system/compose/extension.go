@@ -50,7 +50,7 @@ func (r *reader) extend(s *service, n *system.Node) {
 	if all.value == nil {
 		return
 	}
-	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "shared", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin", "answers-within") {
+	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "shared", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin", "answers-within", "upgrade") {
 		switch key {
 		case "port":
 			if !s.statesNoPort() {
@@ -68,6 +68,8 @@ func (r *reader) extend(s *service, n *system.Node) {
 			n.Members = v.membership()
 		case "admin":
 			n.Admin = v.admin()
+		case "upgrade":
+			n.Upgrade = v.upgrade()
 		case "data":
 			n.Data = v.directories()
 		case "clients":

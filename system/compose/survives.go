@@ -15,6 +15,7 @@ func (v setting) survived() []string {
 		v.want(err == nil, "kinds of faults, such as [clock, disk, corrupt], but there is no fault "+name)
 		v.want(!slices.Contains([]nemesis.Kind{nemesis.Membership, nemesis.Maintenance}, k),
 			"a list without "+name+", which the commands in x-torture.members or x-torture.admin already promise")
+		v.want(k != nemesis.Upgrade, "a list without upgrade. Name the next version in x-torture.upgrade instead")
 	}
 	return kinds
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -138,6 +139,9 @@ func (images Images) addSystem(ctx context.Context, bundle pod.Bundle, s system.
 	var ids []string
 	for _, n := range slices.Concat(s.Nodes, s.Jobs, s.Bystanders) {
 		ids = append(ids, n.Image.ID)
+		if n.Upgrade != nil {
+			ids = append(ids, upgrade.Next(n).Image.ID)
+		}
 	}
 	if s.Client != nil && s.Client.In != nil {
 		ids = append(ids, s.Client.In.Image.ID)

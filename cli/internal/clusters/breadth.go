@@ -56,7 +56,7 @@ func alternate[T any](a, b []T) (all []T) {
 const roleLeader, roleFollower = "leader", "follower"
 
 // wantedFaults returns each kind of fault of the hunt, followed by that kind at each service or role. It omits
-// these if the user has chosen the victims. It also omits them for commands and corruptions, which choose victims by rules of their own.
+// these if the user has chosen the victims. It also omits them for commands, corruptions and upgrades, which choose victims by rules of their own.
 func (p *Plan) wantedFaults() (all []hunts.Fault) {
 	if len(p.given.Nemesis) == 0 {
 		return nil
@@ -87,7 +87,7 @@ func (p *Plan) wantedFaults() (all []hunts.Fault) {
 	for _, kind := range p.given.Nemesis {
 		all = append(all, hunts.Fault{Kind: kind})
 		traits := faultkind.Of(kind)
-		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Damages {
+		if p.given.Aim != "" || p.given.Sequence != "" || traits.Admin || traits.Lasts {
 			continue
 		}
 		for _, role := range roles {

@@ -64,6 +64,7 @@ const slowSync = 30 * time.Millisecond
 
 // allLeads has the most common defects first. A hunt from the seed 0 tries them in this order.
 var allLeads = []lead{
+	{needs: nemesis.Upgrade, loses: true, nodes: replicated},
 	{defect: workload.CutOffAnswers, needs: nemesis.Partition, aim: atLeader},
 	{defect: workload.NoSync, narrow: workload.LateSync, needs: nemesis.Power, aim: atAll, busy: true, local: true, loses: true, weight: 2},
 	{defect: workload.MemoryOnly, needs: nemesis.Kill, aim: atAll, busy: true, brief: true, loses: true},
@@ -108,12 +109,12 @@ var allLeads = []lead{
 }
 
 // adapt returns l for the target and the given settings, and reports whether they allow it. A planted
-// bug has faults of its own.
+// bug has faults of its own. A sequence leaves no room for the steps of an upgrade.
 func (p *Plan) adapt(l lead) (lead, bool) {
 	has := func(k nemesis.Kind) bool { return slices.Contains(p.given.Nemesis, string(k)) }
 	lacksKind := slices.ContainsFunc(l.only, func(k nemesis.Kind) bool { return !has(k) })
 	lacksVariant := l.variants != nil && len(p.workloadsWith(l.variants, p.given)) == 0
-	if lacksKind || lacksVariant {
+	if lacksKind || lacksVariant || l.sequence != "" && has(nemesis.Upgrade) {
 		return l, false
 	}
 	if l.sequence != "" || p.given.Sequence != "" {
@@ -195,7 +196,7 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		}
 		return m
 	}
-	m.Nemesis = p.givenKinds(append([]nemesis.Kind{l.needs, l.helps}, l.only...)...)
+	m.Nemesis = p.givenKinds(append([]nemesis.Kind{l.needs, l.helps, nemesis.Upgrade}, l.only...)...)
 	if m.Aim = cmp.Or(m.Aim, l.aim); l.stopsAll() {
 		m.Budget = atAll
 	}

@@ -187,7 +187,8 @@ func (p *Plan) free(seed uint64, r *rand.Rand) store.Manifest {
 	bug, _ := p.target.Bug(m.Bug)
 	order, drawn := r.Perm(len(p.given.Nemesis)), 1+r.IntN(kindsMax)
 	for i, k := range p.given.Nemesis {
-		if needed := slices.Contains(bug.Under, nemesis.Kind(k)) || nemesis.Aims(m.Aim, nemesis.Kind(k)); needed || order[i] < drawn {
+		needed := slices.Contains(bug.Under, nemesis.Kind(k)) || nemesis.Aims(m.Aim, nemesis.Kind(k)) || nemesis.Kind(k) == nemesis.Upgrade
+		if needed || order[i] < drawn {
 			m.Nemesis = append(m.Nemesis, k)
 		}
 	}
@@ -257,6 +258,9 @@ func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) sto
 		}
 		if p.real && l.long {
 			m.TimeLimit *= 2
+		}
+		if slices.Contains(m.Nemesis, string(nemesis.Upgrade)) { // the faults need time in each phase, and each step restarts a node
+			m.TimeLimit, m.TimeLimitMax = m.TimeLimit+timeLimit/2, 3*m.TimeLimitMax
 		}
 	}
 	return p.withClientsAndSyncs(m)

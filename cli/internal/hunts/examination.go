@@ -35,6 +35,10 @@ type Examination struct {
 	After   Frequency `json:"after"`   // of the smallest one, without the replay that accepted it
 	Control Frequency `json:"control"` // of a load without faults that lasts at least as long
 	Replays int       `json:"replays"` // in all
+	// OldAlone and NewAlone count the replays of a run with an upgrade in which all nodes had one version throughout.
+	// Replays leaves them out.
+	OldAlone Frequency `json:"old-alone,omitzero"`
+	NewAlone Frequency `json:"new-alone,omitzero"`
 	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
 	SecondTries int `json:"second-tries,omitempty"`
 }
@@ -56,6 +60,7 @@ func (e Examination) String() string {
 	if e.Control.Replays > 0 && e.Control.Failed == 0 {
 		told = append(told, "The same load without faults did not show it in "+plural.Count(e.Control.Replays, "run"))
 	}
+	told = append(told, e.versions()...)
 	if e.SecondTries > 0 {
 		told = append(told, "A second try followed "+plural.Count(e.SecondTries, "failed start"))
 	}
@@ -93,6 +98,33 @@ func (e Examination) rate() string {
 		text += fmt.Sprintf(". A replay takes %v", e.Duration.Round(time.Second))
 	}
 	return text
+}
+
+// versions returns sentences about the replays on one version alone, or nil if there were none. Passed ones point
+// to the upgrade only if most replays with the upgrade have failed.
+func (e Examination) versions() []string {
+	old, next := e.OldAlone, e.NewAlone
+	var counts []string
+	if old.Replays > 0 {
+		counts = append(counts, fmt.Sprintf("in %v on the old version alone", old))
+	}
+	if next.Replays > 0 {
+		counts = append(counts, fmt.Sprintf("in %v on the new version alone", next))
+	}
+	if counts == nil {
+		return nil
+	}
+	told := []string{"It showed " + strings.Join(counts, ", and ")}
+	failed, replays := e.Before.Failed+e.After.Failed, e.Before.Replays+e.After.Replays
+	switch {
+	case old.Failed > 0:
+		return append(told, "So it does not need the upgrade")
+	case next.Failed > 0:
+		return append(told, "So the new version has it even without an upgrade")
+	case len(counts) == 2 && len(e.Faults) > 0 && 2*failed > replays:
+		return append(told, "So the upgrade is its likely cause")
+	}
+	return append(told, "That is too little to tell whether the upgrade is its cause")
 }
 
 // moreTelling returns the examination with the smaller failed schedule, or else a. Either may be nil.

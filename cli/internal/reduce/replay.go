@@ -21,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/targets"
 )
 
 // errHung is the error of a replay that has stopped recording.
@@ -44,32 +45,48 @@ func (r *Run) wait(s Schedule, shown time.Duration) time.Duration {
 type admitted struct {
 	pass   *clusters.Pass
 	number int
+	target targets.Target
 }
 
 // admit implements Search.Admit.
 func (r *Run) admit() bool {
-	pass := r.gate.Enter()
-	if pass != nil {
-		r.replays++
-		r.admitted <- admitted{pass, r.replays}
+	if r.waiting.Load() > 0 {
+		return false
 	}
-	return pass != nil
+	a, ok := r.enter()
+	if ok {
+		r.admitted <- a
+	}
+	return ok
 }
 
-// trial returns the trial of a replay of s, which has that number.
-func (r *Run) trial(c *conduct.Conductor, s Schedule, number int) (*run.Trial, error) {
+// enter admits a replay of the run's own system. ok is false if the machine has no room for it.
+func (r *Run) enter() (a admitted, ok bool) {
+	pass := r.gate.Enter()
+	if pass == nil {
+		return a, false
+	}
+	return admitted{pass, int(r.replays.Add(1)), r.target}, true
+}
+
+// trial returns the trial of a, a replay of s.
+func (r *Run) trial(c *conduct.Conductor, s Schedule, a admitted) (*run.Trial, error) {
 	m := r.manifest
-	m.ID = fmt.Sprint(m.ID, "-", number) // the names of containers derive from it
+	m.ID = fmt.Sprint(m.ID, "-", a.number) // the names of containers derive from it
 	m.TimeLimit, m.Quiet, m.Reigns = s.Limit, s.Quiet, s.Reigns
 	if m.Quiet >= m.TimeLimit {
 		m.Quiet = 0
 	}
-	return c.Trial(r.target, realsystem.WithOnly(m, s.Ops), s.Ops)
+	return c.Trial(a.target, realsystem.WithOnly(m, s.Ops), s.Ops)
 }
 
 // replay implements Search.Replay.
 func (r *Run) replay(search context.Context, s Schedule, whole bool, lingers func()) (Outcome, error) {
-	a := <-r.admitted
+	return r.play(search, <-r.admitted, s, whole, lingers)
+}
+
+// play performs the replay a. Its other parameters are those of Search.Replay.
+func (r *Run) play(search context.Context, a admitted, s Schedule, whole bool, lingers func()) (Outcome, error) {
 	defer a.pass.Leave()
 	// The search's deadline must reach the run as an interrupt. A run takes any other end of its context for a failure.
 	ctx, cut := context.WithCancel(context.WithoutCancel(search))
@@ -85,7 +102,7 @@ func (r *Run) replay(search context.Context, s Schedule, whole bool, lingers fun
 		w.cut = cut
 	}
 	c.Meanwhile = w.begin
-	tr, err := r.trial(&c, s, a.number)
+	tr, err := r.trial(&c, s, a)
 	if err != nil {
 		return Outcome{}, err
 	}

@@ -65,7 +65,8 @@ type Run struct {
 
 	gate     *clusters.Gate
 	admitted chan admitted // from admit to replay
-	replays  int           // that admit has counted
+	replays  atomic.Int64  // that enter has counted
+	waiting  atomic.Int64  // number of replays on one version that wait for room
 	scratch  string        // folder with a store for each replay
 	failed   sync.Map      // has the stores of the replays that have shown the anomaly, unless a message has named them
 	uncut    atomic.Bool   // replays must reach their end
@@ -198,7 +199,12 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 	}
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	controls := r.startVersionControls(limited)
 	res, err := r.search.Shrink(limited)
+	if res.Run == "" { // passed controls would mean nothing
+		cancel()
+	}
+	res.OldAlone, res.NewAlone = controls()
 	failed := res.Run
 	small.Shrinking = res
 	small.Shrinking.Run = "" // until the run is kept

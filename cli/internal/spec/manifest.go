@@ -62,6 +62,9 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 		kinds, _ = nemesis.ParseKinds(s.PromisedFaults(t, place), place.Faults(t))
 		kinds = sequence.Usable(m.Sequence, kinds)
 	}
+	if len(s.System.Upgrades) > 0 && !slices.Contains(kinds, nemesis.Upgrade) {
+		kinds = append(kinds, nemesis.Upgrade)
+	}
 	m.Nemesis = names(kinds)
 	if !s.Given("budget") && s.Schedule == "" {
 		application := realsystem.Dependencies(s.declared.System) != nil
@@ -91,12 +94,14 @@ func checkBounds(m store.Manifest) error {
 }
 
 // PromisedFaults returns the value of --nemesis with all kinds that the system t promises to survive.
-// Faults of connections are among them only if t.Faults has them.
+// Faults of connections and upgrades are among them only if t.Faults has them.
 func (s Spec) PromisedFaults(t targets.Target, place run.Place) string {
 	declared := t.Faults
 	t.Faults = t.Offered()
 	workload, _, _ := strings.Cut(s.Base.Workload, ",")
 	kinds := place.Promised(t, store.Manifest{Workload: workload, Model: s.Base.Model, Flags: t.Stored(s.Modes)})
-	kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return faultkind.Of(k).Connections && !slices.Contains(declared, k) })
+	kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool {
+		return (faultkind.Of(k).Connections || k == nemesis.Upgrade) && !slices.Contains(declared, k)
+	})
 	return cmp.Or(strings.Join(names(kinds), ","), "all")
 }

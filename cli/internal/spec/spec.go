@@ -66,6 +66,7 @@ type Spec struct {
 type System struct {
 	Compose          []string
 	Image            string
+	Upgrades         []string // values of --upgrade
 	Command          []string // replaces that of Image; it follows "--"
 	Env              []string
 	At               []string // addresses of nodes that already run

@@ -104,12 +104,15 @@ func (s Spec) For(d realsystem.Declaration) (Spec, targets.Target) {
 	return s, t
 }
 
-// Amended returns t with the programs and the image that s names.
+// Amended returns t with the programs and the images that s names.
 func (s Spec) Amended(t targets.Target) (_ targets.Target, err error) {
 	if t, err = s.withPrograms(t); err != nil {
 		return t, err
 	}
 	if t, err = realsystem.Amended(t, s.System.Client, s.System.Image); err != nil {
+		return t, err
+	}
+	if t, err = realsystem.WithUpgrades(t, s.System.Upgrades); err != nil {
 		return t, err
 	}
 	return realsystem.WithClientIn(t, s.System.ClientIn, s.System.Client)

@@ -218,6 +218,10 @@ var table = slices.Concat(
 		traits: realOnly | starts,
 		Usage:  "image of all nodes",
 	}, {
+		Name: "upgrade", Value: "[NAME=]IMAGE", field: func(s *Spec) any { return &s.System.Upgrades },
+		traits: realOnly | starts | yields,
+		Usage:  "upgrade the nodes or a service to this image or release, one node at a time; can be repeated",
+	}, {
 		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
 		traits: ownOnly,
 		Usage:  "what a service or a node is: " + treat.Kinds + "; a name can have *",
@@ -312,4 +316,4 @@ func (c Form) MainFlags() []string {
 // RareFlags are the flags that a full page of help lists without a description, the rarest first.
 const RareFlags = "registry pods pod-image engine-image print-job max-ratio max-record binary publish heartbeat twice " +
 	"sequence sync-time service-time cpus quiet-time writeback recovery seed-limit steady verbose env data alive fatal-log " +
-	"dry-run client-in no-shrink variants keys read-share summary latency trigger treat generator judge first timeout schedule interval swarm budget"
+	"upgrade dry-run client-in no-shrink variants keys read-share summary latency trigger treat generator judge first timeout schedule interval swarm budget"

@@ -79,7 +79,11 @@ func (h *clientHost) create(ctx context.Context) (id string, err error) {
 	config := containerConfig(n, cl.Config.Nodes)
 	config.OpenStdin, config.StdinOnce, config.AttachStdin, config.AttachStdout, config.AttachStderr = true, true, true, true, true
 	config.Labels = cl.Labels(engine.RoleClient)
-	if id, err = cl.createPlain(ctx, cl.Name(engine.RoleClient), n, config, &container.HostConfig{LogConfig: container.LogConfig{Type: "none"}}); err != nil {
+	b, err := cl.planPlain(ctx, cl.Name(engine.RoleClient), n, container.LogConfig{Type: "none"})
+	if err != nil {
+		return "", err
+	}
+	if id, err = cl.createPlain(ctx, cl.Name(engine.RoleClient), b, config); err != nil {
 		return "", err
 	}
 	files, err := h.programFiles(ctx, id)

@@ -46,6 +46,8 @@ type companion struct {
 	job  bool
 	id   string // of the container; set before started
 
+	blueprint blueprint // of the container
+
 	started event
 	ready   event       // its probe has succeeded; a job is also ready at its end
 	done    event       // a job has ended with 0
@@ -125,11 +127,12 @@ func (c *companion) prepare(ctx context.Context) error {
 	cl := c.cl
 	n, err := cl.Companions.Inherit(ctx, c.node)
 	if err == nil {
-		config := containerConfig(n, cl.Config.Nodes)
-		config.AttachStdout, config.AttachStderr, config.Labels = true, true, cl.Labels(engine.RoleCompanion)
+		name := cl.Name(engine.RoleCompanion, n.Name)
 		err = cl.Throttle.Do(func() (err error) {
-			c.id, err = cl.createPlain(ctx, cl.Name(engine.RoleCompanion, n.Name), n, config, &container.HostConfig{LogConfig: engineLog})
-			return err
+			if c.blueprint, err = cl.planPlain(ctx, name, n, engineLog); err != nil {
+				return err
+			}
+			return c.create(ctx, name)
 		})
 	}
 	if err == nil {
@@ -139,6 +142,14 @@ func (c *companion) prepare(ctx context.Context) error {
 		return c.errorf("%w", err)
 	}
 	return nil
+}
+
+// create creates a container with that name from c.blueprint.
+func (c *companion) create(ctx context.Context, name string) (err error) {
+	config := containerConfig(c.blueprint.node, c.cl.Config.Nodes)
+	config.AttachStdout, config.AttachStderr, config.Labels = true, true, c.cl.Labels(engine.RoleCompanion)
+	c.id, err = c.cl.createPlain(ctx, name, c.blueprint, config)
+	return err
 }
 
 // runOnce starts the container, and returns its exit code when its log is complete. Meanwhile it

@@ -38,12 +38,12 @@ func applySettings(host *container.HostConfig, n system.Node) error {
 	return engine.ApplySettings(host, n.Engine)
 }
 
-// createPlain creates a container without an agent, which no fault can strike. It has the networks,
-// names, settings, directories and files of n. Its data directories keep their content after its end.
-// name is the engine's name of the container. createPlain completes config and host.
-func (cl *Cluster) createPlain(ctx context.Context, name string, n system.Node, config *container.Config, host *container.HostConfig) (id string, err error) {
+// planPlain fills the volumes of a container for createPlain, and returns its blueprint. The container has the settings,
+// directories and files of n. Its data directories keep their content after its end. The names of its volumes begin with name.
+func (cl *Cluster) planPlain(ctx context.Context, name string, n system.Node, log container.LogConfig) (blueprint, error) {
+	host := &container.HostConfig{LogConfig: log}
 	if err := applySettings(host, n); err != nil {
-		return "", err
+		return blueprint{}, err
 	}
 	var data []mount.Mount
 	for i, dir := range n.Data {
@@ -51,18 +51,25 @@ func (cl *Cluster) createPlain(ctx context.Context, name string, n system.Node, 
 	}
 	f := cl.Storage.planFiles(name, n, data, host)
 	if err := f.fillVolumes(ctx, func(id string) error { return cl.Storage.openToAll(ctx, id, n.Data) }); err != nil {
-		return "", err
+		return blueprint{}, err
 	}
 	host.Mounts = slices.Concat(data, host.Mounts)
+	return f.blueprint(), nil
+}
+
+// createPlain creates a container without an agent, which no fault can strike. It has the networks and names
+// of its node. name is the engine's name of the container. createPlain completes config.
+func (cl *Cluster) createPlain(ctx context.Context, name string, b blueprint, config *container.Config) (id string, err error) {
+	n := b.node
 	config.Hostname = n.Names()[0]
-	created, err := cl.Networks.createConnected(ctx, name, config, host, engine.Attachments(cl.System(), n), n.Names())
+	created, err := cl.Networks.createConnected(ctx, name, config, &b.host, engine.Attachments(cl.System(), n), n.Names())
 	if err != nil {
 		return "", fmt.Errorf("create: %w", err)
 	}
 	if err := cl.checkWarnings(n.Name, created.Warnings); err != nil {
 		return "", err
 	}
-	return created.ID, f.fillRoot(ctx, created.ID)
+	return created.ID, cl.Storage.CopyFiles(ctx, created.ID, b.rootFiles)
 }
 
 // CreateContainer creates a container and its volumes. Close removes them if they have the run's labels,

@@ -201,10 +201,16 @@ func (f *filePlan) bindRootFiles(ctx context.Context) error {
 	return nil
 }
 
-// fillRoot copies the files outside of volumes into the container with that ID.
-func (f *filePlan) fillRoot(ctx context.Context, id string) error {
-	return f.cl.Storage.CopyFiles(ctx, id, f.inRoot)
+// A blueprint describes a container whose volumes have been filled. A later container with the same blueprint
+// finds the volumes as the earlier one has left them.
+type blueprint struct {
+	node      system.Node
+	host      container.HostConfig
+	rootFiles []system.File // the files outside of volumes, which each container gets anew
 }
+
+// blueprint returns the container of f. It must follow fillVolumes.
+func (f *filePlan) blueprint() blueprint { return blueprint{f.node, *f.host, f.inRoot} }
 
 // CopyTime returns the modification time of copied files. It is a whole second before the run by the
 // engine's clock, so that a file which a node has written has another one.

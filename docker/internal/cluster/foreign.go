@@ -37,6 +37,8 @@ type ForeignNode struct {
 	probing   sync.Mutex           // held during a probe for the leader, so that no older answer replaces a newer one
 	refused   bool                 // the log has a wrong answer to that probe; guarded by probing
 	log       *fatalLog
+	blueprint blueprint // of the present container; guarded by containerLock
+	upgraded  atomic.Bool
 
 	awaited atomic.Pointer[probeWait] // nil: the start waits for no probe of this node
 }
@@ -73,10 +75,16 @@ func (m *ForeignNode) Create(ctx context.Context, n system.Node) (err error) {
 		}
 	}
 	host.Mounts = slices.Concat(disks, host.Mounts)
-	if err := m.createNode(ctx, containerConfig(n, m.cl.Config.Nodes), &host); err != nil {
+	return m.createFrom(ctx, f.blueprint())
+}
+
+// createFrom creates the node's container, whose volumes must have their content.
+func (m *ForeignNode) createFrom(ctx context.Context, b blueprint) error {
+	m.blueprint = b
+	if err := m.createNode(ctx, containerConfig(b.node, m.cl.Config.Nodes), &b.host); err != nil {
 		return err
 	}
-	if err := f.fillRoot(ctx, m.NodeID); err != nil {
+	if err := m.cl.Storage.CopyFiles(ctx, m.NodeID, b.rootFiles); err != nil {
 		return m.Errorf("%w", err)
 	}
 	return nil

@@ -39,7 +39,7 @@ type Member struct {
 	Guest     Guest
 	process   histories.Process
 	AgentID   string
-	NodeID    string      // the name of the container instead, if the node is renewable
+	NodeID    string      // the name of the container instead, if the node may get another one
 	NICs      []NIC       // one for each of the node's networks
 	IP        string      // address in the first network
 	published nat.PortMap // ports of the engine's machine that lead to the node

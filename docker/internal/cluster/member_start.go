@@ -157,7 +157,7 @@ func (m *Member) createNode(ctx context.Context, config *container.Config, host 
 	if err != nil {
 		return m.Errorf("create: %w", err)
 	}
-	if !m.Renewable() {
+	if n, _ := cl.System().Node(m.Name); !m.Renewable() && n.Upgrade == nil {
 		m.NodeID = created.ID
 	} else if m.NodeID == "" {
 		m.NodeID = cl.Name(m.Name) // which outlasts the container

@@ -62,6 +62,9 @@ func Resolve(ctx context.Context, s system.System, say func(string)) (system.Sys
 	if err := adoptImages(ctx, slices.Concat(built, others), say, missing); err != nil {
 		return s, Condense(err)
 	}
+	if err := resolveUpgrades(ctx, s, say); err != nil {
+		return s, err
+	}
 	s.Bystanders = withoutBystanders(s.Bystanders, gone)
 	return s, requirePorts(s)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/diskfault"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -66,8 +67,10 @@ func resolve(ctx context.Context, tr *run.Trial, say func(string)) (system.Syste
 	if tr.Manifest.SyncTime > 0 && !slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return len(n.Data) > 0 }) {
 		return s, errors.New("--sync-time needs a data directory, but no node has one. Declare a volume in the compose file, or pass --data")
 	}
-	if line := realsystem.SharedNotice(s, tr.Manifest.Nemesis, tr.Triggers()); line != "" {
-		say(line)
+	for _, line := range []string{realsystem.SharedNotice(s, tr.Manifest.Nemesis, tr.Triggers()), upgrade.Notice(s), upgrade.DataNotice(s)} {
+		if line != "" {
+			say(line)
+		}
 	}
 	for _, line := range realsystem.DiskNotices(tr.Manifest) {
 		say(line)

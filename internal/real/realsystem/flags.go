@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/real/upgrade"
+	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -48,6 +50,24 @@ func Amended(t targets.Target, client, image string) (targets.Target, error) {
 			for i := range s.Nodes {
 				s.Nodes[i].Image = system.Image{Ref: image}
 			}
+		}
+	}), err
+}
+
+// WithUpgrades returns t with the next versions that the values of --upgrade name.
+func WithUpgrades(t targets.Target, values []string) (targets.Target, error) {
+	if len(values) == 0 {
+		return t, nil
+	}
+	cast, err := t.Cast(t.Size())
+	if err != nil {
+		return t, err
+	}
+	usual := t.System(targets.Params{Options: node.Options{Flags: t.Defaults()}, Nodes: cast.Names(), Cast: cast})
+	_, err = upgrade.WithFlags(usual, values)
+	return t.Amended(func(s *system.System) {
+		for _, value := range values {
+			*s, _ = upgrade.WithFlags(*s, []string{value}) // a smaller cluster than usual may lack the service
 		}
 	}), err
 }

@@ -62,6 +62,9 @@ func outlineNode(n *system.Node, secrets *secret.Set) {
 	if m := n.Members; m != nil && m.Rejoin != nil {
 		m.Rejoin = &system.Rejoin{}
 	}
+	if u := n.Upgrade; u != nil {
+		u.Command, u.Env, u.Image.Build = nil, nil, nil
+	}
 	revealing := func(pattern string) bool {
 		return slices.ContainsFunc(secrets.Values(), func(value string) bool {
 			return strings.Contains(pattern, value) || strings.Contains(pattern, regexp.QuoteMeta(value))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
@@ -133,6 +134,9 @@ func addSources(to *secret.Sources, n system.Node) {
 	}
 	if m := n.Members; m != nil && m.Rejoin != nil {
 		to.Variables, to.Args = append(to.Variables, m.Rejoin.Env...), append(to.Args, m.Rejoin.Command)
+	}
+	if n.Upgrade != nil {
+		addSources(to, upgrade.Next(n))
 	}
 	if b := n.Image.Build; b != nil {
 		to.Commands = append(to.Commands, b.Context, b.Inline)

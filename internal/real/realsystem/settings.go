@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )
@@ -79,7 +80,9 @@ func keyOf(values map[string]string) string { return strings.Join(shell.Assignme
 func (d Declaration) checkChange(s system.System) error {
 	usual := slices.Concat(d.System.Nodes, d.System.Jobs, d.System.Bystanders)
 	for _, n := range slices.Concat(s.Nodes, s.Jobs, s.Bystanders) {
-		if !slices.ContainsFunc(usual, func(o system.Node) bool { return sameImage(o.Image, n.Image) }) {
+		if !slices.ContainsFunc(usual, func(o system.Node) bool {
+			return sameImage(o.Image, n.Image) && sameImage(upgrade.Next(o).Image, upgrade.Next(n).Image)
+		}) {
 			return fmt.Errorf("service %s has another image than by default, but all runs of a hunt test the same images", n.Role)
 		}
 	}

@@ -1,0 +1,31 @@
+package compose
+
+import (
+	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/system"
+)
+
+// upgrade returns the next version that x-torture.upgrade declares. A string stands for an image.
+func (v setting) upgrade() *system.Upgrade {
+	if v.s.kind == treat.Bystander {
+		v.r.noteOnce("upgrade of "+v.s.Name, v.s.at(v.path...), "service %s is a bystander, so it is not upgraded. To upgrade it, pass --treat %[1]s=internal", v.s.Name)
+		return nil
+	}
+	if _, short := v.value.(string); short {
+		return &system.Upgrade{Image: system.Image{Ref: v.text(), Platform: v.s.Platform}}
+	}
+	var u system.Upgrade
+	for key, m := range v.members("image", "recipe", "command", "environment") {
+		switch key {
+		case "image":
+			u.Image.Ref, u.Image.Platform = m.text(), v.s.Platform
+		case "recipe":
+			u.Image.Recipe, u.Image.Platform = m.recipe(), v.s.Platform
+		case "command":
+			u.Command = m.words()
+		case "environment":
+			u.Env = m.variables()
+		}
+	}
+	return &u
+}
