@@ -65,6 +65,9 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 		if script, err = readFaults(a.limits, s.Schedule, t.With(t.FlagsOf(m.Bug, m.Flags)), &m); err != nil {
 			return nil, nil, err
 		}
+		if len(s.System.Upgrades) > 0 && !slices.Contains(m.Nemesis, string(nemesis.Upgrade)) {
+			return nil, nil, fmt.Errorf("--upgrade: %s has no fault upgrade. Add its steps to the schedule, or leave the flag out", s.Schedule)
+		}
 	}
 	tr, err := a.conductor().Trial(t, m, script)
 	if err != nil {

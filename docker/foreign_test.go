@@ -95,6 +95,12 @@ func TestForeign(t *testing.T) {
 			t.Errorf("the saved disk has %q", files)
 		}
 	})
+	t.Run("upgrade", func(t *testing.T) {
+		foreignUpgrade(t, start(t, cluster(t, func(n *system.Node) {
+			n.Boot, n.Files = 4000*ms, []system.File{{Path: "/data/log", Mode: 0o666}, {Path: "/motto", Content: "mounted"}}
+			n.Upgrade = &system.Upgrade{Image: n.Image, Command: []string{"-tell=/motto"}, Env: []string{"RELEASE=next"}}
+		})))
+	})
 	t.Run("failing disk", func(t *testing.T) {
 		foreignFailingDisk(t, start(t, cluster(t, func(n *system.Node) { n.FatalLogs = []string{"input/output error"} })))
 	})

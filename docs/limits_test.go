@@ -41,6 +41,7 @@ number of keys in '--keys' | {generators/keydist.go keysMax} | Refused.
 schedules
 rate of a 'bandwidth' fault, in bytes per second | {nemesis/kinds.go rateMax} | Refused.
 crashes that follow the first one in a series of crashes | {nemesis/series.go thenMax} | Refused.
+versions of a node in one run | 2 | There are no rollbacks, and no chains of upgrades.
 compose
 size of a compose file or an env file | {system/compose/copy.go bytesMax bytes} | Refused.
 line breaks, commas and brackets in such a file | {system/compose/limits.go marksMax} | Refused.

@@ -38,6 +38,9 @@ func TestSequels(t *testing.T) {
 		}
 	}
 	for first, kinds := range followUps {
+		if first == Upgrade { // it needs a Pace, see TestFollowUpsStrikeTheStartOfANewVersion
+			continue
+		}
 		for _, then := range kinds {
 			if seen[[2]Kind{first, then}] < *seeds/5 {
 				t.Errorf("%s struck a node that came back from %s %d times in %d schedules", then, first, seen[[2]Kind{first, then}], *seeds)

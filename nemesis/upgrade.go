@@ -111,9 +111,16 @@ func (s *schedule) upgradeIsTested() bool {
 }
 
 // upgradeNeedsCalm reports whether other faults must wait. They wait for a migration, since few jobs promise to survive
-// faults. They also wait while a step is overdue for lack of service, so that they cannot be the reason.
+// faults. They also wait while a step is overdue for lack of service, and while an upgraded node is slow to start. So they
+// cannot be the reason if the system never recovers.
 func (s *schedule) upgradeNeedsCalm(ctx gen.Context) bool {
 	u := s.upgrade
+	startsSlowly := func(l kindState) bool {
+		return l.slow && slices.ContainsFunc(l.fault.Targets, func(n string) bool { return slices.Contains(u.replaced, n) })
+	}
+	if u.replaced != nil && slices.ContainsFunc(s.states, startsSlowly) {
+		return true
+	}
 	return u.awaitsMigration() && ctx.Time >= u.due || u.pending() && !s.upgradeMayProceed() && ctx.Time >= u.due.Add(s.rules.interval)
 }
 
@@ -172,10 +179,10 @@ func (s *schedule) noteUpgrade(f Fault, ev gen.Op) *schedule {
 	case f.Kind != Upgrade:
 	case ev.F == histories.Inject:
 		u.failed = ev.Type != histories.OK
-	case ev.Type == histories.OK:
 		if f.Params.Shape == rollout.Replace {
 			u.replaced = slices.Concat(u.replaced, f.Targets)
 		}
+	case ev.Type == histories.OK:
 		u.done, u.service, next.states = u.done+1, u.service.anew(), slices.Clone(s.states)
 		next.planStep(ev.Time.Add(s.rules.interval / 2))
 	}

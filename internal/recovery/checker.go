@@ -45,6 +45,7 @@ func Checker(o Options) checker.Checker {
 		healed, ok := j.line.Healed("membership")
 		if final := checker.EndingOf(h).From; !ok || final == h.Len() || healed > final {
 			j.Skipped("recovery of nodes: there is no final phase after the last cure")
+			j.judgeUpgraded()
 			return j.Result()
 		}
 		j.healed = healed

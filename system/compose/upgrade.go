@@ -1,6 +1,8 @@
 package compose
 
 import (
+	"github.com/compose-spec/compose-go/v2/types"
+
 	"github.com/torture-harness/torture/internal/real/treat"
 	"github.com/torture-harness/torture/system"
 )
@@ -22,10 +24,21 @@ func (v setting) upgrade() *system.Upgrade {
 		case "recipe":
 			u.Image.Recipe, u.Image.Platform = m.recipe(), v.s.Platform
 		case "command":
-			u.Command = m.words()
+			u.Command = m.serviceCommand()
 		case "environment":
 			u.Env = m.variables()
 		}
 	}
 	return &u
+}
+
+// serviceCommand returns the words of a command. As in the key command of a service, a string is split, and gets no shell.
+func (v setting) serviceCommand() []string {
+	if _, isText := v.value.(string); !isText {
+		return v.words()
+	}
+	var words types.ShellCommand
+	err := words.DecodeMapstructure(v.value)
+	v.want(err == nil && len(words) > 0, "a command whose quotes are closed, or a list of its words")
+	return words
 }

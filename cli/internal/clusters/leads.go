@@ -62,9 +62,11 @@ const busyRate = 400
 // slowSync is the time of a sync on a busy hard disk.
 const slowSync = 30 * time.Millisecond
 
+// plainUpgrade is the first lead of a hunt with an upgrade, since half of all failed upgrades need no other fault.
+var plainUpgrade = lead{needs: nemesis.Upgrade, loses: true, nodes: replicated}
+
 // allLeads has the most common defects first. A hunt from the seed 0 tries them in this order.
 var allLeads = []lead{
-	{needs: nemesis.Upgrade, loses: true, nodes: replicated},
 	{defect: workload.CutOffAnswers, needs: nemesis.Partition, aim: atLeader},
 	{defect: workload.NoSync, narrow: workload.LateSync, needs: nemesis.Power, aim: atAll, busy: true, local: true, loses: true, weight: 2},
 	{defect: workload.MemoryOnly, needs: nemesis.Kill, aim: atAll, busy: true, brief: true, loses: true},

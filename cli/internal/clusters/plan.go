@@ -59,7 +59,7 @@ func NewPlan(t targets.Target, variables Variables, given store.Manifest, steady
 		}
 	}
 	p.application = isPlainApplication(t, given)
-	p.leads = alternate(p.possible(p.candidateLeads()), p.possible(p.surveys()))
+	p.leads = alternate(p.possible(append([]lead{plainUpgrade}, p.candidateLeads()...)), p.possible(p.surveys()))
 	p.cycle = p.newCycle()
 	return p, nil
 }

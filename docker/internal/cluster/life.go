@@ -53,8 +53,17 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	if err := waitError(failed); err != nil {
 		return m.Errorf("monitor the node's process: %w", err)
 	}
+	watch := func() { m.watchExit(life, waiting, failed) }
 	if err := m.cl.Engine.ContainerStart(begin, m.NodeID, container.StartOptions{}); err != nil {
-		return m.Errorf("start: %w", err)
+		code, lacksCommand := m.nextLacksCommand(begin)
+		if !lacksCommand {
+			return m.Errorf("start: %w", err)
+		}
+		abandon()
+		forget()
+		<-m.LogSaved
+		m.logRefusal(err)
+		watch = func() { m.RecordExit(life, code) }
 	}
 	m.mu.Lock()
 	m.state = Running
@@ -64,7 +73,7 @@ func (m *Member) Start(ctx context.Context) (err error) {
 		op.Lamport = before
 		m.cl.Out.Put(op, 0)
 	}
-	go m.watchExit(life, waiting, failed)
+	go watch()
 	started()
 	return nil
 }

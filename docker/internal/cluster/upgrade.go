@@ -2,8 +2,12 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
+
+	"github.com/docker/docker/api/types/container"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/internal/real/upgrade"
@@ -41,6 +45,32 @@ func (m *ForeignNode) CreateNext(ctx context.Context) error {
 		m.cl.Out.Put(rollout.Version{Name: m.Name, Version: upgrade.NextVersion(m.Node)}.Op(), 0)
 	}
 	return nil
+}
+
+// nextLacksCommand reports whether a start has failed because the node's next image cannot execute its command. That is a
+// defect of the new version, and counts as an exit with the returned code. Any other failed start may be the engine's fault.
+func (m *Member) nextLacksCommand(ctx context.Context) (code int, ok bool) {
+	const notExecutable, notFound = 126, 127
+	if f, foreign := m.Guest.(*ForeignNode); !foreign || !f.upgraded.Load() {
+		return 0, false
+	}
+	c, err := engine.InspectContainer(ctx, m.cl.Engine, m.NodeID)
+	if err != nil || c.State.Status != container.StateCreated {
+		return 0, false
+	}
+	return c.State.ExitCode, c.State.ExitCode == notExecutable || c.State.ExitCode == notFound
+}
+
+// logRefusal adds the engine's reason for a failed start to the node's log, from which explanations quote.
+func (m *Member) logRefusal(reason error) {
+	log, err := m.Guest.openLog()
+	if err == nil {
+		_, err = fmt.Fprintln(log, reason)
+		err = errors.Join(err, log.Close())
+	}
+	if err != nil {
+		m.cl.Fail(m.Errorf("%w", err))
+	}
 }
 
 // migrations returns the jobs that have a next version. Each follows those on which it depends, directly or not.

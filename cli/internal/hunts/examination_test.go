@@ -1,0 +1,25 @@
+package hunts
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestExaminationBlamesTheUpgradeOnlyWithEvidence(t *testing.T) {
+	passed, failed := Frequency{0, 2}, Frequency{1, 1}
+	for _, c := range []struct {
+		upgraded, old, next Frequency
+		want                string
+	}{
+		{Frequency{3, 4}, passed, passed, "the upgrade is its likely cause"},
+		{Frequency{1, 4}, passed, passed, "too little to tell"},
+		{Frequency{3, 4}, passed, Frequency{}, "too little to tell"},
+		{Frequency{3, 4}, passed, failed, "the new version has it even without an upgrade"},
+		{Frequency{3, 4}, failed, passed, "it does not need the upgrade"},
+	} {
+		e := Examination{Run: "run", Faults: []string{"upgrade of n1"}, After: c.upgraded, OldAlone: c.old, NewAlone: c.next}
+		if !strings.Contains(e.String(), c.want) {
+			t.Errorf("got %q, want %q", e, c.want)
+		}
+	}
+}

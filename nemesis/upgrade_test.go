@@ -1,0 +1,143 @@
+package nemesis
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/rollout"
+)
+
+func upgradePlan(nodes int, others ...Kind) Plan {
+	p := pacedPlan(nodes, append(slices.Clip(others), Upgrade)...)
+	p.Upgrades, p.MinOps, p.Pace.Overtime = append([]string{"migrate"}, p.Nodes...), 10, 2*time.Minute
+	return p
+}
+
+func stepsOf(all []lease) []lease {
+	return slices.DeleteFunc(slices.Clone(all), func(l lease) bool { return l.Kind != Upgrade })
+}
+
+func TestUpgradeTakesAllStepsAmongOtherFaults(t *testing.T) {
+	for seed := range uint64(30) {
+		p := upgradePlan([]int{3, 5}[seed%2], [][]Kind{nil, {Kill, Partition, Pause}, dozen}[seed%3]...)
+		r := newPacedRun(t, seed, p)
+		r.primaries = func(histories.Time) []string { return []string{"n2"} }
+		r.check = func(now histories.Time, inForce []Fault, _ map[string]bool) {
+			if r.inForce = inForce; !p.Budget.Allows(p.Cluster, inForce...) || len(inForce) > 1 && slices.ContainsFunc(inForce, Fault.migrates) {
+				t.Fatalf("seed %d: at %v, these faults overlap: %v", seed, now, inForce)
+			}
+		}
+		all, lastOp := r.play()
+		steps := stepsOf(all)
+		if len(steps) != len(p.Nodes)+3 {
+			t.Fatalf("seed %d: want a migration, each node and two restarts: %v", seed, steps)
+		}
+		var replaced []string
+		for i, step := range steps {
+			if step.Params.Shape == rollout.Replace {
+				replaced = append(replaced, step.Targets...)
+			}
+			if i > 0 && step.from < steps[i-1].over {
+				t.Errorf("seed %d: %v begins before %v is over", seed, step, steps[i-1])
+			}
+		}
+		if want := append(without(p.Nodes, []string{"n2"}), "n2"); !slices.Equal(replaced, want) {
+			t.Errorf("seed %d: replaced %v, want %v", seed, replaced, want)
+		}
+		first, leader, last := steps[0], steps[len(steps)-2], steps[len(steps)-1]
+		if !first.migrates() || first.from < p.TimeLimit/4 || leader.Params.Shape != rollout.Replace || last.Params.Shape != rollout.Restart || lastOp < last.over {
+			t.Errorf("seed %d: a phase lacks its load or its restart; the load ends at %v: %v", seed, lastOp, steps)
+		}
+		whileMixed := func(l lease) bool {
+			return l.Kind != Upgrade && l.Kind.Disabling() && first.over <= l.from && l.from < leader.from
+		}
+		if len(p.Kinds) > 1 && !slices.ContainsFunc(all, whileMixed) {
+			t.Errorf("seed %d: no other fault takes a node of the mixed cluster out of service", seed)
+		}
+	}
+}
+
+func TestFollowUpsStrikeTheStartOfANewVersion(t *testing.T) {
+	struck := map[Kind]int{}
+	for seed := range uint64(25) {
+		all, _ := newPacedRun(t, seed, upgradePlan(3, followUps[Upgrade]...)).play()
+		for _, step := range stepsOf(all) {
+			for _, l := range all {
+				if step.cure <= l.from && l.from < step.over && slices.Equal(l.Targets, step.Targets) {
+					struck[l.Kind]++
+				}
+			}
+		}
+	}
+	if struck[Kill] == 0 || struck[Power] == 0 || struck[Pause] == 0 {
+		t.Errorf("want each kind during some start: %v", struck)
+	}
+}
+
+func TestUpgradeStopsIfTheSystemDoesNotServe(t *testing.T) {
+	r, migrated := newPacedRun(t, 1, upgradePlan(3, Kill)), false
+	r.serves = func(histories.Time) bool {
+		migrated = migrated || r.under(Upgrade)
+		return !migrated
+	}
+	all, lastOp := r.play()
+	if steps := stepsOf(all); len(steps) != 1 || all[len(all)-1].from > steps[0].over+15*time.Second || lastOp > 90*time.Second {
+		t.Errorf("want only the migration, then calm, and an early end, not one at %v: %v", lastOp, all)
+	}
+}
+
+func TestOtherFaultsWaitForASlowNewVersion(t *testing.T) {
+	for seed := range uint64(5) {
+		r := newPacedRun(t, seed, upgradePlan(5, Partition, Delay))
+		r.cureTime = func(f Fault) time.Duration {
+			if f.Kind == Upgrade && f.Params.Shape == rollout.Replace {
+				return 20 * time.Second
+			}
+			return time.Second
+		}
+		all, _ := r.play()
+		for _, step := range stepsOf(all) {
+			if i := slices.IndexFunc(all, func(l lease) bool { return step.cure+slowMin < l.from && l.from < step.over }); i >= 0 {
+				t.Errorf("seed %d: %v begins while %v is starting", seed, all[i], step)
+			}
+		}
+	}
+}
+
+func TestReadsAloneAreNoService(t *testing.T) {
+	var s service
+	succeed := func(f string, times int, inBaseline bool) {
+		for range times {
+			s = s.with(gen.Op{F: f}, inBaseline)
+		}
+	}
+	succeed("read", 100, true)
+	succeed("write", 20, true)
+	succeed("compact", 1, true)
+	s = s.anew()
+	if succeed("read", 100, false); s.suffices(10) {
+		t.Error("reads suffice, although writes used to succeed")
+	}
+	if succeed("write", recentMin, false); !s.suffices(10) {
+		t.Error("a rare request holds up the upgrade")
+	}
+}
+
+func TestImpossibleUpgrades(t *testing.T) {
+	for want, change := range map[string]func(*Plan){
+		"takes n1 out of service": func(p *Plan) { p.Budget = must(ParseBudget("1; n1=none", p.Cluster)) },
+		"it has no aim":           func(p *Plan) { p.Aim = must(ParseAim("upgrade=n1", p.Cluster)) },
+		"they have no trigger":    func(p *Plan) { p.Triggers = map[Kind]Trigger{Upgrade: {On: OnLeader}} },
+		"needs a real system":     func(p *Plan) { p.Pace = nil },
+	} {
+		p := upgradePlan(3)
+		change(&p)
+		if err := p.Validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
