@@ -53,8 +53,9 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 	return &next
 }
 
-// Lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded, and an unfinished upgrade. If there are none,
+// Lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded. If there are none,
 // but fewer than Pace.Enough have succeeded in all, it returns all kinds. Package run calls it before Prolong.
+// The kind upgrade is lacking until the system has served after its last step.
 func (s *schedule) Lacking() (kinds []Kind) {
 	for _, k := range s.rules.kinds {
 		if !s.exposure.Enough(string(k)) || k == Upgrade && !s.upgradeIsTested() {

@@ -146,6 +146,10 @@ func (s *schedule) upgradeIsStuck(ctx gen.Context) bool {
 func (s *schedule) upgradeStep(ctx gen.Context, i int, sc clusterState) (f Fault, ok bool) {
 	u := s.upgrade
 	f = Fault{Kind: Upgrade, Params: Params{Shape: u.steps[u.done]}}
+	// A follow-up may have struck the latest victim during its start, so that its new version has not answered yet.
+	if n := len(u.replaced); n > 0 && slices.Contains(halted(sc.inForce), u.replaced[n-1]) {
+		return f, false
+	}
 	victims := sc.upgrading()
 	switch f.Params.Shape {
 	case rollout.Migrate:

@@ -38,6 +38,12 @@ func TestUpgradeTakesAllStepsAmongOtherFaults(t *testing.T) {
 		}
 		var replaced []string
 		for i, step := range steps {
+			haltsLatest := func(l lease) bool {
+				return l.Kind.halting() && l.from < step.from && step.from < l.over && slices.Contains(l.Targets, replaced[len(replaced)-1])
+			}
+			if replaced != nil && slices.ContainsFunc(all, haltsLatest) {
+				t.Errorf("seed %d: %v begins while the latest victim is halted", seed, step)
+			}
 			if step.Params.Shape == rollout.Replace {
 				replaced = append(replaced, step.Targets...)
 			}
@@ -100,6 +106,9 @@ func TestOtherFaultsWaitForASlowNewVersion(t *testing.T) {
 			return time.Second
 		}
 		all, _ := r.play()
+		if steps := len(stepsOf(all)); steps < 5 || len(all) < steps+5 {
+			t.Fatalf("seed %d has too few faults: %v", seed, all)
+		}
 		for _, step := range stepsOf(all) {
 			if i := slices.IndexFunc(all, func(l lease) bool { return step.cure+slowMin < l.from && l.from < step.over }); i >= 0 {
 				t.Errorf("seed %d: %v begins while %v is starting", seed, all[i], step)

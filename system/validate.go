@@ -124,6 +124,9 @@ func (n Node) mistakes() (all []string) {
 	if n.Image == (Image{}) && n.Address == "" {
 		wrong("it has no image: name one, or give a recipe")
 	}
+	if u := n.Upgrade; u != nil && u.Image.Ref == "" && u.Image.Recipe != nil && len(n.Entrypoint)+len(n.Command)+len(u.Command) == 0 {
+		wrong("its next version is built from a recipe, and has no command: declare one")
+	}
 	if n.Portless && (!n.Internal || n.Port != 0) {
 		wrong("it is declared without a port, so it must be internal and have none")
 	}

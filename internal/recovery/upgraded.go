@@ -21,12 +21,13 @@ func (j judge) judgeUpgraded() {
 		return
 	}
 	for _, f := range j.line.Faults {
-		if f.Over < 0 || f.CuredWell || !f.Traits().Ends {
+		silent := j.silentAfter(f)
+		if silent == nil {
 			continue
 		}
 		silence := j.calmBefore(f)
 		for _, v := range versions.At(f.Over) {
-			if v.Next == "" && silence > j.Recovery && j.silentFrom(f.Over, v.Name) && !j.damaged(v.Name) {
+			if v.Next == "" && silence > j.Recovery && slices.Contains(silent, v.Name) && !j.damaged(v.Name) {
 				j.With(fact.Nodes.Are(v.Name)).Addf(noRecovery, []int{j.line.Started(v.Name, f.Over), f.Over},
 					"%s did not answer the probe alive in its new version, even after %v without any other fault. If it needs longer to start, declare a longer boot time",
 					v.Name, silence.Round(time.Second))
@@ -42,6 +43,8 @@ func (j judge) calmBefore(f timeline.Fault) time.Duration {
 	for _, other := range j.line.Faults {
 		switch {
 		case other.Inject == f.Inject, other.Failed:
+		case j.silentAfter(other) != nil: // torture has undone that fault too
+			from = max(from, other.Cure)
 		case !other.CuredWell:
 			return 0
 		default:
@@ -51,20 +54,31 @@ func (j judge) calmBefore(f timeline.Fault) time.Duration {
 	return (j.h.Time(f.Over) - j.h.Time(from)).Duration()
 }
 
-// silentFrom reports whether the cure that completes with op i found the node down, and no request has succeeded there since.
-func (j judge) silentFrom(i int, node string) bool {
-	type check struct {
-		Node, Want string
-		OK         bool
-	}
-	var evidence struct{ Checks []check }
-	if json.Unmarshal(j.h.Value(i), &evidence) != nil || !slices.Contains(evidence.Checks, check{node, "not down", false}) {
-		return false
-	}
-	for ; i < j.h.Len(); i++ {
-		if j.h.Process(i).Client() && j.h.Type(i) == histories.OK && j.h.Node(i) == node {
-			return false
+// silentAfter returns the nodes that did not answer at the last attempt to cure f, a crash or a pause, and have served no request since.
+func (j judge) silentAfter(f timeline.Fault) (nodes []string) {
+	var evidence struct {
+		Checks []struct {
+			Node, Want string
+			OK         bool
 		}
 	}
-	return true
+	if f.Over < 0 || f.CuredWell || json.Unmarshal(j.h.Value(f.Over), &evidence) != nil {
+		return nil
+	}
+	for _, c := range evidence.Checks {
+		if !c.OK && (c.Want == "not down" || c.Want == "not paused") && !j.servedAfter(f.Over, c.Node) {
+			nodes = append(nodes, c.Node)
+		}
+	}
+	return nodes
+}
+
+// servedAfter reports whether a request has succeeded at the node after op i.
+func (j judge) servedAfter(i int, node string) bool {
+	for ; i < j.h.Len(); i++ {
+		if j.h.Process(i).Client() && j.h.Type(i) == histories.OK && j.h.Node(i) == node {
+			return true
+		}
+	}
+	return false
 }

@@ -104,12 +104,13 @@ func judge(t *testing.T, h histories.History) checker.Result {
 
 func TestSilentNewVersionNeedsItsTime(t *testing.T) {
 	for words, blamed := range map[string]bool{
-		"write hang:n1 wait give-up":         true,
-		"write hang:n1 kill:n2 wait give-up": true,
-		"write hang:n1 give-up":              false,
-		"write hang:n1 wait":                 false,
-		"write hang:n1 wait kill:n2 give-up": false,
-		"write hang:n1 wait give-up read":    false,
+		"write hang:n1 wait give-up":                 true,
+		"write hang:n1 kill:n2 wait give-up":         true,
+		"write hang:n1 give-up hang:n2 wait give-up": true,
+		"write hang:n1 give-up":                      false,
+		"write hang:n1 wait":                         false,
+		"write hang:n1 wait kill:n2 give-up":         false,
+		"write hang:n1 wait give-up read":            false,
 	} {
 		if r := judge(t, history(t, words)); (r.Verdict == checker.Invalid) != blamed {
 			t.Errorf("%s: %s %v", words, r.Verdict, r.Anomalies)

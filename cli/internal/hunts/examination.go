@@ -121,7 +121,7 @@ func (e Examination) versions() []string {
 		return append(told, "So it does not need the upgrade")
 	case next.Failed > 0:
 		return append(told, "So the new version has it even without an upgrade")
-	case len(counts) == 2 && len(e.Faults) > 0 && 2*failed > replays:
+	case len(counts) == 2 && 2*failed > replays:
 		return append(told, "So the upgrade is its likely cause")
 	}
 	return append(told, "That is too little to tell whether the upgrade is its cause")

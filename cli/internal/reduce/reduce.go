@@ -23,6 +23,7 @@ type Outcome struct {
 	Injected int    // the number of faults that began before the anomaly showed
 	Cut      bool   // the replay was ended as soon as the anomaly was certain
 	Unclear  bool   // the replay has neither shown the anomaly nor passed, as on an overloaded machine
+	Valid    bool   // the replay has had no anomaly at all, and was not vacuous
 }
 
 // A failedStart is the error of a replay that ended before its first operation. Only such a replay is repeated.

@@ -121,6 +121,7 @@ func (r *Run) play(search context.Context, a admitted, s Schedule, whole bool, l
 	named := troubled || o != nil && o.RemovalError != "" // the remedy in the message needs the run's directory
 	if o != nil {
 		if found, ok := r.shownIn(o); ok {
+			r.repeated.Store(true)
 			if !named {
 				r.failed.Store(c.Store, true)
 			}
@@ -131,7 +132,7 @@ func (r *Run) play(search context.Context, a admitted, s Schedule, whole bool, l
 		if w.wasCut { // another anomaly of the same kind has ended it, or the symptom shows only later
 			r.uncut.Store(true)
 		}
-		outcome := Outcome{Unclear: o == nil || troubled || r.unclear(s, o)}
+		outcome := Outcome{Unclear: o == nil || troubled || r.unclear(s, o), Valid: o != nil && o.Verdict == checker.Valid}
 		if named {
 			return outcome, nil
 		}
@@ -163,7 +164,7 @@ func (r *Run) wants(kind string) bool {
 // unclear reports whether o, a replay of s without the wanted symptom, is no evidence against that symptom either. A replay
 // without faults is none if it has the wanted kind of anomaly in another shape.
 func (r *Run) unclear(s Schedule, o *conduct.Outcome) bool {
-	return o.Cut() != "" || o.Verdict == checker.Unknown || slices.ContainsFunc(o.Result.ExcusedKinds, r.wants) ||
+	return o.Cut() != "" || o.Verdict == checker.Unknown || missedStep(o.History) || slices.ContainsFunc(o.Result.ExcusedKinds, r.wants) ||
 		len(s.Ops) == 0 && slices.ContainsFunc(run.Kinds(o.Result), r.wants)
 }
 

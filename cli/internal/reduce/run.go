@@ -69,6 +69,7 @@ type Run struct {
 	waiting  atomic.Int64  // number of replays on one version that wait for room
 	scratch  string        // folder with a store for each replay
 	failed   sync.Map      // has the stores of the replays that have shown the anomaly, unless a message has named them
+	repeated atomic.Bool   // some replay has shown the anomaly
 	uncut    atomic.Bool   // replays must reach their end
 	saying   sync.Mutex
 }
@@ -205,6 +206,10 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 		cancel()
 	}
 	res.OldAlone, res.NewAlone = controls()
+	if res.Run != "" && r.search.Whole.changesVersions() && !res.Schedule.changesVersions() { // that failure had the old version alone
+		res.OldAlone.Failed++
+		res.OldAlone.Replays++
+	}
 	failed := res.Run
 	small.Shrinking = res
 	small.Shrinking.Run = "" // until the run is kept

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/internal/rollout"
+	"github.com/torture-harness/torture/internal/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -24,7 +26,7 @@ const versionReplays = 2
 func (r *Run) startVersionControls(ctx context.Context) (wait func() (old, next hunts.Frequency)) {
 	var old, next hunts.Frequency
 	var running sync.WaitGroup
-	if slices.ContainsFunc(r.search.Whole.Faults(), func(f nemesis.Fault) bool { return f.Kind == nemesis.Upgrade }) {
+	if r.search.Whole.changesVersions() {
 		running.Go(func() { old = r.replayAlone(ctx, false) })
 		running.Go(func() { next = r.replayAlone(ctx, true) })
 	}
@@ -35,11 +37,14 @@ func (r *Run) startVersionControls(ctx context.Context) (wait func() (old, next 
 }
 
 // replayAlone replays all faults on the old or on the next version, until one replay fails. A machine that bears only
-// one cluster gets a single replay, so that time is left for the search.
+// one cluster gets a single replay, and only after the anomaly has recurred. That leaves time for the search.
 func (r *Run) replayAlone(ctx context.Context, next bool) (f hunts.Frequency) {
 	name := "the replay on the old version alone"
 	if next {
 		name = "the replay on the new version alone"
+	}
+	for ctx.Err() == nil && !r.repeated.Load() && !r.gate.Crowded() {
+		time.Sleep(admitEvery)
 	}
 	schedule := r.search.Whole.withoutMigration().until(r.search.Clues.Shown)
 	for i := 0; i == 0 || i < versionReplays && f.Failed == 0 && r.gate.Crowded(); i++ {
@@ -56,7 +61,7 @@ func (r *Run) replayAlone(ctx context.Context, next bool) (f hunts.Frequency) {
 		case err != nil:
 			r.say(fmt.Sprintf("%s had no result: %v", name, err))
 			return f
-		case o.Unclear:
+		case o.Unclear || !o.Valid:
 			r.say(name + " had no clear result")
 		default:
 			f.Replays++
@@ -88,4 +93,14 @@ func (s Schedule) withoutMigration() Schedule {
 		}
 	}
 	return s.only(keep)
+}
+
+// changesVersions reports whether s has a migration, or replaces a node by its next version.
+func (s Schedule) changesVersions() bool {
+	return slices.ContainsFunc(s.Faults(), func(f nemesis.Fault) bool { return f.Kind == nemesis.Upgrade && f.Params.Shape != rollout.Restart })
+}
+
+// missedStep reports whether a step of an upgrade has failed in h. A replay does not keep other faults away from the migration.
+func missedStep(h histories.History) bool {
+	return slices.ContainsFunc(timeline.Of(h).Faults.OfKind(rollout.Kind), func(f timeline.Fault) bool { return !f.Verified })
 }

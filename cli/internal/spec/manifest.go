@@ -62,18 +62,34 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 		kinds, _ = nemesis.ParseKinds(s.PromisedFaults(t, place), place.Faults(t))
 		kinds = sequence.Usable(m.Sequence, kinds)
 	}
-	if len(s.System.Upgrades) > 0 && !slices.Contains(kinds, nemesis.Upgrade) {
-		kinds = append(kinds, nemesis.Upgrade)
+	if kinds, err = s.withUpgrade(kinds); err != nil {
+		return m, "", err
 	}
 	m.Nemesis = names(kinds)
 	if !s.Given("budget") && s.Schedule == "" {
 		application := realsystem.Dependencies(s.declared.System) != nil
-		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), m.Services != nil || t.System != nil && s.draws(), application)
+		mayHaltSingle := m.Services != nil || t.System != nil && s.draws() || slices.Contains(kinds, nemesis.Upgrade)
+		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), mayHaltSingle, application)
 	}
 	if len(able) == 0 && len(place.Faults(t)) > 0 {
 		note = fmt.Sprintf("no faults are injected: with these flags, %s promises nothing under faults. Pass --nemesis to inject some", t.Name)
 	}
 	return m, note, err
+}
+
+// withUpgrade returns the kinds of faults, with upgrade if --upgrade is given. Beside an upgrade, corrupt stays only if the
+// user has named it: a node may refuse a damaged file for good, and could then never be upgraded.
+func (s Spec) withUpgrade(kinds []nemesis.Kind) ([]nemesis.Kind, error) {
+	if len(s.System.Upgrades) > 0 && s.Base.Sequence != "" {
+		return nil, errors.New("--upgrade and --sequence: a sequence leaves no room for the steps of an upgrade. Leave one of the flags out")
+	}
+	if len(s.System.Upgrades) > 0 && !slices.Contains(kinds, nemesis.Upgrade) {
+		kinds = append(kinds, nemesis.Upgrade)
+	}
+	if named := s.Given("nemesis") && s.Nemesis != "all"; !named && slices.Contains(kinds, nemesis.Upgrade) {
+		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return k == nemesis.Corrupt })
+	}
+	return kinds, nil
 }
 
 // checkBounds returns an error for each setting of m that is too small or too large. The

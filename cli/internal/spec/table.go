@@ -218,7 +218,7 @@ var table = slices.Concat(
 		traits: realOnly | starts,
 		Usage:  "image of all nodes",
 	}, {
-		Name: "upgrade", Value: "[NAME=]IMAGE", field: func(s *Spec) any { return &s.System.Upgrades },
+		Name: "upgrade", Value: "[SERVICE=]IMAGE", field: func(s *Spec) any { return &s.System.Upgrades },
 		traits: realOnly | starts | yields,
 		Usage:  "upgrade the nodes or a service to this image or release, one node at a time; can be repeated",
 	}, {

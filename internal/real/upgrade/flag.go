@@ -33,7 +33,9 @@ func withFlag(s system.System, value string) (system.System, error) {
 			_, isNode := s.Node(n.Name)
 			return isNode
 		}
-		return slices.ContainsFunc(append(n.Names(), n.Role, cmp.Or(n.Service, n.Role)), func(name string) bool {
+		// The first alias of a job is its service as the compose file spells it.
+		names := append([]string{n.Role, cmp.Or(n.Service, n.Role)}, n.Aliases[:min(1, len(n.Aliases))]...)
+		return slices.ContainsFunc(names, func(name string) bool {
 			matches, _ := path.Match(service, name) // a malformed pattern selects nothing
 			return matches
 		})
