@@ -18,57 +18,57 @@ import (
 
 // This file replays a run with an upgrade on each version alone, to tell whether the upgrade has caused its anomaly.
 
-// versionReplays is the greatest number of replays on each version.
-const versionReplays = 2
-
-// startVersionControls starts those replays in the background, unless the run has had no upgrade. wait returns their
-// results, once they have ended by themselves or with ctx.
-func (r *Run) startVersionControls(ctx context.Context) (wait func() (old, next hunts.Frequency)) {
+// startVersionControls starts a replay on each version in the background, unless the run has had no upgrade. finish
+// must follow the search. If time is left, it repeats the controls that have not failed, and returns the results.
+func (r *Run) startVersionControls(ctx context.Context) (finish func() (old, next hunts.Frequency)) {
 	var old, next hunts.Frequency
 	var running sync.WaitGroup
+	searched := make(chan struct{})
+	control := func(onNext bool, f *hunts.Frequency) {
+		// On a machine that bears only one cluster, the search must first show that the anomaly recurs.
+		for ctx.Err() == nil && !r.repeated.Load() && !r.gate.Crowded() {
+			time.Sleep(admitEvery)
+		}
+		r.replayAlone(ctx, onNext, f)
+		if <-searched; f.Failed == 0 {
+			r.replayAlone(ctx, onNext, f)
+		}
+	}
 	if r.search.Whole.changesVersions() {
-		running.Go(func() { old = r.replayAlone(ctx, false) })
-		running.Go(func() { next = r.replayAlone(ctx, true) })
+		running.Go(func() { control(false, &old) })
+		running.Go(func() { control(true, &next) })
 	}
 	return func() (hunts.Frequency, hunts.Frequency) {
+		close(searched)
 		running.Wait()
 		return old, next
 	}
 }
 
-// replayAlone replays all faults on the old or on the next version, until one replay fails. A machine that bears only
-// one cluster gets a single replay, and only after the anomaly has recurred. That leaves time for the search.
-func (r *Run) replayAlone(ctx context.Context, next bool) (f hunts.Frequency) {
+// replayAlone replays all faults on the old or on the next version, and adds a clear result to f.
+func (r *Run) replayAlone(ctx context.Context, onNext bool, f *hunts.Frequency) {
 	name := "the replay on the old version alone"
-	if next {
+	if onNext {
 		name = "the replay on the new version alone"
 	}
-	for ctx.Err() == nil && !r.repeated.Load() && !r.gate.Crowded() {
-		time.Sleep(admitEvery)
+	a, ok := r.awaitRoom(ctx)
+	if !ok {
+		return
 	}
-	schedule := r.search.Whole.withoutMigration().until(r.search.Clues.Shown)
-	for i := 0; i == 0 || i < versionReplays && f.Failed == 0 && r.gate.Crowded(); i++ {
-		a, ok := r.awaitRoom(ctx)
-		if !ok {
-			break
-		}
-		a.target = a.target.Amended(func(s *system.System) { *s = upgrade.Alone(*s, next) })
-		switch o, err := r.play(ctx, a, schedule, false, func() {}); {
-		case o.Run != "":
-			f.Failed, f.Replays = f.Failed+1, f.Replays+1
-			r.say(name + " failed")
-		case ctx.Err() != nil:
-		case err != nil:
-			r.say(fmt.Sprintf("%s had no result: %v", name, err))
-			return f
-		case o.Unclear || !o.Valid:
-			r.say(name + " had no clear result")
-		default:
-			f.Replays++
-			r.say(name + " passed")
-		}
+	a.target = a.target.Amended(func(s *system.System) { *s = upgrade.Alone(*s, onNext) })
+	switch o, err := r.play(ctx, a, r.search.Whole.withoutMigration().until(r.search.Clues.Shown), false, func() {}); {
+	case o.Run != "":
+		f.Failed, f.Replays = f.Failed+1, f.Replays+1
+		r.say(name + " failed")
+	case ctx.Err() != nil:
+	case err != nil:
+		r.say(fmt.Sprintf("%s had no result: %v", name, err))
+	case o.Unclear || !o.Valid:
+		r.say(name + " had no clear result")
+	default:
+		f.Replays++
+		r.say(name + " passed")
 	}
-	return f
 }
 
 // awaitRoom waits until a replay is admitted. ok is false if ctx ends first. Meanwhile the search starts no
