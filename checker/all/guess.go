@@ -335,6 +335,8 @@ func guessOthers(s sample) Workload {
 		return workload("registers with one causal session each", "causal-register")
 	case s.within("submit", "effects", "downstream") && s.of("submit").any(hasIdempotencyKey):
 		return workload("requests with idempotency keys", "idempotency")
+	case s.within("submit", "read") && s.of("submit").asked.is(integer) && s.of("read").answered.only(lists):
+		return workload("background jobs", "jobs", "jobs exactly-once=true")
 	case s.within("generate"):
 		return workload("generated ids", "unique-ids")
 	case s.within("insert") && s.of("insert").asked.is(pair) && !s.of("insert").any(s.lacksKey):

@@ -99,6 +99,7 @@ func TestGuess(t *testing.T) {
 		{`add 1; add 2; read null [1,2]`, "set"},
 		{`add 1; read null [1]; add 2; read null [1,2]`, "set-full"},
 		{`add 1; read null [1]; read null [1]`, "set-full"},
+		{`submit 1; read null [1,1]`, "jobs"},
 		{`add [1,2]; read null [[1,2]]`, "set"},
 		{`add 1; read null [1]; clear null`, ""},
 		{`add 1`, ""},

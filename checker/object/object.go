@@ -13,6 +13,6 @@ import (
 // Declarations returns the declarations of this package's checkers.
 func Declarations() []checker.Declaration {
 	return []checker.Declaration{
-		declareSet(), declareSetFull(), declareCounter(), declareSession(), declareStaleness(), declareWatch(), keyvalue.Declaration(),
+		declareSet(), declareSetFull(), declareJobs(), declareCounter(), declareSession(), declareStaleness(), declareWatch(), keyvalue.Declaration(),
 	}
 }

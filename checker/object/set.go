@@ -45,7 +45,7 @@ func Set() checker.Checker { return setFrom(initial.Option{}) }
 func setFrom(o initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(ctx, declareSet(), h)
-		sets, err := readSets(ctx, f, h, o.Init)
+		sets, err := readSets(ctx, f, h, "add", o.Init)
 		if err != nil {
 			return f.Unknown(err)
 		}
@@ -290,8 +290,8 @@ func (s *setHistory) add(id int32, a setAdd) {
 }
 
 // readSets collects the operations on each set. The sets are sorted by their first
-// operation. There is at least one, even if the history has none.
-func readSets(ctx context.Context, f *witness.Findings, h histories.History, init initial.Values) ([]*setHistory, error) {
+// operation. There is at least one, even if the history has none. add is the operation that adds an element.
+func readSets(ctx context.Context, f *witness.Findings, h histories.History, add string, init initial.Values) ([]*setHistory, error) {
 	byKey := map[int]*setHistory{}
 	var sets []*setHistory
 	others := map[string]bool{}
@@ -303,10 +303,10 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, ini
 		}
 		begin, end := c.Begin, c.End
 		name := h.F(begin)
-		if name != "add" && name != "read" {
+		if name != add && name != "read" {
 			others[name] = true
 		}
-		if err != nil || name != "add" && name != "read" {
+		if err != nil || name != add && name != "read" {
 			continue
 		}
 		s := byKey[h.KeyID(begin)]
@@ -320,7 +320,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, ini
 		}
 		s.unfinished = s.unfinished || name == "read" && h.Final(begin)
 		switch {
-		case name == "add":
+		case name == add:
 			value := h.Value(begin)
 			if value == nil {
 				value = []byte("null")
@@ -345,7 +345,7 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, ini
 		slices.SortFunc(s.reads, func(a, b setRead) int { return cmp.Compare(a.end, b.end) })
 	}
 	if len(others) > 0 {
-		f.Skipped("operations other than add and read: " + strings.Join(slices.Sorted(maps.Keys(others)), ", "))
+		f.Skipped("operations other than " + add + " and read: " + strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 	}
 	return sets, err
 }

@@ -64,7 +64,7 @@ type setFullFlags struct {
 func setFullFrom(o setFullFlags) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(ctx, declareSetFull(), h)
-		sets, err := readSets(ctx, f, h, o.Init)
+		sets, err := readSets(ctx, f, h, "add", o.Init)
 		if err != nil {
 			return f.Unknown(err)
 		}

@@ -27,6 +27,8 @@ const (
 	Revived Value[Text] = "revived"
 	// LostAtNode means that the read without the element is its node's last final read, and that another node returns the element.
 	LostAtNode Flag = "lost-at-node"
+	// LastProgress is the op of the last read that listed a newly finished job. The fact is absent if no job has finished.
+	LastProgress Value[int] = "last-progress"
 	// Unwritten is a value that a call found, although no call can have written it.
 	Unwritten Value[Text] = "unwritten"
 	// NoLinearization means that the ops are calls on one object that fit no sequential order.

@@ -18,6 +18,14 @@ var setFull = []Kind{
 	kind("stale", "a read must return every element that was acknowledged or read before it began").note("Later reads return the missing element. Permitted unless `linearizable=true`."),
 }
 
+var jobs = []Kind{
+	kind("stalled-worker", "once the faults are over, the workers must finish new jobs").note("No job of the final phase has finished."),
+	revived.reword("a job that was refused must not finish"),
+	unexpected.reword("only a job that a client has submitted may finish"),
+	lost.reword("every acknowledged job must finish").note("An overdue read lacks the job, and the workers are not stalled."),
+	appliedTwice.reword("a job must finish only once").note("Permitted unless `exactly-once=true`."),
+}
+
 var revivedElement = revived.note("An element is there, although all its adds failed.")
 
 var counter = []Kind{

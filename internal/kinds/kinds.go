@@ -54,7 +54,7 @@ var byChecker = map[string][]Kind{
 	"linearizable": linearizable, "versioned-register": versionedRegister, "session": session, "staleness": staleness, "watch": watch,
 	"lock": lock, "lock-holders": lockHolders, "leader-election": leaderElection, "key-value": keyValue,
 
-	"set": set, "set-full": setFull, "counter": counter, "queue": queue, "total-queue": totalQueue, "unique-ids": uniqueIDs,
+	"set": set, "set-full": setFull, "jobs": jobs, "counter": counter, "queue": queue, "total-queue": totalQueue, "unique-ids": uniqueIDs,
 	"bank": bank, "g2": g2, "long-fork": longForks, "causal-reverse": causalReverse, "monotonic": monotonic,
 	"sequential-subkeys": sequentialSubkeys, "dirty-reads": dirtyReads, "causal-register": causalRegister, "kafka": kafka,
 

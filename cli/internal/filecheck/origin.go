@@ -70,7 +70,7 @@ func possibleWorkloads(h histories.History, c all.Choice) []string {
 	case name == "kafka":
 		return []string{"kafka", "kafka-txn"}
 	case leased, name == "bank" && accountsOf(h) != nil,
-		slices.Contains([]string{"rw-register", "queue", "counter", "unique-ids", "watch", "idempotency"}, name):
+		slices.Contains([]string{"rw-register", "queue", "counter", "unique-ids", "watch", "idempotency", "jobs"}, name):
 		return []string{name}
 	}
 	return []string{""}
@@ -98,6 +98,8 @@ func (o origin) choice(h histories.History) all.Choice {
 		return c
 	case "queue":
 		return queueChoice(cmp.Or(o.model, queueModels[0]))
+	case "jobs":
+		return jobsChoice(o.model)
 	case "lock": // the guess reads the lease from the acquires
 		if w, err := shapes.Guess(h); err == nil && w.Fits[0].Checker == "lock" {
 			return w.Fits[0]
@@ -128,7 +130,7 @@ func (o *origin) caveat(v checker.Verdict) []string {
 		weaker = "its --model, or --option each-list=true for the workload append"
 	case "long-fork":
 		weaker, stricter = "its --model", "its --model"
-	case "queue":
+	case "queue", "jobs":
 		stricter = "its --model"
 	case "eventual-set":
 		stricter = "--option linearizable=true for the workload set"
@@ -184,6 +186,17 @@ func queueChoice(model string) all.Choice {
 		}
 	}
 	return all.Choice{}
+}
+
+// jobModels are the values of --model for the workload jobs.
+var jobModels = queueModels[:2]
+
+// jobsChoice returns the checker for one of jobModels, or for the default "".
+func jobsChoice(model string) all.Choice {
+	if model == "exactly-once" {
+		return all.Choice{Checker: "jobs", Options: []string{"exactly-once=true"}}
+	}
+	return all.Choice{Checker: "jobs"}
 }
 
 // onlyAdds reports whether h has calls, and each of them is an add.

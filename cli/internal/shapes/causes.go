@@ -42,7 +42,7 @@ var (
 // -realtime. Any update may explain another kind, such as a wrong sum or a wrong value of a register.
 var causes = map[string]map[cause]string{
 	"set": ofElements, "set-full": ofElements, "queue": ofElements, "total-queue": ofElements, "broadcast": ofElements,
-	"causal-reverse": ofElements, "dirty-reads": ofElements, "sequential-subkeys": ofElements,
+	"causal-reverse": ofElements, "dirty-reads": ofElements, "sequential-subkeys": ofElements, "jobs": ofElements,
 	"session": ofVersions, "versioned-register": ofVersions, "lock": ofTokens, "lock-holders": ofTokens,
 	"list-append": ofTransactions, "append": ofTransactions, "rw-register": ofTransactions, "weak-isolation": ofTransactions, "long-fork": ofTransactions,
 

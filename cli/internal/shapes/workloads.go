@@ -126,6 +126,7 @@ var workloads = map[string]workload{
 
 	"set":                sets,
 	"set-full":           sets,
+	"jobs":               {ops: []operation{{"submit", writes}, {"read", returnsAll}}, traits: sets.traits},
 	"counter":            counters.with(judgesFinals),
 	"key-value":          keyValue,
 	"staleness":          {ops: registers.ops[:3], traits: matches | ignoresUnwritten},

@@ -109,6 +109,8 @@ func replicated() []Entry {
 		entry("set-full linearizable=true", set("add")),
 		entry("set-full settles=true", eventualSet),
 		entry("set-full settles=true, final reads", eventualSet.readInTheEnd()),
+		entry("jobs", set("submit").lagging().readInTheEnd()),
+		entry("jobs exactly-once=true", set("submit").lagging().readInTheEnd()),
 		entry("counter", counter("add", amount)),
 		entry("counter, final reads", counter("add", amount).lagging().readInTheEnd()).trustingEnd(asJepsen),
 		entry("session", registers(versionInField).lagging()),
