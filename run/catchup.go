@@ -3,13 +3,20 @@ package run
 import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/targets"
 )
 
-// jobsPatience multiplies the time limit of the rereads of eventual-set, whose elements may be background jobs. A
+// jobsPatience multiplies the time limit of the rereads of jobs, and of eventual-set, whose elements may be jobs. A
 // broker may hold those of a killed worker for minutes: Celery on Redis looks for them every 100 s.
 const jobsPatience = 3
+
+// awaitsJobs reports whether the run has the workload jobs. Its rereads take the place of the pause for recovery,
+// so that they see when the backlog has drained.
+func (tr *Trial) awaitsJobs() bool {
+	return tr.System != nil && tr.Workload.Name == jobs.Name && tr.Workload.CatchUp != nil
+}
 
 // withCatchUp returns g, followed by the operations of the workload's CatchUp, if it has one.
 func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
@@ -22,8 +29,11 @@ func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
 	}
 	p := tr.params
 	p.CatchUpLimit = tr.extendedPatience()
-	if tr.Workload.Name == targets.EventualSet && tr.Manifest.DefaultRecovery {
+	switch {
+	case (tr.awaitsJobs() || tr.Workload.Name == targets.EventualSet) && tr.Manifest.DefaultRecovery:
 		p.CatchUpLimit *= jobsPatience
+	case tr.awaitsJobs():
+		p.CatchUpLimit += tr.Manifest.Recovery
 	}
 	catchUp := tr.Workload.CatchUp(p)
 	if catchUp == nil {

@@ -72,7 +72,7 @@ type earlyRecovery struct {
 	system   realSystem
 	canaries *canary.Phase
 	load     *loadSwitch
-	reads    []gen.Op
+	reads    []gen.Op // nil: the recovery only pauses for as long as the reads of a healthy system take
 	final    gen.Generator
 
 	until   histories.Time // end of the whole recovery time; 0: it has not begun
@@ -83,8 +83,11 @@ func (r *earlyRecovery) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.T
 	next, tr := *r, r.system.tr
 	if next.until == 0 {
 		next.until = ctx.Time.Add(tr.Manifest.Recovery)
-		// A single thread reads, since each further one may have to start a client program for each node.
-		next.reading = gen.Reserve(nil, gen.Share{Threads: 1, Generator: next.read(0, nil, false)})
+		next.reading = gen.Sleep(recoveryRounds * roundPause)
+		if r.reads != nil {
+			// A single thread reads, since each further one may have to start a client program for each node.
+			next.reading = gen.Reserve(nil, gen.Share{Threads: 1, Generator: next.read(0, nil, false)})
+		}
 	}
 	if ctx.Time < next.until {
 		if !r.canaries.Healed(ctx) && !failedUndamaged(ctx) {

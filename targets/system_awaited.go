@@ -7,6 +7,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/linked"
 )
@@ -88,7 +89,7 @@ func (r rereads) summarize(a awaited, events []gen.Op) awaited {
 		}
 		eachAccess(asked, func(f, key string, value []byte) {
 			switch f {
-			case "add":
+			case "add", jobs.Submit:
 				a.addElement(keyValue{key, jsontext.Text(value)}, ev.Type)
 			case "write", "w", "delete", "append": // of a list, only the last elements are kept
 				a.registers[key] = r.afterWrite(a.registers[key], jsontext.Text(value), asked, ev)

@@ -16,7 +16,10 @@ import (
 
 // applicationOffers returns the workloads of services that are built on stores.
 func applicationOffers() []offer {
-	return []offer{{idempotentRequests(), "a request takes effect once, however often it is sent with its key"}}
+	return []offer{
+		{idempotentRequests(), "a request takes effect once, however often it is sent with its key"},
+		{backgroundJobs(), "every acknowledged job finishes, and no refused one"},
+	}
 }
 
 var (

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/timeline"
 )
@@ -17,6 +18,8 @@ func readCollections(h histories.History) *ledger {
 		switch h.F(c.Begin) {
 		case "add":
 			l.write(Elements, key, argument, c)
+		case jobs.Submit:
+			l.write(Jobs, key, argument, c)
 		case "enqueue":
 			l.write(Enqueued, key, argument, c)
 		case "txn", "send":
@@ -32,7 +35,7 @@ func readCollections(h histories.History) *ledger {
 			continue
 		}
 		switch result := h.Value(c.End); {
-		case f == "read" && l.unit == Elements:
+		case f == "read" && (l.unit == Elements || l.unit == Jobs):
 			l.readList(key, result, c)
 		case f == "dequeue" && jsontext.Null(result):
 			l.consume(key, nil, c, true)

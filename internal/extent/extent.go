@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -53,6 +54,7 @@ type Unit int
 const (
 	Uncounted Unit = iota // the damage has no count
 	Elements              // elements of sets or lists that the last reads lack
+	Jobs                  // background jobs that the last reads do not list as finished
 	Enqueued              // elements that never came out of their queue
 	Messages              // messages of logs that no poll returned, or that final polls left out
 	Effects               // effects of requests that did not arrive downstream
@@ -171,6 +173,8 @@ func (x *Index) measure(a checker.Anomaly) (d Damage, followsRifts bool) {
 		"lost-append", "incompatible-order", "G-single-item-realtime", "G-single-item-process":
 		d = x.collections().damage(a)
 		return d, d.Shape == ""
+	case jobs.Stalled:
+		return x.collections().damage(a), false
 	case "undelivered-effect":
 		return x.deliveries().damage(a), false
 	case "stale-read", "nonlinearizable", "unexpected":

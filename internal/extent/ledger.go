@@ -172,10 +172,12 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	}
 	slices.SortStableFunc(owed, func(a, b *element) int { return cmp.Compare(a.End, b.End) })
 	crashes := crashesOf(line)
+	// The job of a final submit shows whether the workers run. If they do, even the loss of the last jobs is no tail.
+	working := l.unit == Jobs && slices.ContainsFunc(l.elements, func(e *element) bool { return e.seen >= 0 && l.h.Final(e.Begin) })
 	measure := func(missing func(*element) bool) Damage {
 		fates := make([]fate, len(owed))
 		for i, e := range owed {
-			fates[i] = fate{op: e.End, missing: missing(e), unread: e.unread(), seen: e.seen >= 0, ignored: e.missing() && e.ignored(crashes)}
+			fates[i] = fate{op: e.End, missing: missing(e), unread: e.unread(), seen: e.seen >= 0, ignored: !working && e.missing() && e.ignored(crashes)}
 		}
 		return lossOf(l.unit, fates)
 	}

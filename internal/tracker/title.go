@@ -37,7 +37,7 @@ func (r Report) title(faults []string) string {
 var symptoms = map[string]string{
 	"lost": "lost writes", "stale": "stale read", "revived": "a failed write takes effect", "unexpected": "a value that no client wrote",
 	"nonlinearizable": "linearizability violation", "nonsequential": "violation of sequential consistency",
-	"unplanned-crash": "crash", "node-panic": "panic", "log-pattern": "fatal line in a log",
+	"unplanned-crash": "crash", "node-panic": "panic", "log-pattern": "fatal line in a log", "stalled-worker": "stalled worker",
 }
 
 // symptom returns the words for a kind of anomaly of a checker.

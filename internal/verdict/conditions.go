@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/loadend"
@@ -167,7 +168,7 @@ func (e *evidence) muteService(a anomaly) string {
 // missedByOverdueRead reports whether a calls data lost because it had not arrived when torture stopped waiting.
 // No wait proves that it never arrives.
 func (e *evidence) missedByOverdueRead(a anomaly, _ bool) bool {
-	if a.Kind != "lost" && a.Kind != "lost-write" || len(a.Ops) == 0 {
+	if a.Kind != "lost" && a.Kind != "lost-write" && a.Kind != jobs.Stalled || len(a.Ops) == 0 {
 		return false
 	}
 	read := e.h.Pair(slices.Max(a.Ops))

@@ -85,6 +85,7 @@ var workloads = map[string]Traits{
 	"idempotency": {Checker: "idempotency", shows: loneWrites | lostWrites, access: accountAccess,
 		defects: []Defect{IgnoredKeys, RacingKeys, LocalKeys, VolatileKeys, KeyApart, DualWrite, BlindRedelivery},
 		beyond:  "keys that expire too soon or stay in use for ever, and keys that are reused for another request"},
+	"jobs": {shows: loneWrites | lostWrites, access: objectAccess, oneKey: true},
 
 	// A generator program.
 	"own": {beyond: anyLoss + " (only the judge knows whether it would see them)"},

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/extent"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/timeline"
 )
@@ -19,6 +20,7 @@ const crashNear = time.Second
 // losses has the words for each unit: its noun, and the fate of one and of several.
 var losses = map[extent.Unit]struct{ noun, one, several string }{
 	extent.Elements: {"acknowledged elements", "is missing in the end", "are missing in the end"},
+	extent.Jobs:     {"acknowledged jobs", "is not among the finished ones", "are not among the finished ones"},
 	extent.Enqueued: {"acknowledged elements", "was missing after the queue was drained", "were missing after the queue was drained"},
 	extent.Messages: {"acknowledged messages", "is missing from the polls", "are missing from the polls"},
 	extent.Effects:  {"acknowledged effects", "never arrived downstream", "never arrived downstream"},
@@ -200,6 +202,8 @@ func (s *scene) edges() (edges []timeline.Period[int], phrase string) {
 		return append(edges, around(d.From)), "that last success"
 	case d.Shape == "" || !s.timed() || d.Unit == extent.Changes || d.Unit == extent.Amount:
 		return nil, ""
+	case s.Kind == jobs.Stalled: // a backlog may have drained for a while
+		return append(edges, around(max(d.From, d.Progress))), "the start of the stall"
 	case d.Shape == extent.Tail && d.Progress > d.From: // the writes in between were waiting in a backlog
 		return append(edges, around(d.Progress), around(d.From)), "the start of the loss"
 	case d.Shape == extent.Tail:

@@ -182,7 +182,7 @@ func transcribed(t *testing.T, d *datadriven.TestData) (Run, []checker.Anomaly) 
 			t.Fatal(err)
 		}
 	}
-	if d.Cmd == "key-value" || d.Cmd == "idempotency" || d.Cmd == "linearizable" { // they share kinds of anomalies with other checkers
+	if d.Cmd == "key-value" || d.Cmd == "idempotency" || d.Cmd == "jobs" || d.Cmd == "linearizable" { // they share kinds of anomalies with other checkers
 		r.Checker = d.Cmd
 	}
 	return r, result.Anomalies

@@ -21,6 +21,7 @@ var templates = map[string]template{
 	"lost":                   missing,
 	"stale":                  missing,
 	"revived":                revived,
+	"stalled-worker":         stalledWorker,
 	"lost-append":            missing,
 	"internal":               ownAppend,
 	"G1a":                    revived,

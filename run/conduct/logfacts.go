@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/real/crashlog"
 	"github.com/torture-harness/torture/internal/real/runlog"
 	"github.com/torture-harness/torture/internal/secret"
@@ -33,7 +34,7 @@ const (
 var outOfService = []string{"no-recovery", "unavailable", "replica-stuck"}
 
 // quoteLogs adds to the anomalies what the nodes' logs say about them: the field Log, and the facts Crash,
-// Service and Quotes. These change no verdict.
+// Service and Quotes. A stall of workers also gets the fact Nodes. These change no verdict.
 func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []checker.Anomaly, secrets *secret.Set) {
 	logged, _ := store.Dir(dir).Nodes() // the checker of logs reports an error
 	if len(anomalies) == 0 || len(logged) == 0 && tr.System == nil {
@@ -46,6 +47,10 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 			continue
 		}
 		facts := fact.Builder{Map: maps.Clone(a.Facts)} // the parts of a result share the map
+		if a.Kind == jobs.Stalled && tr.System != nil {
+			facts.Add(fact.Nodes.Are(workersOf(tr)...))
+			a.Facts = facts.Map
+		}
 		var t testimony
 		switch {
 		case a.Kind == "node-panic": // its record has the stack
@@ -214,4 +219,14 @@ func (r *logReader) involved(a checker.Anomaly) (nodes []string) {
 // withInternal returns the nodes, followed by the internal ones. No op names those, although any request may depend on them.
 func (r *logReader) withInternal(nodes []string) []string {
 	return r.roster.among(slices.Concat(nodes, r.roster.names(func(m member) bool { return m.internal })))
+}
+
+// workersOf returns the nodes of a real system that listen at no port. They can only work in the background.
+func workersOf(tr *run.Trial) (nodes []string) {
+	for _, n := range tr.System.Nodes {
+		if n.Portless {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	return nodes
 }

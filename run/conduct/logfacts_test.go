@@ -250,3 +250,14 @@ func TestTheNameOfACrashHasNoSecret(t *testing.T) {
 	s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
 	s.expect("unplanned-crash", 1.1, "fatal error: *** is refused||n1:1 crash")
 }
+
+func TestAStallNamesTheWorkersEvenWithoutLogs(t *testing.T) {
+	s := newStage(t, "web", "worker", "broker")
+	s.nodes[1].Portless = true
+	s.call(1, "submit")
+	for kind, want := range map[string][]string{"stalled-worker": {"n2"}, "lost": nil} {
+		if _, a := s.quoted(kind, 1); !slices.Equal(fact.Nodes.In(a.Facts), want) {
+			t.Errorf("%s names %v, want %v", kind, fact.Nodes.In(a.Facts), want)
+		}
+	}
+}

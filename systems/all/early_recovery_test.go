@@ -33,7 +33,7 @@ func TestRecoveryEndsEarlyOnlyWithoutLag(t *testing.T) {
 		o := s.run(t, behaviour{})
 		strict := slices.Contains([]string{"", "linearizable", "strict-serializable", "strong-serializable"}, o.trial.Manifest.Model)
 		early := strict && slices.Contains([]string{"register", "cas", "set", "append", "list-append", "rw-register", "idempotency"}, s.Workload)
-		early = early || s.target.Name == etcd.Target.Name
+		early = early || s.target.Name == etcd.Target.Name || s.Workload == "jobs" // its rereads take the place of the pause
 		if o.Verdict != checker.Valid || early && o.pause() > 2*time.Second || !early && o.pause() < defaultRecovery {
 			t.Fatalf("%v, after a pause of %v", o, o.pause())
 		}
@@ -44,6 +44,9 @@ func TestRecoveryEndsEarlyOnlyWithoutLag(t *testing.T) {
 		judgesFinalReads := s.Workload != "lock"
 		if lost := s.run(t, behaviour{forgets: true}); judgesFinalReads && lost.Verdict != checker.Invalid {
 			t.Errorf("data lost before the final reads: %v", lost)
+		}
+		if s.Workload == "jobs" { // see TestRecoveryTimeIsTheTimeoutOfRedelivery
+			return
 		}
 		s.Recovery = defaultRecovery
 		if full := s.run(t, behaviour{}); full.pause() < defaultRecovery || !slices.Equal(full.Checked, o.Checked) {

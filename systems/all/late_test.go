@@ -32,6 +32,7 @@ var withLag = map[string]struct {
 	loss    string   // the anomaly of lost data; "": the model allows it
 }{
 	"eventual-set": {atView, nil, "lost"},
+	"jobs":         {atView, nil, "lost"},
 	"queue":        {atView, nil, "lost"},
 	"kafka":        {atView, nil, "lost-write"},
 	"kafka-txn":    {atView, nil, "unseen"},
@@ -181,6 +182,9 @@ func TestChosenRecoveryIsADeadline(t *testing.T) {
 
 func TestStoreWithoutABacklogIsNotWaitedFor(t *testing.T) {
 	eachLagging(t, 1, func(t *testing.T, s subject, b behaviour) {
+		if s.Workload == "jobs" && s.Model == "exactly-once" { // see TestJobsAreWatchedForRepeatsDuringTheRecoveryTime
+			return
+		}
 		if o := s.run(t, b); o.Verdict != checker.Valid || o.finalPhase() > time.Second {
 			t.Errorf("%v after %v", o, o.finalPhase())
 		}

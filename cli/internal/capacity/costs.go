@@ -7,7 +7,7 @@ import "github.com/torture-harness/torture/histories/store"
 // of the others is 0.6 times the peak of torture check DIR on 60,000 operations, since a long run collects its garbage
 // sooner. The history has no padding, so large values cost nothing.
 var costs = map[string]cost{
-	"set": {1600, 900}, "eventual-set": {1600, 900},
+	"set": {1600, 900}, "eventual-set": {1600, 900}, "jobs": {1600, 900},
 	"append": {1300, 550}, "list-append": {800, 500}, "rw-register": {900, 350}, "long-fork": {700, 400},
 	"kafka": {1000, 400}, "kafka-txn": {2300, 700},
 	"watch": {1200, 500}, "idempotency": {850, 450},
