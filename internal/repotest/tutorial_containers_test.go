@@ -1,6 +1,7 @@
 package repotest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,19 +27,8 @@ func TestTutorialQuotesItsFiles(t *testing.T) {
 // TestTutorialInContainers applies the diffs of docs/manual/tutorial.md and runs its commands.
 func TestTutorialInContainers(t *testing.T) {
 	inRoot(t)
-	if os.Getenv("TORTURE_DOCKER") == "" {
-		t.Skip("it needs a Docker Engine: set TORTURE_DOCKER=1")
-	}
-	bin := t.TempDir()
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin, "./cmd/torture").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	r := readerOf(t, tutorialFiles, "kv")
 	t.Setenv("GITHUB_STEP_SUMMARY", "summary.md")
-	r := reader{t, filepath.Join(t.TempDir(), "kv")}
-	if err := os.CopyFS(r.dir, os.DirFS(tutorialFiles)); err != nil {
-		t.Fatal(err)
-	}
 
 	page := text(t, systemTutorial)
 	for _, found := range block.FindAllStringSubmatch(page, -1) {
@@ -69,9 +59,33 @@ func TestTutorialInContainers(t *testing.T) {
 	}
 }
 
+// readerOf returns a reader in a copy of the folder files, which gets the given name. It puts torture into PATH.
+func readerOf(t *testing.T, files, name string) reader {
+	if os.Getenv("TORTURE_DOCKER") == "" {
+		t.Skip("it needs a Docker Engine: set TORTURE_DOCKER=1")
+	}
+	bin := t.TempDir()
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin, "./cmd/torture").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	r := reader{t, filepath.Join(t.TempDir(), name)}
+	if err := os.CopyFS(r.dir, os.DirFS(files)); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
 // expect runs a command, and requires the output shown and the exit code that belongs to it.
 // Numbers may differ, and "…" at the end of a line stands for any text.
 func (r reader) expect(command, shown string) {
+	if err := r.try(command, shown); err != nil {
+		r.Fatal(err)
+	}
+}
+
+// try is like expect, but returns the difference as an error.
+func (r reader) try(command, shown string) error {
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Dir = r.dir
 	out, err := cmd.CombinedOutput()
@@ -85,10 +99,11 @@ func (r reader) expect(command, shown string) {
 		code = 1
 	}
 	if cmd.ProcessState.ExitCode() != code {
-		r.Fatalf("the command ended with %v: want the exit code %d", err, code)
+		return fmt.Errorf("the command ended with %v: want the exit code %d", err, code)
 	}
 	pattern := regexp.MustCompile(`\d+`).ReplaceAllLiteralString(regexp.QuoteMeta(shown), `\d+`)
 	if !regexp.MustCompile(strings.ReplaceAll(pattern, "…\n", "(?s:.*)")).Match(out) {
-		r.Fatalf("the output differs from the tutorial, which shows\n%s", shown)
+		return fmt.Errorf("the output differs from the manual, which shows\n%s", shown)
 	}
+	return nil
 }
