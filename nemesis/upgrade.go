@@ -150,6 +150,10 @@ func (s *schedule) upgradeStep(ctx gen.Context, i int, sc clusterState) (f Fault
 	if n := len(u.replaced); n > 0 && slices.Contains(halted(sc.inForce), u.replaced[n-1]) {
 		return f, false
 	}
+	// Many systems add a member only while all others run, so steps could keep a removed one out until the run ends.
+	if slices.ContainsFunc(sc.inForce, func(other Fault) bool { return other.Kind == Membership }) {
+		return f, false
+	}
 	victims := sc.upgrading()
 	switch f.Params.Shape {
 	case rollout.Migrate:
