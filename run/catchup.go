@@ -8,9 +8,13 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// jobsPatience multiplies the time limit of the rereads of jobs, and of eventual-set, whose elements may be jobs. A
+// jobsPatience multiplies the time limit of the rereads of eventual-set, whose elements may be background jobs. A
 // broker may hold those of a killed worker for minutes: Celery on Redis looks for them every 100 s.
 const jobsPatience = 3
+
+// jobsTimeouts is the part of the wait for jobs that does not depend on the recovery time, as a multiple of the timeout. With the
+// defaults, the wait equals that of eventual-set. A short timeout of redelivery hardly shortens it, since a broker may check it rarely.
+const jobsTimeouts = 65
 
 // awaitsJobs reports whether the run has the workload jobs. Its rereads take the place of the pause for recovery,
 // so that they see when the backlog has drained.
@@ -30,10 +34,10 @@ func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
 	p := tr.params
 	p.CatchUpLimit = tr.extendedPatience()
 	switch {
-	case (tr.awaitsJobs() || tr.Workload.Name == targets.EventualSet) && tr.Manifest.DefaultRecovery:
+	case tr.Workload.Name == targets.EventualSet && tr.Manifest.DefaultRecovery:
 		p.CatchUpLimit *= jobsPatience
 	case tr.awaitsJobs():
-		p.CatchUpLimit += tr.Manifest.Recovery
+		p.CatchUpLimit = 2*tr.Manifest.Recovery + jobsTimeouts*tr.Manifest.Timeout
 	}
 	catchUp := tr.Workload.CatchUp(p)
 	if catchUp == nil {

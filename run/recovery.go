@@ -72,7 +72,7 @@ type earlyRecovery struct {
 	system   realSystem
 	canaries *canary.Phase
 	load     *loadSwitch
-	reads    []gen.Op // nil: the recovery only pauses for as long as the reads of a healthy system take
+	reads    []gen.Op // nil: the recovery reads nothing, and ends about a second after the last cure
 	final    gen.Generator
 
 	until   histories.Time // end of the whole recovery time; 0: it has not begun

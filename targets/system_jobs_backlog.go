@@ -27,6 +27,7 @@ const (
 type backlog struct {
 	awaited
 	entries  []string // the nodes that have acknowledged a job
+	longest  int      // the greatest number of jobs in a final read, with their repeats
 	probes   int      // the number of probes so far
 	retryAt  string   // the node that has failed to answer the latest probe, or ""
 	accepted bool     // a probe was acknowledged
@@ -51,10 +52,15 @@ func (b backlog) after(events []gen.Op) backlog {
 		if ev.Final && ev.F == jobs.Submit && ev.Type != histories.Invoke {
 			b = b.afterProbe(ev)
 		} else if ev.Final && ev.Type == histories.OK {
+			listed := 0
 			eachValue(ev, func(job keyValue) {
+				listed++
 				n, _ := strconv.Atoi(job.value)
 				b.working = b.working || firstProbe <= n && n < firstProbe+b.probes
 			})
+			if listed > b.longest { // workers that repeat finished jobs are not stalled
+				b.longest, b.arrived = listed, ev.Time
+			}
 		}
 	}
 	return b
@@ -72,16 +78,17 @@ func (b backlog) afterProbe(done gen.Op) backlog {
 }
 
 // next returns the next round of reads, which may begin with a probe. The rounds end once a probe and all
-// acknowledged jobs have finished, or after an overdue round in which no job has.
+// acknowledged jobs have finished, or after an overdue round in which no further job has finished.
 func (b backlog) next(p Params, past rounds.Past) (gen.Generator, backlog) {
 	b = b.after(past.Latest)
 	if b.awaited = b.afterFinals(past.Latest); past.Rounds == 0 {
 		b.arrived = past.Now
 	}
 	reads, complete := b.reads(past)
-	entry, probed := b.entry(reads), b.accepted && b.retryAt == ""
-	mayRepeat := p.Model == exactlyOnce && past.Waited < p.Recovery // the broker may still deliver a finished job again
-	if entry == "" || complete && probed && b.working && !mayRepeat {
+	entry, acknowledged := b.entry(reads), b.accepted && b.retryAt == ""
+	// The broker may still deliver a finished job again. It notices an expired timeout late, and the job takes time too.
+	mayRepeat := p.Model == exactlyOnce && past.Waited < 2*p.Recovery
+	if entry == "" || complete && acknowledged && b.working && !mayRepeat {
 		return nil, b
 	}
 	overdue := p.overdue(past, b.arrived)
@@ -94,7 +101,7 @@ func (b backlog) next(p Params, past rounds.Past) (gen.Generator, backlog) {
 	}
 	b.overdue = overdue
 	round := gen.Seq(gen.Sleep(p.pause(past)), p.marked(past, overdue, p.spread(past, reads)))
-	if probed && b.working || overdue || past.Waited < p.CatchUpLimit/probesMax*time.Duration(b.probes) {
+	if acknowledged && b.working || overdue || past.Waited < p.CatchUpLimit/probesMax*time.Duration(b.probes) {
 		return round, b
 	}
 	probe := gen.Op{F: jobs.Submit, Key: p.nthKey(0), Value: histories.Encode(firstProbe + b.probes), Node: entry}

@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 type jobsOptions struct {
@@ -30,6 +31,7 @@ func declareJobs() checker.Declaration {
 		Name:    jobs.Name,
 		Doc:     "every acknowledged job finishes, and no refused one: submit v, read → [v, …]; one list of finished jobs for each key",
 		Kinds:   kinds.Names(jobs.Name),
+		Timely:  []string{jobs.Stalled},
 		Looks:   "the finished jobs, against the acknowledged and the refused ones",
 		New:     checker.Bind(jobsFrom),
 		Fields:  []string{catchup.Overdue},
@@ -141,6 +143,9 @@ func (l *jobList) judgeMissing() {
 	working := slices.ContainsFunc(l.order, func(id int32) bool { return l.isProbe(id) && l.listed[id] > 0 })
 	probe := slices.IndexFunc(overdue, func(m missingJob) bool { return l.isProbe(m.id) })
 	switch {
+	case probed && len(overdue) > 0 && !l.healedBefore(overdue[0].read):
+		l.sum.waiting += len(overdue)
+		l.Vacuous(fmt.Sprintf("%sop %d lacks %s, but a fault may still have been in force", display.Object(l.key), overdue[0].read, plural.Count(len(overdue), "job")))
 	case working || !probed:
 		l.reportLost(overdue)
 	case probe >= 0:
@@ -153,9 +158,18 @@ func (l *jobList) judgeMissing() {
 	if !working && probe < 0 {
 		l.Skipped("stalled workers: no job of the final phase has finished or is overdue")
 	}
-	if waiting > 0 {
+	if waiting > 0 && probed && !working && !slices.ContainsFunc(acknowledged, l.isProbe) {
+		l.sum.waiting += waiting
+		l.Undecided(fmt.Sprintf("%sa backlog of %s remains, and no submit succeeded in the final phase", display.Object(l.key), plural.Count(waiting, "job")))
+	} else if waiting > 0 {
 		l.reportBacklog(waiting)
 	}
+}
+
+// healedBefore reports whether all faults had verifiably ended before the op with index i.
+func (l *jobList) healedBefore(i int) bool {
+	healed, ok := timeline.Of(l.h).Healed()
+	return ok && healed < i
 }
 
 func (l *jobList) isProbe(id int32) bool { return l.h.Final(l.adds[id].begin) }

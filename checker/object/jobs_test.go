@@ -117,6 +117,26 @@ func TestJobsAgreesWithItsDefinition(t *testing.T) {
 	}
 }
 
+func TestUncuredFaultIsNoStall(t *testing.T) {
+	stall := jobHistory(t, []jobCall{{final: true, outcome: histories.OK}, {read: true, final: true, overdue: true, outcome: histories.OK}})
+	for cure, want := range map[histories.Type]checker.Verdict{histories.OK: checker.Invalid, histories.Info: checker.Vacuous} {
+		var ops []histories.Op
+		for i, outcome := range []histories.Type{histories.Invoke, histories.OK, histories.Invoke, cure} {
+			ops = append(ops, histories.Op{
+				Index: i, Process: histories.Named("nemesis/pause"), Type: outcome, F: []string{histories.Inject, histories.Cure}[i/2],
+				Value: histories.Encode(map[string]any{"id": "pause-1", "kind": "pause", "verified": outcome == histories.OK}),
+			})
+		}
+		for _, op := range stall.All() {
+			op.Index = len(ops)
+			ops = append(ops, op)
+		}
+		if r := jobsFrom(jobsOptions{}).Check(t.Context(), checkertest.History(t, ops)); r.Verdict != want {
+			t.Errorf("after a cure with the outcome %v: %v, want %v", cure, r.Verdict, want)
+		}
+	}
+}
+
 func TestJobsWithoutEvidenceIsVacuous(t *testing.T) {
 	for _, text := range []string{"0 read []", "0 submit! 1; 0 read []", "0 submit 1", "0 submit 1; 0 submit 2; 0 read [1]"} {
 		if r := jobsFrom(jobsOptions{}).Check(t.Context(), checkertest.Compactly(t, text)); r.Verdict != checker.Vacuous || len(r.Checked) > 0 {

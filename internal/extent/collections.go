@@ -12,6 +12,7 @@ import (
 
 // readCollections returns the ledger of the sets, lists, queues and logs in h.
 func readCollections(h histories.History) *ledger {
+	ofJobs := hasOnlyJobs(h)
 	l := newLedger(h)
 	for c := range h.Spans() {
 		key, argument := h.Key(c.Begin), h.Value(c.Begin)
@@ -19,7 +20,9 @@ func readCollections(h histories.History) *ledger {
 		case "add":
 			l.write(Elements, key, argument, c)
 		case jobs.Submit:
-			l.write(Jobs, key, argument, c)
+			if ofJobs {
+				l.write(Jobs, key, argument, c)
+			}
 		case "enqueue":
 			l.write(Enqueued, key, argument, c)
 		case "txn", "send":
@@ -146,4 +149,14 @@ func readDeliveries(h histories.History) *ledger {
 func causeOf(r *idempotent.Request) histories.Span {
 	c := r.Attempts[slices.IndexFunc(r.Attempts, func(a idempotent.Attempt) bool { return a.Outcome != histories.Fail })].Span
 	return histories.Span{Begin: c.Begin, End: lastOp(c), Outcome: histories.OK}
+}
+
+// hasOnlyJobs reports whether all calls in h belong to the workload jobs. Other workloads may give submit another meaning.
+func hasOnlyJobs(h histories.History) bool {
+	for c := range h.Spans() {
+		if f := h.F(c.Begin); f != jobs.Submit && f != "read" {
+			return false
+		}
+	}
+	return true
 }

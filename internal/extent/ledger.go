@@ -172,7 +172,8 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	}
 	slices.SortStableFunc(owed, func(a, b *element) int { return cmp.Compare(a.End, b.End) })
 	crashes := crashesOf(line)
-	// The job of a final submit shows whether the workers run. If they do, even the loss of the last jobs is no tail.
+	// The job of a final submit shows whether the workers run. If they do, the damage cannot have the shape Tail,
+	// which stands for a system that has stopped, even if the missing jobs are the last ones.
 	working := l.unit == Jobs && slices.ContainsFunc(l.elements, func(e *element) bool { return e.seen >= 0 && l.h.Final(e.Begin) })
 	measure := func(missing func(*element) bool) Damage {
 		fates := make([]fate, len(owed))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -40,7 +41,7 @@ func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int)
 		return t.LateBetween(max(0, first(h, 0, -1, h.Final)), -1, margin)
 	case len(ops) == 0:
 		return true
-	case family == "undelivered-effect": // its last op is the end of a long wait, in which nothing arrived
+	case family == "undelivered-effect", family == jobs.Stalled: // its last op is the end of a long wait, in which nothing arrived
 		return t.LateBetween(slices.Max(ops), slices.Max(ops), 2*margin)
 	case slices.Contains(passing, family):
 		return t.LateBetween(slices.Min(ops), slices.Max(ops), margin)

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/jobs"
 )
 
 // RateLimit is the code of the reason for a system that may limit the rate of its requests.
@@ -50,7 +51,7 @@ var rules = []rule{
 		}},
 	{code: "external", effect: unknown, onward: true,
 		when:   func(e *evidence) bool { return e.External },
-		covers: ofKinds("no-recovery"),
+		covers: ofKinds("no-recovery", jobs.Stalled),
 		says:   func(_ *evidence, a anomaly) string { return a.Why + "; torture cannot see the cause" }},
 	{code: "ongoing", effect: unknown, onward: true,
 		when: func(e *evidence) bool { return e.Ongoing },

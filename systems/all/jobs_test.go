@@ -109,6 +109,19 @@ func TestBacklogOfJobsIsNeverInvalid(t *testing.T) {
 	}
 }
 
+func TestWorkersThatRepeatOldJobsAreNotStalled(t *testing.T) {
+	const slower = 12 // the queue starts over after the load, and the probes wait behind it
+	again := workers(func(submitted time.Duration) []time.Duration {
+		if submitted < jobsLoad {
+			return []time.Duration{submitted, jobsLoad + slower*submitted}
+		}
+		return []time.Duration{(1 + slower) * jobsLoad}
+	})
+	if o := again.run(t, "", 0); o.Verdict != checker.Valid {
+		t.Error(o)
+	}
+}
+
 func TestRecoveryTimeIsTheTimeoutOfRedelivery(t *testing.T) {
 	const timeout = 5 * time.Minute
 	for kind, w := range map[string]workers{
@@ -122,20 +135,22 @@ func TestRecoveryTimeIsTheTimeoutOfRedelivery(t *testing.T) {
 			t.Errorf("with --recovery, in place of %s: %v", kind, o)
 		}
 	}
-	if o := finishing(jobsFault, time.Second/4, jobsLoad+100*time.Second).run(t, "", 0); o.Verdict != checker.Valid {
-		t.Errorf("a redelivery within the default: %v", o)
+	for _, recovery := range []time.Duration{0, 5 * time.Second, 30 * time.Second} {
+		if o := finishing(jobsFault, time.Second/4, jobsLoad+100*time.Second).run(t, "", recovery); o.Verdict != checker.Valid {
+			t.Errorf("a broker that rarely looks for expired jobs, with --recovery %v: %v", recovery, o)
+		}
 	}
 	if o := slowed(1).run(t, "", timeout); o.Verdict != checker.Valid || o.pause()+o.finalPhase() > 2*time.Second {
 		t.Errorf("nothing is missing: %v after %v", o, o.pause()+o.finalPhase())
 	}
 }
 
-func TestJobsAreWatchedForRepeatsDuringTheRecoveryTime(t *testing.T) {
+func TestJobsAreWatchedForRepeatsBeyondTheRecoveryTime(t *testing.T) {
 	const timeout = time.Minute
-	if o := finishing(jobsFault, time.Second/4, jobsLoad, jobsLoad+timeout).run(t, "exactly-once", timeout); !o.has("applied-twice") {
+	if o := finishing(jobsFault, time.Second/4, jobsLoad, jobsLoad+timeout*3/2).run(t, "exactly-once", timeout); !o.has("applied-twice") {
 		t.Errorf("a late repeat: %v", o)
 	}
-	if o := slowed(1).run(t, "exactly-once", timeout); o.Verdict != checker.Valid || o.finalPhase() > timeout+3*time.Second {
+	if o := slowed(1).run(t, "exactly-once", timeout); o.Verdict != checker.Valid || o.finalPhase() > 2*timeout+3*time.Second {
 		t.Errorf("no repeat: %v after %v", o, o.finalPhase())
 	}
 	if o := finishing(jobsFault, time.Second/4, jobsLoad, jobsLoad).run(t, "", 0); o.Verdict != checker.Valid || len(o.Permitted) == 0 {
