@@ -58,7 +58,7 @@ var layers = [][]selector{
 	{"histories", "node/."},
 	{"internal"},
 	{"generators", "checker internal/recovery", "system/.", "host", "node"},
-	{"nemesis/.", "internal/extent", "internal/registers", "internal/rounds"},
+	{"nemesis/.", "internal/extent", "internal/registers", "internal/rounds", "internal/real/upgrade"},
 	{"nemesis", "internal/symptom", "internal/follow"},
 	{"sim", "targets", "internal/workload"},
 	{"system internal/real"},
