@@ -1,4 +1,5 @@
 """A web server that hands jobs to Celery on Redis. Each job appends its number to a list in a second Redis."""
+# mypy: disable-error-code="import"
 import time
 
 import redis

@@ -2,9 +2,13 @@ package repotest
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
+
+// byTiming matches the phrases whose form depends on the timing of a run: a heading of faults, and a duration.
+var byTiming = regexp.MustCompile(`Of \d+ faults[^:]*:|within \S+`)
 
 // TestJobsManual runs the commands of docs/manual/jobs.md. The stall of Celery depends on a race, so its
 // command gets several tries.
@@ -21,6 +25,7 @@ func TestJobsManual(t *testing.T) {
 	}
 	for _, found := range blocks {
 		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
+		shown = byTiming.ReplaceAllString(shown, "…\n")
 		err := r.try(command, shown)
 		for n := 1; err != nil && n < tries && strings.Contains(shown, "INVALID"); n++ {
 			err = r.try(command, shown)
