@@ -49,7 +49,6 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 		next.progress.gapFrom, next.progress.gapTo = s.progress.lastOK, ev.Time
 	}
 	next.progress.oks++
-	next.upgrade = s.upgrade.succeeded(ev)
 	return &next
 }
 

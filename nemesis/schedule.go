@@ -474,7 +474,7 @@ func (s *schedule) cluster(ctx gen.Context) clusterState {
 func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	s = s.begin(ctx)
 	if ev.Process.Client() {
-		s = s.noteRequest(ev)
+		s = s.noteRequest(ev).noteOutcome(ev)
 		if ev.Type == histories.OK {
 			return s.withExposure(s.exposure.Succeeded(ev.Node)).noteSuccess(ev)
 		}

@@ -52,6 +52,7 @@ const firstStepAt, lastStepAt = 0.3, 0.75
 // upgradeState is the progress of a schedule's upgrade. It is zero if the plan lacks that kind.
 type upgradeState struct {
 	steps    []string // the shape of each step
+	begun    bool     // the first step has taken effect
 	done     int      // number of steps that are over
 	replaced []string // nodes; copied before a change
 	failed   bool     // a step was not verified, so no further one follows
@@ -92,22 +93,24 @@ func (u upgradeState) awaitsMigration() bool {
 	return u.pending() && u.steps[u.done] == rollout.Migrate
 }
 
-// succeeded returns u after the successful completion ev of a client's operation.
-func (u upgradeState) succeeded(ev gen.Op) upgradeState {
-	if u.steps != nil {
-		u.service = u.service.with(ev, u.done == 0)
+// noteOutcome returns s after the invocation or completion ev of a client's operation.
+func (s *schedule) noteOutcome(ev gen.Op) *schedule {
+	if s.upgrade.steps == nil || ev.Type == histories.Invoke {
+		return s
 	}
-	return u
+	next := *s
+	next.upgrade.service = s.upgrade.service.with(ev, !s.upgrade.begun, s.rules.minOps)
+	return &next
 }
 
 // upgradeMayProceed reports whether the next step may begin once it is due.
 func (s *schedule) upgradeMayProceed() bool {
-	return s.upgrade.pending() && s.upgrade.service.suffices(s.rules.minOps)
+	return s.upgrade.pending() && s.upgrade.service.served
 }
 
 // upgradeIsTested reports whether all steps are over, and the system has served after the last one.
 func (s *schedule) upgradeIsTested() bool {
-	return s.upgrade.done == len(s.upgrade.steps) && s.upgrade.service.suffices(s.rules.minOps)
+	return s.upgrade.done == len(s.upgrade.steps) && s.upgrade.service.served
 }
 
 // upgradeNeedsCalm reports whether other faults must wait. They wait for a migration, since few jobs promise to survive
@@ -186,7 +189,7 @@ func (s *schedule) noteUpgrade(f Fault, ev gen.Op) *schedule {
 		u.service = u.service.anew()
 	case f.Kind != Upgrade:
 	case ev.F == histories.Inject:
-		u.failed = ev.Type != histories.OK
+		u.begun, u.failed = true, ev.Type != histories.OK
 		if f.Params.Shape == rollout.Replace {
 			u.replaced = slices.Concat(u.replaced, f.Targets)
 		}

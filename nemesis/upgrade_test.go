@@ -117,22 +117,33 @@ func TestOtherFaultsWaitForASlowNewVersion(t *testing.T) {
 	}
 }
 
-func TestReadsAloneAreNoService(t *testing.T) {
-	var s service
-	succeed := func(f string, times int, inBaseline bool) {
-		for range times {
-			s = s.with(gen.Op{F: f}, inBaseline)
+func TestServiceIsComparedWithTheOldCluster(t *testing.T) {
+	// A letter is a kind of request. A capital one succeeds.
+	after := func(s service, pattern string, inBaseline bool) service {
+		for letter := range strings.SplitSeq(strings.Repeat(pattern, 50), "") {
+			ev := gen.Op{F: strings.ToUpper(letter), Type: histories.Fail}
+			if ev.F == letter {
+				ev.Type = histories.OK
+			}
+			s = s.with(ev, inBaseline, 20)
 		}
+		return s
 	}
-	succeed("read", 100, true)
-	succeed("write", 20, true)
-	succeed("compact", 1, true)
-	s = s.anew()
-	if succeed("read", 100, false); s.suffices(10) {
-		t.Error("reads suffice, although writes used to succeed")
-	}
-	if succeed("write", recentMin, false); !s.suffices(10) {
-		t.Error("a rare request holds up the upgrade")
+	for _, c := range []struct {
+		old, mixed string
+		served     bool
+	}{
+		{"RW", "RW", true},
+		{"RW", "Rw", false},
+		{"RW", "R", false},
+		{"RW", "RWwwww", false},
+		{"RWwwww", "RWwwww", true},
+		{"W", strings.Repeat("w", 500) + strings.Repeat("W", 20), true},
+		{strings.Repeat("R", 30) + "C", "Rc", true},
+	} {
+		if s := after(after(service{}, c.old, true).anew(), c.mixed, false); s.served != c.served {
+			t.Errorf("%.40s after %s: served is %v", c.mixed, c.old, s.served)
+		}
 	}
 }
 

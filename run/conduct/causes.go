@@ -3,13 +3,16 @@ package conduct
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/rollout"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -36,6 +39,9 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 			break
 		}
 	}
+	if slices.Contains(m.Nemesis, rollout.Kind) && rollout.CoverageOf(before.History(), generators.ReadOnly).Gaps(1) != nil {
+		return fmt.Sprintf("the run went on for %v after its %v, since the upgrade was unfinished", by, m.TimeLimit)
+	}
 	var kinds []string
 	for _, a := range tr.Stats().Check(ctx, before.History()).Anomalies {
 		if family, kind, ok := strings.Cut(a.Kind, ":"); ok && (family == "few-operations" || family == "fault-not-verified") {
@@ -53,11 +59,15 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 // if the run goes on after its time limit.
 func (c *Conductor) announceExtension(m store.Manifest) func(histories.Op) {
 	due := m.TimeLimitMax > 0 && !m.Schedule && m.Sequence == ""
+	why := "too few operations have succeeded so far"
+	if slices.Contains(m.Nemesis, rollout.Kind) {
+		why = "the upgrade is unfinished, or " + why
+	}
 	return func(op histories.Op) {
 		inMainPhase := op.Process.Client() && op.Type == histories.Invoke && !op.Final && op.Ext[histories.Aftermath] == nil
 		if due && inMainPhase && op.Time.Duration() > m.TimeLimit-m.Quiet+time.Second {
 			due = false
-			c.say(fmt.Sprintf("too few operations have succeeded so far: the run goes on with %s, until %v at the latest. --time-limit sets a fixed end", overtimeFaults(m.Aim), m.TimeLimitMax))
+			c.say(fmt.Sprintf("%s: the run goes on with %s, until %v at the latest. --time-limit sets a fixed end", why, overtimeFaults(m.Aim), m.TimeLimitMax))
 		}
 	}
 }
