@@ -146,8 +146,8 @@ jobs:
         include:
           - name: examples
             command: examples/check ./torture
-          - name: jobs
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/repotest -v -timeout 100m -run TestJobsManual
+          - name: manual
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/repotest -v -timeout 100m -run Manual
           - name: defects
             command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestVault -skip CrashPoints
           - name: clocks

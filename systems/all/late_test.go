@@ -182,7 +182,7 @@ func TestChosenRecoveryIsADeadline(t *testing.T) {
 
 func TestStoreWithoutABacklogIsNotWaitedFor(t *testing.T) {
 	eachLagging(t, 1, func(t *testing.T, s subject, b behaviour) {
-		if s.Workload == "jobs" && s.Model == "exactly-once" { // see TestJobsAreWatchedForRepeatsDuringTheRecoveryTime
+		if s.Workload == "jobs" && s.Model == "exactly-once" { // see TestJobsAreWatchedForRepeatsBeyondTheRecoveryTime
 			return
 		}
 		if o := s.run(t, b); o.Verdict != checker.Valid || o.finalPhase() > time.Second {

@@ -1,0 +1,27 @@
+package repotest
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestUpgradeManual runs the commands of the manual's section on deployments.
+func TestUpgradeManual(t *testing.T) {
+	inRoot(t)
+	if os.Getenv("TORTURE_NIGHTLY") == "" {
+		t.Skip("it takes minutes: set TORTURE_NIGHTLY=1 and TORTURE_DOCKER=1")
+	}
+	_, section, _ := strings.Cut(text(t, "docs/manual/applications.md"), "\n## Test a deployment\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	blocks := block.FindAllStringSubmatch(section, -1)
+	if len(blocks) == 0 {
+		t.Fatal("the section has no commands")
+	}
+	r, restarts := readerOf(t, "examples/payments", "payments"), regexp.MustCompile(`, \d+ restarts`) // the old cluster may have none
+	for _, found := range blocks {
+		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
+		r.expect(command, restarts.ReplaceAllString(shown, "…\n"))
+	}
+}
