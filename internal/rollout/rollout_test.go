@@ -121,10 +121,14 @@ func TestSilentNewVersionNeedsItsTime(t *testing.T) {
 func TestExplanationNamesTheVersions(t *testing.T) {
 	h := history(t, "write hang:n1 wait give-up")
 	told := fmt.Sprint(story.Explain(story.Run{History: h, Checker: "recovery", Foreign: true}, judge(t, h).Anomalies))
-	t.Log(told)
 	for _, want := range []string{"n1 did not answer the probe alive", "n1 was shut down for the upgrade to v2", "n1 on v2 (new); n2 on v1 (old)"} {
 		if !strings.Contains(told, want) {
-			t.Errorf("the explanation lacks %q", want)
+			t.Errorf("the explanation lacks %q: %s", want, told)
 		}
+	}
+	h = history(t, "write up:n1,n2 read")
+	told = fmt.Sprint(story.Explain(story.Run{History: h, Foreign: true}, []checker.Anomaly{{Kind: "lost", Ops: []int{3, h.Len() - 1}}}))
+	if !strings.Contains(told, "n1 and n2 on v1 (old)") || !strings.Contains(told, "n1 and n2 on v2 (new)") {
+		t.Errorf("want the versions at the write and at the read: %s", told)
 	}
 }

@@ -1,23 +1,25 @@
 package story
 
 import (
+	"slices"
+
 	"github.com/torture-harness/torture/internal/rollout"
-	"github.com/torture-harness/torture/internal/symptom"
 )
 
 // versionsMax is the greatest length of the list of versions.
 const versionsMax = 400
 
 // versionsThen returns a sentence with the version of each node at the anomaly, or "" if the run had no upgrade.
+// If versions changed between the anomaly's first and last op, it tells both: a final read may reveal a loss by the old version.
 func (s *scene) versionsThen() string {
-	at := s.last
-	if symptom.IsCrash(s.Kind) && len(s.ops) > 0 { // the further ops are crashes after restarts
-		at = s.ops[0]
-	}
 	if len(s.versions) == 0 {
 		return ""
 	}
-	return "Versions " + s.at(at) + ": " + clip(s.versions.At(at).String(), versionsMax)
+	at := func(i int) string { return "Versions " + s.at(i) + ": " + clip(s.versions.At(i).String(), versionsMax) }
+	if len(s.ops) == 0 || slices.Equal(s.versions.At(s.ops[0]), s.versions.At(s.last)) {
+		return at(s.last)
+	}
+	return at(s.ops[0]) + ". " + at(s.last)
 }
 
 // upgradedIn returns the version that the node has got during the outage o, or "" if it has kept its version.
