@@ -270,9 +270,10 @@ func byName(t targets.Target) []nemesis.Kind {
 }
 
 // under returns the faults that a guarantee covers, as "under kill, pause". If fewer
-// faults are excluded than covered, it names those: "under all faults except clock".
+// faults are excluded than covered, it names those: "under all faults except clock". It omits
+// upgrade, which a guarantee covers whenever it covers stop.
 func under(promised, offered []nemesis.Kind) string {
-	excepted := slices.DeleteFunc(slices.Clone(offered), func(k nemesis.Kind) bool { return slices.Contains(promised, k) })
+	excepted := slices.DeleteFunc(slices.Clone(offered), func(k nemesis.Kind) bool { return slices.Contains(promised, k) || k == nemesis.Upgrade })
 	switch {
 	case len(excepted) == 0:
 		return "under all faults"

@@ -68,7 +68,7 @@ func writeGuarantees(p *page, t targets.Target) {
 		workloads = append(workloads, row{code(w.Name), inline(w.Doc)})
 	}
 	for _, g := range t.Promises {
-		promises = append(promises, row{inline(g.Guarantee), code(g.Workload), flagsOf(t, g.When), covered(g.Under, t.Offered())})
+		promises = append(promises, row{inline(g.Guarantee), code(g.Workload), flagsOf(t, g.When), covered(g.Under, slices.DeleteFunc(t.Offered(), followsStop))})
 	}
 	for _, s := range t.Serves {
 		services = append(services, row{inline(s.Doc), flagsOf(t, s.When)})
@@ -152,3 +152,6 @@ func covered(under, offered []nemesis.Kind) string {
 func without(all, some []nemesis.Kind) []nemesis.Kind {
 	return slices.DeleteFunc(slices.Clone(all), func(k nemesis.Kind) bool { return slices.Contains(some, k) })
 }
+
+// followsStop reports whether a guarantee covers faults of kind k whenever it covers stop.
+func followsStop(k nemesis.Kind) bool { return k == nemesis.Upgrade }

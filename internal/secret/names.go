@@ -106,7 +106,7 @@ const commonWords = `password passwords secret secrets example changeme default 
 	postgres postgresql mariadb mongodb rabbitmq cassandra elasticsearch clickhouse zookeeper minioadmin keycloak 1234567890
 	timeout mismatch not-leader not sent object-gone key-in-use compacted absent unavailable unsupported
 	connection refused: the node stays down with a damaged file
-	partition bandwidth duplicate reorder membership maintenance corrupt reply-loss blackhole external supervised removed
+	partition bandwidth duplicate reorder membership maintenance corrupt reply-loss blackhole upgrade migrate restart version external supervised removed
 	snapshot invalid unknown vacuous complete interrupted failed the client is broken no answer from the client program
 	aborted not-holder deadlock serialization-failure unreachable deadline exceeded timed out not answer not seen hidden by within`
 

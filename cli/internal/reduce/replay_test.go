@@ -50,7 +50,7 @@ func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
 		r.admit()
 		o, err := r.replay(t.Context(), Schedule{Limit: 5 * time.Second}, true, func() {})
 		r.clean()
-		if kept, _ := filepath.Glob(filepath.Join(r.scratch, "*", "run-1")); err != nil || o != (Outcome{}) || len(kept) != want {
+		if kept, _ := filepath.Glob(filepath.Join(r.scratch, "*", "run-1")); err != nil || o != (Outcome{Valid: true}) || len(kept) != want {
 			t.Errorf("after the error %v of the removal: %+v, %v, with the runs %q", closed, o, err, kept)
 		}
 	}
