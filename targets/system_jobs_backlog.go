@@ -96,7 +96,7 @@ func (b backlog) next(p Params, past rounds.Past) (gen.Generator, backlog) {
 		overdue = b.accepted && (past.Now-b.arrived).Duration() >= min(p.Recovery+reconnectMax, p.CatchUpLimit*4/5)
 	}
 	answered := !slices.ContainsFunc(past.Latest, func(ev gen.Op) bool { return ev.Type == histories.Fail || ev.Type == histories.Info })
-	if overdue && b.overdue && answered {
+	if overdue && b.overdue && answered && !(complete && mayRepeat) {
 		return nil, b
 	}
 	b.overdue = overdue

@@ -25,7 +25,7 @@ func (j judge) judgeUpgraded() {
 		if silent == nil {
 			continue
 		}
-		silence := j.calmBefore(f)
+		silence := j.calmBefore(f, versions)
 		for _, v := range versions.At(f.Over) {
 			if v.Next == "" && silence > j.Recovery && slices.Contains(silent, v.Name) && !j.damaged(v.Name) {
 				j.With(fact.Nodes.Are(v.Name)).Addf(noRecovery, []int{j.line.Started(v.Name, f.Over), f.Over},
@@ -38,12 +38,16 @@ func (j judge) judgeUpgraded() {
 
 // calmBefore returns for how long no other fault had been in force when the last attempt to cure f ended. The time counts from
 // the first attempt at the earliest. It is not positive if another fault was not cured by then.
-func (j judge) calmBefore(f timeline.Fault) time.Duration {
+func (j judge) calmBefore(f timeline.Fault, versions rollout.Versions) time.Duration {
+	// A node that is silent in its old version, or with a damaged file, may be what the victim of f waits for.
+	excuses := func(node string) bool {
+		return j.damaged(node) || !slices.ContainsFunc(versions, func(v rollout.Version) bool { return v.Name == node && v.Next == "" })
+	}
 	from := f.Cure
 	for _, other := range j.line.Faults {
-		switch {
+		switch silent := j.silentAfter(other); {
 		case other.Inject == f.Inject, other.Failed:
-		case j.silentAfter(other) != nil: // torture has undone that fault too
+		case silent != nil && !slices.ContainsFunc(silent, excuses): // the new version hangs there too
 			from = max(from, other.Cure)
 		case !other.CuredWell:
 			return 0

@@ -21,6 +21,7 @@ import (
 //	up:NODES      a step replaces the nodes
 //	kill:NODES    they restart
 //	hang:NODES    like up, but the cure waits for an answer
+//	stall:NODES   like kill, but the cure waits for an answer
 //	give-up       that cure fails
 //	wait          twenty seconds pass
 func history(t *testing.T, words string) histories.History {
@@ -55,8 +56,8 @@ func history(t *testing.T, words string) histories.History {
 			complete(nemesis.CureOp(hanging), hanging, histories.Info)
 		default:
 			f, crash := nemesis.Fault{ID: fmt.Sprint("f", i), Kind: nemesis.Upgrade, Targets: strings.Split(nodes, ",")}, "stop"
-			if verb == "kill" {
-				f.Kind, crash = nemesis.Kill, verb
+			if verb == "kill" || verb == "stall" {
+				f.Kind, crash = nemesis.Kill, "kill"
 			}
 			add(nemesis.InjectOp(f))
 			for _, n := range f.Targets {
@@ -69,7 +70,7 @@ func history(t *testing.T, words string) histories.History {
 			for _, n := range f.Targets {
 				record(n, histories.RestartRecord, histories.Restart{Life: 2 + i})
 			}
-			if verb == "hang" {
+			if verb == "hang" || verb == "stall" {
 				hanging = f
 			} else {
 				complete(nemesis.CureOp(f), f, histories.OK)
@@ -104,13 +105,14 @@ func judge(t *testing.T, h histories.History) checker.Result {
 
 func TestSilentNewVersionNeedsItsTime(t *testing.T) {
 	for words, blamed := range map[string]bool{
-		"write hang:n1 wait give-up":                 true,
-		"write hang:n1 kill:n2 wait give-up":         true,
-		"write hang:n1 give-up hang:n2 wait give-up": true,
-		"write hang:n1 give-up":                      false,
-		"write hang:n1 wait":                         false,
-		"write hang:n1 wait kill:n2 give-up":         false,
-		"write hang:n1 wait give-up read":            false,
+		"write hang:n1 wait give-up":                  true,
+		"write hang:n1 kill:n2 wait give-up":          true,
+		"write hang:n1 give-up hang:n2 wait give-up":  true,
+		"write stall:n2 give-up hang:n1 wait give-up": false,
+		"write hang:n1 give-up":                       false,
+		"write hang:n1 wait":                          false,
+		"write hang:n1 wait kill:n2 give-up":          false,
+		"write hang:n1 wait give-up read":             false,
 	} {
 		if r := judge(t, history(t, words)); (r.Verdict == checker.Invalid) != blamed {
 			t.Errorf("%s: %s %v", words, r.Verdict, r.Anomalies)

@@ -150,6 +150,9 @@ func TestJobsAreWatchedForRepeatsBeyondTheRecoveryTime(t *testing.T) {
 	if o := finishing(jobsFault, time.Second/4, jobsLoad, jobsLoad+timeout*3/2).run(t, "exactly-once", timeout); !o.has("applied-twice") {
 		t.Errorf("a late repeat: %v", o)
 	}
+	if o := finishing(jobsFault, time.Second/4, jobsLoad, 19*timeout).run(t, "exactly-once", 10*timeout); !o.has("applied-twice") {
+		t.Errorf("a repeat after the reads have become overdue: %v", o)
+	}
 	if o := slowed(1).run(t, "exactly-once", timeout); o.Verdict != checker.Valid || o.finalPhase() > 2*timeout+3*time.Second {
 		t.Errorf("no repeat: %v after %v", o, o.finalPhase())
 	}
