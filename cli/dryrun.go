@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/plural"
@@ -18,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
 	"github.com/torture-harness/torture/targets"
 )
@@ -99,6 +101,9 @@ func (a *app) checkWithoutEngine(t targets.Target, s spec.Spec, project compose.
 		d.Seed = &m.Seed
 	}
 	if tr.System != nil {
+		if err := checkImages(*tr.System); err != nil {
+			return d, err
+		}
 		d.Services = dryRunRows(*tr.System, project)
 		for _, line := range []string{realsystem.SharedNotice(*tr.System, m.Nemesis, tr.Triggers()), upgrade.Notice(*tr.System)} {
 			if line != "" {
@@ -108,6 +113,22 @@ func (a *app) checkWithoutEngine(t targets.Target, s spec.Spec, project compose.
 	}
 	d.Unchecked = unchecked(s, tr)
 	return d, nil
+}
+
+// checkImages returns an error if a node or a job has a malformed image or recipe, in its present or its next version.
+func checkImages(s system.System) error {
+	for _, n := range slices.Concat(s.Nodes, s.Jobs) {
+		if n.Image == (system.Image{}) { // the system runs already
+			continue
+		}
+		if err := images.Validate(n.Image); err != nil {
+			return fmt.Errorf("service %s: %w", n.Role, err)
+		}
+		if err := images.Validate(upgrade.Next(n).Image); err != nil {
+			return fmt.Errorf("the upgrade of service %s: %w", n.Role, err)
+		}
+	}
+	return nil
 }
 
 func (a *app) planRunWithoutEngine(t targets.Target, s spec.Spec, note func(string)) (*run.Trial, error) {

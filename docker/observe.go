@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/parallel"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -86,7 +87,7 @@ func (w *World) checkUntilStable(ctx context.Context, f nemesis.Fault, inForce b
 // want.
 func verdict(node, peer, want, got string, seen, inForce bool) nemesis.Check {
 	if !inForce {
-		want = "not " + want
+		want = faultkind.WantNot + want
 	}
 	return nemesis.Check{Node: node, Peer: peer, Want: want, Got: got, OK: seen == inForce}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -125,7 +126,7 @@ func (pf *processFaults) checkDown(ctx context.Context, m *cluster.Member, f nem
 		t := m.Guest.Traits()
 		got, down = fmt.Sprintf("%s, and did not end by itself within %v after %s", got, t.Grace, t.StopSignal), false
 	}
-	return []nemesis.Check{verdict(m.Name, "", "down", got, down, inForce)}
+	return []nemesis.Check{verdict(m.Name, "", faultkind.WantDown, got, down, inForce)}
 }
 
 // checkPaused tests whether the container is paused, and the node does not answer. If
@@ -150,5 +151,5 @@ func (pf *processFaults) checkPaused(ctx context.Context, m *cluster.Member, inF
 	if !inForce {
 		seen = c.State.Paused || answer != nil
 	}
-	return []nemesis.Check{verdict(m.Name, "", "paused", got, seen, inForce)}
+	return []nemesis.Check{verdict(m.Name, "", faultkind.WantPaused, got, seen, inForce)}
 }

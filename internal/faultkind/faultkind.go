@@ -79,3 +79,10 @@ func (t Traits) LeavesTraces() bool { return t.Ends || t.Skews || t.Admin || t.D
 
 // Clients is the name of all parties other than nodes, in the links of a fault of connections.
 const Clients = "clients"
+
+// These values of nemesis.Check.Want are part of stored histories, and checkers read them.
+const (
+	WantDown   = "down"
+	WantPaused = "paused"
+	WantNot    = "not " // the prefix of each value in the evidence of a cure
+)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/rollout"
 	"github.com/torture-harness/torture/internal/timeline"
 )
@@ -70,7 +71,8 @@ func (j judge) silentAfter(f timeline.Fault) (nodes []string) {
 		return nil
 	}
 	for _, c := range evidence.Checks {
-		if !c.OK && (c.Want == "not down" || c.Want == "not paused") && !j.servedAfter(f.Over, c.Node) {
+		wantsAnswer := c.Want == faultkind.WantNot+faultkind.WantDown || c.Want == faultkind.WantNot+faultkind.WantPaused
+		if !c.OK && wantsAnswer && !j.servedAfter(f.Over, c.Node) {
 			nodes = append(nodes, c.Node)
 		}
 	}
