@@ -36,7 +36,7 @@ func TestMeasuredPage(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else if read(t, path) != want {
-			t.Errorf("%s is outdated. After a change of words, run this test with -rewrite; CONTRIBUTING.md says how to measure anew", path)
+			t.Errorf("%s is outdated. After a change of words, run this test with -rewrite; docs/internals/checklists.md says how to measure anew", path)
 		}
 	}
 }

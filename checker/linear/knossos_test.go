@@ -22,7 +22,7 @@ import (
 func TestKnossosCorpus(t *testing.T) {
 	corpus := os.Getenv("TORTURE_CORPUS")
 	if corpus == "" {
-		t.Skip("TORTURE_CORPUS does not name a folder with knossos.csv and its histories")
+		t.Skip("TORTURE_CORPUS does not name a folder with knossos.csv and its histories: see CONTRIBUTING.md")
 	}
 	f, err := os.Open(filepath.Join(corpus, "knossos.csv"))
 	if err != nil {
@@ -70,7 +70,8 @@ func TestKnossosCorpus(t *testing.T) {
 		for _, a := range r.Anomalies {
 			t.Logf("%s: %v %s", file, a.Ops, a.Why)
 			// Knossos names the first op that fits no order. A value that nobody wrote may come later.
-			if op, _ := strconv.Atoi(row[column["failing_op_index"]]); !slices.Contains(a.Ops, op) && !strings.Contains(a.Why, "nobody wrote") {
+			i, listed := column["failing_op_index"]
+			if op, _ := strconv.Atoi(row[i]); listed && !slices.Contains(a.Ops, op) && !strings.Contains(a.Why, "nobody wrote") {
 				t.Errorf("%s: ops %v, want %d among them", file, a.Ops, op)
 			}
 		}

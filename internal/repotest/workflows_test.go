@@ -46,9 +46,9 @@ func TestWorkflows(t *testing.T) {
 }
 
 // CI does not run these commands, so nothing else would notice that the nightly job has lost one.
-func TestNightlyRunsWhatContributingSays(t *testing.T) {
+func TestNightlyRunsTheDocumentedCommands(t *testing.T) {
 	inRoot(t)
-	guide, err := os.ReadFile("CONTRIBUTING.md")
+	guide, err := os.ReadFile("docs/internals/tests.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,9 +56,10 @@ func TestNightlyRunsWhatContributingSays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\|.*only the nightly job").FindAllSubmatch(guide, -1)
+	section := regexp.MustCompile(`(?s)## Nightly tests.*?\n## `).Find(guide)
+	rows := regexp.MustCompile("(?m)^\\| `(.+?)` \\|").FindAllSubmatch(section, -1)
 	if len(rows) == 0 {
-		t.Error("CONTRIBUTING.md leaves no command to the nightly job")
+		t.Error("docs/internals/tests.md leaves no command to the nightly job")
 	}
 	for _, row := range rows {
 		if command := string(row[1]); !strings.Contains(string(nightly), "command: "+command+"\n") {
