@@ -14,6 +14,7 @@ const electionPause = time.Second
 
 // untilServed repeats the final operations until each has succeeded at some node. A node may answer
 // not-leader, but if all nodes do, the election is not over. The caller must limit the time.
+// Of a generator program's operations, only its answer to hello is repeated in this way.
 type untilServed struct {
 	final  gen.Generator      // a whole round
 	round  gen.Generator      // the rest of the current round; nil: it has ended

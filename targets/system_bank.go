@@ -24,6 +24,7 @@ var bankRequests = []system.Request{
 
 // bank returns the workload bank for real systems. Its accounts begin with 0 and may be overdrawn,
 // so a client needs no step that opens them.
+// By default, it picks uniformly among the same hotKeys accounts throughout the run.
 func bank() Workload {
 	const amountMax = 100
 	keys := func(p Params) gen.KeyDist { return p.KeyDist(gen.Uniform(hotKeys)) }

@@ -65,6 +65,9 @@ const (
 
 // leasedLocks returns the workload lock. A release names its hold by the token, so a client needs
 // no state. serving is the number of nodes that serve clients, or 0 if all do.
+// A hold lasts from the response to its acquire until its release, but ends at most lease - leaseMargin after the
+// acquire was sent. Overlapping holds are the anomaly mutual-exclusion. Of the five locks, four are released after
+// holdTime.
 func leasedLocks(serving int) Workload {
 	key, leaseValue := json.RawMessage(`"k0"`), histories.Encode(map[string]float64{"lease": lease.Seconds()})
 	section := func(key json.RawMessage, releases bool) gen.Generator {
@@ -139,6 +142,7 @@ func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) 
 
 // counters returns the workload counter. Its adds are positive, so that a counter which only grows
 // can serve it, and lost adds cannot cancel each other.
+// Each add increases one of five counters by 1 to 5.
 func counters() Workload {
 	key := json.RawMessage(`"k0"`)
 	return Workload{

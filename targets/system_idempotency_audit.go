@@ -118,6 +118,7 @@ func (a *audit) lastRepeats() (requests []int) {
 }
 
 // attempts returns a round with one attempt of each request, at the nodes in turn. They need not succeed.
+// The round ends after half of the recovery time.
 func (a *audit) attempts(p Params, past rounds.Past, requests []int) gen.Generator {
 	var ops []gen.Op
 	for i, n := range requests {

@@ -26,6 +26,7 @@ const (
 
 // repeatable reports whether the request with the number n may get further attempts. The others are sent
 // only once, even after an unknown outcome, since a repeat may complete what an interrupted attempt has left half done.
+// Every eighth request is not repeatable.
 func repeatable(n int) bool { return n%8 != 7 }
 
 // submissions is the endless generator of the workload idempotency.
@@ -161,6 +162,7 @@ func (p progress) keyOf(process histories.Process) string {
 }
 
 // after returns p after the invocation or the completion of an attempt.
+// The error key-in-use starts no retries, but does not end those that another outcome has started.
 func (p progress) after(ev gen.Op) progress {
 	key := p.keyOf(ev.Process)
 	if ev.Type == histories.Invoke {

@@ -11,6 +11,7 @@ import (
 // staleReleases adds late releases to g, whose holders never release the lock key. Once another process
 // has acquired that lock, the former holder releases its expired token. A system that does not check the
 // token then frees the lock, and grants it again within the new holder's lease.
+// The response to the late release is not checked.
 type staleReleases struct {
 	g      gen.Generator // it never ends
 	key    json.RawMessage

@@ -32,6 +32,7 @@ func (r rereads) catchUp(p Params) gen.Generator {
 
 // next returns the next round of reads. The rounds end if nothing is missing, or after an overdue round in which
 // nothing has arrived.
+// If stale reads are allowed, the nodes agree and nothing has arrived at all, a round is overdue after quietMin.
 func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awaited) {
 	if a = a.afterFinals(past.Latest); past.Rounds == 0 {
 		a.arrived = past.Now // the first reads may all be empty

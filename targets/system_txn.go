@@ -15,6 +15,7 @@ import (
 )
 
 // The default load of transactions. Isolation fails only if transactions overlap and share keys.
+// hotKeys keys are in use at a time, some more often than others. A new key replaces each after stepsPerKey steps.
 const (
 	txnRate           = 500
 	txnClientsPerNode = 10

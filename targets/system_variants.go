@@ -119,6 +119,7 @@ func (g *writeOnce) Update(_ gen.Context, ev gen.Op) gen.Generator {
 }
 
 // withSeveralSets returns the workload w of one set with the variant several-sets. No element is added to two sets.
+// The variant has five sets.
 func (w Workload) withSeveralSets() Workload {
 	var keyed []system.Request
 	for _, r := range w.Requests {

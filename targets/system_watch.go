@@ -169,6 +169,8 @@ func (s *watchState) acknowledge(k int, revision int64) {
 }
 
 // resumption returns the next cursor of the key k, after a watch that succeeded or was refused as compacted.
+// After such a refusal, the watcher resumes at the oldest retained change if a client's compaction has overtaken
+// it. Otherwise it skips to the key's latest acknowledged write.
 func (s watchState) resumption(k int, cursor int64, done gen.Op) int64 {
 	switch {
 	case done.Type == histories.OK:

@@ -53,6 +53,7 @@ type Probe struct {
 }
 
 // newProbe returns a probe that begins at start. The system must serve within the allowed time.
+// Its window is a quarter of the run's calls, between windowMin and windowMax.
 func (a *Account) newProbe(start histories.Time, allowed time.Duration) *Probe {
 	p := &Probe{account: a, window: min(max(a.calls/4, windowMin), windowMax), due: start.Add(allowed), allowed: allowed}
 	calm := slices.DeleteFunc(slices.Clone(a.early), func(c call) bool { return !c.calm })
@@ -129,10 +130,12 @@ func (p *Probe) add(c call) {
 
 // Limited reports whether a rate limit may explain the failures of the canaries: no fault has occurred, and only a part
 // of them has failed. The further ones should then come more slowly, since a broken system fails at any rate.
+// If the slower ones succeed, the run is valid, and lists the full rate as skipped.
 func (p *Probe) Limited() bool { return p != nil && p.limited }
 
 // Decided reports whether more requests would not change the result: the system has recovered, or has had its
 // whole time. The result may change with each request that is still in flight. A nil Probe is not decided.
+// After the deadline, three windows of calls decide the probe, or fewer if they prove the loss by themselves.
 func (p *Probe) Decided() bool {
 	if p == nil {
 		return false
@@ -224,6 +227,7 @@ func (p *Probe) asUsual(n int) bool {
 
 // covered reports whether each node got a request of each class that it has often served. Each key that
 // got a request must have been served, if it often was earlier.
+// Often means 1% of the run's successes for a class at a node, and five successes for a key.
 func (p *Probe) covered() bool {
 	service := p.service(p.calls)
 	for _, in := range service.cells {

@@ -56,7 +56,8 @@ const (
 	earlyProgress   Defect = "early-progress"
 )
 
-// The defects of the workload idempotency.
+// The defects of the workload idempotency. The history does not show the step at which a fault met a request,
+// so one run gives the last three only a small chance to appear.
 const (
 	IgnoredKeys     Defect = "ignored-keys"
 	RacingKeys      Defect = "racing-keys"

@@ -22,6 +22,7 @@ func accountAccess(op histories.Op) access {
 }
 
 // repeats returns the repeats of one kind.
+// A repeat counts only if it succeeded, or was refused as key-in-use.
 func (e *evidence) repeats(kind idempotent.RepeatKind) iter.Seq[idempotent.Repeat] {
 	return func(yield func(idempotent.Repeat) bool) {
 		for _, a := range e.requests().Accounts {

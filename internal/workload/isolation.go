@@ -32,14 +32,18 @@ func isolation(kind, model string, needed overlap) rule {
 	}
 }
 
+// couldReadDirty reports whether a reads a key that b writes twice, or writes and rolls back.
 func couldReadDirty(a, b footprint) bool { return a.committed && shares(a.reads, b.transient) }
 
+// couldLoseUpdate reports whether a and b both read some key, and then write it.
 func couldLoseUpdate(a, b footprint) bool {
 	return shares(common(a.reads, a.writes), common(b.reads, b.writes))
 }
 
+// couldSkewReads reports whether a reads two keys that b writes.
 func couldSkewReads(a, b footprint) bool { return len(common(a.reads, b.ordered)) > 1 }
 
+// couldSkewWrites reports whether a and b write different keys, and each reads a key that the other writes.
 func couldSkewWrites(a, b footprint) bool {
 	return shares(a.reads, b.ordered) && shares(b.reads, a.ordered) && !shares(a.writes, b.writes)
 }

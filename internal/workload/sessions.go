@@ -19,6 +19,7 @@ func adaptToSessions(e *evidence) {
 // orderingModels are the models that forbid both defects of sessions.
 var orderingModels = []string{"sequential", "causal", "causal-memory", "weak-causal", "pram"}
 
+// missedOwnWrites needs reads of a key that their session wrote last. Under read-your-writes, the key must be new.
 func (e *evidence) missedOwnWrites() (bool, string) {
 	if e.Model == "read-your-writes" { // it may order any other write of the key after the session's own
 		return e.whileLagging(true, e.sessions().OwnFirst)
@@ -26,6 +27,7 @@ func (e *evidence) missedOwnWrites() (bool, string) {
 	return e.whileLagging(slices.Contains(orderingModels, e.Model), e.sessions().OwnWrite)
 }
 
+// earlyEffects needs reads of another node's write, each followed by a read of that writer's previous write.
 func (e *evidence) earlyEffects() (bool, string) {
 	if len(e.Nodes) < 2 {
 		return false, ""

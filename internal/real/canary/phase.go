@@ -14,6 +14,7 @@ const (
 	// rateMax is the greatest number of canaries per second.
 	rateMax = 100
 	// reconnectEvery is the least time between two new clients of a process. Each may start a program.
+	// A client is replaced after the outcome fail, unless the error is not-leader or a declared refusal.
 	reconnectEvery = time.Second
 	// arrearsMax is the longest delay that a probe makes up for. A longer burst would be more than the
 	// load that the system has borne before the faults.

@@ -94,6 +94,7 @@ func (g *Group) Close() (broken error) {
 // nodes have been removed. This finds a client that talks to another cluster, even if no fault has
 // halted all nodes, and it cannot disturb the system. It uses clients of the run, since they may
 // have learned other addresses from the nodes.
+// The reads may fail with any error, and are not part of the history.
 func (g *Group) AskRemovedNodes(ctx context.Context) error {
 	return each(g.cfg.System.Nodes, func(n system.Node) error {
 		op := g.cfg.First

@@ -34,6 +34,7 @@ func (g *Group) inferKeyVariants(ctx context.Context) error {
 }
 
 // servesNewKeys reports whether a write creates a register, and whether the read of an absent one returns null.
+// Its requests are not part of the history.
 func (g *Group) servesNewKeys(ctx context.Context) bool {
 	serving := g.cfg.System.Serving()
 	return g.succeeds(ctx, g.writable(), histories.Op{F: "write", Key: []byte(writtenKey), Value: []byte("1")}, "") &&
