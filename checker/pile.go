@@ -18,6 +18,8 @@ const pileOpsMax = 4 << 20
 // A pile has the anomalies of one kind that one checker has found. It lists those whose last op comes
 // first. It keeps the others for permits and excuses: first as drafts, then only their ops and keys.
 // Beyond its limits it only counts them.
+//
+// It keeps 10,000 drafts. A later anomaly that has facts is only counted.
 type pile struct {
 	room   int       // number of anomalies to list
 	listed []Anomaly // sorted by compareEnds

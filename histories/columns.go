@@ -11,6 +11,9 @@ import "encoding/json"
 // changes only when its call completes: Builder.push then stores the index of the
 // completion in the slice pair. History.Pair ignores completions after the end of the
 // history.
+//
+// A completion that repeats the value of its invocation shares its bytes. A key, node or error takes 4
+// bytes in a sparse column, and each distinct string is stored once.
 type columns struct {
 	meta  []uint8 // type and flags, such as metaFinal
 	f     []uint32

@@ -29,6 +29,8 @@ func reference(b []byte) piece {
 // lists finds the stored list of which a read is a prefix. It knows two lists for each key,
 // the most recently used one first. So neither a stray read nor two diverged replicas make
 // all later reads take memory of their own.
+//
+// A read that matches neither list is stored in full, and replaces the less recently used one.
 type lists struct {
 	keys table
 	of   [][2]storedList // by the number of the key

@@ -34,6 +34,20 @@ type Workload struct {
 // of the first calls of each. A workload fits only if it has every operation of h, so that no
 // checker passes a history of which it ignored a part. If none fits, the error names the
 // operations.
+//
+// The operations suggest these checkers, or models of the checker linearizable:
+//
+//	txn with append         list-append
+//	txn with w              rw-register; long-fork for its shape; multi-register if values repeat
+//	read, write, cas        register, cas-register; versioned-register if writes return versions
+//	write, read of a list   causal-reverse, dirty-reads or sequential-subkeys; register for rows
+//	add, read of a list     set if all reads are final, else set-full; monotonic if adds return rows
+//	add, read of a number   counter, also without a successful read if the amounts repeat
+//	add, remove, contains   the model set
+//	enqueue, dequeue        the model queue; total-queue if there is a drain
+//	acquire, release        mutex; lock or lock-holders with tokens; lease-time with leases
+//
+// Each other workload is recognised by an operation of its own, such as push, poll, transfer or read-init.
 func Guess(h histories.History) (Workload, error) {
 	s := sampleOf(h)
 	if len(s.ops) == 0 {

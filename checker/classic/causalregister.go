@@ -20,6 +20,10 @@ import (
 //	bad-read   a read returned another value than the session's latest
 //	bad-link   a link is neither "init" nor the position of the call before
 //	bad-write  the writes do not count up from 1
+//
+// Jepsen's checker skips unsuccessful calls, and so rejects some correct histories. Here a read may return
+// a write of unknown outcome, and any link may follow an unsuccessful call. A link of null or "init" after
+// an unknown outcome ends the session, and the key's remaining calls are not judged.
 func causalRegisterChecker() checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := causalRegister{check: begin(ctx, declareCausalRegister(), h)}

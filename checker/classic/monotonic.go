@@ -36,6 +36,9 @@ type MonotonicOptions struct {
 //	duplicate        two rows have the same value
 //	off-order-ts     the rows are not sorted by timestamp
 //	off-order-value  a row has a later timestamp than another, but a smaller value
+//
+// Unlike in Jepsen, rows with equal timestamps may come in any order. Result.Stats counts the rows that
+// are out of order for each of the four values of Order.
 func Monotonic(o MonotonicOptions) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		order := cmp.Or(o.Order, scopes[global])

@@ -45,6 +45,9 @@ type TotalQueueOptions struct {
 // the queue if its enqueue had not ended when the last drain began. So a history without a
 // finished drain proves no loss. Dequeues that are marked as final count as a drain once they
 // have found the queue empty at each node, unless the history was cut short.
+//
+// Jepsen's checker accepts revived elements, calls every missing element lost, and throws an exception for
+// a drain of unknown outcome.
 func TotalQueue(o TotalQueueOptions) checker.Checker { return totalQueueFrom(o, initial.Option{}) }
 
 // totalQueueFlags are the options of the checker total-queue, as --option names them.

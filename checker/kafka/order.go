@@ -72,6 +72,9 @@ func (a *analysis) judgeOrder() {
 }
 
 // retained returns the positions that a consumer keeps when it gets new keys.
+//
+// A consumer loses its position in a key if it rewinds, or no longer has the key. Its next poll of that
+// key may then begin anywhere.
 func retained[P any](positions map[int32]P, keys []int32, seeks bool) map[int32]P {
 	kept := map[int32]P{}
 	for _, k := range keys {

@@ -17,6 +17,9 @@ import (
 //
 // A poll without a recorded result may have returned any message, and so proves no loss. Neither
 // do the final polls of a history that was cut short.
+//
+// A timed-out poll, or one in a transaction of unknown outcome, does not excuse a message that a rewound
+// consumer has missed.
 func (a *analysis) judgeUnpolled() {
 	furthest := a.furthest()
 	finals, marked, attempted := a.finalPolls()

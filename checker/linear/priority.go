@@ -11,6 +11,8 @@ import (
 
 // PriorityQueue returns the model of a priority queue of whole numbers, initially empty:
 // enqueue(n) and dequeue() → the least n, or null if the queue is empty.
+//
+// If the elements are distinct, a violation of UnorderedQueue proves one of this model without a search.
 func PriorityQueue() Model[string, ObjectCall] { return priorityQueueFrom(nil) }
 
 func declarePriorityQueue() NamedModel {

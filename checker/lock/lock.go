@@ -86,6 +86,9 @@ func (o Options) validate() error {
 // A process certainly holds a lock from the completion of a successful acquire to the
 // invocation of its next release that does not fail. At no time may there be more certain holds
 // than permits. docs/reference/classics.md#locks describes the other rules.
+//
+// The check takes linear time. If locks do not expire, a history is linearizable exactly if it has no
+// mutual-exclusion, double-acquire or release-not-held.
 func New(o Options) checker.Checker {
 	o.Permits = cmp.Or(o.Permits, 1)
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {

@@ -37,6 +37,18 @@ import (
 //
 // The verdict is Vacuous unless watches reach the last acknowledged write of each key.
 // docs/reference/generated/checkers.md#watch lists the anomalies.
+//
+// A change is known if its write was acknowledged, or if any watch returned it. No watch may skip a known
+// change. A delete of unknown outcome explains one event of null, or else a final read of null.
+//
+// The anomalies match the guarantees in etcd's tests/robustness/validate/watch.go:
+//
+//	ordered       reordered-change
+//	unique        repeated-change
+//	reliable      skipped-change
+//	resumable     skipped-change or repeated-change at the start of a watch
+//	bookmarkable  early-progress
+//	atomic        not checked, because each write changes one key
 func Watch() checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(ctx, declareWatch(), h)

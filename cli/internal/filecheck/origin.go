@@ -18,6 +18,9 @@ import (
 
 // An origin is the workload of the run that recorded a history. The operations alone would often
 // suggest a stricter guarantee than the run had.
+//
+// Without the run's manifest, the workload's default applies: a bank allows overdrafts, a queue delivers
+// at least once, and a set is eventually consistent.
 type origin struct {
 	workload string // a workload of real systems, or "" for any other
 	model    string // "": the workload's default

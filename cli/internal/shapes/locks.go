@@ -21,6 +21,8 @@ type lockNames struct {
 
 // adaptLock moves fencing tokens to where checkers read them, and gives all calls of an owner
 // one process.
+//
+// Owners count for the checker lock, and for the models owner-mutex and reentrant-mutex.
 func (a *adapted) adaptLock(w workload) error {
 	var ownerNamed []string
 	for _, call := range a.of("acquire").sample {

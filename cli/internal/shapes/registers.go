@@ -53,6 +53,8 @@ func newValue(h histories.History, op int) []byte {
 
 // adaptSiblings reduces the history of a run to single values, as the run itself does for a model of
 // key-value. A leaderless target has deletes, and its reads return lists of concurrent values.
+//
+// If all reads return lists, the deletes and the reads of several values are left out.
 func (a *adapted) adaptSiblings() {
 	if a.of("delete").first < 0 && a.of("read").answered&list == 0 {
 		return

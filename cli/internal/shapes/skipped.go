@@ -67,6 +67,10 @@ func (j *judgement) without(skipped map[string][]histories.Span) (histories.Hist
 
 // mayExplain reports whether an anomaly may be the effect of one of the skipped calls, which are
 // listed by operation. The call must be able to cause that kind, to that object, and at that time.
+//
+// A call explains nothing if it failed, or if its name implies only reading or acknowledging. It is too
+// late if it began after the anomaly ended. It is too early if it succeeded before the anomaly's first
+// write, add or acquire began.
 func (j *judgement) mayExplain(skipped map[string][]histories.Span, a checker.Anomaly) bool {
 	// Some checkers take an unknown operation for a write. If a session has read that version
 	// instead, it must not read an older one either.

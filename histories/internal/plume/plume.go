@@ -93,6 +93,9 @@ type transactions struct {
 
 // setsInitial reports whether e, a write of 0, only sets the initial value of its key. Some recorders
 // begin with such writes: in their first transaction, or before all other work of a session.
+//
+// No earlier line may have another value for the key. Only the file's first transaction may mix such
+// writes with other reads and writes.
 func (t *transactions) setsInitial(e event) bool {
 	return !t.changed[e.key] && (e.id == *t.first || !t.working[e.session])
 }
