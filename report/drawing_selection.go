@@ -68,6 +68,7 @@ func (d *selection) showsDrop() bool {
 }
 
 // byRelevance returns those of the bursts that bear on the anomaly, the most relevant first.
+// They include the last message that each fault dropped at a node involved, and the last writes before a crash.
 func (d *selection) byRelevance(all []*burst) (ranked []*burst) {
 	s, events, last := d.subject, d.events, d.last
 	// pick ranks some bursts that have a matching event: the first head of them, and the last tail.

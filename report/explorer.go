@@ -134,6 +134,7 @@ func explore(in Input, calls []histories.Span, fs []fault, anomalies []checker.A
 }
 
 // valueSize returns the largest size of a value in the explorer, for a history with that many calls.
+// It falls from pageValue to 40 bytes at half a million calls.
 func valueSize(calls int) int { return min(max(20_000_000/max(calls, 1), 40), pageValue) }
 
 func callEvent(c clock, call histories.Span) event {

@@ -13,6 +13,8 @@ import (
 
 // registers has the writes that reads of registers have missed. A read misses a write that began after its
 // own value was written, and that was known before the read began.
+// The write counts as lost if that read follows a crash or is final, and no later read returns it. A newer write can hide a
+// loss.
 type registers struct {
 	h       histories.History
 	line    *timeline.Timeline

@@ -194,6 +194,8 @@ func dirtyRead(s *scene) []string {
 
 // edges returns the periods at the edges of the damage, the most telling first, and a phrase for them. It
 // returns none if the damage says no more about the faults than the anomaly's ops do.
+// An edge is the start of a tail, an end of a stretch, an unacknowledged write, or the first contradiction between nodes. In
+// an outage of all nodes it is the last success, with which the explanation then begins.
 func (s *scene) edges() (edges []timeline.Period[int], phrase string) {
 	d := s.harm
 	around := func(i int) timeline.Period[int] { return timeline.Period[int]{From: s.begin(i), To: i} }

@@ -19,6 +19,8 @@ type choice struct {
 }
 
 // chooseFaults returns the disturbances to tell. It returns none if none precedes the anomaly.
+// It takes all of a run with at most faultsMax faults, unless their crashes make more than linesMax. Otherwise it takes up
+// to four at the edges of the damage, or without edges those near the anomaly.
 func (s *scene) chooseFaults() (c choice) {
 	if len(s.ops) == 0 && len(s.nodes) == 0 || s.h.Len() == 0 {
 		return c
@@ -149,6 +151,7 @@ func (s *scene) atNode(d disturbance) bool {
 
 // nearest returns the first few of the disturbances, which are sorted by their distance. Runs of real systems are seldom shrunk, so a severe fault
 // during the anomaly displaces those that were over before it.
+// For a real system, two faults suffice if the anomaly has several ops and ends in the final phase.
 func (s *scene) nearest(all []disturbance) []disturbance {
 	over := func(d disturbance) bool { return d.to < s.first }
 	if s.Foreign && slices.ContainsFunc(all, func(d disturbance) bool { return !over(d) && !d.mild }) {

@@ -172,6 +172,8 @@ func (r *logReader) ofOutage(a checker.Anomaly) testimony {
 
 // ofDamage returns the testimony about an anomaly in the operations of clients, which is a part of the damage d.
 // It is about a service that is silent during the damage, or else about one that has crashed then and was restarted.
+// A silent service must be internal or take part in the anomaly. Unlike in an outage, it does not count if a replica has
+// taken over its work.
 func (r *logReader) ofDamage(a checker.Anomaly, d extent.Damage) testimony {
 	// Without a measure, only the first op is known to belong to the damage. The last may be a final read.
 	from, to := r.h.Time(slices.Min(a.Ops)), r.h.Time(slices.Min(a.Ops))

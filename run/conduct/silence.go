@@ -77,6 +77,7 @@ func (l *nodeLog) silenceAfter(t histories.Time) []fact.Quote {
 }
 
 // findSilence returns the last line of the run in the log, if an unusual silence follows it. Otherwise it returns nil.
+// The silence must last until the end of the run, and include load without faults.
 func (l *nodeLog) findSilence() []fact.Quote {
 	last := l.lastLine()
 	if last < 0 {

@@ -22,6 +22,7 @@ const idempotency = "idempotency"
 
 // applicationLeads has the leads that reveal most first. Broken connections on all links interrupt
 // requests at every step. The leads with outages spare the entry, so that its answers show how it copes.
+// Kills wait for a send, since the window of a dual write is short.
 var applicationLeads = []lead{
 	{defect: workload.BlindRedelivery, needs: nemesis.ReplyLoss, helps: nemesis.Reset, aim: atAll, brief: true, weight: 3},
 	{needs: nemesis.Partition, helps: nemesis.Pause, behind: true, outage: true, weight: 3},
@@ -54,6 +55,7 @@ func BreaksConnections(t targets.Target, given store.Manifest) bool {
 }
 
 // isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
+// A system may be a cluster if it has a leader, or a service with three nodes.
 func isPlainApplication(t targets.Target, given store.Manifest) bool {
 	return given.Services != nil && t.Primary == "" && realsystem.IsPlainApplication(t.System(targets.Params{}))
 }
@@ -61,6 +63,7 @@ func isPlainApplication(t targets.Target, given store.Manifest) bool {
 // candidateLeads returns the leads that suit the system, in the order of their first seeds. A cluster that
 // merely relies on another service keeps its own leads first. A plain application has no use for the leads
 // about leaders and laggards.
+// With the workloads idempotency and jobs, the leads for applications always come first.
 func (p *Plan) candidateLeads() []lead {
 	if !BreaksConnections(p.target, p.given) {
 		return allLeads
@@ -108,6 +111,7 @@ func (p *Plan) withOpenLoop(m store.Manifest) store.Manifest {
 
 // drawRate draws the operations per second for a real system. A request to an application passes through several
 // services, and so takes more processor time than one to a store. Its defects need no high load.
+// So a plain application gets 40 to 100.
 func (p *Plan) drawRate(r *rand.Rand, busy bool) float64 {
 	if p.application {
 		return math.Round(magnitude(r, 40, 100))

@@ -57,6 +57,7 @@ const roleLeader, roleFollower = "leader", "follower"
 
 // wantedFaults returns each kind of fault of the hunt, followed by that kind at each service or role. It omits
 // these if the user has chosen the victims. It also omits them for commands, corruptions and upgrades, which choose victims by rules of their own.
+// Power losses and disk faults count only at services with a data directory.
 func (p *Plan) wantedFaults() (all []hunts.Fault) {
 	if len(p.given.Nemesis) == 0 {
 		return nil

@@ -66,6 +66,8 @@ const slowSync = 30 * time.Millisecond
 var plainUpgrade = lead{needs: nemesis.Upgrade, loses: true, nodes: replicated}
 
 // allLeads has the most common defects first. A hunt from the seed 0 tries them in this order.
+// A third to a half of the seeds of a real system get a sequence. The lead with open watches at a laggard includes kills,
+// since a restart of the other nodes shortens their logs.
 var allLeads = []lead{
 	{defect: workload.CutOffAnswers, needs: nemesis.Partition, aim: atLeader},
 	{defect: workload.NoSync, narrow: workload.LateSync, needs: nemesis.Power, aim: atAll, busy: true, local: true, loses: true, weight: 2},
@@ -161,6 +163,7 @@ func (p *Plan) clusterOf(m store.Manifest) nemesis.Cluster {
 }
 
 // systemFor returns the plan for the system of a seed that follows l.
+// A defect of replication gets at least three nodes. A defect of storage gets one in three of four runs.
 func (p *Plan) systemFor(l lead, seed uint64) *Plan {
 	least := max(l.nodes, nodesFor(l.needs))
 	if l.aim == atLeader || l.aim == atOne {

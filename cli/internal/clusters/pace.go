@@ -54,6 +54,7 @@ type pacedRun struct {
 func (r *pacedRun) working() bool { return r.measured > 0 && !r.over }
 
 // atRisk reports whether further overload could cost the run its verdict.
+// That is so if it has exceeded overloadShare, and has injected no fault for slowRecovery after healing one.
 func (r *pacedRun) atRisk() bool {
 	oftenOverloaded := r.overloaded.Seconds() > overloadShare*max(r.measured, shortRun).Seconds()
 	return r.working() && r.recovering >= slowRecovery && oftenOverloaded
@@ -138,6 +139,7 @@ func (p *pacer) count() (starting, working int) {
 
 // admits reports whether another cluster may start now. A starting cluster counts with the mean load of
 // the working ones, so their number at most doubles before the load is known again.
+// No cluster starts while a run is at risk, or while a seed is repeated or waits for that.
 func (p *pacer) admits(now time.Time) bool {
 	for _, r := range p.runs {
 		if r.waits || r.alone || r.atRisk() {

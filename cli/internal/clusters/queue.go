@@ -96,6 +96,7 @@ func (q *Queue) Next() uint64 {
 }
 
 // dueSurvey returns the survey with the most untried faults, or nil if none is worth a further run.
+// A survey gets at most two runs, since a fault may be unable to strike some role.
 func (q *Queue) dueSurvey(surveys []*lane) (due *lane) {
 	most := 0.0
 	for _, l := range byPosition(surveys) {

@@ -83,6 +83,7 @@ func (p *Plan) weightedWorkloads() (names []string) {
 var freshKeys = []string{"append", "list-append", "rw-register"}
 
 // withRequests returns m with variants and keys that suit the lead l, as far as they are open. m must have its workload.
+// Transactions sometimes get 50 keys. A lead with a laggard gets few reads, so that it misses many writes.
 func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manifest {
 	i := slices.Index(p.target.WorkloadNames(), m.Workload)
 	if i < 0 {
@@ -108,6 +109,8 @@ func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manife
 }
 
 // drawVariants returns some of the offered variants, with those that the lead l needs. Those that help it get a second chance.
+// Overwrites hide lost and damaged values, so write-once, many keys and compactions help to show a loss. Torn files need
+// large values, since only a write of several pages can tear.
 func drawVariants[T any](r *rand.Rand, offered map[string]T, l lead) (chosen []string) {
 	drawn := append(variant.Draw(r, offered), l.variants...)
 	if l.rots {

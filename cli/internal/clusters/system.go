@@ -171,6 +171,7 @@ const clientsMax, programsMax = 36, 18
 
 // crowd returns the number of clients of a lead that needs many writers at the leader. It exceeds the usual limits, since
 // only a third of the clients are at that node.
+// A leader that is cut off appends one divergent entry for each of its clients.
 func (p *Plan) crowd() int {
 	if p.target.Connect == nil {
 		return 16 * replicated
@@ -198,6 +199,7 @@ func bearsManyClients(m store.Manifest) bool {
 
 // withBearableLoad returns m without the high load that its sequence asks for, if the checker or the client programs
 // would need too much processor time for it.
+// A sequence asks for at least 12 clients at three nodes, and for up to 1,500 operations a second if a node is to lag.
 func (p *Plan) withBearableLoad(m store.Manifest) store.Manifest {
 	programs, bears := p.target.Connect == nil, bearsManyClients(m)
 	if p.given.Rate == 0 && (programs || !bears || m.Workload == "set") { // each read of a set returns all elements
@@ -214,6 +216,8 @@ func (p *Plan) withBearableLoad(m store.Manifest) store.Manifest {
 }
 
 // clients draws the number of clients of m. It returns 0 for the default.
+// A quarter of the seeds double the number. With the workloads register and set, another quarter get the maximum, and a
+// single node sometimes gets a single client.
 func (p *Plan) clients(m store.Manifest, r *rand.Rand) int {
 	i := slices.Index(p.target.WorkloadNames(), m.Workload)
 	if i < 0 || m.Workload == realsystem.OwnWorkload { // a generator may rely on the number
@@ -238,6 +242,7 @@ func (p *Plan) clients(m store.Manifest, r *rand.Rand) int {
 }
 
 // syncTime draws the time of a sync in m. Runs that would not need torture's disks otherwise get one less often.
+// Half of the runs with power losses get 1, 2 or 5 ms, and a fifth of the others.
 func (p *Plan) syncTime(m store.Manifest, r *rand.Rand) time.Duration {
 	share := 0.2
 	if slices.Contains(m.Nemesis, string(nemesis.Power)) {

@@ -87,6 +87,7 @@ func unquoted(word string) string {
 }
 
 // otherShape stands in a line for damage that has none of the shapes.
+// A hunt prints it only if it has also seen the same kind with a shape.
 const otherShape = "other"
 
 func (e Entry) matches(s hunt.Symptom) bool {

@@ -121,6 +121,8 @@ type state struct {
 // deadline, the search leaves time for that measure. No replay is in progress when Shrink returns.
 //
 // The counts of the result are valid with any error, and its schedule is valid if it names a run.
+// Until a replay has failed, the search expects the wait of the original run, but at most half of the time limit. It starts
+// no replay with less time left.
 func (search Search) Shrink(ctx context.Context) (Result, error) {
 	s := &state{Search: search, loads: map[string]time.Duration{}, changed: make(chan struct{}, 1)}
 	s.Wait = min(s.Wait, timeLeft(ctx)/2) // a replay may show the anomaly sooner, so some must start

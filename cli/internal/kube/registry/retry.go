@@ -31,6 +31,7 @@ func retryUpload(ctx context.Context, upload func() error) error {
 }
 
 // isTransient reports whether err is a broken connection, or the answer of a busy or failing registry.
+// These answers have the status 408, 429 or 5xx.
 func isTransient(err error) bool {
 	var answer *errcode.ErrorResponse
 	if errors.As(err, &answer) {
