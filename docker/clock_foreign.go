@@ -89,6 +89,7 @@ func (ck *clockFaults) shiftClock(ctx context.Context, m *cluster.ForeignNode, s
 // the clock's agent can only start after it. If a step fails, settle tries again.
 //
 // Podman starts no agent beside a frozen container. There, the process runs on until settle shifts its clock.
+// On an overloaded Docker Engine, it can run for half a second before the freeze, and stay frozen for seconds.
 func (ck *clockFaults) restarting(ctx context.Context, m *cluster.ForeignNode) (resume func()) {
 	ck.clocks[m.Name].acknowledge(wire.ClockSetting{})
 	ls, _, _ := ck.w.held()

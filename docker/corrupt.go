@@ -116,6 +116,7 @@ func (cf *corruptFaults) noteFiles(ctx context.Context, m *cluster.ForeignNode) 
 }
 
 // damage corrupts a file of the node as f asks, unless the node has ended for good.
+// If the node has written no file that may be damaged, the fault is not verified.
 func (cf *corruptFaults) damage(ctx context.Context, m *cluster.Member, f nemesis.Fault) error {
 	node, ok := m.Guest.(*cluster.ForeignNode)
 	switch {

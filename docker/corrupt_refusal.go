@@ -60,6 +60,7 @@ func (cf *corruptFaults) judgeStart(ctx context.Context, m *cluster.Member) (out
 
 // withdraw ends the process of a node that has refused to run, and restores its files if that is safe.
 // Otherwise the node is broken afterwards. The caller runs within m.WithContainer.
+// A restored node is judged like any other, and can be damaged again.
 func (cf *corruptFaults) withdraw(ctx context.Context, m *cluster.Member) error {
 	if s := m.State(); s == cluster.Running || s == cluster.Paused {
 		if err := m.Kill(ctx, "kill"); err != nil {
@@ -88,6 +89,7 @@ func (cf *corruptFaults) withdraw(ctx context.Context, m *cluster.Member) error 
 // awaitStart waits until the node has answered for the time probation, or has refused to run. A
 // silent node gets three times as long as its first start took. One that talks to its peers may be
 // repairing its files, and gets as long as after any restart.
+// The silent node gets at least cluster.DefaultRecovery, but no longer than the other one.
 func (cf *corruptFaults) awaitStart(ctx context.Context, m *cluster.Member) (refused bool, err error) {
 	limit := recoveryLimit(m.Guest.Traits().Recovery)
 	silentLimit := min(limit, max(cluster.DefaultRecovery, 3*m.FirstBoot))

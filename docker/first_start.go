@@ -52,6 +52,7 @@ func (fs *firstStarts) survey(ctx context.Context) {
 }
 
 // admit passes op, an injection or a cure, to begin, unless it conflicts with a first start.
+// An erasure is refused after any operation or other fault, so that a schedule cannot erase acknowledged writes.
 func (fs *firstStarts) admit(op histories.Op, begin func(histories.Op) (nemesis.Fault, error)) (nemesis.Fault, error) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()

@@ -161,6 +161,7 @@ func (mf *membershipFaults) checkRemoval(ctx context.Context, f nemesis.Fault, _
 
 // resolve finds out whether an unconfirmed removal has happened. It returns an error as long as that
 // is unknown. The caller must hold mf.group.mu.
+// A node that was removed is then added as usual. One that is still listed keeps its data.
 func (mf *membershipFaults) resolve(ctx context.Context, c *change) error {
 	if c.removed || c.kept {
 		return nil

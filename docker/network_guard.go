@@ -10,6 +10,7 @@ import (
 
 // guardRules watches the rules of each node that can change its packet filter, until the run ends. The
 // agent also inspects them before each change, so no cure is verified after the node has ended the fault.
+// The rules are counted every two seconds.
 func (nf *networkFaults) guardRules() {
 	for _, m := range nf.cluster.Foreigners() {
 		if !engine.AdministersNetwork(m.Settings) {

@@ -74,6 +74,7 @@ func (t *pointTurns) unlearn(node string, c volatile.Census, ended int) {
 
 // sitesFor returns the censuses from which a crash during the named activity takes its point. A crash
 // without an activity gets those of its victims, less the sites that only commands reach.
+// A crash during a command gets the command's own sites or, if it has none, all that were reached during it.
 func (t *pointTurns) sitesFor(name string, victims []volatile.Census) []volatile.Census {
 	if name == "" {
 		victims = slices.Clone(victims)

@@ -187,6 +187,8 @@ var temporary = regexp.MustCompile(`(?i)(^|[^a-z])(tmp|temp)([^a-z]|$)`)
 
 // rank orders the points that have had equally many turns, the lowest first. A short run has fewer
 // crashes than points, and many points leave the same files as their neighbours.
+// A power loss prefers the points before a file's sync and after a rename, then those before a directory's sync
+// and after an unlink. A kill prefers those before a write or a rename and after an unlink, and takes syncs last.
 func rank(k nemesis.Kind, p volatile.Point, gaps map[volatile.Site]time.Duration) int {
 	const first, second, third, last = 0, 1, 2, 3
 	write, sync := p.Call == volatile.Write, p.Call == volatile.Sync

@@ -126,6 +126,7 @@ func (cp *crashPoints) awaitPoint(f nemesis.Fault, inject bool) (s *strike, err 
 }
 
 // freezeAtPoint chooses the crash point of f, and returns when the disks of the victims are frozen.
+// Once one victim has reached the point, the others freeze after a round trip to their agents.
 func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victims []*cluster.Member) (*strike, error) {
 	if cp.cluster.Config.Foreign == nil || cp.cluster.Config.Foreign.Writeback == "" {
 		return nil, errors.New("a crash point needs a real system whose cluster was started with volatile disks")
@@ -222,6 +223,8 @@ func (cp *crashPoints) freezeAtPoint(ctx context.Context, f nemesis.Fault, victi
 
 // outwait waits until reached or passed is closed, or for the time limit. It returns false if the wait has lost
 // its purpose before: f has been cured or has fallen, or other faults keep all victims down.
+// A pause of a victim makes f fall. The victims count against the budget during the wait, which may outlast the
+// time limit.
 func (cp *crashPoints) outwait(ctx context.Context, f nemesis.Fault, victims []*cluster.Member, reached, passed <-chan struct{}, limit time.Duration) bool {
 	for timeout := time.After(limit); ; {
 		ls, _, changed := cp.w.held()

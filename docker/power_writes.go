@@ -110,6 +110,7 @@ func (pw *powerFaults) restarting(ctx context.Context, m *cluster.ForeignNode, l
 // addWrites adds to the evidence of a power loss where the nodes have written so far. Nodes that
 // take no clients count only if the others keep no files anywhere, like a tier of routers.
 // Otherwise a monitor with a volume would hide that the store has none.
+// If no client's write succeeded before the last power loss, the result gives that reason instead of these files.
 func (pw *powerFaults) addWrites(ctx context.Context, e *nemesis.Evidence) error {
 	var serving []*cluster.ForeignNode
 	var front, behind int64

@@ -39,6 +39,7 @@ func (a Aim) briefTerms(k Kind) []term {
 // briefRestart draws a brief restart for the kind of fault with index i, if one is to precede
 // its next fault. sc is the state of the cluster. ok is false if none is, or if the cluster
 // has no victims at present.
+// A kind with a trigger has no brief restarts.
 func (s *schedule) briefRestart(ctx gen.Context, i int, sc clusterState) (f Fault, ok bool) {
 	l := s.states[i]
 	group, place := l.n/briefEvery, l.n%briefEvery
@@ -81,6 +82,7 @@ func (s *schedule) longestBrief(f Fault) time.Duration {
 }
 
 // briefDuration draws how long a brief restart f keeps its victims down.
+// The time is log-uniform, from the shortest duration of a fault to Cluster.BriefRestart.
 func (s *schedule) briefDuration(r *rand.Rand, f Fault) time.Duration {
 	return time.Duration(logUniform(r, float64(minDuration(f, s.rules.containers)), float64(s.longestBrief(f))))
 }

@@ -54,6 +54,7 @@ func (p Params) checkDisk() (all []string) {
 // diskParams draws the parameters of the current fault of the state with index i, whose kind is disk.
 // Each shape occurs once before any occurs again. Failed syncs come first, since programs mishandle them
 // most, and a run may have time for only two or three faults.
+// A third of the faults that fail writes or syncs do so only once.
 func (s *schedule) diskParams(ctx gen.Context, i int) Params {
 	n, count := s.states[i].n, uint64(len(diskfault.Shapes))
 	first := []string{diskfault.FailSync}

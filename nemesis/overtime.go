@@ -79,6 +79,8 @@ func hiddenByOthers(ev gen.Op) bool {
 
 // hopeless reports whether the run lacks more than operations under some kinds, so that more
 // time would not lead to a verdict.
+// That is so if no operation has succeeded, a node has failed, a fault does not end, or a kind has no victims or
+// no visible effect.
 func (s *schedule) hopeless(ctx gen.Context) bool {
 	if s.progress.oks == 0 || slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Failed }) {
 		return true

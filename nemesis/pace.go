@@ -104,6 +104,7 @@ func (s *schedule) awaitService(k Kind, now histories.Time) *schedule {
 
 // grantRespite returns s after the cure of l's fault was confirmed at the time now. If clients had
 // no service for long during the cure, they are owed a respite.
+// That is a pause of disabling faults, from the first success after the restart.
 func (s *schedule) grantRespite(l kindState, now histories.Time) *schedule {
 	if s.rules.pace == nil || !l.kind.haltsProcess() || s.rules.limit > 0 && now >= s.workEnd() {
 		return s
@@ -153,6 +154,7 @@ func (s *schedule) recovers(ctx gen.Context, k Kind) bool {
 
 // owesService reports whether even a follow-up or a triggered fault of kind i waits until the
 // cluster serves.
+// The first such fault after a heal usually need not wait.
 func (s *schedule) owesService(ctx gen.Context, i int) bool {
 	respite := s.recovery.owed > 0 || ctx.Time < s.recovery.respiteTo
 	return s.recovers(ctx, s.states[i].kind) && (respite || s.recovery.struck || s.lacksOps(ctx, i))

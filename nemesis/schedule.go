@@ -404,6 +404,7 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 
 // separated reports whether a fault of kind k must wait because of Plan.Separate or
 // Plan.Outages.
+// Plan.Separate lets partitions overlap with changes of membership at any time.
 func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
 	if s.rules.outages && k.Disabling() {
 		return slices.ContainsFunc(sc.inForce, func(f Fault) bool { return f.Kind.Disabling() && !s.isSlow(f) })

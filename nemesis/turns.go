@@ -52,6 +52,7 @@ func (s *schedule) scaleOf(k Kind) time.Duration {
 
 // cycle returns the length of a cycle of turns, so that the time limit holds a whole number of
 // them. It returns 0 if there are too few kinds for turns, or too little time.
+// Turns need a time limit of at least 10 intervals.
 func (r *rules) cycle() time.Duration {
 	usual := cycleIntervals * r.interval
 	switch cycles := math.Round(float64(r.limit) / float64(usual)); {

@@ -3,10 +3,15 @@ package diskfault
 import "strings"
 
 // The versions of the disk's rules, as in store.Manifest.DiskVersion. In version 0, a rename syncs no file.
+// The strict model then undoes every unsynced rename, and the ordered one tears no page-aligned write of up to 128
+// KiB. Failed writes and crashes before a write discard overwrites too. A failed sync returns its error to only
+// one descriptor. A full disk refuses any growth of a file, and accepts writes to holes.
 const (
 	// SyncingRenames is the version in which a rename over a file is durable at once, with its data.
 	SyncingRenames = 1
 	// Journal is the first version in which names wait for a commit, and in which sync and syncfs count.
+	// Before it, names are durable at once, except in the strict model. A truncation then needs a sync of its own
+	// file, but is durable at once in the model pages.
 	Journal = 2
 	// Version is the version of a new run.
 	Version = Journal

@@ -101,6 +101,7 @@ func (cm *Commands) Lingers(ctx context.Context, series string) bool {
 
 // Perform makes one attempt of c at the node, and returns its standard output. name stands for c in
 // messages, and target is the node that c is about.
+// No command starts in a node that is down or paused. A later pause freezes the command, and a crash ends it.
 func (m *ForeignNode) Perform(ctx context.Context, name string, c system.Command, target, series string) (string, error) {
 	switch state := m.State(); {
 	case state == Paused:

@@ -44,6 +44,7 @@ func (cl *Cluster) recordLoad(every time.Duration, measure func(context.Context,
 
 // recordThrottling adds a record for each interval in which the node has used up its own CPU limit for at least
 // half of every, until the run ends. period is that of the limit.
+// It reads the engine's statistics, and is called only for nodes with a limit.
 func (m *Member) recordThrottling(period, every time.Duration) {
 	cl := m.cl
 	before, err := m.throttledPeriods()

@@ -21,6 +21,7 @@ type file struct {
 }
 
 // isData reports whether the byte b at an offset is neither zero nor from the baseline.
+// Damage to such bytes spares configuration files and preallocated space.
 func isData(b byte, baseline []byte, i int) bool {
 	return b != 0 && (baseline == nil || b != baseline[i])
 }
@@ -92,6 +93,7 @@ func selected(names []string, pattern string) []string {
 }
 
 // isLock reports whether the file is a pid or lock file by its name.
+// Its name or extension is then pid, lock or lck.
 func isLock(name string) bool {
 	base := strings.ToLower(path.Base(name))
 	return slices.Contains([]string{"pid", "lock", "lck"}, cmp.Or(strings.TrimPrefix(path.Ext(base), "."), base))

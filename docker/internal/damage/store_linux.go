@@ -21,6 +21,8 @@ import (
 const sampleSize = 8
 
 // A Store has the data directories of one node. It is not safe for concurrent use.
+// It keeps up to three snapshots in memory, to undo damage and to supply blocks for the shape older. Such a block
+// is from the previous corruption, or else from before the load.
 type Store struct {
 	dirs     []Dir
 	baseline snapshot // from before the load

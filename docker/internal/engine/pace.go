@@ -144,6 +144,8 @@ func (p *pace) queryOnce(ctx context.Context) {
 }
 
 // extension returns the time that the engine's answers have earned from now on. It may be negative.
+// An answer earns slowFactor times its own duration. At a load average of four for each processor, any answer
+// earns Timeout.
 func (p *pace) extension() time.Duration {
 	load, known := p.load()
 	p.mu.Lock()

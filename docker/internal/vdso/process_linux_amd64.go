@@ -172,6 +172,7 @@ func (p *process) currentSlot() (byte, error) {
 }
 
 // shift gives the process this offset. It does not stop a process that already has it.
+// The patch stays after the fault, so each later reading of any clock costs a system call.
 func (p *process) shift(offset time.Duration) error {
 	if p.hasOffset(offset) {
 		return nil

@@ -46,6 +46,8 @@ type Loss struct {
 // The process needs /dev/fuse, /proc, and the capabilities SYS_ADMIN, DAC_OVERRIDE, CHOWN, FOWNER
 // and FSETID. It starts a copy of its executable for each mount.
 // It should not use at itself: killed while it waits for its own answer, it never exits.
+// SYS_ADMIN is for mounting, DAC_OVERRIDE for the node's files, and the others for owners, modes, times and setgid
+// bits.
 func Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
 	return new(Gate).Mount(backing, at, model, seed)
 }

@@ -10,6 +10,7 @@ import (
 
 // frozenMax is the time after which disks thaw if no kill has followed. torture may itself have been
 // killed, and the engine could not remove a node whose calls are held.
+// After such a thaw, the fault is not verified.
 const frozenMax = 10 * time.Second
 
 // A Gate stands before all disks of a node. It counts the calls that change them, and freezes the

@@ -80,6 +80,8 @@ func (fs *guarded) renaming(cancel <-chan struct{}, call string, file target, pe
 // Write never holds the writeback of mapped pages. The program has changed them long before, and
 // they must survive a kill like the rest of the page cache. For the same reason, a held write is
 // performed at the kill if other threads could read its bytes meanwhile.
+// So a kill cannot separate a call from an overwrite that directly follows it, unless that call is an overwrite
+// too.
 func (fs *guarded) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (size uint32, status fuse.Status) {
 	if in.WriteFlags&fuse.WRITE_CACHE != 0 {
 		return fs.RawFileSystem.Write(cancel, in, data)

@@ -98,6 +98,8 @@ func (fs *fileSystem) flushEmptied(n *inode, in *fuse.ReleaseIn) {
 }
 
 // writeFlushed makes the flushed changes durable.
+// That is more forgiving than ext4, which skips a file that needs no new blocks, and may commit while writes are
+// in flight.
 func (f *file) writeFlushed() {
 	if f.flushed > 0 {
 		f.syncFirst(f.flushed)

@@ -197,6 +197,8 @@ func (fs *fileSystem) writeFile(n *inode, in *fuse.WriteIn, data []byte) (int64,
 
 // room returns to if n has space for the range [from, to). Otherwise it returns
 // the offset at which the space ends, and ENOSPC.
+// Unlike a real full disk, this one lets fallocate fill the holes of a sparse file. It reports a store to a mapped
+// hole at the next sync, and not by SIGBUS.
 func (fs *fileSystem) room(n *inode, from, to int64) (int64, error) {
 	if now, _ := fs.troubler.State(); !now.Full {
 		return to, nil

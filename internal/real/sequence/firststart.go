@@ -27,6 +27,7 @@ type tries struct {
 
 // crashInFirstStart makes all tries in its first round, for up to two thirds of the time limit. The later rounds are those of
 // crashInRecovery. They count only if the first round does.
+// The tries end when a crash point has its second turn, or when the cluster does not serve within its boot time.
 func crashInFirstStart(b *builder) {
 	if b.round > 1 {
 		if b.completed == 0 {

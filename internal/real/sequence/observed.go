@@ -136,6 +136,7 @@ const warmUp = time.Second
 const catchUpPause = 500 * ms
 
 // serves reports whether the cluster is ready for a round.
+// A write must have succeeded, and no node may still be logging the event catch-up.
 func (r *runner) serves() bool {
 	if r.injected > 0 {
 		catchingUp := r.caughtUp && !r.reached(r.catchUpAt.Add(catchUpPause))

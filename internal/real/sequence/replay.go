@@ -65,6 +65,7 @@ func (c Config) Replay(script []histories.Op, work gen.Generator) gen.Generator 
 }
 
 // repeat adds the steps for one line of a script. gap is the time since the line before it.
+// A heal waits up to 1 s for enough operations under its kind of fault, if the original run had enough by then.
 func (b *builder) repeat(op histories.Op, gap time.Duration, processes []histories.Process) {
 	recorded, _ := nemesis.Decode(op)
 	n, _ := noteOf(op)

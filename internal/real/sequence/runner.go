@@ -181,6 +181,7 @@ func (r *runner) nextRound() []step {
 }
 
 // complete counts the current round, unless it lacks evidence.
+// A command that the round has interrupted needs none.
 func (r *runner) complete() {
 	if !r.doubted && !r.counted {
 		r.completed++
