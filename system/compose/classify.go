@@ -19,6 +19,8 @@ const (
 
 // classify sets the kind of each service. --treat decides first, then x-torture, and then guesses. A
 // service without any sign of another kind is a node, so that no member escapes the faults.
+//
+// A service that another one awaits with service_completed_successfully is a job, unless treat names a kind.
 func (r *reader) classify(services []*service) {
 	assignRoles(services)
 	link(services)
@@ -70,6 +72,8 @@ func (r *reader) guessCluster(services []*service) {
 }
 
 // guess returns the kind of s and the reason, if s seems to be no node. Otherwise the kind is "".
+// A bystander is off if it needs the engine's socket, or the host's network, processes or files. So is a
+// single unknown service that mounts the socket, if no service depends on it.
 func (r *reader) guess(s *service, all []*service) (treat.Kind, string) {
 	kind, why := r.guessHelper(s, all)
 	need := r.needsMachine(s)
@@ -101,6 +105,7 @@ func keepClients(services []*service) {
 }
 
 // findTiers makes a member internal if it only supports other members, as ZooKeeper supports Kafka.
+// Other examples are etcd behind Patroni, and shards behind mongos.
 func findTiers(members []*service) {
 	serving := filter(members, func(s *service) bool { return s.kind.Serves() })
 	for _, s := range filter(members, func(s *service) bool { return !s.stated && s.product != nil }) {
@@ -126,6 +131,7 @@ func (r *reader) askedBalancers(services []*service) []*service {
 
 // followPorts lets --port choose the tiers that take clients. If some tiers have such a port, a guessed
 // node that has only other ports becomes internal. A balancer takes the clients if no member can have the port.
+// A member can have the port if it declares none, or if another service calls it at that port.
 func (r *reader) followPorts(services []*service) {
 	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
 	having := filter(members, r.hasAskedPort)

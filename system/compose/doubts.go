@@ -41,6 +41,7 @@ func (r *reader) doubts(services []*service) (lines []string) {
 
 // tierDoubt returns a line if the services that take clients run different programs, or "". It has a flag for
 // each of the first few tiers that may take the clients alone.
+// It prefers tiers that the user has made nodes, and then those with a known port or several containers.
 func (r *reader) tierDoubt(serving, all []*service) string {
 	const few = 4
 	var tiers []*service

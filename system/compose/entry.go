@@ -4,6 +4,10 @@ import "fmt"
 
 // chooseEntry returns the services of an application that take its clients, and the reason. Their
 // replicas take clients too. It returns none if the application has only workers and stores.
+//
+// The user's choice comes first, then a service with the port of --port, then the outermost proxy, and then
+// the likeliest server. If that proxy or server publishes no port, a published frontend that uses it
+// takes its place. Among equally likely servers, the first in the file wins.
 func (r *reader) chooseEntry(all []*service) (entries []*service, why string) {
 	if stated := filter(all, (*service).isStatedEntry); len(stated) > 0 {
 		return stated, "it has the role of " + stated[0].Name
@@ -101,6 +105,8 @@ func frontProxy(candidates, all []*service) *service {
 }
 
 // likeliestServers returns those of the servers that have the most signs of an entry. An earlier sign outweighs all later ones.
+// The main signs begin with a gateway's name, and then the use of a store or a name such as orders-api.
+// A declared port, a published port, a plain name such as api, and having no calling server follow.
 func (r *reader) likeliestServers(servers, all []*service) []*service {
 	own, stores := withPart(all, partServer, partWorker, partSupport), withPart(all, partStore)
 	storing := filter(own, func(s *service) bool { return s.usesAny(stores) })

@@ -25,6 +25,7 @@ type setting struct {
 
 // statedKind returns the kind that the x-torture of s gives it, and the reason. The kind is "" if there
 // is none. A port or a probe shows that the author of the file means a node.
+// So do data, members, admin and clients: true.
 func (s *service) statedKind() (treat.Kind, string) {
 	keys, _ := s.Extensions[extension].(map[string]any)
 	if kind := treat.Kind(fmt.Sprint(keys["treat"])); kind.Valid() {

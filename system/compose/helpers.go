@@ -57,6 +57,18 @@ var setupWord = regexp.MustCompile(`(init|setup)$|^(init|setup)|^(create|creator
 
 // guessHelper returns the kind of s and the reason, if s seems to be a job or a bystander. Otherwise the
 // kind is "". A name alone counts only if the service shows no sign of a member.
+//
+// A service that starts a well-known server is neither. Otherwise the first matching rule decides:
+//
+//   - The command, image or name of a user interface, monitor or balancer makes a bystander.
+//   - The deploy.mode of a job makes a job. So does a command that starts no program, such as true.
+//   - A tool such as curl, or a name such as init, makes a job. This rule skips a service that has a port
+//     or replicas, or that another service mentions in a command or variable.
+//   - A command that only waits, such as sleep infinity, makes a bystander.
+//
+// A guessed job that never ends, or is always restarted, is a bystander. A service with the image and
+// command of a member never becomes a bystander by its name. Its name makes it a job only if it waits
+// for at least two other services.
 func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	if s.server() != nil {
 		return "", ""

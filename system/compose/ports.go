@@ -260,6 +260,12 @@ const (
 )
 
 // inferPort returns the port for clients that the file suggests for s. tier has the members of its tier, including s.
+// The first of these counts:
+//
+//  1. The listener that a Kafka broker advertises under its own name.
+//  2. The only port in ports, or else in expose. If only some members declare it, later rules may prevail.
+//  3. The configured port of a well-known system, or else its usual port.
+//  4. The only port that all members declare, or the only one that is not for peers or metrics.
 func (s *service) inferPort(tier []*service) choice {
 	declared, shared := s.declaredPorts(), sharedPorts(tier)
 	if own := s.advertised(); own != nil {

@@ -88,6 +88,7 @@ func (r *reader) probesPort(s *service) bool {
 
 // listensNowhere reports whether the internal service s, which declares no port, should not get that of its image
 // either. An image exposes the port of its server, even if it runs as a worker.
+// So a worker has no port, and neither has a server without callers.
 func (r *reader) listensNowhere(s *service, all []*service) bool {
 	if s.part == partWorker {
 		return true
@@ -113,6 +114,7 @@ var (
 
 // applicationPort returns the port of s, a service of an application that is no well-known store. Only
 // the replicas of its own role lend it a port.
+// It takes the only declared port, or else that of listensAt. sidePorts come last.
 func (s *service) applicationPort(all []*service) choice {
 	declared, listens := s.declaredPorts(), s.listensAt(all)
 	main := without(s.mainPorts(), sidePorts...)

@@ -22,6 +22,7 @@ var findings = []targets.Published{{
 	TimeLimit: 4 * time.Second, Recovery: time.Second,
 	Tries: 3, Seen: 4, Runs: 4,
 }, {
+	// The defect appears in 3.7.4, but not in 3.5.5. The faulty line is also in 3.5.16 and 3.6.0, but not in 3.5.15.
 	Name: "lost-write", Version: "3.7.4", Source: "https://github.com/etcd-io/etcd/issues/22376",
 	Doc:      "If a transaction deletes a key and writes it again, a compaction at that revision loses the write.",
 	Workload: "compact", Flags: map[string]string{"delete-first": "true"}, Control: map[string]string{"delete-first": "false"},
@@ -29,6 +30,8 @@ var findings = []targets.Published{{
 	TimeLimit: 4 * time.Second, Recovery: 3 * time.Second,
 	Tries: 5, Seen: 4, Runs: 5,
 }, {
+	// A periodic save of the database can fall between the start of a transaction and its first write. The
+	// member must then be killed before its next save. The comparisons of --guards widen the window for this race.
 	Name: "skipped-entry", Version: "3.5.0", Source: "https://github.com/etcd-io/etcd/issues/13766",
 	Doc:      "A member saves the index of a log entry before its effect, and skips the entry after a kill.",
 	Workload: "set", Flags: map[string]string{"release": "3.5.0", "guards": "64"}, Control: map[string]string{"release": "3.5.5"},

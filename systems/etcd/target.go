@@ -15,6 +15,10 @@ import (
 // faults are the kinds under which etcd promises its guarantees. None of them rests on a clock. They
 // do not include corrupt: the pages of bbolt have no checksums, and the checks that compare members
 // are optional.
+//
+// The leader confirms reads with a quorum. Completed operations are durable, and a member exits after a
+// failed write or sync. Changes of membership pass through Raft's log. A watch of compacted revisions gets
+// an error, and defragmentation changes no data.
 var faults = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Membership, nemesis.Maintenance, nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole)
 
 // Target is a cluster of etcd. The defaults of its flags are the strongest setting.

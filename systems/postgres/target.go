@@ -67,6 +67,9 @@ func readers(flags map[string]string) []string {
 // survived are the kinds of faults that PostgreSQL promises to survive. After a failed write or sync
 // of its log it crashes and recovers. They do not include corrupt: data pages have no checksums by
 // default, and a damaged record of the log counts as its end.
+//
+// Transaction IDs and the log order snapshots and commits, so clocks do not matter. The guarantees hold with
+// every --writeback: the server syncs files and directories, and repairs torn pages from its log.
 var survived = append(slices.Clone(targets.SystemFaults), nemesis.Clock, nemesis.Disk, nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole)
 
 // crashes are the kinds of faults that end a server without a checkpoint.
