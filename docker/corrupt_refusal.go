@@ -89,7 +89,7 @@ func (cf *corruptFaults) withdraw(ctx context.Context, m *cluster.Member) error 
 // awaitStart waits until the node has answered for the time probation, or has refused to run. A
 // silent node gets three times as long as its first start took. One that talks to its peers may be
 // repairing its files, and gets as long as after any restart.
-// The silent node gets at least cluster.DefaultRecovery, but no longer than the other one.
+// The silent node gets at least cluster.DefaultRecovery, but never longer than one that talks.
 func (cf *corruptFaults) awaitStart(ctx context.Context, m *cluster.Member) (refused bool, err error) {
 	limit := recoveryLimit(m.Guest.Traits().Recovery)
 	silentLimit := min(limit, max(cluster.DefaultRecovery, 3*m.FirstBoot))

@@ -99,7 +99,7 @@ func troubleOf(f nemesis.Fault) volatile.Trouble {
 
 // step returns the next action that the faults ls require of the node's disks, or nil. The caller
 // runs within m.WithContainer.
-// So stop and pause let held syncs complete. Under kill and power, they never do.
+// The faults stop and pause let held syncs complete. Under kill and power, they never do.
 func (df *diskFaults) step(m *cluster.Member, ls leases) func(context.Context) error {
 	t, f, want, s := df.troubles[m.Name], ls.diskFault(m.Name), ls.intent(m.Name), m.State()
 	setting := troubleOf(f)

@@ -189,6 +189,7 @@ var temporary = regexp.MustCompile(`(?i)(^|[^a-z])(tmp|temp)([^a-z]|$)`)
 // crashes than points, and many points leave the same files as their neighbours.
 // A power loss prefers the points before a file's sync and after a rename, then those before a directory's sync
 // and after an unlink. A kill prefers those before a write or a rename and after an unlink, and takes syncs last.
+// Writes and syncs of temporary files never rank first.
 func rank(k nemesis.Kind, p volatile.Point, gaps map[volatile.Site]time.Duration) int {
 	const first, second, third, last = 0, 1, 2, 3
 	write, sync := p.Call == volatile.Write, p.Call == volatile.Sync

@@ -38,6 +38,7 @@ func (rc *recoveries) awaitCured(ctx context.Context, m *cluster.Member, f nemes
 // for ever. It then gets only twice the time of its first start. It does not count as failed after that, and
 // the run's recovery time still follows. Only beside a damaged peer can the cure still succeed, so there the
 // node gets at least the default recovery time.
+// Each wait lasts at least cluster.CallTimeout.
 func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...string) {
 	rc.mu.Lock()
 	since := rc.since[m.Name]

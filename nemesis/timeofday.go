@@ -22,6 +22,7 @@ const setBackSoonest, setBackLatest = 30 * time.Millisecond, 200 * time.Millisec
 // planSetBack returns s with a follow-up that sets back the clock of a leader, if f is a partition that
 // cuts it off now. A lease by the time of day then outlasts the next election. After an earlier jump,
 // the leader would have renewed its lease by the new time.
+// It applies only to real systems, and only while no clock fault is in force.
 func (s *schedule) planSetBack(ctx gen.Context, f Fault) *schedule {
 	if f.Kind != Partition || !s.rules.cluster.JumpsOnly {
 		return s
