@@ -95,6 +95,7 @@ func (t *Timeline) Removed(node string) Periods[int] {
 
 // Halted returns the ops at which the node certainly executed nothing, because a fault had paused it
 // or ended its process. The evidence of the fault must have observed that at the node itself.
+// The period ends when the heal begins. A pause also ends once another fault may have resumed the node.
 func (t *Timeline) Halted(node string) Periods[int] {
 	var all []Period[int]
 	faults := t.Faults.On(node)
