@@ -163,7 +163,7 @@ func (p *Plan) clusterOf(m store.Manifest) nemesis.Cluster {
 }
 
 // systemFor returns the plan for the system of a seed that follows l.
-// A defect of replication gets at least three nodes. A defect of storage gets one in three of four runs.
+// A defect of replication gets at least three nodes. For a defect of storage, three runs in four have a single node.
 func (p *Plan) systemFor(l lead, seed uint64) *Plan {
 	least := max(l.nodes, nodesFor(l.needs))
 	if l.aim == atLeader || l.aim == atOne {

@@ -39,7 +39,8 @@ func (p *Pool) awaitAlone(ctx context.Context, first hunt.Seed) bool {
 
 // repeat performs the run of first again, and returns the seed's result and outcome. They stay first and o unless
 // the repetition fails, has a new find, or shows the excused anomalies as known ones. Any other result would
-// let the seed pass without explaining its first run.
+// let the seed pass without explaining its first run. That run stays in the store in any case. The seed is in progress
+// until repeat returns, so the record of a killed hunt lacks it.
 func (w worker) repeat(ctx context.Context, first hunt.Seed, o *conduct.Outcome) (hunt.Seed, *conduct.Outcome) {
 	again, other := w.try(ctx, first.Manifest)
 	first.FailedStart = cmp.Or(first.FailedStart, again.FailedStart)

@@ -103,7 +103,7 @@ func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error
 // a system may need time to start. A later one may have a workload that the stall does not affect.
 // A round with only known finds passes too, unless it shows a stall itself. Among the attempts of a vacuous round, each
 // operation but torture's own reads counts as a write. A valid round is compared only with those that had its workload and
-// keys, and at least its rate and clients.
+// keys. One of these must have had at least its rate and clients.
 func (s *Soak) compare(res hunt.Seed) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
