@@ -62,7 +62,7 @@ func (r Result) Excused() bool {
 // checkUnder returns the result of c under a rule. If the rule needs anomalies that c has only counted,
 // c checks h again, and is asked to explain more of them.
 //
-// A checker with costly proofs explains only CasesMax anomalies at first, and 10,000 more then.
+// A checker with costly proofs explains only CasesMax anomalies at first, and 10,000 more in the second check.
 func checkUnder(ctx context.Context, c Checker, h histories.History, rule reason.Rule[Anomaly]) Result {
 	r, complete := c.Check(ctx, h).setAside(rule)
 	if !complete && explain.Max(ctx) == explain.Listed {

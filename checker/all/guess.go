@@ -38,16 +38,20 @@ type Workload struct {
 // The operations suggest these checkers, or models of the checker linearizable:
 //
 //	txn with append         list-append
-//	txn with w              rw-register; long-fork for its shape; multi-register if values repeat
+//	txn with w              rw-register; multi-register if values repeat;
+//	                        long-fork if each txn writes a single 1 or reads a group of keys
 //	read, write, cas        register, cas-register; versioned-register if writes return versions
 //	write, read of a list   causal-reverse, dirty-reads or sequential-subkeys; register for rows
 //	add, read of a list     set if all reads are final, else set-full; monotonic if adds return rows
-//	add, read of a number   counter, also without a successful read if the amounts repeat
+//	add, read of a number   counter
+//	add, no answered read   counter if the amounts repeat, else a set
 //	add, remove, contains   the model set
 //	enqueue, dequeue        the model queue; total-queue if there is a drain
-//	acquire, release        mutex; lock or lock-holders with tokens; lease-time with leases
+//	acquire, release        mutex; lock or lock-holders with tokens; lock with lease-time for leases
+//	submit                  jobs with whole numbers; idempotency with idempotency keys
+//	insert, inc             g2 and monotonic-keys, respectively
 //
-// Each other workload is recognised by an operation of its own, such as push, poll, transfer or read-init.
+// The other workloads each have an operation of their own: push, poll, watch, transfer, generate, broadcast or read-init.
 func Guess(h histories.History) (Workload, error) {
 	s := sampleOf(h)
 	if len(s.ops) == 0 {

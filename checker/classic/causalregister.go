@@ -189,7 +189,7 @@ func (s *linkedSession) write(op int, value int64) wrongCall {
 }
 
 // read applies a successful read or read-init. As in Jepsen, null is a right answer, except from a
-// read-init before the first write.
+// read-init before the first write, which must return 0.
 func (c *causalRegister) read(s *linkedSession, op int) (wrongCall, error) {
 	text := c.h.Value(op)
 	fresh := c.h.F(op) == "read-init" && s.attempted == 0

@@ -95,7 +95,7 @@ func lastEnded(all []staleConnection, op int) *staleConnection {
 // ended. The request began with op, at the given time. The caller must pass requests in order.
 //
 // The peer resets the connection at the first such request. So a restart explains only that request,
-// and those that begin before a prompt reset has arrived.
+// and those that begin before a prompt reset has arrived: within half a second.
 func (c connections) mayBeStale(node, op int, at histories.Time) bool {
 	for _, toPeer := range c[node] {
 		last := lastEnded(toPeer, op)

@@ -90,7 +90,7 @@ func (judge *Judge) readAndGuess(path string, stdin io.Reader, f Options) (job, 
 // readTuples reads a file for any checker. Unless the user gave --independent, it recognises
 // Jepsen's [key value] tuples. independent reports whether the values were split.
 //
-// Values count as tuples if all are pairs, and some read is invoked with [key nil].
+// Values count as tuples if all are pairs, and some call, usually a read, is invoked with [key nil].
 func (judge *Judge) readTuples(path string, stdin io.Reader, f Options) (j job, independent bool, err error) {
 	early := !f.IndependentSet && len(f.Renames) == 0 && judge.beginsWithTuples(path, f.Read)
 	f.Read.Independent = f.Read.Independent || early
