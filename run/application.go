@@ -10,7 +10,7 @@ import (
 )
 
 // dependencies returns the nodes of each service behind those that take clients. It returns nil for a
-// cluster, and for a stored run that was not performed as an application.
+// cluster, and for a stored run that was not performed as an application, as in releases before 602fde86.
 func (tr *Trial) dependencies() map[string][]string {
 	if !tr.Manifest.Application || tr.System == nil {
 		return nil

@@ -78,7 +78,7 @@ func (a *audit) next(p Params, past rounds.Past) gen.Generator {
 	case sendRepeats:
 		return a.attempts(p, past, a.lastRepeats())
 	case sendTrailers:
-		const trailersMin = 3 // some may fail
+		const trailersMin = 3 // some may fail; with more nodes, each gets one
 		var trailers []int
 		for i := range max(trailersMin, len(a.books.served)) {
 			trailers = append(trailers, a.books.lastRequest+1+i)

@@ -19,7 +19,7 @@ const (
 	successShare = 0.07 // of the other operations: repeats of the latest success
 	pendingShare = 0.04 // repeats of the latest request, which may be anywhere on its way
 	oldShare     = 0.06 // repeats of any earlier request
-	burstShare   = 0.15 // of new requests and retries: several clients send them at the same instant
+	burstShare   = 0.15 // of new requests and retries: two or three clients send them at the same instant
 
 	elsewhereShare = 0.5 // of the attempts that directly follow one of their request: they avoid its node
 )

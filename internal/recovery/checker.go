@@ -71,6 +71,7 @@ type judge struct {
 }
 
 // judgeService judges whether a real system as a whole serves again.
+// It skips that test in a history without canaries, such as one that an older release has stored.
 func (j judge) judgeService() {
 	a := NewAccount(j.Options)
 	for _, op := range j.h.All() {

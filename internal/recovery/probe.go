@@ -135,7 +135,8 @@ func (p *Probe) Limited() bool { return p != nil && p.limited }
 
 // Decided reports whether more requests would not change the result: the system has recovered, or has had its
 // whole time. The result may change with each request that is still in flight. A nil Probe is not decided.
-// After the deadline, three windows of calls decide the probe, or fewer if they prove the loss by themselves.
+// After the deadline, three windows of calls decide the probe unless a loss is only likely. Fewer calls suffice
+// if they prove the loss by themselves.
 func (p *Probe) Decided() bool {
 	if p == nil {
 		return false
@@ -156,7 +157,7 @@ func (p *Probe) Decided() bool {
 func (p *Probe) Collapsed() bool { return p != nil && p.collapsed }
 
 // Until returns the time at which the probe ends even if it is not decided. A system that recovers at
-// the last moment needs some requests to show that. One that still improves gets twice its time, and so
+// the last moment gets a quarter more time to show that. One that still improves gets twice its time, and so
 // does one whose failures may be bad luck.
 func (p *Probe) Until() histories.Time {
 	if p.improving || p.doubtful {

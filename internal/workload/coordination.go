@@ -35,7 +35,7 @@ func (e *evidence) doubleGrants() (bool, string) {
 	return false, `let the client answer "held" for such a lock`
 }
 
-// foreignReleases needs an answered release with an old token, early in the lease of a later hold.
+// foreignReleases needs an answered release with an old token, within a second of a later grant.
 // Some release must succeed, since a system that refuses them all has checked no holder.
 func (e *evidence) foreignReleases() (bool, string) {
 	h, grants := e.h, map[int]int{} // the completion of the current hold's acquire, by key
