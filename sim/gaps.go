@@ -42,8 +42,7 @@ func (g gap) sharp() bool {
 }
 
 // weight returns how likely a crash at this crash point is, compared with others.
-// Points next to a write, a sync or a send weigh eight times as much. Bugs tend to appear when a node's
-// durable state differs from what it has told other nodes.
+// Points next to a write, a sync or a send weigh eight times as much.
 func (g gap) weight() float64 {
 	if g.sharp() {
 		return 8

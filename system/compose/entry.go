@@ -105,8 +105,8 @@ func frontProxy(candidates, all []*service) *service {
 }
 
 // likeliestServers returns those of the servers that have the most signs of an entry. An earlier sign outweighs all later ones.
-// The main signs begin with a gateway's name, and then the use of a store or a name such as orders-api.
-// A declared port, a published port, a plain name such as api, and having no calling server follow.
+// The strongest sign is a gateway's name, followed by the use of a store or a name such as orders-api.
+// Later signs include a declared port, a published port, a plain name such as api, and that no server uses it.
 func (r *reader) likeliestServers(servers, all []*service) []*service {
 	own, stores := withPart(all, partServer, partWorker, partSupport), withPart(all, partStore)
 	storing := filter(own, func(s *service) bool { return s.usesAny(stores) })

@@ -66,9 +66,9 @@ var setupWord = regexp.MustCompile(`(init|setup)$|^(init|setup)|^(create|creator
 //     or replicas, or that another service mentions in a command or variable.
 //   - A command that only waits, such as sleep infinity, makes a bystander.
 //
-// A guessed job that never ends, or is always restarted, is a bystander. A service with the image and
-// command of a member never becomes a bystander by its name. Its name makes it a job only if it waits
-// for at least two other services.
+// A job that never ends, or is always restarted, is a bystander unless deploy.mode declares it. A service
+// with the image and command of a member never becomes a bystander by its name. Its name makes it a job
+// only if it waits for at least two other services.
 func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	if s.server() != nil {
 		return "", ""
