@@ -6,6 +6,8 @@
 // All objects that the package creates on the engine have the label torture=1.
 // Containers, networks and volumes also have a label with the run's id. Close removes
 // these. If torture was killed, Clean removes them.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package docker
 
 import (

@@ -110,4 +110,6 @@
 //
 // GET /records?from=N returns the bytes of records.jsonl from offset N, up to
 // the end of a line. With wait=1s it waits that long for new ones.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package host

@@ -5,6 +5,8 @@
 //
 // A process can hold one simulation at a time, because the simulator replaces
 // crypto/rand.Reader, which is global.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package sim
 
 import (

@@ -9,6 +9,8 @@
 // The child ends when it receives a signal, when its parent dies, and when nobody
 // reads its output any more. Commands that have something to clean up then get the
 // time to do so: see Process.NotifyContext.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package process
 
 import (

@@ -3,6 +3,8 @@
 //
 // Histories, logs and file names come from other people. Without this package,
 // control characters in them could forge output or change the user's terminal.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package terminal
 
 import (

@@ -10,6 +10,8 @@
 //
 // The agent disturbs only messages between nodes, and traffic between clients and nodes:
 // see Rules. Its own input and output do not use that network.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package agent
 
 import (

@@ -1,6 +1,8 @@
 // Package images provides the images of systems under test. It finds an image on the Docker
 // engine, pulls it, or builds it from a Dockerfile or a recipe. A recipe needs no privileges. It needs
 // a registry only if this machine lacks its tools, which then run in a container.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package images
 
 import (

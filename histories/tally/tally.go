@@ -1,4 +1,6 @@
 // Package tally counts operations by outcome, and computes quantiles of their latency.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package tally
 
 import (

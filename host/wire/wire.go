@@ -1,6 +1,8 @@
 // Package wire is what a node's process and the world that runs it say to each
 // other, declared once for both: paths, files, exit codes and JSON. Package
 // host's documentation tells what they mean.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package wire
 
 import (

@@ -2,6 +2,8 @@
 // cured. It also judges whether the evidence from the victims proves an injection or a
 // cure. The simulator and the container world both use it. They enact faults and observe
 // victims; the ledger performs no I/O.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package ledger
 
 import (

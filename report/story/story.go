@@ -6,6 +6,8 @@
 //
 // An explanation rests on an anomaly's kind, ops and facts, and on the history. If these do not
 // suffice for a sentence, it quotes the checker's own. Only retell.go reads that sentence.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package story
 
 import (

@@ -3,6 +3,8 @@
 // of them answer during a partition? It also measures latency, staleness and recovery time. The
 // answers come from the recorded operations of clients alone. They do not depend on what the target
 // promises.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package compare
 
 import (

@@ -1,6 +1,8 @@
 // Package conduct does whole runs: it creates the run's directory, starts the world, runs
 // the loop, judges the history and writes the reports. However a run ends, its recorded
 // history is kept, and nothing of its world is left.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package conduct
 
 import (

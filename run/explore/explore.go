@@ -7,6 +7,8 @@
 // breadth first. So the first violation has the fewest events.
 //
 // docs/reference/explore.md describes the bounds and the limits.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package explore
 
 import (

@@ -1,6 +1,8 @@
 // Package hunt searches the seeds of a target for a run that violates a guarantee, in
 // this process or in several. The result does not depend on the number of processes. The
 // package prints nothing, and writes files only through Keep.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package hunt
 
 import (

@@ -1,6 +1,8 @@
 // Package matrix runs every target under every kind of fault, and asks the same questions about
 // each run: see package compare. Each answer "no" comes with a stored run that proves it. The
 // result depends on the seed only, not on the number of workers.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package matrix
 
 import (

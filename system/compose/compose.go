@@ -5,6 +5,8 @@
 // In this package, a member is a service that becomes nodes, and a helper is a job or a bystander. A
 // product is a well-known system, such as Kafka. A tier is a group of members that run the same program.
 // The services are either a cluster, or an application with an entry that takes all clients.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package compose
 
 import (

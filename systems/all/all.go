@@ -1,4 +1,6 @@
 // Package all lists the real systems that come with torture.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package all
 
 import (

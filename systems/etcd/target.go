@@ -1,4 +1,6 @@
 // Package etcd declares etcd as a system under test, with its official Go client.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package etcd
 
 import (

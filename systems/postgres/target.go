@@ -1,5 +1,7 @@
 // Package postgres declares PostgreSQL as a system under test: a primary that streams its
 // write-ahead log to standbys.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package postgres
 
 import (

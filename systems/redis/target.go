@@ -1,5 +1,7 @@
 // Package redis declares Redis as a system under test: a primary with replicas, and optionally
 // a Sentinel beside each of them.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package redis
 
 import (

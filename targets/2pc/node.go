@@ -52,6 +52,8 @@
 //
 // A successful answer has the field tx, the name of the transaction. To the operation final,
 // a node answers with the names of its unfinished transactions.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package twophase
 
 import (

@@ -1,5 +1,7 @@
 // Package all lists the targets that torture includes. The list is explicit, so it does not
 // depend on which packages a program imports.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package all
 
 import (

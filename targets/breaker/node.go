@@ -10,6 +10,8 @@
 //
 // Callers add the records call, result and state to the history, which docs/reference/generated/records.md describes.
 // An ignored error is the fault of the client.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package breaker
 
 import (

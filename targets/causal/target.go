@@ -8,6 +8,8 @@
 // the log of messages, and so survive a restart.
 //
 // The nodes also serve a key-value store, whose writes are broadcasts.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package causal
 
 import (

@@ -33,6 +33,8 @@
 //   - op: for an update, its name
 //   - seq: for a read, the length of the log that was read
 //   - by: for a read, the node that confirmed that these updates are committed
+//
+// This package is part of torture's implementation, and is not meant for users.
 package chain
 
 import (

@@ -13,6 +13,8 @@
 //
 // Periodically each replica sends its version vector to a random peer. The peer answers
 // with the updates that the replica lacks, and asks for those that it lacks itself.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package crdt
 
 import (

@@ -12,6 +12,8 @@
 //
 // The node adds the records hit, reply and effect to the history, which docs/reference/generated/records.md describes.
 // Each attempt of a call is a hit. The result of an effect is the number of effects so far.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package dependency
 
 import (

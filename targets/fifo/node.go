@@ -11,6 +11,8 @@
 // # Records
 //
 // Nodes add the records of package group to the history. With by=tcp they also add disconnect.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package fifo
 
 import (

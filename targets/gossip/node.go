@@ -21,6 +21,8 @@
 //
 // Replicas add the records of the checker gossip to the history, which docs/reference/generated/records.md describes.
 // They add final-state for each key in response to the operation final.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package gossip
 
 import (

@@ -5,6 +5,8 @@
 //
 // Nodes add the records bcast, deliver and held to the history, which docs/reference/generated/records.md describes.
 // A node adds held when it restarts.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package group
 
 import (

@@ -25,6 +25,8 @@
 // expire, which docs/reference/generated/records.md describes.
 //
 // Callers add the records of package resilience.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package idempotency
 
 import (

@@ -8,4 +8,6 @@
 //
 // All of it is plain data. Nothing here sends messages, and only the functions with a
 // node.Env parameter read the disk or answer clients.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package kit

@@ -30,6 +30,8 @@
 //     was true
 //   - term: the term of the last entry on which the answer relies, which identifies the
 //     log
+//
+// This package is part of torture's implementation, and is not meant for users.
 package primary
 
 import (

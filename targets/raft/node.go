@@ -18,6 +18,8 @@
 // Nodes add the records of the checker raft to the history, which docs/reference/generated/records.md describes.
 // Records of votes, log entries and received snapshots appear only once these are durable on the
 // node's disk. Other events are recorded at once.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package raft
 
 import (

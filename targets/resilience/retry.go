@@ -1,6 +1,8 @@
 // Package resilience has the rules by which callers protect themselves and the services that they
 // depend on: retries with backoff and a budget, and circuit breakers. The nodes of several targets
 // follow them.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package resilience
 
 import (

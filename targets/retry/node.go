@@ -13,6 +13,8 @@
 //
 // Callers add the records attempt, attempt-end and give-up to the history, which docs/reference/generated/records.md
 // describes.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package retry
 
 import (

@@ -28,6 +28,8 @@
 //
 // Answers name the owner, the shard, the epoch and the position of the key. The position
 // is the number that determines the key's shard: the key itself or its hash.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package shard
 
 import (

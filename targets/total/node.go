@@ -16,6 +16,8 @@
 //   - No other node takes over as sequencer. While it is down, broadcasts wait.
 //
 // Package group describes the records that nodes add to the history.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package total
 
 import (

@@ -1,6 +1,8 @@
 // Package unruly is a target with which torture tests its own checks. Its nodes only echo
 // requests. Each planted bug breaks a rule that holds for every target, for example that
 // a node answers each request once. Only tests use this package.
+//
+// This package is part of torture's implementation, and is not meant for users.
 package unruly
 
 import (
