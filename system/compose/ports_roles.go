@@ -54,7 +54,7 @@ func (s *service) inheritsExpose(all []*service) bool {
 
 // storePort returns the port of s, a well-known store of an application. Such a store often publishes only its
 // web page, and then has its usual port. The declared port stays if a caller or a variable names it, or if s
-// may run another program.
+// may run another program. A variable about the web page, such as MANAGEMENT_PORT, does not count.
 func (s *service) storePort(all []*service) choice {
 	const kafkaPort = 9092 // the ports of this protocol depend on settings that inferPort has considered
 	const anyVariable, pageVariable = `^\w*PORT\w*=(\d+)$`, `^\w*(?:MANAGEMENT|CONSOLE|ADMIN|METRICS|_UI|WEB)\w*=(\d+)$`
