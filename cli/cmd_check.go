@@ -32,7 +32,7 @@ func newCheckCommand(a *app) *cobra.Command {
 	var judge string
 	cmd := &cobra.Command{
 		Use:   "check FILE|DIR",
-		Short: "Judge a history file, also one of Jepsen, or a recorded run again",
+		Short: "Check a history file from torture or Jepsen, or check a recorded run again",
 		Long: `Check judges a recorded history, for example for linearizability or an isolation level.
 
 For a file it uses the checker that --checker names. Without --checker, it guesses the workload from
@@ -161,7 +161,6 @@ See also:
 	help.Group(cmd, "Main flags", "checker model classify option=NAME=VALUE judge=COMMAND report=DIR")
 	help.Group(cmd, "Reading and judging a file", "rename=OLD=NEW independent unquote compact order lattice "+limitFlags)
 	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
-	help.Rare(cmd, "max-ratio max-record lattice unquote")
 	return cmd
 }
 

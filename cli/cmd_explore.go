@@ -70,7 +70,6 @@ func groupExploreFlags(cmd *cobra.Command, t targets.Target) {
 	help.Group(cmd, "Flags of "+t.Name, ownFlags(t))
 	help.Group(cmd, "Search", "forbid=ANOMALIES until=ANOMALIES aim=VICTIMS horizon depth memory=GB workers")
 	help.Group(cmd, "Output", jobFlags+" store=DIR json verbose")
-	help.Rare(cmd, "horizon until depth memory")
 }
 
 // exploreFlags holds the flags of the command explore.

@@ -67,7 +67,6 @@ func newGenCommand(a *app) *cobra.Command {
 	complete(cmd, "model", slices.Concat(synth.Models(), []string{"linearizable"}, object.KeyValueModels())...)
 	help.Group(cmd, "Main flags", "out=FILE txns ops anomaly model seed format")
 	help.Group(cmd, "Shape of the history", "clients keys values mops writes-per-key at fail info info-only=OPERATION delay")
-	help.Rare(cmd, "info-only delay writes-per-key")
 	return cmd
 }
 

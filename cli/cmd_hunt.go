@@ -26,12 +26,12 @@ func newHuntCommand(a *app) *cobra.Command {
 	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "hunt TARGET",
 		Short: "Run many seeds, simulated or in containers, until one breaks a guarantee",
-		Long: `Hunt performs one run for each seed, several at once. The seed picks the settings that the command
-line leaves open, such as workload, load and faults. Hunt stops at the first broken guarantee, keeps
-that run, and prints the command that repeats it. It also shrinks that run.
+		Long: `Hunt performs one run for each seed, several in parallel. The seed picks the settings that you do
+not pass, such as workload, load and faults. Hunt stops at the first invalid run, saves and shrinks
+it, and prints the command that repeats it.
 
-Flags follow the target's name, and torture hunt TARGET --help adds its own. Your own system needs
---client, and --compose or --image. With --at, hunt soaks one that already runs.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
+To test your own system, pass --client with --compose or --image, or with --at for a soak test of a
+running one. To test a built-in system, name it as TARGET; torture hunt TARGET --help adds its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",

@@ -18,14 +18,13 @@ import (
 func newRunCommand(a *app) *cobra.Command {
 	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "run TARGET",
-		Short: "Run a target, or your own system, once under faults, and judge it",
-		Long: `Run starts a cluster of a target's nodes. It injects faults while clients send operations, and
-verifies each fault at its victims. Then it heals all faults, waits until the cluster has recovered,
-and reads the final state. The target's checkers judge the recorded history.
+		Short: "Run a target, or your own system, once under faults, and check the history",
+		Long: `Run starts a cluster, injects faults while clients send operations, and verifies that each fault
+took effect. Then it heals all faults, waits for the cluster to recover, reads the final state, and
+checks the recorded history.
 
-Flags follow the target's name, and torture run TARGET --help adds the target's own. To test your
-own system, pass --compose or --image in place of a target, and --client. For a system that already
-runs, pass --at and --client. --generator and --judge give either a workload of your own.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
+To test your own system, pass --client with --compose or --image, or with --at if it is already
+running. To test a built-in system, name it as TARGET; torture run TARGET --help adds its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
 		Example: examples(a.sample(), slices.Concat(
 			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
 			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),

@@ -66,7 +66,7 @@ type exchangeView struct {
 func newWorkloadsCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "workloads [WORKLOAD|SYSTEM]",
-		Short: "Show the protocol of a client program for your own system",
+		Short: "List the workloads, and the requests that your client program must handle",
 		Long: `Workloads prints the lines that a client program reads, and the answers that it
 must write, for one workload of your own system, or for all. With the name of a
 shipped system it prints that system's workloads.` + seeAlso("own-system"),

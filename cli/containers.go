@@ -18,8 +18,8 @@ const containerFlagNames = "publish=ADDRESS binary=FILE"
 
 // addContainerFlags adds the flags of runs in containers to cmd.
 func (a *app) addContainerFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.containers.Publish, "publish", "", "address of the engine's machine at which clients reach the nodes; 0.0.0.0: all addresses (default: the engine's address)")
-	cmd.Flags().StringVar(&a.containers.Binary, "binary", "", "torture for linux, to run in the containers (default: this program, or a build of its source)")
+	cmd.Flags().StringVar(&a.containers.Publish, "publish", "", "address of the Docker host on which the nodes' ports are published; 0.0.0.0: all (default: the address of the Docker engine)")
+	cmd.Flags().StringVar(&a.containers.Binary, "binary", "", "Linux build of torture to run in the containers (default: this program, or a build of its source)")
 }
 
 // choosePlace returns the world that --world names. For auto it returns containers if an

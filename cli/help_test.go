@@ -40,19 +40,18 @@ func below(cmd *cobra.Command, name string) bool {
 	return len(words) > 1 && words[1] == name
 }
 
-// Every page of the help fits its limits, names all flags, and points only to pages that exist.
+// Every page of the help fits its width, describes all flags, and points only to pages that exist.
 func TestHelpPages(t *testing.T) {
 	pointer := regexp.MustCompile(`\bhelp\s+([a-z-]+)[,.]`)
 	for program, a := range programs() {
 		all := visibleCommands(a)
 		for _, cmd := range all {
-			page := help.Page(cmd, program, false)
+			page := help.Page(cmd, program)
 			wrong := func(format string, args ...any) {
 				t.Errorf("%s: "+format, append([]any{cmd.CommandPath()}, args...)...)
 			}
-			isTopic := below(cmd, "help") && cmd.Name() != "help"
-			if lines := strings.Count(page, "\n"); lines > 80 && !isTopic || cmd.Short == "" {
-				wrong("%d lines, and the short description %q", lines, cmd.Short)
+			if cmd.Short == "" {
+				wrong("there is no short description")
 			}
 			for line := range strings.SplitSeq(page, "\n") {
 				if utf8.RuneCountInString(line) > 100 {
@@ -69,8 +68,8 @@ func TestHelpPages(t *testing.T) {
 				continue
 			}
 			cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-				if !f.Hidden && !regexp.MustCompile(`(?m)(^  |, )--`+f.Name+`([ ,\[]|$)`).MatchString(page) {
-					wrong("the help lacks --%s", f.Name)
+				if !f.Hidden && !regexp.MustCompile(`(?m)^  (-\w, )?--`+f.Name+`(\[=false\]| \S+)?\s\s+[^\s-]`).MatchString(page) {
+					wrong("the help does not describe --%s", f.Name)
 				}
 			})
 			judges := slices.ContainsFunc([]string{"run", "hunt", "explore", "check", "replay", "shrink", "selftest"}, func(name string) bool { return below(cmd, name) })
@@ -91,14 +90,14 @@ func TestHelpPagesFitANarrowTerminal(t *testing.T) {
 		return all
 	}
 	for _, cmd := range visibleCommands(testApp(nil)) {
-		page := help.PageWithin(80, cmd, "torture", false)
+		page := help.PageWithin(80, cmd, "torture")
 		for line := range strings.SplitSeq(page, "\n") {
 			isOneFlag := strings.HasPrefix(strings.TrimSpace(line), "--option ") // a command continues only before a flag
 			if utf8.RuneCountInString(line) > 80 && !isOneFlag {
 				t.Errorf("%s: this line has more than 80 columns: %s", cmd.CommandPath(), line)
 			}
 		}
-		if !slices.Equal(words(page), words(help.Page(cmd, "torture", false))) {
+		if !slices.Equal(words(page), words(help.Page(cmd, "torture"))) {
 			t.Errorf("%s: the narrow page has other words:\n%s", cmd.CommandPath(), page)
 		}
 	}
@@ -110,7 +109,7 @@ func TestHelpDescribesTheMostNeededFlags(t *testing.T) {
 			if !below(cmd, "run") && !below(cmd, "hunt") {
 				continue
 			}
-			page := help.Page(cmd, program, false)
+			page := help.Page(cmd, program)
 			for _, name := range []string{"rate", "clients", "time-limit", "nodes", "workload", "nemesis", "aim", "budget"} {
 				if !regexp.MustCompile(`(?m)^  --` + name + ` [A-Z]+\s+\w`).MatchString(page) {
 					t.Errorf("%s does not describe --%s", cmd.CommandPath(), name)
@@ -173,7 +172,7 @@ func TestHelpOfInstalledProgram(t *testing.T) {
 func TestHelpHasTheDefaultsOfAnOwnSystem(t *testing.T) {
 	timeout := "default " + spec.OwnSystem().Timeout(node.Options{}).String() + " for real systems and your own"
 	for command, wants := range map[string][]string{"run": {timeout, "for your own system " + spec.OwnFaults}, "hunt": {timeout}} {
-		page := strings.Join(strings.Fields(do(t, command, "--help", "--verbose").out), " ")
+		page := strings.Join(strings.Fields(do(t, command, "--help").out), " ")
 		for _, want := range wants {
 			if !strings.Contains(page, want) {
 				t.Errorf("the help of %s lacks %q:\n%s", command, want, page)

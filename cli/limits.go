@@ -13,11 +13,11 @@ const limitFlags = "max-record max-ratio"
 // addLimitFlags adds the flags that raise the limits on histories that a command reads.
 func (a *app) addLimitFlags(cmd *cobra.Command) {
 	a.addRecordFlag(cmd)
-	cmd.Flags().Uint32Var(&a.limits.Ratio, "max-ratio", store.RatioDefault, "largest ratio of a compressed file's content to its size, beyond 1 GB")
+	cmd.Flags().Uint32Var(&a.limits.Ratio, "max-ratio", store.RatioDefault, "largest compression ratio accepted for an input file that expands beyond 1 GB")
 }
 
 // addRecordFlag adds only --max-record, for commands that read runs without their
 // histories.
 func (a *app) addRecordFlag(cmd *cobra.Command) {
-	cmd.Flags().Var((*spec.Size)(&a.limits.Record), "max-record", "longest line, op or document to read")
+	cmd.Flags().Var((*spec.Size)(&a.limits.Record), "max-record", "size limit for one line, operation or document of an input file")
 }

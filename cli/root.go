@@ -151,8 +151,8 @@ func newTopLevel(a *app) *cobra.Command {
 		Use:   "torture COMMAND",
 		Short: "Test distributed algorithms by fault injection",
 		Long: `torture runs a cluster under client load, injects faults, and checks the recorded history against
-the guarantees of the cluster's algorithm, the target. The same nodes, faults and checkers work in a
-deterministic simulator and in containers.
+the system's guarantees. It tests your own system in containers, or a built-in system (a target) in
+containers or in a deterministic simulator.
 
 Easily confused:
   list, targets      list shows your recorded runs; targets shows what can be run
@@ -160,10 +160,10 @@ Easily confused:
   prune, clean       prune deletes runs from the disk; clean removes what is left in Docker` + exitStatus +
 			"\n\ntorture COMMAND --help describes a command, and torture run TARGET --help a target's flags.",
 		Example: examples(a.sample(),
-			"run TARGET  # one run, in containers if Docker answers",
+			"run --compose FILE --client PROGRAM  # test your own system once",
+			"hunt --compose FILE --client PROGRAM  # test it until a run finds an anomaly",
 			"run TARGET --world sim --seed 7  # one simulated run, repeatable by its seed",
-			"hunt TARGET --seeds 1000  # many simulated runs, on all cores",
-			"run --compose FILE --client PROGRAM  # your own system, in any language"),
+			"hunt TARGET --seeds 1000  # many simulated runs, on all cores"),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -173,21 +173,21 @@ Easily confused:
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		columns := cmp.Or(columnsOf(a.stdout), help.Width)
-		fmt.Fprint(cmd.OutOrStdout(), help.PageWithin(columns, cmd, cmp.Or(a.installed, a.torture()), a.verbose))
+		fmt.Fprint(cmd.OutOrStdout(), help.PageWithin(columns, cmd, cmp.Or(a.installed, a.torture())))
 	})
-	root.PersistentFlags().StringVar(&a.store, "store", spec.StoreDefault, "folder of the recorded runs")
+	root.PersistentFlags().StringVar(&a.store, "store", spec.StoreDefault, "directory of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
-	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "list all that was checked, and write a log to stderr")
+	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "show long lists in full, and write a log to stderr")
 	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand(), newInterimCommand(a))
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root
 	}
 	help.Group(root, "Flags of all commands", "store=DIR json verbose")
-	help.Commands(root, "Start here", newRunCommand(a), newHuntCommand(a), newCheckCommand(a), newReplayCommand(a), newTargetsCommand(a))
-	help.Commands(root, "Search and measure", newShrinkCommand(a), newMergeCommand(a), newExploreCommand(a), newSelftestCommand(a), newBenchCommand(a), newMatrixCommand(a))
-	help.Commands(root, "Recorded runs and histories", newListCommand(a), newServeCommand(a), newShareCommand(a), newPruneCommand(a), newConvertCommand(a), newGenCommand(a))
-	help.Commands(root, "Containers and real systems", newDoctorCommand(a), newCleanCommand(a), newWorkloadsCommand(a), newFindingsCommand(a), newReproduceCommand(a))
+	help.Commands(root, "Test a system", newRunCommand(a), newHuntCommand(a), newWorkloadsCommand(a), newTargetsCommand(a), newDoctorCommand(a))
+	help.Commands(root, "Study the results", newListCommand(a), newServeCommand(a), newReplayCommand(a), newShrinkCommand(a), newCheckCommand(a))
+	root.AddCommand(newBenchCommand(a), newCleanCommand(a), newConvertCommand(a), newExploreCommand(a), newFindingsCommand(a), newGenCommand(a),
+		newMatrixCommand(a), newMergeCommand(a), newPruneCommand(a), newReproduceCommand(a), newSelftestCommand(a), newShareCommand(a))
 	root.SetHelpCommand(a.newHelpCommand(root))
 	root.InitDefaultHelpCmd()
 	root.SuggestionsMinimumDistance = 2

@@ -96,16 +96,6 @@ func (p *specParser) arrangeHelp(form spec.Form) {
 	for _, f := range p.flags {
 		help.Group(p.cmd, f.Group, f.Name+"="+f.Value)
 	}
-	rare := spec.RareFlags
-	if form.Command == spec.Hunt { // its page has no room for another group, and its text explains the flag
-		rare = "at " + rare
-	}
-	for _, f := range form.Target.Flags {
-		if f.Drawn {
-			rare = spec.Spelled(f).Name + " " + rare
-		}
-	}
-	help.Rare(p.cmd, rare)
 }
 
 // settings returns the values of the parsed flags. args are the other arguments.

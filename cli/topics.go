@@ -124,7 +124,7 @@ These flags set the load, and the speed of nodes and links:
 		help.Row{"--rate", "operations per second of all clients together. With 1e6, each client continues as soon as it has an answer."},
 		help.Row{"--latency", "spreads the nodes over three regions, with this latency between them: lan (1 ms), wan (40 ms) or geo (120 ms)."},
 		help.Row{"--service-time", "in the simulator: time that a node needs for each message, request and timer, one after the other. The default is 0."},
-		help.Row{"--sync-time", "time of each sync of a node's disk, in the simulator or at a real system. The default is 0."},
+		help.Row{"--sync-time", "latency of each fsync, in the simulator or in a real system. The default is 0."},
 		help.Row{"--cpus", "in containers: CPU limit of each node, such as 0.1. By default there is none."},
 	)+`
 
@@ -146,7 +146,7 @@ or a node; a value without NAME= is for all nodes.
 `+help.Table(
 		help.Row{"--treat NAME=KIND,…", "what a service is; see below"},
 		help.Row{"--port [NAME=]PORT,…", "port for clients; the default comes from the file or the image"},
-		help.Row{"--alive [NAME=]PATH", "HTTP path that a running node answers, even without a quorum"},
+		help.Row{"--alive [NAME=]PATH", "liveness probe: an HTTP path that a running node answers, even without a quorum"},
 		help.Row{"--data [NAME=]DIR", "directory of a node's state, besides its volumes; can be repeated"},
 		help.Row{"--fatal-log REGEXP", "a matching line of a node's log is an anomaly; can be repeated"},
 		help.Row{"--nodes N", "with --image: number of nodes; the default is 3"},

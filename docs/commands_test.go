@@ -10,7 +10,7 @@ import (
 // writeCommands converts the printed help, so that package cli need not export its commands.
 // TestPagesAreWhole of that package compares the page with the declared commands and flags.
 func writeCommands(t *testing.T, p *page) {
-	p.intro("Commands and flags", `This page has the help of every command, as 'torture COMMAND --help --verbose' prints it.
+	p.intro("Commands and flags", `This page has the help of every command, as 'torture COMMAND --help' prints it.
 [Targets](targets.md) add flags of their own. [The command line](../command-line.md) explains exit codes and signals.`)
 	root := helpOf(t, "")
 	var commands []string
@@ -21,6 +21,10 @@ func writeCommands(t *testing.T, p *page) {
 			common = s.rows()
 		case strings.HasPrefix(s.title, "Help topics"):
 			topics = s.rows()
+		case s.title == "Other commands":
+			names := strings.Split(oneLine(strings.Join(s.lines, " ")), ", ")
+			commands = append(commands, names...)
+			p.text("%s: %s.", s.title, links("", names...))
 		case !slices.Contains([]string{"", "Usage", "Examples", "Flags", "Easily confused"}, s.title):
 			var rows []row
 			for _, r := range s.rows() {
@@ -110,7 +114,7 @@ type helpSection struct {
 var helpParts = regexp.MustCompile(`((?:\S.*\n)*)((?:  .*\n)*)`)
 
 func helpOf(t *testing.T, command string) (all []helpSection) {
-	for _, m := range helpParts.FindAllStringSubmatch(torture(t, command+" --help --verbose"), -1) {
+	for _, m := range helpParts.FindAllStringSubmatch(torture(t, command+" --help"), -1) {
 		s := helpSection{prose: oneLine(m[1])}
 		for line := range strings.Lines(m[2]) {
 			s.lines = append(s.lines, strings.TrimSuffix(line[len("  "):], "\n"))

@@ -12,7 +12,6 @@ import (
 // Keys of the annotations of commands and flags.
 const (
 	keyGroups   = "help.groups"   // of a command: a line for each Group, with a tab after the title
-	keyRare     = "help.rare"     // of a command: the arguments of Rare
 	keyShared   = "help.shared"   // of a command: the subcommand whose flags it shows
 	keyPosition = "help.position" // of a command: its place in its group of commands
 	keyGeneral  = "help.general"  // of a flag: its description in the parent's help; empty: it is left out there
@@ -32,10 +31,6 @@ func annotate(cmd *cobra.Command, key, value string) {
 func Group(cmd *cobra.Command, title, flags string) {
 	annotate(cmd, keyGroups, cmd.Annotations[keyGroups]+title+"\t"+flags+"\n")
 }
-
-// Rare names the flags of cmd that a page may list without a description, so that it fits into
-// Height. flags has their names between spaces, the rarest first.
-func Rare(cmd *cobra.Command, flags string) { annotate(cmd, keyRare, flags) }
 
 // Share makes the help of cmd show the flags of its subcommand sub, which stands for all of them.
 func Share(cmd, sub *cobra.Command) { annotate(cmd, keyShared, sub.Name()) }

@@ -1,6 +1,5 @@
 // Package help lays out the help of cobra's commands as pages of at most Width columns. Commands
-// and flags stand in groups. If a page is longer than Height, its rare flags lose their
-// descriptions.
+// and flags stand in groups.
 //
 // All texts stay in cobra's fields, so that other generators, such as that of manual pages, can
 // read them. Commands in the texts begin with the name of the root command. A page replaces that
@@ -32,41 +31,26 @@ func Commands(cmd *cobra.Command, title string, subs ...*cobra.Command) {
 var footers = regexp.MustCompile(`(?m)^(Easily confused|EXIT STATUS|See also)\b`)
 
 // Page returns the help of cmd. program are the words with which the user starts the program,
-// such as "./torture". With whole, all flags have a description, however long the page gets.
-func Page(cmd *cobra.Command, program string, whole bool) string {
-	return PageWithin(Width, cmd, program, whole)
-}
+// such as "./torture".
+func Page(cmd *cobra.Command, program string) string { return PageWithin(Width, cmd, program) }
 
-// PageWithin is like Page for a terminal with this number of columns. A narrow page has the same
-// text, so it may be longer than Height.
-func PageWithin(columns int, cmd *cobra.Command, program string, whole bool) string {
-	rare := strings.Fields(cmd.Annotations[keyRare])
-	page, brief := limit(Width).pages(cmd, program), 0
-	for !whole && brief < len(rare) && strings.Count(page(rare[:brief]), "\n") > Height {
-		brief++
-	}
-	if columns < Width {
-		page = limit(columns).pages(cmd, program)
-	}
-	return page(rare[:brief])
-}
-
-// pages returns a function that lays out the help of cmd. The flags named in brief get no description.
-func (l limit) pages(cmd *cobra.Command, program string) func(brief []string) string {
+// PageWithin is like Page for a terminal with this number of columns.
+func PageWithin(columns int, cmd *cobra.Command, program string) string {
+	l := limit(min(columns, Width))
 	named := naming(cmd.Root(), program)
 	about, footer := named(cmp.Or(cmd.Long, cmd.Short+".")), ""
 	if at := footers.FindStringIndex(about); at != nil {
 		about, footer = about[:at[0]], about[at[0]:]
 	}
 	if isTopic(cmd) {
-		return func([]string) string { return join(l.reflow(about), l.reflow(footer)) }
+		return join(l.reflow(about), l.reflow(footer))
 	}
 	head := join(l.reflow(about), section("Usage", l.usage(cmd, program)), section("Examples", l.examples(named(cmd.Example))), l.subcommands(cmd, program))
 	flags := entries(cmd)
 	for i := range flags {
 		flags[i].row[1] = named(flags[i].row[1])
 	}
-	return func(brief []string) string { return join(head, l.flagSections(flags, brief), l.reflow(footer)) }
+	return join(head, l.flagSections(flags), l.reflow(footer))
 }
 
 // isTopic reports whether cmd is a help topic: a command below the command help.
@@ -98,7 +82,7 @@ func (l limit) usage(cmd *cobra.Command, program string) string {
 }
 
 // subcommands returns the sections with the subcommands of cmd. Those that share their flags
-// have only their names. The root also lists the help topics.
+// have only their names, and so do those outside its groups. The root also lists the help topics.
 func (l limit) subcommands(cmd *cobra.Command, program string) string {
 	var sections []string
 	var all []Row
@@ -113,7 +97,7 @@ func (l limit) subcommands(cmd *cobra.Command, program string) string {
 	}
 	for _, g := range append(slices.Clone(cmd.Groups()), others) {
 		text := l.table(column(all), byGroup[g.ID])
-		if cmd.Annotations[keyShared] != "" {
+		if cmd.Annotations[keyShared] != "" || g == others && len(cmd.Groups()) > 0 {
 			var names []string
 			for _, row := range byGroup[g.ID] {
 				names = append(names, row[0])
@@ -143,17 +127,12 @@ func inOrder(cmd *cobra.Command) []*cobra.Command {
 	return subs
 }
 
-// flagSections returns a section for each group of flags. The flags named in brief stand in a
-// last section, without their descriptions.
-func (l limit) flagSections(flags []entry, brief []string) string {
-	var titles, names, sections []string
+// flagSections returns a section for each group of flags.
+func (l limit) flagSections(flags []entry) string {
+	var titles, sections []string
 	var all []Row
 	byGroup := map[string][]Row{}
 	for _, f := range flags {
-		if slices.Contains(brief, f.name) {
-			names = append(names, "--"+f.name)
-			continue
-		}
 		if byGroup[f.group] == nil {
 			titles = append(titles, f.group)
 		}
@@ -162,7 +141,7 @@ func (l limit) flagSections(flags []entry, brief []string) string {
 	for _, title := range titles {
 		sections = append(sections, section(title, l.table(column(all), byGroup[title])))
 	}
-	return join(append(sections, section("More flags (--help --verbose describes them)", l.list(names)))...)
+	return join(sections...)
 }
 
 // section returns text under a heading, or "" if text is empty.

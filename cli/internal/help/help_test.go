@@ -1,7 +1,6 @@
 package help
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -46,28 +45,8 @@ Flags of all commands:
 
 See also: ./t brew.
 `
-	if got := Page(cmd, "./t", false); got != want {
+	if got := Page(cmd, "./t"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-}
-
-// Rare flags lose their descriptions only as far as the page needs it, and stay in it by name.
-func TestRareFlags(t *testing.T) {
-	cmd := &cobra.Command{Use: "tool", Short: "Do it"}
-	var names []string
-	for i := range Height {
-		names = append(names, fmt.Sprintf("f%02d", i))
-		cmd.Flags().Bool(names[i], false, "about "+names[i])
-	}
-	Rare(cmd, strings.Join(names, " "))
-	page, whole := Page(cmd, "tool", false), Page(cmd, "tool", true)
-	if strings.Count(page, "\n") != Height || strings.Contains(page, "about f00") || !strings.Contains(page, "about f20") {
-		t.Errorf("%d lines:\n%s", strings.Count(page, "\n"), page)
-	}
-	for _, name := range names {
-		if !strings.Contains(page, "--"+name) || !strings.Contains(whole, "about "+name) {
-			t.Errorf("--%s is missing", name)
-		}
 	}
 }
 
@@ -99,7 +78,7 @@ func TestNarrowPage(t *testing.T) {
   oolong, oolong, oolong, oolong, oolong, oolong, oolong
 
 `
-	if got := PageWithin(60, cmd, "tool", false); !strings.HasPrefix(got, want) {
+	if got := PageWithin(60, cmd, "tool"); !strings.HasPrefix(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

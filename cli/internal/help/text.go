@@ -6,11 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// The size of a page.
-const (
-	Width  = 100 // columns
-	Height = 80  // lines of a command's help; a topic has no limit
-)
+// Width is the number of columns of a page.
+const Width = 100
 
 // A limit is the number of columns that the lines of a page may have.
 type limit int

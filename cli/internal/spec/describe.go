@@ -27,7 +27,7 @@ const (
 
 func adaptWorld(f *Flag, c Form) {
 	f.initial, f.Choices = Auto, append(Worlds(), Auto)
-	f.Usage = "where nodes run: sim (the simulator), docker (containers), or auto: docker if an engine answers, else sim"
+	f.Usage = "where nodes run: sim (the simulator), docker (containers), or auto: docker if it is available, else sim"
 	if c.Command == Hunt {
 		f.initial, f.Choices = run.Simulator().Name, Worlds()
 		f.Usage = "where nodes run: sim (the simulator) or docker (containers)"
@@ -40,7 +40,7 @@ func adaptWorld(f *Flag, c Form) {
 func adaptTimeLimit(f *Flag, c Form) {
 	switch {
 	case c.Command == Hunt:
-		f.Usage = "duration of each run, such as 30s (default: 20s or more, by its faults)"
+		f.Usage = "duration of each run, such as 30s (default: 20s or more, depending on its faults)"
 	case c.real():
 		f.Usage = "duration of the run, such as 30s (default 1m)"
 	}
@@ -95,8 +95,8 @@ func adaptNemesis(f *Flag, c Form) {
 	f.Usage = "comma-separated faults: " + strings.Join(append(offered, "none"), ", ") + "; all: those that the guarantees cover"
 	general, ofReal := "all", "all that the system promises to survive"
 	if c.Command == Run {
-		general += "; for your own system " + OwnFaults + "; for other real systems also power and stop, as far as covered"
-		ofReal = "kill,partition,pause,power,stop, as far as covered"
+		general += "; for your own system " + OwnFaults + "; built-in real systems add power and stop if they tolerate them"
+		ofReal = "those of kill,partition,pause,power,stop that it tolerates"
 	}
 	f.General = "comma-separated faults, such as partition,kill,pause,clock; none; or all that the target's guarantees cover (default " + general + ")"
 	if c.real() {
@@ -113,7 +113,7 @@ func adaptBug(f *Flag, c Form) {
 }
 
 func adaptAim(f *Flag, c Form) {
-	const usage = "victims: primaries (leaders), !primaries, one, minority, majority, all, a role%s, n1,n3, links A|B, or a partition's shape (default: random)"
+	const usage = "nodes that faults hit: primaries (leaders), !primaries (the others), one, minority, majority, all, a role%s, n1,n3, links A|B, or a partition's shape (default: random)"
 	roles := c.Target.RoleNames()
 	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, "")
 	f.Choices = append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, roles...)
@@ -142,9 +142,9 @@ func adaptRate(f *Flag, c Form) {
 }
 
 func adaptTimeout(f *Flag, c Form) {
-	f.General = "time limit of a client's operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)"
+	f.General = "timeout of a client operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)"
 	if c.real() {
-		f.Usage = "time after which a client gives up an operation (default: the system's own)"
+		f.Usage = "timeout of a client operation (default: the system's own)"
 	}
 }
 

@@ -28,7 +28,7 @@ var table = slices.Concat(
 	}, {
 		Name: "time-limit", field: func(s *Spec) any { return &s.Base.TimeLimit },
 		traits: positive, adapt: adaptTimeLimit,
-		Usage: "duration of a run, such as 30s (default 1m in containers, from 20s in sim)",
+		Usage: "duration of a run, such as 30s (default 1m in containers, 20s or more in sim)",
 	}, {
 		Name: "nodes", field: func(s *Spec) any { return &s.Base.Nodes },
 		traits: positive | starts | declares, adapt: adaptNodes,
@@ -53,15 +53,15 @@ var table = slices.Concat(
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
 		traits: runOnly,
-		Usage:  "derive all other settings from --seed: repeats that seed of a hunt",
+		Usage:  "pick all other settings from --seed as a hunt does, to repeat one of its runs",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
 		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
-		Usage: "largest number of runs, one for each seed; also with --for",
+		Usage: "maximum number of runs, one for each seed; applies even with --for",
 	}, {
 		Name: "for", field: func(s *Spec) any { return &s.Search.For },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "real time after which the hunt ends, such as 10m (default: no limit)",
+		Usage: "wall-clock time after which the hunt ends, such as 10m (default: no limit)",
 	}}),
 	group("Search", []Flag{{
 		Name: "first", field: func(s *Spec) any { return &s.Search.First },
@@ -70,11 +70,11 @@ var table = slices.Concat(
 	}, {
 		Name: "workers", field: func(s *Spec) any { return &s.Search.Workers },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "runs at once (default: one for each core, within the CPU quota; in containers, by the load)",
+		Usage: "parallel runs (default: one for each available core; in containers, as many as the machine's load allows)",
 	}, {
 		Name: "keep-going", field: func(s *Spec) any { return &s.Search.KeepGoing },
 		scope: ofSearch, traits: huntOnly,
-		Usage: "continue after a broken guarantee, keep every failing run, and group them",
+		Usage: "continue after an invalid run, save all such runs, and group them by symptom",
 	}, {
 		Name: "known", Value: "FILE", field: func(s *Spec) any { return &s.Search.Known },
 		scope: ofSearch, traits: huntOnly | yields,
@@ -82,15 +82,15 @@ var table = slices.Concat(
 	}, {
 		Name: "shard", Value: "I/N", field: func(s *Spec) any { return &s.Search.Shard },
 		scope: ofSearch, traits: huntOnly | yields,
-		Usage: "take only this share of the seeds, such as 2/8; merge joins the shards",
+		Usage: "run only this part of the seeds, such as 2/8; torture merge joins the results",
 	}, {
 		Name: "on", Value: "kubernetes", field: func(s *Spec) any { return &s.Pods.On },
 		scope: ofJob, traits: huntOnly, Choices: []string{OnKubernetes},
-		Usage: "kubernetes: hunt in pods of your cluster; see the help topic kubernetes",
+		Usage: "run the hunt in pods of your cluster; see torture help kubernetes",
 	}, {
 		Name: "no-shrink", field: func(s *Spec) any { return &s.Search.NoShrink },
 		scope: ofSearch, traits: huntOnly,
-		Usage: "do not shrink the failing run; in containers, do not replay the finds",
+		Usage: "do not replay and shrink invalid runs",
 	}, {
 		Name: "steady", field: func(s *Spec) any { return &s.Search.Steady },
 		scope: ofSearch, traits: huntOnly,
@@ -98,7 +98,7 @@ var table = slices.Concat(
 	}, {
 		Name: "seed-limit", field: func(s *Spec) any { return &s.Search.SeedLimit },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "real time that a seed may take (default 1m; no limit in containers)",
+		Usage: "wall-clock timeout of each run (default 1m; no limit in containers)",
 	}, {
 		Name: "twice", field: func(s *Spec) any { return &s.Search.Twice },
 		scope: ofSearch, traits: huntOnly | hiddenForReal, initial: "50",
@@ -106,11 +106,12 @@ var table = slices.Concat(
 	}, {
 		Name: "heartbeat", field: func(s *Spec) any { return &s.Search.Heartbeat },
 		scope: ofOutput, traits: huntOnly, initial: HeartbeatDefault.String(),
-		Usage: "time between lines of progress if stderr is no terminal; 0: no lines",
-	}, {
+		Usage: "time between progress lines if stderr is not a terminal; 0: no lines",
+	}}),
+	group("With --on kubernetes", []Flag{{
 		Name: "registry", Value: "REPOSITORY", field: func(s *Spec) any { return &s.Pods.Registry },
 		scope: ofJob, traits: huntOnly,
-		Usage: "repository that gets the image of the pods",
+		Usage: "repository to which the pods' image is pushed",
 	}, {
 		Name: "pods", field: func(s *Spec) any { return &s.Pods.Count },
 		scope: ofJob, traits: huntOnly | positive, initial: strconv.Itoa(PodsDefault),
@@ -118,7 +119,7 @@ var table = slices.Concat(
 	}, {
 		Name: "pod-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.Image },
 		scope: ofJob, traits: huntOnly,
-		Usage: "image with all that your programs need, such as python:3 (default: the engine's)",
+		Usage: "base image that can run your client, such as python:3 (default: that of --engine-image)",
 	}, {
 		Name: "engine-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.EngineImage },
 		scope: ofJob, traits: huntOnly, initial: "docker:29-dind",
@@ -134,7 +135,7 @@ var table = slices.Concat(
 	}, {
 		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
 		traits: injects | drawsFaults, adapt: adaptTrigger,
-		Usage: "faults fall at an event: disk (a write, sync, rename or unlink), leader (a new one), log:REGEXP or send[:SERVICE]; repeatable",
+		Usage: "inject faults at an event: disk (a write, sync, rename or unlink), leader (an election), log:REGEXP or send[:SERVICE]; can be repeated",
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),
@@ -142,7 +143,7 @@ var table = slices.Concat(
 	}, {
 		Name: "budget", Value: "NODES", field: func(s *Spec) any { return &s.Base.Budget },
 		traits: injects | drawsFaults, initial: "minority", Choices: []string{"minority", "all", "1", "2"},
-		Usage: "nodes that may be down at once: none, minority, all, 2",
+		Usage: "how many nodes may be down at once: none, minority, all, or a number",
 	}, {
 		Name: "interval", field: func(s *Spec) any { return &s.Base.Interval },
 		traits: positive | injects | drawsFaults,
@@ -175,7 +176,7 @@ var table = slices.Concat(
 	}, {
 		Name: "variants", Value: "NAME,…", field: func(s *Spec) any { return (*commaList)(&s.Base.Variants) },
 		traits: realOnly | yields | drawsOps,
-		Usage:  "variants of the workload, such as write-once or deletes, or none; the command workloads lists them (default: a hunt draws some)",
+		Usage:  "variants of the workload, such as write-once or deletes, or none; torture workloads lists them (default: a hunt picks some)",
 	}, {
 		Name: "latency", field: func(s *Spec) any { return &s.Base.Latency },
 		traits: injects, Choices: run.Latencies,
@@ -183,7 +184,7 @@ var table = slices.Concat(
 	}, {
 		Name: "timeout", field: func(s *Spec) any { return &s.Base.Timeout },
 		traits: positive, adapt: adaptTimeout,
-		Usage: "time limit of a client's operation (default 5s in containers, 1s in sim)",
+		Usage: "timeout of a client operation (default 5s in containers, 1s in sim)",
 	}, {
 		Name: "recovery", field: func(s *Spec) any { return &s.Base.Recovery },
 		traits: positive,
@@ -199,7 +200,7 @@ var table = slices.Concat(
 	}, {
 		Name: "sync-time", field: func(s *Spec) any { return &s.Base.SyncTime },
 		traits: positive | starts,
-		Usage:  "time of each sync of a node's disk, in the simulator or at a real system",
+		Usage:  "latency of each fsync, in the simulator or in a real system",
 	}}),
 	group("Containers", []Flag{{
 		Name: "compose", Value: "FILE", field: func(s *Spec) any { return &s.System.Compose },
@@ -224,15 +225,15 @@ var table = slices.Concat(
 	}, {
 		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
 		traits: ownOnly,
-		Usage:  "what a service or a node is: " + treat.Kinds + "; a name can have *",
+		Usage:  "how to treat a service or a node: " + treat.Kinds + "; NAME may contain *",
 	}, {
 		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
 		traits: ownOnly | starts,
-		Usage:  "port for clients, in the container, or NAME=none (default: from the compose file or the image)",
+		Usage:  "container port that clients connect to, or NAME=none (default: from the compose file or the image)",
 	}, {
 		Name: "alive", Value: "[NAME=]PATH", field: func(s *Spec) any { return &s.System.Nodes.Alive },
 		traits: ownOnly | starts,
-		Usage:  "HTTP path that a running node answers, even without a quorum",
+		Usage:  "liveness probe: an HTTP path that a running node answers, even without a quorum",
 	}, {
 		Name: "data", Value: "[NAME=]DIR", field: func(s *Spec) any { return &s.System.Nodes.Data },
 		traits: ownOnly | starts,
@@ -240,7 +241,7 @@ var table = slices.Concat(
 	}, {
 		Name: "fatal-log", Value: "REGEXP", field: func(s *Spec) any { return &s.System.Nodes.FatalLog },
 		traits: ownOnly | starts,
-		Usage:  "a line of a node's log that matches this is an anomaly; can be repeated",
+		Usage:  "report matching lines in a node's log as anomalies; can be repeated",
 	}, {
 		Name: "env", Value: "NAME=VALUE", field: func(s *Spec) any { return &s.System.Env },
 		traits: ownOnly | starts | declares | private,
@@ -259,7 +260,7 @@ var table = slices.Concat(
 	group("Your own system", []Flag{{
 		Name: "at", Value: "HOST:PORT,…", field: func(s *Spec) any { return (*commaList)(&s.System.At) },
 		traits: ownOnly, adapt: adaptAt,
-		Usage: "test a system that already runs, without faults: its nodes are at these addresses. The run writes to it",
+		Usage: "test a running system at these addresses, without faults. The test writes to it",
 	}, {
 		Name: "generator", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Generator },
 		traits: ownOnly | private,
@@ -267,12 +268,12 @@ var table = slices.Concat(
 	}, {
 		Name: "judge", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Judge },
 		traits: ownOnly | private,
-		Usage:  "your program that judges the history, besides the workload's checker; a shell command",
+		Usage:  "your program that checks the history, besides the workload's checker; a shell command",
 	}}),
 	group("Input and output", []Flag{{
 		Name: "dry-run", field: func(s *Spec) any { return &s.DryRun },
 		scope: ofOutput, traits: yields,
-		Usage: "check files and flags without an engine, print what they mean, and run nothing",
+		Usage: "validate files and flags, and print the plan; starts nothing, and needs no Docker",
 	}, {
 		Name: "junit", Value: "FILE", field: func(s *Spec) any { return &s.Common.JUnit },
 		scope: ofOutput, traits: common,
@@ -312,8 +313,3 @@ func (c Form) MainFlags() []string {
 	}
 	return strings.Fields("world time-limit nodes workload model nemesis bug seed swarm")
 }
-
-// RareFlags are the flags that a full page of help lists without a description, the rarest first.
-const RareFlags = "registry pods pod-image engine-image print-job max-ratio max-record binary publish heartbeat twice " +
-	"sequence sync-time service-time cpus quiet-time writeback recovery seed-limit steady verbose env data alive fatal-log " +
-	"upgrade dry-run client-in no-shrink variants keys read-share summary latency trigger treat generator judge first timeout schedule interval swarm budget"

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -18,7 +17,7 @@ func TestEachRowHasItsOwnField(t *testing.T) {
 }
 
 func TestListsNameRowsOfTheTable(t *testing.T) {
-	for _, name := range slices.Concat(strings.Fields(RareFlags), trailing, Form{Command: Run}.MainFlags(), Form{Command: Hunt}.MainFlags()) {
+	for _, name := range slices.Concat(trailing, Form{Command: Run}.MainFlags(), Form{Command: Hunt}.MainFlags()) {
 		if !slices.ContainsFunc(table, named(name)) {
 			t.Errorf("the table lacks --%s", name)
 		}
