@@ -19,7 +19,7 @@ func TestServiceAtTheEnd(t *testing.T) {
 		says      string
 	}{
 		"no write succeeds":        {final + writes, `[ -e $END ] && error=read-only`, exitUnknown, "book requests (read-only)"},
-		"a client stays cut off":   {final + writes, `[ -e $END ] && [ $old ] && error=closed`, exitValid, "service at the end of the run (book)"},
+		"a client stays cut off":   {final + writes, `[ -e $END ] && [ $old ] && error=closed`, exitValid, "availability at the end of the run (book)"},
 		"a usual refusal prevails": {final + writes, `if [ -e $END ] || [ $((n % 4)) = 0 ]; then error=taken; fi`, exitValid, "my rule"},
 		"the generator has ended":  {final + "; exit" + writes, `:`, exitValid, "no request followed the final operations"},
 	} {

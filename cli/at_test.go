@@ -82,7 +82,7 @@ func TestAt(t *testing.T) {
 		if len(o.Finds) > 0 || strings.Contains(strings.Join(o.Misses, ""), "--nemesis") || slices.Contains(o.Result.Checked, "panics and unplanned crashes") {
 			t.Errorf("the run claims more than torture can see, or advises faults: %s", first)
 		}
-		do(t, "check", o.Run).want(t, exitValid, "skipped faults, crashes and logs")
+		do(t, "check", o.Run).want(t, exitValid, "not checked:\n  faults, crashes and logs")
 		do(t, "replay", o.Run, "--world", "docker").want(t, exitUsage, "already runs at "+d.address)
 		for _, again := range []done{d.run(t, "--workload", "set", "--seed", "1", "--json"), do(t, "replay", o.Run, "--json", "--store", runs)} {
 			again.want(t, exitValid, "the run will write to "+d.address)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/site"
@@ -16,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/report"
@@ -163,7 +165,7 @@ func (con console) writeHuntPage(folder string, r hunts.Result, limits store.Lim
 	if err := site.WriteHunt(file, r, limits); err != nil {
 		printError(con.stderr, "torture: the page of the hunt is not written: ", err)
 	} else if len(r.Groups) > 0 {
-		con.warn("finds   %s", file)
+		con.warn("report of the hunt: %s", file)
 	}
 }
 
@@ -192,14 +194,16 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 	return huntError(r.Tally)
 }
 
-// printSums prints the counts and the groups of a hunt.
+// printSums prints the verdict, the counts and the groups of a hunt.
 func (con console) printSums(r hunts.Result) {
 	terminal.Redraw(con.stderr, "")
-	if screen := con.screen(); screen != nil {
-		r.Had, r.Lacked = screen.Abridge(r.Had), screen.Abridge(r.Lacked)
+	if con.screen() == nil && r.Failed == 0 { // a terminal ends with the conclusion
+		c := huntConclusion(r, layout.Conclusion{Verdict: capitals(checker.Invalid), Sentence: brokenGuarantee})
+		fmt.Fprintf(con.stdout, "%s  hunt: %s\n", c.Verdict, c.Sentence)
 	}
+	r.Had = con.screen().Abridge(r.Had)
 	fmt.Fprintln(fitted(con.stdout), r)
 	if r.Vacuous > 0 {
-		fmt.Fprintln(fitted(con.stdout), "the command printed under a vacuous seed shows what to change")
+		fmt.Fprintln(fitted(con.stdout), "a vacuous run did too little for a verdict. For advice, run the command under its seed")
 	}
 }

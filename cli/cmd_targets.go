@@ -228,7 +228,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 	for _, f := range t.Flags {
 		drawn := ""
 		if f.Drawn {
-			drawn = "; hunts draw " + join(spec.Spelled(f).Values)
+			drawn = "; hunts pick " + join(spec.Spelled(f).Values)
 		}
 		f = spec.Spelled(f)
 		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s%s)", f.Doc, f.Takes(), f.Default, drawn)})

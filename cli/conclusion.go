@@ -36,6 +36,8 @@ func replaysConclusion(worst layout.Conclusion, v checker.Verdict, hits, done in
 	return worst
 }
 
+const brokenGuarantee = "At least one run broke a guarantee"
+
 // huntConclusion returns the conclusion of a hunt or a merge. ofRun is that of the run that it has
 // printed, if any. Next is "" if no seed needs a closer look.
 func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
@@ -49,7 +51,7 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 		g := r.Groups[0]
 		c.Sentence, c.Next = cmp.Or(g.Sentence, fmt.Sprintf("Seed %d has shown %s", g.Seed, g.Anomaly)), g.Repeat
 	case r.Verdict == checker.Invalid:
-		c.Sentence = "A seed has broken a guarantee"
+		c.Sentence = brokenGuarantee
 	case r.Verdict == checker.Vacuous:
 		c.Sentence = "Too little happened in most seeds, and the run of one shows what to change"
 		if len(r.WhyVacuous) > 0 {
@@ -89,7 +91,7 @@ func seedCounts(t *hunt.Tally) string {
 }
 
 func validHuntSentence(r hunts.Result) string {
-	s := "No seed has broken a guarantee"
+	s := "No run broke a guarantee"
 	switch {
 	case r.Warning != "":
 		s = "No seed was valid, so the known finds may hide other defects"

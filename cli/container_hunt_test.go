@@ -181,7 +181,7 @@ func (s strangers) examination(t *testing.T) {
 	summary := filepath.Join(t.TempDir(), "summary.md")
 	d, r := s.hunt(t, s.file(t, "stale-lock"), "--steady", "--nemesis", "kill,delay", "--seeds", "1", "--for", "90s", "--workers", "2",
 		"--time-limit", "6s", "--interval", "1s", "--timeout", "300ms", "--recovery", "500ms", "--summary", summary)
-	d.want(t, exitInvalid, "examining unplanned-crash")
+	d.want(t, exitInvalid, `replaying and shrinking the find "unplanned-crash`)
 	e := r.Groups[0].Examination
 	if e == nil || r.Shrunk == nil || e.Run != r.Shrunk.Run || e.Control.Failed > 0 {
 		t.Fatalf("want a shrunk run, and no failure without faults: %s", d)

@@ -179,7 +179,7 @@ func TestContainerStranger(t *testing.T) {
 		if d.want(t, exitValid); !slices.Contains(o.Finds, "stale reads at a cut-off node") {
 			t.Errorf("misses %q", o.Misses)
 		}
-		do(t, "check", dir).want(t, exitValid, "writeback pages", "packets of the system", "writes acknowledged before fsync")
+		do(t, "check", dir).want(t, exitValid, "writeback pages", "that partitions took effect: they dropped", "writes acknowledged before fsync")
 	})
 	for _, c := range []struct{ defect, fault, anomaly, class string }{
 		{"local-reads", isolate, "stale", "stale reads at a cut-off node"},
@@ -245,7 +245,7 @@ func (s strangers) powerAfterStop(t *testing.T) {
 `)
 	file := write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q}}", s.image))
 	d, _ := s.run(t, "--compose", file, "--schedule", schedule, "--time-limit", "7s")
-	d.want(t, exitValid, "power losses discarded")
+	d.want(t, exitValid, "power losses: they discarded")
 }
 
 // disks tests one node whose data is not where torture expects it.

@@ -202,9 +202,9 @@ func unchecked(s spec.Spec, tr *run.Trial) (open []string) {
 	case len(s.System.At) > 0:
 		open = append(open, "whether the nodes answer")
 	case s.World == spec.Auto && tr.System == nil:
-		open = append(open, "containers, which the run prefers if an engine answers")
+		open = append(open, "containers, which the run uses if Docker is available")
 	case s.InContainers() || tr.System != nil:
-		open = append(open, "the engine, and the faults that it can inject")
+		open = append(open, "the Docker engine, and which faults it supports")
 	}
 	if tr.System == nil {
 		return open
@@ -216,7 +216,7 @@ func unchecked(s spec.Spec, tr *run.Trial) (open []string) {
 		}
 	}
 	if len(realsystem.Programs(*tr.System)) > 0 {
-		open = append(open, "the programs, such as the client")
+		open = append(open, "your programs, such as the client")
 	}
 	return open
 }
@@ -242,16 +242,16 @@ func (d dryRun) lines() []string {
 		}
 	}
 	faults := cmp.Or(join(d.Faults), "none")
-	for _, part := range [][2]string{{"by the schedule ", d.Schedule}, {"aim ", d.Aim}, {"budget ", d.Budget}} {
+	for _, part := range [][2]string{{"from the schedule ", d.Schedule}, {"aim ", d.Aim}, {"nodes that may be down at once: ", d.Budget}} {
 		if part[1] != "" && len(d.Faults) > 0 {
 			faults += "; " + part[0] + part[1]
 		}
 	}
-	lines := append(slices.Clone(d.Notes), fmt.Sprintf("%-9s  %s in the world %s: %s", d.Command, d.Target, d.World, strings.Join(settings, ", ")), "faults     "+faults)
+	lines := append(slices.Clone(d.Notes), fmt.Sprintf("%-9s  %s (--world %s): %s", d.Command, d.Target, d.World, strings.Join(settings, ", ")), "faults     "+faults)
 	if d.Unchecked != nil {
-		lines = append(lines, "unchecked  "+strings.Join(d.Unchecked, "; "))
+		lines = append(lines, "A dry run does not check: "+strings.Join(d.Unchecked, "; "))
 	}
-	return append(lines, "The dry run found no mistake. Nothing was started.")
+	return append(lines, "The dry run found no problem. Nothing was started.")
 }
 
 // refuseResultFiles returns an error if a dry run is asked for the files of a CI system, which would report a pass.

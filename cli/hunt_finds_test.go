@@ -165,13 +165,13 @@ func TestMergeNeedsEveryShardToEnd(t *testing.T) {
 	shard := func(which string) []string {
 		return append(strings.Fields("hunt total --nemesis none --time-limit 2s --seeds 2 --workers 1 --twice 0 --shard "+which), "--store", runs)
 	}
-	apart(t, shard("1/2")...).want(t, exitValid, "shard 1/2, 1 seed from 0 on")
+	apart(t, shard("1/2")...).want(t, exitValid, "shard 1/2, 1 seed starting at 0")
 	do(t, "merge", "--store", runs, "--summary", filepath.Join(dir, "summary.md")).want(t, exitUnknown, "no record: 2")
 	if summary := read(t, dir, "summary.md"); !strings.Contains(summary, "Nothing was proven: of 2 shards") {
 		t.Error(summary)
 	}
 	apart(t, shard("2/2")...).want(t, exitValid)
-	do(t, "merge", runs).want(t, exitValid, "2 seeds: 2 valid")
+	do(t, "merge", runs).want(t, exitValid, "VALID  hunt: No run broke a guarantee\n2 seeds: 2 valid")
 
 	killed := t.TempDir()
 	p := start(t, self(t), nil, "hunt", "raft", "--time-limit", "10h", "--workers", "1", "--shard", "1/1", "--store", killed)

@@ -101,7 +101,7 @@ func TestHuntInterrupted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.wait(t).want(t, exitUnknown, "0 seeds: 0 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed", "interrupted: 1000 of 1000 seeds were not begun or not finished")
+	p.wait(t).want(t, exitUnknown, "0 seeds: 0 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed", "interrupted: 1000 of 1000 seeds were not run to the end")
 }
 
 // A job scheduler may send SIGTERM to all processes of a hunt. The workers ignore
@@ -210,7 +210,7 @@ to see the first bug in a run: torture run raft --bug stale --world sim --swarm 
 func TestHuntTellsWhereCrashesCame(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	do(t, "hunt", "total", "--nemesis", "kill,loss", "--seeds", "6", "--time-limit", "10s", "--workers", "1", "--store", t.TempDir()).
-		want(t, exitValid, "crash points: crashes hit ", "next to a write, a sync or a message")
+		want(t, exitValid, "crash coverage: nodes were crashed at ", "next to a disk write, fsync or send")
 }
 
 // selftest rejects a bug whose declared anomaly no checker reports.

@@ -33,9 +33,9 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	switch {
 	case !s.Swarm:
 	case s.Schedule != "":
-		return nil, nil, errors.New("--swarm draws the faults, so it works only without a schedule. Leave one of the flags out")
+		return nil, nil, errors.New("--swarm picks the faults, so it works only without a schedule. Leave one of the flags out")
 	case !place.Repeatable() && s.World == spec.Auto:
-		return nil, nil, errors.New("--swarm repeats a seed of a hunt, and each world draws other settings. Pass --world sim or --world docker")
+		return nil, nil, errors.New("--swarm repeats a seed of a hunt, and each world picks different settings. Pass --world sim or --world docker")
 	case !place.Repeatable():
 		plan, _, err := campaign.Draws(a.conductor(), t, s, m)
 		if err != nil {

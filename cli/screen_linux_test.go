@@ -113,7 +113,7 @@ func TestTerminalAbridgesWhatWasChecked(t *testing.T) {
 	s := newSession(t)
 	const run, late = "torture run raft --world sim --seed 2 --nemesis kill --aim one --time-limit 3s", "a final read of every written key"
 	if shown := strings.Join(s.shows(exitValid, run), "\n"); strings.Contains(shown, late) ||
-		!regexp.MustCompile(`\nchecked register: linearizability per key; and \d+ more \(--verbose\)\n`).MatchString(shown) {
+		!regexp.MustCompile(`\nchecked:\n  register: linearizability per key\n  and \d+ more \(--verbose\)\n`).MatchString(shown) {
 		t.Errorf("the list is not abridged:\n%s", shown)
 	}
 	for _, whole := range []string{s.piped(run), strings.Join(s.shows(exitValid, "torture check "+s.lastRun()+" --verbose"), "\n")} {
@@ -179,14 +179,14 @@ func TestNextCommandsLeadFromAFindToItsReport(t *testing.T) {
 func TestHuntsWithoutAFindConclude(t *testing.T) {
 	s := newSession(t)
 	const hunt = "torture hunt total --nemesis none --steady --seeds 2 --workers 1 --time-limit "
-	next := s.concludes(exitValid, hunt+"3s", "VALID  2 seeds: 2 valid", "No seed has broken a guarantee", "torture hunt total .*--first 2 --seeds 2")
-	s.concludes(exitValid, next, "VALID", "No seed", "torture hunt total .*--first 4 ")
+	next := s.concludes(exitValid, hunt+"3s", "VALID  2 seeds: 2 valid", "No run broke a guarantee", "torture hunt total .*--first 2 --seeds 2")
+	s.concludes(exitValid, next, "VALID", "No run broke", "torture hunt total .*--first 4 ")
 	s.concludes(exitVacuous, hunt+"100ms", "VACUOUS  2 seeds: 2 vacuous", "Too little happened", "torture run total .*--seed 0")
 
-	merge := s.concludes(exitValid, hunt+"3s --store shards --shard 1/2", "VALID  1 seed", "No seed", "torture merge shards")
+	merge := s.concludes(exitValid, hunt+"3s --store shards --shard 1/2", "VALID  1 seed", "No run broke", "torture merge shards")
 	s.concludes(exitUnknown, merge, "UNKNOWN  1 seed", "The hunt is incomplete: ", "torture help merge")
 	s.piped(hunt + "3s --store shards --shard 2/2")
-	next = s.concludes(exitValid, merge, "VALID  2 seeds", "No seed", "torture hunt total --first 2 --seeds 2 ")
+	next = s.concludes(exitValid, merge, "VALID  2 seeds", "No run broke", "torture hunt total --first 2 --seeds 2 ")
 	s.text(exitValid, next+" --dry-run")
 }
 

@@ -38,7 +38,7 @@ func progressText(t *hunt.Tally, limit time.Duration) string {
 
 // clustersProgress is progressText for a hunt in containers. finds is its number of groups.
 func clustersProgress(t *hunt.Tally, limit time.Duration, finds, running int) string {
-	return fmt.Sprintf("%d of %s: %s; %s; %d running%s", t.Seeds, plural.Count(t.Asked, "run"), outcomes(t), plural.Count(finds, "find"), running, timeLeft(t, limit))
+	return fmt.Sprintf("%d of %s: %s; %s; %d running%s", t.Seeds, plural.Count(t.Asked, "seed"), outcomes(t), plural.Count(finds, "find"), running, timeLeft(t, limit))
 }
 
 // outcomes returns the number of seeds with each outcome.

@@ -84,8 +84,8 @@ A kind and = limit an aim to that kind, and semicolons separate several aims:
 
 `+help.Table(
 		help.Row{"disk", "just before or after a write, sync, rename or unlink; for kill and power of a real system"},
-		help.Row{"leader", "as a node becomes a new leader; without --aim, the fault strikes that node"},
-		help.Row{"log:REGEXP", "as a line of a real system's log matches; without --aim, the fault strikes that node"},
+		help.Row{"leader", "as a node becomes a new leader; without --aim, the fault hits that node"},
+		help.Row{"log:REGEXP", "as a line of a real system's log matches; without --aim, the fault hits that node"},
 		help.Row{"send[:SERVICE]", "just after the victim has sent to that service, or to any; for kill and power of a real system"},
 	)+`
 

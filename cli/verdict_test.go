@@ -39,7 +39,7 @@ func TestResultsTellWhatWasChecked(t *testing.T) {
 		for _, w := range target.WorkloadNames() {
 			store := t.TempDir()
 			d := do(t, "run", target.Name, "--workload", w, "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "5s", "--store", store)
-			d.want(t, exitValid, "\nchecked ")
+			d.want(t, exitValid, "\nchecked:\n  ")
 			dir := onlyRun(t, store)
 			var kept struct {
 				Version int

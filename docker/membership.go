@@ -299,7 +299,7 @@ func (mf *membershipFaults) watchDoubted(m *cluster.ForeignNode, fault string) {
 		gone := mf.group.change == nil && (mf.seats[m.Name].parked.Load() || mf.readLists(mf.cluster.Ctx, m).absent)
 		mf.group.mu.Unlock()
 		if gone {
-			mf.cluster.Fail(m.Errorf("it left the group after the cure of %s, whose removal the list had not confirmed. "+
+			mf.cluster.Fail(m.Errorf("it left the group after the healing of %s, whose removal the list had not confirmed. "+
 				"Make the command remove wait for its effect, or raise --timeout", fault))
 			return
 		}

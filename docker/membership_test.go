@@ -249,7 +249,7 @@ func foreignRejoin(d *driver) {
 	for giveUp := time.Now().Add(40 * time.Second); d.w.cluster.Failure() == nil && time.Now().Before(giveUp); time.Sleep(time.Second) {
 		_, _ = d.w.cluster.Foreigner("n1").Perform(ctx, "late", late, "n2", "late") // it is repeated
 	}
-	d.expectText(fmt.Sprint(d.w.cluster.Failure()), "it left the group after the cure of unconfirmed")
+	d.expectText(fmt.Sprint(d.w.cluster.Failure()), "it left the group after the healing of unconfirmed")
 }
 
 func TestOtherFaultsExplainAnExitAfterADoubtedRemoval(t *testing.T) {

@@ -88,7 +88,7 @@ func (s subject) intervals() drawing {
 	}
 	caption := "The calls and faults of this anomaly. Time runs to the right, with an equal step for each event."
 	if len(s.Faults) > 0 {
-		caption += " A fault's bar includes the time to inject and to cure it."
+		caption += " A fault's bar includes the time to inject and to heal it."
 	}
 	if i := s.predecessor(calls, culprit); i >= 0 {
 		middle := func(row int) float64 { return top + intervalRow*float64(row) + 23 }

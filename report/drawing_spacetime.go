@@ -108,7 +108,7 @@ func (s subject) toldTimes(f cast.Fault, all timeline.Faults) (verified, curing 
 		verified = " (verified at " + s.label(op) + ")"
 	}
 	if op := all[i].Cure; op >= 0 && f.To != histories.Never && s.label(op) != s.label(f.To) {
-		curing = " (its cure began at " + s.label(op) + ")"
+		curing = " (healing began at " + s.label(op) + ")"
 	}
 	return verified, curing
 }

@@ -52,22 +52,14 @@ func (t text) footer() {
 	fmt.Fprintln(t)
 	did := fmt.Sprintf("%s: %s ok, %s fail, %s info", plural(c.calls, "operation"),
 		number(c.outcomes[histories.OK]), number(c.outcomes[histories.Fail]), number(c.outcomes[histories.Info]))
+	if c.outcomes[histories.Info] > 0 {
+		did += " (outcome unknown)"
+	}
 	if n := h.Len(); n > 0 {
 		did += ", in " + brief(time.Duration(h.Time(n-1)))
 	}
-	if rate, slow := Slow(t.in.Manifest, h); slow {
-		did += fmt.Sprintf("; %.0f/s instead of %v/s", rate, t.in.Manifest.Rate)
-	}
 	t.rows("system", realsystem.Describe(t.in.Manifest))
 	t.row("clients", did)
-	if t.in.Extended != "" {
-		t.row("longer", plain(t.in.Extended))
-	}
-	if c.world || c.nodes {
-		for _, trouble := range t.in.troubles() {
-			t.row(trouble[0], trouble[1])
-		}
-	}
 	if c.nemesis {
 		var parts []string
 		for _, k := range faultCounts(faults(h)) {
@@ -76,18 +68,16 @@ func (t text) footer() {
 		if len(parts) > 0 {
 			t.row("faults", strings.Join(parts, ", "))
 		}
-		if m := t.in.Manifest; m.Services != nil && !m.Schedule && strings.Contains(m.Budget, "=") { // the default has limits for quorums
-			t.row("budget", plain(m.Budget))
-		}
-		for _, model := range models(h) {
-			t.row("model", model)
-		}
 	}
-	t.rows("reached", t.in.Reached)
-	t.list("checked", t.in.Result.Checked)
-	t.list("skipped", t.in.Result.Unchecked)
-	t.list("no sign", prefixed("of ", t.in.Finds))
-	t.list("untried", t.in.Misses)
+	t.rows("events", t.in.Reached)
+	t.list("checked", t.screen().Abridge(t.in.Result.Checked))
+	t.list("defects tested for, and not found", t.screen().Abridge(t.in.Finds))
+	t.list("defects not tested for, and what to try next", t.in.Misses)
+	t.list("not checked", t.screen().Abridge(t.in.Result.Unchecked))
+	if t.validRun() {
+		t.permitted()
+	}
+	t.list("notes", t.notes(c))
 	t.rows("try", t.in.Advice)
 	t.saved()
 	if t.in.Dir != "" {
@@ -103,6 +93,31 @@ func (t text) footer() {
 	}
 }
 
+// notes returns the circumstances of the run, each after its topic.
+func (t text) notes(c census) (notes []string) {
+	h, m := t.in.History, t.in.Manifest
+	if rate, slow := Slow(m, h); slow {
+		notes = append(notes, fmt.Sprintf("rate: clients sent %.0f operations/s, less than the --rate of %v", rate, m.Rate))
+	}
+	if t.in.Extended != "" {
+		notes = append(notes, "extended: "+t.in.Extended)
+	}
+	if c.world || c.nodes {
+		for _, trouble := range t.in.troubles() {
+			notes = append(notes, trouble[0]+": "+trouble[1])
+		}
+	}
+	if c.nemesis {
+		if m.Services != nil && !m.Schedule && strings.Contains(m.Budget, "=") { // the default has limits for quorums
+			notes = append(notes, "nodes that may be down at once (--budget): "+m.Budget)
+		}
+		for _, model := range models(h) {
+			notes = append(notes, "fault model: "+model)
+		}
+	}
+	return notes
+}
+
 // saved writes for how many anomalies a minimal history was saved, if there are several.
 func (t text) saved() {
 	n, folder := 0, ""
@@ -114,13 +129,6 @@ func (t text) saved() {
 	if n > 0 && len(t.in.Minimal) > 1 {
 		t.row("saved", fmt.Sprintf("minimal histories of %s of %s anomalies in %s", number(n), number(total(t.in.Result)), plain(folder)))
 	}
-}
-
-func prefixed(prefix string, phrases []string) (all []string) {
-	for _, p := range phrases {
-		all = append(all, prefix+p)
-	}
-	return all
 }
 
 // wrap joins phrases by semicolons, and breaks them into lines of about width bytes.

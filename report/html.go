@@ -187,7 +187,7 @@ func newView(in Input) view {
 		v.Facts = append(v.Facts, [2]string{"fault model", model})
 	}
 	if in.Extended != "" {
-		v.Troubles = append(v.Troubles, [2]string{"longer", in.Extended})
+		v.Troubles = append(v.Troubles, [2]string{"extended", in.Extended})
 	}
 	shown := asEvidence(in, in.Result.Anomalies)[:min(len(in.Result.Anomalies), anomaliesMax)]
 	v.More = total(in.Result) - len(shown)

@@ -20,11 +20,11 @@ func load(h histories.History) string {
 	span := brief(h.Time(h.Len() - 1).Duration())
 	var parts []string
 	if l := histories.Overloaded(h); l.For > 0 {
-		sign := fmt.Sprintf("%.0f threads competed for %d processors", l.Ready, l.Processors)
+		sign := fmt.Sprintf("%.0f runnable threads on %d CPUs", l.Ready, l.Processors)
 		if waits := overload.Waits(l); waits != "" {
-			sign = waits + ","
+			sign = waits
 		}
-		parts = append(parts, fmt.Sprintf("%s for %s of %s: nodes responded late", sign, brief(l.For), span))
+		parts = append(parts, fmt.Sprintf("the machine was short of CPU for %s of %s (%s), which slowed the nodes", brief(l.For), span, sign))
 	}
 	throttled := map[string]time.Duration{}
 	for i := range h.Len() {

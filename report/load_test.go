@@ -16,10 +16,10 @@ func TestLineAboutLoad(t *testing.T) {
 		want  string
 	}{
 		{histories.LoadRecord, histories.Load{Ready: 7, Processors: 2, For: span, Wait: time.Millisecond}, ""},
-		{histories.LoadRecord, histories.Load{Ready: 9, Processors: 2, For: span}, "9 threads competed for 2 processors for 4s of 4s: nodes responded late"},
+		{histories.LoadRecord, histories.Load{Ready: 9, Processors: 2, For: span}, "the machine was short of CPU for 4s of 4s (9 runnable threads on 2 CPUs), which slowed the nodes"},
 		{
 			histories.LoadRecord, histories.Load{Ready: 1, Processors: 2, For: span, Wait: 30 * time.Millisecond},
-			"threads waited 30ms for a processor on average, as under a CPU quota, for 4s of 4s: nodes responded late",
+			"the machine was short of CPU for 4s of 4s (threads waited 30ms for a processor on average, as under a CPU quota), which slowed the nodes",
 		},
 		{overload.ThrottleRecord, overload.Throttle{For: span / 2}, "a node's own CPU limit, which excuses no anomaly, slowed n2 for 2s of 4s"},
 	} {

@@ -26,7 +26,7 @@ func TestEachModelIsNamedOnce(t *testing.T) {
 	}
 	in := Input{History: b.History(), Result: checker.Result{Verdict: checker.Valid}}
 	var text, page strings.Builder
-	if err := Text(&text, in); err != nil || !strings.Contains(text.String(), "\nmodel   a slow disk\nmodel   a moved clock\n") || strings.Count(text.String(), "\nmodel") != 2 {
+	if err := Text(&text, in); err != nil || !strings.Contains(text.String(), "\n  fault model: a slow disk\n  fault model: a moved clock\n") || strings.Count(text.String(), "fault model") != 2 {
 		t.Errorf("%v:\n%s", err, &text)
 	}
 	if err := HTML(&page, in); err != nil || strings.Count(page.String(), "fault model") != 2 {

@@ -35,7 +35,7 @@ func TestOutagesOfARealSystem(t *testing.T) {
 				t.Fatal("the history is malformed")
 			}
 		}
-		if got := away(store.Manifest{System: true}, b.History()); strings.HasPrefix(got, "n1 for 2s") != c.away {
+		if got := away(store.Manifest{System: true}, b.History()); strings.HasPrefix(got, "most requests failed or timed out for 2s at n1") != c.away {
 			t.Errorf("%+v: got %q", c, got)
 		}
 		if got := away(store.Manifest{}, b.History()); got != "" {

@@ -165,7 +165,7 @@ func (in Input) facts() [][2]string {
 // its name: an early end of the load, stalls of the harness, an overloaded machine, jumps of its clock, and outages and exits of nodes.
 func (in Input) troubles() (all [][2]string) {
 	h := in.History
-	for _, t := range [][2]string{{"shorter", shorter(h)}, {"stalls", stalls(h)}, {"load", load(h)}, {"starts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"damage", plain(damages(h))}} {
+	for _, t := range [][2]string{{"ended early", shorter(h)}, {"stalls", stalls(h)}, {"overload", load(h)}, {"client restarts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"corruption", plain(damages(h))}} {
 		if t[1] != "" {
 			all = append(all, [2]string{t[0], in.services().Annotate(t[1])})
 		}
@@ -179,7 +179,7 @@ func stalls(h histories.History) string {
 	if times == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the harness itself made no progress for %s of %s, in %s: latencies in this time say nothing about the nodes",
+	return fmt.Sprintf("torture itself made no progress for %s of %s, in %s: latencies in this time say nothing about the nodes",
 		brief(total), brief(time.Duration(h.Time(h.Len()-1))), plural(times, "stall"))
 }
 
@@ -207,7 +207,7 @@ func away(m store.Manifest, h histories.History) string {
 	}
 	all := aways(h)
 	for _, a := range all[:min(len(all), most)] {
-		parts = append(parts, a.Node+" for "+brief(a.For))
+		parts = append(parts, "for "+brief(a.For)+" at "+a.Node)
 	}
 	if more := len(all) - most; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
@@ -215,7 +215,7 @@ func away(m store.Manifest, h histories.History) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return strings.Join(parts, ", ") + " (time in which the node answered less than half of its requests)"
+	return "most requests failed or timed out " + strings.Join(parts, ", ")
 }
 
 // clip returns s if it has at most n bytes. Else it returns the beginning of s, and its

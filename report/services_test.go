@@ -43,7 +43,7 @@ func TestResultsNameServices(t *testing.T) {
 		got  string
 		want []string
 	}{
-		{terminal.String(), []string{"odd: n4 (db) lost a row (SIGSEGV in put)", "n1 (lb)  ok", "recovery of n3 (app)", "budget  minority; app=1",
+		{terminal.String(), []string{"odd: n4 (db) lost a row (SIGSEGV in put)", "n1 (lb)  ok", "recovery of n3 (app)", "(--budget): minority; app=1",
 			"messages from n2 (app) and n3 (app) to n4 (db) and back", "n2 (app) could not hear n1 (lb)",
 		}},
 		{page.String(), []string{"<td>n2 n3 (app) ↔ n4 (db)</td>", "<td>n4 (db) – n2 (app)</td>", "<td>n1 (lb)</td>", `"nodes":["n1 (lb)","n2 (app)","n3 (app)","n4 (db)"]`, "n1 (lb) n2 n3 (app) n4 (db)", "recovery of n3 (app)"}},

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	textLines  = 30  // approximate number of lines of Text, without the explanation
+	textLines  = 30  // approximate number of lines of Text, without the explanation and the lists
 	opsShown   = 8   // maximum number of ops for each anomaly
 	stepsShown = 16  // maximum number of steps, and of their calls, for the first anomaly
 	whyLines   = 6   // maximum number of lines for the reason of an anomaly
@@ -27,7 +27,7 @@ const (
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
 )
 
-// Text writes the result of a run for a terminal, in about 30 lines and the Explanation. It shows
+// Text writes the result of a run for a terminal, with the Explanation. It shows
 // the verdict, the anomalies with the most important ops, the run's directory, and how to
 // repeat the run. If torture failed before a client began an operation, it writes only the
 // reason. For a file, it shows an anomaly of each kind in full, however many lines that takes.
@@ -71,13 +71,18 @@ func (t text) result() {
 	t.guess()
 	t.reasons()
 	t.anomalies(textLines - 11)
-	t.permitted()
+	if !t.validRun() {
+		t.permitted()
+	}
 	t.table()
 	t.footer()
 	if screen := t.screen(); screen != nil {
 		screen.Conclusion = conclusionOf(t.in)
 	}
 }
+
+// validRun reports whether t is the result of a valid run, which begins with what was tested.
+func (t text) validRun() bool { return t.in.Result.Verdict == checker.Valid && !t.in.ofFile() }
 
 // paint returns s in the colour code, or s itself if the output has no colours.
 func (t text) paint(code, s string) string {
@@ -180,12 +185,14 @@ func (t text) rows(name string, phrases []string) {
 	}
 }
 
-// list is like rows, but abridges a long list on a terminal.
-func (t text) list(name string, phrases []string) {
-	if screen := t.screen(); screen != nil {
-		phrases = screen.Abridge(phrases)
+// list writes phrases under a heading, one on each line. It adds the services of nodes.
+func (t text) list(heading string, phrases []string) {
+	if len(phrases) > 0 {
+		fmt.Fprintln(t, t.paint(dim, heading+":"))
 	}
-	t.rows(name, phrases)
+	for _, phrase := range t.in.services().AnnotateAll(phrases) {
+		fmt.Fprintln(t, "  "+plain(phrase))
+	}
 }
 
 // reasons writes the reasons for the verdict that are not in an anomaly.

@@ -174,7 +174,7 @@ func Availability(o AvailabilityOptions) checker.Checker {
 		if progress.Quick(h) {
 			a.judge()
 		} else {
-			a.Skipped("availability during faults: the cluster needs long for most requests")
+			a.Skipped("availability during faults: most requests were too slow to tell")
 		}
 		return a.Result()
 	})
@@ -362,7 +362,7 @@ func (a *availability) judge() {
 		}
 		a.Stats["requests"] = requests
 	} else if len(a.o.Services) > 0 {
-		a.Skipped("availability during faults: no request was made in a clear state of the cluster")
+		a.Skipped("availability during faults: no request was sent while it was certain which nodes could reach each other")
 	}
 }
 

@@ -29,7 +29,7 @@ func (s *stats) connections(h histories.History) {
 	for _, kind := range slices.Sorted(maps.Keys(faults)) {
 		switch {
 		case broken[kind] > 0:
-			s.Looked(fmt.Sprintf("%s faults broke %s of the system", kind, plural.Count(broken[kind], "connection")))
+			s.Looked(fmt.Sprintf("that %s faults took effect: they broke %s", kind, plural.Count(broken[kind], "connection")))
 		case kind == "blackhole" && len(broken) > 0:
 			s.Skipped("dead connections: no blackhole met a connection that was open and then carried data")
 		default:
@@ -68,5 +68,5 @@ func (s *stats) sends(h histories.History) {
 		s.Emptyf("trigger-not-fired:send", "no crash fell just after a message: no victim sent to the trigger's receiver in time")
 		return
 	}
-	s.Looked(fmt.Sprintf("%d of %d crashes fell just after a message of their victim", struck, crashes))
+	s.Looked(fmt.Sprintf("%d of %d crashes hit a node just after it had sent a message", struck, crashes))
 }

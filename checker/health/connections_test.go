@@ -22,9 +22,9 @@ func TestFaultsOfConnectionsMustMeetTheSystem(t *testing.T) {
 		want     checker.Verdict
 		text     string
 	}{
-		{"reset", []string{some, none, some}, checker.Valid, "reset faults broke 6 connections of the system"},
+		{"reset", []string{some, none, some}, checker.Valid, "that reset faults took effect: they broke 6 connections"},
 		{"blackhole", []string{none, none}, checker.Vacuous, "2 blackhole faults broke no connection of the system"},
-		{"kill", []string{early, struck}, checker.Valid, "1 of 2 crashes fell just after a message of their victim"},
+		{"kill", []string{early, struck}, checker.Valid, "1 of 2 crashes hit a node just after it had sent a message"},
 		{"kill", []string{early}, checker.Vacuous, "no crash fell just after a message"},
 	} {
 		ops := []histories.Op{{Type: histories.Invoke, F: "write", Node: "n1"}, {Type: histories.OK, F: "write", Node: "n1"}}

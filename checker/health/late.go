@@ -23,11 +23,11 @@ func Late(h histories.History) string {
 	}
 	span := h.Time(h.Len() - 1).Duration()
 	if l := histories.Overloaded(h); l.For > span/lateShare {
-		sign := cmp.Or(overload.Waits(l), fmt.Sprintf("%.0f threads were ready to run on %d processors", l.Ready, l.Processors))
+		sign := cmp.Or(overload.Waits(l), fmt.Sprintf("%.0f runnable threads on %d CPUs", l.Ready, l.Processors))
 		return fmt.Sprintf("the machine was overloaded for %v of %v: %s", l.For.Round(100*time.Millisecond), span.Round(100*time.Millisecond), sign)
 	}
 	if stood, _ := histories.Stalls(h); stood > span/lateShare {
-		return fmt.Sprintf("the harness itself stood still for %v of %v", stood.Round(100*time.Millisecond), span.Round(100*time.Millisecond))
+		return fmt.Sprintf("torture itself stalled for %v of %v", stood.Round(100*time.Millisecond), span.Round(100*time.Millisecond))
 	}
 	return ""
 }

@@ -19,7 +19,7 @@ func TestLate(t *testing.T) {
 	}{
 		{"busy, as machines are", 7, 20, 11, ""},
 		{"overloaded for a moment", 50, 5, 0, ""},
-		{"overloaded", 50, 20, 30, "the machine was overloaded for 1m0s of 1m0s: 50 threads were ready to run on 2 processors"},
+		{"overloaded", 50, 20, 30, "the machine was overloaded for 1m0s of 1m0s: 50 runnable threads on 2 CPUs"},
 		{"under a quota", 1, 20, 30, "the machine was overloaded for 1m0s of 1m0s: threads waited 30ms for a processor on average, as under a CPU quota"},
 		{"not known", 0, 0, 0, ""},
 	} {

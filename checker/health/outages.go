@@ -56,6 +56,6 @@ func requestsDuring(h histories.History, v timeline.Fault) (invocations []int) {
 // describe returns a phrase about the faults, which have that kind. It avoids the word "outage", since
 // a service may answer every request under a fault such as delay.
 func (t outageTally) describe(kind string) string {
-	return fmt.Sprintf("%s ran during %s faults at %s, and %s succeeded after the last such fault",
-		plural.Count(t.requests, "request"), kind, plural.List(t.services, "and"), plural.Count(t.successes, "request"))
+	return fmt.Sprintf("whether requests succeed after %s faults on %s: %d did (%s ran during the faults)",
+		kind, plural.List(t.services, "and"), t.successes, plural.Count(t.requests, "request"))
 }

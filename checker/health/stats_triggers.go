@@ -35,9 +35,9 @@ func (s *stats) triggers(h histories.History) {
 		case f.Faults == 0:
 			s.With(fact.Events.Is(f.Events)).Emptyf("trigger-not-fired:"+on, "%s occurred, but no verified fault fell on one", events)
 		case f.Latency == 0:
-			s.Looked(fmt.Sprintf("%s, and %s that fell on one", events, plural.Count(f.Faults, "fault")))
+			s.Looked(fmt.Sprintf("%s, and %s injected at such an event", events, plural.Count(f.Faults, "fault")))
 		default:
-			s.Looked(fmt.Sprintf("%s, and %s that fell on one (median latency %v)", events, plural.Count(f.Faults, "fault"), f.Latency.Round(time.Millisecond)))
+			s.Looked(fmt.Sprintf("%s, and %s injected at such an event (median latency %v)", events, plural.Count(f.Faults, "fault"), f.Latency.Round(time.Millisecond)))
 		}
 	}
 	if len(all) > 0 {

@@ -30,7 +30,7 @@ func TestTriggerMustFire(t *testing.T) {
 		)
 		r := Stats(StatsOptions{Triggers: []string{"leader"}}).Check(t.Context(), h)
 		if c.why == "" {
-			if want := "1 event of the trigger leader, and 1 fault that fell on one (median latency 1.04s)"; r.Verdict != checker.Valid || !slices.Contains(r.Checked, want) {
+			if want := "1 event of the trigger leader, and 1 fault injected at such an event (median latency 1.04s)"; r.Verdict != checker.Valid || !slices.Contains(r.Checked, want) {
 				t.Errorf("%s: %s, checked %q", c.name, r.Verdict, r.Checked)
 			}
 		} else if r.Verdict != checker.Vacuous || !strings.Contains(r.Why, c.why) {

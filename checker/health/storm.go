@@ -139,7 +139,7 @@ func (s *storm) judge() {
 		s.Skipped("message storms: nodes recorded no messages")
 		return
 	}
-	s.Looked("message storms")
+	s.Looked("message storms (nodes that flood the network)")
 	var worst window
 	peak := 0.0
 	first, sum := 0, int64(0)

@@ -78,7 +78,7 @@ func (s *stats) toll(h histories.History) {
 		s.With(fact.NoWrites.Holds()).
 			Emptyf("fault-not-verified:power", "no node wrote to a data directory under load, so a power loss could discard no data; %s", latest.instead())
 	} else if outages > 0 {
-		s.Looked(fmt.Sprintf("power losses discarded %d unsynced bytes", lost))
+		s.Looked(fmt.Sprintf("the effect of power losses: they discarded %d unsynced bytes", lost))
 	}
 	if partitions == 0 {
 		return
@@ -88,7 +88,7 @@ func (s *stats) toll(h histories.History) {
 			Emptyf("fault-not-verified:partition", "none of %d partitions dropped a packet of the system: its nodes sent each other nothing", partitions)
 		return
 	}
-	s.Looked(fmt.Sprintf("partitions dropped %d packets of the system", dropped))
+	s.Looked(fmt.Sprintf("that partitions took effect: they dropped %d packets", dropped))
 }
 
 // diskToll reports how many calls of the system the faults of the kind disk have failed or delayed.
@@ -98,7 +98,7 @@ func (s *stats) diskToll(faults int, calls int64) {
 			"check that its nodes keep their data in a data directory, and that params.file matches", faults)
 		return
 	}
-	s.Looked(fmt.Sprintf("disk faults failed or delayed %d calls of the system", calls))
+	s.Looked(fmt.Sprintf("that disk faults took effect: they failed or delayed %d system calls", calls))
 }
 
 // fetching are the operations that give a system nothing new to store.

@@ -32,7 +32,7 @@ func declareJobs() checker.Declaration {
 		Doc:     "every acknowledged job finishes, and no refused one: submit v, read → [v, …]; one list of finished jobs for each key",
 		Kinds:   kinds.Names(jobs.Name),
 		Timely:  []string{jobs.Stalled},
-		Looks:   "the finished jobs, against the acknowledged and the refused ones",
+		Looks:   "whether every acknowledged job finished, and no refused job did",
 		New:     checker.Bind(jobsFrom),
 		Fields:  []string{catchup.Overdue},
 		Options: map[string]string{"exactly-once": "true if no job may finish twice"},
@@ -50,10 +50,10 @@ func jobsFrom(o jobsOptions) checker.Checker {
 			return f.Unknown(err)
 		}
 		if o.ExactlyOnce {
-			f.Looked("jobs that finish twice")
+			f.Looked("whether a job finishes twice")
 		} else {
 			f.Permit("applied-twice")
-			f.Skipped("jobs that finish twice: only the model exactly-once forbids them")
+			f.Skipped("whether a job finishes twice (only --model exactly-once forbids that)")
 		}
 		var sum jobCounts
 		for _, s := range sets {
@@ -80,7 +80,7 @@ func (c jobCounts) report(f *witness.Findings) {
 	} else if c.stalled+c.waiting == 0 {
 		const step = time.Second / 10
 		f.Stats["drain-ns"] = int64(c.drain)
-		f.Looked(fmt.Sprintf("the backlog, which drained within %v after the load", c.drain.Truncate(step)+step))
+		f.Looked(fmt.Sprintf("that the backlog drained (within %v after the load ended)", c.drain.Truncate(step)+step))
 	}
 }
 

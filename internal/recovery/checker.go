@@ -18,8 +18,8 @@ import (
 
 const (
 	noRecovery = "no-recovery"
-	underLoad  = "service under load after the last fault"
-	atTheEnd   = "service at the end of the run"
+	underLoad  = "availability under load after the last fault"
+	atTheEnd   = "availability at the end of the run"
 )
 
 // Declaration returns the declaration of Checker, without options for users.
@@ -44,7 +44,7 @@ func Checker(o Options) checker.Checker {
 		// The other nodes must also answer without those that a fault has removed from their group.
 		healed, ok := j.line.Healed("membership")
 		if final := checker.EndingOf(h).From; !ok || final == h.Len() || healed > final {
-			j.Skipped("recovery of nodes: there is no final phase after the last cure")
+			j.Skipped("recovery of nodes: the run has no final operations after the last fault was healed")
 			j.judgeUpgraded()
 			return j.Result()
 		}

@@ -89,11 +89,11 @@ func (j judge) judgeNodes() {
 		} else if !j.exempt(n) && !slices.ContainsFunc(order, func(q question) bool { return q.node == n }) {
 			unasked = append(unasked, n)
 		} else if !judged[n] && !j.exempt(n) && !lost {
-			j.Skipped("recovery of " + n + ": it was not asked for long enough")
+			j.Skipped("recovery of " + n + ": clients did not probe it for long enough")
 		}
 	}
 	if len(unasked) > 0 {
-		j.Skipped("recovery of " + strings.Join(unasked, ", ") + ": no final operation went there")
+		j.Skipped("recovery of " + strings.Join(unasked, ", ") + ": clients sent no request there at the end of the run")
 	}
 	switch {
 	case !served:

@@ -141,7 +141,7 @@ func (e *evidence) unhealed() string {
 	}
 	last := failed[len(failed)-1]
 	clauses := e.failedHeals(anomaly{Kind: "fault-not-cured:" + last.Kind})
-	return fmt.Sprintf("the final phase, since the cure of %s was not verified (%s)", last.ID, clauses[len(clauses)-1])
+	return fmt.Sprintf("the final phase, since the healing of %s was not verified (%s)", last.ID, clauses[len(clauses)-1])
 }
 
 // muteService returns the service of the node that a blames for not recovering, or "". It does so only if that

@@ -126,7 +126,7 @@ func examples() []example {
 		{name: "no leader", c: Circumstances{LeaderProbe: true, Manifest: store.Manifest{Aim: "leader"}}, health: health.Stats(health.StatsOptions{Faults: []string{"kill"}}),
 			want: checker.Vacuous, rule: "no-leader", says: "no kill fault was injected; " + noLeader},
 		{name: "no restart", c: real, ops: append(killed[:3:3], step(histories.Cure, "kill", false, unseen), final), health: stats,
-			want: checker.Vacuous, rule: "unhealed", says: "the cure of kill-1 was not verified (after kill-1, n1: exited with code 1)"},
+			want: checker.Vacuous, rule: "unhealed", says: "the healing of kill-1 was not verified (after kill-1, n1: exited with code 1)"},
 		{name: "a mute service", c: Circumstances{Nodes: []string{"n1", "n2"}, Manifest: store.Manifest{Services: []string{"db", "ui"}}}, ops: [][]histories.Op{final, read},
 			health: stuck, want: checker.Invalid, rule: "mute-service", says: "--treat ui=bystander"},
 		{name: "a service that has answered", c: Circumstances{Nodes: []string{"n1", "n2"}, Manifest: store.Manifest{Services: []string{"db", "db"}}}, ops: [][]histories.Op{final, read},

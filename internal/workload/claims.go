@@ -54,10 +54,10 @@ func (r Run) Claims() (c Claims) {
 		c.add(e, d)
 	}
 	if len(r.Nodes) > 1 && r.Leader == "" && !r.Leaderless {
-		c.Misses = append(c.Misses, "defects of a cut-off leader (if there is one: declare the probe leader, and pass --aim leader)")
+		c.Misses = append(c.Misses, "if the system has a leader, defects of a cut-off leader (declare x-torture.leader, and pass --aim leader)")
 	}
 	if len(r.Nodes) > 1 && e.traits.oneKey && !slices.Contains(r.Variants, variant.SeveralSets) {
-		c.Misses = append(c.Misses, "defects of other shards (if there are any: "+r.Workload+" has one key, and so tests one shard)")
+		c.Misses = append(c.Misses, "if the system is sharded, defects in all shards but one (the workload "+r.Workload+" uses a single key)")
 	}
 	return c
 }

@@ -234,7 +234,7 @@ func TestNearMisses(t *testing.T) {
 func TestWrongAnswerOfACutOffNodeIsItsOwn(t *testing.T) {
 	r := runOf(t, "set", "n1=leader +cut add:n1:x read:n2:x")
 	misses := strings.Join(r.Claims().Misses, "\n")
-	if !strings.Contains(misses, "writes acknowledged by a cut-off leader (clients of n1 succeeded") || !strings.Contains(misses, "tests one shard") {
+	if !strings.Contains(misses, "writes acknowledged by a cut-off leader (clients of n1 succeeded") || !strings.Contains(misses, "all shards but one") {
 		t.Errorf("the valid run misses %s", misses)
 	}
 	r.Result = checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "lost", Ops: []int{4, 6}}}}

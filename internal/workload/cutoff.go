@@ -148,7 +148,7 @@ func (e *evidence) cutAdvice(flags string) string {
 		case len(leaders) > 1:
 			return c.node + " was one of several leaders, and need not own the keys"
 		case e.Leader != "":
-			return "the other side served too little during a cut: a longer --interval"
+			return "too few requests succeeded on the other side of the partition: a longer --interval"
 		}
 	}
 	return flags

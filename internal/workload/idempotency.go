@@ -51,7 +51,7 @@ func repeated(kind idempotent.RepeatKind, advice string) rule {
 func (e *evidence) localKeys() (bool, string) {
 	advice := ""
 	if len(e.Nodes) > 1 {
-		advice = "let several replicas take clients; a balancer hides which one answers"
+		advice = "send clients directly to several replicas: a load balancer hides which one answers"
 	}
 	return repeated(idempotent.AtOtherNode, advice)(e)
 }

@@ -42,9 +42,9 @@ func (e *evidence) whileLagging(forbidden bool, probes int) (bool, string) {
 	case !forbidden:
 		return false, e.advise("", guarantee{model: "causal"})
 	case !lagged && !e.External:
-		return false, "few reads met a lagging replica: --nemesis delay,partition"
+		return false, "few reads reached a lagging replica: --nemesis delay,partition"
 	case !lagged:
-		return false, "few reads met a lagging replica: a higher --rate"
+		return false, "few reads reached a lagging replica: a higher --rate"
 	}
 	return probes >= registers.Enough, longer
 }

@@ -84,7 +84,7 @@ var workloads = map[string]Traits{
 	// Applications. Their reads may lag until the end.
 	"idempotency": {Checker: "idempotency", shows: loneWrites | lostWrites, access: accountAccess,
 		defects: []Defect{IgnoredKeys, RacingKeys, LocalKeys, VolatileKeys, KeyApart, DualWrite, BlindRedelivery},
-		beyond:  "keys that expire too soon or stay in use for ever, and keys that are reused for another request"},
+		beyond:  "idempotency keys that expire too soon, stay locked forever, or are reused for another request (no workload tests these)"},
 	"jobs": {shows: loneWrites | lostWrites, access: objectAccess, oneKey: true},
 
 	// A generator program.

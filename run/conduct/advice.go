@@ -151,7 +151,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			more.say("init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
 		case family == "fault-not-verified" && !tr.Place.InProcess():
 			unseen = append(unseen, kind)
-			doctor = "torture doctor, which tells what can be done here, and "
+			doctor = "torture doctor, which lists the faults that this machine supports, and "
 		case family == "fault-not-verified":
 			unseen = append(unseen, kind)
 		case family == "never-ok":
@@ -263,7 +263,7 @@ func keepServing(m store.Manifest, overloaded bool) []tip {
 	case exceedsMinority(m) && m.Aim != "one" && m.Nodes > 2:
 		return []tip{{smaller + ", so that enough nodes are left to answer", "budget", "minority"}}
 	case m.Aim == "" && m.Nodes > 2 && injectsAny(m, nemesis.Kill, nemesis.Power, nemesis.Stop): // a brief restart is outside of the budget
-		return []tip{{"--aim one, so that no fault strikes several nodes at once", "aim", "one"}}
+		return []tip{{"--aim one, so that no fault hits several nodes at once", "aim", "one"}}
 	case overloaded: // the advice is fewer nodes
 		return nil
 	}

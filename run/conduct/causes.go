@@ -31,7 +31,7 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 		return ""
 	}
 	if m.Sequence != "" {
-		return fmt.Sprintf("the run went on for %v after its %v, to finish its sequence", by, m.TimeLimit)
+		return fmt.Sprintf("the run went on for %v after its time limit of %v, to finish its sequence", by, m.TimeLimit)
 	}
 	var before histories.Builder
 	for _, op := range h.All() {
@@ -40,7 +40,7 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 		}
 	}
 	if slices.Contains(m.Nemesis, rollout.Kind) && rollout.CoverageOf(before.History(), generators.ReadOnly).Gaps(1) != nil {
-		return fmt.Sprintf("the run went on for %v after its %v, since the upgrade was unfinished", by, m.TimeLimit)
+		return fmt.Sprintf("the run went on for %v after its time limit of %v, since the upgrade was unfinished", by, m.TimeLimit)
 	}
 	var kinds []string
 	for _, a := range tr.Stats().Check(ctx, before.History()).Anomalies {
@@ -52,7 +52,7 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 	if len(kinds) > 0 {
 		under = " under " + strings.Join(kinds, ", ")
 	}
-	return fmt.Sprintf("the run went on for %v after its %v, since too few operations had succeeded%s", by, m.TimeLimit, under)
+	return fmt.Sprintf("the run went on for %v after its time limit of %v, since too few operations had succeeded%s", by, m.TimeLimit, under)
 }
 
 // announceExtension returns a function that is given each op of the run m. It tells the user once
@@ -77,5 +77,5 @@ func overtimeFaults(aim string) string {
 	if aim == "" {
 		return "mild faults"
 	}
-	return "one fault at a time, which may still strike the victims of --aim " + aim
+	return "one fault at a time, which may still hit the victims of --aim " + aim
 }

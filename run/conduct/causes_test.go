@@ -61,7 +61,7 @@ func TestExtendedRun(t *testing.T) {
 			}
 			continue
 		}
-		if lacks || !strings.HasSuffix(o.Extended, "after its 10s, since too few operations had succeeded under pause") || len(said) != 1 {
+		if lacks || !strings.HasSuffix(o.Extended, "after its time limit of 10s, since too few operations had succeeded under pause") || len(said) != 1 {
 			t.Errorf("without a time limit: lacks operations: %v; %q, %q", lacks, o.Extended, said)
 		}
 		if m, _ := run.RecordedFaults(o.Manifest, o.History, ""); m.TimeLimit < limit+3*time.Second || m.TimeLimit > 2*limit {

@@ -152,7 +152,7 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 	if errors.Is(runErr, ErrInterrupted) && tr.Place.External {
 		c.say("interrupted: the recorded history is now checked")
 	} else if errors.Is(runErr, ErrInterrupted) {
-		c.say("interrupted: the faults were cured and the cluster was removed. The recorded history is now checked")
+		c.say("interrupted: the faults were healed and the cluster was removed. The recorded history is now checked")
 	}
 	if runErr != nil {
 		ctx = context.WithoutCancel(ctx) // which has been heard of

@@ -31,7 +31,7 @@ func reachedPhrases(c reach.Counts) (phrases []string) {
 		phrases = append(phrases, some)
 	}
 	if never != "" {
-		phrases = append(phrases, "never: "+never)
+		phrases = append(phrases, "never seen: "+never)
 	}
 	return phrases
 }

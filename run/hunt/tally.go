@@ -222,12 +222,7 @@ func (t *Tally) conclude(interrupted bool) {
 // String returns a summary of a few lines for the terminal.
 func (t *Tally) String() string {
 	var b strings.Builder
-	seeds := func(n int) string {
-		if n == 1 {
-			return "1 seed"
-		}
-		return fmt.Sprintf("%d seeds", n)
-	}
+	seeds := func(n int) string { return plural.Count(n, "seed") }
 	fmt.Fprintf(&b, "%s: %d valid, %d invalid, ", seeds(t.Seeds), t.Valid, t.Invalid)
 	if t.Known > 0 {
 		fmt.Fprintf(&b, "%d known, ", t.Known)
@@ -247,7 +242,7 @@ func (t *Tally) String() string {
 			fmt.Fprintf(&b, "; %s, %.1f a minute", plural.Count(t.Faults, "verified fault"), float64(t.Faults)/t.Elapsed.Minutes())
 		}
 	default:
-		fmt.Fprintf(&b, "; %.1f seeds/s, %.0f virtual seconds per second, %.0f node events/s", float64(t.Seeds)/s, t.Virtual.Seconds()/s, float64(t.Steps)/s)
+		fmt.Fprintf(&b, "; %.1f seeds/s, %.0f simulated seconds per second, %.0f node events/s", float64(t.Seeds)/s, t.Virtual.Seconds()/s, float64(t.Steps)/s)
 	}
 	cut := ""
 	switch {
@@ -257,7 +252,7 @@ func (t *Tally) String() string {
 		cut = "time was up"
 	}
 	if cut != "" {
-		fmt.Fprintf(&b, "\n%s: %d of %s were not begun or not finished", cut, t.Asked-t.Seeds, seeds(t.Asked))
+		fmt.Fprintf(&b, "\n%s: %d of %s were not run to the end", cut, t.Asked-t.Seeds, seeds(t.Asked))
 	}
 	if t.Verdict == checker.Vacuous && t.Vacuous < t.Seeds {
 		b.WriteString("\nthe hunt is vacuous, since most of its seeds are")
@@ -295,7 +290,7 @@ func (t *Tally) String() string {
 		fmt.Fprintf(&b, "\n  excused: %s in %s, since the machine was overloaded", kind, seeds(t.Excused[kind]))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(t.Permitted)) {
-		fmt.Fprintf(&b, "\n  permitted: %s in %s", kind, seeds(t.Permitted[kind]))
+		fmt.Fprintf(&b, "\n  permitted anomaly: %s in %s", kind, seeds(t.Permitted[kind]))
 	}
 	if t.Gaps != nil {
 		fmt.Fprintf(&b, "\n%s", t.Gaps)

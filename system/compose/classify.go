@@ -27,7 +27,7 @@ func (r *reader) classify(services []*service) {
 	r.borrowVolumes(services)
 	for _, s := range services {
 		if s.kind, s.why = s.statedKind(); s.why != byTreatKey && waitsUntil(services, s, types.ServiceConditionCompletedSuccessfully) {
-			s.kind, s.why = treat.Job, "another service waits for its end"
+			s.kind, s.why = treat.Job, "another service waits for it to complete"
 		}
 		if portless := treat.MeansNoPort(r.settings.Port.Named("", s.handles()...)); portless && s.kind != treat.Job && s.why != byTreatKey {
 			s.kind, s.why = treat.Internal, hasNoPort

@@ -55,7 +55,8 @@ func (r *reader) summary(all system.System, services []*service) (text string, a
 	}
 	advice = slices.Concat(adminLines(all), r.doubts(services))
 	return strings.Join(append(slices.Concat(lines, advice),
-		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT|none, --data [SERVICE=]DIR"), "\n"), advice
+		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT|none, --data [SERVICE=]DIR",
+		"(node: gets client requests and faults; internal: only faults; job: runs once during setup; bystander: runs without faults)"), "\n"), advice
 }
 
 // cells returns the service, kind, port, data directories and reasons of n, a container of s.
@@ -83,7 +84,7 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	case len(n.Ports) > 0:
 		port = joinPorts(n.Ports, " or ")
 	default:
-		port = "of the image"
+		port = "set by image"
 	}
 	if whyPort != "" {
 		whyPort = "port: " + whyPort
@@ -92,6 +93,6 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	for _, v := range n.Shared {
 		dirs = append(dirs, v.Path+" (shared)")
 	}
-	data := cmp.Or(strings.Join(dirs, ", "), "of the image")
+	data := cmp.Or(strings.Join(dirs, ", "), "set by image")
 	return [5]string{s.Name, string(kind), port, data, strings.Join(distinct([]string{why, whyPort}), "; ")}
 }

@@ -21,7 +21,7 @@ var (
 func TestOutageOfADependencyIsConclusive(t *testing.T) {
 	for _, fault := range []nemesis.Fault{killDB, cutDB} {
 		o := newApplicationRun(1, fault).at(t, correct)
-		if o.Verdict != checker.Valid || !lists(o.Checked, string(fault.Kind)+" faults at ") || !lists(o.Checked, "db, and ") || !lists(o.Checked, "service under load") {
+		if o.Verdict != checker.Valid || !lists(o.Checked, string(fault.Kind)+" faults on ") || !lists(o.Checked, "db: ") || !lists(o.Checked, "availability under load") {
 			t.Errorf("%s: %v, checked %q", fault.Kind, o, o.Checked)
 		}
 		if lists(o.Checked, "every node") || !lists(o.Checked, "recovery of n1 after") {
@@ -64,7 +64,7 @@ func TestEveryWorkloadGoesOnAfterAnOutage(t *testing.T) {
 			}
 			return reply{}
 		}
-		if o := r.at(t, refuses); o.Verdict != checker.Valid || !lists(o.Checked, "service under load") {
+		if o := r.at(t, refuses); o.Verdict != checker.Valid || !lists(o.Checked, "availability under load") {
 			t.Errorf("%s: %v, skipped %q", w.Name, o, o.Unchecked)
 		}
 	}

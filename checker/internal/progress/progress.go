@@ -62,7 +62,7 @@ func In(f *checker.Findings, what string, h histories.History, c *timeline.Conta
 		return nil
 	}
 	if !Quick(h) {
-		f.Skipped(what + ": the cluster needs long for most requests")
+		f.Skipped(what + ": most requests were too slow to tell")
 		return nil
 	}
 	f.Looked(what)

@@ -90,7 +90,7 @@ func (e Engine) Given(env Env, t targets.Target, s spec.Spec) (store.Manifest, s
 			return given, "", err
 		}
 		if set := s.Assignments(); set != nil {
-			env.Warn("the hunt does not draw the settings that the environment or .env gives: " + strings.Join(set, " "))
+			env.Warn("the hunt does not vary the settings that the environment or .env sets: " + strings.Join(set, " "))
 		}
 	}
 	if e.Ready != nil {
@@ -123,7 +123,7 @@ func (e Engine) possibleFaults(env Env, tr run.Trial, kinds []string, open bool)
 	}
 	needsDisk := func(kind string) bool { return realsystem.CheckDisks(resolved, []string{kind}, nil) != nil }
 	if i := slices.IndexFunc(kinds, needsDisk); i >= 0 {
-		env.Warn(fmt.Sprintf("no node has a data directory, so the hunt goes without %s and other faults of disks", kinds[i]))
+		env.Warn(fmt.Sprintf("no node has a data directory, so the hunt skips %s and other disk faults", kinds[i]))
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), needsDisk), nil
 }

@@ -73,13 +73,13 @@ func (c *Campaign) Examine(ctx context.Context, t *hunt.Tally) (examined bool) {
 			break
 		}
 		if limit < examinationMin {
-			c.warn("no time is left to examine " + plural.Count(len(finds)-i, "find"))
+			c.warn("no time is left to replay and shrink " + plural.Count(len(finds)-i, "find"))
 			break
 		}
-		c.warn(fmt.Sprintf("examining %s, for up to %v. Ctrl-C ends the hunt with its results; --no-shrink omits this step", g.Entry, limit.Round(time.Second)))
+		c.warn(fmt.Sprintf("replaying and shrinking the find %q, for up to %v. Ctrl-C ends the hunt with its results; --no-shrink omits this step", g.Entry, limit.Round(time.Second)))
 		small, err := c.examine(ctx, g, limit-windUp)
 		if err != nil && !errors.As(err, new(reduce.Unrepeated)) && !errors.Is(err, conduct.ErrInterrupted) {
-			c.warn(fmt.Sprintf("the examination of %s has failed: %v", g.Entry, err))
+			c.warn(fmt.Sprintf("the find %q could not be replayed: %v", g.Entry, err))
 		}
 		if small.Shrinking.Replays > 0 {
 			c.recorder.Examined(g, small.Shrinking.Examination)

@@ -82,13 +82,21 @@ func (c Coverage) lines() (lines []string) {
 			lines = append(lines, label+": "+report.Plain(text, 2000))
 		}
 	}
+	list := func(heading string, defects []string) {
+		if len(defects) > 0 {
+			lines = append(lines, heading+":")
+		}
+		for _, name := range workload.Shown(defects) {
+			lines = append(lines, "  "+report.Plain(name, 2000))
+		}
+	}
 	reached, never := c.Reached.Phrases()
-	add("defects that some run could have revealed", strings.Join(workload.Shown(c.Had), "; "))
-	add("defects that no run could have revealed", strings.Join(workload.Shown(c.Lacked), "; "))
+	list("defects tested for", c.Had)
+	list("defects not tested for", c.Lacked)
 	add("faults that never ran", c.NeverRanText())
-	add("variants that the client could add (see the command workloads)", strings.Join(c.VariantsLacking, ", "))
-	add("reached", reached)
-	add("never reached", never)
+	add("workload variants that the client does not support yet (see torture workloads)", strings.Join(c.VariantsLacking, ", "))
+	add("events seen", reached)
+	add("events never seen", never)
 	if c.Declare != nil {
 		lines = append(lines, c.Declare.text()...)
 	}
@@ -97,7 +105,7 @@ func (c Coverage) lines() (lines []string) {
 
 // text returns the advice, and then the lines to paste with an indent.
 func (d Declaration) text() []string {
-	lines := []string{"to reach more, " + report.Plain(d.Advice, 2000) + ". Merge these lines into the compose file, and fill in the parts in angle brackets:"}
+	lines := []string{"to test more, " + report.Plain(d.Advice, 2000) + ". Merge these lines into the compose file, and fill in the parts in angle brackets:"}
 	for line := range strings.SplitSeq(d.Lines, "\n") {
 		text := strings.TrimLeft(line, " ")
 		lines = append(lines, strings.Repeat(" ", 4+len(line)-len(text))+report.Plain(text, 200))

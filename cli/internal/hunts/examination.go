@@ -53,9 +53,9 @@ func (e Examination) String() string {
 	case e.Run != "":
 		told = []string{e.needs(), e.rate()}
 	case e.Before.Replays > 0:
-		told = []string{fmt.Sprintf("It did not repeat in %s of its faults, but its run proves it", plural.Count(e.Before.Replays, "replay"))}
+		told = []string{fmt.Sprintf("It did not repeat in %s of its faults, but the original run proves it", plural.Count(e.Before.Replays, "replay"))}
 	default:
-		told = []string{"No replay of its faults has had a clear result"}
+		told = []string{"All replays of its faults were inconclusive"}
 	}
 	if e.Control.Replays > 0 && e.Control.Failed == 0 {
 		told = append(told, "The same load without faults did not show it in "+plural.Count(e.Control.Replays, "run"))

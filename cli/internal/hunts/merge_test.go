@@ -258,7 +258,7 @@ func TestMergeSumsEvents(t *testing.T) {
 		attempt{shard: Shard{i + 1, 2}, settings: Settings{Command: "etcd", Seeds: 10}, state: store.Complete}.write(t, root)
 	}
 	r, err := Merge([]string{root}, "torture", store.Limits{})
-	if err != nil || !strings.Contains(r.String(), "\nreached: snapshot (10)\nnever reached: catch-up") {
+	if err != nil || !strings.Contains(r.String(), "\nevents seen: snapshot (10)\nevents never seen: catch-up") {
 		t.Errorf("%v, %v", r, err)
 	}
 }

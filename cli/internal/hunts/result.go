@@ -123,6 +123,7 @@ func (r Result) GroupsText() string {
 	if r.Settings.Known != nil {
 		lines[0] += fmt.Sprintf(": %d new, %d known; %d absent", r.New(), len(r.Groups)-r.New(), len(r.Absent))
 	}
+	lines[0] += " (a find is a group of invalid runs with the same symptom)"
 	for i, g := range r.Groups {
 		if i == groupsShown {
 			lines = append(lines, fmt.Sprintf("  and %d more, which --json lists", len(r.Groups)-i))
@@ -185,7 +186,7 @@ func (r Result) Frequency(g Group) string {
 	switch {
 	case r.Settings.Soak: // the user may have injected faults
 	case len(g.Faults) == 0:
-		phrase += "; it needs no fault"
+		phrase += "; it also occurs without faults"
 	case len(g.Under) > 0:
 		phrase += ", each time after " + plural.List(g.Under, "and")
 	}

@@ -26,8 +26,8 @@ func TestTerminalKeepsEntriesWhole(t *testing.T) {
 
 func TestDefectKeepsItsStoredNameOnlyInJSON(t *testing.T) {
 	r := Result{Tally: new(hunt.Tally), Coverage: Coverage{Had: []string{workload.NoSync.Name()}, Lacked: []string{workload.LateSync.Name()}}}
-	want := "defects that some run could have revealed: writes acknowledged before fsync\n" +
-		"defects that no run could have revealed: writes acknowledged without waiting for fsync to finish"
+	want := "defects tested for:\n  writes acknowledged before fsync\n" +
+		"defects not tested for:\n  writes acknowledged without waiting for fsync to finish"
 	if !strings.Contains(r.String(), want) {
 		t.Errorf("the text lacks %q:\n%s", want, r)
 	}

@@ -70,10 +70,10 @@ func huntCounts(r hunts.Result) [][2]string {
 	}
 	reached, never := r.Reached.Phrases()
 	if reached != "" {
-		counts = append(counts, [2]string{"reached", reached})
+		counts = append(counts, [2]string{"events seen", reached})
 	}
 	if never != "" {
-		counts = append(counts, [2]string{"never reached", never})
+		counts = append(counts, [2]string{"events never seen", never})
 	}
 	if faults := r.NeverRanText(); faults != "" {
 		counts = append(counts, [2]string{"faults that never ran", faults})

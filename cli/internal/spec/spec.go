@@ -93,7 +93,7 @@ func (s Search) Share() hunts.Share {
 // SeedsText returns a phrase about the Share, such as "1000 seeds from 0 on".
 func (s Search) SeedsText() string {
 	share := s.Share()
-	text := fmt.Sprintf("%s from %d on", plural.Count(share.Seeds, "seed"), share.First)
+	text := fmt.Sprintf("%s starting at %d", plural.Count(share.Seeds, "seed"), share.First)
 	if s.Shard.Of > 1 {
 		text = fmt.Sprintf("shard %s, %s in steps of %d", s.Shard, text, s.Shard.Of)
 	}

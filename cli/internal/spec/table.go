@@ -78,7 +78,7 @@ var table = slices.Concat(
 	}, {
 		Name: "known", Value: "FILE", field: func(s *Spec) any { return &s.Search.Known },
 		scope: ofSearch, traits: huntOnly | yields,
-		Usage: "file of known finds, which do not fail the hunt",
+		Usage: "file that lists known finds (symptoms of invalid runs), which then do not fail the hunt",
 	}, {
 		Name: "shard", Value: "I/N", field: func(s *Spec) any { return &s.Search.Shard },
 		scope: ofSearch, traits: huntOnly | yields,
@@ -155,7 +155,7 @@ var table = slices.Concat(
 	}, {
 		Name: "writeback", Value: "MODE", field: func(s *Spec) any { return &s.Base.Writeback },
 		traits: realOnly | injects, Choices: names(system.Writebacks),
-		Usage: "unsynced writes that survive a power loss: " + strings.Join(names(system.Writebacks), ", ") + " (default none)",
+		Usage: "which unsynced writes survive a power loss: " + strings.Join(names(system.Writebacks), ", ") + " (default none)",
 	}}),
 	group("Load and timing", []Flag{{
 		Name: "clients", field: func(s *Spec) any { return &s.Base.Clients },

@@ -68,7 +68,7 @@ func (d Declaration) With(values map[string]string) (system.System, error) {
 		err = errors.Join(s.Validate(), d.checkChange(s))
 	}
 	if err != nil {
-		return s, fmt.Errorf("with %s: %w\nChange the values in x-torture.settings, or set a variable so that it is not drawn", key, err)
+		return s, fmt.Errorf("with %s: %w\nChange the values in x-torture.settings, or set a variable so that the hunt does not vary it", key, err)
 	}
 	d.loaded[key] = s
 	return s, nil

@@ -40,5 +40,5 @@ func DataNotice(s system.System) string {
 	if bare == nil {
 		return ""
 	}
-	return fmt.Sprintf("note: the upgrade keeps no files of %s. If a node keeps state in files, declare a volume or pass --data", plural.List(bare, "and"))
+	return fmt.Sprintf("note: the upgrade replaces the containers of %s, which have no volume, so their files are lost. If a node keeps state in files, declare a volume or pass --data", plural.List(bare, "and"))
 }
