@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/realsystem"
@@ -70,7 +71,11 @@ func (t text) footer() {
 		}
 	}
 	t.rows("events", t.in.Reached)
-	t.list("checked", t.screen().Abridge(t.in.Result.Checked))
+	checked := t.screen().Abridge(t.in.Result.Checked)
+	if t.in.Result.Verdict != checker.Valid { // the reasons for the verdict need the room
+		checked = wrap(checked, textWidth)
+	}
+	t.list("checked", checked)
 	t.list("defects tested for, and not found", t.screen().Abridge(t.in.Finds))
 	t.list("defects not tested for, and what to try next", t.in.Misses)
 	t.list("not checked", t.screen().Abridge(t.in.Result.Unchecked))
