@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // The engine is scripted, since these commands would remove a developer's images from a real one.
@@ -20,7 +22,7 @@ func TestCleanBuiltImages(t *testing.T) {
 		says    string
 		removes bool
 	}{
-		{command: "clean", says: "built      torture-b:1 (" + bytesText(25e6) + ")\n"},
+		{command: "clean", says: "built      torture-b:1 (" + plural.Bytes(25e6) + ")\n"},
 		{command: "clean --json", says: "25000000"},
 		{command: "clean nosuch", exit: exitUsage, says: "there is no run"},
 		{command: "clean --all --images", exit: exitUsage, says: "cannot be combined"},

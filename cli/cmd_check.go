@@ -216,7 +216,7 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 	if err := a.printReport(o.Input); err != nil {
 		return failed(err)
 	}
-	a.suggest(a.console().afterFile(a.args, path, f.ReportDir, o.Result.Verdict))
+	a.suggest(a.next().AfterFile(a.args, path, f.ReportDir, o.Result.Verdict))
 	if o.MaySatisfyWeaker() {
 		fmt.Fprintln(fitted(a.stdout), "weaker  pass --classify for the strongest models that hold, such as sequential or causal")
 	}

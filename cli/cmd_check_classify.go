@@ -40,7 +40,7 @@ func (a *app) classify(ctx context.Context, path string, stdin io.Reader, f file
 	if answer.Family.Claimed != "" {
 		a.conclusion.Verdict, a.conclusion.Subject = capitals(answer.Verdict()), answer.Family.Claimed
 	}
-	a.suggest(a.console().afterFile(a.args, path, f.ReportDir, answer.Verdict()))
+	a.suggest(a.next().AfterFile(a.args, path, f.ReportDir, answer.Verdict()))
 	text := answer.Text(terminal.Is(a.stdout))
 	if terminal.Is(a.stdout) {
 		text = listBreak.ReplaceAllString(text, ", ") // the terminal has another width

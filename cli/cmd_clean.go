@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 func newCleanCommand(a *app) *cobra.Command {
@@ -139,7 +140,7 @@ func (con console) printLeftovers(ctx context.Context) error {
 
 func namesWithSizes(built []images.Built) (lines []string) {
 	for _, b := range built {
-		lines = append(lines, fmt.Sprintf("%s (%s)", b.Name, bytesText(b.Bytes)))
+		lines = append(lines, fmt.Sprintf("%s (%s)", b.Name, plural.Bytes(b.Bytes)))
 	}
 	return lines
 }

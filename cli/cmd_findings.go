@@ -20,10 +20,10 @@ type finding struct {
 	target targets.Target
 }
 
-// findings returns those of all systems, and their IDs.
-func (a *app) findings() (all []finding, ids []string) {
+// findingsOf returns the findings of the systems, and their IDs.
+func findingsOf(systems targets.Catalogue) (all []finding, ids []string) {
 	all = []finding{}
-	for _, t := range a.systems {
+	for _, t := range systems {
 		for _, p := range t.Findings {
 			id := t.Name + "/" + p.Name
 			all, ids = append(all, finding{id, t.Name, p, t}), append(ids, id)
@@ -41,7 +41,7 @@ appears. torture reproduce NAME runs one.`,
 		Example: examples(a.sample(), "findings", "findings --json"),
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			all, _ := a.findings()
+			all, _ := findingsOf(a.systems)
 			switch {
 			case a.json:
 				printJSON(a.stdout, all)

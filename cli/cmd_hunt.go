@@ -65,7 +65,7 @@ const workersUsage = "number of runs in parallel, each in a process of its own; 
 
 // huntTarget hunts in t, and prints the result.
 func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err error) {
-	env, err := a.huntEnv(t, s)
+	env, err := a.planner().HuntEnv(t, s, a.console().warnLines)
 	if err != nil {
 		return err
 	}
@@ -74,29 +74,15 @@ func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err
 	if err != nil {
 		return err
 	}
-	a.warnOfHuntShortage(c, env.Warn)
+	a.planner().WarnOfHuntShortage(c, env.Warn)
 	if s.Given("on") {
 		err = huntInPods(ctx, a, c)
 	} else {
 		err = huntHere(ctx, a, c, view)
 	}
 	s.Search.Seeds = c.Spec.Search.Seeds
-	a.suggest(a.console().afterHunt(s, err == nil))
+	a.suggest(a.next().AfterHunt(s, err == nil))
 	return err
-}
-
-// huntEnv checks the flags of the search, and returns what the hunt of t needs from this program.
-func (a *app) huntEnv(t targets.Target, s spec.Spec) (env campaign.Env, err error) {
-	if err := s.CheckHunt(); err != nil {
-		return env, err
-	}
-	env = campaign.Env{Conductor: a.conductor(), Class: classOf(t, s.Text), Warn: func(message string) { a.console().warnLines(message) }}
-	if s.Search.Known != "" {
-		if env.Known, err = hunts.ReadKnown(s.Search.Known); err != nil {
-			return env, fmt.Errorf("--known: %w", err)
-		}
-	}
-	return env, nil
 }
 
 // huntHere drives a hunt on this machine, and prints the result.
@@ -138,23 +124,23 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 
 // printShrinking ends the story of a hunt in containers. It prints the examination of the run that the story has told, or
 // the command that shrinks that run.
-func (a *app) printShrinking(r hunts.Result) {
+func (con console) printShrinking(r hunts.Result) {
 	told := cmp.Or(r.Shrunk, r.Run).Run
 	for _, g := range r.Groups {
 		e := g.Examination
 		if e == nil || cmp.Or(e.Run, g.Run) != told {
 			continue
 		}
-		fmt.Fprintln(fitted(a.stdout), "replays "+report.Plain(e.String(), 2000))
+		fmt.Fprintln(fitted(con.stdout), "replays "+report.Plain(e.String(), 2000))
 		if e.Run != "" {
-			fmt.Fprintf(a.stdout, "whole run: %s\n", report.Plain(g.Run, 4000))
+			fmt.Fprintf(con.stdout, "whole run: %s\n", report.Plain(g.Run, 4000))
 		}
 		if e.Minimal {
 			return
 		}
 	}
 	if realsystem.CheckRepeatable(told) == nil { // a shared copy cannot be replayed
-		fmt.Fprintf(a.stdout, "shrink  %s shrink %s\n", a.torture(), shell.Path(told))
+		fmt.Fprintf(con.stdout, "shrink  %s shrink %s\n", con.program, shell.Path(told))
 	}
 }
 
@@ -185,7 +171,7 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 				printError(a.stderr, "torture: ", said)
 			}
 			if last.Manifest.World == containers.Name {
-				a.printShrinking(r)
+				a.console().printShrinking(r)
 			}
 		}
 	}

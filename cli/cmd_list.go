@@ -186,7 +186,7 @@ func printRuns(out io.Writer, runs []store.Summary, order string) error {
 			size += r.Size
 			rows = append(rows, []string{
 				tableField(r.Name), tableField(verdictText(r)), tableField(m.Target) + "/" + tableField(m.Workload), tableField(m.World),
-				fmt.Sprint(m.Seed), tableField(m.Bug), m.Started.Local().Format(time.DateTime), bytesText(r.Size),
+				fmt.Sprint(m.Seed), tableField(m.Bug), m.Started.Local().Format(time.DateTime), plural.Bytes(r.Size),
 			})
 		}
 	}
@@ -209,7 +209,7 @@ func printRuns(out io.Writer, runs []store.Summary, order string) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s, %s\n", plural.Count(len(runs), "run"), bytesText(size))
+	fmt.Fprintf(out, "%s, %s\n", plural.Count(len(runs), "run"), plural.Bytes(size))
 	return nil
 }
 
@@ -229,16 +229,3 @@ func dropColumns(rows [][]string, width int, keep string) {
 
 // tableField returns text from a run's files in a form that is safe in a table.
 func tableField(s string) string { return report.Plain(s, 200) }
-
-// bytesText returns a size such as "2460 kB" or "13.5 MB".
-func bytesText(n int64) string {
-	switch {
-	case n < 10_000_000:
-		return fmt.Sprintf("%d kB", (n+999)/1000)
-	case n < 10_000_000_000:
-		return fmt.Sprintf("%.1f MB", float64(n)/1e6)
-	case n < 10_000_000_000_000:
-		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
-	}
-	return fmt.Sprintf("%.1f TB", float64(n)/1e12)
-}

@@ -45,7 +45,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 				return fmt.Errorf("merge --on kubernetes collects one hunt, and got %d names", len(args))
 			case on != "":
 				err := mergePods(cmd.Context(), a, cmp.Or(args...))
-				a.suggest(a.console().serving(a.store))
+				a.suggest(a.next().Serving(a.store))
 				return err
 			case len(args) == 0:
 				args = []string{a.store}
@@ -58,7 +58,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 				err = failed(site.WriteHunt(page, r, a.limits))
 			}
 			err = errors.Join(err, a.printMerged(r))
-			a.suggest(a.console().afterMerge(r))
+			a.suggest(a.next().AfterMerge(r))
 			return err
 		},
 	}

@@ -77,7 +77,7 @@ For containers and images, use torture clean.`,
 				for _, dir := range p.Removed {
 					fmt.Fprintln(a.stdout, verb, report.Plain(dir, 1000))
 				}
-				fmt.Fprintf(a.stdout, "%s %s, %s; %d kept\n", verb, plural.Count(len(p.Removed), "run"), bytesText(p.Bytes), p.Kept)
+				fmt.Fprintf(a.stdout, "%s %s, %s; %d kept\n", verb, plural.Count(len(p.Removed), "run"), plural.Bytes(p.Bytes), p.Kept)
 			}
 			if err := errors.Join(errs...); err != nil {
 				return failed(err)

@@ -82,7 +82,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				}
 				if done == 0 || checker.Worse(verdict, o.Verdict) != verdict {
 					worst = a.conclusion
-					worst.Next = a.console().afterReplay(o, a.args, replay.Trial.Place.Repeatable())
+					worst.Next = a.next().AfterReplay(o, a.args, replay.Trial.Place.Repeatable())
 				}
 				verdict = checker.Worse(verdict, o.Verdict)
 				if times > 1 {
@@ -100,7 +100,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				fmt.Fprintf(a.stderr, "interrupted: %d of %d replays were not started\n", times-done, times)
 				verdict = checker.Worse(verdict, checker.Unknown)
 			}
-			a.conclusion = replaysConclusion(worst, verdict, hits, done, a.console().commandLine(a.args...))
+			a.conclusion = replaysConclusion(worst, verdict, hits, done, a.next().CommandLine(a.args...))
 			return errorOf(verdict)
 		},
 	}

@@ -37,7 +37,7 @@ type attempt struct {
 
 func newReproduceCommand(a *app) *cobra.Command {
 	var times int
-	all, ids := a.findings()
+	all, ids := findingsOf(a.systems)
 	cmd := &cobra.Command{
 		Use:   "reproduce NAME",
 		Short: "Reproduce a published defect of a real system, and run its control",

@@ -31,7 +31,7 @@ func TestReproductionVerdict(t *testing.T) {
 }
 
 func TestFindingsCanRun(t *testing.T) {
-	all, _ := (&app{systems: systems.Systems()}).findings()
+	all, _ := findingsOf(systems.Systems())
 	if len(all) == 0 {
 		t.Fatal("no findings")
 	}

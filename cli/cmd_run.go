@@ -3,13 +3,17 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/internal/adapter/external"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/targets"
@@ -62,7 +66,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	}
 	engine := containerView{a, t, s}.engine(ctx)
 	engine.Place = place
-	tr, faults, err := a.planRun(t, s, engine, func(line string) { a.warn("%s", line) })
+	tr, faults, err := a.planner().Run(t, s, engine, func(line string) { a.warn("%s", line) })
 	if err != nil {
 		return err
 	}
@@ -77,10 +81,28 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	o, err := a.addRun(a.conduct(ctx, tr, nil))
 	err = a.printOutcomeOr(o, err)
 	if o != nil {
-		a.conclusion.Next = a.console().afterRun(s, o)
+		a.conclusion.Next = a.next().AfterRun(s, o)
 	}
 	return err
 }
 
 // newSeed returns a random seed. Tests replace it, so that none passes or fails by chance.
 var newSeed = func() uint64 { return uint64(rand.Uint32()) }
+
+// withMistake returns err, the error of the engine, followed by a mistake in the flags or the schedule of the run s
+// if there is one. The exit code stays that of err.
+func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
+	if !errors.As(err, new(failure)) {
+		return err
+	}
+	_, _, mistake := a.planner().Run(t, s, campaign.Engine{Place: a.containers.Place()}, func(string) {})
+	if mistake == nil {
+		return err
+	}
+	return failed(fmt.Errorf("%w\nThe run would not start with an engine either: %w", err, mistake))
+}
+
+// planner returns the Planner of this command, whose flags must be parsed.
+func (a *app) planner() planner.Planner {
+	return planner.Planner{Conductor: a.conductor(), Containers: a.containers.Place(), CheckImage: images.Validate, NewSeed: newSeed}
+}

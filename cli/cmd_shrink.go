@@ -105,7 +105,7 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 	defer stop()
 	small, err := failing.Shrink(ctx, limit)
 	if small.Outcome == nil {
-		return a.unshrunk(err)
+		return a.console().unshrunk(err)
 	}
 	small.Outcome = withProgram(small.Outcome, a.torture())
 	if a.json {
@@ -119,11 +119,11 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 
 // unshrunk returns the error of a shrink in containers that has no result. An anomaly that did not
 // repeat leaves open which faults matter, so the verdict is unknown.
-func (a *app) unshrunk(err error) error {
+func (con console) unshrunk(err error) error {
 	if !errors.As(err, new(reduce.Unrepeated)) {
 		return commandError(err)
 	}
-	printError(a.stderr, "torture: ", err)
+	printError(con.stderr, "torture: ", err)
 	return errorOf(checker.Unknown)
 }
 

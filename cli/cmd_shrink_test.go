@@ -10,7 +10,7 @@ import (
 func TestUnrepeatedFailureIsUnknown(t *testing.T) {
 	var stderr strings.Builder
 	a := &app{stderr: &stderr}
-	if code := exitCode(a.unshrunk(reduce.Unrepeated("too rare")), &stderr); code != exitUnknown || stderr.String() != "torture: too rare\n" {
+	if code := exitCode(a.console().unshrunk(reduce.Unrepeated("too rare")), &stderr); code != exitUnknown || stderr.String() != "torture: too rare\n" {
 		t.Errorf("exit code %d, with %q", code, stderr.String())
 	}
 }

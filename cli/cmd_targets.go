@@ -63,7 +63,7 @@ systems. For recorded runs, use torture list.`,
 				printJSON(a.stdout, viewTarget(t))
 				return nil
 			}
-			a.showTarget(fitted(a.stdout), t)
+			a.console().showTarget(fitted(a.stdout), t)
 			return nil
 		},
 		ValidArgsFunction: cobra.FixedCompletions(a.catalogue().Names(), cobra.ShellCompDirectiveNoFileComp),
@@ -152,7 +152,7 @@ func viewTarget(t targets.Target) targetView {
 	return v
 }
 
-func (a *app) showTarget(out io.Writer, t targets.Target) {
+func (con console) showTarget(out io.Writer, t targets.Target) {
 	fmt.Fprintf(out, "%s: %s\nafter %s; %d nodes\n", t.Name, t.Doc, t.Source, t.With(t.Defaults()).Size())
 	var rows [][2]string
 	section := func(title string) { // prints the rows, and begins anew
@@ -168,7 +168,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		if f := t.Found(u.Measure); f != nil {
 			shown = report.Conclusion(f)
 		} else if u.Measure != "" {
-			shown = fmt.Sprintf("not measured yet: see %s bench %s %s", a.torture(), t.Name, u.Measure)
+			shown = fmt.Sprintf("not measured yet: see %s bench %s %s", con.program, t.Name, u.Measure)
 		}
 		rows = append(rows, [2]string{u.When, shown})
 	}
@@ -220,11 +220,11 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		rows = append(rows, [2]string{b.Name, fmt.Sprintf("%s Found by %s.", b.Doc, strings.Join(b.Anomalies, ", "))})
 	}
 	section("BUGS (--bug)")
-	a.showExploration(out, t)
+	con.showExploration(out, t)
 	for _, f := range t.Findings {
 		rows = append(rows, [2]string{t.Name + "/" + f.Name, f.Doc})
 	}
-	section("FINDINGS (" + a.torture() + " reproduce)")
+	section("FINDINGS (" + con.program + " reproduce)")
 	for _, f := range t.Flags {
 		drawn := ""
 		if f.Drawn {
@@ -241,7 +241,7 @@ func (a *app) showTarget(out io.Writer, t targets.Target) {
 		}
 		rows = append(rows, [2]string{m.Name, claim})
 	}
-	section("MEASURES (" + a.torture() + " bench " + t.Name + ")")
+	section("MEASURES (" + con.program + " bench " + t.Name + ")")
 	if len(t.Faults) > 0 {
 		fmt.Fprintf(out, "\nFAULTS (--nemesis)\n  %s\n", join(t.Faults))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/suggest"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/plural"
@@ -109,3 +110,6 @@ func validHuntSentence(r hunts.Result) string {
 
 // suggest makes command the next one of the conclusion, unless that has one.
 func (a *app) suggest(command string) { a.conclusion.Next = cmp.Or(a.conclusion.Next, command) }
+
+// next returns the source of the commands that conclusions suggest.
+func (a *app) next() suggest.Program { return suggest.Program(a.torture()) }

@@ -2,12 +2,12 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/adapter/containers"
 	"github.com/torture-harness/torture/run"
@@ -34,7 +34,7 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 		return run.Simulator(), "", nil
 	case engine.Name, spec.Auto:
 	default:
-		return place, "", errUnknownWorld(asked)
+		return place, "", planner.ErrUnknownWorld(asked)
 	}
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
@@ -53,8 +53,4 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 		return run.Simulator(), strings.Join(strings.Fields(err.Error()), " "), nil
 	}
 	return engine, "", failed(err)
-}
-
-func errUnknownWorld(asked string) error {
-	return fmt.Errorf("--world %s: want %s, %s or %s", asked, spec.Auto, run.Simulator().Name, containers.Name)
 }

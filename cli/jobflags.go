@@ -9,7 +9,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
@@ -45,7 +44,7 @@ func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command
 		Class: cmd.Name(), Program: a.torture(), Args: a.secrets().Args(a.args), Checks: cmd.Name() == "check", Limits: a.limits,
 	}
 	if t != nil {
-		c.Class = classOf(*t, func(name string) string {
+		c.Class = jobfiles.ClassOf(*t, func(name string) string {
 			if f := cmd.Flags().Lookup(name); f != nil && f.Changed {
 				return f.Value.String()
 			}
@@ -58,33 +57,6 @@ func (a *app) jobCommand(cmd *cobra.Command, t *targets.Target) jobfiles.Command
 		}
 	}
 	return c
-}
-
-// classOf returns the JUnit class of the test cases of a target, such as
-// "raft.register[reads=lease]". It consists of the target, the workload, and those of
-// --bug, --world and the target's own flags that the user gave. Settings drawn from a
-// seed are left out, so that the class is the same every night.
-// text returns the value of a flag, or "" if it is not given.
-func classOf(t targets.Target, text func(name string) string) string {
-	names, values := []string{"bug", "world"}, map[string]string{"bug": text("bug"), "world": text("world")}
-	for _, f := range t.Flags {
-		names, values[spec.Spelled(f).Name] = append(names, f.Name), text(spec.Spelled(f).Name)
-	}
-	values = t.Stored(values) // a renamed flag does not rename the class
-	var given []string
-	for _, name := range names {
-		if value := values[name]; value != "" && value != spec.Auto {
-			given = append(given, name+"="+strings.ReplaceAll(value, ".", "_")) // a dot would end Jenkins' package
-		}
-	}
-	class := t.Name + "." + t.WorkloadOf(text("workload"), text("bug"))
-	if text("generator") != "" {
-		class = t.Name + "." + realsystem.OwnWorkload
-	}
-	if len(given) > 0 {
-		class += "[" + strings.Join(given, ",") + "]"
-	}
-	return class
 }
 
 // endJob writes the files of a command that ended with err, and returns err. If a file cannot

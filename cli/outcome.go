@@ -81,7 +81,7 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 		if err := a.printReport(in); err != nil {
 			return failed(err)
 		}
-		a.suggest(a.console().afterOutcome(o))
+		a.suggest(a.next().AfterOutcome(o))
 		if cut := o.Cut(); cut != "" && o.Verdict == checker.Invalid { // else it is the reason
 			fmt.Fprintln(out, "note: "+cut)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/cli/internal/suggest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
@@ -76,7 +77,7 @@ func TestTargetWithoutFaults(t *testing.T) {
 	calm := mirrorTarget
 	calm.Faults = nil
 	var out bytes.Buffer
-	new(app).showTarget(&out, calm)
+	new(app).console().showTarget(&out, calm)
 	if strings.Contains(out.String(), "FAULTS") {
 		t.Errorf("it shows faults that are not there:\n%s", &out)
 	}
@@ -90,7 +91,7 @@ func TestTargetWithoutFaults(t *testing.T) {
 func testApp(args []string) *app {
 	a := &app{args: args, targets: all.Targets(), systems: systems.Systems()}
 	if os.Getenv(envStarted) != "" {
-		a.program = startedBy(os.Args[0], "")
+		a.program = suggest.StartedBy(os.Args[0], "")
 	}
 	if os.Getenv(envOwn) != "" || len(args) > 0 && args[0] == "node" { // in its container
 		a.targets = ownTargets()

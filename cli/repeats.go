@@ -7,8 +7,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/secret"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/system"
 )
@@ -36,15 +38,23 @@ type setting struct {
 // A replacement is an assignment without effect, and the one that prevails.
 type replacement struct{ dropped, last assignment }
 
-// noteRepeats finds the values in args, the parsed command line of cmd, that later ones replace.
+// noteRepeats remembers the values in args that later ones replace.
 // It warns of them at once, unless a compose file may still show that they have secrets.
 func (a *app) noteRepeats(cmd *cobra.Command, args []string) {
 	if internalCommand(args) || hunted.Is() { // the user's own command has warned
 		return
 	}
+	a.replaced = replacements(cmd, args, a.fileJudge)
+	if !hasCompose(cmd) {
+		a.warnOfRepeats()
+	}
+}
+
+// replacements returns the values in args, the parsed command line of cmd, that later ones replace.
+func replacements(cmd *cobra.Command, args []string, judge func() *filecheck.Judge) (replaced []replacement) {
 	var all []assignment
 	_ = cmd.Flags().ParseAll(args, func(f *pflag.Flag, text string) error { // cobra has accepted them
-		all = append(all, a.assignments(cmd, f, text)...)
+		all = append(all, assignments(cmd, f, text, judge)...)
 		return nil
 	})
 	last := map[setting]assignment{}
@@ -53,20 +63,18 @@ func (a *app) noteRepeats(cmd *cobra.Command, args []string) {
 	}
 	for _, one := range all {
 		r := replacement{one, last[one.setting]}
-		if r.dropped.value != r.last.value && !slices.Contains(a.replaced, r) {
-			a.replaced = append(a.replaced, r)
+		if r.dropped.value != r.last.value && !slices.Contains(replaced, r) {
+			replaced = append(replaced, r)
 		}
 	}
-	if !hasCompose(cmd) {
-		a.warnOfRepeats()
-	}
+	return replaced
 }
 
 func hasCompose(cmd *cobra.Command) bool { return cmd.Flags().Changed("compose") }
 
 // assignments returns what the value text of the flag f assigns. A value that adds to others assigns
 // nothing. It sets a flag with a single value again, so it must get all values in their order.
-func (a *app) assignments(cmd *cobra.Command, f *pflag.Flag, text string) (all []assignment) {
+func assignments(cmd *cobra.Command, f *pflag.Flag, text string, judge func() *filecheck.Judge) (all []assignment) {
 	if _, isList := f.Value.(pflag.SliceValue); !isList {
 		target := f
 		if shared, ok := f.Value.(*sharedFlag); ok && shared.setEnum(text) == nil {
@@ -92,7 +100,7 @@ func (a *app) assignments(cmd *cobra.Command, f *pflag.Flag, text string) (all [
 		case "port": // the ports of a compose file add up, and 0 stands for none
 			replaces = named || !hasCompose(cmd) && part != "" && part != "0"
 		case "option":
-			replaces = named && !a.fileJudge().TakesList(cmd.Flag("checker").Value.String(), name)
+			replaces = named && !judge().TakesList(cmd.Flag("checker").Value.String(), name)
 		}
 		if replaces {
 			all = append(all, assignment{setting{f, name}, value, f, part})
@@ -108,18 +116,18 @@ func (a *app) warnOfRepeats() {
 		if r.last.flag.Annotations[takesList] != nil {
 			remedy = "For both, pass one list with commas"
 		}
-		a.warn("warning: %s is dropped, since %s follows it. %s", a.shown(r.dropped), a.shown(r.last), remedy)
+		a.warn("warning: %s is dropped, since %s follows it. %s", r.dropped.shown(a.ofSettings, a.args), r.last.shown(a.ofSettings, a.args), remedy)
 	}
 	a.replaced = nil
 }
 
-// shown returns an assignment as a flag for a shell, with its secrets masked.
-func (a *app) shown(one assignment) string {
+// shown returns an assignment as a flag for a shell, with its secrets masked. args is the whole command line.
+func (one assignment) shown(secrets *secret.Set, args []string) string {
 	words := []string{"--" + one.flag.Name, one.text}
 	if strings.HasPrefix(one.flag.Value.Type(), "string") { // a number is no secret, whatever the name of its flag suggests
 		// The settings lack the dropped values. A value may be a command, whose files have secrets too.
 		program, _ := realsystem.Program(one.text)
-		words = a.ofSettings.Args(realsystem.Secrets(&system.System{Client: program}, a.args).Args(words))
+		words = secrets.Args(realsystem.Secrets(&system.System{Client: program}, args).Args(words))
 	}
 	switch one.flag.NoOptDefVal {
 	case "":

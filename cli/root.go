@@ -28,6 +28,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/cli/internal/suggest"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
@@ -46,7 +47,7 @@ type app struct {
 	stdout, stderr io.Writer
 	process        *process.Process // the present process; nil in tests and internal commands
 	args           []string         // command line without the program's name; also noted in run.json
-	program        string           // how the user started torture, see startedBy; "" means torture
+	program        string           // how the user started torture, see suggest.StartedBy; "" means torture
 	installed      string           // name by which the shell has found this program on the PATH, for the help; else ""
 	store          string
 	storeFlag      *pflag.Flag // flag that sets store
@@ -73,7 +74,7 @@ type app struct {
 // of package main may call it.
 func Main(all ...targets.Target) {
 	_, source, _, _ := runtime.Caller(1)
-	a := &app{args: os.Args[1:], program: startedBy(os.Args[0], source), targets: all}
+	a := &app{args: os.Args[1:], program: suggest.StartedBy(os.Args[0], source), targets: all}
 	if !strings.ContainsAny(os.Args[0], `/\`) {
 		a.installed = os.Args[0]
 	}
@@ -222,3 +223,8 @@ func (a *app) logger(file *os.File) *zap.Logger {
 	// If the log cannot be written, neither can the history, and that error is printed.
 	return zap.New(zapcore.NewTee(cores...), zap.ErrorOutput(zapcore.AddSync(io.Discard)))
 }
+
+// torture returns the words with which the user started this program, such as
+// "go run ./cmd/torture". All printed commands begin with them, so that the user can paste
+// them.
+func (a *app) torture() string { return cmp.Or(a.program, "torture") }

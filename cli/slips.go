@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/cli/internal/filecheck"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
@@ -222,21 +222,7 @@ func isSwitchValue(word string) bool {
 // noteBudget prints a note if budget, the number of nodes that may be out of service at
 // once, is larger than the cluster. Such a budget limits nothing, and may be a typing error.
 func (con console) noteBudget(budget string, nodes int) {
-	if line := budgetNote(budget, nodes); line != "" {
+	if line := planner.BudgetNote(budget, nodes); line != "" {
 		con.warn("%s", line)
 	}
-}
-
-// budgetNote returns the line of noteBudget, or "".
-func budgetNote(budget string, nodes int) string {
-	for _, limit := range strings.Split(budget, ";") {
-		_, amount, ofRole := strings.Cut(limit, "=")
-		if !ofRole {
-			amount = limit
-		}
-		if n, err := strconv.Atoi(strings.TrimSpace(amount)); err == nil && n > nodes {
-			return fmt.Sprintf("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
-		}
-	}
-	return ""
 }

@@ -40,9 +40,9 @@ func viewExploration(t targets.Target) explorationView {
 }
 
 // showExploration prints the section of targets show about torture explore.
-func (a *app) showExploration(out io.Writer, t targets.Target) {
+func (con console) showExploration(out io.Writer, t targets.Target) {
 	v := viewExploration(t)
-	fmt.Fprintf(out, "\nEXPLORATION (%s explore %s)\n", a.torture(), t.Name)
+	fmt.Fprintf(out, "\nEXPLORATION (%s explore %s)\n", con.program, t.Name)
 	if v.Refused != "" {
 		fmt.Fprintf(out, "  %s.\n", v.Refused)
 		return

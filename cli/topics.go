@@ -20,7 +20,7 @@ func (a *app) topics() []*cobra.Command {
 	known := a.catalogue().Checkers()
 	return []*cobra.Command{
 		faultsTopic(), timingTopic(), ownSystemTopic(), kubernetesTopic(),
-		checkersTopic(known), modelsTopic(), a.anomaliesTopic(known),
+		checkersTopic(known), modelsTopic(), a.console().anomaliesTopic(known),
 		historiesTopic(), generatorsTopic(), runFilesTopic(), limitsTopic(), exitStatusTopic(),
 	}
 }

@@ -112,7 +112,7 @@ Models of the checker linearizable, with their operations. The default is regist
 }
 
 // anomaliesTopic returns the topic that takes a kind of anomaly, and prints its rule.
-func (a *app) anomaliesTopic(known checker.Registry) *cobra.Command {
+func (con console) anomaliesTopic(known checker.Registry) *cobra.Command {
 	var common []help.Row
 	for _, kind := range kinds.WithCommonNames() {
 		common = append(common, help.Row{kind, kinds.CommonName("", kind)})
@@ -151,7 +151,7 @@ These anomalies have a common name too. With hyphens, as in write-skew, it may s
 			}
 		}
 		if len(rules) == 0 {
-			return fmt.Errorf("no checker reports the anomaly %q%s (see %s help checkers)", kind, didYouMean(targets.Closest(kind, anomalyNames(known))), a.torture())
+			return fmt.Errorf("no checker reports the anomaly %q%s (see %s help checkers)", kind, didYouMean(targets.Closest(kind, anomalyNames(known))), con.program)
 		}
 		cmd.Long = kinds.Title("", kind)
 		for _, rule := range rules {

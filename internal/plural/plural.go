@@ -32,3 +32,16 @@ func List(items []string, conjunction string) string {
 	}
 	return strings.Join(items[:last], ", ") + " " + conjunction + " " + items[last]
 }
+
+// Bytes returns a size such as "2460 kB" or "13.5 MB".
+func Bytes(n int64) string {
+	switch {
+	case n < 10_000_000:
+		return fmt.Sprintf("%d kB", (n+999)/1000)
+	case n < 10_000_000_000:
+		return fmt.Sprintf("%.1f MB", float64(n)/1e6)
+	case n < 10_000_000_000_000:
+		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
+	}
+	return fmt.Sprintf("%.1f TB", float64(n)/1e12)
+}

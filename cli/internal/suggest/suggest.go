@@ -1,4 +1,5 @@
-package cli
+// Package suggest chooses the command that a result names as the next one, and spells it so that the user can paste it.
+package suggest
 
 import (
 	"cmp"
@@ -20,50 +21,52 @@ import (
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// This file chooses the command that a conclusion names as the next one.
+// A Program is the beginning of printed commands, such as "./torture". StartedBy finds it.
+type Program string
 
-// commandLine returns the command that starts this program with args, whose secrets it masks.
-func (con console) commandLine(args ...string) string {
-	words := []string{con.program}
+// CommandLine returns the command that starts this program with args, whose secrets it masks.
+func (p Program) CommandLine(args ...string) string {
+	words := []string{string(p)}
 	for _, arg := range realsystem.Secrets(nil, args).Args(args) {
 		words = append(words, shell.Word(arg))
 	}
 	return strings.Join(words, " ")
 }
 
-// commandOf is like commandLine for a run or a hunt. It sets the variables that s has from the environment.
-func (con console) commandOf(s spec.Spec, args []string) string {
-	return strings.Join(append(s.Assignments(), con.commandLine(s.Secrets().Args(args)...)), " ")
+// commandOf is like CommandLine for a run or a hunt. It sets the variables that s has from the environment.
+func (p Program) commandOf(s spec.Spec, args []string) string {
+	return strings.Join(append(s.Assignments(), p.CommandLine(s.Secrets().Args(args)...)), " ")
 }
 
 // commandOn returns the command with the given name for the directory of a run.
-func (con console) commandOn(name, dir string) string {
-	return con.program + " " + name + " " + shell.Path(dir)
+func (p Program) commandOn(name, dir string) string {
+	return string(p) + " " + name + " " + shell.Path(dir)
 }
 
-// serving returns the command that shows the reports of a store.
-func (con console) serving(runs string) string {
+// Serving returns the command that shows the reports of a store.
+func (p Program) Serving(runs string) string {
 	if filepath.Clean(runs) == spec.StoreDefault {
-		return con.commandLine("serve")
+		return p.CommandLine("serve")
 	}
-	return con.commandLine("serve", "--store", runs)
+	return p.CommandLine("serve", "--store", runs)
 }
 
-// afterOutcome returns the next command for a run whose command line is not known.
-func (con console) afterOutcome(o *conduct.Outcome) string {
+// AfterOutcome returns the next command for a run whose command line is not known.
+func (p Program) AfterOutcome(o *conduct.Outcome) string {
 	dir := filepath.Clean(o.Run)
 	if base := filepath.Base(dir); base == "." || base == ".." { // the commands need the names of the run and of its store
 		dir, _ = filepath.Abs(dir)
 	}
+	_, unshrunk := os.Stat(dir + "-shrunk")
 	switch {
 	case o.Verdict == checker.Valid || o.Verdict == checker.Vacuous, realsystem.CheckRepeatable(dir) != nil:
-		return con.serving(filepath.Dir(dir))
+		return p.Serving(filepath.Dir(dir))
 	case o.Verdict != checker.Invalid || !worthShrinking(o):
-		return con.commandOn("replay", dir)
-	case exists(dir + "-shrunk"):
-		return con.commandOn("replay", dir+"-shrunk")
+		return p.commandOn("replay", dir)
+	case unshrunk == nil:
+		return p.commandOn("replay", dir+"-shrunk")
 	}
-	return con.commandOn("shrink", dir)
+	return p.commandOn("shrink", dir)
 }
 
 // worthShrinking reports whether to suggest shrink for the invalid run o. Shrink must accept the run, which must not
@@ -75,24 +78,24 @@ func worthShrinking(o *conduct.Outcome) bool {
 	return removable && o.State == store.Complete && !m.Schedule && m.Explored == nil && !livelock
 }
 
-// afterRun returns the next command for the outcome of the command run with the settings s.
-func (con console) afterRun(s spec.Spec, o *conduct.Outcome) string {
+// AfterRun returns the next command for the outcome of the command run with the settings s.
+func (p Program) AfterRun(s spec.Spec, o *conduct.Outcome) string {
 	simulatesTrigger := s.Base.Triggers != nil && o.Manifest.World == run.Simulator().Name
 	huntable := s.Schedule == "" && !simulatesTrigger
 	switch {
 	case o.Verdict == checker.Valid && s.External():
-		return con.commandOf(s, s.Soak().Args())
+		return p.commandOf(s, s.Soak().Args())
 	case o.Verdict == checker.Valid && huntable:
 		s.Command, s.World = spec.Hunt, o.Manifest.World
 		if s.InContainers() && !o.Manifest.System { // a hunt of these nodes is simulated by default
 			s = s.Giving("world")
 		}
-		return con.commandOf(s, withoutSeed(s.Args()))
+		return p.commandOf(s, withoutSeed(s.Args()))
 	case o.Verdict == checker.Vacuous && len(o.Change) > 0:
 		advised := following(s, o.Change)
-		return con.commandOf(advised, advised.Args())
+		return p.commandOf(advised, advised.Args())
 	}
-	return con.afterOutcome(o)
+	return p.AfterOutcome(o)
 }
 
 // withoutSeed returns the result of Spec.Args without the flags that select one run of a hunt.
@@ -129,57 +132,57 @@ func following(s spec.Spec, change map[string]string) spec.Spec {
 	return s
 }
 
-// afterReplay returns the next command for the outcome of a replay, whose command line is args.
-func (con console) afterReplay(o *conduct.Outcome, args []string, repeatable bool) string {
+// AfterReplay returns the next command for the outcome of a replay, whose command line is args.
+func (p Program) AfterReplay(o *conduct.Outcome, args []string, repeatable bool) string {
 	hasTimes := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--times") })
 	switch {
 	case o.Verdict == checker.Valid && !repeatable && !hasTimes:
-		return con.commandLine(append(slices.Clone(args), "--times", "10")...)
+		return p.CommandLine(append(slices.Clone(args), "--times", "10")...)
 	case o.Verdict == checker.Invalid && worthShrinking(o):
-		return con.commandOn("shrink", o.Run)
+		return p.commandOn("shrink", o.Run)
 	}
-	return con.serving(filepath.Dir(o.Run))
+	return p.Serving(filepath.Dir(o.Run))
 }
 
-// afterHunt returns the next command for a hunt with the settings s, if none of its seeds needs a closer look.
+// AfterHunt returns the next command for a hunt with the settings s, if none of its seeds needs a closer look.
 // A valid hunt goes on after its whole range, even if --for has ended it early. The range of an endless soak
 // ends with its last round. Any other hunt is repeated.
-func (con console) afterHunt(s spec.Spec, valid bool) string {
+func (p Program) AfterHunt(s spec.Spec, valid bool) string {
 	if !valid {
-		return con.commandOf(s, s.Args())
+		return p.commandOf(s, s.Args())
 	}
 	if s.Search.Shard.Of > 0 {
-		return con.commandOn("merge", s.Common.Store)
+		return p.commandOn("merge", s.Common.Store)
 	}
 	s.Search.First += uint64(s.Search.Seeds)
-	return con.commandOf(s, s.Giving("first").Args())
+	return p.commandOf(s, s.Giving("first").Args())
 }
 
-// afterMerge is like afterHunt for a merge. Records keep only the flags that decide the run of a seed, so the
+// AfterMerge is like AfterHunt for a merge. Records keep only the flags that decide the run of a seed, so the
 // command lacks the others, such as --keep-going.
-func (con console) afterMerge(r hunts.Result) string {
+func (p Program) AfterMerge(r hunts.Result) string {
 	of := r.Settings
 	target, flags, hasWorld := strings.Cut(of.Command, "--world ")
 	needsMore := of.Known != nil || strings.Contains(flags, " with ") // a file, or variables
 	if r.Verdict != checker.Valid || !hasWorld || needsMore {
-		return con.commandLine("help", "merge")
+		return p.CommandLine("help", "merge")
 	}
-	return report.Plain(fmt.Sprintf("%s hunt %s--first %d --seeds %d --world %s", con.program, target, of.First+uint64(of.Seeds), of.Seeds, flags), 4000)
+	return report.Plain(fmt.Sprintf("%s hunt %s--first %d --seeds %d --world %s", string(p), target, of.First+uint64(of.Seeds), of.Seeds, flags), 4000)
 }
 
-// afterFile returns the next command for the check of a file, whose command line is args.
-func (con console) afterFile(args []string, path, reportDir string, v checker.Verdict) string {
+// AfterFile returns the next command for the check of a file, whose command line is args.
+func (p Program) AfterFile(args []string, path, reportDir string, v checker.Verdict) string {
 	decided := v == checker.Valid || v == checker.Invalid
 	info, err := os.Stat(path)
 	isStream := path == "-" || err != nil || strings.HasPrefix(path, "/dev/") || !info.Mode().IsRegular() && !info.IsDir()
 	switch {
 	case !decided:
-		return con.commandLine("help", "checkers")
+		return p.CommandLine("help", "checkers")
 	case reportDir == "" && !isStream && !slices.Contains(args, "--"):
 		name, _, _ := strings.Cut(filepath.Base(path), ".")
-		return con.commandLine(append(slices.Clone(args), "--report", cmp.Or(name, "history")+"-report")...)
+		return p.CommandLine(append(slices.Clone(args), "--report", cmp.Or(name, "history")+"-report")...)
 	case v == checker.Invalid:
-		return con.commandLine("help", "anomalies")
+		return p.CommandLine("help", "anomalies")
 	}
-	return con.commandLine("help", "models")
+	return p.CommandLine("help", "models")
 }

@@ -1,33 +1,49 @@
-package cli
+// Package planner turns the settings of the commands run and hunt into a trial, and finds their mistakes before anything
+// starts. It also makes the result of --dry-run.
+package planner
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
-// planRun returns the trial that s describes in engine.Place, and the kinds of faults that it was given. t must
+// A Planner has the parts of the program that plans depend on.
+type Planner struct {
+	Conductor  *conduct.Conductor
+	Containers run.Place                // the world of containers; the Planner does not contact its engine
+	CheckImage func(system.Image) error // returns an error for a malformed name or recipe
+	NewSeed    func() uint64            // returns the seed of a run without --seed
+}
+
+// Run returns the trial that s describes in engine.Place, and the kinds of faults that it was given. t must
 // be amended. Only the functions of engine contact an engine. warn gets the notes for the user.
-func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, warn func(string)) (_ *run.Trial, faults []string, err error) {
+func (p Planner) Run(t targets.Target, s spec.Spec, engine campaign.Engine, warn func(string)) (_ *run.Trial, faults []string, err error) {
 	place := engine.Place
-	m, note, err := a.givenSettings(t, s, engine, warn)
+	m, note, err := p.givenSettings(t, s, engine, warn)
 	if err != nil {
 		return nil, nil, err
 	}
 	m.Seed = s.Seed
 	if !s.Given("seed") {
-		m.Seed = newSeed()
+		m.Seed = p.NewSeed()
 	}
 	var drawn store.Manifest // the settings before the seed draws the open ones
 	switch {
@@ -37,7 +53,7 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	case !place.Repeatable() && s.World == spec.Auto:
 		return nil, nil, errors.New("--swarm repeats a seed of a hunt, and each world picks different settings. Pass --world sim or --world docker")
 	case !place.Repeatable():
-		plan, _, err := campaign.Draws(a.conductor(), t, s, m)
+		plan, _, err := campaign.Draws(p.Conductor, t, s, m)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -49,7 +65,7 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 		if m.Triggers != nil {
 			return nil, nil, errors.New("--swarm repeats a seed of a hunt, whose faults have no triggers. Pass only one of --swarm and --trigger")
 		}
-		if _, err := a.conductor().Trial(t, m, nil); err != nil {
+		if _, err := p.Conductor.Trial(t, m, nil); err != nil {
 			return nil, nil, err
 		}
 		drawn, m = m, run.Draw(t, m)
@@ -62,14 +78,14 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 		if err := s.CheckSchedule(); err != nil {
 			return nil, nil, err
 		}
-		if script, err = readFaults(a.limits, s.Schedule, t.With(t.FlagsOf(m.Bug, m.Flags)), &m); err != nil {
+		if script, err = readFaults(p.Conductor.Limits, s.Schedule, t.With(t.FlagsOf(m.Bug, m.Flags)), &m); err != nil {
 			return nil, nil, err
 		}
 		if len(s.System.Upgrades) > 0 && !slices.Contains(m.Nemesis, string(nemesis.Upgrade)) {
 			return nil, nil, fmt.Errorf("--upgrade: %s has no fault upgrade. Add its steps to the schedule, or leave the flag out", s.Schedule)
 		}
 	}
-	tr, err := a.conductor().Trial(t, m, script)
+	tr, err := p.Conductor.Trial(t, m, script)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -82,7 +98,7 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	if s.Swarm && place.Repeatable() { // the same note as in a hunt, where other seeds draw more nodes
 		size = run.Largest(t, drawn)
 	}
-	if line := budgetNote(tr.Manifest.Budget, size); line != "" {
+	if line := BudgetNote(tr.Manifest.Budget, size); line != "" {
 		warn(line)
 	}
 	if m.Budget == "" && strings.Contains(tr.Manifest.Budget, "=") {
@@ -91,29 +107,16 @@ func (a *app) planRun(t targets.Target, s spec.Spec, engine campaign.Engine, war
 	if note != "" {
 		warn(note)
 	}
-	a.warnOfRunShortage(tr, warn)
+	p.warnOfRunShortage(tr, warn)
 	return tr, m.Nemesis, nil
-}
-
-// withMistake returns err, the error of the engine, followed by a mistake in the flags or the schedule of the run s
-// if there is one. The exit code stays that of err.
-func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
-	if !errors.As(err, new(failure)) {
-		return err
-	}
-	_, _, mistake := a.planRun(t, s, campaign.Engine{Place: a.containers.Place()}, func(string) {})
-	if mistake == nil {
-		return err
-	}
-	return failed(fmt.Errorf("%w\nThe run would not start with an engine either: %w", err, mistake))
 }
 
 // givenSettings returns the settings of a run before its seed draws any, and a note for the user. With --swarm, a real
 // system has the default faults of a hunt. A run has fewer by default, so its seed would draw other settings than in the hunt.
-func (a *app) givenSettings(t targets.Target, s spec.Spec, engine campaign.Engine, warn func(string)) (store.Manifest, string, error) {
+func (p Planner) givenSettings(t targets.Target, s spec.Spec, engine campaign.Engine, warn func(string)) (store.Manifest, string, error) {
 	drawsFaults := engine.Place.Name == containers.Name && s.Schedule == ""
 	if drawsFaults && s.Swarm && t.System != nil && !s.Given("nemesis") {
-		return engine.Given(campaign.Env{Conductor: a.conductor(), Warn: warn}, t, s)
+		return engine.Given(campaign.Env{Conductor: p.Conductor, Warn: warn}, t, s)
 	}
 	m, note, err := s.Manifest(t, engine.Place)
 	if err == nil && drawsFaults && engine.Injectable != nil {
@@ -143,4 +146,37 @@ func readFaults(limits store.Limits, path string, t targets.Target, m *store.Man
 		}
 	}
 	return s.Ops, nil
+}
+
+// BudgetNote returns a note if a limit of the budget exceeds the number of nodes, or else "".
+func BudgetNote(budget string, nodes int) string {
+	for _, limit := range strings.Split(budget, ";") {
+		_, amount, ofRole := strings.Cut(limit, "=")
+		if !ofRole {
+			amount = limit
+		}
+		if n, err := strconv.Atoi(strings.TrimSpace(amount)); err == nil && n > nodes {
+			return fmt.Sprintf("note: --budget %s: the cluster has %s, so faults may stop all of them, as with --budget all", conduct.Quoted(budget), plural.Count(nodes, "node"))
+		}
+	}
+	return ""
+}
+
+// ErrUnknownWorld returns the error for a value of --world that names no world.
+func ErrUnknownWorld(asked string) error {
+	return fmt.Errorf("--world %s: want %s, %s or %s", asked, spec.Auto, run.Simulator().Name, containers.Name)
+}
+
+// HuntEnv checks the flags of the search, and returns what the hunt of t needs from this program.
+func (p Planner) HuntEnv(t targets.Target, s spec.Spec, warn func(string)) (env campaign.Env, err error) {
+	if err := s.CheckHunt(); err != nil {
+		return env, err
+	}
+	env = campaign.Env{Conductor: p.Conductor, Class: jobfiles.ClassOf(t, s.Text), Warn: warn}
+	if s.Search.Known != "" {
+		if env.Known, err = hunts.ReadKnown(s.Search.Known); err != nil {
+			return env, fmt.Errorf("--known: %w", err)
+		}
+	}
+	return env, nil
 }

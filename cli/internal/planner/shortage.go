@@ -1,4 +1,4 @@
-package cli
+package planner
 
 import (
 	"fmt"
@@ -7,12 +7,13 @@ import (
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/capacity"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/run"
 )
 
 // warnOfRunShortage calls warn if the run tr is likely to exhaust the memory or the disk.
-func (a *app) warnOfRunShortage(tr *run.Trial, warn func(string)) {
-	shortages := capacity.Shortages(tr, 1, a.store)
+func (p Planner) warnOfRunShortage(tr *run.Trial, warn func(string)) {
+	shortages := capacity.Shortages(tr, 1, p.Conductor.Store)
 	if len(shortages) == 0 {
 		return
 	}
@@ -21,15 +22,15 @@ func (a *app) warnOfRunShortage(tr *run.Trial, warn func(string)) {
 		soak = "hunt --at"
 	}
 	warn(fmt.Sprintf("warning: the run may have %s, or test in short runs: use %s %s, and replace --time-limit by --for %s",
-		a.shortageText(shortages, ""), a.torture(), soak, help.Short(tr.Manifest.TimeLimit.String())))
+		p.shortageText(shortages, ""), p.Conductor.Program, soak, help.Short(tr.Manifest.TimeLimit.String())))
 }
 
-// warnOfHuntShortage calls warn if the runs that c performs at once are likely to exhaust the memory or the disk.
+// WarnOfHuntShortage calls warn if the runs that c performs at once are likely to exhaust the memory or the disk.
 // A hunt that chooses their number itself counts as one run. Pods do not use this machine.
-func (a *app) warnOfHuntShortage(c *campaign.Campaign, warn func(string)) {
+func (p Planner) WarnOfHuntShortage(c *campaign.Campaign, warn func(string)) {
 	search := c.Spec.Search
 	atOnce := max(1, min(search.Workers, search.Share().Seeds))
-	shortages := capacity.Shortages(c.Trial, atOnce, a.store)
+	shortages := capacity.Shortages(c.Trial, atOnce, p.Conductor.Store)
 	if len(shortages) == 0 || c.Spec.Given("on") {
 		return
 	}
@@ -38,17 +39,17 @@ func (a *app) warnOfHuntShortage(c *campaign.Campaign, warn func(string)) {
 		runs, fewer = fmt.Sprintf("each of %d runs at once", atOnce), " or --workers"
 	}
 	warn(fmt.Sprintf("warning: %s may have %s, or replace --time-limit by --for. --time-limit is the length of each run, and --for that of the hunt",
-		runs, a.shortageText(shortages, fewer)))
+		runs, p.shortageText(shortages, fewer)))
 }
 
 // shortageText returns the middle of a warning: the number of operations, their needs, and the first remedies.
 // alsoLower follows "Lower --rate".
-func (a *app) shortageText(shortages []capacity.Shortage, alsoLower string) string {
+func (p Planner) shortageText(shortages []capacity.Shortage, alsoLower string) string {
 	sentences, fits := []string{roughCount(shortages[0].Operations) + " operations"}, shortages[0].Fits
 	for _, s := range shortages {
-		lack := fmt.Sprintf("Their check needs about %s of memory, but %s are available", bytesText(s.Needs), bytesText(s.Free))
+		lack := fmt.Sprintf("Their check needs about %s of memory, but %s are available", plural.Bytes(s.Needs), plural.Bytes(s.Free))
 		if s.Disk {
-			lack = fmt.Sprintf("Their history needs about %s, but the disk of %s has %s free", bytesText(s.Needs), a.store, bytesText(s.Free))
+			lack = fmt.Sprintf("Their history needs about %s, but the disk of %s has %s free", plural.Bytes(s.Needs), p.Conductor.Store, plural.Bytes(s.Free))
 		}
 		sentences, fits = append(sentences, lack), min(fits, s.Fits)
 	}

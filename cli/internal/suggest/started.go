@@ -1,8 +1,7 @@
-package cli
+package suggest
 
 import (
 	"bufio"
-	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,22 +12,17 @@ import (
 	"github.com/torture-harness/torture/run/conduct"
 )
 
-// torture returns the words with which the user started this program, such as
-// "go run ./cmd/torture". All printed commands begin with them, so that the user can paste
-// them.
-func (a *app) torture() string { return cmp.Or(a.program, "torture") }
-
 // byGoRun matches the path of a program that go run started, from a temporary directory or
 // from Go's cache.
 var byGoRun = regexp.MustCompile(`[/\\](go-build[0-9]+[/\\]b[0-9]+[/\\]exe|[0-9a-f]{2}[/\\][0-9a-f]{64}-d)[/\\][^/\\]+$`)
 
-// startedBy returns the words with which a shell starts this program again from the working
+// StartedBy returns the words with which a shell starts this program again from the working
 // directory. name is os.Args[0], and source the file with the function main.
 //
 // If name has no slash, the program was found on the PATH, and the result is "torture".
 // Programs with other targets are also installed under this name, and scripts rely on it
 // in the output.
-func startedBy(name, source string) string {
+func StartedBy(name, source string) string {
 	if !strings.ContainsAny(name, `/\`) {
 		return "torture"
 	}
