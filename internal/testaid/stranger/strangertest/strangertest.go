@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"sync"
+	"syscall"
 	"testing"
 )
 
@@ -45,15 +47,34 @@ func DepotExecutable(t *testing.T) string {
 	return compile(t, "stranger/depot")
 }
 
-// compile builds the command in a directory below internal/testaid, and returns its path.
+// compiled has the content of each executable that this process has built, by its directory.
+var compiled = struct {
+	sync.Mutex
+	content map[string][]byte
+}{content: map[string][]byte{}}
+
+// compile returns the path of the test's own copy of the command in a directory below internal/testaid.
+// A process builds each command once.
 func compile(t *testing.T, dir string) string {
 	t.Helper()
 	executable := filepath.Join(t.TempDir(), path.Base(dir))
+	compiled.Lock()
+	defer compiled.Unlock()
+	if content := compiled.content[dir]; content != nil {
+		// A child that another test forks now would inherit the open file, which then could not be executed.
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+		if err := os.WriteFile(executable, content, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		return executable
+	}
 	build := exec.Command("go", "build", "-ldflags=-w", "-o", executable, "github.com/torture-harness/torture/internal/testaid/"+dir)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v: %s", build, err, out)
 	}
+	compiled.content[dir], _ = os.ReadFile(executable) // after an error, the next test builds it again
 	return executable
 }
 
