@@ -8,20 +8,20 @@ import (
 
 // Broadcast records that the node broadcasts a message. No other node knows the message yet.
 type Broadcast struct {
-	ID    string          `json:"id"`    // the name of the message
-	Value json.RawMessage `json:"value"` // optional: the value that a client gave it
+	ID    string          `json:"id"`                    // the name of the message
+	Value json.RawMessage `json:"value" want:"optional"` // optional: the value that a client gave it
 }
 
 // BroadcastDeliver records that the node delivers a message.
 type BroadcastDeliver struct {
-	ID    string          `json:"id"`    // the name of the message
-	Seq   int             `json:"seq"`   // optional: its position in the node's log, from 0
-	Value json.RawMessage `json:"value"` // optional: its value
+	ID    string          `json:"id"`                    // the name of the message
+	Seq   int             `json:"seq" want:"optional"`   // optional: its position in the node's log, from 0
+	Value json.RawMessage `json:"value" want:"optional"` // optional: its value
 }
 
 // BroadcastHeld records that the node has found its log on disk, as after a restart.
 type BroadcastHeld struct {
-	Len int `json:"len"` // the number of messages there
+	Len int `json:"len" want:"natural"` // the number of messages there
 }
 
 // BroadcastDisconnect records that a connection has ended. Messages that have not arrived are lost.

@@ -14,18 +14,18 @@ type Chain struct {
 
 // ChainAppend records that the node appends an update to its log.
 type ChainAppend struct {
-	Epoch uint64          `json:"epoch"`           // the epoch of the node's chain
-	Seq   int             `json:"seq"`             // the position of the update, from 1
-	Op    string          `json:"op"`              // its name
-	F     string          `json:"f,omitempty"`     // optional: the operation by which a client requested it
-	Key   json.RawMessage `json:"key,omitempty"`   // optional: the key of that request
-	Value json.RawMessage `json:"value,omitempty"` // optional: the value of that request
+	Epoch uint64          `json:"epoch"`                           // the epoch of the node's chain
+	Seq   int             `json:"seq" want:"nonzero"`              // the position of the update, from 1
+	Op    string          `json:"op"`                              // its name
+	F     string          `json:"f,omitempty" want:"optional"`     // optional: the operation by which a client requested it
+	Key   json.RawMessage `json:"key,omitempty" want:"optional"`   // optional: the key of that request
+	Value json.RawMessage `json:"value,omitempty" want:"optional"` // optional: the value of that request
 }
 
 // ChainSnapshot records that the node's log restarts with a copy of the first updates of another.
 type ChainSnapshot struct {
-	Epoch uint64 `json:"epoch"` // the epoch of the node's chain
-	Seqs  int    `json:"seqs"`  // the number of these updates
+	Epoch uint64 `json:"epoch"`               // the epoch of the node's chain
+	Seqs  int    `json:"seqs" want:"natural"` // the number of these updates
 }
 
 // ChainLease records that for some time the node answers reads without asking whether it is still
@@ -37,10 +37,10 @@ type ChainLease struct {
 
 // ChainAnswer records that the node answers a client.
 type ChainAnswer struct {
-	Epoch uint64 `json:"epoch"`         // the epoch of the node's chain
-	Op    string `json:"op,omitempty"`  // for an update: its name
-	Seq   *int   `json:"seq,omitempty"` // for a read: the position up to which the node read its log
-	Inv   *int   `json:"inv,omitempty"` // optional: an op that precedes the request
+	Epoch uint64 `json:"epoch"`                         // the epoch of the node's chain
+	Op    string `json:"op,omitempty" want:"optional"`  // for an update: its name
+	Seq   *int   `json:"seq,omitempty" want:"optional"` // for a read: the position up to which the node read its log
+	Inv   *int   `json:"inv,omitempty" want:"optional"` // optional: an op that precedes the request
 }
 
 func (Chain) Name() string         { return "chain" }

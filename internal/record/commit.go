@@ -16,27 +16,27 @@ type CommitWait struct {
 
 // CommitLocked records that a participant has locked objects.
 type CommitLocked struct {
-	Keys   Keys   `json:"keys,omitempty"`   // those that it has locked exclusively, if any
-	Shared Keys   `json:"shared,omitempty"` // those with a shared lock, if any
-	Tx     string `json:"tx"`               // the transaction
+	Keys   Keys   `json:"keys,omitempty" want:"optional"`   // those that it has locked exclusively, if any
+	Shared Keys   `json:"shared,omitempty" want:"optional"` // those with a shared lock, if any
+	Tx     string `json:"tx"`                               // the transaction
 }
 
 // CommitVote records that a participant votes.
 type CommitVote struct {
-	Tx   string `json:"tx"`   // the transaction
-	Vote string `json:"vote"` // "yes", "no", or "read-only" if the outcome makes no difference to the participant
+	Tx   string `json:"tx"`                           // the transaction
+	Vote string `json:"vote" want:"yes|no|read-only"` // "yes", "no", or "read-only" if the outcome makes no difference to the participant
 }
 
 // CommitDecide records that the node has a decision on disk.
 type CommitDecide struct {
-	Decision string `json:"decision"` // "commit" or "abort"
-	Tx       string `json:"tx"`       // the transaction
+	Decision string `json:"decision" want:"commit|abort"` // "commit" or "abort"
+	Tx       string `json:"tx"`                           // the transaction
 }
 
 // CommitApply records that a participant has the changes of a transaction on disk.
 type CommitApply struct {
-	Keys Keys   `json:"keys"` // optional: the changed objects
-	Tx   string `json:"tx"`   // the transaction
+	Keys Keys   `json:"keys" want:"optional"` // optional: the changed objects
+	Tx   string `json:"tx"`                   // the transaction
 }
 
 func (CommitBegin) Name() string  { return "begin" }

@@ -14,14 +14,14 @@ type TransferExecute struct {
 
 // TransferEffect records that a request has taken effect.
 type TransferEffect struct {
-	Key   string `json:"key"`   // the idempotency key
-	Bytes int    `json:"bytes"` // optional: the space that the transfer and its key take in the store; not judged
+	Key   string `json:"key"`                   // the idempotency key
+	Bytes int    `json:"bytes" want:"unjudged"` // optional: the space that the transfer and its key take in the store; not judged
 }
 
 // TransferExpire records that the service has forgotten a key.
 type TransferExpire struct {
-	Key string        `json:"key"` // the idempotency key
-	Age time.Duration `json:"age"` // optional: after how many nanoseconds, by the service's own clock
+	Key string        `json:"key"`                 // the idempotency key
+	Age time.Duration `json:"age" want:"optional"` // optional: after how many nanoseconds, by the service's own clock
 }
 
 func (TransferClaim) Name() string   { return "claim" }

@@ -2,40 +2,40 @@ package record
 
 // PrimaryAppend records that the primary appends an entry to its log.
 type PrimaryAppend struct {
-	Term uint64  `json:"term,omitempty"` // optional: the primary's term, if there are failovers
-	Idx  int     `json:"idx"`            // the position of the entry, from 1
-	Op   string  `json:"op,omitempty"`   // its name
-	Does Effects `json:"does"`           // optional: its effects, a list of ["w", key, value] and ["append", key, value]
+	Term uint64  `json:"term,omitempty" want:"optional"` // optional: the primary's term, if there are failovers
+	Idx  int     `json:"idx" want:"nonzero"`             // the position of the entry, from 1
+	Op   string  `json:"op,omitempty"`                   // its name
+	Does Effects `json:"does" want:"optional"`           // optional: its effects, a list of ["w", key, value] and ["append", key, value]
 }
 
 // PrimaryApply records that a replica appends an entry to its log.
 type PrimaryApply struct {
-	Idx int    `json:"idx"`          // the position of the entry
-	Op  string `json:"op,omitempty"` // its name
+	Idx int    `json:"idx" want:"nonzero"` // the position of the entry
+	Op  string `json:"op,omitempty"`       // its name
 }
 
 // PrimaryHeld records that the node has its log on disk.
 type PrimaryHeld struct {
-	Idx int `json:"idx"` // the last entry there
+	Idx int `json:"idx" want:"natural"` // the last entry there
 }
 
 // PrimaryTruncate records that the node cuts its log. The name "rtruncate" means the same.
 type PrimaryTruncate struct {
-	Idx int `json:"idx"` // the last entry that remains
+	Idx int `json:"idx" want:"natural"` // the last entry that remains
 }
 
 // PrimaryPromote records that the node becomes the primary. A "role" record with the role "primary"
 // means the same.
 type PrimaryPromote struct {
-	Term uint64 `json:"term"` // its term
+	Term uint64 `json:"term" want:"optional"` // its term
 }
 
 // PrimaryFinalLog records that the node has this log at the end.
 type PrimaryFinalLog struct {
-	Len  int      `json:"len"`            // optional: the number of entries; not judged
-	Ops  []string `json:"ops"`            // the names of the entries
-	From int      `json:"from,omitempty"` // optional: the position of the first, by default 1
-	Hash string   `json:"hash,omitempty"` // optional: a hash of the log, in place of the names
+	Len  int      `json:"len" want:"unjudged"`            // optional: the number of entries; not judged
+	Ops  []string `json:"ops" want:"optional"`            // the names of the entries
+	From int      `json:"from,omitempty" want:"optional"` // optional: the position of the first, by default 1
+	Hash string   `json:"hash,omitempty" want:"optional"` // optional: a hash of the log, in place of the names
 }
 
 func (PrimaryAppend) Name() string   { return "append" }

@@ -21,23 +21,23 @@ type RaftVote struct {
 
 // RaftVoted records that the node has found a term and a vote on its disk after a crash.
 type RaftVoted struct {
-	Term uint64  `json:"term,omitempty"` // the term
-	For  node.ID `json:"for,omitempty"`  // optional: the candidate for which it has voted in that term
+	Term uint64  `json:"term,omitempty"`                // the term
+	For  node.ID `json:"for,omitempty" want:"optional"` // optional: the candidate for which it has voted in that term
 }
 
 // RaftAppend records that the node appends an entry to its log.
 type RaftAppend struct {
-	Term uint64 `json:"term,omitempty"` // the term of the entry
-	Idx  uint64 `json:"idx"`            // its index, from 1
-	Op   string `json:"op,omitempty"`   // the name of its operation
+	Term uint64 `json:"term,omitempty"`               // the term of the entry
+	Idx  uint64 `json:"idx" want:"nonzero"`           // its index, from 1
+	Op   string `json:"op,omitempty" want:"optional"` // the name of its operation
 }
 
 // RaftTruncate records that the node drops the end of its log. The first one after a crash says
 // instead where the log on its disk ends.
 type RaftTruncate struct {
-	Term  uint64   `json:"term,omitempty"`  // optional: after a crash, the term of the last entry
-	Terms []uint64 `json:"terms,omitempty"` // optional: after a crash, the terms of all entries, in order
-	Idx   uint64   `json:"idx"`             // the last entry that remains
+	Term  uint64   `json:"term,omitempty" want:"optional"`  // optional: after a crash, the term of the last entry
+	Terms []uint64 `json:"terms,omitempty" want:"optional"` // optional: after a crash, the terms of all entries, in order
+	Idx   uint64   `json:"idx"`                             // the last entry that remains
 }
 
 // RaftCommit records that the node knows entries to be committed.
@@ -47,16 +47,16 @@ type RaftCommit struct {
 
 // RaftApply records that the node's state machine executes an entry.
 type RaftApply struct {
-	Idx  uint64  `json:"idx"`          // the index of the entry
-	Op   string  `json:"op,omitempty"` // the name of its operation
-	Does Effects `json:"does"`         // optional: its effects, a list of ["w", key, value] and ["append", key, value]
+	Idx  uint64  `json:"idx" want:"nonzero"`           // the index of the entry
+	Op   string  `json:"op,omitempty" want:"optional"` // the name of its operation
+	Does Effects `json:"does" want:"optional"`         // optional: its effects, a list of ["w", key, value] and ["append", key, value]
 }
 
 // RaftSnapshot records that the node has made or installed a snapshot.
 type RaftSnapshot struct {
-	Idx     uint64    `json:"idx"`               // the last entry in that state
-	Hash    string    `json:"hash"`              // a hash of the state
-	Members []node.ID `json:"members,omitempty"` // optional: the members of the group
+	Idx     uint64    `json:"idx"`                               // the last entry in that state
+	Hash    string    `json:"hash" want:"optional"`              // a hash of the state
+	Members []node.ID `json:"members,omitempty" want:"optional"` // optional: the members of the group
 }
 
 func (RaftLeader) Name() string   { return "leader" }

@@ -1,12 +1,16 @@
 // Package record declares the records that nodes add to a history: ops by which a node reports on
-// itself, such as a vote. The targets write these structs, and explanations read them. The
-// checkers have their own readers, so that they share no code with what they judge.
+// itself, such as a vote. The targets write these structs. Checkers and explanations decode them with
+// package reader. Checkers use only the declarations, so they share no logic with the nodes.
 //
 // Each file has the records of one checker. The tables of docs/reference/generated/records.md are generated from its
 // comments. The comment of a type has the form "X records that …". That of a field begins with
 // "optional:" if the checker can do without the field.
 //
-// The order and the tags of the fields determine the bytes of a history. They must not change,
+// The reader requires each field, unless its tag want is "optional". The tag "natural" forbids
+// negative numbers, and "nonzero" also 0 and "". A tag such as "yes|no" lists the possible values.
+// A field with the tag "unjudged" may be missing or malformed, since no verdict depends on it.
+//
+// The order and the json tags of the fields determine the bytes of a history. They must not change,
 // because each seed must keep its history.
 package record
 

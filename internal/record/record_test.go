@@ -1,4 +1,4 @@
-package record
+package record_test
 
 import (
 	"bytes"
@@ -20,6 +20,8 @@ import (
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	. "github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -170,7 +172,7 @@ var valid = map[string]sample{
 	"partitioning": {"{}", []op{
 		by("n3", ShardMap{Epoch: 1, Nodes: n1n2, Assign: map[string]node.ID{"s": "n1"}, Ranges: map[string]raw{"s": raw("[0,null]")}}),
 		by("n1", ShardOwn{Shard: "s", Epoch: 1, Range: raw("[0,null]")}),
-		by("n1", ShardServe{Shard: "s", Epoch: 1, At: 7, Map: 1}),
+		by("n1", ShardServe{Shard: "s", Epoch: 1, At: raw("7"), Map: 1}),
 		by("n1", ShardFinalKeys{Shard: "s", Epoch: 1, Keys: []raw{}}),
 		by("n1", ShardRelease{Shard: "s", Epoch: 1}),
 	}},
@@ -348,7 +350,7 @@ func goldens(t *testing.T) map[string][]sample {
 			for name, text := range fields {
 				o[name] = text
 			}
-			o["f"] = plain(fields["f"])
+			o["f"] = string(reader.Name(fields["f"]))
 			if value := map[string]raw(nil); json.Unmarshal(fields["value"], &value) == nil && value != nil {
 				o["value"] = value
 			}
@@ -357,22 +359,4 @@ func goldens(t *testing.T) map[string][]sample {
 		all[head.Checker] = append(all[head.Checker], s)
 	}
 	return all
-}
-
-// Explanations also read histories of other systems, whose keys and values can be any JSON.
-func TestValuesKeepTheirText(t *testing.T) {
-	var r struct {
-		Does Effects
-		Keys Keys
-		Dot  Pair
-	}
-	if err := json.Unmarshal([]byte(`{"does":[["w","k",9007199254740993]],"keys":["a",7],"dot":["n2",3]}`), &r); err != nil {
-		t.Fatal(err)
-	}
-	key, value, ok := r.Does.Write()
-	replica, n := r.Dot.Dot()
-	at, clock := Timestamp(5, "n1").Timestamp()
-	if got, want := fmt.Sprintf("%s %s %v %v %s %d %d %s", key, value, ok, r.Keys, replica, n, at, clock), `"k" 9007199254740993 true [a 7] n2 3 5 n1`; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
 }

@@ -2,6 +2,7 @@ package record
 
 import (
 	"encoding/json"
+	"fmt"
 	"strconv"
 
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -9,25 +10,12 @@ import (
 )
 
 // Effects are the changes that a log entry makes: ["w", key, value] sets a register, and
-// ["append", key, value] appends to a list. Keys and values have the type json.RawMessage.
+// ["append", key, value] appends to a list. The reader decodes each part as a json.RawMessage.
 type Effects [][3]any
 
-// UnmarshalJSON implements json.Unmarshaler. Keys and values keep their text.
-func (e *Effects) UnmarshalJSON(text []byte) error {
-	var all [][3]json.RawMessage
-	if err := json.Unmarshal(text, &all); err != nil {
-		return err
-	}
-	*e = make(Effects, len(all))
-	for i, parts := range all {
-		(*e)[i] = [3]any{plain(parts[0]), parts[1], parts[2]}
-	}
-	return nil
-}
-
-// Write returns the key and the value if the only effect is a write of a register.
+// Write returns the key and the value if the only effect of a decoded record is a write of a register.
 func (e Effects) Write() (key, value json.RawMessage, ok bool) {
-	if len(e) != 1 || e[0][0] != "w" {
+	if len(e) != 1 || fmt.Sprintf("%s", e[0][0]) != `"w"` {
 		return nil, nil, false
 	}
 	key, _ = e[0][1].(json.RawMessage)
@@ -37,19 +25,6 @@ func (e Effects) Write() (key, value json.RawMessage, ok bool) {
 
 // Keys are the names of objects.
 type Keys []string
-
-// UnmarshalJSON implements json.Unmarshaler. A key that is not a string becomes its JSON text.
-func (k *Keys) UnmarshalJSON(text []byte) error {
-	var all []json.RawMessage
-	if err := json.Unmarshal(text, &all); err != nil || all == nil {
-		return err
-	}
-	*k = make(Keys, len(all))
-	for i, key := range all {
-		(*k)[i] = plain(key)
-	}
-	return nil
-}
 
 // plain returns the content of a JSON string, or the text of any other value.
 func plain(text json.RawMessage) (s string) {

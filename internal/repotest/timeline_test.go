@@ -29,7 +29,7 @@ var timelineSources = []struct {
 		// These replay or draw the records of nodes in order. A crash or a restart is one such record.
 		[]string{"histories.CrashRecord", "histories.RestartRecord"},
 		"checker/pattern checker/internal/replies checker/lock/election.go internal/workload/evidence.go " +
-			"report/lanes.go report/drawing_selection.go report/drawing_spacetime.go report/story/records.go " +
+			"report/lanes.go report/drawing_selection.go report/drawing_spacetime.go " +
 			"run/conduct/loadend.go", // a record only tells it when to ask the checker panics
 	},
 }

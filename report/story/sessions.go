@@ -3,7 +3,6 @@ package story
 import (
 	"cmp"
 	"path"
-	"slices"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -20,12 +19,8 @@ func (s *scene) bySessions() bool {
 func (s *scene) chainOfCalls() []Sentence {
 	told := sentences(capital(s.reason()))
 	var steps []Sentence
-	switch {
-	case slices.Contains(s.family.checkers, "broadcast"):
-		steps = broadcastWritesLeadUp(s)
-	case slices.Contains(s.family.checkers, "gossip"): // its lead-up follows one key, but the chain has several
-	case s.family.leadUp != nil:
-		steps = s.family.leadUp(s)
+	if s.protocol.kinds != nil && s.protocol.noun != "update" { // the trace of updates follows one key, but the chain has several
+		steps = s.leadUp()
 	}
 	if steps == nil {
 		t := chronicle{scene: s}

@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/extent"
 	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 const (
@@ -146,13 +147,13 @@ func (s *scene) events(t template) []Sentence {
 	if s.bySessions() && len(s.ops) > 1 {
 		return s.chainOfCalls()
 	}
-	if s.vanishes() && s.family.leadUp == nil {
+	if s.vanishes() && s.protocol.kinds == nil {
 		return sentences(dirtyRead(s)...)
 	}
 	var told []string
-	traced := s.family.leadUp != nil && len(s.ops) > 0
+	traced := s.protocol.kinds != nil && len(s.ops) > 0
 	if traced {
-		told = appendSome(nil, s.family.violation(s))
+		told = appendSome(nil, s.violation())
 	}
 	if told == nil && t != nil {
 		told = t(s)
@@ -170,7 +171,7 @@ func (s *scene) events(t template) []Sentence {
 		told = []string{capital(s.reason())}
 	}
 	if traced && s.Kind != "no-recovery" && s.Kind != "node-panic" {
-		if leadUp := s.family.leadUp(s); leadUp != nil {
+		if leadUp := s.leadUp(); leadUp != nil {
 			s.traced = true
 			return append(sentences(strings.Join(told, ". ")), leadUp...)
 		}
@@ -206,14 +207,15 @@ type scene struct {
 	first, last int      // the part of the history that matters; all of it if there are no ops
 	nodes       []string // nodes that take part
 	unending    bool     // the anomaly is about the rest of the run, so later faults matter too
-	family      family
+	protocol    protocol
+	decoded     []record.Record   // by op; see recordAt
 	harm        extent.Damage     // the whole damage, once it is measured
 	traced      bool              // the lead-up has been told
-	labels      map[string]string // results of name
+	labels      map[string]string // result of requestsByID
 }
 
 func newScene(c *cluster, a checker.Anomaly) *scene {
-	s := &scene{cluster: c, Anomaly: a, last: c.h.Len() - 1, family: c.familyOf(a.Part), labels: map[string]string{}}
+	s := &scene{cluster: c, Anomaly: a, last: c.h.Len() - 1, protocol: c.protocolOf(a.Part)}
 	for _, i := range a.Ops[:min(len(a.Ops), opsMax)] {
 		if i >= 0 && i < c.h.Len() {
 			s.ops = append(s.ops, i)

@@ -36,7 +36,7 @@ func (s *scene) time(i int) string {
 		return slices.ContainsFunc(s.ops, func(j int) bool { return j != i && format(j, digits) == format(i, digits) })
 	}
 	switch digits := cast.Digits(s.h, s.ops); {
-	case s.family.leadUp != nil || !s.proves(i) || !alike(digits):
+	case s.protocol.kinds != nil || !s.proves(i) || !alike(digits):
 		return format(i, digits)
 	case !alike(6):
 		return format(i, 6)

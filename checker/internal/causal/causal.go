@@ -56,11 +56,19 @@ type Replicas struct{ number.Dictionary }
 // Dot parses a dot [replica, n]. It returns false if raw has another form.
 func (r *Replicas) Dot(raw []byte) (Dot, bool) {
 	part, parts := jsontext.Parts(raw)
-	n, ok := jsontext.Integer(part[1])
-	if parts != 2 || !ok || n < 1 {
+	if parts != 2 {
 		return Dot{}, false
 	}
-	return Dot{r.Of([]byte(display.Name(jsontext.Text(part[0])))), n}, true
+	return r.DotOf(part[0], part[1])
+}
+
+// DotOf is like Dot for the JSON texts of a dot's two parts.
+func (r *Replicas) DotOf(replica, count []byte) (Dot, bool) {
+	n, ok := jsontext.Integer(count)
+	if !ok || n < 1 {
+		return Dot{}, false
+	}
+	return Dot{r.Of([]byte(display.Name(jsontext.Text(replica)))), n}, true
 }
 
 // Dots parses a list of dots. The result is nil if raw is null or missing. It returns

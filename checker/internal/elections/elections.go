@@ -25,7 +25,8 @@ type election struct {
 type List []*election
 
 // Of returns the elections in h. One is won if a node led in its term, or if a candidate had the votes
-// of more than half of a cluster with this number of nodes.
+// of more than half of a cluster with this number of nodes. It picks the fields itself, because it serves
+// any protocol: a vote without a term is no error here.
 func Of(h histories.History, nodes int) (all List) {
 	terms := map[string]*election{}
 	for i := range h.Len() {

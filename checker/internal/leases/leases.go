@@ -5,10 +5,8 @@ package leases
 import (
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -47,12 +45,12 @@ func (l *Leases) holder(n int32) *holder {
 	return &l.nodes[n]
 }
 
-// Read reads record i, by which node n tells of its lease in an epoch. The field left of
-// the record is the time until the lease ends, such as "620ms". If an op has replaced the
+// Read reads record i, by which node n tells of its lease in an epoch. The record's field left,
+// given as text, is the time until the lease ends, such as "620ms". If an op has replaced the
 // node before, and the lease is still valid, Read returns the index of that op. Otherwise
 // it returns -1.
-func (l *Leases) Read(i int, n int32, epoch uint64) (replacer int, err error) {
-	left, err := time.ParseDuration(display.Name(string(jsontext.Field(l.h.Value(i), "left"))))
+func (l *Leases) Read(i int, n int32, epoch uint64, text string) (replacer int, err error) {
+	left, err := time.ParseDuration(text)
 	if err != nil || left < 0 {
 		return -1, records.Missing(l.h.At(i), `want an object with left, the time until the lease ends, such as "620ms"`)
 	}

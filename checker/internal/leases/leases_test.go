@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // An event is a lease, a crash, or the beginning of an epoch that replaces a node.
@@ -60,7 +62,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 			got := false
 			switch e.f {
 			case "lease":
-				replacer, err := l.Read(i, e.node, e.epoch)
+				replacer, err := l.Read(i, e.node, e.epoch, time.Duration(e.left).String())
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -90,7 +92,7 @@ func TestMalformed(t *testing.T) {
 	for _, value := range []string{`null`, `{}`, `{"left":7}`, `{"left":"7"}`, `{"left":"-1s"}`, `{"left":"soon"}`} {
 		h := checkertest.History(t, []histories.Op{{Process: histories.Named("n1"), Type: histories.Info, F: "lease", Value: checkertest.Raw("%s", value)}})
 		l := New(h)
-		if _, err := l.Read(0, 0, 1); err == nil {
+		if _, err := l.Read(0, 0, 1, display.Name(string(jsontext.Field([]byte(value), "left")))); err == nil {
 			t.Errorf("%s is accepted as a lease", value)
 		}
 	}

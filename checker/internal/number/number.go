@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // Nodes gives numbers to the nodes of a history, from 0 on, in the order in which the
@@ -39,6 +40,15 @@ func (n *Nodes) Of(p histories.Process) int32 {
 	}
 	n.number[p] = i
 	return i
+}
+
+// OfName is like Of for a name in a record. It returns NotNode if no node can have that name.
+func (n *Nodes) OfName(name string) int32 {
+	var p histories.Process
+	if p.UnmarshalJSON(jsontext.AppendString(nil, name)) != nil {
+		return NotNode
+	}
+	return n.Of(p)
 }
 
 // Named returns the number of the node with that name, or NotNode if it has none yet.

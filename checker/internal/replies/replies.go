@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // An Attempt is attempt N of a call, from 0.
@@ -47,6 +46,7 @@ type Reply struct {
 // Read, in the order of the history.
 type Log struct {
 	h        histories.History
+	reader   *reader.Reader
 	replies  map[Attempt][]Reply
 	rejected map[Attempt]bool
 	began    map[Attempt]int
@@ -68,7 +68,7 @@ func New(h histories.History) *Log {
 	for i := range h.Len() {
 		if h.F(i) == "reply" && !h.Process(i).Client() {
 			return &Log{
-				h: h, replies: map[Attempt][]Reply{}, rejected: map[Attempt]bool{}, began: map[Attempt]int{}, errors: map[string][]int{},
+				h: h, reader: reader.New(h), replies: map[Attempt][]Reply{}, rejected: map[Attempt]bool{}, began: map[Attempt]int{}, errors: map[string][]int{},
 				callers: map[histories.Process]*caller{}, replying: map[histories.Process]bool{},
 			}
 		}
@@ -83,7 +83,7 @@ func (l *Log) caller(p histories.Process) *caller {
 	return l.callers[p]
 }
 
-// Read reads record i. It fails if that is a malformed reply.
+// Read reads record i. It fails if that is a malformed call or reply.
 func (l *Log) Read(i int) error {
 	switch p := l.h.Process(i); l.h.F(i) {
 	case histories.CrashRecord, histories.RestartRecord:
@@ -96,8 +96,12 @@ func (l *Log) Read(i int) error {
 			}
 		}
 	case "call":
-		if l.text(i, "decision") == "reject" {
-			l.rejected[Named(l.text(i, "id"))] = true
+		call, err := reader.As[record.BreakerCall](l.reader, i)
+		if err != nil {
+			return err
+		}
+		if call.Decision == "reject" {
+			l.rejected[Named(call.ID)] = true
 			l.caller(p).refusals = append(l.caller(p).refusals, i)
 		}
 	case "give-up":
@@ -108,26 +112,12 @@ func (l *Log) Read(i int) error {
 	return nil
 }
 
-// text returns a field of record i as text, or "" if it is missing.
-func (l *Log) text(i int, field string) string {
-	if raw := jsontext.Field(l.h.Value(i), field); !jsontext.Null(raw) {
-		return display.Name(jsontext.Text(raw))
-	}
-	return ""
-}
-
 func (l *Log) reply(i int) error {
-	valid := true
-	whole := func(field string) int64 {
-		raw := jsontext.Field(l.h.Value(i), field)
-		n, ok := jsontext.Integer(raw)
-		valid = valid && (ok || jsontext.Null(raw))
-		return n
+	v, err := reader.As[record.Reply](l.reader, i)
+	if err != nil {
+		return err
 	}
-	a, r := Attempt{l.text(i, "call"), int(whole("n"))}, Reply{i, l.text(i, "error"), time.Duration(whole("after"))}
-	if a.Call == "" || !valid {
-		return records.Missing(l.h.At(i), "want an object with call, the name of a call, and whole numbers as n and after")
-	}
+	a, r := Attempt{v.Call, v.N}, Reply{i, v.Error, v.After}
 	l.replies[a], l.replying[l.h.Process(i)] = append(l.replies[a], r), true
 	if r.Error != "" {
 		l.errors[r.Error] = append(l.errors[r.Error], i)

@@ -13,6 +13,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // Declarations returns the description of the checker breaker: its name, options and kinds
@@ -167,6 +169,7 @@ type judge struct {
 
 // read judges each record against those before it.
 func (j *judge) read(ctx context.Context) error {
+	in := reader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, record.BreakerHit{}, record.BreakerState{})
 	for i := range j.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -183,28 +186,32 @@ func (j *judge) read(ctx context.Context) error {
 				return err
 			}
 		}
-		var rule func(*breaker, record)
-		switch j.h.F(i) {
-		case histories.CrashRecord, histories.RestartRecord:
+		if f := j.h.F(i); f == histories.CrashRecord || f == histories.RestartRecord {
 			j.breakers[n] = newBreaker(j.o)
-			continue
-		case "state":
-			rule = j.state
-		case "call":
-			rule = j.call
-		case "result":
-			rule = j.result
-		case "hit":
-			rule = j.hit
-		default:
-			continue
 		}
-		rec, err := recordOf(j.h, i, j.nodes.Names[n])
+		v, err := in.Read(i)
 		if err != nil {
 			return err
 		}
-		j.overdue(j.breakers[n], rec)
-		rule(j.breakers[n], rec)
+		var rule func(*breaker, event)
+		now := event{op: i, by: j.nodes.Names[n]}
+		switch v := v.(type) {
+		case *record.BreakerState:
+			rule, now.at, now.from, now.to = j.state, v.At, v.From, v.To
+		case *record.BreakerCall:
+			rule, now.at, now.id, now.admitted = j.call, v.At, v.ID, v.Decision == "admit"
+		case *record.BreakerResult:
+			rule, now.at, now.id, now.ok, now.ignored = j.result, v.At, v.ID, v.OK, v.Ignored
+		case *record.BreakerHit:
+			rule, now.id = j.hit, v.ID
+		default:
+			continue
+		}
+		if !in.Has("at") {
+			now.at = j.h.Time(i).Duration()
+		}
+		j.overdue(j.breakers[n], now)
+		rule(j.breakers[n], now)
 	}
 	return nil
 }

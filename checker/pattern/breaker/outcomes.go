@@ -45,7 +45,7 @@ func (o Options) class(r replies.Reply) string {
 
 // classified compares the first result of call c with the dependency's replies. A call without a
 // reply is a failure, once its time is over or its connection has ended.
-func (j *judge) classified(c *call, now record) {
+func (j *judge) classified(c *call, now event) {
 	if j.replies == nil || c.ended {
 		return
 	}
@@ -72,7 +72,7 @@ func (j *judge) classified(c *call, now record) {
 }
 
 // overdue reports the breaker's oldest call if it still has no result, long after its time was over.
-func (j *judge) overdue(b *breaker, now record) {
+func (j *judge) overdue(b *breaker, now event) {
 	for len(b.running) > 0 && b.running[0].ended {
 		b.running = b.running[1:]
 	}

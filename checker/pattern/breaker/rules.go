@@ -11,8 +11,8 @@ import (
 // A breaker is the state of one breaker since its process began.
 type breaker struct {
 	state string
-	since record // the record of its latest change; op is -1 if there is none
-	round int    // number of changes so far
+	since event // the record of its latest change; op is -1 if there is none
+	round int   // number of changes so far
 	window
 	running   []*call       // calls that passed, from the oldest one without a result on
 	probes    []*call       // calls that passed in this round, if it is half-open; without ignored results
@@ -23,12 +23,12 @@ type breaker struct {
 }
 
 func newBreaker(o Options) *breaker {
-	return &breaker{state: closed, since: record{op: -1}, window: window{Options: o}, failed: -1}
+	return &breaker{state: closed, since: event{op: -1}, window: window{Options: o}, failed: -1}
 }
 
 // A call is a breaker's decision about a call.
 type call struct {
-	record
+	event
 	of    *breaker
 	round int // of the breaker at that time
 	ended bool
@@ -37,7 +37,7 @@ type call struct {
 var transitions = [][2]string{{closed, open}, {open, halfOpen}, {halfOpen, closed}, {halfOpen, open}}
 
 // state judges a change of state.
-func (j *judge) state(b *breaker, now record) {
+func (j *judge) state(b *breaker, now event) {
 	ops := []int{now.op}
 	if b.since.op >= 0 {
 		ops = []int{b.since.op, now.op}
@@ -69,8 +69,8 @@ func (j *judge) state(b *breaker, now record) {
 }
 
 // call judges whether a breaker lets a call pass.
-func (j *judge) call(b *breaker, now record) {
-	c := &call{record: now, of: b, round: b.round}
+func (j *judge) call(b *breaker, now event) {
+	c := &call{event: now, of: b, round: b.round}
 	j.calls[now.id] = c
 	if !now.admitted {
 		j.rejected++
@@ -100,7 +100,7 @@ func (j *judge) call(b *breaker, now record) {
 }
 
 // reject judges a call that does not pass.
-func (j *judge) reject(b *breaker, now record) {
+func (j *judge) reject(b *breaker, now event) {
 	switch b.state {
 	case closed:
 		j.Addf("refused-when-closed", []int{now.op}, "%s: call %s was rejected in op %d, although the breaker was closed", now.by, now.id, now.op)
@@ -119,7 +119,7 @@ func (j *judge) reject(b *breaker, now record) {
 }
 
 // undecided reports a breaker that is still half-open, although its probes have decided.
-func (j *judge) undecided(b *breaker, now record) {
+func (j *judge) undecided(b *breaker, now event) {
 	switch {
 	case now.at <= b.decided+j.o.Slack:
 	case b.failed >= 0:
@@ -131,7 +131,7 @@ func (j *judge) undecided(b *breaker, now record) {
 
 // result counts the result of a call. Those of calls that passed before the breaker last
 // changed its state do not count.
-func (j *judge) result(b *breaker, now record) {
+func (j *judge) result(b *breaker, now event) {
 	c := j.calls[now.id]
 	if c == nil || c.of != b {
 		return // of an earlier process
@@ -162,7 +162,7 @@ func (j *judge) result(b *breaker, now record) {
 }
 
 // hit judges a call that arrives at the dependency.
-func (j *judge) hit(_ *breaker, now record) {
+func (j *judge) hit(_ *breaker, now event) {
 	switch c := j.calls[now.id]; {
 	case c == nil:
 		j.Addf("hit-unknown", []int{now.op}, "call %s arrived at %s in op %d, but no breaker had decided about it", now.id, now.by, now.op)

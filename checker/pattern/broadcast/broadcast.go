@@ -9,13 +9,12 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/causal"
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // Declarations returns the description of the checker broadcast: its name, options and
@@ -196,6 +195,7 @@ type member struct {
 
 // read reads the records of the nodes and judges each delivery against those before it.
 func (g *group) read(ctx context.Context, h histories.History) error {
+	in := reader.New(h, record.BroadcastDeliver{}, record.Broadcast{}, record.BroadcastHeld{}, record.BroadcastDisconnect{})
 	for i := range h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -208,7 +208,7 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 			g.members = append(g.members, &member{})
 		}
 		m := g.members[n]
-		switch f := h.F(i); f {
+		switch h.F(i) {
 		case histories.CrashRecord:
 			m.down = true
 			m.crashes = append(m.crashes, i)
@@ -217,59 +217,37 @@ func (g *group) read(ctx context.Context, h histories.History) error {
 			if g.o.Volatile {
 				*m = member{sent: m.sent, ended: m.ended}
 			}
-		case "bcast", "deliver":
-			op := h.At(i)
-			raw, seq, value := fieldsOf(op.Value)
-			if jsontext.Null(raw) {
-				return records.Missing(op, "want an object with the id of a message")
-			}
-			id := g.ids.Of(raw)
-			for int(id) >= len(g.messages) {
-				g.messages = append(g.messages, message{op: -1, sender: number.NotNode})
-			}
-			g.identify(i, id, value)
-			if f == "bcast" {
-				g.broadcast(i, n, id)
-			} else {
-				g.deliver(op, n, id, seq)
-			}
-		case "held":
-			op := h.At(i)
-			held, ok := jsontext.Integer(jsontext.Field(op.Value, "len"))
-			if !ok || held < 0 {
-				return records.Missing(op, "want an object with len, how many messages the node's log has")
-			}
-			g.checkHeld(i, n, held)
-		case "disconnect":
-			op := h.At(i)
-			to := jsontext.Field(op.Value, "to")
-			if jsontext.Null(to) {
-				return records.Missing(op, "want an object with to, the node at the other end")
-			}
+		}
+		v, err := in.Read(i)
+		if err != nil {
+			return err
+		}
+		switch v := v.(type) {
+		case *record.Broadcast:
+			g.broadcast(i, n, g.messageOf(i, v.ID, v.Value))
+		case *record.BroadcastDeliver:
+			g.deliver(i, n, g.messageOf(i, v.ID, v.Value), int64(v.Seq), in.Has("seq"))
+		case *record.BroadcastHeld:
+			g.checkHeld(i, n, int64(v.Len))
+		case *record.BroadcastDisconnect:
 			if m.ended == nil {
 				m.ended = map[string][]int{}
 			}
-			name := display.Name(jsontext.Text(to))
+			name := string(v.To)
 			m.ended[name] = append(m.ended[name], i)
 		}
 	}
 	return nil
 }
 
-// fieldsOf returns the fields id, seq and value of a record, as JSON. Missing ones are nil.
-func fieldsOf(record []byte) (id, seq, value []byte) {
-	jsontext.Members(record, func(name, text []byte) bool {
-		switch {
-		case id == nil && string(name) == "id":
-			id = text
-		case seq == nil && string(name) == "seq":
-			seq = text
-		case value == nil && string(name) == "value":
-			value = text
-		}
-		return true
-	})
-	return id, seq, value
+// messageOf returns the number of the message that record i names, and notes its value.
+func (g *group) messageOf(i int, name string, value []byte) int32 {
+	id := g.ids.Of([]byte(name))
+	for int(id) >= len(g.messages) {
+		g.messages = append(g.messages, message{op: -1, sender: number.NotNode})
+	}
+	g.identify(i, id, value)
+	return id
 }
 
 // broadcast notes that node n broadcast the message id. Further records of the same message are
@@ -298,35 +276,34 @@ func (g *group) checkHeld(op int, n int32, held int64) {
 }
 
 // deliver adds a delivery to the log of node n and judges it. A duplicate is reported and not
-// added. The argument position is the field seq of the record.
-func (g *group) deliver(op histories.Op, n, id int32, position []byte) {
+// added. The argument numbered reports whether the record has the field seq.
+func (g *group) deliver(op int, n, id int32, seq int64, numbered bool) {
 	g.deliveries++
 	m, msg := g.members[n], &g.messages[id]
-	seq, numbered := records.Optional(g.Findings, op.Index, "seq", position)
 	if numbered && g.o.Order == "total" && !g.o.Volatile {
-		g.checkIssued(op.Index, n, id, seq)
-		g.checkKept(op.Index, n, id, seq)
+		g.checkIssued(op, n, id, seq)
+		g.checkKept(op, n, id, seq)
 	}
 	if first := m.positionOf(id) - 1; first >= 0 {
 		if !numbered || seq != m.seqs[first] {
-			g.Addf("applied-twice", []int{m.ops[first], op.Index}, "%s put %s into its log twice, in op %d and in op %d",
-				g.nodes.Names[n], g.ids.Name(id), m.ops[first], op.Index)
+			g.Addf("applied-twice", []int{m.ops[first], op}, "%s put %s into its log twice, in op %d and in op %d",
+				g.nodes.Names[n], g.ids.Name(id), m.ops[first], op)
 		}
-		g.Addf("duplicate-delivery", []int{m.ops[first], op.Index}, "%s delivered %s twice, in op %d and in op %d",
-			g.nodes.Names[n], g.ids.Name(id), m.ops[first], op.Index)
+		g.Addf("duplicate-delivery", []int{m.ops[first], op}, "%s delivered %s twice, in op %d and in op %d",
+			g.nodes.Names[n], g.ids.Name(id), m.ops[first], op)
 		return
 	}
 	if last := len(m.log) - 1; numbered && last >= 0 && g.o.Order == "total" {
 		g.checkNumber(op, n, id, seq, m.seqs[last], m.ops[last])
 	}
 	if msg.op < 0 {
-		g.Addf("no-creation", []int{op.Index}, "%s delivered %s in op %d, but no node had broadcast it", g.nodes.Names[n], g.ids.Name(id), op.Index)
+		g.Addf("no-creation", []int{op}, "%s delivered %s in op %d, but no node had broadcast it", g.nodes.Names[n], g.ids.Name(id), op)
 	} else if numbered && seq < m.held && m.heldIn < msg.op {
-		g.Addf("no-creation", []int{m.heldIn, msg.op, op.Index}, "%s reported a log that it did not have: in op %d the log has length %d, but its message %d is %s, which was broadcast later, in op %d",
+		g.Addf("no-creation", []int{m.heldIn, msg.op, op}, "%s reported a log that it did not have: in op %d the log has length %d, but its message %d is %s, which was broadcast later, in op %d",
 			g.nodes.Names[n], m.heldIn, m.held, seq, g.ids.Name(id), msg.op)
 	}
 	m.position = causal.Extend(m.position, int(id))
-	m.log, m.ops = append(m.log, id), append(m.ops, op.Index)
+	m.log, m.ops = append(m.log, id), append(m.ops, op)
 	m.seqs = append(m.seqs, seq)
 	m.position[id] = int32(len(m.log))
 	if msg.op < 0 {
@@ -334,9 +311,9 @@ func (g *group) deliver(op histories.Op, n, id int32, position []byte) {
 	}
 	switch g.o.Order {
 	case "fifo":
-		g.fifo(op.Index, n, id)
+		g.fifo(op, n, id)
 	case "causal":
-		g.causal(op.Index, n, id)
+		g.causal(op, n, id)
 	default:
 		return
 	}
@@ -347,14 +324,14 @@ func (g *group) deliver(op histories.Op, n, id int32, position []byte) {
 // must directly follow last, the position of the delivery before it. The argument before
 // is the index of the op with that delivery. A restart does not reset positions, as the
 // log is durable.
-func (g *group) checkNumber(op histories.Op, n, id int32, seq, last int64, before int) {
+func (g *group) checkNumber(op int, n, id int32, seq, last int64, before int) {
 	switch name := g.ids.Name(id); {
 	case seq > last+1:
-		g.Addf("order-gap", []int{before, op.Index}, "%s skipped a position of its log: op %d delivered message %d, and op %d delivered %s as message %d",
-			g.nodes.Names[n], before, last, op.Index, name, seq)
+		g.Addf("order-gap", []int{before, op}, "%s skipped a position of its log: op %d delivered message %d, and op %d delivered %s as message %d",
+			g.nodes.Names[n], before, last, op, name, seq)
 	case seq <= last:
-		g.Addf("total-order", []int{before, op.Index}, "%s went back in its log: op %d delivered message %d, and op %d delivered %s as message %d",
-			g.nodes.Names[n], before, last, op.Index, name, seq)
+		g.Addf("total-order", []int{before, op}, "%s went back in its log: op %d delivered message %d, and op %d delivered %s as message %d",
+			g.nodes.Names[n], before, last, op, name, seq)
 	}
 }
 

@@ -3,7 +3,6 @@ package chain
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -16,8 +15,9 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // Declarations returns the description of the checker chain: its name, options and kinds
@@ -84,6 +84,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := check{Findings: checker.Find(declare()), Options: o, h: h, byEpoch: map[uint64]int32{}, tail: number.NotNode, leases: leases.New(h)}
+		c.reader = reader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{})
 		if err := option.OneOf("reads", o.Reads, []string{"", "tail", "craq"}); err != nil {
 			return c.Unknown(err)
 		}
@@ -139,6 +140,7 @@ type check struct {
 	*checker.Findings
 	Options
 	h           histories.History
+	reader      *reader.Reader
 	nodes       number.Nodes
 	ops         number.Dictionary // numbers the updates
 	logs        []*log            // by the number of the node
@@ -185,21 +187,20 @@ func (e chainEpoch) moved(n int32, before chainEpoch) bool {
 func (c *check) readChains() error {
 	c.unrecorded = math.MaxUint64 // unless nodes tell of their logs
 	for i := range c.h.Len() {
-		if c.h.F(i) == "append" && !c.h.Process(i).Client() {
-			c.compared = c.compared || c.unrecorded > 0 && !jsontext.Null(jsontext.Field(c.h.Value(i), "f"))
-			c.unrecorded = 0
+		if c.unrecorded > 0 && c.h.F(i) == "append" && !c.h.Process(i).Client() {
+			first, _ := reader.As[record.ChainAppend](c.reader, i) // read reports the error
+			c.compared, c.unrecorded = first.F != "", 0
 		}
 		if c.h.F(i) != "chain" || c.nodes.Of(c.h.Process(i)) == number.NotNode {
 			continue
 		}
-		epoch, ok := jsontext.Integer(jsontext.Field(c.h.Value(i), "epoch"))
-		var chain []histories.Process
-		if err := json.Unmarshal(jsontext.Field(c.h.Value(i), "chain"), &chain); err != nil || !ok || epoch < 0 || chain == nil {
-			return records.Missing(c.h.At(i), "want an object with epoch, a whole number, and chain, a list of nodes")
+		v, err := reader.As[record.Chain](c.reader, i)
+		if err != nil {
+			return err
 		}
-		e := chainEpoch{epoch: uint64(epoch), record: i}
-		for _, who := range chain {
-			n := c.nodes.Of(who)
+		e := chainEpoch{epoch: v.Epoch, record: i}
+		for _, who := range v.Chain {
+			n := c.nodes.OfName(string(who))
 			if n == number.NotNode || slices.Contains(e.members, n) {
 				return records.Missing(c.h.At(i), "want a chain of different nodes")
 			}
@@ -209,7 +210,7 @@ func (c *check) readChains() error {
 			c.byEpoch[e.epoch] = int32(len(c.chains))
 			c.chains = append(c.chains, e)
 		} else if first := c.chains[k]; !slices.Equal(first.members, e.members) {
-			c.Addf("two-chains-in-epoch", []int{first.record, i}, "epoch %d has one chain in op %d and another in op %d", epoch, first.record, i)
+			c.Addf("two-chains-in-epoch", []int{first.record, i}, "epoch %d has one chain in op %d and another in op %d", e.epoch, first.record, i)
 		}
 	}
 	for n := range c.nodes.Names {
@@ -245,127 +246,86 @@ func (c *check) read(ctx context.Context) error {
 			continue
 		}
 		m := c.logOf(n)
-		f := c.h.F(i)
-		switch f {
-		case histories.CrashRecord, histories.RestartRecord:
+		if f := c.h.F(i); f == histories.CrashRecord || f == histories.RestartRecord {
 			m.down = f == histories.CrashRecord
 			m.interrupted, m.crashed = i+1, i+1
 			c.leases.Crash(n)
 			if !m.down {
 				c.leases.Restart(i, n)
 			}
-		case "lease":
-			if err := c.lease(i, n); err != nil {
-				return err
-			}
-		case "chain":
-			if epoch, _ := jsontext.Integer(jsontext.Field(c.h.Value(i), "epoch")); epoch >= 0 {
-				c.checkEpoch(i, n, uint64(epoch))
-			}
+		}
+		v, err := c.reader.Read(i)
+		if err != nil {
+			return err
+		}
+		switch v := v.(type) {
+		case *record.ChainLease:
+			err = c.lease(i, n, v.Epoch, v.Left)
+		case *record.Chain:
+			c.checkEpoch(i, n, v.Epoch)
 			if next < len(c.chains) && c.chains[next].record == i {
 				c.waited(n, next)
 				c.startEpoch(next)
 				next++
 			}
-		case "append", "snapshot", "answer":
-			if err := c.readRecord(i, n, f); err != nil {
-				return err
-			}
+		case *record.ChainSnapshot:
+			c.onSnapshot(i, n, v)
+		case *record.ChainAppend:
+			c.onAppend(i, n, v)
+		case *record.ChainAnswer:
+			err = c.onAnswer(i, n, v)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// readRecord reads record i of node n. Its kind f is append for a new entry of the node's
-// log, snapshot for a copy of another log, or answer for an answer to a client.
-func (c *check) readRecord(i int, n int32, f string) error {
-	value := fieldsOf(c.h.Value(i))
-	epoch, ok := jsontext.Integer(value.epoch)
-	if !ok || epoch < 0 {
-		return records.Missing(c.h.At(i), "want an object with a whole number as epoch")
+// onSnapshot processes record i, by which node n replaces its log with a copy of another.
+func (c *check) onSnapshot(i int, n int32, v *record.ChainSnapshot) {
+	m := c.logs[n]
+	m.epochs = records.Further(m.epochs, i, v.Epoch)
+	c.checkEpoch(i, n, v.Epoch)
+	if m.tailEpoch > 0 && c.Reads == "craq" {
+		was := *m
+		c.formerTails = append(c.formerTails, &was)
 	}
-	c.logOf(n).epochs = records.Further(c.logOf(n).epochs, i, uint64(epoch))
-	if f != "answer" {
-		c.checkEpoch(i, n, uint64(epoch))
+	m.reset(i, v.Epoch, uint64(v.Seqs))
+	m.unrecorded = max(m.unrecorded, c.unrecorded)
+}
+
+// onAppend processes record i, by which node n adds an entry to its log.
+func (c *check) onAppend(i int, n int32, v *record.ChainAppend) {
+	m := c.logs[n]
+	m.epochs = records.Further(m.epochs, i, v.Epoch)
+	c.checkEpoch(i, n, v.Epoch)
+	in, known := c.byEpoch[v.Epoch]
+	if !known {
+		m.interrupted = i + 1
+		c.unknownEpoch(i)
+		return
 	}
-	if f == "snapshot" {
-		seqs, ok := jsontext.Integer(value.seqs)
-		if !ok || seqs < 0 {
-			return records.Missing(c.h.At(i), "want an object with seqs, how many updates the copy has")
-		}
-		m := c.logOf(n)
-		if m.tailEpoch > 0 && c.Reads == "craq" {
-			was := *m
-			c.formerTails = append(c.formerTails, &was)
-		}
-		m.reset(i, uint64(epoch), uint64(seqs))
-		m.unrecorded = max(m.unrecorded, c.unrecorded)
-		return nil
-	}
-	in, known := c.byEpoch[uint64(epoch)]
-	if f == "append" {
-		seq, ok := jsontext.Integer(value.seq)
-		if !ok || seq < 1 || jsontext.Null(value.op) {
-			return records.Missing(c.h.At(i), "want an object with op and seq, which counts from 1")
-		}
-		if !known {
-			c.logOf(n).interrupted = i + 1
-			c.unknownEpoch(i)
-			return nil
-		}
-		op := c.ops.Of(value.op)
-		c.identify(i, op, value)
-		c.append(i, n, in, uint64(seq), op)
-		return nil
-	}
+	op := c.ops.Of([]byte(v.Op))
+	c.identify(i, op, v)
+	c.append(i, n, in, uint64(v.Seq), op)
+}
+
+// onAnswer processes record i, by which node n answers a client.
+func (c *check) onAnswer(i int, n int32, v *record.ChainAnswer) error {
+	c.logs[n].epochs = records.Further(c.logs[n].epochs, i, v.Epoch)
+	in, known := c.byEpoch[v.Epoch]
 	if !known {
 		c.unknownEpoch(i)
 		return nil
 	}
 	a := answer{op: i, requested: i, node: n, chain: in}
-	if !jsontext.Null(value.inv) {
-		inv, ok := jsontext.Integer(value.inv)
-		if !ok || inv < 0 || inv > int64(i) {
+	if v.Inv != nil {
+		if a.requested = *v.Inv; a.requested < 0 || a.requested > i {
 			return records.Missing(c.h.At(i), "want inv to be an op before this one")
 		}
-		a.requested = int(inv)
 	}
-	return c.judgeAnswer(a, value.op, value.seq)
-}
-
-// fields are the JSON texts in a record append, snapshot or answer. Missing ones are nil.
-type fields struct{ epoch, seq, seqs, op, inv, f, key, value []byte }
-
-// fieldsOf returns the fields of a record's value.
-func fieldsOf(value []byte) (r fields) {
-	jsontext.Members(value, func(name, text []byte) bool {
-		var field *[]byte
-		switch string(name) {
-		case "epoch":
-			field = &r.epoch
-		case "seq":
-			field = &r.seq
-		case "seqs":
-			field = &r.seqs
-		case "op":
-			field = &r.op
-		case "inv":
-			field = &r.inv
-		case "f":
-			field = &r.f
-		case "key":
-			field = &r.key
-		case "value":
-			field = &r.value
-		default:
-			return true
-		}
-		if *field == nil {
-			*field = text
-		}
-		return true
-	})
-	return r
+	return c.judgeAnswer(a, c.reader.Text("op"), c.reader.Text("seq"))
 }
 
 // unknownEpoch notes that op i names an epoch, but that no record says which chain the
@@ -499,7 +459,7 @@ func (c *check) compare(i int, e chainEpoch, predecessor, n int32) {
 	if p.replaced(e, false) {
 		return
 	}
-	peer := peer{predecessor, p.copied}
+	peer := peer{int(predecessor), p.copied}
 	done := m.compared[peer]
 	m.compared[peer] = len(m.positions)
 	todo := m.positions[done:]

@@ -3,11 +3,11 @@ package chain
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 // identity has what updates and log positions stand for. An update is committed once the tail
@@ -62,14 +62,14 @@ func (c *check) invoked(i int) {
 
 // identify notes which request the update op is for, if append record i shows it. The argument
 // shown has the fields of the record.
-func (c *check) identify(i int, op int32, shown fields) {
+func (c *check) identify(i int, op int32, shown *record.ChainAppend) {
 	if c.first.Get(uint64(op)) == 0 {
 		c.first.Put(uint64(op), i+1)
 	}
-	if jsontext.Null(shown.f) {
+	if shown.F == "" {
 		return
 	}
-	r := c.request(display.Name(string(shown.f)), shown.key, shown.value) + 1
+	r := c.request(shown.F, shown.Key, shown.Value) + 1
 	switch was := c.requestOf.Get(uint64(op)); was {
 	case 0:
 		c.requestOf.Put(uint64(op), r)

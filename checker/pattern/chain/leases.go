@@ -4,19 +4,13 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/leases"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
 )
 
 // lease reads record i, by which node n tells of its lease. It reports a lease that the
 // node has although a chain without it has begun.
-func (c *check) lease(i int, n int32) error {
-	epoch, ok := jsontext.Integer(jsontext.Field(c.h.Value(i), "epoch"))
-	if !ok || epoch < 0 {
-		return records.Missing(c.h.At(i), "want an object with a whole number as epoch")
-	}
-	by, err := c.leases.Read(i, n, uint64(epoch))
+func (c *check) lease(i int, n int32, epoch uint64, left string) error {
+	by, err := c.leases.Read(i, n, epoch, left)
 	if err != nil || by < 0 || !leases.Comparable(c.h) {
 		return err
 	}

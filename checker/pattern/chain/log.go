@@ -41,7 +41,7 @@ type entry struct {
 // were compared with it. If the predecessor replaces its log by a copy of another one,
 // the copy is another peer.
 type peer struct {
-	node   int32
+	node   int // as wide as copied, since a key without padding is hashed faster
 	copied int // 1 + index of the snapshot record with which the log began, or 0
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
@@ -161,11 +160,11 @@ type site struct {
 type final struct{ op, begin int }
 
 // txn returns the transaction with that name.
-func (c *check) txn(name []byte) *transaction {
-	t := c.byName[string(name)]
+func (c *check) txn(name string) *transaction {
+	t := c.byName[name]
 	if t == nil {
-		t = &transaction{name: display.Name(string(name)), begin: -1, coordinator: number.NotNode, commit: -1, abort: -1, told: -1}
-		c.byName[string(name)] = t
+		t = &transaction{name: name, begin: -1, coordinator: number.NotNode, commit: -1, abort: -1, told: -1}
+		c.byName[name] = t
 		c.txns = append(c.txns, t)
 	}
 	return t

@@ -14,9 +14,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// record returns an op by which a node records something about tx. The argument more has
+// logged returns an op by which a node records something about tx. The argument more has
 // further fields of the value, such as `"vote":"yes"`.
-func record(node, f, tx, more string) histories.Op {
+func logged(node, f, tx, more string) histories.Op {
 	return histories.Op{Process: histories.Named(node), Type: histories.Info, F: f, Value: checkertest.Raw(`{"tx":%q%s}`, tx, more)}
 }
 
@@ -26,7 +26,7 @@ func transactionOps(r *rand.Rand, number int) (ops []histories.Op) {
 	tx := fmt.Sprint("t", number)
 	members := nodes[1 : 2+r.IntN(3)]
 	list, _ := json.Marshal(members)
-	ops = append(ops, record("c", "begin", tx, `,"participants":`+string(list)))
+	ops = append(ops, logged("c", "begin", tx, `,"participants":`+string(list)))
 	votes := map[string]string{}
 	keys := map[string]string{}
 	decision, writes := "commit", false
@@ -38,9 +38,9 @@ func transactionOps(r *rand.Rand, number int) (ops []histories.Op) {
 			field = "shared"
 		}
 		if r.IntN(3) == 0 {
-			ops = append(ops, record(n, "wait", tx, fmt.Sprintf(`,"for":"t%d"`, (number+1+r.IntN(2))%3)))
+			ops = append(ops, logged(n, "wait", tx, fmt.Sprintf(`,"for":"t%d"`, (number+1+r.IntN(2))%3)))
 		}
-		ops = append(ops, record(n, "locked", tx, fmt.Sprintf(`,%q:%s`, field, key)), record(n, "vote", tx, fmt.Sprintf(`,"vote":%q`, vote)))
+		ops = append(ops, logged(n, "locked", tx, fmt.Sprintf(`,%q:%s`, field, key)), logged(n, "vote", tx, fmt.Sprintf(`,"vote":%q`, vote)))
 		if votes[n], keys[n] = vote, key; vote == "no" {
 			decision = "abort"
 		}
@@ -51,16 +51,16 @@ func transactionOps(r *rand.Rand, number int) (ops []histories.Op) {
 		answer.Type = histories.Fail
 	}
 	if writes || decision == "abort" {
-		ops = append(ops, record("c", "decide", tx, fmt.Sprintf(`,"decision":%q`, decision)))
+		ops = append(ops, logged("c", "decide", tx, fmt.Sprintf(`,"decision":%q`, decision)))
 	}
 	ops = append(ops, answer)
 	for _, n := range members {
 		if votes[n] != "yes" {
 			continue
 		}
-		ops = append(ops, record(n, "decide", tx, fmt.Sprintf(`,"decision":%q`, decision)))
+		ops = append(ops, logged(n, "decide", tx, fmt.Sprintf(`,"decision":%q`, decision)))
 		if decision == "commit" {
-			ops = append(ops, record(n, "apply", tx, `,"keys":`+keys[n]))
+			ops = append(ops, logged(n, "apply", tx, `,"keys":`+keys[n]))
 		}
 	}
 	return ops
@@ -140,7 +140,7 @@ func randomRun(r *rand.Rand, mistakes int) (ops []histories.Op) {
 	}
 	if len(open) > 1 && r.IntN(20) == 0 { // each begins and waits for the next, which chance seldom brings about
 		for i := range open {
-			ops = append(ops, open[i][0], record("p1", "wait", fmt.Sprint("t", i), fmt.Sprintf(`,"for":"t%d"`, (i+1)%len(open))))
+			ops = append(ops, open[i][0], logged("p1", "wait", fmt.Sprint("t", i), fmt.Sprintf(`,"for":"t%d"`, (i+1)%len(open))))
 			open[i] = open[i][1:]
 		}
 	}

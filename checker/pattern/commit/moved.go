@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -18,30 +20,34 @@ type placement struct {
 	since  map[int]int    // by participant: the last record own of its shards, if it has them all
 }
 
-// placementsOf returns the maps in h, in order, as far as they concern the given keys.
+// placementsOf returns the maps in h, in order, as far as they concern the given keys. It skips
+// malformed records, which the checker partitioning reports.
 func placementsOf(h histories.History, nodes []string, keys map[string]int) (all []placement) {
 	type shard struct {
 		Shard string
-		Epoch int64
+		Epoch uint64
 	}
-	owned := map[shard]int{}
+	in, owned := reader.New(h, record.ShardOwn{}, record.ShardMap{}), map[shard]int{}
 	for i := range h.Len() {
-		if s := (shard{}); h.F(i) == "own" && json.Unmarshal(h.Value(i), &s) == nil {
-			owned[s] = i
+		v, err := in.Read(i)
+		if own, ok := v.(*record.ShardOwn); ok && err == nil {
+			owned[shard{own.Shard, own.Epoch}] = i
 		}
 	}
+records:
 	for i := range h.Len() {
-		var m struct {
-			Epoch  int64
-			Assign map[string]string
-			Ranges map[string][2]*uint64
-		}
-		if h.F(i) != "map" || json.Unmarshal(h.Value(i), &m) != nil {
+		v, err := in.Read(i)
+		m, ok := v.(*record.ShardMap)
+		if !ok || err != nil {
 			continue
 		}
 		p := placement{op: i, keeper: slices.Index(nodes, h.Process(i).String()), owners: map[string]int{}, since: map[int]int{}}
-		for name, r := range m.Ranges { // the order makes no difference
-			owner := slices.Index(nodes, m.Assign[name])
+		for name, bounds := range m.Ranges { // the order makes no difference
+			var r [2]*uint64
+			if json.Unmarshal(bounds, &r) != nil {
+				continue records
+			}
+			owner := slices.Index(nodes, string(m.Assign[name]))
 			at, ok := owned[shard{name, m.Epoch}]
 			if !ok {
 				at = h.Len()

@@ -6,7 +6,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // checkProgress reports transactions that stay unfinished for too long at a node in contact with
@@ -36,17 +37,21 @@ func (c *check) checkProgress() {
 
 	// A late message or a restart can bring back a finished transaction. So the time for which a
 	// transaction has blocked others counts from its latest record, and from the latest crash.
+	in := reader.New(c.h, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{})
 	latest := map[part]int{}
 	for i := range c.h.Len() {
 		n := c.nodes.Of(c.h.Process(i))
-		switch f := c.h.F(i); {
-		case n == number.NotNode:
-		case f == "wait" || f == "locked" || f == "vote":
-			latest[part{c.txn(jsontext.Field(c.h.Value(i), "tx")), n}] = i
-			if f != "wait" {
-				continue
-			}
-			blocker := part{c.txn(jsontext.Field(c.h.Value(i), "for")), n}
+		if n == number.NotNode {
+			continue
+		}
+		switch v, _ := in.Read(i); v := v.(type) { // read has found no error
+		case *record.CommitLocked:
+			latest[part{c.txn(v.Tx), n}] = i
+		case *record.CommitVote:
+			latest[part{c.txn(v.Tx), n}] = i
+		case *record.CommitWait:
+			latest[part{c.txn(v.Tx), n}] = i
+			blocker := part{c.txn(v.For), n}
 			if since, known := latest[blocker]; known {
 				crash, _ := c.line.CrashAt(c.nodes.Names[n], i)
 				judge(blocker, max(since, crash.From), i, "kept the locks of")

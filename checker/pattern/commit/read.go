@@ -2,20 +2,21 @@ package commit
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // read collects the records of the nodes and the answers to clients. It reports nodes that
 // contradict themselves, and locks that were released too early.
 func (c *check) read(ctx context.Context) error {
+	in := reader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{})
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -29,20 +30,14 @@ func (c *check) read(ctx context.Context) error {
 			continue
 		}
 		s := c.site(n)
-		switch f := c.h.F(i); f {
-		case histories.CrashRecord, histories.RestartRecord:
+		if f := c.h.F(i); f == histories.CrashRecord || f == histories.RestartRecord {
 			for _, m := range s.waiting {
 				m.waits = nil
 			}
 			s.waiting = nil
-		case "begin", "wait", "locked", "vote", "decide", "apply":
-			name := jsontext.Field(c.h.Value(i), "tx")
-			if jsontext.Null(name) {
-				return records.Missing(c.h.At(i), "want an object with tx, the name of a transaction")
-			}
-			if err := c.readRecord(i, n, f, c.txn(name)); err != nil {
-				return err
-			}
+		}
+		if err := c.readRecord(in, i, n); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -73,7 +68,7 @@ func (c *check) readAnswer(i int) {
 	if jsontext.Null(name) {
 		return
 	}
-	t := c.txn(name)
+	t := c.txn(string(reader.Name(name)))
 	if t.told >= 0 {
 		c.Addf("id-reused", []int{t.told, i}, "op %d and op %d are answers to different operations, but both name the transaction %s", t.told, i, t.name)
 		return
@@ -81,44 +76,35 @@ func (c *check) readAnswer(i int) {
 	t.told = i
 }
 
-// readRecord reads record i of node n about t. Its kind is f.
-func (c *check) readRecord(i int, n int32, f string, t *transaction) error {
-	switch f {
-	case "begin":
-		return c.readBegin(i, n, t)
-	case "wait":
-		other := jsontext.Field(c.h.Value(i), "for")
-		if jsontext.Null(other) {
-			return records.Missing(c.h.At(i), "want the field for to be the name of another transaction")
-		}
-		c.wait(i, n, t, c.txn(other))
-	case "locked":
-		return c.readLocks(i, n, t)
-	case "vote":
-		vote := display.Name(string(jsontext.Field(c.h.Value(i), "vote")))
-		if !slices.Contains([]string{"yes", "no", "read-only"}, vote) {
-			return records.Missing(c.h.At(i), "want the field vote to be yes, no or read-only")
-		}
-		c.vote(i, n, t, vote)
-	case "decide":
-		decision := display.Name(string(jsontext.Field(c.h.Value(i), "decision")))
-		if decision != "commit" && decision != "abort" {
-			return records.Missing(c.h.At(i), "want the field decision to be commit or abort")
-		}
-		c.decide(i, n, t, decision == "commit")
-	case "apply":
+// readRecord reads op i of node n, if it is a record about a transaction.
+func (c *check) readRecord(in *reader.Reader, i int, n int32) error {
+	v, err := in.Read(i)
+	if err != nil {
+		return err
+	}
+	switch v := v.(type) {
+	case *record.CommitBegin:
+		return c.readBegin(i, n, v)
+	case *record.CommitWait:
+		c.wait(i, n, c.txn(v.Tx), c.txn(v.For))
+	case *record.CommitLocked:
+		return c.readLocks(i, n, v)
+	case *record.CommitVote:
+		c.vote(i, n, c.txn(v.Tx), v.Vote)
+	case *record.CommitDecide:
+		c.decide(i, n, c.txn(v.Tx), v.Decision == "commit")
+	case *record.CommitApply:
 		c.applies = true
-		if m := t.member(n); m.applied < 0 {
-			m.applied = i
-			m.unchanged = missing(m.keys, jsontext.Field(c.h.Value(i), "keys"))
+		if m := c.txn(v.Tx).member(n); m.applied < 0 {
+			m.applied, m.unchanged = i, missing(m.keys, v.Keys)
 		}
 	}
 	return nil
 }
 
-func (c *check) readBegin(i int, n int32, t *transaction) error {
-	var names []histories.Process
-	if err := json.Unmarshal(jsontext.Field(c.h.Value(i), "participants"), &names); err != nil || len(names) == 0 {
+func (c *check) readBegin(i int, n int32, v *record.CommitBegin) error {
+	t := c.txn(v.Tx)
+	if len(v.Participants) == 0 {
 		return records.Missing(c.h.At(i), "want the field participants to be a list of nodes")
 	}
 	if t.begin >= 0 {
@@ -126,8 +112,8 @@ func (c *check) readBegin(i int, n int32, t *transaction) error {
 		return nil
 	}
 	t.begin, t.coordinator = i, n
-	for _, p := range names {
-		k := c.nodes.Of(p)
+	for _, p := range v.Participants {
+		k := c.nodes.OfName(string(p))
 		if k == number.NotNode {
 			return records.Missing(c.h.At(i), "want the field participants to be a list of nodes")
 		}
@@ -136,21 +122,19 @@ func (c *check) readBegin(i int, n int32, t *transaction) error {
 	return nil
 }
 
-// readLocks reads the record of locks that t has got at node n. If they conflict with those
+// readLocks reads the record of locks that a transaction has got at node n. If they conflict with those
 // of a prepared transaction, the node has released these before it knew the decision.
-func (c *check) readLocks(i int, n int32, t *transaction) error {
+func (c *check) readLocks(i int, n int32, v *record.CommitLocked) error {
+	t := c.txn(v.Tx)
 	m := t.member(n)
 	m.participant, m.waits = true, nil
 	if m.keys == nil {
 		m.keys = map[string]bool{}
 	}
-	listed := false
-	for field, exclusive := range map[string]bool{"keys": true, "shared": false} { // the order makes no difference
-		listed = jsontext.Elements(jsontext.Field(c.h.Value(i), field), func(key []byte) {
-			m.keys[string(key)] = m.keys[string(key)] || exclusive
-		}) || listed
+	for k, key := range append(v.Keys, v.Shared...) {
+		m.keys[key] = m.keys[key] || k < len(v.Keys)
 	}
-	if !listed {
+	if v.Keys == nil && v.Shared == nil {
 		return records.Missing(c.h.At(i), "want the field keys or shared to be a list of locked objects")
 	}
 	for _, other := range c.site(n).prepared {
@@ -172,19 +156,19 @@ func conflict(a, b map[string]bool) (first string, found bool) {
 			first, found = key, true
 		}
 	}
-	return display.Name(first), found
+	return first, found
 }
 
 // missing returns an object that is locked exclusively, but that the list changed lacks. The
 // result is "" if there is none, or no list.
-func missing(locked map[string]bool, changed []byte) string {
-	has := map[string]bool{}
-	if !jsontext.Elements(changed, func(key []byte) { has[string(key)] = true }) {
+func missing(locked map[string]bool, changed []string) string {
+	if changed == nil {
 		return ""
 	}
+	slices.Sort(changed)
 	for _, key := range slices.Sorted(maps.Keys(locked)) {
-		if locked[key] && !has[key] {
-			return display.Name(key)
+		if _, has := slices.BinarySearch(changed, key); locked[key] && !has {
+			return key
 		}
 	}
 	return ""

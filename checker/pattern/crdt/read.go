@@ -15,6 +15,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -195,11 +197,15 @@ func readObjects(f *checker.Findings, h histories.History, o Options, end checke
 			return nil, err
 		}
 	}
-	recorded := recordedUpdates(h)
+	in := reader.New(h, record.CRDTUpdate{})
+	recorded, err := recordedUpdates(h, in)
+	if err != nil {
+		return nil, err
+	}
 	for _, x := range all {
 		f.Key = x.key
-		x.checkRepeated(f, h, recorded)
-		if err := x.matchRecords(h, recorded); err != nil {
+		x.checkRepeated(f, h, in, recorded)
+		if err := x.matchRecords(h, in, recorded); err != nil {
 			return nil, err
 		}
 	}
@@ -253,18 +259,21 @@ type call struct{ node, f, value, key string }
 
 // recordedUpdates returns the indices of all records in which a replica describes an
 // update. They are grouped by the content of the update, with and without the node.
-func recordedUpdates(h histories.History) map[call][]int {
+func recordedUpdates(h histories.History, in *reader.Reader) (map[call][]int, error) {
 	recorded := map[call][]int{}
 	for i := range h.Len() {
-		if h.F(i) == "update" && !h.Process(i).Client() {
-			text := func(name string) string { return jsontext.Text(jsontext.Field(h.Value(i), name)) }
-			call := call{h.Process(i).String(), display.Name(text("f")), text("value"), text("key")}
+		v, err := in.Read(i)
+		if err != nil {
+			return nil, err
+		}
+		if u, ok := v.(*record.CRDTUpdate); ok {
+			call := call{h.Process(i).String(), u.F, jsontext.Text(u.Value), jsontext.Text(u.Key)}
 			recorded[call] = append(recorded[call], i)
 			call.node = ""
 			recorded[call] = append(recorded[call], i)
 		}
 	}
-	return recorded
+	return recorded, nil
 }
 
 // countRequest counts the update that op i requests.
@@ -277,7 +286,7 @@ func (x *object) countRequest(h histories.History, i int) {
 
 // checkRepeated reports the anomaly applied-twice if replicas accepted an update more often than
 // clients had requested it.
-func (x *object) checkRepeated(f *checker.Findings, h histories.History, recorded map[call][]int) {
+func (x *object) checkRepeated(f *checker.Findings, h histories.History, in *reader.Reader, recorded map[call][]int) {
 	for _, call := range x.requested {
 		n, accepted := x.requests[call], recorded[call]
 		if len(accepted) <= n {
@@ -285,8 +294,9 @@ func (x *object) checkRepeated(f *checker.Findings, h histories.History, recorde
 		}
 		dots := map[string]bool{}
 		accepted = slices.DeleteFunc(slices.Clone(accepted), func(i int) bool {
-			dot := jsontext.Text(jsontext.Field(h.Value(i), "dot"))
-			again := dots[dot] || jsontext.Null(json.RawMessage(dot))
+			pair := reader.Again[record.CRDTUpdate](in, i).Dot
+			dot := jsontext.Text(pair[0]) + " " + jsontext.Text(pair[1])
+			again := dots[dot] || pair[0] == nil
 			dots[dot] = true
 			return again
 		})
@@ -301,7 +311,7 @@ func (x *object) checkRepeated(f *checker.Findings, h histories.History, recorde
 // matchRecords looks for a replica's record of each update with unknown outcome, and
 // reads the update's fields from that record. If several updates have the same content,
 // any assignment gives the same verdict.
-func (x *object) matchRecords(h histories.History, recorded map[call][]int) error {
+func (x *object) matchRecords(h histories.History, in *reader.Reader, recorded map[call][]int) error {
 	known := map[causal.Dot]bool{}
 	for _, u := range x.updates {
 		known[u.dot] = true
@@ -311,11 +321,13 @@ func (x *object) matchRecords(h histories.History, recorded map[call][]int) erro
 		for !u.ok && !u.replayable && len(recorded[call]) > 0 {
 			i := recorded[call][0]
 			recorded[call] = recorded[call][1:]
-			field := func(name string) json.RawMessage { return jsontext.Field(h.Value(i), name) }
-			if d, ok := x.replicas.Dot(field("dot")); i < u.begin || ok && known[d] {
+			if _, err := in.Read(i); err != nil {
+				return err
+			}
+			if d, ok := x.replicas.Dot(in.Text("dot")); i < u.begin || ok && known[d] {
 				continue // record of an acknowledged or earlier update
 			}
-			if err := x.fields(u, i, field); err != nil {
+			if err := x.fields(u, i, in.Text); err != nil {
 				return err
 			}
 			u.end = i

@@ -10,6 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // A view has the versions of a key that one replica had at some moment. It comes from the
@@ -108,8 +110,8 @@ func (g *gossip) readRecords(ctx context.Context) error {
 // stateOf returns the key that record i of the history is about, and the number of the
 // replica that wrote it. The replicaState has what this replica had recorded about the
 // key before.
-func (g *gossip) stateOf(i int) (*key, *replicaState, int32) {
-	k, replica := g.key(jsontext.Field(g.h.Value(i), "key")), g.replicas.Of([]byte(g.h.Process(i).String()))
+func (g *gossip) stateOf(i int, name []byte) (*key, *replicaState, int32) {
+	k, replica := g.key(name), g.replicas.Of([]byte(g.h.Process(i).String()))
 	g.Key = k.name
 	return k, k.replica(replica), replica
 }
@@ -118,8 +120,12 @@ func (g *gossip) stateOf(i int) (*key, *replicaState, int32) {
 // of a key. It judges them by the earlier records of the replica. If final is set, the
 // record shows the state at the end of the history.
 func (g *gossip) readState(i int, final bool) error {
-	k, c, replica := g.stateOf(i)
-	v, err := g.parseView(k, i, replica, jsontext.Field(g.h.Value(i), "live"), jsontext.Field(g.h.Value(i), "covered"))
+	r, err := reader.As[record.GossipState](g.reader, i)
+	if err != nil {
+		return err
+	}
+	k, c, replica := g.stateOf(i, r.Key)
+	v, err := g.parseView(k, i, replica, r.Live, r.Covered)
 	if err != nil {
 		return err
 	}
@@ -142,10 +148,10 @@ func (g *gossip) readState(i int, final bool) error {
 // parseView parses the state of the key k that a replica recorded in op i. The argument
 // live is the list of the current versions, and covered identifies all updates that the
 // replica ever knew.
-func (g *gossip) parseView(k *key, i int, replica int32, live, covered json.RawMessage) (view, error) {
+func (g *gossip) parseView(k *key, i int, replica int32, live []record.Pair, covered json.RawMessage) (view, error) {
 	v := view{op: i, replica: replica, hasContext: !jsontext.Null(covered)}
 	var ok bool
-	if v.live, ok = g.replicas.Dots(live); !ok || v.live == nil {
+	if v.live, ok = g.dotsOf(live); !ok {
 		return v, records.Missing(g.h.At(i), "want an object with live, a list of dots, [replica, n]")
 	}
 	vector, ok := g.replicas.Vector(covered)
@@ -166,13 +172,28 @@ func (g *gossip) parseView(k *key, i int, replica int32, live, covered json.RawM
 	return v, nil
 }
 
+// dotsOf returns the dots in a record. It does not use Pair.Dot, which takes a malformed number for 0.
+func (g *gossip) dotsOf(pairs []record.Pair) (dots []causal.Dot, ok bool) {
+	dots = make([]causal.Dot, len(pairs))
+	for k, p := range pairs {
+		if dots[k], ok = g.replicas.DotOf(p[0], p[1]); !ok {
+			return nil, false
+		}
+	}
+	return dots, true
+}
+
 // readMarked reads record i of the history, in which a replica lists versions of a key.
 // If collected is set, they are deletes that it garbage-collected. Otherwise they are
 // deletes and deleted versions.
 func (g *gossip) readMarked(i int, collected bool) error {
-	k, c, replica := g.stateOf(i)
-	dots, ok := g.replicas.Dots(jsontext.Field(g.h.Value(i), "dots"))
-	if !ok || dots == nil {
+	r, err := reader.As[record.GossipTombstone](g.reader, i)
+	if err != nil {
+		return err
+	}
+	k, c, replica := g.stateOf(i, r.Key)
+	dots, ok := g.dotsOf(r.Dots)
+	if !ok {
 		return records.Missing(g.h.At(i), "want an object with dots, a list of [replica, n]")
 	}
 	for _, d := range dots {

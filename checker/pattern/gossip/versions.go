@@ -9,12 +9,12 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/checker/internal/causal"
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 // A version is the result of an update: a written value, or a delete.
@@ -111,20 +111,21 @@ func (v *version) effect() effect {
 // answers to clients.
 func (g *gossip) readUpdates(ctx context.Context) error {
 	for i := range g.h.Len() {
-		if g.h.F(i) != "update" || g.h.Process(i).Client() {
+		r, err := g.reader.Read(i)
+		if err != nil {
+			return err
+		}
+		u, ok := r.(*record.GossipUpdate)
+		if !ok {
 			continue
 		}
 		g.recordsUpdates = true
-		value := g.h.Value(i)
-		v := &version{op: i, acked: -1, deletes: display.Name(string(jsontext.Field(value, "f"))) == "delete", value: jsontext.Text(jsontext.Field(value, "value"))}
-		if op := jsontext.Field(value, "op"); !jsontext.Null(op) {
+		v := &version{op: i, acked: -1, deletes: u.F == "delete", value: jsontext.Text(u.Value)}
+		if op := g.reader.Text("op"); op != nil {
 			v.request, g.hasRequests = jsontext.Text(op), true
 		}
-		if err := g.addVersion(v, g.key(jsontext.Field(value, "key")), i, func(name string) json.RawMessage { return jsontext.Field(value, name) }); err != nil {
+		if err := g.addVersion(v, g.key(u.Key), i, g.reader.Text); err != nil {
 			return err
-		}
-		if v.N == 0 {
-			return records.Missing(g.h.At(i), "want an object with dot, [replica, n]")
 		}
 		v.key.recorded[v.value] = true
 	}

@@ -5,30 +5,19 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
 	"github.com/torture-harness/torture/internal/timeline"
 )
-
-// expire reads op i, by which the service forgets a key.
-func (c *history) expire(k *key, i int) error {
-	age := jsontext.Field(c.h.Value(i), "age")
-	if _, ok := jsontext.Integer(age); !ok && !jsontext.Null(age) {
-		return records.Missing(c.h.At(i), "want a whole number of nanoseconds as age")
-	}
-	k.expired, c.recorded = append(k.expired, i), true
-	return nil
-}
 
 // expiries judges how long the service remembered a key. It can measure this time wrongly, so that
 // its own field age only counts if it is too short.
 func (c *history) expiries(k *key) {
 	before := -1
 	for _, i := range k.expired {
-		age, told := jsontext.Integer(jsontext.Field(c.h.Value(i), "age"))
-		if told && age < int64(c.o.Retention) {
+		v, _ := c.reader.Read(i) // read has found no error
+		if age := v.(*record.TransferExpire).Age; c.reader.Has("age") && age < c.o.Retention {
 			c.With(keyIs(k.name)).
 				Addf("expired-early", []int{i}, "%s: the service forgot the key in op %d after %v, but must remember it for %v", display.Name(k.name), i, histories.Time(age), c.o.Retention)
 		} else if last := c.written(k, before, i); last >= 0 && c.soon(last, i) {

@@ -10,18 +10,21 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // history has what clients and nodes told, sorted by key.
 type history struct {
 	*checker.Findings
-	o     Options
-	h     histories.History
-	keys  map[string]*key
-	order []*key // the same, in the order of their first ops
-	reads []ledger
-	money []histories.Span // answered reads of all balances
+	o      Options
+	h      histories.History
+	reader *reader.Reader
+	keys   map[string]*key
+	order  []*key // the same, in the order of their first ops
+	reads  []ledger
+	money  []histories.Span // answered reads of all balances
 
 	requests int
 	recorded bool // the service records effects, or that it forgets keys
@@ -81,32 +84,27 @@ func (c *history) of(name []byte) *key {
 
 // read collects the ops that matter, by key.
 func (c *history) read(ctx context.Context) error {
+	c.reader = reader.New(c.h, record.TransferClaim{}, record.TransferExecute{}, record.TransferEffect{}, record.TransferExpire{})
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if c.h.Process(i).Client() {
+		v, err := c.reader.Read(i)
+		if err != nil {
+			return err
+		}
+		if v == nil {
 			continue
 		}
-		f := c.h.F(i)
-		if f != "claim" && f != "execute" && f != "effect" && f != "expire" {
-			continue
-		}
-		name := jsontext.Field(c.h.Value(i), "key")
-		if jsontext.Null(name) {
-			return records.Missing(c.h.At(i), "want an object with key, the idempotency key")
-		}
-		switch k := c.of(name); f {
-		case "claim":
+		switch k := c.of(c.reader.Text("key")); v.(type) {
+		case *record.TransferClaim:
 			k.claimed = append(k.claimed, i)
-		case "execute":
+		case *record.TransferExecute:
 			k.executed = append(k.executed, i)
-		case "effect":
+		case *record.TransferEffect:
 			k.done, c.recorded = append(k.done, i), true
-		case "expire":
-			if err := c.expire(k, i); err != nil {
-				return err
-			}
+		case *record.TransferExpire:
+			k.expired, c.recorded = append(k.expired, i), true
 		}
 	}
 	for s := range c.h.Spans() {

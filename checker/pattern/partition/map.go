@@ -2,7 +2,6 @@ package partition
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
@@ -17,6 +16,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // extent is the set of positions that belong to a shard. The position of a key is its
@@ -66,21 +67,18 @@ type shardMaps struct {
 
 // read adds the shard map in op i, by which a node recorded the owner of each shard.
 func (s *shardMaps) read(h histories.History, i int) error {
-	var v struct {
-		Epoch  *int64
-		Nodes  []histories.Process
-		Assign map[string]histories.Process
-		Ranges map[string]json.RawMessage
+	in := reader.New(h, record.ShardMap{})
+	r, err := in.Read(i)
+	if err != nil {
+		return err
 	}
-	if err := json.Unmarshal(h.Value(i), &v); err != nil || v.Assign == nil {
-		return records.Missing(h.At(i), "want an object with assign, the owner of each shard, and perhaps epoch, nodes and ranges")
-	}
+	v := r.(*record.ShardMap)
 	m := shardMap{by: i, epoch: -1, owner: map[int32]int32{}, extent: map[int32]extent{}}
-	if v.Epoch != nil {
-		m.epoch = *v.Epoch
+	if in.Has("epoch") {
+		m.epoch = int64(v.Epoch)
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.Assign)) {
-		n, shard := s.nodes.Of(v.Assign[name]), s.shards.Of([]byte(name))
+		n, shard := s.nodes.OfName(string(v.Assign[name])), s.shards.Of([]byte(name))
 		if n == number.NotNode {
 			return records.Missing(h.At(i), "want nodes as owners in assign")
 		}
@@ -101,7 +99,7 @@ func (s *shardMaps) read(h histories.History, i int) error {
 		s.assignSlots(&m)
 	}
 	for _, who := range v.Nodes {
-		n := s.nodes.Of(who)
+		n := s.nodes.OfName(string(who))
 		if n == number.NotNode {
 			return records.Missing(h.At(i), "want a list of nodes")
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // MovementOptions describe how data are divided, and how much of them may move.
@@ -96,6 +98,7 @@ func (m *movement) ring() bool { return m.o.Scheme == "" || m.o.Scheme == "ring"
 // own ranges of keys, it also reads which keys operations used. They show how much data a
 // range has.
 func (m *movement) read(h histories.History) error {
+	in := reader.New(h)
 	for i := range h.Len() {
 		client, f := h.Process(i).Client(), h.F(i)
 		if f == "map" && m.nodes.Of(h.Process(i)) != number.NotNode {
@@ -108,7 +111,8 @@ func (m *movement) read(h histories.History) error {
 		}
 		raw := h.Ext(i, "at")
 		if !client {
-			raw = jsontext.Field(h.Value(i), "at")
+			served, _ := reader.As[record.ShardServe](in, i) // only the position counts, which is checked below
+			raw = served.At
 		}
 		if at, ok := parsePosition(raw); ok && !jsontext.Null(raw) {
 			m.positions = append(m.positions, at)

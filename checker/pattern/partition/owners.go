@@ -66,11 +66,11 @@ func (p *check) newOwnership(i int, r ownerID) ownership {
 }
 
 // own processes record i, "own": a node starts serving a shard.
-func (p *check) own(i int, r ownerID) error {
+func (p *check) own(i int, r ownerID, bounds []byte) error {
 	c := p.newOwnership(i, r)
-	if raw := jsontext.Field(p.h.Value(i), "range"); !jsontext.Null(raw) {
+	if !jsontext.Null(bounds) {
 		var ok bool
-		if c.extent, ok = parseRange(raw); !ok {
+		if c.extent, ok = parseRange(bounds); !ok {
 			return records.Missing(p.h.At(i), "want range to be [from, to] with whole numbers, to excluded and null for no end")
 		}
 	}

@@ -4,7 +4,6 @@
 package partition
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"time"
@@ -17,6 +16,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -187,32 +188,31 @@ func (p *check) readOwnership(context.Context) error {
 			}
 		}
 	}
+	in := reader.New(p.h, record.ShardOwn{}, record.ShardRelease{}, record.ShardFinalKeys{})
 	for i := range p.h.Len() {
-		f := p.h.F(i)
-		if f != "own" && f != "release" && f != "final-keys" {
+		v, err := in.Read(i)
+		if v == nil || p.nodes.Of(p.h.Process(i)) == number.NotNode {
 			continue
 		}
-		n := p.nodes.Of(p.h.Process(i))
-		if n == number.NotNode {
-			continue
-		}
-		r, err := p.parseOwnerID(i, n, p.h.Value(i))
 		if err != nil {
 			return err
 		}
-		p.records = learn(p.records, n, i, r.epoch)
-		switch f {
-		case "own":
-			if err := p.own(i, r); err != nil {
-				return err
-			}
-		case "release":
+		var r ownerID
+		switch v := v.(type) {
+		case *record.ShardOwn:
+			r = p.ownerIn(i, v.Shard, v.Epoch)
+			err = p.own(i, r, v.Range)
+		case *record.ShardRelease:
+			r = p.ownerIn(i, v.Shard, v.Epoch)
 			p.release(i, r)
-		case "final-keys":
-			if err := p.onFinalKeys(i, r); err != nil {
-				return err
-			}
+		case *record.ShardFinalKeys:
+			r = p.ownerIn(i, v.Shard, v.Epoch)
+			p.onFinalKeys(i, r, v.Keys)
 		}
+		if err != nil {
+			return err
+		}
+		p.records = learn(p.records, r.node, i, r.epoch)
 	}
 	p.register(p.all)
 	p.exclusive()
@@ -222,20 +222,15 @@ func (p *check) readOwnership(context.Context) error {
 	return nil
 }
 
-// parseOwnerID returns the shard and the epoch in a record, together with n, the node
-// that wrote it. i is the index of the record, and value its content.
-func (p *check) parseOwnerID(i int, n int32, value []byte) (ownerID, error) {
-	shard := bytes.Trim(jsontext.Field(value, "shard"), `"`)
-	epoch, ok := jsontext.Integer(jsontext.Field(value, "epoch"))
-	if !ok || epoch < 0 || jsontext.Null(shard) {
-		return ownerID{}, records.Missing(p.h.At(i), "want an object with shard and a whole number as epoch")
-	}
-	return ownerID{n, p.shards.Of(shard), epoch}, nil
+// ownerIn returns the node of record i as the owner of a shard in an epoch.
+func (p *check) ownerIn(i int, shard string, epoch uint64) ownerID {
+	return ownerID{p.nodes.Of(p.h.Process(i)), p.shards.Of([]byte(shard)), int64(epoch)}
 }
 
 // checkServed judges each operation if the history shows which node did it. The answer to
 // the client can show it, or a serve record of the node.
 func (p *check) checkServed(ctx context.Context) error {
+	in := reader.New(p.h, record.ShardServe{})
 	for i := range p.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -246,20 +241,16 @@ func (p *check) checkServed(ctx context.Context) error {
 			}
 			continue
 		}
-		if p.h.F(i) != "serve" {
+		v, err := in.Read(i)
+		served, ok := v.(*record.ShardServe)
+		if !ok || p.nodes.Of(p.h.Process(i)) == number.NotNode {
 			continue
 		}
-		n := p.nodes.Of(p.h.Process(i))
-		if n == number.NotNode {
-			continue
-		}
-		value := p.h.Value(i)
-		r, err := p.parseOwnerID(i, n, value)
 		if err != nil {
 			return err
 		}
-		s := servedOp{op: i, since: i, ownerID: r}
-		if err := p.serve(s, jsontext.Field(value, "at"), jsontext.Field(value, "map")); err != nil {
+		s := servedOp{op: i, since: i, ownerID: p.ownerIn(i, served.Shard, served.Epoch)}
+		if err := p.serve(s, served.At, in.Text("map")); err != nil {
 			return err
 		}
 	}
@@ -293,7 +284,7 @@ func (p *check) onAnswer(i int) error {
 	if n == number.NotNode {
 		return fmt.Errorf("op %d (%s): the node that served it is missing: want node, or the field by", i, p.h.F(i))
 	}
-	s := servedOp{op: i, since: i, ownerID: ownerID{n, p.shards.Of(bytes.Trim(shard, `"`)), epoch}}
+	s := servedOp{op: i, since: i, ownerID: ownerID{n, p.shards.Of(reader.Name(shard)), epoch}}
 	if begin := p.h.Pair(i); begin >= 0 {
 		s.since = begin
 	}

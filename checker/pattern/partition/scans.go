@@ -3,6 +3,7 @@ package partition
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -21,14 +22,13 @@ type finalKeys struct {
 
 // onFinalKeys processes record i, by which a node lists all keys of a shard at the end.
 // The list replaces an earlier one of the same node and shard.
-func (p *check) onFinalKeys(i int, r ownerID) error {
+func (p *check) onFinalKeys(i int, r ownerID, keys []json.RawMessage) {
 	d := finalKeys{ownership: p.newOwnership(i, r)}
-	if !jsontext.Elements(jsontext.Field(p.h.Value(i), "keys"), func(e []byte) { d.keys = append(d.keys, p.keys.of([]byte(jsontext.Text(e)))) }) {
-		return records.Missing(p.h.At(i), "want keys, a list")
+	for _, key := range keys {
+		d.keys = append(d.keys, p.keys.of([]byte(jsontext.Text(key))))
 	}
 	p.finals = slices.DeleteFunc(p.finals, func(o finalKeys) bool { return o.node == r.node && o.shard == r.shard })
 	p.finals = append(p.finals, d)
-	return nil
 }
 
 // dropFinalKeys drops the lists of final keys of all shards that overlap c, an ownership

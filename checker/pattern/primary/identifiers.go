@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // identifiers has the first use of each identifier, to find those that stand for two
@@ -50,7 +51,7 @@ func (p *check) reusedName(i int, n int32, op int32) {
 		p.ids.appended.Put(uint64(op), i+1)
 		return
 	}
-	was, now := jsontext.Field(p.h.Value(by), "does"), jsontext.Field(p.h.Value(i), "does")
+	was, now := reader.Again[appendRecord](p.reader, by).Does, reader.Again[appendRecord](p.reader, i).Does
 	if !jsontext.Null(was) && !jsontext.Null(now) && !bytes.Equal(was, now) {
 		meant, _ := effects(was)
 		means, _ := effects(now)
@@ -65,7 +66,7 @@ func (p *check) reusedAck(i int) {
 	if jsontext.Null(name) {
 		return
 	}
-	op := uint64(p.ops.Of(name))
+	op := uint64(p.ops.Of(reader.Name(name)))
 	by := p.ids.acked.Get(op) - 1
 	if by < 0 {
 		p.ids.acked.Put(op, i+1)

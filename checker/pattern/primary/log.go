@@ -2,13 +2,15 @@ package primary
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // replicaLog is the log of one node and the node's state, as its records show them.
@@ -86,6 +88,18 @@ type finalLog struct {
 	hash []byte // hash of the log, if it was recorded without ops
 }
 
+// appendRecord keeps the effects as text. The checker parses them itself, so that it does not rely
+// on the nodes' idea of an effect.
+type appendRecord struct {
+	record.PrimaryAppend
+	Does json.RawMessage `json:"does" want:"optional"`
+}
+
+// rtruncateRecord is a truncate record under its other name.
+type rtruncateRecord record.PrimaryTruncate
+
+func (rtruncateRecord) Name() string { return "rtruncate" }
+
 // read processes the records by which nodes report changes of their logs. It judges each
 // answer to a client by the records before it.
 func (p *check) read(ctx context.Context) error {
@@ -122,45 +136,39 @@ func (p *check) read(ctx context.Context) error {
 			log.roles = append(log.roles, role{i, log.primary, p.term(i)})
 			p.backToTerm(i, n, log)
 			log.otherRole = !slices.Contains([]string{"", "primary", "replica"}, p.role(i))
-		case "append", "apply":
+		}
+		v, err := p.reader.Read(i)
+		if err != nil {
+			return err
+		}
+		switch v := v.(type) {
+		case *appendRecord:
+			err = p.onEntry(i, n, log, uint64(v.Idx), v.Op, v)
+		case *record.PrimaryApply:
+			err = p.onEntry(i, n, log, uint64(v.Idx), v.Op, nil)
+		case *record.PrimaryTruncate:
+			p.truncate(i, log, uint64(v.Idx))
+		case *rtruncateRecord:
+			p.truncate(i, log, uint64(v.Idx))
+		case *record.PrimaryHeld:
 			log.actsInTerm(i)
-			if err := p.onEntry(i, n, log); err != nil {
-				return err
-			}
-		case "truncate", "rtruncate":
-			idx, ok := jsontext.Integer(jsontext.Field(p.h.Value(i), "idx"))
-			if !ok || idx < 0 {
-				return records.Missing(p.h.At(i), "want an object with the idx to cut after")
-			}
-			p.truncate(i, log, uint64(idx))
-		case "held":
-			idx, ok := jsontext.Integer(jsontext.Field(p.h.Value(i), "idx"))
-			if !ok || idx < 0 {
-				return records.Missing(p.h.At(i), "want an object with the idx up to which the node has the log on disk")
-			}
-			log.actsInTerm(i)
-			p.onHeld(i, n, log, uint64(idx))
-		case "final-log":
-			if err := p.onFinalLog(i, n, log); err != nil {
-				return err
-			}
+			p.onHeld(i, n, log, uint64(v.Idx))
+		case *record.PrimaryFinalLog:
+			err = p.onFinalLog(i, n, log, v)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 // onEntry processes record i, an append or apply record: node n puts a write into its
-// log.
-func (p *check) onEntry(i int, n int32, log *replicaLog) error {
-	value := p.h.Value(i)
-	at, ok := jsontext.Integer(jsontext.Field(value, "idx"))
-	name := jsontext.Field(value, "op")
-	if !ok || at < 1 || jsontext.Null(name) {
-		return records.Missing(p.h.At(i), "want an object with op, and with idx, which counts from 1")
-	}
+// log. For an apply record, appended is nil.
+func (p *check) onEntry(i int, n int32, log *replicaLog, idx uint64, name string, appended *appendRecord) error {
+	log.actsInTerm(i)
 	p.records++
-	idx, op, who := uint64(at), p.ops.Of(name), p.nodes.Names[n]
-	appends := p.h.F(i) == "append"
+	op, who, appends := p.ops.Of([]byte(name)), p.nodes.Names[n], appended != nil
 	if log.uncertain {
 		log.cut(i, idx-1)
 		log.uncertain = false
@@ -171,12 +179,12 @@ func (p *check) onEntry(i int, n int32, log *replicaLog) error {
 	}
 	if !appends {
 		p.sequence(i, n, log, idx, op)
-	} else if p.unannounced(i) {
-		p.becomesPrimary(i, n, log, p.term(i))
-		log.roles = append(log.roles, role{i, true, p.term(i)})
+	} else if p.unannounced(appended.Term) {
+		p.becomesPrimary(i, n, log, appended.Term)
+		log.roles = append(log.roles, role{i, true, appended.Term})
 	}
 	if by := log.held.Get(uint64(op)); by > 0 {
-		if was, _ := jsontext.Integer(jsontext.Field(p.h.Value(by-1), "idx")); log.entries.Get(uint64(was)).by == by {
+		if was := reader.Again[record.PrimaryApply](p.reader, by-1).Idx; log.entries.Get(uint64(was)).by == by {
 			p.Addf("applied-twice", []int{by - 1, i}, "op %d: %s put %s at log position %d. Its log has it at position %d already (op %d)", i, who, p.ops.Name(op), idx, was, by-1)
 		}
 	}
@@ -185,8 +193,8 @@ func (p *check) onEntry(i int, n int32, log *replicaLog) error {
 		p.Addf("durability-lost", []int{had.by - 1, i}, "op %d: %s put %s at log position %d. It had put %s there in op %d", i, who, p.ops.Name(op), idx, p.ops.Name(had.op), had.by-1)
 	}
 	switch {
-	case appends && p.wroteAsPrimary(i, n, log):
-		if !p.addToTerm(i, n, idx, op, log) {
+	case appends && p.wroteAsPrimary(appended.Term, n, log):
+		if !p.addToTerm(i, n, appended, op, log) {
 			return records.Missing(p.h.At(i), `want does to be a list of ["w", key, value] and ["append", key, value]`)
 		}
 		p.reusedName(i, n, op)
@@ -260,20 +268,17 @@ func (p *check) sequence(i int, n int32, log *replicaLog, idx uint64, op int32) 
 }
 
 // onFinalLog processes record i, by which a node lists its log at the end.
-func (p *check) onFinalLog(i int, n int32, log *replicaLog) error {
-	value := p.h.Value(i)
-	f := &finalLog{by: i, from: 1, hash: jsontext.Field(value, "hash")}
-	if from, ok := records.Optional(p.Findings, i, "from", jsontext.Field(value, "from")); ok && from > 0 {
-		f.from = uint64(from)
+func (p *check) onFinalLog(i int, n int32, log *replicaLog, v *record.PrimaryFinalLog) error {
+	f := &finalLog{by: i, from: uint64(max(1, v.From))}
+	for _, op := range v.Ops {
+		f.ops = append(f.ops, p.ops.Of([]byte(op)))
 	}
-	list := jsontext.Field(value, "ops")
-	if list == nil && f.hash == nil || list != nil && !jsontext.Elements(list, func(e []byte) { f.ops = append(f.ops, p.ops.Of(e)) }) {
-		return records.Missing(p.h.At(i), "want an object with ops, a list, or hash")
+	if v.Ops == nil {
+		if f.hash = p.reader.Text("hash"); f.hash == nil {
+			return records.Missing(p.h.At(i), "want an object with ops, a list, or hash")
+		}
 	}
-	if list != nil {
-		f.hash = nil
-	}
-	if list != nil && f.from+uint64(len(f.ops)) <= log.durable && !log.uncertain {
+	if v.Ops != nil && f.from+uint64(len(f.ops)) <= log.durable && !log.uncertain {
 		p.With(fact.AtEnd.Holds()).
 			Addf("durability-lost", []int{log.durableBy, i}, "op %d: the final log of %s ends at position %d. In op %[5]d, the node had it on disk up to position %[4]d",
 				i, p.nodes.Names[n], f.from+uint64(len(f.ops))-1, log.durable, log.durableBy)

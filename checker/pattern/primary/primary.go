@@ -13,6 +13,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -116,6 +118,7 @@ func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		p := check{
 			Findings: checker.Find(declare()), o: o, h: h, end: checker.EndingOf(h), ids: identifiers{leaders: map[uint64]leader{}}, ownCuts: map[int]bool{},
+			reader: reader.New(h, record.PrimaryApply{}, record.PrimaryHeld{}, appendRecord{}, record.PrimaryTruncate{}, rtruncateRecord{}, record.PrimaryFinalLog{}),
 		}
 		if err := option.OneOf("reads", o.Reads, []string{"", "primary", "replica", "strong"}); err != nil {
 			return p.Unknown(err)
@@ -178,6 +181,7 @@ type check struct {
 	*checker.Findings
 	o         Options
 	h         histories.History
+	reader    *reader.Reader
 	end       checker.Ending
 	nodes     number.Nodes
 	ops       number.Dictionary     // names of writes
@@ -214,11 +218,10 @@ func (p *check) findFirstPrimary() {
 	}
 }
 
-// unannounced reports whether append record i is the first sign of a new primary.
+// unannounced reports whether an append in a term is the first sign of a new primary.
 // Normally a record "promote" or "role" announces the primary of a term. Histories may
 // lack these records for all terms, or for the terms before the first announced one.
-func (p *check) unannounced(i int) bool {
-	term := p.term(i)
+func (p *check) unannounced(term uint64) bool {
 	return (p.first.Op == p.h.Len() || 0 < term && term < p.first.Index) && p.terms.byTerm[term] == nil
 }
 
@@ -227,7 +230,8 @@ func (p *check) promotes(i int) bool {
 	return p.h.F(i) == "promote" || p.role(i) == "primary"
 }
 
-// term returns the term that record i names, or 0.
+// term returns the term that record i names, or 0. The record is a promote or a role, which the
+// world writes and package record does not declare.
 func (p *check) term(i int) uint64 {
 	term, _ := records.Optional(p.Findings, i, "term", jsontext.Field(p.h.Value(i), "term"))
 	return uint64(term)

@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // checkProgress judges replication and failover while other nodes may be out of service.
@@ -47,8 +47,8 @@ func (p *check) checkShipping(t *progress.Timeline, members []int) {
 		}
 	}
 	for _, i := range appends {
-		primary, write := p.nodes.Of(p.h.Process(i)), p.ops.Of(jsontext.Field(p.h.Value(i), "op"))
-		idx, _ := jsontext.Integer(jsontext.Field(p.h.Value(i), "idx"))
+		v := reader.Again[appendRecord](p.reader, i)
+		primary, write, idx := p.nodes.Of(p.h.Process(i)), p.ops.Of([]byte(v.Op)), v.Idx
 		deposed := p.copies[primary].deposed(i, p.h.Len()-1)
 		members = slices.DeleteFunc(members, func(n int) bool { // a member is reported once
 			from, until := i, deposed

@@ -46,15 +46,14 @@ func (p *check) becomesPrimary(i int, n int32, log *replicaLog, term uint64) {
 	}
 }
 
-// wroteAsPrimary reports whether node n was the primary when it wrote the entry of append
-// record i. A write that a crash left unsynced is recorded once it is durable, which may
+// wroteAsPrimary reports whether node n was the primary when it wrote an entry of the
+// given term. A write that a crash left unsynced is recorded once it is durable, which may
 // be after the next start. The node may have another role then. So the record's term
 // counts until the node reports which part of its log is on disk.
-func (p *check) wroteAsPrimary(i int, n int32, log *replicaLog) bool {
+func (p *check) wroteAsPrimary(term uint64, n int32, log *replicaLog) bool {
 	if log.primary || !log.unsynced {
 		return log.primary
 	}
-	term := p.term(i)
 	leader, known := p.ids.leaders[term]
 	return term == 0 || known && leader.node == n
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // termLog is the entries that a primary appended in one term, on top of the log that it found.
@@ -33,11 +34,11 @@ type termLogs struct {
 	overwritten bool                   // a primary put two writes at one position in one term
 }
 
-// addToTerm notes that a primary appended the write with number op at log position idx,
-// in the term that record i names. ok is false if the record's list of effects is
+// addToTerm notes that a primary appended the write with number op at the log position and
+// in the term of v, which is record i. ok is false if the record's list of effects is
 // malformed.
-func (p *check) addToTerm(i int, n int32, idx uint64, op int32, log *replicaLog) (ok bool) {
-	term, all := p.term(i), &p.terms
+func (p *check) addToTerm(i int, n int32, v *appendRecord, op int32, log *replicaLog) (ok bool) {
+	idx, term, all := uint64(v.Idx), v.Term, &p.terms
 	r := all.byTerm[term]
 	if r == nil {
 		r = &termLog{term: term, first: idx}
@@ -63,12 +64,11 @@ func (p *check) addToTerm(i int, n int32, idx uint64, op int32, log *replicaLog)
 		}
 	}
 	all.byOp.Put(uint64(op), r)
-	does := jsontext.Field(p.h.Value(i), "does")
-	if jsontext.Null(does) {
+	if jsontext.Null(v.Does) {
 		return true
 	}
 	e := logEntry{by: i + 1, idx: idx, op: op}
-	e.does, ok = effects(does)
+	e.does, ok = effects(v.Does)
 	all.hasEffects, r.entries = true, append(r.entries, e)
 	return ok
 }
@@ -125,7 +125,7 @@ func (p *check) writeSurvives(end int) bool {
 	if len(p.terms.all) < 2 || jsontext.Null(name) {
 		return true
 	}
-	op := uint64(p.ops.Of(name))
+	op := uint64(p.ops.Of(reader.Name(name)))
 	r := p.terms.byOp.Get(op)
 	return r != nil && p.positions.Get(op)-1 <= r.surviving
 }

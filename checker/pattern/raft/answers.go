@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // answers judges the answers to clients and administrators by the entries that state
@@ -32,7 +33,7 @@ func (r *check) answers() error {
 			if place == nil {
 				place = r.places()
 			}
-			id := r.hash(op)
+			id := r.hash(string(reader.Name(op)))
 			idx, applied := place[id]
 			if e := r.applied[idx]; !applied || e.by > i {
 				r.Addf("early-ack", []int{i}, "op %d: %s acknowledged %s before any node had applied it", i, r.answering(i), display.Name(string(op)))
@@ -111,7 +112,7 @@ func (r *check) outcome(i int, op []byte, idx uint64) {
 	if e.does == 0 || e.does == r.effect([]byte(want)) {
 		return
 	}
-	does := jsontext.Field(r.h.Value(e.by-1), "does")
+	does := r.effectsOf(e.by - 1)
 	if sameJSON(does, []byte(want)) {
 		return
 	}

@@ -1,9 +1,6 @@
 package raft
 
-import (
-	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/internal/jsontext"
-)
+import "github.com/torture-harness/torture/internal/jsontext"
 
 // execution is the first execution of a log entry by a state machine.
 type execution struct {
@@ -21,7 +18,7 @@ type skip struct {
 // apply processes record i: the state machine of node n executes operation op, the log
 // entry with index idx. All nodes must execute the same entries in order, each once, with
 // the same effects.
-func (r *check) apply(i int, n int32, idx uint64, op, does []byte) {
+func (r *check) apply(i int, n int32, idx uint64, op string, does []byte) {
 	m := r.members[n]
 	r.advance(i, n, idx)
 	m.maxApplied = max(m.maxApplied, idx)
@@ -36,10 +33,10 @@ func (r *check) apply(i int, n int32, idx uint64, op, does []byte) {
 		r.first(i, n, idx, e, op, does)
 	case first.op != e.op:
 		r.Addf("state-machine-safety", []int{first.by - 1, i}, "op %d: %s applied %s as entry %d. %s had applied %s (op %d)",
-			i, r.name(n), display.Name(string(op)), idx, r.h.Process(first.by-1), r.opOf(first.by-1), first.by-1)
+			i, r.name(n), op, idx, r.h.Process(first.by-1), r.opOf(first.by-1), first.by-1)
 	case first.does != e.does && first.does != 0 && e.does != 0:
 		r.Addf("state-machine-safety", []int{first.by - 1, i}, "op %d: entry %d (%s) has the effects %s on %s. On %s it had %s (op %d)",
-			i, idx, display.Name(string(op)), does, r.name(n), r.h.Process(first.by-1), jsontext.Field(r.h.Value(first.by-1), "does"), first.by-1)
+			i, idx, op, does, r.name(n), r.h.Process(first.by-1), r.effectsOf(first.by-1), first.by-1)
 	}
 }
 
@@ -78,7 +75,7 @@ func (r *check) skips(by, i int, n int32, idx uint64) {
 // first processes the first execution of entry idx. A client that gets no answer may send
 // an operation again, so that several entries have it. Only the first of them may have
 // effects: the client may have learned from it that the operation failed.
-func (r *check) first(i int, n int32, idx uint64, e execution, op, does []byte) {
+func (r *check) first(i int, n int32, idx uint64, e execution, op string, does []byte) {
 	if s, known := r.skipped[idx]; known {
 		r.skips(i, s.by, s.node, idx)
 	}
@@ -98,15 +95,15 @@ func (r *check) first(i int, n int32, idx uint64, e execution, op, does []byte) 
 		if r.executed[e.op] = idx; tried {
 			by := r.applied[idle].by - 1
 			r.Addf("applied-twice", []int{by, i}, "op %d: %s applied %s as entry %d, with the effects %s. It had been executed before, without effect, as entry %d (op %d)",
-				i, r.name(n), display.Name(string(op)), idx, does, idle, by)
+				i, r.name(n), op, idx, does, idle, by)
 		}
 		return
 	}
 	old := r.applied[before]
 	if old.does == e.does {
-		r.Addf("applied-twice", []int{old.by - 1, i}, "op %d: %s applied %s as entry %d. It had taken effect as entry %d (op %d)", i, r.name(n), display.Name(string(op)), idx, before, old.by-1)
+		r.Addf("applied-twice", []int{old.by - 1, i}, "op %d: %s applied %s as entry %d. It had taken effect as entry %d (op %d)", i, r.name(n), op, idx, before, old.by-1)
 	} else {
 		r.Addf("id-reused", []int{old.by - 1, i}, "op %d: %s applied %s with the effects %s. In op %d the operation of this name had %s",
-			i, r.name(n), display.Name(string(op)), does, old.by-1, jsontext.Field(r.h.Value(old.by-1), "does"))
+			i, r.name(n), op, does, old.by-1, r.effectsOf(old.by-1))
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/elections"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -74,8 +75,8 @@ func (r *check) reportStragglers(healed int, bound time.Duration) {
 		if i >= healed || r.h.F(i) != "commit" {
 			continue
 		}
-		if idx, ok := jsontext.Integer(jsontext.Field(r.h.Value(i), "idx")); ok && uint64(idx) > committed {
-			committed, by = uint64(idx), i
+		if idx := reader.Again[record.RaftCommit](r.reader, i).Idx; idx > committed {
+			committed, by = idx, i
 		}
 	}
 	for _, n := range r.groups[len(r.groups)-1].members {

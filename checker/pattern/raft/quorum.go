@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
 )
 
 // place is the place of a log's last entry. Of two logs, the one with the greater place is
@@ -67,7 +64,7 @@ func (r *check) showTerm(i int, n int32, term uint64, does string) {
 // compareLogs reports a vote for a candidate whose log is less up to date than the log of
 // the voter n.
 func (r *check) compareLogs(i int, n int32, term uint64, who string) {
-	m, c := r.members[n], r.nodes.Named(display.Name(who))
+	m, c := r.members[n], r.nodes.Named(who)
 	if c < 0 || c == n || int(c) >= len(r.members) || m.uncertain {
 		return
 	}
@@ -82,18 +79,18 @@ func (r *check) compareLogs(i int, n int32, term uint64, who string) {
 			i, r.name(n), r.name(c), term, idx, last.term, last.by-1, r.name(c), newest)
 }
 
-// group returns the numbers of the nodes in a list of members. Without a list it returns
+// group returns the numbers of the nodes in a snapshot's list of members. Without a list it returns
 // the group that was known before.
-func (r *check) group(members []byte, before []int32) []int32 {
-	if jsontext.Null(members) {
+func (r *check) group(snapshot *record.RaftSnapshot, before []int32) []int32 {
+	if snapshot.Members == nil {
 		return before
 	}
 	var all []int32
-	jsontext.Elements(members, func(who []byte) {
-		if n := r.nodes.Of(histories.Named(display.Name(string(who)))); n >= 0 {
+	for _, who := range snapshot.Members {
+		if n := r.nodes.OfName(string(who)); n >= 0 {
 			all = append(all, n)
 		}
-	})
+	}
 	return all
 }
 
@@ -103,7 +100,7 @@ func (r *check) elected(i int, n int32, term uint64) {
 	group := r.members[n].members
 	votes := 0
 	for _, k := range group {
-		if int(k) < len(r.members) && display.Name(r.members[k].votes[term].candidate) == r.name(n) {
+		if int(k) < len(r.members) && r.members[k].votes[term].candidate == r.name(n) {
 			votes++
 		}
 	}
@@ -169,15 +166,14 @@ func (r *check) keptPrefix(i int, n int32, idx, term uint64) bool {
 // ordered reports a log that has an entry of an earlier term after one of a later term. A
 // node that replaces entries removes all that follow. Here, a crash has brought back some of
 // them. The argument terms lists the terms of the log's entries, in order.
-func (r *check) ordered(i int, n int32, terms []byte) {
-	last := int64(0)
-	jsontext.Elements(terms, func(t []byte) {
-		term, ok := records.Optional(r.Findings, i, "term", t)
-		if ok && term < last {
+func (r *check) ordered(i int, n int32, terms []uint64) {
+	last := uint64(0)
+	for _, term := range terms {
+		if term < last {
 			r.Addf("durability-lost", []int{i}, "op %d: after a crash, the log of %s has an entry of term %d after one of term %d. The node had removed the former", i, r.name(n), term, last)
 		}
 		last = max(last, term)
-	})
+	}
 }
 
 // unknownPlace is the greatest place that a log can have while no term is later than the

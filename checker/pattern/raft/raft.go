@@ -3,11 +3,11 @@ package raft
 
 import (
 	"context"
+	"encoding/json"
 	"hash/maphash"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/leases"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
@@ -16,6 +16,8 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -80,6 +82,8 @@ func Check(o Options) checker.Checker {
 			entries: map[entryID]entry{}, leaders: map[uint64]leader{},
 			applied: map[uint64]execution{}, executed: map[uint64]uint64{}, idle: map[uint64]uint64{}, skipped: map[uint64]skip{},
 			snapshots: map[uint64]int{}, leases: leases.New(h), leaseSpan: o.Lease,
+			reader: reader.New(h, record.RaftAppend{}, record.RaftCommit{}, applyRecord{}, record.RaftLeader{}, record.RaftLease{},
+				record.RaftVote{}, record.RaftVoted{}, record.RaftTruncate{}, record.RaftSnapshot{}),
 		}
 		if err := r.read(ctx); err != nil {
 			return r.Unknown(err)
@@ -142,6 +146,7 @@ type leader struct {
 type check struct {
 	*checker.Findings
 	h         histories.History
+	reader    *reader.Reader
 	seed      maphash.Seed
 	nodes     number.Nodes
 	members   []*node
@@ -160,7 +165,7 @@ type check struct {
 	groups    []group              // ascending by index
 	leases    leases.Leases
 	leaseSpan time.Duration // Options.Lease
-	heirs     []string      // nodes to which an administrator has asked to transfer the leadership, as JSON
+	heirs     []string      // nodes to which an administrator has asked to transfer the leadership
 	records   int
 }
 
@@ -221,57 +226,46 @@ func (r *check) read(ctx context.Context) error {
 			}
 			continue
 		}
-		fields, known := fields[f]
-		if !known {
+		v, err := r.reader.Read(i)
+		if err != nil {
+			return err
+		}
+		switch v := v.(type) {
+		case nil:
 			continue
-		}
-		value := r.h.Value(i)
-		var v struct{ idx, term uint64 }
-		for _, name := range fields {
-			n, ok := jsontext.Integer(jsontext.Field(value, name))
-			if !ok || n < 0 {
-				return records.Missing(r.h.At(i), "want an object with a whole number as "+name)
-			}
-			if name == "idx" {
-				if v.idx = uint64(n); n == 0 && (f == "append" || f == "apply") {
-					return records.Missing(r.h.At(i), "want indices to count from 1")
-				}
-			} else {
-				v.term = uint64(n)
-			}
-		}
-		r.records++
-		switch f {
-		case "leader":
-			r.lead(i, n, v.term)
-		case "vote":
-			r.vote(i, n, v.term, string(jsontext.Field(value, "for")))
-		case "voted":
-			r.voted(i, n, v.term, string(jsontext.Field(value, "for")))
-		case "append":
-			r.append(i, n, v.term, v.idx, jsontext.Field(value, "op"))
-		case "truncate":
-			last, _ := records.Optional(r.Findings, i, "term", jsontext.Field(value, "term"))
-			r.truncate(i, n, v.idx, uint64(last))
-		case "commit":
-			r.commit(i, n, v.idx)
-		case "apply":
-			r.apply(i, n, v.idx, jsontext.Field(value, "op"), jsontext.Field(value, "does"))
-		case "lease":
-			if err := r.lease(i, n, v.term); err != nil {
+		case *record.RaftLeader:
+			r.lead(i, n, v.Term)
+		case *record.RaftVote:
+			r.vote(i, n, v.Term, string(v.For))
+		case *record.RaftVoted:
+			r.voted(i, n, v.Term, string(v.For))
+		case *record.RaftAppend:
+			r.append(i, n, v.Term, v.Idx, v.Op)
+		case *record.RaftTruncate:
+			r.ordered(i, n, v.Terms)
+			r.truncate(i, n, v.Idx, v.Term)
+		case *record.RaftCommit:
+			r.commit(i, n, v.Idx)
+		case *applyRecord:
+			r.apply(i, n, v.Idx, v.Op, v.Does)
+		case *record.RaftLease:
+			if err := r.lease(i, n, v.Term, v.Left); err != nil {
 				return err
 			}
-		case "snapshot":
-			r.snapshot(i, n, v.idx, jsontext.Field(value, "hash"))
+		case *record.RaftSnapshot:
+			m.members = r.group(v, m.members)
+			r.snapshot(i, n, v.Idx, v.Hash)
 		}
+		r.records++
 	}
 	return nil
 }
 
-// fields has the names of the numeric fields that each kind of record must have.
-var fields = map[string][]string{
-	"leader": {"term"}, "lease": {"term"}, "vote": {"term"}, "voted": {"term"}, "append": {"term", "idx"},
-	"truncate": {"idx"}, "commit": {"idx"}, "apply": {"idx"}, "snapshot": {"idx"},
+// applyRecord keeps the effects as text. The checker parses them itself, so that it does not rely
+// on the nodes' idea of an effect.
+type applyRecord struct {
+	record.RaftApply
+	Does json.RawMessage `json:"does" want:"optional"`
 }
 
 func (r *check) name(n int32) string { return r.nodes.Names[n] }
@@ -328,8 +322,8 @@ func (r *check) vote(i int, n int32, term uint64, who string) {
 	if !voted {
 		m.votes[term] = vote{who, i}
 	} else if first.candidate != who {
-		r.With(fact.Nodes.Are(display.Name(who), display.Name(first.candidate))).
-			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), display.Name(who), term, display.Name(first.candidate), first.by)
+		r.With(fact.Nodes.Are(who, first.candidate)).
+			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), who, term, first.candidate, first.by)
 	}
 }
 
@@ -340,14 +334,14 @@ func (r *check) voted(i int, n int32, term uint64, who string) {
 	if first, known := r.members[n].votes[term]; known && first.candidate != who {
 		now := "no vote"
 		if who != "" {
-			now = "a vote for " + display.Name(who)
+			now = "a vote for " + who
 		}
-		r.With(fact.Nodes.Are(display.Name(who), display.Name(first.candidate))).
-			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, display.Name(first.candidate), first.by)
+		r.With(fact.Nodes.Are(who, first.candidate)).
+			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, first.candidate, first.by)
 	}
 }
 
-func (r *check) hash(op []byte) uint64 { return max(1, maphash.Bytes(r.seed, op)) }
+func (r *check) hash(op string) uint64 { return max(1, maphash.String(r.seed, op)) }
 
 // chainHash returns the hash of a log that ends with entry e. The parameter chain is the
 // hash of the log before e.
@@ -358,7 +352,7 @@ func (r *check) chainHash(chain uint64, e entry) uint64 {
 // append processes an append record. It reports an entry that the node had on disk before
 // a crash and appends again. It also reports two records of the same index and term with
 // different operations, or with different logs before the entry.
-func (r *check) append(i int, n int32, term, idx uint64, op []byte) {
+func (r *check) append(i int, n int32, term, idx uint64, op string) {
 	m := r.members[n]
 	e := entry{term: term, op: r.hash(op), by: i + 1}
 	if old := m.log.at(idx); idx <= m.log.last() {
@@ -385,7 +379,7 @@ func (r *check) append(i int, n int32, term, idx uint64, op []byte) {
 	case !known:
 		r.entries[id] = e
 	case first.op != e.op:
-		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s has %s as entry %d of term %d. In op %d that entry is %s", i, r.name(n), display.Name(string(op)), idx, term, first.by-1, r.opOf(first.by-1))
+		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s has %s as entry %d of term %d. In op %d that entry is %s", i, r.name(n), op, idx, term, first.by-1, r.opOf(first.by-1))
 	case !first.same(e):
 		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s appended entry %d of term %d. In op %d the same entry followed a different log", i, r.name(n), idx, term, first.by-1)
 	case first.chain == 0 && e.chain != 0:
@@ -413,16 +407,16 @@ func (r *check) forgetUncertain(m *node) {
 }
 
 // opOf returns the operation that an append or apply record names.
-func (r *check) opOf(record int) string {
-	return display.Name(string(jsontext.Field(r.h.Value(record), "op")))
-}
+func (r *check) opOf(i int) string { return reader.Again[applyRecord](r.reader, i).Op }
+
+// effectsOf returns the effects that an apply record lists.
+func (r *check) effectsOf(i int) []byte { return reader.Again[applyRecord](r.reader, i).Does }
 
 // truncate processes a truncate record: the node drops the entries after idx. The first such
 // record after a crash says instead where the log on the node's disk ends. It may add the
 // term of the last entry; otherwise term is 0.
 func (r *check) truncate(i int, n int32, idx, term uint64) {
 	m := r.members[n]
-	r.ordered(i, n, jsontext.Field(r.h.Value(i), "terms"))
 	if m.uncertain && term > 0 && idx >= m.maxCommit && r.keptPrefix(i, n, idx, term) {
 		return
 	}
@@ -491,24 +485,23 @@ func (r *check) commit(i int, n int32, idx uint64) {
 // snapshot processes a snapshot record. All nodes must have the same state after an index. If the
 // node had not applied that many entries, the snapshot came from another node and replaces its
 // log.
-func (r *check) snapshot(i int, n int32, idx uint64, hash []byte) {
+func (r *check) snapshot(i int, n int32, idx uint64, hash string) {
 	m := r.members[n]
 	m.position = max(m.position, idx)
-	m.members = r.group(jsontext.Field(r.h.Value(i), "members"), m.members)
 	r.regroup(i, idx, m.members)
-	if hash != nil {
+	if hash != "" {
 		if first, known := r.snapshots[idx]; !known {
 			r.snapshots[idx] = i
-		} else if before := jsontext.Field(r.h.Value(first), "hash"); string(before) != string(hash) {
+		} else if before := reader.Again[record.RaftSnapshot](r.reader, first).Hash; before != hash {
 			r.Addf("state-machine-safety", []int{first, i}, "op %d: the state of %s after entry %d has the hash %s. That of %s has %s (op %d)",
-				i, r.name(n), idx, display.Name(string(hash)), r.h.Process(first), display.Name(string(before)), first)
+				i, r.name(n), idx, hash, r.h.Process(first), before, first)
 		}
 	}
 	if idx <= m.maxApplied {
 		return
 	}
 	base := r.committed.at(idx)
-	if base.by == 0 && m.log.last() == 0 && idx == 1 && hash != nil {
+	if base.by == 0 && m.log.last() == 0 && idx == 1 && hash != "" {
 		base = entry{chain: r.hash(hash)} // the initial state of all nodes
 	}
 	m.log.reset(idx, base)

@@ -15,13 +15,13 @@ func (r *check) requested() {
 			continue
 		}
 		if end := r.h.Pair(i); end < 0 || r.h.Type(end) != histories.Fail {
-			effects(r.h.F(i), r.h.Key(i), r.h.Value(i), func(effect string) { wanted[r.hash([]byte(effect))]++ })
+			effects(r.h.F(i), r.h.Key(i), r.h.Value(i), func(effect string) { wanted[r.hash(effect)]++ })
 		}
 	}
 	type occurrences struct{ n, by int } // their number, and 1 + the last record that a request explains
 	found := map[uint64]occurrences{}    // for each effect, by its hash
 	for _, i := range r.effective {
-		jsontext.Elements(jsontext.Field(r.h.Value(i), "does"), func(effect []byte) {
+		jsontext.Elements(r.effectsOf(i), func(effect []byte) {
 			id := r.effect(effect)
 			o := found[id]
 			o.n++
@@ -46,7 +46,7 @@ func (r *check) unapplied() {
 	}
 	applied := map[uint64]bool{}
 	for _, i := range r.effective {
-		jsontext.Elements(jsontext.Field(r.h.Value(i), "does"), func(effect []byte) { applied[r.effect(effect)] = true })
+		jsontext.Elements(r.effectsOf(i), func(effect []byte) { applied[r.effect(effect)] = true })
 	}
 	for c := range r.h.Spans() {
 		if c.Outcome != histories.OK || !jsontext.Null(r.h.Ext(c.End, "op")) {
@@ -61,7 +61,7 @@ func (r *check) unapplied() {
 }
 
 // effect returns the hash of an effect. It does not depend on how the JSON text is formatted.
-func (r *check) effect(text []byte) uint64 { return r.hash([]byte(jsontext.Text(text))) }
+func (r *check) effect(text []byte) uint64 { return r.hash(jsontext.Text(text)) }
 
 // effects calls yield with each effect of a request that succeeds, in the form that the
 // field does of a record has.

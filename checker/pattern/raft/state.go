@@ -36,7 +36,7 @@ func (r *check) replay() *replayed {
 	}
 	for ; r.applied[s.last+1].does != 0; s.last++ {
 		idx := s.last + 1
-		jsontext.Elements(jsontext.Field(r.h.Value(r.applied[idx].by-1), "does"), func(does []byte) {
+		jsontext.Elements(r.effectsOf(r.applied[idx].by-1), func(does []byte) {
 			part, _ := jsontext.Parts(does)
 			key := string(part[1])
 			s.keys[key] = append(s.keys[key], assigned{idx, string(part[0]) == `"append"`, string(part[2])})

@@ -16,7 +16,7 @@ type call struct {
 	attempts int
 	running  int           // op of the attempt under way
 	tried    time.Duration // time at which the latest attempt began
-	last     record        // end of the last attempt
+	last     event         // end of the last attempt
 	delay    time.Duration // before the last attempt, as planned
 	window   window        // allowed delays after the last attempt
 	others   int           // latest failure of another call before that, or -1
@@ -30,7 +30,7 @@ func (c *call) ended() bool { return c.last.call != "" }
 func (c *call) succeeded() bool { return c.last.result == "ok" }
 
 // attempt judges the beginning of an attempt.
-func (r *retries) attempt(by *caller, now record) error {
+func (r *retries) attempt(by *caller, now event) error {
 	r.attempts++
 	c := by.calls[now.call]
 	if c == nil {
@@ -61,7 +61,7 @@ func (r *retries) attempt(by *caller, now record) error {
 }
 
 // retry judges an attempt after a failed one that may be repeated.
-func (r *retries) retry(by *caller, c *call, now record) {
+func (r *retries) retry(by *caller, c *call, now event) {
 	name, o := r.name(now), r.o
 	if o.Limit > 0 && c.attempts >= o.Limit {
 		r.Addf("too-many-attempts", []int{c.first, now.op}, "%s: op %d is attempt %d since op %d, but the limit is %d", name, now.op, c.attempts+1, c.first, o.Limit)
@@ -86,7 +86,7 @@ func (r *retries) retry(by *caller, c *call, now record) {
 
 // end judges the end of an attempt and, if the record has it, the planned delay until the
 // next one.
-func (r *retries) end(by *caller, now record) error {
+func (r *retries) end(by *caller, now event) error {
 	c := by.calls[now.call]
 	if c == nil {
 		return records.Missing(r.h.At(now.op), "the call has no attempt before this op")
@@ -114,7 +114,7 @@ func (r *retries) end(by *caller, now record) error {
 }
 
 // spend takes a token for a retry.
-func (r *retries) spend(by *caller, now record) {
+func (r *retries) spend(by *caller, now event) {
 	if r.o.Tokens == 0 {
 		return
 	}
@@ -131,8 +131,8 @@ func (r *retries) empty(by *caller) bool { return r.o.Tokens > 0 && by.tokens > 
 
 // judgeDelay compares the delay d before a retry with the allowed ones. Timers may be late by
 // slack.
-func (r *retries) judgeDelay(by *caller, c *call, now record, d, slack time.Duration) {
-	if r.o.Base == 0 {
+func (r *retries) judgeDelay(by *caller, c *call, now event, d, slack time.Duration) {
+	if r.o.Base == 0 || max(c.last.after, c.window.low) <= d && d <= c.window.high+slack {
 		return
 	}
 	w, name, ops := c.window, r.name(now), []int{c.last.op, now.op}
@@ -152,7 +152,7 @@ func (r *retries) judgeDelay(by *caller, c *call, now record, d, slack time.Dura
 			name, n+1, d, c.last.op, allowed, by.succeeded)
 	case d < w.low:
 		r.Addf("delay-too-short", ops, "%s: retry %d comes %v after the failure in op %d, but %s", name, n+1, d, c.last.op, allowed)
-	case d <= w.high+slack || !r.ran(now.node, c.last.op, now.op):
+	case !r.ran(now.node, c.last.op, now.op):
 	case n == 0 && c.others >= 0 && r.fits(d, 1, 64):
 		r.Addf("state-not-reset", append(ops, c.others), "%s: the first retry comes %v after the failure in op %d, but %s: the backoff goes on from another call, which failed in op %d",
 			name, d, c.last.op, allowed, c.others)
@@ -172,7 +172,7 @@ func (r *retries) fits(d time.Duration, from, to int) bool {
 }
 
 // giveUp judges the error that a caller reports in the end.
-func (r *retries) giveUp(by *caller, now record) error {
+func (r *retries) giveUp(by *caller, now event) error {
 	c := by.calls[now.call]
 	if c == nil || !c.ended() {
 		return records.Missing(r.h.At(now.op), "no attempt of the call ended before this op")
@@ -191,7 +191,7 @@ func (r *retries) giveUp(by *caller, now record) error {
 }
 
 // success judges the success that a caller reports in the end.
-func (r *retries) success(by *caller, now record) error {
+func (r *retries) success(by *caller, now event) error {
 	c := by.calls[now.call]
 	if c == nil || !c.ended() {
 		return records.Missing(r.h.At(now.op), "no attempt of the call ended before this op")
@@ -234,6 +234,6 @@ func (r *retries) ran(node, from, to int) bool {
 }
 
 // name returns the call of a record, and its caller.
-func (r *retries) name(now record) string {
+func (r *retries) name(now event) string {
 	return now.call + " of " + r.nodes.Names[now.node]
 }

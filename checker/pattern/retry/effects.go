@@ -1,14 +1,15 @@
 package retry
 
 import (
+	"encoding/json"
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // effects compares the effects that the dependency recorded with what clients were told.
@@ -26,37 +27,33 @@ type effect struct {
 	result string // "": not recorded
 }
 
+// effectRecord keeps the result as text, since other dependencies than torture's may return any value.
+type effectRecord struct {
+	record.RetryEffect
+	Result json.RawMessage `json:"result" want:"optional"`
+}
+
 // read finds calls that took effect twice, and judges the answers to clients.
 func (e *effects) read() error {
+	in := reader.New(e.h)
 	for i := range e.h.Len() {
 		if p := e.h.Process(i); e.h.F(i) != "effect" || p.Client() || p == histories.World { // checker.Without hides records as the harness's own
 			continue
 		}
-		var call, value, result []byte
-		jsontext.Members(e.h.Value(i), func(name, text []byte) bool {
-			switch string(name) {
-			case "call":
-				call = text
-			case "value":
-				value = text
-			case "result":
-				result = text
-			}
-			return true
-		})
-		if jsontext.Null(call) {
-			return records.Missing(e.h.At(i), "want an object with call, the name of a call")
+		r, err := reader.As[effectRecord](in, i)
+		if err != nil {
+			return err
 		}
-		if first, twice := e.of[string(call)]; twice {
-			e.Addf("duplicate-effect", []int{first, i}, "%s took effect twice, in op %d and in op %d", display.Name(string(call)), first, i)
+		if first, twice := e.of[r.Call]; twice {
+			e.Addf("duplicate-effect", []int{first, i}, "%s took effect twice, in op %d and in op %d", r.Call, first, i)
 		} else {
-			e.of[string(call)] = i
+			e.of[r.Call] = i
 		}
-		if len(value) > 0 {
-			v := e.number(value)
+		if len(r.Value) > 0 {
+			v := e.number(r.Value)
 			done := effect{op: i}
-			if len(result) > 0 {
-				done.result = jsontext.Text(result)
+			if len(r.Result) > 0 {
+				done.result = jsontext.Text(r.Result)
 			}
 			e.done[v] = append(e.done[v], done)
 		}

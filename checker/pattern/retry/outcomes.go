@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // prepareOutcomes begins to judge how callers classify attempts, if the options and records allow it.
@@ -27,14 +27,14 @@ func (r *retries) prepareOutcomes() {
 }
 
 // begin notes that the record now begins the latest attempt of c.
-func (r *retries) begin(c *call, now record) {
+func (r *retries) begin(c *call, now event) {
 	if c.running, c.tried = now.op, now.at; r.replies != nil {
 		r.replies.Begin(replies.Attempt{Call: c.name, N: c.attempts - 1}, now.op)
 	}
 }
 
 // classified compares the end of the running attempt of c with the dependency's replies.
-func (r *retries) classified(c *call, now record) {
+func (r *retries) classified(c *call, now event) {
 	if r.replies == nil {
 		return
 	}
@@ -54,7 +54,7 @@ func (r *retries) classified(c *call, now record) {
 }
 
 // unfounded returns the part of the record now that the replies to attempt a do not bear out, or "".
-func (r *retries) unfounded(c *call, a replies.Attempt, now record) (claim string) {
+func (r *retries) unfounded(c *call, a replies.Attempt, now event) (claim string) {
 	if now.result == "ok" {
 		for ; a.N >= 0; a.N-- { // a late success of an earlier attempt is as good
 			if slices.ContainsFunc(r.replies.To(a), func(x replies.Reply) bool { return x.Error == "" }) {
@@ -128,11 +128,11 @@ func (r *retries) hadChoice(i int, server histories.Process) bool {
 
 // busy reports a dependency that refuses an attempt as busy although it has room for it. Each
 // attempt is under way from its record hit to its record reply.
-func (r *retries) busy() {
+func (r *retries) busy() error {
 	if r.o.Busy == "" {
-		return
+		return nil
 	}
-	underWay := map[histories.Process]int{}
+	in, underWay := reader.New(r.h), map[histories.Process]int{}
 	for i := range r.h.Len() {
 		switch p := r.h.Process(i); r.h.F(i) {
 		case histories.CrashRecord, histories.RestartRecord:
@@ -140,11 +140,16 @@ func (r *retries) busy() {
 		case "hit":
 			underWay[p]++
 		case "reply":
+			reply, err := reader.As[record.Reply](in, i)
+			if err != nil {
+				return err
+			}
 			underWay[p]--
 			hasRoom := underWay[p] >= 0 && (r.o.Parallel == 0 || underWay[p] < r.o.Parallel)
-			if hasRoom && display.Name(string(jsontext.Field(r.h.Value(i), "error"))) == r.o.Busy {
+			if hasRoom && reply.Error == r.o.Busy {
 				r.Addf("misclassified", []int{i}, "%s refused an attempt in op %d with the error %q, although it had room: it was busy with %d", p, i, r.o.Busy, underWay[p])
 			}
 		}
 	}
+	return nil
 }

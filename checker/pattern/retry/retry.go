@@ -12,6 +12,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -97,7 +99,9 @@ func Check(o Options) checker.Checker {
 			return f.Unknown(err)
 		}
 		r.abandoned()
-		r.busy()
+		if err := r.busy(); err != nil {
+			return f.Unknown(err)
+		}
 		if r.replies != nil {
 			r.replies.JudgeErrors(f)
 			r.timeouts.Judge(f)
@@ -186,6 +190,7 @@ func (r *retries) read(ctx context.Context) error {
 	}
 	r.spread = newSpread(r.o)
 	r.prepareOutcomes()
+	in := reader.New(r.h, record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetrySuccess{})
 	for i := range r.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -199,27 +204,35 @@ func (r *retries) read(ctx context.Context) error {
 				return err
 			}
 		}
-		var rule func(*caller, record) error
-		switch r.h.F(i) {
-		case histories.CrashRecord, histories.RestartRecord:
+		if f := r.h.F(i); f == histories.CrashRecord || f == histories.RestartRecord {
 			r.callers[n] = newCaller()
-			continue
-		case "attempt":
-			rule = r.attempt
-		case "attempt-end":
-			rule = r.end
-		case "give-up":
-			rule = r.giveUp
-		case "success":
-			rule = r.success
+		}
+		v, err := in.Read(i)
+		if err != nil {
+			return err
+		}
+		var rule func(*caller, event) error
+		now := event{op: i, node: int(n)}
+		switch v := v.(type) {
+		case *record.Attempt:
+			rule, now.call, now.at = r.attempt, v.Call, v.At
+		case *record.AttemptEnd:
+			rule, now.call, now.at, now.result = r.end, v.Call, v.At, v.Result
+			now.after, now.permanent = v.After, v.Retryable != nil && !*v.Retryable
+			if v.Wait != nil {
+				now.wait, now.planned = *v.Wait, true
+			}
+		case *record.RetryGiveUp:
+			rule, now.call, now.at, now.result = r.giveUp, v.Call, v.At, v.Error
+		case *record.RetrySuccess:
+			rule, now.call = r.success, v.Call
 		default:
 			continue
 		}
-		rec, err := recordOf(r.h, i, int(n))
-		if err == nil {
-			err = rule(r.callers[n], rec)
+		if !in.Has("at") {
+			now.at = r.h.Time(i).Duration()
 		}
-		if err != nil {
+		if err := rule(r.callers[n], now); err != nil {
 			return err
 		}
 	}

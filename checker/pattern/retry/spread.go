@@ -46,7 +46,7 @@ func newSpread(o Options) spread { return spread{o: o} }
 
 // add adds a planned retry. Delays that the dependency has requested are left out: it may
 // choose them in any way.
-func (s *spread) add(failed histories.Time, n int, end record, w window) {
+func (s *spread) add(failed histories.Time, n int, end event, w window) {
 	if s.o.Base > 0 && end.after == 0 && !w.capped {
 		s.retries = append(s.retries, planned{end.op, failed, n, end.wait, w})
 	}

@@ -1,0 +1,252 @@
+// Package reader decodes the records of a history into the structs of package record, for checkers
+// and explanations. Nodes encode their records with other code.
+//
+// It does not use encoding/json, which takes a missing field for zero, rejects numbers as names,
+// and is too slow for histories with millions of records.
+package reader
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/record"
+)
+
+// Reader decodes the records of one history. It is not safe for concurrent use.
+type Reader struct {
+	h      histories.History
+	kinds  []*buffer // for Read
+	copies []*buffer // for As
+	last   *buffer   // of the latest Read
+}
+
+// A buffer is a struct that is reused for all records of one type.
+type buffer struct {
+	name   string
+	record record.Record // a pointer to the struct
+	fields []field
+}
+
+// A field is a field of a buffer, with the rules of its tag want.
+type field struct {
+	name               string
+	value              reflect.Value
+	text               []byte           // in the latest record
+	raw                *json.RawMessage // the field itself if it has this type, for which null is a value
+	optional, unjudged bool
+	natural, nonzero   bool
+	choices            []string
+}
+
+// New returns a reader whose method Read decodes the given kinds of records.
+func New(h histories.History, kinds ...record.Record) *Reader {
+	r := &Reader{h: h}
+	for _, kind := range kinds {
+		r.kinds = append(r.kinds, newBuffer(reflect.TypeOf(kind)))
+	}
+	return r
+}
+
+func newBuffer(t reflect.Type) *buffer {
+	v := reflect.New(t)
+	b := &buffer{record: v.Interface().(record.Record)}
+	b.name = b.record.Name()
+	for _, declared := range reflect.VisibleFields(t) {
+		if declared.Anonymous {
+			continue
+		}
+		name, _, _ := strings.Cut(declared.Tag.Get("json"), ",")
+		want := declared.Tag.Get("want")
+		f := field{name: name, value: v.Elem().FieldByIndex(declared.Index)}
+		f.optional, f.unjudged, f.natural, f.nonzero = want == "optional", want == "unjudged", want == "natural", want == "nonzero"
+		f.raw, _ = f.value.Addr().Interface().(*json.RawMessage)
+		if strings.Contains(want, "|") {
+			f.choices = strings.Split(want, "|")
+		}
+		b.fields = append(b.fields, f)
+	}
+	return b
+}
+
+// Read returns a pointer to the record in op i, or nil if the op is a client's or has none of the
+// reader's kinds. The next Read may overwrite the struct. If a field is missing or malformed, the
+// error names it, and the record has the other fields.
+func (r *Reader) Read(i int) (record.Record, error) {
+	name := r.h.F(i)
+	for _, b := range r.kinds {
+		if b.name == name && !r.h.Process(i).Client() {
+			r.last = b
+			return b.record, r.fill(b, i)
+		}
+	}
+	return nil, nil
+}
+
+// Text returns the JSON text of a field of the record that Read has last returned. The result is nil
+// if the field is missing or null. Text serves code that also reads the same field in answers to clients.
+func (r *Reader) Text(name string) json.RawMessage {
+	if f := r.last.field([]byte(name)); f != nil {
+		return jsontext.NotNull(f.text)
+	}
+	return nil
+}
+
+// Has reports whether the record that Read has last returned has a field, which may be zero.
+func (r *Reader) Has(name string) bool { return r.Text(name) != nil }
+
+// As returns the value of op i as a record of type R, which need not be among the reader's kinds.
+func As[R record.Record](r *Reader, i int) (R, error) {
+	for _, b := range r.copies {
+		if v, ok := any(b.record).(*R); ok {
+			err := r.fill(b, i)
+			return *v, err
+		}
+	}
+	r.copies = append(r.copies, newBuffer(reflect.TypeFor[R]()))
+	return As[R](r, i)
+}
+
+// Again returns the record in op i, which the caller has read before without an error.
+func Again[R record.Record](r *Reader, i int) R {
+	v, _ := As[R](r, i)
+	return v
+}
+
+// Name returns the content of a JSON string, or the canonical text of another value. Fields of
+// type string are decoded in this way, since other systems may use numbers or lists as ids.
+func Name(text []byte) []byte {
+	switch {
+	case len(text) == 0 || text[0] != '"':
+		return []byte(jsontext.Text(text))
+	case bytes.IndexByte(text, '\\') < 0:
+		return text[1 : len(text)-1]
+	}
+	return jsontext.Unquote(text)
+}
+
+func (b *buffer) field(name []byte) *field {
+	for k := range b.fields {
+		if b.fields[k].name == string(name) {
+			return &b.fields[k]
+		}
+	}
+	return nil
+}
+
+// fill decodes op i into b, and returns an error for the first wrong field.
+func (r *Reader) fill(b *buffer, i int) (err error) {
+	for k := range b.fields {
+		b.fields[k].text = nil
+	}
+	jsontext.Members(r.h.Value(i), func(name, text []byte) bool {
+		if f := b.field(name); f != nil {
+			f.text = text
+		}
+		return true
+	})
+	for k := range b.fields {
+		if f := &b.fields[k]; !f.decode() && err == nil {
+			err = fmt.Errorf("op %d (%s by %s): value %s: want the field %s to be %s", i, r.h.F(i), r.h.Process(i), r.h.Value(i), f.name, f.wanted())
+		}
+	}
+	return err
+}
+
+// decode sets the field from its text, and reports whether the text obeys the field's rules.
+func (f *field) decode() bool {
+	if f.raw != nil {
+		*f.raw = f.text
+		return f.text != nil || f.optional
+	}
+	switch missing := jsontext.Null(f.text); {
+	case missing || !set(f.value, f.text):
+		f.value.SetZero()
+		return missing && f.optional || f.unjudged
+	case f.natural || f.nonzero:
+		return !(f.value.CanInt() && f.value.Int() < 0) && !(f.nonzero && f.value.IsZero())
+	}
+	return f.choices == nil || slices.Contains(f.choices, f.value.String())
+}
+
+// set decodes text into v, and reports whether it fits the type.
+func set(v reflect.Value, text []byte) bool {
+	switch v.Kind() {
+	case reflect.String:
+		name := Name(text)
+		v.SetString(unsafe.String(unsafe.SliceData(name), len(name))) // a history never changes, and a copy is slow
+		return !jsontext.Null(text)
+	case reflect.Int, reflect.Int64:
+		n, whole := jsontext.Integer(text)
+		v.SetInt(n)
+		return whole
+	case reflect.Uint64:
+		n, whole := jsontext.Integer(text)
+		v.SetUint(uint64(n))
+		return whole && n >= 0
+	case reflect.Bool:
+		v.SetBool(string(text) == "true")
+		return v.Bool() || string(text) == "false"
+	}
+	return setComposite(v, text)
+}
+
+// setComposite is like set for all types but strings, numbers and booleans. Lists and maps get new memory.
+func setComposite(v reflect.Value, text []byte) bool {
+	ok := true
+	switch v.Kind() {
+	case reflect.Interface:
+		v.Set(reflect.ValueOf(json.RawMessage(text)))
+		return true
+	case reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		return set(v.Elem(), text)
+	case reflect.Array:
+		n := 0
+		return jsontext.Elements(text, func(e []byte) { ok, n = ok && n < v.Len() && set(v.Index(n), e), n+1 }) && ok && n == v.Len()
+	case reflect.Map:
+		v.SetZero()
+		return json.Unmarshal(text, v.Addr().Interface()) == nil
+	}
+	if v.Type() == reflect.TypeFor[json.RawMessage]() {
+		v.SetBytes(text)
+		return true
+	}
+	v.SetZero()
+	v.Grow(1) // an empty list is not nil
+	return jsontext.Elements(text, func(e []byte) {
+		v.Grow(1)
+		v.SetLen(v.Len() + 1)
+		ok = ok && set(v.Index(v.Len()-1), e)
+	}) && ok
+}
+
+// wanted returns a phrase for the values that the field may have.
+func (f *field) wanted() string {
+	t := f.value.Type()
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	switch kind := t.Kind(); {
+	case f.choices != nil:
+		return strings.Join(f.choices, " or ")
+	case f.nonzero && kind != reflect.String:
+		return "a whole number from 1 on"
+	case f.natural || kind == reflect.Uint64:
+		return "a whole number from 0 on"
+	case kind == reflect.Slice && t.Elem().Kind() != reflect.Slice:
+		return "a list, each element " + nouns[t.Elem().Kind()]
+	}
+	return nouns[t.Kind()]
+}
+
+var nouns = map[reflect.Kind]string{
+	reflect.String: "a string", reflect.Int: "a whole number", reflect.Uint64: "a whole number", reflect.Int64: "a whole number of nanoseconds",
+	reflect.Bool: "true or false", reflect.Array: "a pair", reflect.Slice: "a list", reflect.Map: "an object",
+}
