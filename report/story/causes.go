@@ -35,15 +35,20 @@ func (t *trace) cause() string {
 	case "duplicate-effect":
 		return t.betweenEffects()
 	case "applied-twice":
-		stored := find(s, s.last, func(_ int, r record.ChainAppend) bool { return t.follows(r.Op) })
+		stored := find(s, s.last, func(i int, r record.ChainAppend) bool {
+			return t.follows(r.Op) && slices.Contains(s.fields("seq"), s.field(i, "seq"))
+		})
 		for k, i := range stored {
 			if j := slices.IndexFunc(stored[:k], func(j int) bool { return s.node(j) == s.node(i) && s.field(j, "seq") != s.field(i, "seq") }); j >= 0 {
 				return fmt.Sprintf("so %s stored it as entry %s, although it had stored the same request as entry %s", s.actor(i), s.field(i, "seq"), s.field(stored[j], "seq"))
 			}
 		}
 	case "lost-acknowledged-write":
+		if !s.inNoLog() {
+			return ""
+		}
 		for _, r := range s.roles {
-			if id := s.field(first, "op"); id != "" && first < r.op && r.op <= s.last && r.leads() && !s.delivered(id, r.op) {
+			if id := s.field(s.Ops[0], "op"); id != "" && s.Ops[0] < r.op && r.op <= s.last && r.leads() && !s.delivered(id, r.op) {
 				return fmt.Sprintf("%s became %s %s without having the write", r.node, r, s.at(r.op))
 			}
 		}
@@ -118,7 +123,8 @@ func (t *trace) missedUpdate() string {
 // outOfTurn returns a remark on why two nodes delivered different messages at one position, or "".
 func (s *scene) outOfTurn() string {
 	odd, other := s.last, s.ops[0]
-	if r := s.roleAt(s.node(odd), odd); r.leads() && r.op < other && !s.roleAt(s.node(other), other).leads() {
+	hadSequencer := slices.ContainsFunc(s.roles, func(r role) bool { return r.leads() && r.op < other })
+	if r := s.roleAt(s.node(odd), odd); r.leads() && (r.op < other || !hadSequencer) && !s.roleAt(s.node(other), other).leads() {
 		odd, other = other, odd // the sequencer sets the order
 	}
 	n, id := s.node(odd), s.field(odd, "id")
@@ -156,7 +162,9 @@ func (t *trace) movedLock() string {
 	for i, r := range records[record.Record](t.scene, t.end()) {
 		switch n := t.node(i); r := r.(type) {
 		case record.CommitLocked:
-			locked[n+" "+r.Tx] = i
+			if slices.Contains(r.Keys, t.Key) {
+				locked[n+" "+r.Tx] = i
+			}
 		case record.ShardRelease:
 			if t.followsShard(r.Shard, r.Epoch) && i >= t.start() {
 				released[n] = i

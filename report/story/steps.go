@@ -81,7 +81,7 @@ func (t *trace) step(i int) string {
 		var owners []string
 		for _, shard := range slices.Sorted(maps.Keys(r.Assign)) {
 			if t.followsShard(shard, r.Epoch) {
-				bounds := optional(r.Ranges != nil && is[record.ShardMap](t.scene, t.last), " with the range "+value(r.Ranges[shard]))
+				bounds := optional(r.Ranges != nil && is[record.ShardMap](t.scene, t.last), " with the range "+value(r.Ranges[shard])+" (end excluded)")
 				owners = append(owners, t.shard(shard)+bounds+" to "+string(r.Assign[shard]))
 			}
 		}
@@ -206,7 +206,7 @@ var snapshotVerbs = map[string]string{
 }
 
 // deliveredWrite returns the step of delivery i, if another node sent the write and a call of the anomaly
-// follows. It points out a missing cause: a write that the sender had delivered before it sent this one.
+// follows. If the node lacks a write that the sender had delivered before, it adds a vital step itself, and returns "".
 func (t *trace) deliveredWrite(i int, id string) string {
 	sent := find(t.scene, i, func(_ int, m record.Broadcast) bool { return m.ID == id })
 	if sent == nil || t.node(sent[0]) == t.node(i) || !slices.ContainsFunc(t.ops, func(j int) bool { return j > i && t.node(j) == t.node(i) }) {
@@ -214,7 +214,9 @@ func (t *trace) deliveredWrite(i int, id string) string {
 	}
 	for _, cause := range t.ids {
 		if t.delivered(cause, sent[0]) && !t.delivered(cause, i) {
-			return "delivered " + t.name(id) + " too early, without its cause " + t.name(cause)
+			t.add(i, "delivered %s too early, without its cause %s", t.name(id), t.name(cause))
+			t.events[len(t.events)-1].vital = true
+			return ""
 		}
 	}
 	return "delivered " + t.name(id)
@@ -252,16 +254,16 @@ func (t *trace) breakerStep(i int) string {
 	call, probing := cmp.Or(optional(t.proves(i), "call "+t.field(i, "id")), "a call"), t.breaker == "HALF_OPEN"
 	switch r := t.recordAt(i).(type) {
 	case record.BreakerState:
-		t.breaker, t.calls, t.summary = r.To, nil, 0
+		t.breaker, t.calls, t.summary = r.To, map[string]int{}, 0
 		return "switched to " + strings.ReplaceAll(strings.ToLower(r.To), "_", "-")
 	case record.BreakerCall:
 		if r.Decision != "admit" {
 			return "rejected " + call
 		}
-		t.calls = append(t.calls, r.ID)
+		t.calls[r.ID] = len(t.calls) + 1
 		return cmp.Or(t.say(probing, "let probe %d pass", len(t.calls)), t.say(t.breaker == "OPEN" || t.proves(i), "let %s pass", call))
 	case record.BreakerResult:
-		number, again := slices.Index(t.calls, r.ID)+1, t.ended[r.ID]
+		number, again := t.calls[r.ID], t.ended[r.ID]
 		t.ended[r.ID] = true
 		switch call = cmp.Or(t.say(probing, "probe %d", number), call); {
 		case t.breaker == "OPEN":

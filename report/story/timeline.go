@@ -30,7 +30,7 @@ type trace struct {
 	previous record.CRDTUpdate // the latest update of the key
 	stamps   map[string]string // the name of the latest update with each timestamp
 	breaker  string            // the state of the circuit breaker
-	calls    []string          // the calls that it has admitted in that state
+	calls    map[string]int    // the calls that it has admitted in that state, numbered from 1
 	ended    map[string]bool   // the calls that have a result
 	closed   fact.Results      // the results while it was last closed
 	summary  int               // 1 + the index of the event that counts them; 0: none in this state
@@ -47,7 +47,7 @@ func (s *scene) leadUp() []Sentence {
 	}
 	t := &trace{
 		chronicle: chronicle{scene: s}, maps: map[uint64]record.ShardMap{}, count: map[string]int{},
-		holders: map[string]int{}, ended: map[string]bool{}, stamps: map[string]string{},
+		holders: map[string]int{}, ended: map[string]bool{}, stamps: map[string]string{}, calls: map[string]int{},
 	}
 	about := t.findSubject()
 	for i := range s.end() + 1 {
@@ -123,7 +123,7 @@ func (t *trace) locate(text string) bool {
 	return t.located
 }
 
-func (t *trace) follows(id string) bool { return slices.Contains(t.ids, id) }
+func (t *trace) follows(id string) bool { return id != "" && slices.Contains(t.ids, id) }
 
 // followsKey reports whether a replicated object is the subject. A reused dot belongs to no single one.
 func (t *trace) followsKey(key json.RawMessage) bool {
@@ -138,7 +138,7 @@ func (t *trace) followsShard(shard string, epoch uint64) bool {
 // followMessages adds the messages that carry the anomaly's writes. It also adds the last message that
 // a sender had sent before a crash, since its restart may have reset the numbers of messages.
 func (t *trace) followMessages() {
-	latest, beforeCrash := map[string]int{}, map[string]string{}
+	latest, beforeCrash, carried := map[string]int{}, map[string]string{}, map[int]bool{}
 	t.labels = t.requestsByID()
 	for i, m := range records[record.Broadcast](t.scene, t.last) {
 		n := t.node(i)
@@ -149,8 +149,8 @@ func (t *trace) followMessages() {
 			t.ids = appendSome(t.ids, beforeCrash[n])
 		}
 		for _, w := range t.ops { // a write of unknown outcome has no answer with an id
-			if t.h.F(w) == "write" && t.node(w) == n && value(t.h.Value(t.begin(w))) == value(m.Value) {
-				t.ids, t.labels[m.ID] = append(t.ids, m.ID), t.request(w)
+			if !carried[w] && i > t.begin(w) && t.h.F(w) == "write" && t.node(w) == n && value(t.h.Value(t.begin(w))) == value(m.Value) {
+				t.ids, t.labels[m.ID], carried[w] = append(t.ids, m.ID), t.request(w), true
 			}
 		}
 	}

@@ -54,13 +54,22 @@ func (s *scene) violation() string {
 	if r, ok := s.recordAt(last).(record.TransferEffect); ok && s.Kind == "duplicate-effect" && s.node(first) == s.node(last) {
 		return fmt.Sprintf("%s applied the request with the idempotency key %s twice, %s and %s", s.actor(last), clip(r.Key, 40), s.at(first), at)
 	}
-	if fact.InNoLog.In(s.Facts) && s.proves(s.Ops[0]) && s.h.Process(s.Ops[0]).Client() {
+	if dot := s.update(first).Dot; s.Kind == "dropped-sibling" && !null(dot[0]) {
+		holder := s.names([]string{cmp.Or(s.field(last, "by"), s.node(last))}, last)
+		return fmt.Sprintf("%s counted %s as seen %s, but did not hold it, although it knew no update that replaces it", holder, s.dotNames(dot), at)
+	}
+	if s.inNoLog() {
 		return s.call(s.Ops[0]) + ", but it is in no node's log at the end"
 	}
 	if s.h.Process(last).Client() {
 		return s.wrongAnswer()
 	}
 	return breakerViolation(s)
+}
+
+// inNoLog reports whether the anomaly is a write that s.Ops[0] has acknowledged, and that all final logs lack.
+func (s *scene) inNoLog() bool {
+	return s.Kind == "lost-acknowledged-write" && fact.InNoLog.In(s.Facts) && s.proves(s.Ops[0]) && s.h.Process(s.Ops[0]).Client()
 }
 
 // wrongAnswer is like violation for an anomaly that ends with an answer to a client.
