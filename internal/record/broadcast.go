@@ -8,13 +8,13 @@ import (
 
 // Broadcast records that the node broadcasts a message. No other node knows the message yet.
 type Broadcast struct {
-	ID    string          `json:"id"`                    // the name of the message
+	ID    string          `json:"id" want:"id"`          // the name of the message
 	Value json.RawMessage `json:"value" want:"optional"` // optional: the value that a client gave it
 }
 
 // BroadcastDeliver records that the node delivers a message.
 type BroadcastDeliver struct {
-	ID    string          `json:"id"`                    // the name of the message
+	ID    string          `json:"id" want:"id"`          // the name of the message
 	Seq   int             `json:"seq" want:"optional"`   // optional: its position in the node's log, from 0
 	Value json.RawMessage `json:"value" want:"optional"` // optional: its value
 }

@@ -16,7 +16,7 @@ type Chain struct {
 type ChainAppend struct {
 	Epoch uint64          `json:"epoch"`                           // the epoch of the node's chain
 	Seq   int             `json:"seq" want:"nonzero"`              // the position of the update, from 1
-	Op    string          `json:"op"`                              // its name
+	Op    string          `json:"op" want:"id"`                    // its name
 	F     string          `json:"f,omitempty" want:"optional"`     // optional: the operation by which a client requested it
 	Key   json.RawMessage `json:"key,omitempty" want:"optional"`   // optional: the key of that request
 	Value json.RawMessage `json:"value,omitempty" want:"optional"` // optional: the value of that request
@@ -37,10 +37,10 @@ type ChainLease struct {
 
 // ChainAnswer records that the node answers a client.
 type ChainAnswer struct {
-	Epoch uint64 `json:"epoch"`                         // the epoch of the node's chain
-	Op    string `json:"op,omitempty" want:"optional"`  // for an update: its name
-	Seq   *int   `json:"seq,omitempty" want:"optional"` // for a read: the position up to which the node read its log
-	Inv   *int   `json:"inv,omitempty" want:"optional"` // optional: an op that precedes the request
+	Epoch uint64 `json:"epoch"`                           // the epoch of the node's chain
+	Op    string `json:"op,omitempty" want:"optional,id"` // for an update: its name
+	Seq   *int   `json:"seq,omitempty" want:"optional"`   // for a read: the position up to which the node read its log
+	Inv   *int   `json:"inv,omitempty" want:"default"`    // optional: an op that precedes the request
 }
 
 func (Chain) Name() string         { return "chain" }

@@ -4,14 +4,14 @@ package record
 type PrimaryAppend struct {
 	Term uint64  `json:"term,omitempty" want:"optional"` // optional: the primary's term, if there are failovers
 	Idx  int     `json:"idx" want:"nonzero"`             // the position of the entry, from 1
-	Op   string  `json:"op,omitempty"`                   // its name
+	Op   string  `json:"op,omitempty" want:"id"`         // its name
 	Does Effects `json:"does" want:"optional"`           // optional: its effects, a list of ["w", key, value] and ["append", key, value]
 }
 
 // PrimaryApply records that a replica appends an entry to its log.
 type PrimaryApply struct {
-	Idx int    `json:"idx" want:"nonzero"` // the position of the entry
-	Op  string `json:"op,omitempty"`       // its name
+	Idx int    `json:"idx" want:"nonzero"`     // the position of the entry
+	Op  string `json:"op,omitempty" want:"id"` // its name
 }
 
 // PrimaryHeld records that the node has its log on disk.
@@ -32,10 +32,10 @@ type PrimaryPromote struct {
 
 // PrimaryFinalLog records that the node has this log at the end.
 type PrimaryFinalLog struct {
-	Len  int      `json:"len" want:"unjudged"`            // optional: the number of entries; not judged
-	Ops  []string `json:"ops" want:"optional"`            // the names of the entries
-	From int      `json:"from,omitempty" want:"optional"` // optional: the position of the first, by default 1
-	Hash string   `json:"hash,omitempty" want:"optional"` // optional: a hash of the log, in place of the names
+	Len  int      `json:"len" want:"unjudged"`               // optional: the number of entries; not judged
+	Ops  []string `json:"ops" want:"optional,id"`            // the names of the entries
+	From int      `json:"from,omitempty" want:"optional"`    // optional: the position of the first, by default 1
+	Hash string   `json:"hash,omitempty" want:"optional,id"` // optional: a hash of the log, in place of the names
 }
 
 func (PrimaryAppend) Name() string   { return "append" }

@@ -15,21 +15,21 @@ type RaftLease struct {
 
 // RaftVote records that the node votes.
 type RaftVote struct {
-	Term uint64  `json:"term,omitempty"` // the term of the election
-	For  node.ID `json:"for"`            // the candidate
+	Term uint64  `json:"term,omitempty"`         // the term of the election
+	For  node.ID `json:"for" want:"optional,id"` // the candidate
 }
 
 // RaftVoted records that the node has found a term and a vote on its disk after a crash.
 type RaftVoted struct {
-	Term uint64  `json:"term,omitempty"`                // the term
-	For  node.ID `json:"for,omitempty" want:"optional"` // optional: the candidate for which it has voted in that term
+	Term uint64  `json:"term,omitempty"`                   // the term
+	For  node.ID `json:"for,omitempty" want:"optional,id"` // optional: the candidate for which it has voted in that term
 }
 
 // RaftAppend records that the node appends an entry to its log.
 type RaftAppend struct {
-	Term uint64 `json:"term,omitempty"`               // the term of the entry
-	Idx  uint64 `json:"idx" want:"nonzero"`           // its index, from 1
-	Op   string `json:"op,omitempty" want:"optional"` // the name of its operation
+	Term uint64 `json:"term,omitempty"`                  // the term of the entry
+	Idx  uint64 `json:"idx" want:"nonzero"`              // its index, from 1
+	Op   string `json:"op,omitempty" want:"optional,id"` // the name of its operation
 }
 
 // RaftTruncate records that the node drops the end of its log. The first one after a crash says
@@ -47,16 +47,16 @@ type RaftCommit struct {
 
 // RaftApply records that the node's state machine executes an entry.
 type RaftApply struct {
-	Idx  uint64  `json:"idx" want:"nonzero"`           // the index of the entry
-	Op   string  `json:"op,omitempty" want:"optional"` // the name of its operation
-	Does Effects `json:"does" want:"optional"`         // optional: its effects, a list of ["w", key, value] and ["append", key, value]
+	Idx  uint64  `json:"idx" want:"nonzero"`              // the index of the entry
+	Op   string  `json:"op,omitempty" want:"optional,id"` // the name of its operation
+	Does Effects `json:"does" want:"optional"`            // optional: its effects, a list of ["w", key, value] and ["append", key, value]
 }
 
 // RaftSnapshot records that the node has made or installed a snapshot.
 type RaftSnapshot struct {
-	Idx     uint64    `json:"idx"`                               // the last entry in that state
-	Hash    string    `json:"hash" want:"optional"`              // a hash of the state
-	Members []node.ID `json:"members,omitempty" want:"optional"` // optional: the members of the group
+	Idx     uint64    `json:"idx"`                                  // the last entry in that state
+	Hash    string    `json:"hash" want:"optional,id"`              // a hash of the state
+	Members []node.ID `json:"members,omitempty" want:"optional,id"` // optional: the members of the group
 }
 
 func (RaftLeader) Name() string   { return "leader" }

@@ -6,9 +6,18 @@
 // comments. The comment of a type has the form "X records that …". That of a field begins with
 // "optional:" if the checker can do without the field.
 //
-// The reader requires each field, unless its tag want is "optional". The tag "natural" forbids
-// negative numbers, and "nonzero" also 0 and "". A tag such as "yes|no" lists the possible values.
-// A field with the tag "unjudged" may be missing or malformed, since no verdict depends on it.
+// The reader requires each field, and a required unsigned number must not be negative. The tag want
+// lists further rules, with commas between them:
+//
+//   - optional: the field may be missing. If it is malformed, a checker can go on without it.
+//   - default: the field may be missing. A malformed one is an error, since its default could feign an anomaly.
+//   - unjudged: the field may be missing or malformed, since no verdict depends on it.
+//   - natural: the number must not be negative. The rule nonzero also forbids 0 and "".
+//   - id: checkers get the JSON text of the field or of its elements, so 1 and "1" differ.
+//   - anycase: the case of the field's name does not matter.
+//   - yes|no: the field must have one of these values.
+//
+// The tag alias gives a field a second name. If a record has both names, the later one counts.
 //
 // The order and the json tags of the fields determine the bytes of a history. They must not change,
 // because each seed must keep its history.

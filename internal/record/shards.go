@@ -8,17 +8,17 @@ import (
 
 // ShardMap records that a new map assigns the shards to their owners.
 type ShardMap struct {
-	Assign map[string]node.ID         `json:"assign"`                 // the owner of each shard
-	Epoch  uint64                     `json:"epoch" want:"optional"`  // the number of the map
-	Nodes  []node.ID                  `json:"nodes" want:"optional"`  // the members
-	Ranges map[string]json.RawMessage `json:"ranges" want:"optional"` // optional: [from, to] of each shard, where to is excluded, and null for no end; without them, a position's shard is its remainder by the number of shards
+	Assign map[string]node.ID         `json:"assign" want:"anycase"`         // the owner of each shard
+	Epoch  uint64                     `json:"epoch" want:"default,anycase"`  // the number of the map
+	Nodes  []node.ID                  `json:"nodes" want:"default,anycase"`  // the members
+	Ranges map[string]json.RawMessage `json:"ranges" want:"default,anycase"` // optional: [from, to] of each shard, where to is excluded, and null for no end; without them, a position's shard is its remainder by the number of shards
 }
 
 // ShardOwn records that the node starts to serve a shard.
 type ShardOwn struct {
-	Epoch uint64          `json:"epoch"`                           // the epoch of a map
+	Epoch uint64          `json:"epoch" want:"anycase"`            // the epoch of a map
 	Range json.RawMessage `json:"range,omitempty" want:"optional"` // optional: the shard's range, in place of that in the map
-	Shard string          `json:"shard" want:"nonzero"`            // the name of the shard
+	Shard string          `json:"shard" want:"nonzero,anycase"`    // the name of the shard
 }
 
 // ShardRelease records that the node stops serving a shard.

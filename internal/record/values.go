@@ -2,7 +2,6 @@ package record
 
 import (
 	"encoding/json"
-	"fmt"
 	"strconv"
 
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -15,7 +14,10 @@ type Effects [][3]any
 
 // Write returns the key and the value if the only effect of a decoded record is a write of a register.
 func (e Effects) Write() (key, value json.RawMessage, ok bool) {
-	if len(e) != 1 || fmt.Sprintf("%s", e[0][0]) != `"w"` {
+	if len(e) != 1 {
+		return nil, nil, false
+	}
+	if f, _ := e[0][0].(json.RawMessage); string(f) != `"w"` {
 		return nil, nil, false
 	}
 	key, _ = e[0][1].(json.RawMessage)

@@ -45,7 +45,7 @@ func (n *Nodes) Of(p histories.Process) int32 {
 // OfName is like Of for a name in a record. It returns NotNode if no node can have that name.
 func (n *Nodes) OfName(name string) int32 {
 	var p histories.Process
-	if p.UnmarshalJSON(jsontext.AppendString(nil, name)) != nil {
+	if name == "" || p.UnmarshalJSON(jsontext.AppendString(nil, name)) != nil {
 		return NotNode
 	}
 	return n.Of(p)

@@ -83,7 +83,7 @@ func (l *Log) caller(p histories.Process) *caller {
 	return l.callers[p]
 }
 
-// Read reads record i. It fails if that is a malformed call or reply.
+// Read reads record i. It fails if that is a malformed reply.
 func (l *Log) Read(i int) error {
 	switch p := l.h.Process(i); l.h.F(i) {
 	case histories.CrashRecord, histories.RestartRecord:
@@ -96,11 +96,7 @@ func (l *Log) Read(i int) error {
 			}
 		}
 	case "call":
-		call, err := reader.As[record.BreakerCall](l.reader, i)
-		if err != nil {
-			return err
-		}
-		if call.Decision == "reject" {
+		if call := reader.Again[record.BreakerCall](l.reader, i); call.Decision == "reject" {
 			l.rejected[Named(call.ID)] = true
 			l.caller(p).refusals = append(l.caller(p).refusals, i)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -167,9 +168,15 @@ type judge struct {
 	rejected, opened int
 }
 
+// hitRecord adds the clock, which a dependency may share with a breaker on the same node.
+type hitRecord struct {
+	record.BreakerHit
+	At time.Duration `json:"at" want:"default"`
+}
+
 // read judges each record against those before it.
 func (j *judge) read(ctx context.Context) error {
-	in := reader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, record.BreakerHit{}, record.BreakerState{})
+	in := reader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, hitRecord{}, record.BreakerState{}).Judging(j.Undecided)
 	for i := range j.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -201,9 +208,12 @@ func (j *judge) read(ctx context.Context) error {
 		case *record.BreakerCall:
 			rule, now.at, now.id, now.admitted = j.call, v.At, v.ID, v.Decision == "admit"
 		case *record.BreakerResult:
+			if !v.Ignored && !in.Has("ok") {
+				return records.Missing(j.h.At(i), "want the field ok to be true or false")
+			}
 			rule, now.at, now.id, now.ok, now.ignored = j.result, v.At, v.ID, v.OK, v.Ignored
-		case *record.BreakerHit:
-			rule, now.id = j.hit, v.ID
+		case *hitRecord:
+			rule, now.at, now.id = j.hit, v.At, v.ID
 		default:
 			continue
 		}

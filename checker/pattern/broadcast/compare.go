@@ -6,7 +6,6 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // A comparison judges what nodes told their clients by what the nodes had recorded.
@@ -52,7 +51,7 @@ func (g *group) acknowledged(h histories.History) {
 		if jsontext.Null(raw) {
 			continue
 		}
-		id := g.ids.Of(reader.Name(raw))
+		id := g.ids.Of(raw)
 		if before, again := first[id]; again {
 			g.Addf("id-reused", []int{before, i}, "%s names two messages: op %d and op %d acknowledged different broadcasts by this id", g.ids.Name(id), before, i)
 			continue

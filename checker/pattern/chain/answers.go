@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // An answer is a node's answer to a client.
@@ -64,7 +63,7 @@ func (c *check) judgeAnswer(a answer, op, seq []byte) error {
 	e := c.chains[a.chain]
 	write := !jsontext.Null(op)
 	if write {
-		id := c.ops.Of(reader.Name(op))
+		id := c.ops.Of(op)
 		if c.h.Process(a.op).Client() {
 			c.checkName(a.op, c.h.Pair(a.op), id)
 		}

@@ -84,7 +84,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := check{Findings: checker.Find(declare()), Options: o, h: h, byEpoch: map[uint64]int32{}, tail: number.NotNode, leases: leases.New(h)}
-		c.reader = reader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{})
+		c.reader = reader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{}).Judging(c.Undecided)
 		if err := option.OneOf("reads", o.Reads, []string{"", "tail", "craq"}); err != nil {
 			return c.Unknown(err)
 		}
@@ -188,8 +188,8 @@ func (c *check) readChains() error {
 	c.unrecorded = math.MaxUint64 // unless nodes tell of their logs
 	for i := range c.h.Len() {
 		if c.unrecorded > 0 && c.h.F(i) == "append" && !c.h.Process(i).Client() {
-			first, _ := reader.As[record.ChainAppend](c.reader, i) // read reports the error
-			c.compared, c.unrecorded = first.F != "", 0
+			_, _ = c.reader.Read(i) // read reports the error
+			c.compared, c.unrecorded = c.reader.Has("f"), 0
 		}
 		if c.h.F(i) != "chain" || c.nodes.Of(c.h.Process(i)) == number.NotNode {
 			continue

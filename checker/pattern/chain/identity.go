@@ -66,7 +66,7 @@ func (c *check) identify(i int, op int32, shown *record.ChainAppend) {
 	if c.first.Get(uint64(op)) == 0 {
 		c.first.Put(uint64(op), i+1)
 	}
-	if shown.F == "" {
+	if !c.reader.Has("f") {
 		return
 	}
 	r := c.request(shown.F, shown.Key, shown.Value) + 1

@@ -11,7 +11,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // A result is what a client got from a node.
@@ -197,7 +196,7 @@ func (c *check) noteResult(i int, update, seq []byte) {
 		if n, ok := records.Optional(c.Findings, i, "seq", seq); ok && n >= 0 {
 			c.results = append(c.results, result{i, uint64(n), false})
 		}
-	} else if at := c.committedAt.Get(uint64(c.ops.Of(reader.Name(update)))); at.record > 0 {
+	} else if at := c.committedAt.Get(uint64(c.ops.Of(update))); at.record > 0 {
 		c.results = append(c.results, result{i, at.seq - 1, true})
 	}
 }

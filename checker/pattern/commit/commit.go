@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
@@ -159,11 +160,11 @@ type site struct {
 // final is a successful answer to the operation final.
 type final struct{ op, begin int }
 
-// txn returns the transaction with that name.
+// txn returns the transaction whose name has that JSON text.
 func (c *check) txn(name string) *transaction {
 	t := c.byName[name]
 	if t == nil {
-		t = &transaction{name: name, begin: -1, coordinator: number.NotNode, commit: -1, abort: -1, told: -1}
+		t = &transaction{name: display.Name(name), begin: -1, coordinator: number.NotNode, commit: -1, abort: -1, told: -1}
 		c.byName[name] = t
 		c.txns = append(c.txns, t)
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -172,7 +171,7 @@ func (c *check) checkDecided(t *transaction, settled func(since, until int) bool
 func (c *check) checkFinals(settled func(since, until int) bool) {
 	for _, a := range c.finals {
 		jsontext.Elements(c.h.Value(a.op), func(name []byte) {
-			t := c.byName[string(reader.Name(name))]
+			t := c.byName[string(name)]
 			if t == nil || t.begin < 0 || settled == nil || !settled(t.begin, a.begin) || t.begin > a.begin {
 				return
 			}

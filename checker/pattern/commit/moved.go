@@ -30,7 +30,7 @@ func placementsOf(h histories.History, nodes []string, keys map[string]int) (all
 	in, owned := reader.New(h, record.ShardOwn{}, record.ShardMap{}), map[shard]int{}
 	for i := range h.Len() {
 		v, err := in.Read(i)
-		if own, ok := v.(*record.ShardOwn); ok && err == nil {
+		if own, ok := v.(*record.ShardOwn); ok && (err == nil || in.Text("epoch") == nil) { // maps may lack epochs, too
 			owned[shard{own.Shard, own.Epoch}] = i
 		}
 	}

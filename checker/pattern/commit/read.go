@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
@@ -16,7 +17,7 @@ import (
 // read collects the records of the nodes and the answers to clients. It reports nodes that
 // contradict themselves, and locks that were released too early.
 func (c *check) read(ctx context.Context) error {
-	in := reader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{})
+	in := reader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{}).Judging(c.Undecided)
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -68,7 +69,7 @@ func (c *check) readAnswer(i int) {
 	if jsontext.Null(name) {
 		return
 	}
-	t := c.txn(string(reader.Name(name)))
+	t := c.txn(string(name))
 	if t.told >= 0 {
 		c.Addf("id-reused", []int{t.told, i}, "op %d and op %d are answers to different operations, but both name the transaction %s", t.told, i, t.name)
 		return
@@ -156,7 +157,7 @@ func conflict(a, b map[string]bool) (first string, found bool) {
 			first, found = key, true
 		}
 	}
-	return first, found
+	return display.Name(first), found
 }
 
 // missing returns an object that is locked exclusively, but that the list changed lacks. The
@@ -168,7 +169,7 @@ func missing(locked map[string]bool, changed []string) string {
 	slices.Sort(changed)
 	for _, key := range slices.Sorted(maps.Keys(locked)) {
 		if _, has := slices.BinarySearch(changed, key); locked[key] && !has {
-			return key
+			return display.Name(key)
 		}
 	}
 	return ""

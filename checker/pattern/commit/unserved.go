@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/nodename"
-	"github.com/torture-harness/torture/internal/record/reader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -85,6 +85,7 @@ func (c *check) owners() map[string]int {
 	for _, t := range c.txns {
 		for _, m := range t.members {
 			for key := range m.keys { // the order makes no difference
+				key = display.Name(key)
 				if n, known := owners[key]; known && n != int(m.node) {
 					owners[key] = -1
 				} else {
@@ -102,7 +103,7 @@ func participants(owners map[string]int, txn []byte) (needed []int, known bool) 
 	known = true
 	list := jsontext.Elements(txn, func(step []byte) {
 		part, n := jsontext.Parts(step)
-		owner, is := owners[string(reader.Name(part[1]))]
+		owner, is := owners[display.Name(string(part[1]))]
 		known = known && n >= 2 && is && owner >= 0
 		needed = append(needed, owner)
 	})

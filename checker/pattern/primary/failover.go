@@ -6,7 +6,6 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // splitBrain reports a write that a primary acknowledged, although a primary of a later
@@ -42,7 +41,7 @@ func (p *check) acknowledged(i int) *termLog {
 	if i == histories.Never || !p.h.Process(i).Client() || p.h.Type(i) != histories.OK || p.h.F(i) == "read" || jsontext.Null(p.h.Ext(i, "op")) {
 		return nil
 	}
-	return p.terms.byOp.Get(uint64(p.ops.Of(reader.Name(p.h.Ext(i, "op")))))
+	return p.terms.byOp.Get(uint64(p.ops.Of(p.h.Ext(i, "op"))))
 }
 
 // fate describes how the write with number op was lost: a node had it, or no node

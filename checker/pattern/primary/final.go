@@ -11,7 +11,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // finals returns the numbers of the nodes that recorded their log at the end of the
@@ -94,7 +93,7 @@ calls:
 		if jsontext.Null(name) {
 			continue
 		}
-		op := p.ops.Of(reader.Name(name))
+		op := p.ops.Of(name)
 		next := p.positions.Get(uint64(op)) // 1 + its position
 		if kept[op] || end > first || from > 1 && next <= from {
 			continue

@@ -66,7 +66,7 @@ func (p *check) reusedAck(i int) {
 	if jsontext.Null(name) {
 		return
 	}
-	op := uint64(p.ops.Of(reader.Name(name)))
+	op := uint64(p.ops.Of(name))
 	by := p.ids.acked.Get(op) - 1
 	if by < 0 {
 		p.ids.acked.Put(op, i+1)

@@ -9,7 +9,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // onHeld processes record i: the log of node n is on disk up to log position idx. The
@@ -100,7 +99,7 @@ func (p *check) underReplicated(i int, idx uint64) {
 	var with []string
 	op := int32(-1) // unknown
 	if name := p.h.Ext(i, "op"); !jsontext.Null(name) {
-		op = p.ops.Of(reader.Name(name))
+		op = p.ops.Of(name)
 	}
 	answered := p.h.Node(i)
 	for n, log := range p.copies {

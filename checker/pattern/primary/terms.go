@@ -7,7 +7,6 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // termLog is the entries that a primary appended in one term, on top of the log that it found.
@@ -125,7 +124,7 @@ func (p *check) writeSurvives(end int) bool {
 	if len(p.terms.all) < 2 || jsontext.Null(name) {
 		return true
 	}
-	op := uint64(p.ops.Of(reader.Name(name)))
+	op := uint64(p.ops.Of(name))
 	r := p.terms.byOp.Get(op)
 	return r != nil && p.positions.Get(op)-1 <= r.surviving
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // values compares every answer with the log position that it names. A read must return
@@ -212,7 +211,7 @@ func (p *check) wrongOutcome(f string, begin, end int) {
 		case idx == 0 || e.by == 0:
 			p.Addf("wrong-outcome", []int{end}, "op %d: log entry %d was acknowledged, but no primary recorded it", end, idx)
 			return
-		case !jsontext.Null(p.h.Ext(end, "op")) && p.ops.Of(reader.Name(p.h.Ext(end, "op"))) != e.op:
+		case !jsontext.Null(p.h.Ext(end, "op")) && p.ops.Of(p.h.Ext(end, "op")) != e.op:
 			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: write %s was acknowledged as log entry %d, which is %s (op %d)", end, display.Name(string(p.h.Ext(end, "op"))), idx, p.ops.Name(e.op), e.by-1)
 			return
 		case !slices.Equal(want, e.does):

@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // answers judges the answers to clients and administrators by the entries that state
@@ -33,7 +32,7 @@ func (r *check) answers() error {
 			if place == nil {
 				place = r.places()
 			}
-			id := r.hash(string(reader.Name(op)))
+			id := r.hash(string(op))
 			idx, applied := place[id]
 			if e := r.applied[idx]; !applied || e.by > i {
 				r.Addf("early-ack", []int{i}, "op %d: %s acknowledged %s before any node had applied it", i, r.answering(i), display.Name(string(op)))

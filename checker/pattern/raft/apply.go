@@ -1,6 +1,9 @@
 package raft
 
-import "github.com/torture-harness/torture/internal/jsontext"
+import (
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/internal/jsontext"
+)
 
 // execution is the first execution of a log entry by a state machine.
 type execution struct {
@@ -33,10 +36,10 @@ func (r *check) apply(i int, n int32, idx uint64, op string, does []byte) {
 		r.first(i, n, idx, e, op, does)
 	case first.op != e.op:
 		r.Addf("state-machine-safety", []int{first.by - 1, i}, "op %d: %s applied %s as entry %d. %s had applied %s (op %d)",
-			i, r.name(n), op, idx, r.h.Process(first.by-1), r.opOf(first.by-1), first.by-1)
+			i, r.name(n), display.Name(op), idx, r.h.Process(first.by-1), r.opOf(first.by-1), first.by-1)
 	case first.does != e.does && first.does != 0 && e.does != 0:
 		r.Addf("state-machine-safety", []int{first.by - 1, i}, "op %d: entry %d (%s) has the effects %s on %s. On %s it had %s (op %d)",
-			i, idx, op, does, r.name(n), r.h.Process(first.by-1), r.effectsOf(first.by-1), first.by-1)
+			i, idx, display.Name(op), does, r.name(n), r.h.Process(first.by-1), r.effectsOf(first.by-1), first.by-1)
 	}
 }
 
@@ -95,15 +98,15 @@ func (r *check) first(i int, n int32, idx uint64, e execution, op string, does [
 		if r.executed[e.op] = idx; tried {
 			by := r.applied[idle].by - 1
 			r.Addf("applied-twice", []int{by, i}, "op %d: %s applied %s as entry %d, with the effects %s. It had been executed before, without effect, as entry %d (op %d)",
-				i, r.name(n), op, idx, does, idle, by)
+				i, r.name(n), display.Name(op), idx, does, idle, by)
 		}
 		return
 	}
 	old := r.applied[before]
 	if old.does == e.does {
-		r.Addf("applied-twice", []int{old.by - 1, i}, "op %d: %s applied %s as entry %d. It had taken effect as entry %d (op %d)", i, r.name(n), op, idx, before, old.by-1)
+		r.Addf("applied-twice", []int{old.by - 1, i}, "op %d: %s applied %s as entry %d. It had taken effect as entry %d (op %d)", i, r.name(n), display.Name(op), idx, before, old.by-1)
 	} else {
 		r.Addf("id-reused", []int{old.by - 1, i}, "op %d: %s applied %s with the effects %s. In op %d the operation of this name had %s",
-			i, r.name(n), op, does, old.by-1, r.effectsOf(old.by-1))
+			i, r.name(n), display.Name(op), does, old.by-1, r.effectsOf(old.by-1))
 	}
 }

@@ -3,9 +3,9 @@ package raft
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/leases"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/record/reader"
 )
 
 // lease processes a lease record. It reports a lease that a node has although another node
@@ -37,8 +37,8 @@ func (r *check) endLeases(i int, n int32, term uint64) {
 
 // noteTransfer notes the new leader that op i asks for, if it is a transfer of the leadership.
 func (r *check) noteTransfer(i int) {
-	if r.leaseSpan > 0 && r.h.F(i) == "transfer" && !slices.Contains(r.heirs, string(reader.Name(r.h.Value(i)))) {
-		r.heirs = append(r.heirs, string(reader.Name(r.h.Value(i))))
+	if r.leaseSpan > 0 && r.h.F(i) == "transfer" && !slices.Contains(r.heirs, string(r.h.Value(i))) {
+		r.heirs = append(r.heirs, string(r.h.Value(i)))
 	}
 }
 
@@ -48,8 +48,8 @@ func (r *check) noteTransfer(i int) {
 func (r *check) waited(i int, n int32, term uint64, candidate string) {
 	restart, after, forgotten := r.leases.Forgotten(i, n, r.leaseSpan)
 	if forgotten && !slices.Contains(r.heirs, candidate) {
-		r.With(fact.Nodes.Are(candidate)).
+		r.With(fact.Nodes.Are(display.Name(candidate))).
 			Addf("lease-forgotten", []int{restart, i}, "op %d: %s voted for %s in term %d only %v after its restart (op %d). It cannot know whether it had just confirmed a lease, which lasts %v",
-				i, r.name(n), candidate, term, after, restart, r.leaseSpan)
+				i, r.name(n), display.Name(candidate), term, after, restart, r.leaseSpan)
 	}
 }

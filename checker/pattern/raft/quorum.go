@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"strconv"
 
+	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/record"
 )
@@ -64,7 +67,7 @@ func (r *check) showTerm(i int, n int32, term uint64, does string) {
 // compareLogs reports a vote for a candidate whose log is less up to date than the log of
 // the voter n.
 func (r *check) compareLogs(i int, n int32, term uint64, who string) {
-	m, c := r.members[n], r.nodes.Named(who)
+	m, c := r.members[n], r.nodes.Named(display.Name(who))
 	if c < 0 || c == n || int(c) >= len(r.members) || m.uncertain {
 		return
 	}
@@ -80,14 +83,19 @@ func (r *check) compareLogs(i int, n int32, term uint64, who string) {
 }
 
 // group returns the numbers of the nodes in a snapshot's list of members. Without a list it returns
-// the group that was known before.
+// the group that was known before. If the list is malformed, the group is unknown.
 func (r *check) group(snapshot *record.RaftSnapshot, before []int32) []int32 {
-	if snapshot.Members == nil {
+	if r.reader.Text("members") == nil {
 		return before
 	}
 	var all []int32
 	for _, who := range snapshot.Members {
-		if n := r.nodes.OfName(string(who)); n >= 0 {
+		name := display.Name(string(who))
+		n := r.nodes.OfName(name)
+		if _, err := strconv.Atoi(name); err == nil { // OfName takes it for a client, but it counts for the majority
+			n = r.nodes.Of(histories.Named(name))
+		}
+		if n >= 0 {
 			all = append(all, n)
 		}
 	}
@@ -100,7 +108,7 @@ func (r *check) elected(i int, n int32, term uint64) {
 	group := r.members[n].members
 	votes := 0
 	for _, k := range group {
-		if int(k) < len(r.members) && r.members[k].votes[term].candidate == r.name(n) {
+		if int(k) < len(r.members) && display.Name(r.members[k].votes[term].candidate) == r.name(n) {
 			votes++
 		}
 	}
@@ -167,8 +175,9 @@ func (r *check) keptPrefix(i int, n int32, idx, term uint64) bool {
 // node that replaces entries removes all that follow. Here, a crash has brought back some of
 // them. The argument terms lists the terms of the log's entries, in order.
 func (r *check) ordered(i int, n int32, terms []uint64) {
-	last := uint64(0)
-	for _, term := range terms {
+	last := int64(0)
+	for _, t := range terms {
+		term := int64(t)
 		if term < last {
 			r.Addf("durability-lost", []int{i}, "op %d: after a crash, the log of %s has an entry of term %d after one of term %d. The node had removed the former", i, r.name(n), term, last)
 		}

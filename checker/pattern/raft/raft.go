@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/leases"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
@@ -85,6 +86,7 @@ func Check(o Options) checker.Checker {
 			reader: reader.New(h, record.RaftAppend{}, record.RaftCommit{}, applyRecord{}, record.RaftLeader{}, record.RaftLease{},
 				record.RaftVote{}, record.RaftVoted{}, record.RaftTruncate{}, record.RaftSnapshot{}),
 		}
+		r.reader.Judging(r.Undecided)
 		if err := r.read(ctx); err != nil {
 			return r.Unknown(err)
 		}
@@ -165,7 +167,7 @@ type check struct {
 	groups    []group              // ascending by index
 	leases    leases.Leases
 	leaseSpan time.Duration // Options.Lease
-	heirs     []string      // nodes to which an administrator has asked to transfer the leadership
+	heirs     []string      // nodes to which an administrator has asked to transfer the leadership, as JSON
 	records   int
 }
 
@@ -322,8 +324,8 @@ func (r *check) vote(i int, n int32, term uint64, who string) {
 	if !voted {
 		m.votes[term] = vote{who, i}
 	} else if first.candidate != who {
-		r.With(fact.Nodes.Are(who, first.candidate)).
-			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), who, term, first.candidate, first.by)
+		r.With(fact.Nodes.Are(display.Name(who), display.Name(first.candidate))).
+			Addf("double-vote", []int{first.by, i}, "op %d: %s voted for %s in term %d. It had voted for %s (op %d)", i, r.name(n), display.Name(who), term, display.Name(first.candidate), first.by)
 	}
 }
 
@@ -334,10 +336,10 @@ func (r *check) voted(i int, n int32, term uint64, who string) {
 	if first, known := r.members[n].votes[term]; known && first.candidate != who {
 		now := "no vote"
 		if who != "" {
-			now = "a vote for " + who
+			now = "a vote for " + display.Name(who)
 		}
-		r.With(fact.Nodes.Are(who, first.candidate)).
-			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, first.candidate, first.by)
+		r.With(fact.Nodes.Are(display.Name(who), display.Name(first.candidate))).
+			Addf("durability-lost", []int{first.by, i}, "op %d: after a crash, %s has %s in term %d on disk. It had voted for %s (op %d)", i, r.name(n), now, term, display.Name(first.candidate), first.by)
 	}
 }
 
@@ -379,7 +381,7 @@ func (r *check) append(i int, n int32, term, idx uint64, op string) {
 	case !known:
 		r.entries[id] = e
 	case first.op != e.op:
-		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s has %s as entry %d of term %d. In op %d that entry is %s", i, r.name(n), op, idx, term, first.by-1, r.opOf(first.by-1))
+		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s has %s as entry %d of term %d. In op %d that entry is %s", i, r.name(n), display.Name(op), idx, term, first.by-1, r.opOf(first.by-1))
 	case !first.same(e):
 		r.Addf("log-matching", []int{first.by - 1, i}, "op %d: %s appended entry %d of term %d. In op %d the same entry followed a different log", i, r.name(n), idx, term, first.by-1)
 	case first.chain == 0 && e.chain != 0:
@@ -407,7 +409,7 @@ func (r *check) forgetUncertain(m *node) {
 }
 
 // opOf returns the operation that an append or apply record names.
-func (r *check) opOf(i int) string { return reader.Again[applyRecord](r.reader, i).Op }
+func (r *check) opOf(i int) string { return display.Name(reader.Again[applyRecord](r.reader, i).Op) }
 
 // effectsOf returns the effects that an apply record lists.
 func (r *check) effectsOf(i int) []byte { return reader.Again[applyRecord](r.reader, i).Does }
@@ -494,7 +496,7 @@ func (r *check) snapshot(i int, n int32, idx uint64, hash string) {
 			r.snapshots[idx] = i
 		} else if before := reader.Again[record.RaftSnapshot](r.reader, first).Hash; before != hash {
 			r.Addf("state-machine-safety", []int{first, i}, "op %d: the state of %s after entry %d has the hash %s. That of %s has %s (op %d)",
-				i, r.name(n), idx, hash, r.h.Process(first), before, first)
+				i, r.name(n), idx, display.Name(hash), r.h.Process(first), display.Name(before), first)
 		}
 	}
 	if idx <= m.maxApplied {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -35,7 +36,7 @@ type effectRecord struct {
 
 // read finds calls that took effect twice, and judges the answers to clients.
 func (e *effects) read() error {
-	in := reader.New(e.h)
+	in := reader.New(e.h).Judging(e.Undecided)
 	for i := range e.h.Len() {
 		if p := e.h.Process(i); e.h.F(i) != "effect" || p.Client() || p == histories.World { // checker.Without hides records as the harness's own
 			continue
@@ -45,7 +46,7 @@ func (e *effects) read() error {
 			return err
 		}
 		if first, twice := e.of[r.Call]; twice {
-			e.Addf("duplicate-effect", []int{first, i}, "%s took effect twice, in op %d and in op %d", r.Call, first, i)
+			e.Addf("duplicate-effect", []int{first, i}, "%s took effect twice, in op %d and in op %d", display.Name(r.Call), first, i)
 		} else {
 			e.of[r.Call] = i
 		}

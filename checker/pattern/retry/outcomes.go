@@ -128,9 +128,9 @@ func (r *retries) hadChoice(i int, server histories.Process) bool {
 
 // busy reports a dependency that refuses an attempt as busy although it has room for it. Each
 // attempt is under way from its record hit to its record reply.
-func (r *retries) busy() error {
+func (r *retries) busy() {
 	if r.o.Busy == "" {
-		return nil
+		return
 	}
 	in, underWay := reader.New(r.h), map[histories.Process]int{}
 	for i := range r.h.Len() {
@@ -140,16 +140,11 @@ func (r *retries) busy() error {
 		case "hit":
 			underWay[p]++
 		case "reply":
-			reply, err := reader.As[record.Reply](in, i)
-			if err != nil {
-				return err
-			}
 			underWay[p]--
 			hasRoom := underWay[p] >= 0 && (r.o.Parallel == 0 || underWay[p] < r.o.Parallel)
-			if hasRoom && reply.Error == r.o.Busy {
+			if hasRoom && reader.Again[record.Reply](in, i).Error == r.o.Busy {
 				r.Addf("misclassified", []int{i}, "%s refused an attempt in op %d with the error %q, although it had room: it was busy with %d", p, i, r.o.Busy, underWay[p])
 			}
 		}
 	}
-	return nil
 }

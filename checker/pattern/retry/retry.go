@@ -99,9 +99,7 @@ func Check(o Options) checker.Checker {
 			return f.Unknown(err)
 		}
 		r.abandoned()
-		if err := r.busy(); err != nil {
-			return f.Unknown(err)
-		}
+		r.busy()
 		if r.replies != nil {
 			r.replies.JudgeErrors(f)
 			r.timeouts.Judge(f)
@@ -190,7 +188,7 @@ func (r *retries) read(ctx context.Context) error {
 	}
 	r.spread = newSpread(r.o)
 	r.prepareOutcomes()
-	in := reader.New(r.h, record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetrySuccess{})
+	in := reader.New(r.h, record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetrySuccess{}).Judging(r.Undecided)
 	for i := range r.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

@@ -17,14 +17,16 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/node"
 )
 
 // Reader decodes the records of one history. It is not safe for concurrent use.
 type Reader struct {
-	h      histories.History
-	kinds  []*buffer // for Read
-	copies []*buffer // for As
-	last   *buffer   // of the latest Read
+	h         histories.History
+	kinds     []*buffer        // for Read
+	copies    []*buffer        // for As
+	last      *buffer          // of the latest Read
+	undecided func(why string) // see Judging
 }
 
 // A buffer is a struct that is reused for all records of one type.
@@ -36,13 +38,15 @@ type buffer struct {
 
 // A field is a field of a buffer, with the rules of its tag want.
 type field struct {
-	name               string
-	value              reflect.Value
-	text               []byte           // in the latest record
-	raw                *json.RawMessage // the field itself if it has this type, for which null is a value
-	optional, unjudged bool
-	natural, nonzero   bool
-	choices            []string
+	name, alias           string
+	value                 reflect.Value
+	text                  []byte           // in the latest record
+	raw                   *json.RawMessage // the field itself if it has this type, for which null is a value
+	valid                 bool             // the latest record has the field, and it fits the type
+	optional, unjudged    bool
+	defaults, id, anycase bool
+	natural, nonzero      bool
+	choices               []string
 }
 
 // New returns a reader whose method Read decodes the given kinds of records.
@@ -51,6 +55,13 @@ func New(h histories.History, kinds ...record.Record) *Reader {
 	for _, kind := range kinds {
 		r.kinds = append(r.kinds, newBuffer(reflect.TypeOf(kind)))
 	}
+	return r
+}
+
+// Judging returns r, set up for a checker. Fields with the rule id then keep their JSON text.
+// A malformed optional field is reported to undecided instead of as an error, so anomalies still count.
+func (r *Reader) Judging(undecided func(why string)) *Reader {
+	r.undecided = undecided
 	return r
 }
 
@@ -63,12 +74,17 @@ func newBuffer(t reflect.Type) *buffer {
 			continue
 		}
 		name, _, _ := strings.Cut(declared.Tag.Get("json"), ",")
-		want := declared.Tag.Get("want")
-		f := field{name: name, value: v.Elem().FieldByIndex(declared.Index)}
-		f.optional, f.unjudged, f.natural, f.nonzero = want == "optional", want == "unjudged", want == "natural", want == "nonzero"
+		rules := strings.Split(declared.Tag.Get("want"), ",")
+		has := func(rule string) bool { return slices.Contains(rules, rule) }
+		f := field{
+			name: name, alias: declared.Tag.Get("alias"), value: v.Elem().FieldByIndex(declared.Index),
+			optional: has("optional") || has("default"), defaults: has("default"), unjudged: has("unjudged"),
+			nonzero: has("nonzero"), id: has("id"), anycase: has("anycase"),
+		}
+		f.natural = has("natural") || f.value.CanUint() && !f.optional
 		f.raw, _ = f.value.Addr().Interface().(*json.RawMessage)
-		if strings.Contains(want, "|") {
-			f.choices = strings.Split(want, "|")
+		if strings.Contains(rules[0], "|") {
+			f.choices = strings.Split(rules[0], "|")
 		}
 		b.fields = append(b.fields, f)
 	}
@@ -98,8 +114,11 @@ func (r *Reader) Text(name string) json.RawMessage {
 	return nil
 }
 
-// Has reports whether the record that Read has last returned has a field, which may be zero.
-func (r *Reader) Has(name string) bool { return r.Text(name) != nil }
+// Has reports whether the record that Read has last returned has a well-formed field, which may be zero.
+func (r *Reader) Has(name string) bool {
+	f := r.last.field([]byte(name))
+	return f != nil && f.valid
+}
 
 // As returns the value of op i as a record of type R, which need not be among the reader's kinds.
 func As[R record.Record](r *Reader, i int) (R, error) {
@@ -113,7 +132,8 @@ func As[R record.Record](r *Reader, i int) (R, error) {
 	return As[R](r, i)
 }
 
-// Again returns the record in op i, which the caller has read before without an error.
+// Again returns the record in op i, and ignores errors. The caller has read the op before, or
+// needs only fields that cannot be malformed.
 func Again[R record.Record](r *Reader, i int) R {
 	v, _ := As[R](r, i)
 	return v
@@ -137,6 +157,11 @@ func (b *buffer) field(name []byte) *field {
 			return &b.fields[k]
 		}
 	}
+	for k := range b.fields {
+		if f := &b.fields[k]; f.alias != "" && f.alias == string(name) || f.anycase && strings.EqualFold(f.name, string(name)) {
+			return f
+		}
+	}
 	return nil
 }
 
@@ -147,58 +172,82 @@ func (r *Reader) fill(b *buffer, i int) (err error) {
 	}
 	jsontext.Members(r.h.Value(i), func(name, text []byte) bool {
 		if f := b.field(name); f != nil {
+			if f.text != nil && f.alias == "" && !bytes.Equal(f.text, text) {
+				err = r.wrong(i, f, "given once")
+			}
 			f.text = text
 		}
 		return true
 	})
 	for k := range b.fields {
-		if f := &b.fields[k]; !f.decode() && err == nil {
-			err = fmt.Errorf("op %d (%s by %s): value %s: want the field %s to be %s", i, r.h.F(i), r.h.Process(i), r.h.Value(i), f.name, f.wanted())
+		switch f := &b.fields[k]; {
+		case f.decode(f.id && r.undecided != nil):
+		case f.optional && !f.defaults && r.undecided != nil:
+			r.undecided(r.wrong(i, f, f.wanted()).Error())
+		case err == nil:
+			err = r.wrong(i, f, f.wanted())
 		}
 	}
 	return err
 }
 
+// wrong returns the error for field f of op i.
+func (r *Reader) wrong(i int, f *field, want string) error {
+	if f.alias != "" {
+		want += ", also under its other name " + f.alias
+	}
+	return fmt.Errorf("op %d (%s by %s): value %s: want the field %s to be %s", i, r.h.F(i), r.h.Process(i), r.h.Value(i), f.name, want)
+}
+
 // decode sets the field from its text, and reports whether the text obeys the field's rules.
-func (f *field) decode() bool {
+// If verbatim is set, strings keep their JSON text. A malformed list keeps its well-formed elements.
+func (f *field) decode(verbatim bool) bool {
+	missing := jsontext.Null(f.text)
 	if f.raw != nil {
-		*f.raw = f.text
+		*f.raw, f.valid = f.text, !missing
 		return f.text != nil || f.optional
 	}
-	switch missing := jsontext.Null(f.text); {
-	case missing || !set(f.value, f.text):
+	fits := f.text != nil && set(f.value, f.text, verbatim)
+	if !fits && (missing || f.value.Kind() != reflect.Slice) {
 		f.value.SetZero()
+	}
+	switch f.valid = fits && !missing; {
+	case !f.valid:
 		return missing && f.optional || f.unjudged
 	case f.natural || f.nonzero:
-		return !(f.value.CanInt() && f.value.Int() < 0) && !(f.nonzero && f.value.IsZero())
+		negative := f.value.CanInt() && f.value.Int() < 0 || f.value.CanUint() && int64(f.value.Uint()) < 0
+		return !negative && !(f.nonzero && f.value.IsZero())
 	}
 	return f.choices == nil || slices.Contains(f.choices, f.value.String())
 }
 
 // set decodes text into v, and reports whether it fits the type.
-func set(v reflect.Value, text []byte) bool {
+func set(v reflect.Value, text []byte, verbatim bool) bool {
 	switch v.Kind() {
 	case reflect.String:
-		name := Name(text)
+		name := text
+		if !verbatim {
+			name = Name(text)
+		}
 		v.SetString(unsafe.String(unsafe.SliceData(name), len(name))) // a history never changes, and a copy is slow
-		return !jsontext.Null(text)
+		return verbatim || !jsontext.Null(text)
 	case reflect.Int, reflect.Int64:
 		n, whole := jsontext.Integer(text)
 		v.SetInt(n)
 		return whole
 	case reflect.Uint64:
 		n, whole := jsontext.Integer(text)
-		v.SetUint(uint64(n))
-		return whole && n >= 0
+		v.SetUint(uint64(n)) // a conversion to int64 restores a negative number, such as -1 for none
+		return whole
 	case reflect.Bool:
 		v.SetBool(string(text) == "true")
 		return v.Bool() || string(text) == "false"
 	}
-	return setComposite(v, text)
+	return setComposite(v, text, verbatim)
 }
 
 // setComposite is like set for all types but strings, numbers and booleans. Lists and maps get new memory.
-func setComposite(v reflect.Value, text []byte) bool {
+func setComposite(v reflect.Value, text []byte, verbatim bool) bool {
 	ok := true
 	switch v.Kind() {
 	case reflect.Interface:
@@ -206,10 +255,10 @@ func setComposite(v reflect.Value, text []byte) bool {
 		return true
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		return set(v.Elem(), text)
+		return set(v.Elem(), text, verbatim)
 	case reflect.Array:
 		n := 0
-		return jsontext.Elements(text, func(e []byte) { ok, n = ok && n < v.Len() && set(v.Index(n), e), n+1 }) && ok && n == v.Len()
+		return jsontext.Elements(text, func(e []byte) { ok, n = ok && n < v.Len() && set(v.Index(n), e, verbatim), n+1 }) && ok && n == v.Len()
 	case reflect.Map:
 		v.SetZero()
 		return json.Unmarshal(text, v.Addr().Interface()) == nil
@@ -219,11 +268,18 @@ func setComposite(v reflect.Value, text []byte) bool {
 		return true
 	}
 	v.SetZero()
-	v.Grow(1) // an empty list is not nil
+	if text[0] != '[' {
+		return false
+	}
+	v.Grow(1)                                                           // an empty list is not nil
+	nodes := !verbatim && v.Type().Elem() == reflect.TypeFor[node.ID]() // only a string can name a node
 	return jsontext.Elements(text, func(e []byte) {
 		v.Grow(1)
 		v.SetLen(v.Len() + 1)
-		ok = ok && set(v.Index(v.Len()-1), e)
+		if nodes && e[0] != '"' || !set(v.Index(v.Len()-1), e, verbatim) {
+			v.SetLen(v.Len() - 1)
+			ok = false
+		}
 	}) && ok
 }
 
@@ -238,7 +294,7 @@ func (f *field) wanted() string {
 		return strings.Join(f.choices, " or ")
 	case f.nonzero && kind != reflect.String:
 		return "a whole number from 1 on"
-	case f.natural || kind == reflect.Uint64:
+	case f.natural:
 		return "a whole number from 0 on"
 	case kind == reflect.Slice && t.Elem().Kind() != reflect.Slice:
 		return "a list, each element " + nouns[t.Elem().Kind()]
