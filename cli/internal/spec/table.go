@@ -82,11 +82,11 @@ var table = slices.Concat(
 	}, {
 		Name: "shard", Value: "I/N", field: func(s *Spec) any { return &s.Search.Shard },
 		scope: ofSearch, traits: huntOnly | yields,
-		Usage: "run only this part of the seeds, such as 2/8; torture merge joins the results",
+		Usage: "run only this part of the seeds, such as 2/8; the command merge joins the results",
 	}, {
 		Name: "on", Value: "kubernetes", field: func(s *Spec) any { return &s.Pods.On },
 		scope: ofJob, traits: huntOnly, Choices: []string{OnKubernetes},
-		Usage: "run the hunt in pods of your cluster; see torture help kubernetes",
+		Usage: "run the hunt in pods of your cluster; see the help topic kubernetes",
 	}, {
 		Name: "no-shrink", field: func(s *Spec) any { return &s.Search.NoShrink },
 		scope: ofSearch, traits: huntOnly,
@@ -176,7 +176,7 @@ var table = slices.Concat(
 	}, {
 		Name: "variants", Value: "NAME,…", field: func(s *Spec) any { return (*commaList)(&s.Base.Variants) },
 		traits: realOnly | yields | drawsOps,
-		Usage:  "variants of the workload, such as write-once or deletes, or none; torture workloads lists them (default: a hunt picks some)",
+		Usage:  "variants of the workload, such as write-once or deletes, or none; the command workloads lists them (default: a hunt picks some)",
 	}, {
 		Name: "latency", field: func(s *Spec) any { return &s.Base.Latency },
 		traits: injects, Choices: run.Latencies,
