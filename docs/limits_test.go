@@ -102,7 +102,7 @@ results
 anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are counted, and permits and excuses see them.
 size of one value in the facts of an anomaly | {internal/fact/fact.go textMax bytes} | The value is left out.
 events that an explanation lists | {report/story/chronicle.go eventsMax} | Other events are left out.
-events in a history for which explanations use the records of nodes | {report/story/family.go tracedMax} | The explanation lists no events.
+events in a history for which explanations use the records of nodes | {report/story/records.go tracedMax} | The explanation lists no events.
 anomalies in a report, and operations in one drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | The others are left out.
 rows for the messages of an anomaly in its diagram, and further messages listed below it | {report/drawing_spacetime.go spaceTimeRowsMax}, {report/drawing_messages.go unshownMax} | The report says how many are left out.
 faults, records of nodes, and rows in the timeline of a report | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | The report shows a selection.
