@@ -110,6 +110,7 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 		result, unsaved = c.End(tally)
 	}
 	if !a.json {
+		a.console().printHuntVerdict(result)
 		a.console().printSums(result)
 	}
 	if view.shrink(ctx, tally) {
@@ -180,13 +181,17 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 	return huntError(r.Tally)
 }
 
-// printSums prints the verdict, the counts and the groups of a hunt.
-func (con console) printSums(r hunts.Result) {
-	terminal.Redraw(con.stderr, "")
+// printHuntVerdict prints the verdict of a hunt, unless an error of torture takes its place.
+func (con console) printHuntVerdict(r hunts.Result) {
 	if con.screen() == nil && r.Failed == 0 { // a terminal ends with the conclusion
 		c := huntConclusion(r, layout.Conclusion{Verdict: capitals(checker.Invalid), Sentence: brokenGuarantee})
 		fmt.Fprintf(con.stdout, "%s  hunt: %s\n", c.Verdict, c.Sentence)
 	}
+}
+
+// printSums prints the counts and the groups of a hunt.
+func (con console) printSums(r hunts.Result) {
+	terminal.Redraw(con.stderr, "")
 	r.Had = con.screen().Abridge(r.Had)
 	fmt.Fprintln(fitted(con.stdout), r)
 	if r.Vacuous > 0 {

@@ -66,7 +66,7 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 	case r.Stalled != "":
 		c.Sentence, c.Next = "The soak has stalled: "+r.Stalled, r.StalledRepeat
 	case r.State == store.Interrupted:
-		c.Sentence = "The hunt was interrupted before it had a find"
+		c.Sentence = "The hunt was interrupted before it found a violation"
 	default:
 		c.Sentence = "The hunt ended before it had judged a seed"
 	}

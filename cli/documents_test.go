@@ -43,7 +43,7 @@ var masks = []struct {
 	mask    string
 }{
 	{regexp.MustCompile(`\d{8}T\d{6}\.\d{6}`), "TIME"},
-	{regexp.MustCompile(`[\d.]+ seeds/s, [\d.]+ simulated seconds per second, [\d.]+ node events/s`), "RATES"},
+	{regexp.MustCompile(`[\d.]+ seeds/s, [\d.]+ simulated seconds per second, [\d.]+ simulator steps/s`), "RATES"},
 }
 
 func masked(text string) string {

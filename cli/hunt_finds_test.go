@@ -170,8 +170,8 @@ func TestMergeNeedsEveryShardToEnd(t *testing.T) {
 	if summary := read(t, dir, "summary.md"); !strings.Contains(summary, "Nothing was proven: of 2 shards") {
 		t.Error(summary)
 	}
-	apart(t, shard("2/2")...).want(t, exitValid)
-	do(t, "merge", runs).want(t, exitValid, "VALID  hunt: No run broke a guarantee\n2 seeds: 2 valid")
+	apart(t, shard("2/2")...).want(t, exitValid, "VALID  hunt: No run broke a guarantee\n1 seed: 1 valid")
+	do(t, "merge", runs).want(t, exitValid, "2 seeds: 2 valid")
 
 	killed := t.TempDir()
 	p := start(t, self(t), nil, "hunt", "raft", "--time-limit", "10h", "--workers", "1", "--shard", "1/1", "--store", killed)

@@ -21,7 +21,7 @@ const jobFlags = "junit=FILE summary=FILE"
 // cannot be written, cmd fails before it starts its work.
 func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
 	cmd.Flags().StringVar(&a.job.JUnit, "junit", "", "write the result as JUnit XML, for a CI system")
-	cmd.Flags().StringVar(&a.job.Summary, "summary", "", "write the result as Markdown; appends to $"+jobfiles.EnvSummary)
+	cmd.Flags().StringVar(&a.job.Summary, "summary", "", "write the result as Markdown; appends if the file is $"+jobfiles.EnvSummary)
 	work := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !a.job.Enabled() {

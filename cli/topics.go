@@ -241,7 +241,7 @@ func generatorsTopic() *cobra.Command {
 	for _, k := range synth.Kinds() {
 		rows = append(rows, help.Row{k.Name, join(k.Anomalies)})
 	}
-	return topic("generators", "Anomalies and isolation levels of gen", `torture gen KIND --anomaly NAME plants one of these anomalies:
+	return topic("generators", "Synthetic histories that the gen command can produce", `torture gen KIND --anomaly NAME plants one of these anomalies:
 
 `+help.Table(rows...)+`
 

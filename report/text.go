@@ -488,6 +488,9 @@ func opText(op histories.Op, n int) string {
 			words = append(words, w)
 		}
 	}
+	if op.F == "read" && op.Type == histories.OK && op.Value == nil {
+		words = append(words, "null")
+	}
 	if op.Error != "" {
 		words = append(words, "("+plain(clip(op.Error, n))+")")
 	}

@@ -4,7 +4,7 @@
 //
 // Each file has the records of one checker. The tables of docs/reference/generated/records.md are generated from its
 // comments. The comment of a type has the form "X records that …". That of a field begins with
-// "optional:" if the checker can do without the field.
+// "optional:" if a node need not write the field. The reader also tolerates the absence of some others.
 //
 // The reader requires each field, and a required unsigned number must not be negative. The tag want
 // lists further rules, with commas between them:

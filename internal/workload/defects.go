@@ -141,7 +141,7 @@ var general = []row{
 		shown: "writes acknowledged without waiting for fsync to finish"},
 	{id: LossyFailover, name: "writes lost in a failover", rule: (*evidence).lossyFailover, under: outages},
 	{id: PausedAnswers, name: "answers of a node that was paused", rule: (*evidence).pausedAnswers, under: only(nemesis.Pause),
-		shown: "stale answers from a client-facing node after a pause"},
+		shown: "wrong answers from a client-facing node after a pause"},
 	{id: BadShutdown, name: "failures of an orderly shutdown", rule: (*evidence).badShutdown, under: only(nemesis.Stop),
 		shown: "failures during a graceful shutdown"},
 	{id: TornFiles, name: "files that a crash leaves half updated", rule: (*evidence).tornFiles, under: only(nemesis.Power)},

@@ -24,7 +24,7 @@ func settleVariants(tr *run.Trial, world run.World, dir store.Dir) error {
 // lackingVariants returns an entry of Outcome.Misses for each variant that the client could add.
 func lackingVariants(m store.Manifest) (misses []string) {
 	for _, name := range m.VariantsLacking {
-		misses = append(misses, fmt.Sprintf("those that need the variant %s, which %s (add it to the client: see the command workloads %s)", name, variant.Named(name).Doc, m.Workload))
+		misses = append(misses, fmt.Sprintf("those that need the variant %s, which %s (add it to the client: the workloads command has the requests of %s)", name, variant.Named(name).Doc, m.Workload))
 	}
 	return misses
 }

@@ -14,7 +14,7 @@ import (
 func (c *check) finish() {
 	end := checker.EndingOf(c.h)
 	if end.From == c.h.Len() || !end.Judged || len(c.chains) == 0 {
-		c.Skipped("chain at the end: there is no final phase after the last cure")
+		c.Skipped("chain at the end: there is no final phase after the last fault was healed")
 		return
 	}
 	last := c.chains[len(c.chains)-1]
@@ -72,7 +72,7 @@ func (c *check) checkRejoin(end checker.Ending, last chainEpoch) {
 		return
 	}
 	if c.h.Time(end.From)-c.h.Time(max(end.Healed, 0)) < histories.Time(c.Rejoin) {
-		c.Skipped("return of nodes to the chain: the final phase began too soon after the last cure")
+		c.Skipped("return of nodes to the chain: the final phase began too soon after the last fault was healed")
 		return
 	}
 	c.Looked("return of every node to the chain")

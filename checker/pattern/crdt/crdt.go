@@ -137,7 +137,7 @@ func Check(o Options) checker.Checker {
 				f.Skipped("equality of final reads: updates went on during the final phase")
 			}
 		} else {
-			f.Skipped("convergence: there is no final read after the last cure")
+			f.Skipped("convergence: there is no final read after the last fault was healed")
 		}
 		if vectors > 0 {
 			f.Looked("reads against the updates in their vv")

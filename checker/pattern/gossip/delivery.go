@@ -60,7 +60,7 @@ func (g *gossip) measureDelivery() {
 	if g.Bound == 0 {
 		g.Skipped("delivery times: the option bound is not set")
 	} else if g.uncured {
-		g.Skipped("delivery times: a fault was not cured")
+		g.Skipped("delivery times: a fault was not healed")
 	}
 	if g.states == 0 {
 		return

@@ -306,7 +306,7 @@ func (g *gossip) conclude() {
 	if !g.ended {
 		g.Skipped("equality of replicas at the end: there is no final state or final read")
 	} else if !g.judgesEnd() {
-		g.Skipped("equality of replicas at the end: a fault was not cured, or there is no final phase")
+		g.Skipped("equality of replicas at the end: a fault was not healed, or there is no final phase")
 	} else if g.Looked("equality of replicas at the end, with every acknowledged update"); g.updatedLate > 0 {
 		g.Skipped(fmt.Sprintf("equality of %d keys that were updated in the final phase", g.updatedLate))
 	}

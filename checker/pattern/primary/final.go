@@ -128,7 +128,7 @@ calls:
 func (p *check) converged() {
 	finals := p.finals()
 	if len(finals) < 2 || !p.end.Judged && p.end.From < p.h.Len() {
-		p.Skipped("convergence of the logs: fewer than two final logs, or a fault that was never cured")
+		p.Skipped("convergence of the logs: fewer than two final logs, or a fault that was never healed")
 		return
 	}
 	p.Looked("convergence of the logs")

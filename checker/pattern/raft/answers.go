@@ -70,7 +70,7 @@ func (r *check) answers() error {
 		r.requested()
 	}
 	if len(acknowledged)+reads > 0 {
-		r.Looked("answers by the applied log")
+		r.Looked("whether each response agrees with the applied log")
 	}
 	return nil
 }

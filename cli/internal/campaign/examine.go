@@ -79,7 +79,7 @@ func (c *Campaign) Examine(ctx context.Context, t *hunt.Tally) (examined bool) {
 		c.warn(fmt.Sprintf("replaying and shrinking the find %q, for up to %v. Ctrl-C ends the hunt with its results; --no-shrink omits this step", g.Entry, limit.Round(time.Second)))
 		small, err := c.examine(ctx, g, limit-windUp)
 		if err != nil && !errors.As(err, new(reduce.Unrepeated)) && !errors.Is(err, conduct.ErrInterrupted) {
-			c.warn(fmt.Sprintf("the find %q could not be replayed: %v", g.Entry, err))
+			c.warn(fmt.Sprintf("replaying and shrinking the find %q failed: %v", g.Entry, err))
 		}
 		if small.Shrinking.Replays > 0 {
 			c.recorder.Examined(g, small.Shrinking.Examination)

@@ -30,7 +30,7 @@ func (a Answer) Text(colour bool) string {
 	a.reasons(&b, Undecided, "undecided")
 	a.reasons(&b, Vacuous, "vacuous")
 	a.reasons(&b, NotAsked, "not asked")
-	row(&b, "skipped", report.Plain(strings.Join(a.unchecked(), "; "), 4*reasonMax))
+	row(&b, "unchecked", report.Plain(strings.Join(a.unchecked(), "; "), 4*reasonMax))
 	for _, c := range a.Counterexamples {
 		fmt.Fprintf(&b, "\nsmallest counterexample to %s:\n%s", a.refutedBy(c), a.evidence(c, colour))
 	}

@@ -105,7 +105,7 @@ func (p *Plan) declarations(s system.System) []declaration {
 		lacking: mayElect && p.target.Primary == "", serves: func(l lead) bool { return l.aim == atLeader || l.elects }, at: stateful,
 	}, {
 		key: "answers-within", what: "the time within which the service promises to answer or refuse a request",
-		gain:    "The hunt then finds missing timeouts, while the services behind it are away",
+		gain:    "The hunt then checks for timely responses while a dependency is down",
 		lines:   " 1s # replace it by the promise of your service",
 		lacking: p.application && entry[0].AnswersWithin == 0, serves: func(l lead) bool { return l.outage }, at: entry,
 	}, {

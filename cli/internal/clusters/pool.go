@@ -311,7 +311,7 @@ func resultOf(res hunt.Seed) string {
 		result += " but unproven"
 	}
 	if len(res.Excused) > 0 {
-		result += "; excused by overload: " + strings.Join(res.Excused, ", ")
+		result += "; excused by overload or stalls: " + strings.Join(res.Excused, ", ")
 	}
 	return result
 }

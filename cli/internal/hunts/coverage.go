@@ -94,7 +94,7 @@ func (c Coverage) lines() (lines []string) {
 	list("defects tested for", c.Had)
 	list("defects not tested for", c.Lacked)
 	add("faults that never ran", c.NeverRanText())
-	add("workload variants that the client does not support yet (see the command workloads)", strings.Join(c.VariantsLacking, ", "))
+	add("workload variants that the client does not support yet (see the workloads command)", strings.Join(c.VariantsLacking, ", "))
 	add("events seen", reached)
 	add("events never seen", never)
 	if c.Declare != nil {

@@ -55,7 +55,7 @@ func (e Examination) String() string {
 	case e.Before.Replays > 0:
 		told = []string{fmt.Sprintf("It did not repeat in %s of its faults, but the original run proves it", plural.Count(e.Before.Replays, "replay"))}
 	default:
-		told = []string{"All replays of its faults were inconclusive"}
+		told = []string{"No replay of its faults had a clear result"}
 	}
 	if e.Control.Replays > 0 && e.Control.Failed == 0 {
 		told = append(told, "The same load without faults did not show it in "+plural.Count(e.Control.Replays, "run"))

@@ -22,7 +22,7 @@ const (
 	WorkloadDefault = " (default: that of --bug, else the first)"
 	GeneralWorkload = "what clients do, such as register; each target has its own workloads"
 	GeneralBug      = "plant one of the target's known bugs, which torture should then find"
-	LatencyUsage    = "spread the nodes over three regions: lan (1 ms), wan (40 ms), geo (120 ms)"
+	LatencyUsage    = "spread the nodes over three regions, with this latency between them: lan (1 ms), wan (40 ms) or geo (120 ms)"
 )
 
 func adaptWorld(f *Flag, c Form) {
@@ -63,7 +63,7 @@ func adaptWorkload(f *Flag, c Form) {
 	switch {
 	case c.Command == Hunt:
 		f.Usage += " (default: that of --bug, else random)"
-		f.General = "what clients do, such as register; in containers also a list to pick from"
+		f.General = "what clients do, such as register; in containers you can list several, and each run picks one"
 	case c.real():
 		f.Usage += " (default: the first)"
 	default:

@@ -8,7 +8,6 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/internal/real/sequence"
-	"github.com/torture-harness/torture/internal/real/treat"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -82,7 +81,7 @@ var table = slices.Concat(
 	}, {
 		Name: "shard", Value: "I/N", field: func(s *Spec) any { return &s.Search.Shard },
 		scope: ofSearch, traits: huntOnly | yields,
-		Usage: "run only this part of the seeds, such as 2/8; the command merge joins the results",
+		Usage: "run only this part of the seeds, such as 2/8; the merge command combines the results",
 	}, {
 		Name: "on", Value: "kubernetes", field: func(s *Spec) any { return &s.Pods.On },
 		scope: ofJob, traits: huntOnly, Choices: []string{OnKubernetes},
@@ -176,7 +175,7 @@ var table = slices.Concat(
 	}, {
 		Name: "variants", Value: "NAME,…", field: func(s *Spec) any { return (*commaList)(&s.Base.Variants) },
 		traits: realOnly | yields | drawsOps,
-		Usage:  "variants of the workload, such as write-once or deletes, or none; the command workloads lists them (default: a hunt picks some)",
+		Usage:  "variants of the workload, such as write-once or deletes, or none; the workloads command lists them (default: a hunt picks some)",
 	}, {
 		Name: "latency", field: func(s *Spec) any { return &s.Base.Latency },
 		traits: injects, Choices: run.Latencies,
@@ -225,7 +224,7 @@ var table = slices.Concat(
 	}, {
 		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
 		traits: ownOnly,
-		Usage:  "how to treat a service or a node: " + treat.Kinds + "; NAME may contain *",
+		Usage:  "treat a service or a node as: node (gets requests and faults), read-only (reads and faults), internal (only faults), job (runs once), bystander (no faults) or off; NAME may contain *",
 	}, {
 		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
 		traits: ownOnly | starts,
