@@ -176,7 +176,7 @@ type hitRecord struct {
 
 // read judges each record against those before it.
 func (j *judge) read(ctx context.Context) error {
-	in := reader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, hitRecord{}, record.BreakerState{}).Judging(j.Undecided)
+	in := reader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, hitRecord{}, record.BreakerState{}).Judging(j.Findings)
 	for i := range j.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

@@ -195,7 +195,7 @@ type member struct {
 
 // read reads the records of the nodes and judges each delivery against those before it.
 func (g *group) read(ctx context.Context, h histories.History) error {
-	in := reader.New(h, record.BroadcastDeliver{}, record.Broadcast{}, record.BroadcastHeld{}, record.BroadcastDisconnect{}).Judging(g.Undecided)
+	in := reader.New(h, record.BroadcastDeliver{}, record.Broadcast{}, record.BroadcastHeld{}, record.BroadcastDisconnect{}).Judging(g.Findings)
 	for i := range h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

@@ -84,7 +84,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := check{Findings: checker.Find(declare()), Options: o, h: h, byEpoch: map[uint64]int32{}, tail: number.NotNode, leases: leases.New(h)}
-		c.reader = reader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{}).Judging(c.Undecided)
+		c.reader = reader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{}).Judging(c.Findings)
 		if err := option.OneOf("reads", o.Reads, []string{"", "tail", "craq"}); err != nil {
 			return c.Unknown(err)
 		}

@@ -17,7 +17,7 @@ import (
 // read collects the records of the nodes and the answers to clients. It reports nodes that
 // contradict themselves, and locks that were released too early.
 func (c *check) read(ctx context.Context) error {
-	in := reader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{}).Judging(c.Undecided)
+	in := reader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{}).Judging(c.Findings)
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

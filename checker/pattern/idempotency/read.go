@@ -84,7 +84,7 @@ func (c *history) of(name []byte) *key {
 
 // read collects the ops that matter, by key.
 func (c *history) read(ctx context.Context) error {
-	c.reader = reader.New(c.h, record.TransferClaim{}, record.TransferExecute{}, record.TransferEffect{}, record.TransferExpire{}).Judging(c.Undecided)
+	c.reader = reader.New(c.h, record.TransferClaim{}, record.TransferExecute{}, record.TransferEffect{}, record.TransferExpire{}).Judging(c.Findings)
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

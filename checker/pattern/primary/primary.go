@@ -120,7 +120,7 @@ func Check(o Options) checker.Checker {
 			Findings: checker.Find(declare()), o: o, h: h, end: checker.EndingOf(h), ids: identifiers{leaders: map[uint64]leader{}}, ownCuts: map[int]bool{},
 			reader: reader.New(h, record.PrimaryApply{}, record.PrimaryHeld{}, appendRecord{}, record.PrimaryTruncate{}, rtruncateRecord{}, record.PrimaryFinalLog{}),
 		}
-		p.reader.Judging(p.Undecided)
+		p.reader.Judging(p.Findings)
 		if err := option.OneOf("reads", o.Reads, []string{"", "primary", "replica", "strong"}); err != nil {
 			return p.Unknown(err)
 		}

@@ -86,7 +86,7 @@ func Check(o Options) checker.Checker {
 			reader: reader.New(h, record.RaftAppend{}, record.RaftCommit{}, applyRecord{}, record.RaftLeader{}, record.RaftLease{},
 				record.RaftVote{}, record.RaftVoted{}, record.RaftTruncate{}, record.RaftSnapshot{}),
 		}
-		r.reader.Judging(r.Undecided)
+		r.reader.Judging(r.Findings)
 		if err := r.read(ctx); err != nil {
 			return r.Unknown(err)
 		}

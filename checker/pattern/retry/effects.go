@@ -36,7 +36,7 @@ type effectRecord struct {
 
 // read finds calls that took effect twice, and judges the answers to clients.
 func (e *effects) read() error {
-	in := reader.New(e.h).Judging(e.Undecided)
+	in := reader.New(e.h).Judging(e.Findings)
 	for i := range e.h.Len() {
 		if p := e.h.Process(i); e.h.F(i) != "effect" || p.Client() || p == histories.World { // checker.Without hides records as the harness's own
 			continue

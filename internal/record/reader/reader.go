@@ -22,11 +22,11 @@ import (
 
 // Reader decodes the records of one history. It is not safe for concurrent use.
 type Reader struct {
-	h         histories.History
-	kinds     []*buffer        // for Read
-	copies    []*buffer        // for As
-	last      *buffer          // of the latest Read
-	undecided func(why string) // see Judging
+	h        histories.History
+	kinds    []*buffer // for Read
+	copies   []*buffer // for As
+	last     *buffer   // of the latest Read
+	findings Findings  // nil unless the reader serves a checker
 }
 
 // A buffer is a struct that is reused for all records of one type.
@@ -58,10 +58,16 @@ func New(h histories.History, kinds ...record.Record) *Reader {
 	return r
 }
 
+// Findings is the part of checker.Findings that a Reader needs.
+type Findings interface {
+	Undecided(why string)
+	Skipped(what string)
+}
+
 // Judging returns r, set up for a checker. Fields with the rule id then keep their JSON text.
-// A malformed optional field is reported to undecided instead of as an error, so anomalies still count.
-func (r *Reader) Judging(undecided func(why string)) *Reader {
-	r.undecided = undecided
+// A malformed optional field is reported to findings instead of as an error, so anomalies still count.
+func (r *Reader) Judging(findings Findings) *Reader {
+	r.findings = findings
 	return r
 }
 
@@ -181,9 +187,10 @@ func (r *Reader) fill(b *buffer, i int) (err error) {
 	})
 	for k := range b.fields {
 		switch f := &b.fields[k]; {
-		case f.decode(f.id && r.undecided != nil):
-		case f.optional && !f.defaults && r.undecided != nil:
-			r.undecided(r.wrong(i, f, f.wanted()).Error())
+		case f.decode(f.id && r.findings != nil):
+		case f.optional && !f.defaults && r.findings != nil:
+			r.findings.Undecided(r.wrong(i, f, f.wanted()).Error())
+			r.findings.Skipped("each " + f.name + " that is not " + f.wanted())
 		case err == nil:
 			err = r.wrong(i, f, f.wanted())
 		}
