@@ -1,6 +1,6 @@
 // Package record declares the records that nodes add to a history: ops by which a node reports on
 // itself, such as a vote. The targets write these structs. Checkers and explanations decode them with
-// package reader. Checkers use only the declarations, so they share no logic with the nodes.
+// package recordreader. Checkers use only the declarations, so they share no logic with the nodes.
 //
 // Each file has the records of one checker. The tables of docs/reference/generated/records.md are generated from its
 // comments. The comment of a type has the form "X records that …". That of a field begins with

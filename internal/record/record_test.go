@@ -21,7 +21,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	. "github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -350,7 +350,7 @@ func goldens(t *testing.T) map[string][]sample {
 			for name, text := range fields {
 				o[name] = text
 			}
-			o["f"] = string(reader.Name(fields["f"]))
+			o["f"] = string(recordreader.Name(fields["f"]))
 			if value := map[string]raw(nil); json.Unmarshal(fields["value"], &value) == nil && value != nil {
 				o["value"] = value
 			}

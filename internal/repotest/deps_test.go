@@ -95,7 +95,7 @@ var bans = []struct {
 	{"system/. internal/trace internal/corruption internal/registers internal/workload internal/recovery internal/real/canary", "", "histories/store", "it works on histories, wherever they are stored"},
 	{"checker/internal/keyvalue", "", selector(strings.Replace(string(subjects), "checker/linear", "", 1)), "it needs only linear, since a linearizable history is sequentially consistent"},
 	{"generators/synth", "", "generators/. node internal", "its histories test the checkers, so it shares no code with them"},
-	{"checker", "checker/pattern checker/internal/replies", "internal/record", "only the checkers of patterns know the protocols of torture's own nodes"},
+	{"checker", "checker/pattern checker/internal/replies", "internal/record internal/recordreader", "only the checkers of patterns know the protocols of torture's own nodes"},
 	{"sim nemesis", "", "checker", "faults and worlds do not depend on how a history is judged"},
 	{"sim docker nemesis/ledger", "", "generators targets", "a world knows nothing of the targets in it, nor of their workloads"},
 	{"docker", "", "sim", "the worlds share code through nemesis/ledger"},

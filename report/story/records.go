@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -83,7 +83,7 @@ func (c *cluster) record(i int) string {
 func (s *scene) recordAt(i int) record.Record {
 	if s.decoded == nil {
 		s.decoded = make([]record.Record, s.h.Len())
-		in := reader.New(s.h, s.protocol.kinds...)
+		in := recordreader.New(s.h, s.protocol.kinds...)
 		for j := range s.decoded {
 			if r, _ := in.Read(j); r != nil && s.record(j) != "" { // an explanation leaves out malformed fields
 				s.decoded[j] = reflect.ValueOf(r).Elem().Interface().(record.Record)

@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // An Attempt is attempt N of a call, from 0.
@@ -46,7 +46,7 @@ type Reply struct {
 // Read, in the order of the history.
 type Log struct {
 	h        histories.History
-	reader   *reader.Reader
+	reader   *recordreader.Reader
 	replies  map[Attempt][]Reply
 	rejected map[Attempt]bool
 	began    map[Attempt]int
@@ -68,7 +68,7 @@ func New(h histories.History) *Log {
 	for i := range h.Len() {
 		if h.F(i) == "reply" && !h.Process(i).Client() {
 			return &Log{
-				h: h, reader: reader.New(h), replies: map[Attempt][]Reply{}, rejected: map[Attempt]bool{}, began: map[Attempt]int{}, errors: map[string][]int{},
+				h: h, reader: recordreader.New(h), replies: map[Attempt][]Reply{}, rejected: map[Attempt]bool{}, began: map[Attempt]int{}, errors: map[string][]int{},
 				callers: map[histories.Process]*caller{}, replying: map[histories.Process]bool{},
 			}
 		}
@@ -96,7 +96,7 @@ func (l *Log) Read(i int) error {
 			}
 		}
 	case "call":
-		if call := reader.Again[record.BreakerCall](l.reader, i); call.Decision == "reject" {
+		if call := recordreader.Again[record.BreakerCall](l.reader, i); call.Decision == "reject" {
 			l.rejected[Named(call.ID)] = true
 			l.caller(p).refusals = append(l.caller(p).refusals, i)
 		}
@@ -109,7 +109,7 @@ func (l *Log) Read(i int) error {
 }
 
 func (l *Log) reply(i int) error {
-	v, err := reader.As[record.Reply](l.reader, i)
+	v, err := recordreader.As[record.Reply](l.reader, i)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // Declarations returns the description of the checker breaker: its name, options and kinds
@@ -176,7 +176,7 @@ type hitRecord struct {
 
 // read judges each record against those before it.
 func (j *judge) read(ctx context.Context) error {
-	in := reader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, hitRecord{}, record.BreakerState{}).Judging(j.Findings)
+	in := recordreader.New(j.h, record.BreakerCall{}, record.BreakerResult{}, hitRecord{}, record.BreakerState{}).Judging(j.Findings)
 	for i := range j.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

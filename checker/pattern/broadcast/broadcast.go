@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // Declarations returns the description of the checker broadcast: its name, options and
@@ -195,7 +195,7 @@ type member struct {
 
 // read reads the records of the nodes and judges each delivery against those before it.
 func (g *group) read(ctx context.Context, h histories.History) error {
-	in := reader.New(h, record.BroadcastDeliver{}, record.Broadcast{}, record.BroadcastHeld{}, record.BroadcastDisconnect{}).Judging(g.Findings)
+	in := recordreader.New(h, record.BroadcastDeliver{}, record.Broadcast{}, record.BroadcastHeld{}, record.BroadcastDisconnect{}).Judging(g.Findings)
 	for i := range h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // Declarations returns the description of the checker chain: its name, options and kinds
@@ -84,7 +84,7 @@ func (o *Options) UnmarshalJSON(b []byte) error {
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := check{Findings: checker.Find(declare()), Options: o, h: h, byEpoch: map[uint64]int32{}, tail: number.NotNode, leases: leases.New(h)}
-		c.reader = reader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{}).Judging(c.Findings)
+		c.reader = recordreader.New(h, record.ChainAppend{}, record.ChainAnswer{}, record.ChainLease{}, record.ChainSnapshot{}, record.Chain{}).Judging(c.Findings)
 		if err := option.OneOf("reads", o.Reads, []string{"", "tail", "craq"}); err != nil {
 			return c.Unknown(err)
 		}
@@ -140,7 +140,7 @@ type check struct {
 	*checker.Findings
 	Options
 	h           histories.History
-	reader      *reader.Reader
+	reader      *recordreader.Reader
 	nodes       number.Nodes
 	ops         number.Dictionary // numbers the updates
 	logs        []*log            // by the number of the node
@@ -194,7 +194,7 @@ func (c *check) readChains() error {
 		if c.h.F(i) != "chain" || c.nodes.Of(c.h.Process(i)) == number.NotNode {
 			continue
 		}
-		v, err := reader.As[record.Chain](c.reader, i)
+		v, err := recordreader.As[record.Chain](c.reader, i)
 		if err != nil {
 			return err
 		}

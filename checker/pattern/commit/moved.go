@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -27,7 +27,7 @@ func placementsOf(h histories.History, nodes []string, keys map[string]int) (all
 		Shard string
 		Epoch uint64
 	}
-	in, owned := reader.New(h, record.ShardOwn{}, record.ShardMap{}), map[shard]int{}
+	in, owned := recordreader.New(h, record.ShardOwn{}, record.ShardMap{}), map[shard]int{}
 	for i := range h.Len() {
 		v, err := in.Read(i)
 		if own, ok := v.(*record.ShardOwn); ok && (err == nil || in.Text("epoch") == nil) { // maps may lack epochs, too

@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // checkProgress reports transactions that stay unfinished for too long at a node in contact with
@@ -37,7 +37,7 @@ func (c *check) checkProgress() {
 
 	// A late message or a restart can bring back a finished transaction. So the time for which a
 	// transaction has blocked others counts from its latest record, and from the latest crash.
-	in := reader.New(c.h, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}).Judging(c.Findings)
+	in := recordreader.New(c.h, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}).Judging(c.Findings)
 	latest := map[part]int{}
 	for i := range c.h.Len() {
 		n := c.nodes.Of(c.h.Process(i))

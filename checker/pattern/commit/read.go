@@ -11,13 +11,13 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // read collects the records of the nodes and the answers to clients. It reports nodes that
 // contradict themselves, and locks that were released too early.
 func (c *check) read(ctx context.Context) error {
-	in := reader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{}).Judging(c.Findings)
+	in := recordreader.New(c.h, record.CommitBegin{}, record.CommitWait{}, record.CommitLocked{}, record.CommitVote{}, record.CommitDecide{}, record.CommitApply{}).Judging(c.Findings)
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -78,7 +78,7 @@ func (c *check) readAnswer(i int) {
 }
 
 // readRecord reads op i of node n, if it is a record about a transaction.
-func (c *check) readRecord(in *reader.Reader, i int, n int32) error {
+func (c *check) readRecord(in *recordreader.Reader, i int, n int32) error {
 	v, err := in.Read(i)
 	if err != nil {
 		return err

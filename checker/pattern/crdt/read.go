@@ -16,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -197,7 +197,7 @@ func readObjects(f *checker.Findings, h histories.History, o Options, end checke
 			return nil, err
 		}
 	}
-	in := reader.New(h, record.CRDTUpdate{})
+	in := recordreader.New(h, record.CRDTUpdate{})
 	recorded := recordedUpdates(h, in)
 	for _, x := range all {
 		f.Key = x.key
@@ -256,7 +256,7 @@ type call struct{ node, f, value, key string }
 
 // recordedUpdates returns the indices of all records in which a replica describes an
 // update. They are grouped by the content of the update, with and without the node.
-func recordedUpdates(h histories.History, in *reader.Reader) map[call][]int {
+func recordedUpdates(h histories.History, in *recordreader.Reader) map[call][]int {
 	recorded := map[call][]int{}
 	for i := range h.Len() {
 		v, _ := in.Read(i) // matchRecords validates the records that it needs
@@ -280,7 +280,7 @@ func (x *object) countRequest(h histories.History, i int) {
 
 // checkRepeated reports the anomaly applied-twice if replicas accepted an update more often than
 // clients had requested it.
-func (x *object) checkRepeated(f *checker.Findings, h histories.History, in *reader.Reader, recorded map[call][]int) {
+func (x *object) checkRepeated(f *checker.Findings, h histories.History, in *recordreader.Reader, recorded map[call][]int) {
 	for _, call := range x.requested {
 		n, accepted := x.requests[call], recorded[call]
 		if len(accepted) <= n {
@@ -305,7 +305,7 @@ func (x *object) checkRepeated(f *checker.Findings, h histories.History, in *rea
 // matchRecords looks for a replica's record of each update with unknown outcome, and
 // reads the update's fields from that record. If several updates have the same content,
 // any assignment gives the same verdict.
-func (x *object) matchRecords(h histories.History, in *reader.Reader, recorded map[call][]int) error {
+func (x *object) matchRecords(h histories.History, in *recordreader.Reader, recorded map[call][]int) error {
 	known := map[causal.Dot]bool{}
 	for _, u := range x.updates {
 		known[u.dot] = true

@@ -23,7 +23,7 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -129,7 +129,7 @@ var resolves = []string{"siblings", "lww", "lww-wall"}
 func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		end := checker.EndingOf(h)
-		g := gossip{Findings: checker.Find(declare()), Options: o, h: h, reader: reader.New(h, record.GossipUpdate{}), end: end, from: end.From,
+		g := gossip{Findings: checker.Find(declare()), Options: o, h: h, reader: recordreader.New(h, record.GossipUpdate{}), end: end, from: end.From,
 			byRequest: map[string][]*version{}, tombstones: map[causal.Dot]bool{}, recorders: map[int32]bool{}, served: map[int32]bool{}, executors: map[int32]*executor{}, finalVectors: map[int32]finalVector{}, byVersions: map[string]firstView{}, reported: map[reportKey]bool{}, unsupported: map[string]bool{}}
 		if err := option.OneOf("resolve", cmp.Or(o.Resolve, resolves[0]), resolves); err != nil {
 			return g.Unknown(err)
@@ -201,7 +201,7 @@ type gossip struct {
 	*checker.Findings
 	Options
 	h       histories.History
-	reader  *reader.Reader
+	reader  *recordreader.Reader
 	end     checker.Ending
 	lww     bool           // the option resolve is lww or lww-wall: the last write wins
 	healed  histories.Time // time when the last fault was cured, or 0

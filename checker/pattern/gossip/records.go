@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // A view has the versions of a key that one replica had at some moment. It comes from the
@@ -120,7 +120,7 @@ func (g *gossip) stateOf(i int, name []byte) (*key, *replicaState, int32) {
 // of a key. It judges them by the earlier records of the replica. If final is set, the
 // record shows the state at the end of the history.
 func (g *gossip) readState(i int, final bool) error {
-	r, err := reader.As[record.GossipState](g.reader, i)
+	r, err := recordreader.As[record.GossipState](g.reader, i)
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (g *gossip) dotsOf(pairs []record.Pair) (dots []causal.Dot, ok bool) {
 // If collected is set, they are deletes that it garbage-collected. Otherwise they are
 // deletes and deleted versions.
 func (g *gossip) readMarked(i int, collected bool) error {
-	r, err := reader.As[record.GossipTombstone](g.reader, i)
+	r, err := recordreader.As[record.GossipTombstone](g.reader, i)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package gossip
 import (
 	"github.com/torture-harness/torture/checker/internal/causal"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // An executor is a replica that applies requests forwarded by other nodes. It must not apply a
@@ -52,7 +52,7 @@ func (g *gossip) checkRepeated(v view) {
 // that it knew before it applied the request. After as many further updates as the option
 // Remembers says, it may forget the request.
 func (g *gossip) remembers(i int, known []int64) bool {
-	covered, ok := g.replicas.Vector(reader.Again[record.GossipState](g.reader, i).Covered)
+	covered, ok := g.replicas.Vector(recordreader.Again[record.GossipState](g.reader, i).Covered)
 	var learnt int64
 	for replica, n := range covered {
 		learnt += max(0, n-causal.Entry(known, replica))

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -20,7 +20,7 @@ type history struct {
 	*checker.Findings
 	o      Options
 	h      histories.History
-	reader *reader.Reader
+	reader *recordreader.Reader
 	keys   map[string]*key
 	order  []*key // the same, in the order of their first ops
 	reads  []ledger
@@ -84,7 +84,7 @@ func (c *history) of(name []byte) *key {
 
 // read collects the ops that matter, by key.
 func (c *history) read(ctx context.Context) error {
-	c.reader = reader.New(c.h, record.TransferClaim{}, record.TransferExecute{}, record.TransferEffect{}, record.TransferExpire{}).Judging(c.Findings)
+	c.reader = recordreader.New(c.h, record.TransferClaim{}, record.TransferExecute{}, record.TransferEffect{}, record.TransferExpire{}).Judging(c.Findings)
 	for i := range c.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

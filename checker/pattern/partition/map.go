@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // extent is the set of positions that belong to a shard. The position of a key is its
@@ -67,7 +67,7 @@ type shardMaps struct {
 
 // read adds the shard map in op i, by which a node recorded the owner of each shard.
 func (s *shardMaps) read(h histories.History, i int) error {
-	in := reader.New(h, record.ShardMap{})
+	in := recordreader.New(h, record.ShardMap{})
 	r, err := in.Read(i)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // MovementOptions describe how data are divided, and how much of them may move.
@@ -98,7 +98,7 @@ func (m *movement) ring() bool { return m.o.Scheme == "" || m.o.Scheme == "ring"
 // own ranges of keys, it also reads which keys operations used. They show how much data a
 // range has.
 func (m *movement) read(h histories.History) error {
-	in := reader.New(h)
+	in := recordreader.New(h)
 	for i := range h.Len() {
 		client, f := h.Process(i).Client(), h.F(i)
 		if f == "map" && m.nodes.Of(h.Process(i)) != number.NotNode {
@@ -111,7 +111,7 @@ func (m *movement) read(h histories.History) error {
 		}
 		raw := h.Ext(i, "at")
 		if !client {
-			served, _ := reader.As[record.ShardServe](in, i) // only the position counts, which is checked below
+			served, _ := recordreader.As[record.ShardServe](in, i) // only the position counts, which is checked below
 			raw = served.At
 		}
 		if at, ok := parsePosition(raw); ok && !jsontext.Null(raw) {

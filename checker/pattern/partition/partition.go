@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -188,7 +188,7 @@ func (p *check) readOwnership(context.Context) error {
 			}
 		}
 	}
-	in := reader.New(p.h, record.ShardOwn{}, record.ShardRelease{}, record.ShardFinalKeys{})
+	in := recordreader.New(p.h, record.ShardOwn{}, record.ShardRelease{}, record.ShardFinalKeys{})
 	for i := range p.h.Len() {
 		v, err := in.Read(i)
 		if v == nil || p.nodes.Of(p.h.Process(i)) == number.NotNode {
@@ -230,7 +230,7 @@ func (p *check) ownerIn(i int, shard string, epoch uint64) ownerID {
 // checkServed judges each operation if the history shows which node did it. The answer to
 // the client can show it, or a serve record of the node.
 func (p *check) checkServed(ctx context.Context) error {
-	in := reader.New(p.h, record.ShardServe{})
+	in := recordreader.New(p.h, record.ShardServe{})
 	for i := range p.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -284,7 +284,7 @@ func (p *check) onAnswer(i int) error {
 	if n == number.NotNode {
 		return fmt.Errorf("op %d (%s): the node that served it is missing: want node, or the field by", i, p.h.F(i))
 	}
-	s := servedOp{op: i, since: i, ownerID: ownerID{n, p.shards.Of(reader.Name(shard)), epoch}}
+	s := servedOp{op: i, since: i, ownerID: ownerID{n, p.shards.Of(recordreader.Name(shard)), epoch}}
 	if begin := p.h.Pair(i); begin >= 0 {
 		s.since = begin
 	}

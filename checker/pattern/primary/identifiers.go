@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // identifiers has the first use of each identifier, to find those that stand for two
@@ -51,7 +51,7 @@ func (p *check) reusedName(i int, n int32, op int32) {
 		p.ids.appended.Put(uint64(op), i+1)
 		return
 	}
-	was, now := reader.Again[appendRecord](p.reader, by).Does, reader.Again[appendRecord](p.reader, i).Does
+	was, now := recordreader.Again[appendRecord](p.reader, by).Does, recordreader.Again[appendRecord](p.reader, i).Does
 	if !jsontext.Null(was) && !jsontext.Null(now) && !bytes.Equal(was, now) {
 		meant, _ := effects(was)
 		means, _ := effects(now)

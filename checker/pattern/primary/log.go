@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // replicaLog is the log of one node and the node's state, as its records show them.
@@ -184,7 +184,7 @@ func (p *check) onEntry(i int, n int32, log *replicaLog, idx uint64, name string
 		log.roles = append(log.roles, role{i, true, appended.Term})
 	}
 	if by := log.held.Get(uint64(op)); by > 0 {
-		if was := reader.Again[record.PrimaryApply](p.reader, by-1).Idx; log.entries.Get(uint64(was)).by == by {
+		if was := recordreader.Again[record.PrimaryApply](p.reader, by-1).Idx; log.entries.Get(uint64(was)).by == by {
 			p.Addf("applied-twice", []int{by - 1, i}, "op %d: %s put %s at log position %d. Its log has it at position %d already (op %d)", i, who, p.ops.Name(op), idx, was, by-1)
 		}
 	}

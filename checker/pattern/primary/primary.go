@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -118,7 +118,7 @@ func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		p := check{
 			Findings: checker.Find(declare()), o: o, h: h, end: checker.EndingOf(h), ids: identifiers{leaders: map[uint64]leader{}}, ownCuts: map[int]bool{},
-			reader: reader.New(h, record.PrimaryApply{}, record.PrimaryHeld{}, appendRecord{}, record.PrimaryTruncate{}, rtruncateRecord{}, record.PrimaryFinalLog{}),
+			reader: recordreader.New(h, record.PrimaryApply{}, record.PrimaryHeld{}, appendRecord{}, record.PrimaryTruncate{}, rtruncateRecord{}, record.PrimaryFinalLog{}),
 		}
 		p.reader.Judging(p.Findings)
 		if err := option.OneOf("reads", o.Reads, []string{"", "primary", "replica", "strong"}); err != nil {
@@ -182,7 +182,7 @@ type check struct {
 	*checker.Findings
 	o         Options
 	h         histories.History
-	reader    *reader.Reader
+	reader    *recordreader.Reader
 	end       checker.Ending
 	nodes     number.Nodes
 	ops       number.Dictionary     // names of writes

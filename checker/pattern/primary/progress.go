@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // checkProgress judges replication and failover while other nodes may be out of service.
@@ -47,7 +47,7 @@ func (p *check) checkShipping(t *progress.Timeline, members []int) {
 		}
 	}
 	for _, i := range appends {
-		v := reader.Again[appendRecord](p.reader, i)
+		v := recordreader.Again[appendRecord](p.reader, i)
 		primary, write, idx := p.nodes.Of(p.h.Process(i)), p.ops.Of([]byte(v.Op)), v.Idx
 		deposed := p.copies[primary].deposed(i, p.h.Len()-1)
 		members = slices.DeleteFunc(members, func(n int) bool { // a member is reported once

@@ -4,7 +4,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // replicaKey is one key at one node, for comparing what the node served of it over time.
@@ -92,7 +92,7 @@ func (s *served) recorded(i int) {
 	node := s.h.Process(i).String()
 	switch f := s.h.F(i); {
 	case s.o.MayLose && !s.ownCuts[i] && (f == "truncate" || f == "rtruncate"):
-		s.cut(i, node, int64(reader.Again[record.PrimaryTruncate](s.reader, i).Idx))
+		s.cut(i, node, int64(recordreader.Again[record.PrimaryTruncate](s.reader, i).Idx))
 	case s.losesServed(i):
 		s.cut(i, node, 0)
 		for at := range s.removed {

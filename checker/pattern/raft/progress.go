@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -75,7 +75,7 @@ func (r *check) reportStragglers(healed int, bound time.Duration) {
 		if i >= healed || r.h.F(i) != "commit" {
 			continue
 		}
-		if idx := reader.Again[record.RaftCommit](r.reader, i).Idx; idx > committed {
+		if idx := recordreader.Again[record.RaftCommit](r.reader, i).Idx; idx > committed {
 			committed, by = idx, i
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // Declarations returns the name, the options and the kinds of anomalies of each checker
@@ -83,7 +83,7 @@ func Check(o Options) checker.Checker {
 			entries: map[entryID]entry{}, leaders: map[uint64]leader{},
 			applied: map[uint64]execution{}, executed: map[uint64]uint64{}, idle: map[uint64]uint64{}, skipped: map[uint64]skip{},
 			snapshots: map[uint64]int{}, leases: leases.New(h), leaseSpan: o.Lease,
-			reader: reader.New(h, record.RaftAppend{}, record.RaftCommit{}, applyRecord{}, record.RaftLeader{}, record.RaftLease{},
+			reader: recordreader.New(h, record.RaftAppend{}, record.RaftCommit{}, applyRecord{}, record.RaftLeader{}, record.RaftLease{},
 				record.RaftVote{}, record.RaftVoted{}, record.RaftTruncate{}, record.RaftSnapshot{}),
 		}
 		r.reader.Judging(r.Findings)
@@ -148,7 +148,7 @@ type leader struct {
 type check struct {
 	*checker.Findings
 	h         histories.History
-	reader    *reader.Reader
+	reader    *recordreader.Reader
 	seed      maphash.Seed
 	nodes     number.Nodes
 	members   []*node
@@ -409,10 +409,12 @@ func (r *check) forgetUncertain(m *node) {
 }
 
 // opOf returns the operation that an append or apply record names.
-func (r *check) opOf(i int) string { return display.Name(reader.Again[applyRecord](r.reader, i).Op) }
+func (r *check) opOf(i int) string {
+	return display.Name(recordreader.Again[applyRecord](r.reader, i).Op)
+}
 
 // effectsOf returns the effects that an apply record lists.
-func (r *check) effectsOf(i int) []byte { return reader.Again[applyRecord](r.reader, i).Does }
+func (r *check) effectsOf(i int) []byte { return recordreader.Again[applyRecord](r.reader, i).Does }
 
 // truncate processes a truncate record: the node drops the entries after idx. The first such
 // record after a crash says instead where the log on the node's disk ends. It may add the
@@ -494,7 +496,7 @@ func (r *check) snapshot(i int, n int32, idx uint64, hash string) {
 	if hash != "" {
 		if first, known := r.snapshots[idx]; !known {
 			r.snapshots[idx] = i
-		} else if before := reader.Again[record.RaftSnapshot](r.reader, first).Hash; before != hash {
+		} else if before := recordreader.Again[record.RaftSnapshot](r.reader, first).Hash; before != hash {
 			r.Addf("state-machine-safety", []int{first, i}, "op %d: the state of %s after entry %d has the hash %s. That of %s has %s (op %d)",
 				i, r.name(n), idx, display.Name(hash), r.h.Process(first), display.Name(before), first)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // effects compares the effects that the dependency recorded with what clients were told.
@@ -36,12 +36,12 @@ type effectRecord struct {
 
 // read finds calls that took effect twice, and judges the answers to clients.
 func (e *effects) read() error {
-	in := reader.New(e.h).Judging(e.Findings)
+	in := recordreader.New(e.h).Judging(e.Findings)
 	for i := range e.h.Len() {
 		if p := e.h.Process(i); e.h.F(i) != "effect" || p.Client() || p == histories.World { // checker.Without hides records as the harness's own
 			continue
 		}
-		r, err := reader.As[effectRecord](in, i)
+		r, err := recordreader.As[effectRecord](in, i)
 		if err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 )
 
 // prepareOutcomes begins to judge how callers classify attempts, if the options and records allow it.
@@ -132,7 +132,7 @@ func (r *retries) busy() {
 	if r.o.Busy == "" {
 		return
 	}
-	in, underWay := reader.New(r.h), map[histories.Process]int{}
+	in, underWay := recordreader.New(r.h), map[histories.Process]int{}
 	for i := range r.h.Len() {
 		switch p := r.h.Process(i); r.h.F(i) {
 		case histories.CrashRecord, histories.RestartRecord:
@@ -142,7 +142,7 @@ func (r *retries) busy() {
 		case "reply":
 			underWay[p]--
 			hasRoom := underWay[p] >= 0 && (r.o.Parallel == 0 || underWay[p] < r.o.Parallel)
-			if hasRoom && reader.Again[record.Reply](in, i).Error == r.o.Busy {
+			if hasRoom && recordreader.Again[record.Reply](in, i).Error == r.o.Busy {
 				r.Addf("misclassified", []int{i}, "%s refused an attempt in op %d with the error %q, although it had room: it was busy with %d", p, i, r.o.Busy, underWay[p])
 			}
 		}

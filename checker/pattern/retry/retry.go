@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/record/reader"
+	"github.com/torture-harness/torture/internal/recordreader"
 	"github.com/torture-harness/torture/internal/timeline"
 )
 
@@ -188,7 +188,7 @@ func (r *retries) read(ctx context.Context) error {
 	}
 	r.spread = newSpread(r.o)
 	r.prepareOutcomes()
-	in := reader.New(r.h, record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetrySuccess{}).Judging(r.Findings)
+	in := recordreader.New(r.h, record.Attempt{}, record.AttemptEnd{}, record.RetryGiveUp{}, record.RetrySuccess{}).Judging(r.Findings)
 	for i := range r.h.Len() {
 		if i%4096 == 0 && ctx.Err() != nil {
 			return ctx.Err()

@@ -1,9 +1,9 @@
-// Package reader decodes the records of a history into the structs of package record, for checkers
+// Package recordreader decodes the records of a history into the structs of package record, for checkers
 // and explanations. Nodes encode their records with other code.
 //
 // It does not use encoding/json, which takes a missing field for zero, rejects numbers as names,
 // and is too slow for histories with millions of records.
-package reader
+package recordreader
 
 import (
 	"bytes"
