@@ -1,10 +1,10 @@
 package conduct
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/real/upgrade"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -38,15 +38,21 @@ func rosterOf(nodes []system.Node) (all roster) {
 	stem := func(n system.Node) string { return replicaSuffix.ReplaceAllString(n.Role, "") }
 	for _, n := range nodes {
 		m := member{name: n.Name, role: n.Role, service: n.Role, internal: n.Internal}
-		isReplica := func(o system.Node) bool {
-			return o.Role != n.Role && stem(o) == stem(n) && upgrade.SameVersion(o.Image, n.Image)
-		}
+		isReplica := func(o system.Node) bool { return o.Role != n.Role && stem(o) == stem(n) && sameImage(o.Image, n.Image) }
 		if stem(n) != "" && slices.ContainsFunc(nodes, isReplica) {
 			m.service = stem(n)
 		}
 		all = append(all, m)
 	}
 	return all
+}
+
+// sameImage reports whether two nodes may have the same image. One that is built has a name for each service.
+func sameImage(a, b system.Image) bool {
+	if a.Build != nil && b.Build != nil {
+		return a.Build.Context == b.Build.Context && a.Build.Dockerfile == b.Build.Dockerfile
+	}
+	return a.Ref == b.Ref && reflect.DeepEqual(a.Recipe, b.Recipe)
 }
 
 // member returns the node with that name, or the zero member.

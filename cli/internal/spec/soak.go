@@ -50,6 +50,6 @@ func (s Spec) checkSoak() error {
 func adaptAt(f *Flag, c Form) {
 	if c.Command == Hunt {
 		f.Usage = "soak a system that already runs at these addresses, in rounds with fresh keys and without faults. The rounds write to it. " +
-			"Each seed is one round. With --for, rounds repeat until the time is up, and the last one runs to its end"
+			"Each seed is one round. With --for and without --seeds, rounds repeat until the time is up, and the last one runs to its end"
 	}
 }

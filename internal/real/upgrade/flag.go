@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -49,7 +50,7 @@ func withFlag(s system.System, value string) (system.System, error) {
 		return s, errors.New("want IMAGE or SERVICE=IMAGE. Repeat the flag for further services")
 	case !slices.ContainsFunc(all, selected):
 		return s, fmt.Errorf("no node or job belongs to the service %q: want one of %s", service, choices)
-	case !named && slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return !SameVersion(n.Image, s.Nodes[0].Image) }):
+	case !named && slices.ContainsFunc(s.Nodes, func(n system.Node) bool { return !sameSource(n.Image, s.Nodes[0].Image) }):
 		return s, fmt.Errorf("the nodes have different images. Write SERVICE=%s, with one of %s", next, choices)
 	}
 	return changed(s, func(n system.Node) system.Node {
@@ -60,6 +61,15 @@ func withFlag(s system.System, value string) (system.System, error) {
 		}
 		return n
 	}), nil
+}
+
+// sameSource reports whether two images have the same name and recipe, or are built in the same way. The names of built
+// images do not count, since each service gets its own.
+func sameSource(a, b system.Image) bool {
+	if a.Build != nil && !a.Build.Prebuilt && reflect.DeepEqual(a.Build, b.Build) {
+		return true
+	}
+	return a.Ref == b.Ref && reflect.DeepEqual(a.Recipe, b.Recipe)
 }
 
 // imageNamed returns the image that follows old. If old has a recipe, a name without a tag or a path is a

@@ -1,9 +1,8 @@
-// Package upgrade reads and changes the versions in the declaration of a real system.
+// Package upgrade reads and changes the next versions in the declaration of a real system.
 package upgrade
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -50,15 +49,6 @@ func Version(n system.Node) string {
 		return cmp.Or(r.Version, "Debian "+r.Suite)
 	}
 	return cmp.Or(n.Image.Ref, n.Image.ID)
-}
-
-// SameVersion reports whether two images come from the same name, recipe or Dockerfile. The names of built images
-// do not count, since each service gets its own.
-func SameVersion(a, b system.Image) bool {
-	if a.Build != nil && b.Build != nil {
-		return a.Build.Context == b.Build.Context && a.Build.Dockerfile == b.Build.Dockerfile
-	}
-	return a.Ref == b.Ref && reflect.DeepEqual(a.Recipe, b.Recipe)
 }
 
 // NextVersion is like Version, for the next version of n. It names neither a command nor variables, which may be secret.
