@@ -21,9 +21,9 @@ import (
 // fitToCluster fails instead of removing one. With mayHaltSingle, a single node keeps the
 // faults that halt it, since its operations after them count, and those of its clock and disk.
 //
-// With an aim, m stays as it is, unless the two nodes are an application. That has no majority to keep.
+// If faults have an aim, m stays as it is, unless the two nodes are an application. That has no majority to keep.
 func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ store.Manifest, note string, err error) {
-	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" && !application {
+	if m.Nodes < 1 || m.Nodes > 2 || m.Aim != "" && !onlyUpgrades(m) && !application {
 		return m, "", nil
 	}
 	// A budget that the user has not raised must not let a corruption destroy the only copy of some data.
@@ -64,6 +64,11 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ s
 	}
 	m.Nemesis = slices.DeleteFunc(m.Nemesis, harmful)
 	return m, "1 node has no links, and no replica is left to answer: the run goes without " + strings.Join(left, ", "), nil
+}
+
+// onlyUpgrades reports whether upgrade is the only fault of m. An aim then has no effect.
+func onlyUpgrades(m store.Manifest) bool {
+	return slices.Equal(m.Nemesis, []string{string(nemesis.Upgrade)})
 }
 
 // halts reports whether faults of kind k end or suspend a process.

@@ -71,7 +71,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 		mayHaltSingle := m.Services != nil || t.System != nil && s.draws() || slices.Contains(kinds, nemesis.Upgrade)
 		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), mayHaltSingle, application)
 	}
-	if m.Aim != "" && slices.Equal(kinds, []nemesis.Kind{nemesis.Upgrade}) {
+	if m.Aim != "" && onlyUpgrades(m) {
 		note = strings.TrimPrefix(note+". --aim has no effect, since an upgrade reaches each node that has a next version", ". ")
 	}
 	if len(able) == 0 && len(place.Faults(t)) > 0 {
