@@ -33,7 +33,12 @@ func TestVerdictsOfForeignRecords(t *testing.T) {
 		{"retry", `{"timeout":"1s"}`, "valid", `n1 attempt {"call":"a"}; n2 call {"method":"get"}; n2 reply {"call":"a"}`},
 		// Fields may be missing, empty or negative, or have other names.
 		{"breaker", `{}`, "valid", `n1 call {"id":"a","decision":"admit"}; n1 result {"id":"a","ignored":true}`},
-		{"breaker", `{}`, "unknown", `n1 call {"id":"a","decision":"admit"}; n1 result {"id":"a"}`},
+		{"breaker", `{}`, "valid", `n1 call {"id":"a","decision":"admit"}; n1 result {"id":"a"}`},
+		{"retry", `{}`, "valid", `n1 attempt {"call":"a","n":0,"n":1}; n1 attempt-end {"call":"a","result":"ok","error":null}`},
+		{"primary-replica", `{}`, "valid", `n1 append {"idx":1,"op":"a"}; n1 final-log {"ops":null,"hash":"h"}`},
+		{"primary-replica", `{}`, "unknown", `n1 append {"idx":1,"op":"a"}; n1 final-log {"ops":null,"hash":null}`},
+		{"primary-replica", `{}`, "unknown", `n1 append {"idx":1,"op":"a"}; n1 final-log {"ops":null,"hash":""}`},
+		{"partitioning", `{}`, "valid", `c map {"epoch":1,"assign":{"a/b":"n1"}}; n1 own {"shard":"a\/b","epoch":1}; n1 serve {"shard":"a/b","epoch":1}`},
 		{"retry", `{}`, "invalid", `n1 attempt {"call":"a"}; n1 attempt-end {"call":"a","error":"busy"}; n1 give-up {"call":"a"}`},
 		{"retry", `{}`, "valid", `n1 attempt {"call":"a"}; n1 attempt-end {"call":"a","result":"fail","error":"busy"}; n1 give-up {"call":"a","result":"busy"}`},
 		{"raft", `{}`, "valid", `n1 vote {"term":2,"for":null}; n1 append {"term":2,"idx":1}; n1 commit {"idx":1}`},

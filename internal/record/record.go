@@ -17,7 +17,8 @@
 //   - anycase: the case of the field's name does not matter.
 //   - yes|no: the field must have one of these values.
 //
-// The tag alias gives a field a second name. If a record has both names, the later one counts.
+// The tag alias gives a field a second name. If a record has both names, the later one counts, unless it is null.
+// Any other field that a checker judges must not have two values.
 //
 // The order and the json tags of the fields determine the bytes of a history. They must not change,
 // because each seed must keep its history.

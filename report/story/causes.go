@@ -242,7 +242,10 @@ func (t *trace) betweenEffects() string {
 		return ops
 	}
 	runs, later := find(record.TransferExecute{}.Name(), histories.Info, -1, first), find("transfer", histories.Invoke, first, t.last)
-	retries := slices.DeleteFunc(find(record.Attempt{}.Name(), histories.Info, -1, t.last), func(i int) bool { return t.field(i, "n") == "0" })
+	retries := slices.DeleteFunc(find(record.Attempt{}.Name(), histories.Info, -1, t.last), func(i int) bool {
+		a, _ := t.recordAt(i).(record.Attempt)
+		return a.N <= 0
+	})
 	unrecognized := t.say(len(retries) > 0, "so the retry that %s sent was not recognized as the same request", list(t.nodesOf(retries)))
 	if len(runs) == 0 {
 		return unrecognized

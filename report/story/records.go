@@ -136,12 +136,12 @@ func (c *cluster) field(i int, name string) string {
 	return bare(jsontext.Field(c.h.Value(i), name))
 }
 
-// bare returns a JSON value without quotes, or "" for null.
+// bare returns a JSON value without quotes and escapes, or "" for null.
 func bare(raw json.RawMessage) string {
 	if null(raw) {
 		return ""
 	}
-	return strings.Trim(value(raw), `"`)
+	return clip(string(recordreader.Name(raw)), 70)
 }
 
 // fields returns the values that the anomaly's ops have in a field.

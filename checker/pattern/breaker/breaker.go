@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/option"
-	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -208,9 +207,6 @@ func (j *judge) read(ctx context.Context) error {
 		case *record.BreakerCall:
 			rule, now.at, now.id, now.admitted = j.call, v.At, v.ID, v.Decision == "admit"
 		case *record.BreakerResult:
-			if !v.Ignored && !in.Has("ok") {
-				return records.Missing(j.h.At(i), "want the field ok to be true or false")
-			}
 			rule, now.at, now.id, now.ok, now.ignored = j.result, v.At, v.ID, v.OK, v.Ignored
 		case *hitRecord:
 			rule, now.at, now.id = j.hit, v.At, v.ID

@@ -274,7 +274,7 @@ func (p *check) onFinalLog(i int, n int32, log *replicaLog, v *record.PrimaryFin
 		f.ops = append(f.ops, p.ops.Of([]byte(op)))
 	}
 	if v.Ops == nil {
-		if f.hash = []byte(v.Hash); v.Hash == "" {
+		if f.hash = []byte(v.Hash); !p.reader.Has("hash") || v.Hash == `""` {
 			return records.Missing(p.h.At(i), "want an object with ops, a list, or hash")
 		}
 	}
