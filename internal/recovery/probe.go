@@ -193,6 +193,20 @@ func (p *Probe) improves() bool {
 	return latest.share() < earlier.share() && latest.differs(earlier, proven)
 }
 
+// improvedByDeadline reports whether those of calls that began after the system's time was up fail less often than the others.
+func (p *Probe) improvedByDeadline(calls []call) bool {
+	var early, late sample
+	for _, c := range calls {
+		if c.began < p.due {
+			early.add(scope{}, p.failed(c))
+		} else {
+			late.add(scope{}, p.failed(c))
+		}
+	}
+	before, after := early.of(scope{}), late.of(scope{})
+	return after.share() < before.share() && after.differs(before, likely)
+}
+
 // recovered reports whether the calls so far show that the system serves as it did before the faults.
 func (p *Probe) recovered() bool {
 	n := len(p.calls)

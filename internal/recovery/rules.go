@@ -55,6 +55,11 @@ func (p *Probe) starved(late []call) (worst loss) {
 // late is nil, those calls must do so too. Of several scopes it returns the widest, unless a narrower one fails far more often.
 func (p *Probe) degraded(calls, late []call) (worst loss) {
 	now, end, worstExcess := sampleOf(calls, p.failed), sampleOf(late, p.failed), 0.0
+	// An outage that ended before the deadline proves nothing. If calls include one, the late calls must prove the loss alone.
+	lateOdds := float64(likely)
+	if late != nil && p.improvedByDeadline(calls) {
+		lateOdds = proven
+	}
 	for _, in := range now.scopes() {
 		r, expected := now.of(in), p.before.expected(in, now)
 		if r.all < attemptsMin || r.share()-r.noise() < expected.tolerated() ||
@@ -71,7 +76,7 @@ func (p *Probe) degraded(calls, late []call) (worst loss) {
 				expected := b.expected(in, s)
 				return s.of(in).share() >= expected.tolerated() && s.of(in).differs(expected, odds)
 			}
-			if b.of(scope{}).all >= baselineMin && differs(now, proven) && (late == nil || differs(end, likely)) {
+			if b.of(scope{}).all >= baselineMin && differs(now, proven) && (late == nil || differs(end, lateOdds)) {
 				found.odds, found.against, found.stillProven = proven, b, late != nil && differs(end, proven)
 			}
 		}

@@ -201,21 +201,39 @@ func TestSlowRecoveryUnderLoadIsNoAnomaly(t *testing.T) {
 	}
 }
 
+// flakyRun returns a run of an application that fails every tenth request. After a cure, it fails all requests for
+// 45 s, and then tenthsAfter of ten.
+func flakyRun(t *testing.T, seed uint64, tenthsAfter int) outcome {
+	r := newApplicationRun(seed, killDB)
+	r.Rate, r.TimeLimit, r.Recovery, r.Timeout = 10, 25*time.Second, 10*time.Second, 2*time.Second
+	r.script[0].Time = histories.Time(15 * time.Second)
+	return r.at(t, func(w *applicationWorld, op histories.Op) reply {
+		tenths := 1
+		if w.healed > 0 {
+			tenths = tenthsAfter
+		}
+		breakerOpen := w.healed > 0 && w.now < w.healed.Add(45*time.Second)
+		if breakerOpen || w.rand.IntN(10) < tenths {
+			return unavailable
+		}
+		return correct(w, op)
+	})
+}
+
 // At a low rate, the usual failures occur while the latest requests still include those of the outage.
+// Seed 15 has a baseline with few failures.
 func TestFlakyApplicationThatRecoversLateIsValid(t *testing.T) {
+	for seed := range uint64(10 * max(2, *rounds)) {
+		if o := flakyRun(t, seed, 1); o.Verdict == checker.Invalid {
+			t.Error(o)
+		}
+	}
+}
+
+func TestFlakyApplicationThatRecoversInPartIsInvalid(t *testing.T) {
 	for seed := range uint64(10 * max(1, *rounds)) {
-		r := newApplicationRun(seed, killDB)
-		r.Rate, r.TimeLimit, r.Recovery, r.Timeout = 10, 25*time.Second, 10*time.Second, 2*time.Second
-		r.script[0].Time = histories.Time(15 * time.Second)
-		o := r.at(t, func(w *applicationWorld, op histories.Op) reply {
-			breakerOpen := w.healed > 0 && w.now < w.healed.Add(45*time.Second)
-			if breakerOpen || w.rand.IntN(10) == 0 {
-				return unavailable
-			}
-			return correct(w, op)
-		})
-		if o.Verdict == checker.Invalid {
-			t.Errorf("seed %d: %v", seed, o)
+		if o := flakyRun(t, seed, 4); o.Verdict != checker.Invalid {
+			t.Error(o)
 		}
 	}
 }
