@@ -134,11 +134,11 @@ var table = slices.Concat(
 	}, {
 		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
 		traits: injects | drawsFaults, adapt: adaptTrigger,
-		Usage: "inject faults at an event: disk (a write, sync, rename or unlink), leader (an election), log:REGEXP or send[:SERVICE]; can be repeated",
+		Usage: "inject faults at an event: disk (a write, sync, rename or unlink), leader (an election), log:REGEXP (a matching log line) or send[:SERVICE] (a node sends data); can be repeated",
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),
-		Usage: "repeat a sequence of faults instead of random ones: " + strings.Join(sequence.Names(), ", "),
+		Usage: "instead of random faults, repeat one of these built-in fault scenarios: " + strings.Join(sequence.Names(), ", "),
 	}, {
 		Name: "budget", Value: "NODES", field: func(s *Spec) any { return &s.Base.Budget },
 		traits: injects | drawsFaults, initial: "minority", Choices: []string{"minority", "all", "1", "2"},
@@ -154,7 +154,7 @@ var table = slices.Concat(
 	}, {
 		Name: "writeback", Value: "MODE", field: func(s *Spec) any { return &s.Base.Writeback },
 		traits: realOnly | injects, Choices: names(system.Writebacks),
-		Usage: "which unsynced writes survive a power loss: " + strings.Join(names(system.Writebacks), ", ") + " (default none)",
+		Usage: "which unsynced writes survive a power loss: none (default); ordered: a prefix of each file's writes; pages: random pages; strict: none, and directories need an fsync too",
 	}}),
 	group("Load and timing", []Flag{{
 		Name: "clients", field: func(s *Spec) any { return &s.Base.Clients },

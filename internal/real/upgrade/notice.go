@@ -40,5 +40,5 @@ func DataNotice(s system.System) string {
 	if bare == nil {
 		return ""
 	}
-	return fmt.Sprintf("note: the upgrade replaces the containers of %s, which have no volume, so their files are lost. If a node keeps state in files, declare a volume or pass --data", plural.List(bare, "and"))
+	return fmt.Sprintf("note: an upgrade replaces containers, so it loses the files of each node without a volume: %s. If a node keeps state in files, declare a volume or pass --data", plural.List(bare, "and"))
 }
