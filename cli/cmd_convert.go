@@ -2,15 +2,11 @@ package cli
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/cli/internal/filecheck"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/verdict"
@@ -49,7 +45,7 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 			if folder := filepath.Dir(out); !exists(folder) {
 				a.warn("note: creating the folder %s", folder)
 			}
-			h, err := a.historyOf(cmd.InOrStdin(), in, independent)
+			h, err := a.fileJudge().ReadToConvert(cmd.InOrStdin(), in, independent)
 			if err != nil {
 				return err
 			}
@@ -75,31 +71,4 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 	a.addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&independent, "independent", false, "values are Jepsen's [key value] tuples; each key is an object of its own")
 	return cmd
-}
-
-// historyOf reads the history at path: a file, a run's directory, or a run of Jepsen's
-// store. Path "-" is standard input.
-func (a *app) historyOf(stdin io.Reader, path string, independent bool) (histories.History, error) {
-	if info, err := os.Stat(path); path != "-" && err == nil && info.IsDir() {
-		if filecheck.IsRun(path) {
-			opened, err := a.limits.Open(path)
-			if err != nil {
-				return histories.History{}, err
-			}
-			if opened.Torn > 0 {
-				a.warn("%s: the last line of %s is incomplete and was ignored", path, plural.Count(opened.Torn, "file"))
-			}
-			if v, ok := a.fileJudge().StoredVerdict(path); ok && v != checker.Valid {
-				a.warn("note: the run is %s, but a check of the converted file may be valid. It skips %s", v, filecheck.RestOfRun)
-			}
-			return opened.History, nil
-		}
-		found, err := filecheck.HistoryIn(path)
-		if err != nil {
-			return histories.History{}, err
-		}
-		path = found
-	}
-	h, _, err := a.fileJudge().Read(path, stdin, histories.ReadOptions{Independent: independent, Compact: true})
-	return h, err
 }

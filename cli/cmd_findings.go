@@ -6,31 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/findings"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/targets"
 )
-
-// finding is a published finding with its system.
-type finding struct {
-	ID     string `json:"id"` // such as etcd/stale-reads
-	System string `json:"system"`
-	targets.Published
-
-	target targets.Target
-}
-
-// findingsOf returns the findings of the systems, and their IDs.
-func findingsOf(systems targets.Catalogue) (all []finding, ids []string) {
-	all = []finding{}
-	for _, t := range systems {
-		for _, p := range t.Findings {
-			id := t.Name + "/" + p.Name
-			all, ids = append(all, finding{id, t.Name, p, t}), append(ids, id)
-		}
-	}
-	return all, ids
-}
 
 func newFindingsCommand(a *app) *cobra.Command {
 	return &cobra.Command{
@@ -41,7 +20,7 @@ appears. torture reproduce NAME runs one.`,
 		Example: examples(a.sample(), "findings", "findings --json"),
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			all, _ := findingsOf(a.systems)
+			all, _ := findings.Of(a.systems)
 			switch {
 			case a.json:
 				printJSON(a.stdout, all)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -86,9 +85,6 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	return err
 }
 
-// newSeed returns a random seed. Tests replace it, so that none passes or fails by chance.
-var newSeed = func() uint64 { return uint64(rand.Uint32()) }
-
 // withMistake returns err, the error of the engine, followed by a mistake in the flags or the schedule of the run s
 // if there is one. The exit code stays that of err.
 func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
@@ -104,5 +100,5 @@ func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
 
 // planner returns the Planner of this command, whose flags must be parsed.
 func (a *app) planner() planner.Planner {
-	return planner.Planner{Conductor: a.conductor(), Containers: a.containers.Place(), CheckImage: images.Validate, NewSeed: newSeed}
+	return planner.Planner{Conductor: a.conductor(), Containers: a.containers.Place(), CheckImage: images.Validate}
 }

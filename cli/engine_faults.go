@@ -2,14 +2,12 @@ package cli
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"os"
-	"slices"
 
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/internal/real/hunted"
@@ -46,7 +44,7 @@ func (a *app) injectable(ctx context.Context, t targets.Target, s spec.Spec, kin
 		printError(a.stderr, "torture: the faults could not be tried in advance: ", err)
 		return kinds, nil
 	}
-	left, notes, err := withoutRefused(s, kinds, reasons)
+	left, notes, err := planner.WithoutRefused(s, kinds, reasons)
 	for _, note := range notes {
 		a.warn("%s", note)
 	}
@@ -61,28 +59,4 @@ func (a *app) runLogger(file *os.File) *zap.Logger {
 		log.Info(note)
 	}
 	return log
-}
-
-// withoutRefused returns the kinds that have no entry in reasons, and a note on each other kind. Its
-// errors are those of injectable.
-func withoutRefused(s spec.Spec, kinds []string, reasons map[nemesis.Kind]string) (left, notes []string, err error) {
-	var refused []string
-	for _, k := range kinds {
-		if reason, ok := reasons[nemesis.Kind(k)]; ok {
-			refused = append(refused, k)
-			notes = append(notes, fmt.Sprintf("the %s goes without %s, which this engine cannot inject: %s", s.Command, k, reason))
-			err = errors.Join(err, fmt.Errorf("this engine cannot inject %s: %s", k, reason))
-		}
-	}
-	left = slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return slices.Contains(refused, k) })
-	switch {
-	case err == nil:
-	case s.Schedule != "":
-		return nil, nil, fmt.Errorf("%w\nTo run on this engine, leave %s out of %s", err, join(refused), s.Schedule)
-	case s.Given("nemesis") && s.Nemesis != "all":
-		return nil, nil, fmt.Errorf("%w\nTo run on this engine, leave %s out of --nemesis", err, join(refused))
-	case len(left) == 0:
-		return nil, nil, fmt.Errorf("%w\nNo fault is left. To run without faults, pass --nemesis none", err)
-	}
-	return left, notes, nil
 }

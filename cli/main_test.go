@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/process"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/targets/all"
@@ -22,7 +23,7 @@ import (
 // TestMain makes the test program torture itself if it is called torture, as in
 // scripts, or if its first argument is a command.
 func TestMain(m *testing.M) {
-	newSeed = func() uint64 { return seedOfTests }
+	spec.NewSeed = func() uint64 { return seedOfTests }
 	if filepath.Base(os.Args[0]) == "torture" {
 		os.Exit(testApp(os.Args[1:]).executeIn(nil)) // without a parent, which takes half of the time
 	}

@@ -35,8 +35,8 @@ func restOfRun(h histories.History, dir string) []string {
 	return []string{RestOfRun + ", which need its directory"}
 }
 
-// StoredVerdict returns the verdict in the result of the run in dir. ok is false if there is none.
-func (judge *Judge) StoredVerdict(dir string) (v checker.Verdict, ok bool) {
+// storedVerdict returns the verdict in the result of the run in dir. ok is false if there is none.
+func (judge *Judge) storedVerdict(dir string) (v checker.Verdict, ok bool) {
 	head, err := store.Dir(dir).ReadResult(judge.Limits)
 	ok = dir != "" && err == nil && v.UnmarshalText([]byte(head.Verdict)) == nil
 	return v, ok
@@ -44,7 +44,7 @@ func (judge *Judge) StoredVerdict(dir string) (v checker.Verdict, ok bool) {
 
 // otherVerdict returns a phrase with the verdict of the run in dir, or nil if that is v or unknown.
 func (judge *Judge) otherVerdict(dir string, v checker.Verdict) []string {
-	stored, ok := judge.StoredVerdict(dir)
+	stored, ok := judge.storedVerdict(dir)
 	if !ok || stored == v {
 		return nil
 	}

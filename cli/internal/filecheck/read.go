@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/shapes"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -93,6 +94,33 @@ func errEmpty(path string) error {
 func uninvoked(err error) bool {
 	var bad *histories.Malformed
 	return errors.As(err, &bad) && bad.Other.Type == 0 && bad.Op.Type != histories.Invoke
+}
+
+// ReadToConvert returns the history at path: a file, a run's directory, or a run of Jepsen's
+// store. Path "-" is standard input.
+func (judge *Judge) ReadToConvert(stdin io.Reader, path string, independent bool) (histories.History, error) {
+	if info, err := os.Stat(path); path != "-" && err == nil && info.IsDir() {
+		if IsRun(path) {
+			opened, err := judge.Limits.Open(path)
+			if err != nil {
+				return histories.History{}, err
+			}
+			if opened.Torn > 0 {
+				judge.Warn("%s: the last line of %s is incomplete and was ignored", path, plural.Count(opened.Torn, "file"))
+			}
+			if v, ok := judge.storedVerdict(path); ok && v != checker.Valid {
+				judge.Warn("note: the run is %s, but a check of the converted file may be valid. It skips %s", v, RestOfRun)
+			}
+			return opened.History, nil
+		}
+		found, err := HistoryIn(path)
+		if err != nil {
+			return histories.History{}, err
+		}
+		path = found
+	}
+	h, _, err := judge.Read(path, stdin, histories.ReadOptions{Independent: independent, Compact: true})
+	return h, err
 }
 
 // HistoryIn returns the path of the history in dir, which must be the directory of a

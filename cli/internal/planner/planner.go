@@ -30,7 +30,6 @@ type Planner struct {
 	Conductor  *conduct.Conductor
 	Containers run.Place                // the world of containers; the Planner does not contact its engine
 	CheckImage func(system.Image) error // returns an error for a malformed name or recipe
-	NewSeed    func() uint64            // returns the seed of a run without --seed
 }
 
 // Run returns the trial that s describes in engine.Place, and the kinds of faults that it was given. t must
@@ -43,7 +42,7 @@ func (p Planner) Run(t targets.Target, s spec.Spec, engine campaign.Engine, warn
 	}
 	m.Seed = s.Seed
 	if !s.Given("seed") {
-		m.Seed = p.NewSeed()
+		m.Seed = spec.NewSeed()
 	}
 	var drawn store.Manifest // the settings before the seed draws the open ones
 	switch {

@@ -7,6 +7,7 @@ package spec
 import (
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -90,7 +91,10 @@ func (s Search) Share() hunts.Share {
 	return s.Shard.Share(hunts.Settings{First: s.First, Seeds: s.Seeds})
 }
 
-// SeedsText returns a phrase about the Share, such as "1000 seeds from 0 on".
+// NewSeed returns a random seed. Tests replace it, so that none passes or fails by chance.
+var NewSeed = func() uint64 { return uint64(rand.Uint32()) }
+
+// SeedsText returns a phrase about the Share, such as "1000 seeds starting at 0".
 func (s Search) SeedsText() string {
 	share := s.Share()
 	text := fmt.Sprintf("%s starting at %d", plural.Count(share.Seeds, "seed"), share.First)
